@@ -155,6 +155,8 @@ pub fn address(name: &HostName, host: Option<&Host>) -> HostAddr {
         connect: Connect {
             via,
             ssh_config: settings.ssh_config.clone(),
+            identity: settings.identity.clone(),
+            ssh_options: settings.ssh_options.clone(),
             path: settings.path.clone(),
             shell: settings.shell.clone(),
         },

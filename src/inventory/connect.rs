@@ -8,7 +8,7 @@ use super::file::ConnectEntry;
 use super::layers::Words;
 use super::model::{ConnectSettings, Via};
 use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::text::Sp;
+use crate::text::{OneOrMany, Sp};
 
 /// Settings by name. Paths are resolved against the folder of the file that gives them.
 pub(super) fn settings(entry: &ConnectEntry, folder: &Path, diags: &Diagnostics) -> IndexMap<String, Words> {
@@ -53,20 +53,34 @@ pub(super) fn settings(entry: &ConnectEntry, folder: &Path, diags: &Diagnostics)
         }
         put("ssh_config", file.clone().map(|file| vec![folder.join(file).display().to_string()]));
     }
+    if let Some(file) = &entry.identity {
+        // ssh expands `~` itself, for whoever runs it
+        let whole = |file: String| if file.starts_with('~') { file } else { folder.join(file).display().to_string() };
+        put("identity", file.clone().map(|file| vec![whole(file)]));
+    }
+    if let Some(options) = &entry.ssh_options {
+        put("ssh_options", split(options, diags));
+    }
     if let Some(command) = &entry.command {
-        match command.value.0.as_slice() {
-            [line] => match shlex::split(line) {
-                Some(words) if !words.is_empty() => put("command", Sp::new(words, command.span)),
-                _ => {
-                    let message = "missing closing quote";
-                    diags.push(Diagnostic::error("bad-command", command.span, message));
-                    put("command", Sp::new(vec![line.value.clone()], command.span));
-                }
-            },
-            words => put("command", Sp::new(words.iter().map(|word| word.value.clone()).collect(), command.span)),
+        let words = split(command, diags);
+        if words.is_empty() && !command.value.0.is_empty() {
+            diags.push(Diagnostic::error("bad-command", command.span, "the command is empty"));
         }
+        put("command", words);
     }
     all
+}
+
+/// The words of a list, or of one line as a shell splits it.
+fn split(written: &Sp<OneOrMany<Sp<String>>>, diags: &Diagnostics) -> Sp<Vec<String>> {
+    let words = match written.value.0.as_slice() {
+        [line] => shlex::split(line).unwrap_or_else(|| {
+            diags.push(Diagnostic::error("bad-command", written.span, "missing closing quote"));
+            vec![line.value.clone()]
+        }),
+        words => words.iter().map(|word| word.value.clone()).collect(),
+    };
+    Sp::new(words, written.span)
 }
 
 /// A login goes into ssh's command line.
@@ -103,17 +117,21 @@ const fn via_name(via: Via) -> &'static str {
 pub(super) fn typed(settings: &IndexMap<String, Words>, fill: impl Fn(&Sp<String>) -> String) -> ConnectSettings {
     let words = |name: &str| settings.get(name).map(|words| &words.0);
     let one = |name: &str| words(name).and_then(|w| w.value.first().map(|text| fill(&Sp::new(text.clone(), w.span))));
+    let all = |name: &str| {
+        words(name).map_or_else(Vec::new, |w| w.value.iter().map(|word| fill(&Sp::new(word.clone(), w.span))).collect())
+    };
     ConnectSettings {
         via: match one("via").as_deref() {
             Some("local") => Via::Local,
             Some("exec") => Via::Exec,
             _ => Via::Ssh,
         },
-        command: words("command")
-            .map_or_else(Vec::new, |w| w.value.iter().map(|word| fill(&Sp::new(word.clone(), w.span))).collect()),
+        command: all("command"),
         port: one("port").and_then(|port| port.parse().ok()),
         user: one("user"),
         ssh_config: one("ssh_config").map(PathBuf::from),
+        identity: one("identity").map(PathBuf::from),
+        ssh_options: all("ssh_options"),
         service_manager: one("service_manager"),
         path: one("path"),
         shell: one("shell"),

@@ -87,6 +87,12 @@ pub(super) struct ConnectEntry {
     /// An SSH configuration file (`ssh -F`), relative to the inventory.
     #[serde(default)]
     pub(super) ssh_config: Option<Sp<String>>,
+    /// The private key to log in with (`ssh -i`), relative to the inventory or to `~`.
+    #[serde(default)]
+    pub(super) identity: Option<Sp<String>>,
+    /// More options for ssh, such as `-o ProxyJump=bastion`.
+    #[serde(default)]
+    pub(super) ssh_options: Option<Sp<OneOrMany<Sp<String>>>>,
     /// The service manager, `systemd`, `runit` or `openrc`; default: detected.
     #[serde(default)]
     pub(super) service_manager: Option<Sp<String>>,

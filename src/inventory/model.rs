@@ -124,6 +124,12 @@ pub struct ConnectSettings {
     pub user: Option<String>,
     /// A file for ssh's `-F`; absolute.
     pub ssh_config: Option<PathBuf>,
+    /// A key for ssh's `-i`; absolute, or below `~`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub identity: Option<PathBuf>,
+    /// More options for ssh, word by word.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ssh_options: Vec<String>,
     /// Which service manager runs there, when it is not to be found out.
     pub service_manager: Option<String>,
     /// The `PATH` of commands there.

@@ -201,7 +201,8 @@ impl Stored {
     #[must_use]
     pub fn name(&self) -> Digest {
         let mut same = self.clone();
-        for file in same.hosts.values_mut().filter_map(|host| host.connect.ssh_config.as_mut()) {
+        let settings = same.hosts.values_mut().map(|host| &mut host.connect);
+        for file in settings.flat_map(|connect| connect.ssh_config.iter_mut().chain(&mut connect.identity)) {
             *file = file.file_name().map(PathBuf::from).unwrap_or_default();
         }
         Digest::of(same.bytes())

@@ -151,7 +151,7 @@ impl<W: Write + Send> Reporter for Checks<W> {
         match &event.kind {
             EventKind::RunOpened(_) => self.opened(state),
             EventKind::HostUnreachable { host, reason } => {
-                let text = escape(&format!("{host}: {reason}"));
+                let text = escape_lines(&format!("{host}: {reason}")).join("\n      ");
                 self.line(&format!("  {}", self.look.marked(Mark::Bad, &text)));
             }
             EventKind::Noted { step: None, by: None, text } => {

@@ -5,14 +5,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::{Instant, timeout};
+use tokio::time::timeout;
 
 use super::channel::{Channel, Opener};
 use super::control::ControlDir;
 use super::look::Dialed;
 use super::master::Master;
 use super::ssh::Options;
-use super::ssh_errors::interpret;
+use super::ssh_errors::{Retry, interpret};
 use super::{HostAddr, LinkError, retry};
 use crate::base::BoxFuture;
 
@@ -31,23 +31,15 @@ impl Connections {
     }
 
     /// A session on a connection of its own, which ends with it.
-    async fn another(&self, command: &str) -> Result<Channel, LinkError> {
-        let deadline = Instant::now() + self.options.connect_deadline;
-        for attempt in 1.. {
-            let control = Arc::clone(&self.control);
-            let (master, channel) = Master::start(&self.host, &self.options, control, command.to_owned())?;
-            let let_in = timeout(self.options.connect_timeout + Duration::from_secs(2), master.is_let_in()).await;
-            let (error, again) = match let_in {
-                Ok(Ok(())) => return Ok(Channel { guard: Box::new(master), ..channel }),
-                Ok(Err(said)) => interpret(&said),
-                Err(_) => interpret("timed out"),
-            };
-            match retry::pause(again, attempt, retry::random()) {
-                Some(pause) if Instant::now() + pause < deadline => tokio::time::sleep(pause).await,
-                _ => return Err(error),
-            }
+    async fn another(&self, command: &str) -> Result<Channel, (LinkError, Retry)> {
+        let control = Arc::clone(&self.control);
+        let (master, channel) = Master::start(&self.host, &self.options, control, command.to_owned())
+            .map_err(|error| (error, Retry::No))?;
+        match timeout(self.options.connect_timeout + Duration::from_secs(2), master.is_let_in()).await {
+            Ok(Ok(())) => Ok(Channel { guard: Box::new(master), ..channel }),
+            Ok(Err(said)) => Err(interpret(&said, &self.host)),
+            Err(_) => Err(interpret("timed out", &self.host)),
         }
-        Err(LinkError::Unreachable { reason: "too many attempts".to_owned() })
     }
 }
 
@@ -58,7 +50,7 @@ impl Opener for Connections {
                 Err(LinkError::Channel { reason }) => reason,
                 opened => return opened,
             };
-            self.another(&command).await.map_err(|error| {
+            retry::until(self.options.connect_deadline, || self.another(&command)).await.map_err(|error| {
                 tracing::debug!(host = self.host.name, refused, %error, "no further session");
                 let reason = format!(
                     "sshd allows no further session on this connection (MaxSessions), and another connection failed: {error}"

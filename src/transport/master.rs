@@ -72,15 +72,8 @@ impl Master {
         ] {
             ssh.arg("-o").arg(option);
         }
-        if let Some(file) = &host.connect.ssh_config {
-            ssh.arg("-F").arg(file);
-        }
-        if let Some(port) = host.port {
-            ssh.arg("-p").arg(port.to_string());
-        }
-        if let Some(user) = &host.user {
-            ssh.arg("-l").arg(user);
-        }
+        // ssh takes the first value of an option, so those above stand
+        ssh.args(host.ssh_options());
         // A group of its own: the terminal's Ctrl-C is ours to handle.
         ssh.arg("--").arg(&host.address).arg(command).stderr(Stdio::piped()).process_group(0);
         let mut child = ssh.spawn().map_err(|e| LinkError::local("starting ssh", e))?;

@@ -9,6 +9,7 @@
 //! Promises: an answer is never made up from a lost link ([`LinkError`]); a claimed key has at most one effect, however
 //! often it is sent; secrets travel on standard input only; when this process dies, nothing of it stays on the host.
 
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -74,6 +75,23 @@ pub struct HostAddr {
     pub connect: Connect,
 }
 
+impl HostAddr {
+    /// The options with which ssh reaches it.
+    fn ssh_options(&self) -> Vec<OsString> {
+        let named: [(&str, Option<OsString>); 4] = [
+            ("-F", self.connect.ssh_config.clone().map(Into::into)),
+            ("-i", self.connect.identity.clone().map(Into::into)),
+            ("-p", self.port.map(|port| port.to_string().into())),
+            ("-l", self.user.clone().map(Into::into)),
+        ];
+        let named = named.into_iter().filter_map(|(flag, value)| Some([flag.into(), value?])).flatten();
+        // a terminal would garble the protocol, and ssh's log is read at its usual level
+        let disturbs =
+            |word: &str| word.strip_prefix('-').is_some_and(|flags| flags.chars().all(|c| "tqv".contains(c)));
+        named.chain(self.connect.ssh_options.iter().filter(|word| !disturbs(word)).map(Into::into)).collect()
+    }
+}
+
 /// How to connect to a host.
 #[derive(Clone, Debug, Default)]
 pub struct Connect {
@@ -81,6 +99,10 @@ pub struct Connect {
     pub via: Via,
     /// A configuration for ssh in place of the user's (`ssh -F`).
     pub ssh_config: Option<PathBuf>,
+    /// The key to log in with (`ssh -i`).
+    pub identity: Option<PathBuf>,
+    /// More options for ssh.
+    pub ssh_options: Vec<String>,
     /// `PATH` on the host; none: the login's, with the sbin folders.
     pub path: Option<String>,
     /// The shell of steps on the host; none: `/bin/sh`.

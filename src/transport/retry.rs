@@ -2,11 +2,34 @@
 
 use std::time::Duration;
 
+use tokio::time::{Instant, sleep};
+
+use super::LinkError;
 use super::ssh_errors::Retry;
 use crate::base::ids;
 
 /// How often a refused connection is tried in all.
 const REFUSED: u32 = 3;
+
+/// Tries to connect until it works, until trying again makes no sense, or until the deadline.
+pub(super) async fn until<T, F>(deadline: Duration, connect: impl Fn() -> F) -> Result<T, LinkError>
+where
+    F: Future<Output = Result<T, (LinkError, Retry)>>,
+{
+    let deadline = Instant::now() + deadline;
+    let mut attempt = 1;
+    loop {
+        let (error, again) = match connect().await {
+            Ok(connected) => return Ok(connected),
+            Err(failed) => failed,
+        };
+        match pause(again, attempt, random()) {
+            Some(pause) if Instant::now() + pause < deadline => sleep(pause).await,
+            _ => return Err(error),
+        }
+        attempt += 1;
+    }
+}
 
 /// The pause before the next attempt; `None` when there is to be none. `attempt` counts from 1, `random` is in 0..=65535.
 pub(super) fn pause(again: Retry, attempt: u32, random: u16) -> Option<Duration> {
@@ -21,7 +44,7 @@ pub(super) fn pause(again: Retry, attempt: u32, random: u16) -> Option<Duration>
 }
 
 /// A random number for the jitter.
-pub(super) fn random() -> u16 {
+fn random() -> u16 {
     u16::from_str_radix(&ids::nonce()[..4], 16).unwrap_or(0)
 }
 

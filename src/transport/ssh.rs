@@ -7,7 +7,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::Semaphore;
-use tokio::time::Instant;
 
 use super::channel;
 use super::connections::Connections;
@@ -22,6 +21,9 @@ use crate::base::ids::RunId;
 
 /// What runs the runner on a host.
 const SHELL: &str = "/bin/sh";
+
+/// So many connections that have not logged in yet does each sshd allow, unless it is told otherwise.
+const STARTUPS: usize = 9;
 
 /// What a transport needs to know about the run.
 #[derive(Clone, Debug)]
@@ -68,7 +70,10 @@ impl Options {
 pub struct SshTransport {
     options: Options,
     control: Arc<ControlDir>,
-    gate: Semaphore,
+    /// One for each connection that may be opened at the same time.
+    places: Semaphore,
+    /// How many of them may be given up.
+    spare: Semaphore,
 }
 
 impl SshTransport {
@@ -77,33 +82,24 @@ impl SshTransport {
         limits::raise();
         let control = ControlDir::create(&options.control_dir, &options.ssh)
             .map_err(|e| LinkError::local(format!("making a folder in {}", options.control_dir.display()), e))?;
-        let gate = Semaphore::new(options.parallel.max(1));
-        Ok(Self { options, control: Arc::new(control), gate })
+        let places = Semaphore::new(options.parallel.max(1));
+        let spare = Semaphore::new(options.parallel.saturating_sub(STARTUPS));
+        Ok(Self { options, control: Arc::new(control), places, spare })
     }
 
-    /// Tries until it stands, until trying again makes no sense, or until the deadline.
-    async fn link(&self, host: &HostAddr) -> Result<Arc<dyn Link>, LinkError> {
-        let deadline = Instant::now() + self.options.connect_deadline;
-        for attempt in 1.. {
-            let permit = self.gate.acquire().await;
-            let tried = self.attempt(host).await;
-            drop(permit);
-            let (error, again) = match tried {
-                Ok(link) => return Ok(link),
-                Err(failed) => failed,
-            };
-            match retry::pause(again, attempt, retry::random()) {
-                Some(pause) if Instant::now() + pause < deadline => {
-                    tracing::debug!(host = host.name, attempt, %error, "connecting again");
-                    tokio::time::sleep(pause).await;
-                }
-                _ => return Err(error),
-            }
-        }
-        Err(LinkError::Unreachable { reason: "too many attempts".to_owned() })
-    }
-
+    /// One attempt, when there is a place for it. A server that was too busy gets fewer at the same time from then on, down
+    /// to what each sshd lets begin (`MaxStartups`): all hosts may be behind one jump host.
     async fn attempt(&self, host: &HostAddr) -> Result<Arc<dyn Link>, (LinkError, Retry)> {
+        let place = self.places.acquire().await;
+        let tried = self.try_once(host).await;
+        if let (Err((_, Retry::Busy)), Ok(place), Ok(spare)) = (&tried, place, self.spare.try_acquire()) {
+            place.forget();
+            spare.forget();
+        }
+        tried
+    }
+
+    async fn try_once(&self, host: &HostAddr) -> Result<Arc<dyn Link>, (LinkError, Retry)> {
         let no = |error| (error, Retry::No);
         let command = channel::command(None, SHELL).map_err(no)?;
         let (master, channel) = Master::start(host, &self.options, Arc::clone(&self.control), command).map_err(no)?;
@@ -124,7 +120,7 @@ impl SshTransport {
                     let reason = "the host's shell did not answer".to_owned();
                     return Err((LinkError::Channel { reason }, Retry::No));
                 }
-                Err(interpret(&text))
+                Err(interpret(&text, host))
             }
         }
     }
@@ -132,6 +128,6 @@ impl SshTransport {
 
 impl Transport for SshTransport {
     fn connect<'a>(&'a self, host: &'a HostAddr) -> BoxFuture<'a, Result<Arc<dyn Link>, LinkError>> {
-        Box::pin(self.link(host))
+        Box::pin(retry::until(self.options.connect_deadline, || self.attempt(host)))
     }
 }

@@ -1,7 +1,7 @@
 //! What ssh says when it fails. Its exit code is 255 for everything, so the words decide; this is the only place that
 //! reads them.
 
-use super::LinkError;
+use super::{HostAddr, LinkError};
 
 /// What a failure to connect means, and whether the same may succeed a moment later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -17,66 +17,121 @@ pub(super) enum Retry {
 /// So many of the last lines are shown of a text that is not known here.
 const SAID: usize = 8;
 
-/// The lines of ssh's great warning, without its frame.
-fn plainly(lines: &[&str]) -> String {
-    let bare = lines.iter().map(|line| line.trim_matches(|c: char| c == '@' || c.is_whitespace()));
-    bare.filter(|line| !line.is_empty()).collect::<Vec<_>>().join("\n")
+const CHANGED: &str = "REMOTE HOST IDENTIFICATION HAS CHANGED";
+const NO_LOGIN: [&str; 2] = ["Permission denied (", "Too many authentication failures"];
+const NO_NAME: [&str; 3] = ["Could not resolve hostname", "Name or service not known", "nodename nor servname"];
+const REFUSED: [&str; 1] = ["Connection refused"];
+const SILENT: [&str; 4] = ["timed out", "No route to host", "Network is unreachable", "not responding"];
+const BUSY: [&str; 3] = ["kex_exchange_identification", "banner exchange: Connection", "ssh_exchange_identification"];
+const FORBIDDEN: [&str; 1] = ["administratively prohibited"];
+/// What does not pass by itself, whatever else is said.
+const HOPELESS: [&str; 4] = ["invalid format", "Invalid SSH identification string", "not found", "No such file"];
+
+/// Reads the text of a failed connection to a host. Each error has ssh's own words first, then what to do.
+pub(super) fn interpret(text: &str, host: &HostAddr) -> (LinkError, Retry) {
+    let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
+    let find = |words: &[&str]| lines.iter().rev().copied().find(|line| words.iter().any(|word| line.contains(word)));
+    let unreachable =
+        |line: &str, help: &str| LinkError::Unreachable { reason: format!("{}\n{help}", plain(line, host)) };
+    if find(&["Host key verification failed", CHANGED, "host key is known for"]).is_some() {
+        return (LinkError::HostKey { text: host_key(&lines) }, Retry::No);
+    }
+    if let Some(line) = find(&NO_LOGIN) {
+        return (LinkError::Auth { reason: format!("{line}\n{}", let_me_in(line, host)) }, Retry::No);
+    }
+    if let Some(line) = find(&NO_NAME) {
+        let help = format!(
+            "Set `address` for {} in the inventory, or correct DNS or ssh_config. Try it: {}",
+            host.name,
+            typed(host)
+        );
+        return (unreachable(line, &help), Retry::No);
+    }
+    if let Some(line) = find(&REFUSED) {
+        let help = "Start the SSH server there (systemctl start sshd), or correct the port.";
+        return (unreachable(line, help), Retry::Refused);
+    }
+    if let Some(line) = find(&SILENT) {
+        let help = format!("Check that it is up and that no firewall is in the way: {}", typed(host));
+        return (unreachable(line, &help), Retry::No);
+    }
+    if let Some(line) = find(&FORBIDDEN) {
+        let help = "Allow it there: AllowTcpForwarding yes in sshd_config, and no PermitOpen without this host.";
+        return (unreachable(line, help), Retry::No);
+    }
+    // what a jump host or a ProxyCommand says stands before the line that only tells of the end
+    let reason = if lines.is_empty() {
+        "ssh ended without a message".to_owned()
+    } else {
+        lines[lines.len().saturating_sub(SAID)..].join("\n")
+    };
+    let busy = find(&BUSY).is_some() && find(&HOPELESS).is_none();
+    (LinkError::Unreachable { reason }, if busy { Retry::Busy } else { Retry::No })
 }
 
-/// What to do about a host whose key nobody has looked at yet; `host` as `known_hosts` has it.
-fn add_the_key(host: &str) -> String {
-    let at = host.strip_prefix('[').and_then(|host| host.split_once("]:"));
-    let scan = at.map_or_else(|| host.to_owned(), |(host, port)| format!("-p {port} {host}"));
-    format!(
-        "refloat always checks host keys, whatever ssh_config says. Compare the fingerprint with the host's own, then add the key to the file that `UserKnownHostsFile` names: ssh-keyscan {scan} >>~/.ssh/known_hosts"
+/// A line of ssh without what only ssh needs, and with the machine that says so where that is a jump host.
+fn plain(line: &str, host: &HostAddr) -> String {
+    if let Some((_, why)) = line.split_once("open failed: ") {
+        let why = why.trim_start_matches("connect failed: ");
+        return format!("the jump host cannot connect to {}: {why}", host.address);
+    }
+    line.trim_start_matches("ssh: ").to_owned()
+}
+
+/// The command that shows how far ssh gets.
+fn typed(host: &HostAddr) -> String {
+    let mut words = vec!["ssh".to_owned(), "-v".to_owned()];
+    words.extend(host.ssh_options().iter().map(|word| word.to_string_lossy().into_owned()));
+    words.push(host.address.clone());
+    shlex::try_join(words.iter().map(String::as_str)).unwrap_or_default()
+}
+
+/// What to do about a login that is refused.
+fn let_me_in(line: &str, host: &HostAddr) -> String {
+    if line.contains(NO_LOGIN[1]) {
+        return "Name one key for it in ssh_config: IdentityFile with IdentitiesOnly yes.".to_owned();
+    }
+    // a jump host refuses in its own name
+    let login = line.split_once(": ").map_or("", |(login, _)| login);
+    let here = login.rsplit('@').next() == Some(host.address.as_str());
+    let port = host.port.filter(|_| here).map(|port| format!("-p {port} ")).unwrap_or_default();
+    format!("Load a key that it accepts (ssh-add FILE), or add yours there: ssh-copy-id {port}{login}")
+}
+
+/// What ssh says of a host's key, without the frame of its great warning, and what to do.
+fn host_key(lines: &[&str]) -> String {
+    let bare = lines.iter().map(|line| line.trim_matches(|c: char| c == '@' || c.is_whitespace()));
+    // some builds of ssh add a command, which ends before the new key is there
+    let bare =
+        bare.filter(|line| !line.is_empty() && !line.starts_with("remove with") && !line.starts_with("ssh-keygen"));
+    let text = bare.collect::<Vec<_>>().join("\n");
+    let between = |before: &str, after: &str| {
+        lines.iter().find_map(|line| Some(line.split_once(before)?.1.split_once(after)?.0.to_owned()))
+    };
+    let compare = "Compare the fingerprint with the host's own, then";
+    if let Some(host) = between("host key is known for ", " ") {
+        let why = "refloat always checks host keys, whatever ssh_config says.";
+        let add = format!("add the key to the file that `UserKnownHostsFile` names: {}", scan(&host));
+        return format!("{text}\n{why} {compare} {add}");
+    }
+    let old = between("Host key for ", " has changed").zip(between(" key in ", ":"));
+    old.map_or_else(
+        || text.clone(),
+        |(host, file)| {
+            format!(
+                "{text}\nIf the host was reinstalled: {} replace the old key: ssh-keygen -R '{host}' -f {file}; {}",
+                compare.to_lowercase(),
+                scan(&host)
+            )
+        },
     )
 }
 
-/// Reads the text of a failed connection.
-pub(super) fn interpret(text: &str) -> (LinkError, Retry) {
-    let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
-    let has = |words: &[&str]| lines.iter().any(|line| words.iter().any(|word| line.contains(word)));
-    let last = |words: &[&str]| {
-        let found = lines.iter().rev().find(|line| words.iter().any(|word| line.contains(word)));
-        (*found.or(lines.last()).unwrap_or(&"ssh ended without a message")).to_owned()
-    };
-    if has(&["Host key verification failed", "REMOTE HOST IDENTIFICATION HAS CHANGED", "host key is known for"]) {
-        let unknown = lines.iter().find_map(|line| {
-            let (_, rest) = line.split_once("host key is known for ")?;
-            Some(rest.split(' ').next().unwrap_or(rest).to_owned())
-        });
-        let text = plainly(&lines);
-        let text = unknown.map_or_else(|| text.clone(), |host| format!("{text}\n{}", add_the_key(&host)));
-        return (LinkError::HostKey { text }, Retry::No);
-    }
-    let auth = ["Permission denied (", "Too many authentication failures", "no such identity"];
-    if has(&auth[..2]) {
-        return (LinkError::Auth { reason: last(&auth) }, Retry::No);
-    }
-    let refused = ["Connection refused"];
-    if has(&refused) {
-        return (LinkError::Unreachable { reason: last(&refused) }, Retry::Refused);
-    }
-    let busy = ["kex_exchange_identification", "banner exchange: Connection", "ssh_exchange_identification"];
-    let invalid = has(&["invalid format", "Invalid SSH identification string"]);
-    if has(&busy) && !invalid && !has(&["timed out"]) {
-        return (LinkError::Unreachable { reason: last(&busy) }, Retry::Busy);
-    }
-    let network = [
-        "Could not resolve hostname",
-        "timed out",
-        "No route to host",
-        "Network is unreachable",
-        "Connection reset",
-        "Connection closed",
-        "not responding",
-    ];
-    if has(&network) {
-        return (LinkError::Unreachable { reason: last(&network) }, Retry::No);
-    }
-    // the last line may only say that the ones before it decide
-    let reason = if lines.len() < 2 { last(&[]) } else { lines[lines.len().saturating_sub(SAID)..].join("\n") };
-    (LinkError::Unreachable { reason }, Retry::No)
+/// The command that adds the key of a host, which is written as in `known_hosts`.
+fn scan(host: &str) -> String {
+    let at = host.strip_prefix('[').and_then(|host| host.split_once("]:"));
+    let host = at.map_or_else(|| host.to_owned(), |(host, port)| format!("-p {port} {host}"));
+    format!("ssh-keyscan {host} >>~/.ssh/known_hosts")
 }
 
 #[cfg(test)]
@@ -128,19 +183,21 @@ mod tests {
                 Retry::No,
             ),
         ];
+        let (name, address) = ("db".to_owned(), "127.0.0.1".to_owned());
+        let host = HostAddr { name, address, user: None, port: None, connect: crate::transport::Connect::default() };
         for (kind, text, again) in cases {
-            let (error, found) = interpret(text);
+            let (error, found) = interpret(text, &host);
             assert!(error.to_string().starts_with(kind), "{text}: {error}");
             assert_eq!(found, again, "{text}");
         }
-        let (LinkError::HostKey { text }, _) = interpret(cases[11].1) else { panic!("a host key") };
+        let (LinkError::HostKey { text }, _) = interpret(cases[11].1, &host) else { panic!("a host key") };
         assert!(text.contains("/tmp/known:1"));
         let config =
             "/etc/c: line 2: Bad configuration option: bogus\r\n/etc/c: terminating, 1 bad configuration options\r\n";
-        let (error, again) = interpret(config);
+        let (error, again) = interpret(config, &host);
         assert_eq!(again, Retry::No);
         let said = error.to_string();
         assert!(said.contains("line 2: Bad configuration option: bogus") && said.contains("terminating"), "{said}");
-        assert_eq!(interpret("").0.to_string(), "unreachable: ssh ended without a message");
+        assert_eq!(interpret("", &host).0.to_string(), "unreachable: ssh ended without a message");
     }
 }

@@ -77,32 +77,138 @@ async fn whole(sessions: u32) {
     assert!(!left.iter().any(|name| name.to_string_lossy().starts_with("refloat-")), "{left:?}");
 }
 
+/// Each failure has ssh's words and the command that mends it.
 #[tokio::test]
-async fn what_is_not_ours_to_trust_is_refused() {
+async fn a_failure_says_how_to_mend_it() {
     if !tier("sshd", available()) {
         return;
     }
     let sshd = Sshd::start("");
     let (transport, _) = transport(&sshd);
     let connect = async |host: &HostAddr| transport.connect(host).await.err().expect("refused");
+    let says = |error: &LinkError, words: &[&str]| {
+        let text = error.to_string();
+        assert!(words.iter().all(|word| text.contains(word)), "{words:?}: {text}");
+    };
+    let port = sshd.port;
     std::fs::write(sshd.path("nothing"), "").expect("a file");
     sshd.client("", "client", "nothing");
     let unknown = connect(&sshd.host()).await;
-    assert!(matches!(&unknown, LinkError::HostKey { text } if text.contains("ED25519")), "{unknown:?}");
+    assert!(matches!(unknown, LinkError::HostKey { .. }), "{unknown:?}");
+    says(&unknown, &["ED25519", &format!("ssh-keyscan -p {port} 127.0.0.1 >>")]);
     let stranger = std::fs::read_to_string(sshd.path("stranger.pub")).expect("a key");
-    std::fs::write(sshd.path("wrong"), format!("[127.0.0.1]:{} {stranger}", sshd.port)).expect("a file");
+    std::fs::write(sshd.path("wrong"), format!("[127.0.0.1]:{port} {stranger}")).expect("a file");
     sshd.client("", "client", "wrong");
     let wrong = connect(&sshd.host()).await;
-    assert!(matches!(&wrong, LinkError::HostKey { text } if text.contains("wrong:1")), "{wrong:?}");
+    assert!(matches!(wrong, LinkError::HostKey { .. }), "{wrong:?}");
+    let known = sshd.path("wrong").display().to_string();
+    says(&wrong, &["wrong:1", &format!("ssh-keygen -R '[127.0.0.1]:{port}' -f {known}"), "ssh-keyscan"]);
+    // and these commands do mend it
+    let mended = format!(
+        "ssh-keygen -R '[127.0.0.1]:{port}' -f {known} && ssh-keyscan -t ed25519 -p {port} 127.0.0.1 >>{known}"
+    );
+    assert!(Command::new("sh").args(["-c", &mended]).stderr(Stdio::null()).status().expect("sh").success());
+    assert!(transport.connect(&sshd.host()).await.is_ok());
     sshd.client("", "stranger", "known");
-    let auth = connect(&sshd.host()).await;
-    assert!(matches!(&auth, LinkError::Auth { reason } if reason.contains("publickey")), "{auth:?}");
+    let auth = connect(&HostAddr { user: Some("root".to_owned()), ..sshd.host() }).await;
+    assert!(matches!(auth, LinkError::Auth { .. }), "{auth:?}");
+    says(&auth, &["publickey", "ssh-add", &format!("ssh-copy-id -p {port} root@127.0.0.1")]);
     let begun = Instant::now();
     let refused = connect(&HostAddr { port: Some(1), ..sshd.host() }).await;
-    assert!(matches!(&refused, LinkError::Unreachable { reason } if reason.contains("refused")), "{refused:?}");
+    says(&refused, &["unreachable: connect to host 127.0.0.1 port 1: Connection refused", "systemctl start sshd"]);
     assert!(begun.elapsed() < Duration::from_secs(10));
     let nowhere = connect(&HostAddr { address: "nowhere.invalid".to_owned(), ..sshd.host() }).await;
-    assert!(matches!(&nowhere, LinkError::Unreachable { .. }), "{nowhere:?}");
+    says(&nowhere, &["unreachable: Could not resolve hostname nowhere.invalid", "Set `address` for web1"]);
+}
+
+/// What ssh_config says of a host counts: whom it includes and matches, through whom it leads, and how it logs in.
+#[tokio::test]
+async fn ssh_config_says_how_a_host_is_reached() {
+    if !tier("sshd", available()) {
+        return;
+    }
+    let jump = Sshd::start("LogLevel VERBOSE");
+    let ca = jump.path("stranger.pub");
+    let sshd = Sshd::start(&format!("TrustedUserCAKeys {}", ca.display()));
+    let (transport, _) = transport(&sshd);
+    let text = |file: &Path| std::fs::read_to_string(file).expect("a file");
+    std::fs::write(sshd.path("both"), text(&sshd.path("known")) + &text(&jump.path("known"))).expect("a file");
+    let jump_key = jump.path("client");
+    let (port, config) = (sshd.port, sshd.path("ssh_config"));
+    let through = format!("Host jump\nHostName 127.0.0.1\nPort {}\nIdentityFile {}\n", jump.port, jump_key.display());
+    let inside = format!("Host inside\nHostName 127.0.0.1\nPort {port}\n");
+    let command = format!("ProxyCommand ssh -F {} -W %h:%p jump", config.display());
+    std::fs::write(sshd.path("more"), format!("Match host inside\nHostName 127.0.0.1\nPort {port}\n")).expect("a file");
+    let include = format!("Include {}\n", sshd.path("more").display());
+    let signed = Command::new("ssh-keygen")
+        .args(["-q", "-s", jump.path("stranger").to_str().expect("UTF-8"), "-I", "ops", "-n", "root"])
+        .arg(sshd.path("stranger.pub"))
+        .status();
+    assert!(signed.expect("ssh-keygen").success());
+    let host = HostAddr { address: "inside".to_owned(), port: None, user: Some("root".to_owned()), ..sshd.host() };
+    for (what, hosts, key, jumps) in [
+        ("Include and Match", &include, "client", false),
+        ("ProxyJump", &format!("{through}{inside}ProxyJump jump\n"), "client", true),
+        ("ProxyCommand", &format!("{through}{inside}{command}\n"), "client", true),
+        ("a certificate", &inside, "stranger", false),
+    ] {
+        let before = text(&jump.path("sshd.log")).matches("Accepted publickey").count();
+        sshd.client(&format!("{hosts}Host *"), key, "both");
+        let link = transport.connect(&host).await.unwrap_or_else(|error| panic!("{what}: {error}"));
+        assert_eq!(link.ask(&Ask::script("exit 4")).await.expect("an answer").exit, 4, "{what}");
+        let after = text(&jump.path("sshd.log")).matches("Accepted publickey").count();
+        assert_eq!(after - before, usize::from(jumps), "{what}");
+        link.finish(Claims::Remove).await;
+    }
+    // the inventory's own key and options, as Ansible's inventories have them
+    sshd.client(&format!("{through}{inside}Host *"), "no-key", "both");
+    assert!(matches!(transport.connect(&host).await, Err(LinkError::Auth { .. })));
+    let mut own = host.clone();
+    own.connect.identity = Some(sshd.path("client"));
+    own.connect.ssh_options = ["-tt", "-o", "ProxyJump=jump", "-o", "ControlMaster=auto"].map(str::to_owned).into();
+    let before = text(&jump.path("sshd.log")).matches("Accepted publickey").count();
+    let link = transport.connect(&own).await.expect("a link");
+    assert_eq!(link.ask(&Ask::script("exit 4")).await.expect("an answer").exit, 4);
+    assert_eq!(text(&jump.path("sshd.log")).matches("Accepted publickey").count(), before + 1);
+    link.finish(Claims::Remove).await;
+    // what the jump host says is told, and ends it at once
+    sshd.client(&format!("{through}{inside}ProxyJump jump\nHost *"), "client", "both");
+    let gone = transport.connect(&HostAddr { port: Some(1), ..host.clone() }).await.err().expect("refused").to_string();
+    assert!(gone.contains("the jump host cannot connect to inside: Connection refused"), "{gone}");
+    sshd.client(&format!("{through}{inside}ProxyJump jump\nHost *"), "client", "known");
+    let strange = transport.connect(&host).await.err().expect("refused").to_string();
+    assert!(strange.contains("Host key verification failed"), "{strange}");
+    sshd.client(&format!("{inside}ProxyCommand no-such-program %h\nHost *"), "client", "known");
+    let missing = transport.connect(&host).await.err().expect("refused").to_string();
+    assert!(missing.contains("no-such-program"), "{missing}");
+}
+
+/// A jump host lets only so many begin at a time, and drops others at random.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn fifty_hosts_behind_one_jump_host_all_connect() {
+    if !tier("sshd", available()) {
+        return;
+    }
+    let (jump, sshd) = (Sshd::start("LogLevel VERBOSE"), Sshd::start("MaxStartups 100"));
+    let text = |file: &Path| std::fs::read_to_string(file).expect("a file");
+    std::fs::write(sshd.path("both"), text(&sshd.path("known")) + &text(&jump.path("known"))).expect("a file");
+    let through = format!(
+        "Host jump\nHostName 127.0.0.1\nPort {}\nIdentityFile {}\n\
+         Host node-*\nHostName 127.0.0.1\nPort {}\nProxyJump jump\nHost *",
+        jump.port,
+        jump.path("client").display(),
+        sshd.port
+    );
+    sshd.client(&through, "client", "both");
+    let (transport, _) = transport(&sshd);
+    let hosts: Vec<_> = (1..=50)
+        .map(|n| HostAddr { name: format!("node-{n}"), address: format!("node-{n}"), port: None, ..sshd.host() })
+        .collect();
+    let links = futures_util::future::join_all(hosts.iter().map(|host| transport.connect(host))).await;
+    let failed: Vec<String> = links.iter().filter_map(|link| Some(link.as_ref().err()?.to_string())).collect();
+    assert_eq!(failed, Vec::<String>::new());
+    assert_eq!(text(&jump.path("sshd.log")).matches("Accepted publickey").count(), 50);
+    futures_util::future::join_all(links.iter().flatten().map(|link| link.finish(Claims::Keep))).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -73,12 +73,15 @@ fn settings(host: &Host, ssh_config: Option<String>) -> Map<String, Json> {
     let connect = &host.connect;
     // as one string, which is split into the same words again
     let command = shlex::try_join(connect.command.iter().map(String::as_str)).unwrap_or_default();
+    let options = shlex::try_join(connect.ssh_options.iter().map(String::as_str)).unwrap_or_default();
     given([
         ("via", (connect.via != Via::Ssh).then(|| json!(connect.via))),
         ("command", (!command.is_empty()).then(|| json!(command))),
         ("user", host.user.as_ref().map(|user| json!(user))),
         ("port", host.port.map(|port| json!(port))),
         ("ssh_config", ssh_config.map(Json::from)),
+        ("identity", connect.identity.as_ref().map(|file| json!(file))),
+        ("ssh_options", (!options.is_empty()).then(|| json!(options))),
         ("service_manager", connect.service_manager.as_ref().map(|manager| json!(manager))),
         ("path", connect.path.as_ref().map(|path| json!(path))),
         ("shell", connect.shell.as_ref().map(|shell| json!(shell))),

@@ -34,7 +34,8 @@ impl Ssh {
             let config = host.connect.ssh_config.clone();
             let port = host.port.iter().flat_map(|port| ["-p".to_owned(), port.to_string()]);
             let user = host.user.iter().flat_map(|user| ["-l".to_owned(), user.clone()]);
-            let to: Vec<String> = port.chain(user).chain(["--".to_owned(), host.address.clone()]).collect();
+            let options = port.chain(user).chain(host.connect.ssh_options.clone());
+            let to: Vec<String> = options.chain(["--".to_owned(), host.address.clone()]).collect();
             if !this.learn(config.as_deref(), &to)? {
                 this.unknown.push(host.name.to_string());
             }
