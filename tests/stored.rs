@@ -87,7 +87,7 @@ fn what_an_earlier_version_has_stored_is_reported_and_goes_on() {
         // a pinned plan, and what is kept on hosts for an undo
         fs::create_dir_all(FOLDER).expect("a folder");
         fs::write(FILE, "new\n").expect("a file");
-        stored.refloat(&["undo", &stored.run("stored/changes"), "--yes"]).is(0, "undone on ");
+        stored.refloat(&["undo", &stored.run("stored/changes"), "--yes"]).is(0, "put back on ");
         assert_eq!(fs::read_to_string(FILE).expect("a file"), "old\n");
         assert_eq!(stored.said_on("c", "marks"), "done\nundone\n");
         stored.refloat(&["run", "--plan", "plan.json", "--yes"]).is(0, "every step is done");

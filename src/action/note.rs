@@ -38,7 +38,7 @@ impl ControllerAction for Note {
     }
 
     fn describe(&self) -> Description {
-        Description::with("adds this note to the timeline", self.0.source())
+        Description::with("puts this into the timeline", self.0.source())
     }
 
     fn render(&self, scope: &dyn Scope) -> Result<ControllerOutcome, EvalError> {

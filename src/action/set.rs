@@ -60,7 +60,7 @@ impl ControllerAction for Set {
 
     fn describe(&self) -> Description {
         let names: Vec<String> = self.0.keys().map(|name| format!("`{name}`")).collect();
-        Description::new(format!("computes {} for later steps", names.join(", ")))
+        Description::new(format!("works out {}, for later steps", names.join(", ")))
     }
 
     fn render(&self, scope: &dyn Scope) -> Result<ControllerOutcome, EvalError> {

@@ -113,6 +113,9 @@ pub enum EventKind {
         host: Option<String>,
         verdict: GuardVerdict,
         seen: Redacted,
+        /// Where `seen` is only `true`: the values that make it so.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        values: Option<Redacted>,
         message: Option<Redacted>,
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         silent: Vec<String>,

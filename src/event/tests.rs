@@ -490,6 +490,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
                 sends: None,
             },
             12 => EventKind::GuardJudged {
+                values: None,
                 step: name,
                 guard: one,
                 host: unit.about,

@@ -88,6 +88,10 @@ impl Run {
             // once for the judgement, though what was seen may be many events
             let mut silent = judgement.silent.clone();
             for seen in decisive(judgement) {
+                let (said, values) = match &seen.what {
+                    guard::What::True(values) => (redact("true"), Some(redact(values))),
+                    other => (redact(&other.to_string()), None),
+                };
                 events.push(EventKind::GuardJudged {
                     step: step.to_owned(),
                     guard: redact(&judgement.guard),
@@ -97,7 +101,8 @@ impl Run {
                         Truth::Fails => GuardVerdict::Fails,
                         Truth::Unknown => GuardVerdict::Unknown,
                     },
-                    seen: redact(&seen.what.to_string()),
+                    seen: said,
+                    values,
                     message: judgement.message.as_deref().filter(|_| seen.speaks()).map(redact),
                     silent: std::mem::take(&mut silent),
                     reads: self.log.redactor().redact_json(seen.reads.clone()),

@@ -70,7 +70,7 @@ impl Expects {
         match self {
             Self::Consent(text) => text.clone(),
             Self::Answer { limits, default: None } => limits.in_words(),
-            Self::Answer { limits, default: Some(default) } => format!("{}; default {default}", limits.in_words()),
+            Self::Answer { limits, default: Some(default) } => format!("{}; by default {default}", limits.in_words()),
             Self::Deed => Self::DONE.to_owned(),
             Self::Way { skip: true } => format!("{}, {} or {}", Self::GO, Self::SKIP, Self::STOP),
             Self::Way { skip: false } => format!("{} or {}", Self::GO, Self::STOP),

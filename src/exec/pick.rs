@@ -119,7 +119,7 @@ fn rank(
     let shown: Vec<String> = values.iter().map(|value| value.to_json().to_string()).collect();
     why.push(format!("{host} has {}", shown.join(", ")));
     if ties > 0 {
-        why.push(format!("{ties} more are equal; took the first in the inventory"));
+        why.push(format!("{ties} more are equal, the first in the inventory is taken"));
     }
     Ok((vec![host], why))
 }

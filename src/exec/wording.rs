@@ -1,4 +1,4 @@
-//! Questions as earlier versions worded them. A process that takes a run over finds an answer by its question, so whoever
+//! Questions as other versions word them. A process that takes a run over finds an answer by its question, so whoever
 //! rewords a question adds a row here: then a run that was interrupted before an update keeps its answers.
 
 use std::sync::LazyLock;
@@ -7,7 +7,7 @@ use regex::Regex;
 
 use crate::base::secret::Redacted;
 
-/// What earlier versions wrote, as patterns, and what stands there now. They are replaced one after the other.
+/// Two wordings of the same, the first as a pattern. They are replaced one after the other, in both questions.
 const REWORDED: &[(&str, &str)] = &[
     ("Shall this be done", "Run this step"),
     ("It cannot be left out: ", "It cannot be skipped: "),

@@ -38,9 +38,11 @@ pub fn describe<'a>(book: &'a Runbook, targets: &mut dyn TargetResolver<'a>) -> 
         owner: book.owner.clone(),
         risk: book.risk.value.word(),
         risk_words: match book.risk.value {
-            Risk::ReadOnly => "it changes nothing",
-            Risk::Reversible => "its changes can be undone",
-            Risk::Destructive => "some of its changes cannot be undone; it only runs after you confirm this exact plan",
+            Risk::ReadOnly => "it only looks",
+            Risk::Reversible => "what it changes can be changed back",
+            Risk::Destructive => {
+                "what it changes cannot all be changed back; it never runs unless a person agrees to this very plan"
+            }
         },
         locks: book.lock.iter().map(|lock| lock.source().value.clone()).collect(),
         hosts,
@@ -67,13 +69,13 @@ fn value(param: &Param, targets: &dyn TargetResolver<'_>) -> String {
     let of = param.of.as_ref().map(|of| format!(" of {}", of.words())).unwrap_or_default();
     let bound = |word: &str, bound: Option<f64>| bound.map(|n| format!(", {word} {n}")).unwrap_or_default();
     let default = match (&param.default, default_hosts(param).filter(|_| limits.kind.is_target())) {
-        (_, Some(hosts)) => format!("default {}", targets.whom(&hosts)),
-        (Some(tree), None) => format!("default `{}`", as_typed(&Value::as_written(tree))),
-        (None, None) if limits.optional => "optional".to_owned(),
-        (None, None) => "required".to_owned(),
+        (_, Some(hosts)) => format!("{}, unless others are given", targets.whom(&hosts)),
+        (Some(tree), None) => format!("`{}`, unless another is given", as_typed(&Value::as_written(tree))),
+        (None, None) if limits.optional => "need not be given".to_owned(),
+        (None, None) => "must be given".to_owned(),
     };
-    let env = param.env.as_ref().map(|env| format!(", or set {env}")).unwrap_or_default();
-    let from = param.from.as_ref().map_or("", |_| ", or read from its `from`");
+    let env = param.env.as_ref().map(|env| format!(", also by the variable {env}")).unwrap_or_default();
+    let from = param.from.as_ref().map_or("", |_| ", else taken from where the runbook says");
     let about = param.description.as_ref().map(|about| format!(". {}", about.trim())).unwrap_or_default();
     let example = param.example.as_ref().map(|example| format!(". For example `{example}`")).unwrap_or_default();
     let (min, max) = (bound("at least", limits.min), bound("at most", limits.max));

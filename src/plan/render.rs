@@ -97,7 +97,7 @@ pub(super) fn what(step: &Step, host: Option<&str>, world: &World) -> Result<Str
         Body::Gather(probes) => format!("reads {}", probes.keys().cloned().collect::<Vec<_>>().join(", ")),
         Body::Pick(picks) => {
             let names: Vec<&str> = picks.iter().map(|pick| pick.name.value.as_str()).collect();
-            format!("picks {}", names.join(", "))
+            format!("chooses {}", names.join(", "))
         }
         Body::Judge(_, guards) => format!("{} guard{}", guards.len(), if guards.len() == 1 { "" } else { "s" }),
         Body::Wait(wait) => {

@@ -125,7 +125,8 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
             Words::new(Mark::from(forecast), &unit_step(unit), unit.about.as_deref().unwrap_or(""), text)
                 .with_text(&more)
         }
-        EventKind::GuardJudged { step, host, verdict, seen, message, .. } => {
+        EventKind::GuardJudged { step, host, verdict, seen, values, message, .. } => {
+            let seen = values.as_ref().unwrap_or(seen);
             let message = message.as_ref().filter(|_| *verdict != GuardVerdict::Holds);
             let said = message.into_iter().chain([seen]).flat_map(|text| lines(text.as_str()));
             // older versions wrote `true` of what holds

@@ -15,7 +15,8 @@ impl Evidence {
     pub(super) fn event(&mut self, event: &Event) {
         if let EventKind::LogMatched { host, line, .. } = &event.kind {
             self.logs.push(format!("{host}: {line}"));
-        } else if let EventKind::GuardJudged { step, guard, host, verdict, seen, .. } = &event.kind {
+        } else if let EventKind::GuardJudged { step, guard, host, verdict, seen, values, .. } = &event.kind {
+            let seen = values.as_ref().unwrap_or(seen);
             let key = (step.clone(), guard.as_str().to_owned(), host.clone());
             // Moved to the end: the last ones asked prove most.
             self.guards.shift_remove(&key);

@@ -137,6 +137,7 @@ fn end_run(verdict: Verdict, reason: &str, at: Option<&str>, next: &[&str]) -> E
 /// Up to the middle of `recover/stop`: one host is done, one has no outcome, one failed.
 fn half() -> Vec<EventKind> {
     let guard = |host: &str, verdict, seen: &str| EventKind::GuardJudged {
+        values: None,
         step: "no-leader".into(),
         guard: text("eq result.body \"\""),
         host: Some(host.into()),

@@ -268,9 +268,9 @@ impl Chain<'_> {
             return None;
         };
         let word = match verdict {
-            GuardVerdict::Holds => "held",
-            GuardVerdict::Fails => "did not hold",
-            GuardVerdict::Unknown => "could not tell",
+            GuardVerdict::Holds => "it held",
+            GuardVerdict::Fails => "it did not hold",
+            GuardVerdict::Unknown => "it could not be decided",
         };
         let (of, place) = host.as_ref().map(|of| (format!(" ({of})"), format!(" on {of}"))).unwrap_or_default();
         let message = message.as_ref().map(|message| format!("\n{message}")).unwrap_or_default();
@@ -334,10 +334,10 @@ impl Chain<'_> {
         // of `pluck targets.web "vars.x"` the list is what was chosen
         let path = path.strip_prefix("pluck ").and_then(|rest| rest.split(' ').next()).unwrap_or(path);
         let what = match path.split('.').collect::<Vec<_>>().as_slice() {
-            ["params", name, ..] => format!("{name} is a param, set for the run or by default"),
+            ["params", name, ..] => format!("{name} is a param: given for the run, or its default"),
             ["vars", name, ..] => {
                 let of = host.map(|host| format!(" of {host}")).unwrap_or_default();
-                format!("{name}{of} is a var, from the inventory or by default")
+                format!("{name}{of} is a var: by the inventory, or its default")
             }
             ["outputs" | "outcomes", id, rest @ ..] => return self.made(id, rest.first().copied(), host, depth),
             ["targets", name, ..] => {
@@ -375,7 +375,7 @@ fn found(unit: &UnitState) -> Vec<Because> {
     let Some(end) = &unit.end else { return Vec::new() };
     let given = end.outputs.as_value().as_object().into_iter().flatten().map(|(name, value)| {
         let by = unit.start.asks.get(name).map(|asked| format!(", by {asked}")).unwrap_or_default();
-        Because::new(end.at, format!("output {name} = {}{by}", shown(value)))
+        Because::new(end.at, format!("it gave {name} = {}{by}", shown(value)))
     });
     given.collect()
 }

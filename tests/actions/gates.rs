@@ -131,7 +131,7 @@ fn a_person_decides_what_a_failure_does() {
     assert!(!bench.out("x").exists(), "{}", ran.shown);
     let asked = ran.events("asked").last().expect("a question");
     assert_eq!(asked["step"], "both/bad");
-    assert_eq!(asked["expects"], "one of undo, stop, continue; default stop");
+    assert_eq!(asked["expects"], "one of undo, stop, continue; by default stop");
 
     let ran = bench.answered(steps, "continue");
     ran.failed("every step was tried, and one failed");

@@ -38,13 +38,13 @@ fn a_reader_sees_whom_it_touches_what_it_asks_and_what_can_be_undone() {
     for line in [
         "Move the `web` *away*",
         "test/shown, owned by nobody",
-        "Risk destructive: some of its changes cannot be undone;",
+        "Risk destructive: what it changes cannot all be changed back;",
         "  One thing after the other.",
         "  May change the hosts of left.",
         "  Cannot be undone: work/call.",
         "  - left: pair without gone",
-        "  - gone: hosts of pair, at least 1; required. Who is gone",
-        "  - size: one of 1, 3; default `3`",
+        "  - gone: hosts of pair, at least 1; must be given. Who is gone",
+        "  - size: one of 1, 3; `3`, unless another is given",
         "  - sure: type `gone` to confirm",
         "  When work fails, this is undone, newest first: work/make.",
         "  1. [look]",
@@ -55,7 +55,7 @@ fn a_reader_sees_whom_it_touches_what_it_asks_and_what_can_be_undone() {
         "       Runs this in a shell:",
         "           echo one",
         "           echo {{params.size}}",
-        "       Cannot be undone.",
+        "       It cannot be undone.",
     ] {
         assert!(shown.lines().any(|shown| shown.starts_with(line)), "{line}\n{shown}");
     }

@@ -82,7 +82,7 @@ fn guards_choices_people_and_skips_are_explained() {
     let json: serde_json::Value = serde_json::from_str(&desk.ends(0, "why see@a-1 --output json").out).expect("JSON");
     assert_eq!(json["chains"][0]["because"][0]["what"], "what was done: reads size");
     let text = json.to_string();
-    assert!(text.contains("output size = 1, by command echo a-1 | tail -c 2"), "{text}");
+    assert!(text.contains("it gave size = 1, by command echo a-1 | tail -c 2"), "{text}");
 }
 
 #[test]

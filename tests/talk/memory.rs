@@ -119,6 +119,6 @@ fn a_run_is_undone_on_a_disk_that_is_full_since() {
         Desk::with("\n  - { id: change, hosts: a, run: touch OUT/changed, undo: [ { run: rm OUT/changed } ] }\n");
     let script = "refloat book.yaml && ls out && full && \"$program\" undo $(latest) --yes";
     let Some(said) = on_small_disks(&desk, 0, "", script) else { return };
-    said.is(0, "change undone on a");
+    said.is(0, "change put back on a");
     assert!(said.out.contains("changed\n") && !desk.out("changed"), "{said:?}");
 }

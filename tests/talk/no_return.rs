@@ -38,7 +38,7 @@ fn past_it_nothing_is_undone_by_a_failure_nor_by_a_person() {
     said.is(5, FOUND);
     said.is(5, "a/peers does not exist");
     said.is(5, "EITHER continue");
-    assert!(!said.out.contains("undone on a"), "{said:?}");
+    assert!(!said.out.contains("put back on a"), "{said:?}");
     untouched(&desk);
     assert_eq!(desk.status(), "needs attention");
     // what was found stays true, whatever is there now

@@ -100,7 +100,7 @@ fn a_run_that_ended_well_is_put_back_newest_first_after_a_person_agreed() {
     desk.refloat(&["undo", &id, "--confirm", "undo@00000000"]).is(4, "but this run has plan");
 
     let mut undo = Terminal::start(&mut desk.command(&["undo", &id, "--reason", "too slow"]));
-    undo.shows("This is undone, newest first:");
+    undo.shows("This is put back, the newest first:");
     undo.shows("each on a: echo no y >> ");
     undo.shows("shift on a: ");
     undo.shows("conf on a: ");
@@ -378,6 +378,6 @@ fn of_a_step_that_changed_nothing_nothing_is_undone() {
 ",
     );
     let said = desk.refloat(&["run", "book.yaml", "-i", "inventory.yaml"]);
-    said.is(1, "folder undone on a");
+    said.is(1, "folder put back on a");
     assert!(!desk.out("restarted") && !desk.out("conf"), "{said:?}");
 }

@@ -93,7 +93,11 @@ fn plain(that: &[Expr], fleet: &dyn Fleet, host: Option<&str>, found: Option<&Fo
         .collect();
     if seen.is_empty() {
         let values = || that.iter().map(|expression| expression.values(&*scope)).collect::<Vec<_>>().join("; ");
-        seen.push(Seen::new(host, found.map_or_else(values, |found| found.seen.clone()), Truth::Holds));
+        seen.push(Seen::new(
+            host,
+            found.map_or_else(|| What::True(values()), |found| found.seen.clone().into()),
+            Truth::Holds,
+        ));
     }
     seen
 }

@@ -25,6 +25,8 @@ pub enum Truth {
 pub enum What {
     /// A sentence that says all.
     Said(String),
+    /// Expressions are true, with these values.
+    True(String),
     /// Something else than what was expected.
     Unmet {
         /// `a leader`.
@@ -61,7 +63,7 @@ impl From<&str> for What {
 impl fmt::Display for What {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Said(text) => f.write_str(text),
+            Self::Said(text) | Self::True(text) => f.write_str(text),
             Self::Unmet { expected, found, because } => {
                 write!(f, "{}{}", unmet(expected, found), behind(because))
             }

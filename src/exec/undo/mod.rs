@@ -102,11 +102,12 @@ impl Run {
             let mut told = Vec::new();
             if !backs.is_empty() {
                 let (steps, hosts) = named(&backs);
-                told.push(format!("{steps} undone on {hosts}"));
+                let whole = if kept.is_empty() { ": it is as it was before" } else { "" };
+                told.push(format!("{steps} put back on {hosts}{whole}"));
             }
             if !kept.is_empty() {
                 let (steps, hosts) = named(&kept);
-                told.push(format!("{steps} on {hosts} not undone (`undo: none`)"));
+                told.push(format!("what {steps} did on {hosts} stands: `undo: none` says so"));
             }
             return Ok(told.into_iter().fold(stop, Stop::next));
         }

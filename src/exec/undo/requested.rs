@@ -190,7 +190,7 @@ impl Run {
     }
 
     fn may_it_be_undone(&self, at: &Place, state: &RunState, backs: &[Back<'_>], left: &Left) -> Question {
-        let mut lines = vec!["This is undone, newest first:".to_owned()];
+        let mut lines = vec!["This is put back, the newest first:".to_owned()];
         let mut stays = Vec::new();
         for back in backs {
             let at = &self.place_of(at, back.step, back.item);
