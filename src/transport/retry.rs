@@ -44,7 +44,7 @@ pub(super) fn pause(again: Retry, attempt: u32, random: u16) -> Option<Duration>
 }
 
 /// A random number for the jitter.
-fn random() -> u16 {
+pub(super) fn random() -> u16 {
     u16::from_str_radix(&ids::nonce()[..4], 16).unwrap_or(0)
 }
 
