@@ -119,8 +119,8 @@ pub fn sentence<'a>(seen: impl IntoIterator<Item = &'a Seen>) -> String {
     }
     let said = all.into_iter().flat_map(|(expected, found)| {
         let told = found.into_iter().map(|(what, on)| match (what, on.into_iter().collect::<Vec<_>>().join(", ")) {
-            (What::Said(text), on) if on.is_empty() => text.clone(),
-            (What::Said(text), on) => format!("{on}: {text}"),
+            (What::Said(text) | What::True(text), on) if on.is_empty() => text.clone(),
+            (What::Said(text) | What::True(text), on) => format!("{on}: {text}"),
             (What::Unmet { found, because, .. }, on) => {
                 let on = if on.is_empty() { on } else { format!(" on {on}") };
                 format!("{found}{on}{}", behind(because))
