@@ -49,7 +49,7 @@ pub fn absolute<'a>(paths: impl IntoIterator<Item = &'a Text<Plain>>, diags: &Di
 pub fn owners<'a>(names: impl IntoIterator<Item = &'a Text<Plain>>, diags: &Diagnostics) {
     for name in names {
         let Sp { value, span } = name.source();
-        if name.is_literal() && !crate::transport::is_user(value) {
+        if name.is_literal() && !crate::base::privilege::is_user(value) {
             let message = format!("`{value}` is not the name of a user or group");
             diags.push(Diagnostic::error("wrong-value", *span, message));
         }

@@ -13,6 +13,7 @@ pub mod exit;
 pub mod ids;
 pub mod nearest;
 pub mod permit;
+pub mod privilege;
 pub mod process;
 pub mod secret;
 pub mod span;

@@ -1,14 +1,41 @@
 //! The only place that starts processes on this machine. Programs are argument vectors, never shell text; standard
 //! streams are always set, so that a child never reads the operator's terminal by accident.
 
+use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::process::Stdio;
+use std::sync::{Mutex, PoisonError};
+
+use serde::{Deserialize, Serialize};
+
+/// The names of all [`SecretVariable`]s so far. Like the environment, they belong to the whole process.
+static WITHHELD: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+
+/// The name of an environment variable with a password. Once it is named, no child process inherits it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "String")]
+pub struct SecretVariable(String);
+
+impl SecretVariable {
+    /// The name.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.0
+    }
+}
+
+impl From<String> for SecretVariable {
+    fn from(name: String) -> Self {
+        WITHHELD.lock().unwrap_or_else(PoisonError::into_inner).insert(name.clone());
+        Self(name)
+    }
+}
 
 /// A program to be started with pipes, that dies with us: for what we talk to while it runs.
 #[must_use]
 pub fn piped(program: impl AsRef<OsStr>) -> tokio::process::Command {
-    let mut command = tokio::process::Command::new(program);
-    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
+    let mut command = tokio::process::Command::from(blocking(program));
+    command.stdin(Stdio::piped()).kill_on_drop(true);
     command
 }
 
@@ -17,6 +44,9 @@ pub fn piped(program: impl AsRef<OsStr>) -> tokio::process::Command {
 pub fn blocking(program: impl AsRef<OsStr>) -> std::process::Command {
     let mut command = std::process::Command::new(program);
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    for name in WITHHELD.lock().unwrap_or_else(PoisonError::into_inner).iter() {
+        command.env_remove(name);
+    }
     command
 }
 

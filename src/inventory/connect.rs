@@ -7,6 +7,7 @@ use indexmap::IndexMap;
 use super::file::ConnectEntry;
 use super::layers::Words;
 use super::model::{ConnectSettings, Via};
+use super::privilege;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::text::{OneOrMany, Sp};
 
@@ -68,6 +69,7 @@ pub(super) fn settings(entry: &ConnectEntry, folder: &Path, diags: &Diagnostics)
         }
         put("command", words);
     }
+    all.extend(privilege::settings(entry, diags));
     all
 }
 
@@ -136,5 +138,6 @@ pub(super) fn typed(settings: &IndexMap<String, Words>, fill: impl Fn(&Sp<String
         path: one("path"),
         shell: one("shell"),
         drill: one("drill").as_deref() == Some("true"),
+        privilege: privilege::typed(settings, &fill),
     }
 }

@@ -5,6 +5,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::model::Via;
+use crate::base::privilege::{Literal, Method};
 use crate::text::{OneOrMany, Sp, Tree};
 
 /// The hosts that refloat can reach.
@@ -105,6 +106,36 @@ pub(super) struct ConnectEntry {
     /// Whether drills may use this host.
     #[serde(default)]
     pub(super) drill: Option<Sp<bool>>,
+    /// Whether steps without `sudo` run as `become_user`.
+    #[serde(default)]
+    pub(super) r#become: Option<Sp<bool>>,
+    /// The user for `become`; default: root.
+    #[serde(default)]
+    pub(super) become_user: Option<Sp<String>>,
+    /// The program that runs steps as another user, `sudo`, `doas` or `su`; default: `sudo`.
+    #[serde(default)]
+    pub(super) become_method: Option<Sp<Method>>,
+    /// Where the password for that program comes from; default: asked for at the terminal.
+    #[serde(default)]
+    pub(super) become_password: Option<Sp<PasswordEntry>>,
+}
+
+/// Where a password comes from: one of these keys.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[schemars(rename = "become-password", deny_unknown_fields)]
+pub(super) struct PasswordEntry {
+    /// An environment variable of the controller.
+    #[serde(default)]
+    pub(super) env: Option<Sp<String>>,
+    /// A file on the controller; the path starts with `/` or `~/`.
+    #[serde(default)]
+    pub(super) file: Option<Sp<String>>,
+    /// A command that prints the password.
+    #[serde(default)]
+    pub(super) command: OneOrMany<Sp<String>>,
+    /// The password itself, which only the inventories of other tools have.
+    #[serde(skip)]
+    pub(super) literal: Option<Literal>,
 }
 
 /// A host of a test or a lab.

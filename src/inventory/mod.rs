@@ -10,6 +10,7 @@ mod file;
 mod layers;
 mod load;
 mod model;
+mod privilege;
 mod range;
 mod schema;
 mod selector;

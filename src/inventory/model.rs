@@ -10,6 +10,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::base::privilege::Privilege;
 use crate::base::span::Span;
 use crate::text::{Sp, Tree};
 
@@ -138,6 +139,9 @@ pub struct ConnectSettings {
     pub shell: Option<String>,
     /// Whether drills may break this host.
     pub drill: bool,
+    /// How the login becomes another user.
+    #[serde(rename = "become", skip_serializing_if = "Privilege::is_default")]
+    pub privilege: Privilege,
 }
 
 /// One machine.

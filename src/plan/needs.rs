@@ -249,7 +249,7 @@ impl<'a> Walk<'a, '_> {
     }
 
     fn one(&self, step: &'a Step, placement: Placement, around: &Around<'a>) -> Coming<'a> {
-        let user = user(step, &placement.subject, self.world);
+        let user = user(step, &placement, self.world);
         let mut needs = vec![Needed::User];
         needs.extend(cwd(step, &placement.subject, self.world).map(Needed::Folder));
         let action: Option<&dyn Action> = if let Body::Action(action) = &step.body { Some(&**action) } else { None };
@@ -276,7 +276,8 @@ impl<'a> Walk<'a, '_> {
         let certain = around.certain && wishes.iter().all(|wish| matches!(wish, Condition::Holds));
         for host in watch.hosts.as_ref().map_or_else(|| about.to_vec(), |hosts| self.resolve(hosts)) {
             let Ok((_, log)) = log_of(watch, &host, self.world) else { continue };
-            let (user, placement) = (user(step, &host, self.world), Placement::at(host));
+            let placement = Placement::at(host);
+            let user = user(step, &placement, self.world);
             let needs = match watch.until {
                 Some(_) => vec![Needed::Evidence(log)],
                 None => vec![Needed::Log(log), Needed::Session],

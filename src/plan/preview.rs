@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use crate::action::ControllerAction;
+use crate::action::fleet::Placement;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::secret::Redactor;
 use crate::inventory::Selector;
@@ -216,7 +217,11 @@ fn row(step: &Step, host: Option<&str>, world: &World) -> HostView {
     if let Some(skipped) = skipped(step, host, world) {
         return skipped;
     }
-    let user = host.and_then(|host| user(step, host, world));
+    let elsewhere = step.flow.run_on.as_ref().and_then(|on| world.resolve(on).ok()?.into_iter().next());
+    let user = host.and_then(|host| {
+        let executor = elsewhere.unwrap_or_else(|| host.to_owned());
+        user(step, &Placement { subject: host.to_owned(), executor }, world)
+    });
     let (what, broken) = match what(step, host, world) {
         Ok(what) => (what, false),
         Err(error) => hole(&error, host.is_none() && step.hosts.is_some()),

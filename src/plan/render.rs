@@ -20,11 +20,18 @@ pub(super) fn picked_later(selector: &Selector, world: &World) -> String {
     }
 }
 
-pub(super) fn user(step: &Step, host: &str, world: &World) -> Option<String> {
+pub(super) fn user(step: &Step, placement: &Placement, world: &World) -> Option<String> {
+    let view = View::new(world, Some(&placement.subject), None);
     match &step.surroundings.sudo {
-        Some(Sudo::User(user)) => user.render(&View::new(world, Some(host), None)).ok().map(|rendered| rendered.text),
-        Some(Sudo::No) | None => None,
+        Some(Sudo::User(user)) => user.render(&view).ok().map(|rendered| rendered.text),
+        Some(Sudo::No) => None,
+        None => default_user(placement, world),
     }
+}
+
+/// The user of a step without `sudo`, by `become` of the host on which it runs.
+fn default_user(placement: &Placement, world: &World) -> Option<String> {
+    world.plan().inventory.host(&placement.executor)?.connect.privilege.default_user().map(str::to_owned)
 }
 
 pub(super) fn cwd(step: &Step, host: &str, world: &World) -> Option<String> {
@@ -40,7 +47,8 @@ pub fn surroundings(step: &Step, placement: &Placement, world: &World) -> Result
     let written = &step.surroundings;
     let user = match &written.sudo {
         Some(Sudo::User(user)) => Some(text(user)?),
-        Some(Sudo::No) | None => None,
+        Some(Sudo::No) => None,
+        None => default_user(placement, world),
     };
     let mut login = Login { user, ..Login::default() };
     for (name, value) in &written.env {

@@ -97,7 +97,7 @@ impl Sudo {
 impl Sudo {
     fn of(user: Text<Plain>, diags: &Diagnostics) -> Self {
         let Sp { value, span } = user.source();
-        if user.is_literal() && !crate::transport::is_user(value) {
+        if user.is_literal() && !crate::base::privilege::is_user(value) {
             diags.push(Diagnostic::error("wrong-value", *span, format!("expected a user name, found `{value}`")));
         }
         Self::User(user)

@@ -7,6 +7,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use super::look::Dialed;
 use super::{LinkError, quote};
 use crate::base::BoxFuture;
+use crate::base::privilege::is_user;
 
 /// The streams of a program on a host.
 pub(super) struct Channel {
@@ -89,13 +90,6 @@ pub(super) fn command(user: Option<&str>, shell: &str) -> Result<String, LinkErr
         Some(user) if is_user(user) => Ok(format!("exec sudo -n -H -u {} -- {run}", quote::word(user))),
         Some(user) => Err(LinkError::NotStarted { reason: format!("{user:?} is not a user's name") }),
     }
-}
-
-/// Whether this can be the name of a user, or a user's number.
-#[must_use]
-pub fn is_user(name: &str) -> bool {
-    let first = name.bytes().next().is_some_and(|b| b.is_ascii_alphanumeric() || b == b'_');
-    first && name.bytes().all(|b| b.is_ascii_alphanumeric() || b"_.@+-".contains(&b))
 }
 
 /// Why a program on an open connection did not answer: nothing was asked of it yet, so nothing has happened.

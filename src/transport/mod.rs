@@ -48,7 +48,6 @@ mod ssh_errors;
 mod ssh_log;
 pub mod work;
 
-pub use channel::is_user;
 pub use container::LogCommand;
 pub use error::LinkError;
 pub use hands::Hands;

@@ -3,6 +3,7 @@
 use indexmap::IndexMap;
 use serde_json::{Map, Value as Json, json};
 
+use crate::base::privilege::{Method, Password, Privilege};
 use crate::inventory::{Host, Inventory, Via};
 use crate::template::Value;
 use crate::text::yaml;
@@ -71,6 +72,7 @@ impl PortableInventory {
 /// How a host is reached.
 fn settings(host: &Host, ssh_config: Option<String>) -> Map<String, Json> {
     let connect = &host.connect;
+    let Privilege { by_default, user, method, password } = &connect.privilege;
     // as one string, which is split into the same words again
     let command = shlex::try_join(connect.command.iter().map(String::as_str)).unwrap_or_default();
     let options = shlex::try_join(connect.ssh_options.iter().map(String::as_str)).unwrap_or_default();
@@ -86,6 +88,10 @@ fn settings(host: &Host, ssh_config: Option<String>) -> Map<String, Json> {
         ("path", connect.path.as_ref().map(|path| json!(path))),
         ("shell", connect.shell.as_ref().map(|shell| json!(shell))),
         ("drill", connect.drill.then(|| json!(true))),
+        ("become", by_default.then(|| json!(true))),
+        ("become_user", user.as_ref().map(|user| json!(user))),
+        ("become_method", (*method != Method::Sudo).then(|| json!(method))),
+        ("become_password", password.as_ref().filter(|p| !matches!(p, Password::Literal(_))).map(|p| json!(p))),
     ])
 }
 

@@ -1,0 +1,139 @@
+//! How the login of a host becomes another user: the `become` keys of an inventory.
+
+use std::fmt;
+
+use schemars::JsonSchema;
+use secrecy::{ExposeSecret as _, SecretString};
+use serde::{Deserialize, Serialize};
+
+use super::process::SecretVariable;
+
+/// The `become` settings of one host.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Privilege {
+    /// `become`: steps without `sudo` run as [`Self::user`].
+    pub by_default: bool,
+    /// `become_user`; none: root.
+    pub user: Option<String>,
+    /// `become_method`.
+    pub method: Method,
+    /// `become_password`; none: asked for, if the host wants one.
+    pub password: Option<Password>,
+}
+
+impl Privilege {
+    /// Whether the inventory sets nothing.
+    #[must_use]
+    pub fn is_default(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// The user of steps without `sudo`; none: the login.
+    #[must_use]
+    pub fn default_user(&self) -> Option<&str> {
+        self.by_default.then(|| self.user.as_deref().unwrap_or("root"))
+    }
+}
+
+/// Whether this can be the name of a user, or a user's number.
+#[must_use]
+pub fn is_user(name: &str) -> bool {
+    let first = name.bytes().next().is_some_and(|b| b.is_ascii_alphanumeric() || b == b'_');
+    first && name.bytes().all(|b| b.is_ascii_alphanumeric() || b"_.@+-".contains(&b))
+}
+
+/// The program that runs steps as another user.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "become-method")]
+pub enum Method {
+    /// `sudo`.
+    #[default]
+    Sudo,
+    /// `doas`.
+    Doas,
+    /// `su`.
+    Su,
+}
+
+impl Method {
+    /// The name of the program.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Sudo => "sudo",
+            Self::Doas => "doas",
+            Self::Su => "su",
+        }
+    }
+
+    /// The method of this name.
+    #[must_use]
+    pub fn parse(name: &str) -> Option<Self> {
+        [Self::Sudo, Self::Doas, Self::Su].into_iter().find(|method| method.name() == name)
+    }
+}
+
+impl fmt::Display for Method {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+/// Where the controller gets a password.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Password {
+    /// An environment variable.
+    Env(SecretVariable),
+    /// A file; the path starts with `/` or `~/`.
+    File(String),
+    /// The output of a program.
+    Command(Vec<String>),
+    /// The inventory itself, as with `ansible_become_password`.
+    Literal(Literal),
+}
+
+/// A password that is written in an inventory. It is never serialised or printed.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Literal {
+    /// None in a stored plan, and where the inventory has it in a form that refloat cannot read, such as a vault.
+    #[serde(skip)]
+    text: Option<SecretString>,
+}
+
+impl Literal {
+    /// The password itself.
+    #[must_use]
+    pub fn exposed(&self) -> Option<&str> {
+        self.text.as_ref().map(SecretString::expose_secret)
+    }
+}
+
+impl From<&str> for Literal {
+    fn from(text: &str) -> Self {
+        Self { text: Some(text.into()) }
+    }
+}
+
+impl PartialEq for Literal {
+    fn eq(&self, other: &Self) -> bool {
+        self.exposed() == other.exposed()
+    }
+}
+
+impl Eq for Literal {}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_literal_is_neither_stored_nor_printed() {
+        let password = Password::Literal("hunter2".into());
+        let stored = serde_json::to_string(&password).expect("JSON");
+        assert!(!format!("{stored} {password:?}").contains("hunter2"));
+        assert_eq!(serde_json::from_str::<Password>(&stored).ok(), Some(Password::Literal(Literal::default())));
+    }
+}
