@@ -2,6 +2,7 @@
 
 mod actions;
 mod addition;
+mod ansible;
 mod architecture;
 mod author;
 mod check;

@@ -68,6 +68,7 @@ if [ "$what" = picture ]; then needs tmux tmux; fi
 if [ "$what" = test ]; then
     needs busybox-static busybox
     needs mksh mksh
+    needs ansible-core /usr/bin/ansible-inventory
     needs zsh zsh
     needs fish fish
     needs tcsh tcsh

@@ -100,6 +100,12 @@ impl Sources {
         SourceId(clamp(place))
     }
 
+    /// Replaces a text by one in which secrets are masked. It must have the same length and the same lines.
+    pub fn mask(&mut self, id: SourceId, masked: Arc<str>) {
+        debug_assert_eq!(masked.len(), self.get(id).text.len());
+        self.0[id.0 as usize].text = masked;
+    }
+
     /// The text of an id that [`Sources::add`] gave.
     ///
     /// # Panics

@@ -4,7 +4,7 @@
 //! It is a `tar.gz`, and the header of its gzip says that it is a bundle. Secrets are left out: of the inventory's vars only
 //! those go in that a runbook declares as something else, and of the files only those that runbooks, tests and drills load.
 
-mod inventory;
+pub(super) mod inventory;
 mod project;
 mod ssh;
 
@@ -216,6 +216,9 @@ impl Bundle {
         if let Some(names) = self.secrets() {
             outln!("Secrets are left out: {names}.");
         }
+        for note in &self.portable.notes {
+            outln!("{note}");
+        }
         if !self.portable.unread.is_empty() {
             outln!("Vars that no runbook declares are left out: {}.", self.portable.unread.join(", "));
         }
@@ -245,6 +248,7 @@ impl Bundle {
             "files": self.entries.keys().collect::<Vec<_>>(),
             "hosts": self.inventory.hosts().map(|host| &host.name).collect::<Vec<_>>(),
             "secrets": self.portable.secrets,
+            "unsupported": self.portable.notes,
             "undeclared": self.portable.unread,
             "left_out": self.left_out,
             "unknown_host_keys": self.unknown,

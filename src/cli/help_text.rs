@@ -293,6 +293,8 @@ Examples:
   refloat hosts -i inventory.yaml
   refloat hosts 'web:!web-3' -i inventory.yaml
   refloat hosts web -i inventory.yaml --ping
+  refloat hosts web-1 -i hosts.ini    # each value with its origin
+  refloat hosts -i hosts.ini --convert > inventory.yaml
 
 Exit codes:
   · 0    shown; with --ping, all hosts are reachable

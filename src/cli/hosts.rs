@@ -1,9 +1,13 @@
 //! `refloat hosts`: the hosts of an inventory as resolved, and with `--ping` whether they can be reached.
 
+mod convert;
+mod values;
+
 use std::path::PathBuf;
 
 use clap::Args;
 use futures_util::future::join_all;
+use indexmap::IndexSet;
 use serde_json::json;
 
 use super::args::{Common, Output};
@@ -33,6 +37,9 @@ pub struct HostsArgs {
     /// Connect to the hosts, without changing anything.
     #[arg(long)]
     pub ping: bool,
+    /// Print the inventory in refloat's own format, without passwords.
+    #[arg(long, conflicts_with_all = ["selector", "ping"])]
+    pub convert: bool,
 }
 
 /// A host, and the result of `--ping`.
@@ -50,14 +57,23 @@ pub fn run(args: &HostsArgs, common: &Common) -> Result<Exit, Exit> {
     let chosen = inventory.as_ref().map(|inventory| chosen(args, inventory, &mut sources, &diags));
     let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
     let (Some(inventory), Some(chosen), Exit::Ok) = (&inventory, chosen, exit) else { return Err(Exit::Text) };
+    if args.convert {
+        let text = convert::text(inventory, &sources);
+        match common.output {
+            Output::Json => print::json(&json!({ "inventory": inventory.name(), "text": text })),
+            Output::Text => out!("{text}"),
+        }
+        return Ok(Exit::Ok);
+    }
     let hosts = chosen.iter().filter_map(|name| inventory.host(name));
-    let mut rows: Vec<Row<'_>> = hosts.map(|host| row(host, &sources)).collect();
+    let mut rows: Vec<Row<'_>> =
+        hosts.map(|host| Row { host, source: values::origin(host.span, &sources), pinged: None }).collect();
     if args.ping {
         runtime::block_on(ping(&mut rows))?;
     }
     match common.output {
-        Output::Json => print::json(&rows.iter().map(document).collect()),
-        Output::Text => out!("{}", text(&rows)),
+        Output::Json => print::json(&rows.iter().map(|row| document(row, &sources)).collect()),
+        Output::Text => out!("{}{}", text(&rows), details(args, &rows, &sources)),
     }
     Ok(if rows.iter().any(|row| matches!(row.pinged, Some(Err(_)))) { Exit::Unreachable } else { Exit::Ok })
 }
@@ -74,15 +90,6 @@ fn chosen(args: &HostsArgs, inventory: &Inventory, sources: &mut Sources, diags:
     })
 }
 
-fn row<'a>(host: &'a Host, sources: &Sources) -> Row<'a> {
-    let source = if host.span.is_nowhere() {
-        String::new()
-    } else {
-        format!("{}:{}", sources.get(host.span.source).name, sources.position(host.span).0)
-    };
-    Row { host, source, pinged: None }
-}
-
 /// Connects to all of them at once.
 async fn ping(rows: &mut [Row<'_>]) {
     let transport = Routes::new(env::ssh_options(RunId::generate()));
@@ -90,6 +97,9 @@ async fn ping(rows: &mut [Row<'_>]) {
         let address = exec::address(&row.host.name, Some(row.host));
         let transport = &transport;
         async move {
+            if let Some(why) = row.host.details.unusable.first() {
+                return Err(why.value.clone());
+            }
             let link = transport.connect(&address).await.map_err(|error| error.to_string())?;
             Ok(link.facts().login.clone())
         }
@@ -105,6 +115,7 @@ fn connection(host: &Host) -> (Option<String>, String) {
     let user = host.user.clone().or_else(|| host.connect.user.clone());
     let port = host.port.or(host.connect.port);
     let way = match host.connect.via {
+        _ if !host.details.unusable.is_empty() => "not supported".to_owned(),
         Via::Ssh => port.map_or_else(|| "ssh".to_owned(), |port| format!("ssh, port {port}")),
         Via::Local => "here".to_owned(),
         Via::Exec => host.connect.command.join(" "),
@@ -128,20 +139,40 @@ fn text(rows: &[Row<'_>]) -> String {
         let groups = row.host.groups.join(", ");
         let user = user.unwrap_or_else(|| "-".to_owned());
         let groups = if groups.is_empty() { "-".to_owned() } else { groups };
-        let row = [row.host.name.to_string(), row.host.address.clone(), groups, user, way, row.source.clone(), answers];
-        row.map(|cell| escape(&cell))
+        [row.host.name.to_string(), row.host.address.clone(), groups, user, way, row.source.clone(), answers]
     }));
     let columns = if pinged { 7 } else { 6 };
+    table(&cells.iter().map(|row| row[..columns].to_vec()).collect::<Vec<_>>())
+}
+
+/// Below the table: the values of a host that the selector names, else why hosts are not supported.
+fn details(args: &HostsArgs, rows: &[Row<'_>], sources: &Sources) -> String {
+    let tables = match rows {
+        [row] if !args.ping && args.selector.as_deref() == Some(&row.host.name) => {
+            values::tables(row.host, sources).to_vec()
+        }
+        _ => {
+            let reasons: IndexSet<_> = rows.iter().flat_map(|row| &row.host.details.unusable).collect();
+            let lines = reasons.iter().map(|why| vec![values::origin(why.span, sources), why.value.clone()]);
+            vec![std::iter::once(vec!["not supported".to_owned(), "reason".to_owned()]).chain(lines).collect()]
+        }
+    };
+    tables.iter().filter(|rows| rows.len() > 1).flat_map(|rows| ["\n".to_owned(), table(rows)]).collect()
+}
+
+fn table(rows: &[Vec<String>]) -> String {
+    let cells: Vec<Vec<String>> = rows.iter().map(|row| row.iter().map(|cell| escape(cell)).collect()).collect();
     let width = |at: usize| cells.iter().map(|row| row[at].chars().count()).max().unwrap_or_default();
-    let widths: Vec<usize> = (0..columns).map(width).collect();
-    let line = |row: &[String; 7]| {
-        let padded = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}"));
+    let widths: Vec<usize> = (0..cells[0].len()).map(width).collect();
+    let line = |row: &Vec<String>| {
+        let padded =
+            row.iter().zip(&widths).map(|(cell, width)| cell.clone() + &" ".repeat(width - cell.chars().count()));
         padded.collect::<Vec<_>>().join("  ").trim_end().to_owned() + "\n"
     };
     cells.iter().map(line).collect()
 }
 
-fn document(row: &Row<'_>) -> serde_json::Value {
+fn document(row: &Row<'_>, sources: &Sources) -> serde_json::Value {
     let Row { host, source, pinged } = row;
     let (user, way) = connection(host);
     let mut document = json!({
@@ -152,6 +183,9 @@ fn document(row: &Row<'_>) -> serde_json::Value {
         document["answers"] = json!(pinged.is_ok());
         document["login"] = json!(pinged.as_ref().ok());
         document["reason"] = json!(pinged.as_ref().err());
+    }
+    for (key, value) in values::document(host, sources) {
+        document[key] = value;
     }
     document
 }

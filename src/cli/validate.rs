@@ -8,12 +8,15 @@ use super::args::{Common, Output};
 use super::dynamic_inventory::Refresh;
 use super::{help_text, load, print};
 use crate::base::codes::CODES;
-use crate::base::diag::{Diagnostics, Severity};
+use crate::base::diag::{Diagnostic, Diagnostics, Severity};
 use crate::base::exit::Exit;
 use crate::base::span::Sources;
+use crate::inventory::Inventory;
 use crate::lab::drill::load_drill;
 use crate::lab::test::load_test;
+use crate::plan::unsupported;
 use crate::project::{self, FileKind};
+use crate::runbook::Runbook;
 
 /// `refloat validate`
 #[derive(Args, Debug)]
@@ -45,7 +48,10 @@ pub fn run(args: &ValidateArgs, common: &Common) -> Exit {
                 load::inventory(std::slice::from_ref(file), Refresh::Never, &mut sources, &diags);
             }
             FileKind::Runbook => {
-                project::runbook(file, inventory.as_ref(), &mut sources, &diags);
+                let loaded = project::runbook(file, inventory.as_ref(), &mut sources, &diags);
+                if let (Some(loaded), Some(inventory)) = (loaded, &inventory) {
+                    warn_of_unusable_vars(&loaded.runbook, inventory, &diags);
+                }
                 project::warn_of_old_copy(&project::find(file, ".yaml"), &mut sources, &diags);
             }
         }
@@ -61,6 +67,14 @@ pub fn run(args: &ValidateArgs, common: &Common) -> Exit {
         }
     }
     exit
+}
+
+/// Only warnings: params and the environment decide whether a run needs these values.
+fn warn_of_unusable_vars(runbook: &Runbook, inventory: &Inventory, diags: &Diagnostics) {
+    let found = runbook.books().flat_map(|book| unsupported::vars(book, inventory.hosts(), |_| false));
+    for finding in unsupported::once_for_each_place(found) {
+        diags.push(Diagnostic { code: "inventory-ignored", severity: Severity::Warning, ..finding });
+    }
 }
 
 /// Lists the codes of findings, by which a file can allow a warning.

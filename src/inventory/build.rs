@@ -1,5 +1,6 @@
 //! From what is written to what is meant: ranges expanded, groups closed, layers merged, and every contradiction found.
 
+mod adopt;
 mod groups;
 mod resolve;
 
@@ -9,6 +10,7 @@ use std::path::PathBuf;
 
 use indexmap::IndexMap;
 
+use super::ansible::Imported;
 use super::connect;
 use super::file::{File, HostEntry, SimpleHost};
 use super::layers::Words;
@@ -25,7 +27,10 @@ pub(super) struct Part {
 }
 
 /// A host before its layers are merged.
+#[derive(Default)]
 struct Draft {
+    /// Its name in Ansible's files, if they list it.
+    ansible_name: Option<String>,
     span: Span,
     number: Option<u64>,
     entry: HostEntry,
@@ -54,6 +59,8 @@ pub(super) struct Builder<'a> {
     connect: IndexMap<String, Words>,
     hosts: IndexMap<HostName, Draft>,
     groups: IndexMap<String, GroupDraft>,
+    /// What Ansible's files say of each host; empty if there are none.
+    imported: Vec<Imported>,
     conflicts: RefCell<HashSet<(Span, Span)>>,
 }
 
@@ -66,6 +73,7 @@ impl<'a> Builder<'a> {
             connect: IndexMap::new(),
             hosts: IndexMap::new(),
             groups: IndexMap::new(),
+            imported: Vec::new(),
             conflicts: RefCell::default(),
         }
     }
@@ -136,7 +144,8 @@ impl<'a> Builder<'a> {
                 );
                 continue;
             }
-            let draft = Draft { span: name.span, number, entry: entry.clone(), connect: connect.clone() };
+            let draft =
+                Draft { ansible_name: None, span: name.span, number, entry: entry.clone(), connect: connect.clone() };
             self.hosts.insert(HostName::new(host), draft);
         }
     }

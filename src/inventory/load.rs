@@ -2,18 +2,22 @@
 
 use std::path::{Path, PathBuf};
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 
+use super::ansible::{self, Data, var_files};
 use super::build::{Builder, Part};
 use super::file::{File, SimpleHost};
+use super::folder::unreadable;
+use super::format::Format;
 use super::model::Inventory;
+use super::{passwords, source_files};
 use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::{SourceId, Sources};
-use crate::text::{self, Sp};
+use crate::base::span::{SourceId, Sources, Span};
+use crate::text::{self, Sp, yaml11};
 
 impl Inventory {
-    /// Loads files, or all `*.yaml` of folders in the order of their names, as one inventory. What could be read is
-    /// returned even when `diags` has errors; `None` when nothing could.
+    /// Loads files and folders of any format as one inventory. What could be read is returned even when `diags` has
+    /// errors; `None` when nothing could.
     pub fn load<P: AsRef<Path>>(paths: &[P], sources: &mut Sources, diags: &Diagnostics) -> Option<Self> {
         Self::load_by(&text::read, paths, sources, diags)
     }
@@ -25,75 +29,134 @@ impl Inventory {
         sources: &mut Sources,
         diags: &Diagnostics,
     ) -> Option<Self> {
-        let files = paths.iter().flat_map(|path| files(path.as_ref(), diags)).collect::<Vec<_>>();
-        let mut parts = Vec::new();
-        for path in files {
-            let content = match read(&path) {
-                Ok(content) => content,
-                Err(error) => {
-                    diags.push(unreadable(&path, &error));
-                    continue;
+        let mut loader = Loader::new(diags);
+        for given in paths.iter().map(AsRef::as_ref) {
+            let files = source_files::of(given, paths, diags);
+            let mut skipped = 0;
+            for file in &files {
+                match read(file).map(|text| (Format::of(&text), text)) {
+                    Ok((Format::Empty, _)) if file != given => skipped += 1,
+                    Ok((Format::Unknown, _)) if file != given => {
+                        diags.push(source_files::skipped(file, "it is not an inventory"));
+                        skipped += 1;
+                    }
+                    Ok((format, text)) => {
+                        loader.add(file, format, &text, sources);
+                        loader.names.extend(format.is_ansible().then(|| name_of(given)));
+                    }
+                    Err(error) => diags.push(unreadable(file, &error)),
                 }
-            };
-            let source = sources.add(path.display().to_string(), content);
-            // absolute, since a plan is kept and may be carried on from elsewhere
-            let whole = std::path::absolute(&path).unwrap_or(path);
-            parts.push((source, whole.parent().unwrap_or(Path::new("")).to_path_buf()));
+            }
+            if skipped > 0 && skipped == files.len() {
+                diags.push(unreadable(given, &"no file in the folder is an inventory"));
+            }
         }
-        Self::from_sources(&parts, sources, diags)
+        let folders: Vec<_> = paths.iter().filter_map(|path| source_files::vars_folder(path.as_ref())).collect();
+        loader.finish(&folders, sources)
     }
 
-    /// The files that paths stand for.
+    /// The files that paths stand for, those in `group_vars` and `host_vars` too.
     pub fn files<P: AsRef<Path>>(paths: &[P]) -> Vec<PathBuf> {
         let known = Diagnostics::new();
-        paths.iter().flat_map(|path| files(path.as_ref(), &known)).collect()
+        let mut files: Vec<_> = paths.iter().flat_map(|path| source_files::of(path.as_ref(), paths, &known)).collect();
+        if files.iter().any(|file| source_files::format(file) != Some(Format::Own)) {
+            let folders = paths.iter().filter_map(|path| source_files::vars_folder(path.as_ref()));
+            files.extend(folders.flat_map(|folder| var_files::all_in(&folder)));
+        }
+        files
     }
 
-    /// An inventory from texts that are loaded already; each with the folder that its relative paths begin at.
+    /// Whether a text is an inventory in one of Ansible's formats.
+    #[must_use]
+    pub fn is_ansible(text: &str) -> bool {
+        Format::of(text).is_ansible()
+    }
+
+    /// An inventory from texts in refloat's format that are loaded already; each with the folder that its relative paths
+    /// begin at.
     pub fn from_sources(parts: &[(SourceId, PathBuf)], sources: &Sources, diags: &Diagnostics) -> Option<Self> {
-        let mut builder = Builder::new(diags);
-        let mut first = None;
+        let mut loader = Loader::new(diags);
         for (source, folder) in parts {
-            let Some(tree) = text::parse(*source, &sources.get(*source).text, diags) else { continue };
-            let Some(file) = text::decode::<File>(&tree, diags) else { continue };
-            first = first.or(Some(tree.span));
-            builder.add(Part { file, folder: folder.clone() });
+            loader.add_own(*source, &sources.get(*source).text, folder.clone());
         }
-        Some(builder.finish(first?))
+        Some(loader.builder.finish(loader.first?))
     }
 
     /// The inventory of a test or a lab.
     pub fn simple(name: &str, hosts: &IndexMap<Sp<String>, SimpleHost>, diags: &Diagnostics) -> Self {
         let mut builder = Builder::new(diags);
         builder.add_simple(hosts);
+        builder.close_groups();
         builder.finish_named(name)
     }
 }
 
-/// The files that a path stands for.
-fn files(path: &Path, diags: &Diagnostics) -> Vec<PathBuf> {
-    if !path.is_dir() {
-        return vec![path.to_path_buf()];
-    }
-    let entries = match path.read_dir() {
-        Ok(entries) => entries,
-        Err(error) => {
-            diags.push(unreadable(path, &error));
-            return Vec::new();
-        }
-    };
-    let mut files: Vec<PathBuf> = entries
-        .filter_map(|entry| Some(entry.ok()?.path()))
-        .filter(|path| path.extension().is_some_and(|e| e == "yaml") && path.is_file())
-        .collect();
-    files.sort();
-    if files.is_empty() {
-        let message = format!("there is no *.yaml in the folder {}", path.display());
-        diags.push(Diagnostic::placeless("inventory-unreadable", message));
-    }
-    files
+struct Loader<'a> {
+    diags: &'a Diagnostics,
+    builder: Builder<'a>,
+    /// Where the first file in refloat's format starts.
+    first: Option<Span>,
+    ansible: Data,
+    /// The names of Ansible's sources.
+    names: IndexSet<String>,
+    /// The texts that may have Ansible's passwords.
+    to_mask: Vec<SourceId>,
 }
 
-fn unreadable(path: &Path, error: &std::io::Error) -> Diagnostic {
-    Diagnostic::placeless("inventory-unreadable", format!("cannot read the inventory {}: {error}", path.display()))
+impl<'a> Loader<'a> {
+    fn new(diags: &'a Diagnostics) -> Self {
+        let builder = Builder::new(diags);
+        Self { diags, builder, first: None, ansible: Data::default(), names: IndexSet::new(), to_mask: Vec::new() }
+    }
+
+    fn add(&mut self, path: &Path, format: Format, text: &str, sources: &mut Sources) {
+        let source = sources.add(path.display().to_string(), text);
+        // absolute, since a plan is kept and may be carried on from elsewhere
+        let whole = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+        let folder = whole.parent().unwrap_or(Path::new("")).to_path_buf();
+        self.to_mask.extend((format.is_ansible() || text.contains("ansible_")).then_some(source));
+        let (data, diags) = (&mut self.ansible, self.diags);
+        data.folder.clone_from(&folder);
+        let report = |result: Result<(), Diagnostic>| result.unwrap_or_else(|error| diags.push(error));
+        let tree = || yaml11::parse(source, text);
+        match format {
+            Format::Own | Format::Empty | Format::Unknown => self.add_own(source, text, folder),
+            Format::AnsibleIni => ansible::ini::read(source, text, data, diags),
+            Format::AnsibleYaml => report(tree().and_then(|tree| ansible::yaml::read(&tree, data, diags))),
+            Format::AnsibleList => report(tree().and_then(|tree| ansible::list::read(&tree, data))),
+            Format::Encrypted => diags.push(
+                unreadable(path, &"it is encrypted with Ansible Vault")
+                    .help("give `-i` a script that runs `ansible-vault view` on it"),
+            ),
+        }
+    }
+
+    fn add_own(&mut self, source: SourceId, text: &str, folder: PathBuf) {
+        let Some(tree) = text::parse(source, text, self.diags) else { return };
+        let Some(file) = text::decode::<File>(&tree, self.diags) else { return };
+        self.first = self.first.or(Some(tree.span));
+        self.builder.add(Part { file, folder });
+    }
+
+    fn finish(self, folders: &[PathBuf], sources: &mut Sources) -> Option<Inventory> {
+        let Self { mut builder, first, ansible, names, mut to_mask, .. } = self;
+        let inventory = if names.is_empty() {
+            first.map(|first| builder.finish(first))
+        } else {
+            builder.adopt(&ansible);
+            builder.close_groups();
+            to_mask.extend(builder.import(&ansible, folders, sources));
+            let name = builder.name().unwrap_or_else(|| Vec::from_iter(names).join("+"));
+            Some(builder.finish_named(&name))
+        };
+        passwords::mask(&to_mask, sources);
+        inventory
+    }
+}
+
+/// Ansible's inventories have no name: `production.ini` and `production/hosts` are both `production`.
+fn name_of(path: &Path) -> String {
+    let whole = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+    let mut names = whole.ancestors().filter_map(Path::file_stem).map(|name| name.to_string_lossy());
+    names.find(|name| !["hosts", "inventory", "inventories"].contains(&&**name)).map_or("inventory".into(), Into::into)
 }

@@ -6,7 +6,7 @@ use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -92,9 +92,15 @@ impl PartialEq<&str> for HostName {
 }
 
 /// Whether hosts and groups can be called so: names go into selectors, folders and command lines.
-pub(super) fn is_name(name: &str) -> bool {
+#[must_use]
+pub fn is_name(name: &str) -> bool {
     name.starts_with(|c: char| c.is_ascii_alphanumeric())
         && name.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_' | b'.'))
+}
+
+/// Whether a text can be an address: it goes into command lines.
+pub(super) fn is_address(text: &str) -> bool {
+    !text.is_empty() && !text.starts_with('-') && !text.contains(|c: char| c.is_whitespace() || c.is_control())
 }
 
 /// How a host is reached.
@@ -162,7 +168,65 @@ pub struct Host {
     /// The groups it is in, in the order of the inventory, those that hold a group of it included.
     pub groups: Vec<String>,
     /// What is said of it: inventory, then groups (parents first), then the host's own.
-    pub vars: IndexMap<String, Tree>,
+    pub vars: Vars,
+    /// Where its values come from, and what refloat cannot use.
+    pub details: Details,
+}
+
+impl Host {
+    /// All of its vars as they are written, those without a usable value too.
+    #[must_use]
+    pub fn written(&self) -> IndexMap<&str, &Tree> {
+        let mut all = self.details.merged();
+        for (name, tree) in &self.vars {
+            // from a file in refloat's format
+            if all.get(name.as_str()).is_none_or(|written| written.span != tree.span) {
+                all.insert(name, tree);
+            }
+        }
+        all
+    }
+}
+
+/// Values by the name of their var.
+pub type Vars = IndexMap<String, Tree>;
+
+/// What the files say of a host besides its values. A plan stores none of it.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Details {
+    /// The address and the keys of `connect` that are set, for people.
+    pub settings: IndexMap<String, Sp<String>>,
+    /// The vars of Ansible's files before references are resolved, from the weakest layer to the strongest.
+    pub written: Vec<Arc<Vars>>,
+    /// Why vars have no value: Ansible Vault, or Jinja.
+    pub unresolved: IndexMap<String, Sp<String>>,
+    /// Encrypted files, which may set any var.
+    pub encrypted: Vec<Span>,
+    /// The vars that contain one of Ansible's passwords.
+    pub passwords: IndexSet<String>,
+    /// The vars that contain a value whose name suggests a secret.
+    pub hidden: IndexSet<String>,
+    /// Why refloat cannot connect to it.
+    pub unusable: Vec<Sp<String>>,
+    /// Settings that have no effect.
+    pub ignored: Vec<Sp<String>>,
+    /// The first name of the same machine. Ansible allows several.
+    pub same_as: Option<HostName>,
+}
+
+impl Details {
+    /// The strongest value of each var in `written`.
+    pub(super) fn merged(&self) -> IndexMap<&str, &Tree> {
+        self.written.iter().flat_map(|vars| vars.iter()).map(|(name, tree)| (name.as_str(), tree)).collect()
+    }
+}
+
+impl ConnectSettings {
+    /// The settings of a host that refloat cannot connect to: every attempt fails, and none reaches another machine.
+    #[must_use]
+    pub fn unusable(host: &str) -> Self {
+        Self { via: Via::Exec, command: vec!["false".to_owned(), host.to_owned()], ..Self::default() }
+    }
 }
 
 /// A named set of hosts.

@@ -9,7 +9,7 @@ use crate::base::span::Sources;
 use crate::inventory::{HostName, Inventory};
 use crate::runbook::{Runbook, Templates};
 
-use super::{Given, Plan, Stored, external_values, hosts, params};
+use super::{Given, Plan, Stored, external_values, hosts, params, unsupported};
 
 /// Resolves params and targets and fixes everything. `None` when a mistake was recorded.
 pub fn build(
@@ -28,6 +28,15 @@ pub fn build(
     let found = hosts::found(&runbook, &inventory, &resolved.targets);
     let touched: Vec<HostName> = found.touched.iter().cloned().collect();
     runbook.books().for_each(|book| params::check_vars(book, &inventory, &touched, diags));
+    let mut findings = unsupported::connections(touched.iter().filter_map(|name| inventory.host(name)));
+    for book in runbook.books() {
+        let hosts = found.touched.union(&found.read).filter_map(|name| inventory.host(name));
+        let is_given = |name: &str| vars.contains_key(&(book.name.value.clone(), name.to_owned()));
+        findings.extend(unsupported::vars(book, hosts, is_given));
+    }
+    for finding in unsupported::once_for_each_place(findings) {
+        diags.push(finding);
+    }
     if diags.has_errors() {
         return None;
     }

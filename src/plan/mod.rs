@@ -24,6 +24,7 @@ mod secrets;
 mod start_from;
 mod stored;
 mod target_resolver;
+pub mod unsupported;
 mod view;
 mod world;
 

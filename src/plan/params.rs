@@ -230,10 +230,12 @@ impl Names for Static<'_> {
 /// Checks the inventory's values of declared vars, for the hosts that a plan may touch.
 pub(super) fn check_vars(runbook: &Runbook, inventory: &Inventory, hosts: &[HostName], diags: &Diagnostics) {
     for host in hosts.iter().filter_map(|name| inventory.host(name)) {
-        for (name, tree) in &host.vars {
+        // the message would quote a password
+        let is_open = |name: &str| !host.details.passwords.contains(name);
+        for (name, tree) in host.vars.iter().filter(|(name, _)| is_open(name) && runbook.vars.contains_key(*name)) {
             // one with expressions has its type when it is read
             if let (Some(var), VarValue::Value(_)) = (runbook.vars.get(name), VarValue::new(tree)) {
-                var.limits.typed_or_say(tree, diags);
+                var.limits.typed_or_say(&var.limits.converted(tree), diags);
             }
         }
     }

@@ -9,7 +9,7 @@ use indexmap::IndexMap;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::digest::Digest;
 use crate::base::span::{SourceId, Sources, Span};
-use crate::inventory::{Host, HostName, Inventory};
+use crate::inventory::{Details, Host, HostName, Inventory};
 use crate::runbook::{self, Runbook};
 use crate::template::Value;
 use crate::text::{Node, Sp, Tree};
@@ -58,6 +58,7 @@ pub fn restore(
         connect: host.connect.clone(),
         groups: host.groups.clone(),
         vars: vars(&runbook, name, host, given, at, diags),
+        details: Details::default(),
     });
     let inventory = Inventory::of_hosts(&stored.inventory, hosts.collect(), &stored.empty);
     let params = params(&runbook, &stored.params, given, diags);

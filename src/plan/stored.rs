@@ -121,7 +121,7 @@ impl StoredHost {
     pub(super) fn new(host: &Host, runbook: &Runbook) -> Self {
         // what no runbook here declares cannot be read, and whether it is a secret nobody says
         let vars = host.vars.iter().filter_map(|(name, tree)| {
-            let secret = runbook.var_is_secret(name)?;
+            let secret = runbook.var_is_secret(name)? || host.details.passwords.contains(name);
             let kept = Value::as_written(tree).to_json();
             let kept = if secret && !kept.is_null() { serde_json::json!({ "secret": name }) } else { kept };
             Some((name.clone(), kept))

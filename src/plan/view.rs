@@ -79,7 +79,8 @@ impl<'a> View<'a> {
             path: format!("vars.{name} of host {host} ({why})"),
             known: Vec::new(),
         };
-        let written = self.world.plan().inventory.host(host).and_then(|h| h.vars.get(name)).map(VarValue::new);
+        let written = self.world.plan().inventory.host(host).and_then(|h| h.vars.get(name));
+        let written = written.map(|tree| VarValue::new(&var.limits.converted(tree)));
         let elsewhere = || self.world.plan().vars.get(&(runbook.name.value.clone(), name.to_owned())).cloned();
         let readers = || std::iter::successors(self.reader, |reader| reader.around);
         let said = written.or_else(|| elsewhere().map(VarValue::Value));

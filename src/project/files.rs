@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::inventory::Inventory;
 use crate::text::{self, Sp, built_in};
 
 /// What a file of a project describes.
@@ -33,7 +34,17 @@ impl FileKind {
         // a test has an inventory too
         let keys = [("test:", Self::Test), ("drill:", Self::Drill), ("inventory:", Self::Inventory)];
         let found = keys.into_iter().find(|(key, _)| text.lines().any(|line| line.starts_with(key)));
-        found.map_or(Self::Runbook, |(_, kind)| kind)
+        // a runbook with mistakes must not pass for an inventory
+        let has_key =
+            |keys: &[&str]| text.lines().any(|line| keys.iter().any(|key| line.trim_start().starts_with(key)));
+        let is_yaml = path.extension().is_some_and(|ending| ending == "yaml" || ending == "yml");
+        let may_be_inventory =
+            !has_key(&["runbook:", "steps:"]) && (!is_yaml || has_key(&["all:", "hosts:", "children:"]));
+        match found {
+            Some((_, kind)) => kind,
+            None if may_be_inventory && (text.contains("ansible_") || Inventory::is_ansible(&text)) => Self::Inventory,
+            None => Self::Runbook,
+        }
     }
 }
 
@@ -71,6 +82,10 @@ fn walk(folder: &Path, files: &mut Vec<PathBuf>) {
     let mut paths: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
     paths.sort();
     for path in paths {
+        if path.ends_with("group_vars") || path.ends_with("host_vars") {
+            // read with the inventory beside them
+            continue;
+        }
         if path.is_dir() {
             walk(&path, files);
         } else if path.extension().is_some_and(|ending| ending == "yaml") {

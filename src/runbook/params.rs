@@ -423,6 +423,13 @@ impl Var {
 }
 
 impl Limits {
+    /// A value of an inventory in the form of this type: there, `yes` and `1` are booleans too.
+    #[must_use]
+    pub fn converted(&self, tree: &Tree) -> Tree {
+        let boolean = tree.text().filter(|_| self.kind.value == ValueType::Bool).and_then(text::yaml11::boolean);
+        boolean.map_or_else(|| tree.clone(), |value| Tree::new(value.into(), tree.span))
+    }
+
     /// The value of a node, of this type and within the limits; a mistake is recorded.
     pub fn typed_or_say(&self, tree: &Tree, diags: &Diagnostics) -> Option<Value> {
         match self.typed(&Value::as_written(tree)) {

@@ -34,7 +34,7 @@ impl fmt::Display for Scalar {
 
 impl Literal {
     /// A value as it is written. What cannot be a number or boolean by itself, as behind a tag, is formatted again.
-    pub(super) fn new(scalar: Scalar, written: &str) -> Self {
+    pub(crate) fn new(scalar: Scalar, written: &str) -> Self {
         let bare = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '+' | '-');
         if written.is_empty() || !written.chars().all(bare) {
             scalar.into()

@@ -1,6 +1,6 @@
 //! From a file to a spanned tree, and from the tree to model structs, with all errors at once.
 //!
-//! [`parse`] is the only place that knows the YAML library; [`decode`] is our own `serde::Deserializer` over the tree.
+//! Only [`parse`] and [`yaml11`] know the YAML library; [`decode`] is our own `serde::Deserializer` over the tree.
 //! Model structs derive `Deserialize` and use [`Sp`] where a diagnostic may point, [`Tree`] where they keep a part as it
 //! is, and [`Shaped`] where a field has more than one form.
 
@@ -20,6 +20,7 @@ mod spanned;
 mod syntax;
 mod tree;
 pub mod yaml;
+pub mod yaml11;
 
 pub use allow::allowances;
 pub use decode::{decode, decode_beside};

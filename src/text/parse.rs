@@ -1,4 +1,4 @@
-//! YAML to tree: the only place that calls the YAML library.
+//! The YAML of refloat's own files to tree.
 //!
 //! One document of at most [`MAX_BYTES`](super::MAX_BYTES). Booleans are `true` and `false` only, numbers with a leading
 //! zero or underscores are texts, other numbers keep their text ([`Literal`]), tags are refused, duplicate keys are kept,

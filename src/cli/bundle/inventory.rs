@@ -1,10 +1,13 @@
 //! An inventory as one file without secrets: every host with the settings that its groups and files give it.
 
-use indexmap::IndexMap;
+use std::cmp::Reverse;
+
+use indexmap::{IndexMap, IndexSet};
 use serde_json::{Map, Value as Json, json};
 
 use crate::base::privilege::{Method, Password, Privilege};
-use crate::inventory::{Host, Inventory, Via};
+use crate::inventory::{ConnectSettings, Host, HostName, Inventory, Via, is_name};
+use crate::report::escape;
 use crate::template::Value;
 use crate::text::yaml;
 
@@ -19,6 +22,8 @@ pub struct PortableInventory {
     pub values: Vec<String>,
     /// Vars that no runbook reads: nobody knows whether they are secrets.
     pub unread: Vec<String>,
+    /// What refloat's format cannot express of an Ansible inventory; also at the top of the text.
+    pub notes: IndexSet<String>,
 }
 
 impl PortableInventory {
@@ -30,32 +35,65 @@ impl PortableInventory {
         ssh_config: impl Fn(&Host) -> Option<String>,
     ) -> Self {
         let mut this = Self::default();
-        let mut vars: Vec<Map<String, Json>> = inventory.hosts().map(|host| this.vars(host, &is_secret)).collect();
-        let mut connect: Vec<Map<String, Json>> =
-            inventory.hosts().map(|host| settings(host, ssh_config(host))).collect();
-        let (all_vars, all_connect) = (shared(&mut vars), shared(&mut connect));
-        let hosts = inventory.hosts().zip(vars).zip(connect).map(|((host, vars), connect)| {
+        let (hosts, odd): (Vec<&Host>, Vec<&Host>) = inventory.hosts().partition(|host| is_allowed(&host.name));
+        for host in odd {
+            this.note(&format!("The host {} is left out: its name is invalid here.", host.name));
+        }
+        let mut vars: Maps<'_> = hosts.iter().map(|host| (&host.name, this.vars(host, &is_secret))).collect();
+        let mut connect: Maps<'_> =
+            hosts.iter().map(|host| (&host.name, this.connect(host, ssh_config(host)))).collect();
+        let all: Vec<&HostName> = vars.keys().copied().collect();
+        let (all_vars, all_connect) = (shared(&mut vars, &all), shared(&mut connect, &all));
+        let (mut largest_first, odd): (Vec<_>, Vec<_>) =
+            inventory.groups().partition(|group| is_allowed(&group.name) && inventory.host(&group.name).is_none());
+        for group in odd {
+            this.note(&format!("The group {} is left out: its name is invalid here, or that of a host.", *group.name));
+        }
+        let mut groups: Map<_, _> = largest_first.iter().map(|group| (group.name.value.clone(), Json::Null)).collect();
+        largest_first.sort_by_key(|group| Reverse(group.hosts.len()));
+        for group in largest_first {
+            let members: Vec<&HostName> = group.hosts.iter().filter(|host| is_allowed(host)).collect();
+            let [connect, vars] =
+                [&mut connect, &mut vars].map(|maps| (members.len() > 1).then(|| shared(maps, &members)).and_then(map));
+            groups[&*group.name] =
+                given([("hosts", Some(json!(members))), ("connect", connect), ("vars", vars)]).into();
+        }
+        let hosts = hosts.iter().zip(vars.into_values()).zip(connect.into_values()).map(|((host, vars), connect)| {
             let address = (host.address != *host.name).then(|| json!(host.address));
             let entry = [("address", address), ("connect", map(connect)), ("vars", map(vars))];
             (host.name.to_string(), given(entry).into())
         });
-        let groups = inventory.groups().map(|group| (group.name.value.clone(), json!({ "hosts": group.hosts })));
         let whole = [
             ("inventory", Some(json!(inventory.name()))),
             ("vars", map(all_vars)),
             ("connect", map(all_connect)),
             ("hosts", map(hosts.collect())),
-            ("groups", map(groups.collect())),
+            ("groups", map(groups)),
         ];
-        this.text = yaml::block(&given(whole).into(), 0);
+        let comments = this.notes.iter().map(|note| format!("# {note}\n"));
+        this.text = comments.chain([yaml::block(&given(whole).into(), 0)]).collect();
         this
+    }
+
+    fn note(&mut self, note: &str) {
+        self.notes.insert(escape(note).replace('\n', " "));
+    }
+
+    /// A host that cannot be used stays in its groups, since a quorum counts it.
+    fn connect(&mut self, host: &Host, ssh_config: Option<String>) -> Map<String, Json> {
+        let alias = host.details.same_as.as_ref().map(|first| format!("it is the same machine as {first}"));
+        let Some(why) = alias.or_else(|| Some(host.details.unusable.first()?.value.clone())) else {
+            return settings(host, ssh_config);
+        };
+        self.note(&format!("The host {} is listed, but cannot be reached: {why}.", host.name));
+        settings(&Host { connect: ConnectSettings::unusable(&host.name), ..host.clone() }, None)
     }
 
     fn vars(&mut self, host: &Host, is_secret: &impl Fn(&str) -> Option<bool>) -> Map<String, Json> {
         let mut kept = Map::new();
         for (name, tree) in &host.vars {
             let value = Value::as_written(tree);
-            match is_secret(name) {
+            match is_secret(name).map(|secret| secret || host.details.passwords.contains(name)) {
                 Some(false) => drop(kept.insert(name.clone(), value.to_json())),
                 Some(true) => {
                     self.secrets.entry(name.clone()).or_default().push(host.name.to_string());
@@ -64,6 +102,20 @@ impl PortableInventory {
                 None if self.unread.contains(name) => {}
                 None => self.unread.push(name.clone()),
             }
+        }
+        for name in host.details.unresolved.keys() {
+            match is_secret(name) {
+                Some(true) => self.secrets.entry(name.clone()).or_default().push(host.name.to_string()),
+                // an unknown name stops a runbook that would otherwise use its default
+                Some(false) => {
+                    kept.insert(name.clone(), json!("{{not_converted}}"));
+                    self.note("Replace each {{not_converted}} in the inventory that a runbook needs: it was Jinja or encrypted.");
+                }
+                None => {}
+            }
+        }
+        if !host.details.encrypted.is_empty() {
+            self.note("The vars in files that are encrypted with Ansible Vault are left out.");
         }
         kept
     }
@@ -105,12 +157,20 @@ fn map(map: Map<String, Json>) -> Option<Json> {
     (!map.is_empty()).then(|| map.into())
 }
 
-/// Takes out of maps what is the same in all of them.
-fn shared(maps: &mut [Map<String, Json>]) -> Map<String, Json> {
-    let mut shared = maps.first().cloned().unwrap_or_default();
-    shared.retain(|name, value| maps.iter().all(|map| map.get(name) == Some(value)));
-    for map in maps {
-        map.retain(|name, _| !shared.contains_key(name));
+/// Whether refloat's format allows this name for a host or a group.
+fn is_allowed(name: &str) -> bool {
+    is_name(name) && !["all", HostName::CONTROLLER].contains(&name)
+}
+
+/// The vars or the settings of each host.
+type Maps<'a> = IndexMap<&'a HostName, Map<String, Json>>;
+
+/// Takes out of the maps of these hosts what is the same in all of them.
+fn shared<'a>(maps: &mut Maps<'a>, hosts: &[&'a HostName]) -> Map<String, Json> {
+    let mut shared = hosts.first().map(|host| maps[host].clone()).unwrap_or_default();
+    shared.retain(|name, value| hosts.iter().all(|host| maps[host].get(name) == Some(value)));
+    for host in hosts {
+        maps[host].retain(|name, _| !shared.contains_key(name));
     }
     shared
 }

@@ -13,9 +13,21 @@ use crate::inventory::range::Range;
 use crate::text::Sp;
 
 impl Builder<'_> {
-    pub(super) fn check_names(&self) {
+    /// Finds the parents and the hosts of every group, once all files are added.
+    pub(in crate::inventory) fn close_groups(&mut self) {
+        self.check_names();
+        self.link_children();
+        self.find_members();
+    }
+
+    pub(super) fn groups_of(&self, host: &HostName) -> impl Iterator<Item = &str> {
+        self.groups.iter().filter(move |(_, group)| group.members.contains(host)).map(|(name, _)| name.as_str())
+    }
+
+    /// Ansible allows a host and a group of one name; a selector that uses it is refused.
+    fn check_names(&self) {
         for (name, group) in &self.groups {
-            if let Some(host) = self.hosts.get(name.as_str()) {
+            if let Some(host) = self.hosts.get(name.as_str()).filter(|host| host.ansible_name.is_none()) {
                 self.diags.push(
                     Diagnostic::error("ambiguous-name", group.span, format!("`{name}` is a host and a group"))
                         .label("the group")
@@ -26,7 +38,7 @@ impl Builder<'_> {
     }
 
     /// Removes children that are unknown or would close a circle, then collects every group's ancestors.
-    pub(super) fn link_children(&mut self) {
+    fn link_children(&mut self) {
         let known: Vec<String> = self.groups.keys().cloned().collect();
         let mut parents: HashMap<String, Vec<String>> = HashMap::new();
         for parent in &known {
@@ -54,7 +66,7 @@ impl Builder<'_> {
         }
     }
 
-    pub(super) fn find_members(&mut self) {
+    fn find_members(&mut self) {
         let mut inherited = Vec::new();
         for group in self.groups.values_mut() {
             for pattern in &group.hosts {

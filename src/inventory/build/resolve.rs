@@ -7,17 +7,24 @@ use indexmap::IndexMap;
 use super::{Builder, Draft, GroupDraft};
 use crate::base::diag::Diagnostic;
 use crate::base::span::Span;
+use crate::inventory::ansible::Imported;
 use crate::inventory::connect;
-use crate::inventory::layers::{self, Layer, Words};
-use crate::inventory::model::{Group, Host, HostName, Inventory, Via};
+use crate::inventory::layers::{self, Layer, Setting, Words};
+use crate::inventory::model::{ConnectSettings, Group, Host, HostName, Inventory, Via, is_address, is_name};
 use crate::text::{Node, Sp, Tree};
 
 impl Builder<'_> {
-    /// The inventory; what is missing is missed where the first text begins.
-    pub(in crate::inventory) fn finish(self, first: Span) -> Inventory {
+    /// The name that refloat's own files give.
+    pub(in crate::inventory) fn name(&self) -> Option<String> {
         let mut names: Vec<&str> = self.names.iter().map(|name| name.value.as_str()).collect();
         names.dedup();
-        let name = names.join("+");
+        Some(names.join("+")).filter(|name| !name.is_empty())
+    }
+
+    /// The inventory; what is missing is missed where the first text begins.
+    pub(in crate::inventory) fn finish(mut self, first: Span) -> Inventory {
+        self.close_groups();
+        let name = self.name().unwrap_or_default();
         if name.is_empty() {
             let at = Span { end: first.start, ..first };
             self.diags.push(
@@ -29,12 +36,12 @@ impl Builder<'_> {
     }
 
     pub(in crate::inventory) fn finish_named(mut self, name: &str) -> Inventory {
-        self.check_names();
-        self.link_children();
-        self.find_members();
-        let hosts: IndexMap<HostName, Host> =
-            self.hosts.iter().map(|(name, draft)| (name.clone(), self.host(name, draft))).collect();
+        let mut imported = std::mem::take(&mut self.imported).into_iter();
+        let host =
+            |(name, draft): (&HostName, _)| (name.clone(), self.host(name, draft, imported.next().unwrap_or_default()));
+        let mut hosts: IndexMap<HostName, Host> = self.hosts.iter().map(host).collect();
         self.check_addresses(&hosts);
+        find_aliases(&mut hosts);
         let groups = self.groups.iter().map(|(name, draft)| (name.clone(), self.group(name, draft))).collect();
         Inventory { name: name.to_owned(), hosts, groups }
     }
@@ -47,53 +54,92 @@ impl Builder<'_> {
         }
     }
 
-    fn host(&self, name: &HostName, draft: &Draft) -> Host {
-        let groups = self.groups.iter().filter(|(_, group)| group.members.contains(name));
-        let groups: Vec<&str> = groups.map(|(group, _)| group.as_str()).collect();
-        let own: IndexMap<String, Tree> = draft.entry.vars.iter().map(|(k, v)| (k.value.clone(), v.clone())).collect();
+    fn host(&self, name: &HostName, draft: &Draft, imported: Imported) -> Host {
+        let Imported { vars, mut connection, mut details } = imported;
+        let groups: Vec<&str> = self.groups_of(name).collect();
+        let own =
+            draft.entry.vars.iter().map(|(key, value)| (key.value.clone(), numbered(value.clone(), draft.number)));
+        let mut vars = draft.base(&self.vars, vars);
+        let own = self.over_groups(name, &groups, |group| &group.vars, own.collect());
+        details.passwords.retain(|name| !own.contains_key(name));
+        vars.extend(own);
+        details.unresolved.retain(|name, _| !vars.contains_key(name));
 
-        let layers: Vec<_> = groups.iter().map(|group| self.layer(group, |draft| &draft.vars)).collect();
-        let mut vars = self.vars.clone();
-        vars.extend(layers::merge(
-            &layers,
-            |key| own.contains_key(key),
-            |key, at, by| self.conflict(name, key, &at, by),
-        ));
-        vars.extend(own.into_iter().map(|(key, value)| (key, numbered(value, draft.number))));
-
-        let layers: Vec<_> = groups.iter().map(|group| self.layer(group, |draft| &draft.connect)).collect();
-        let mut settings = self.connect.clone();
-        settings.extend(layers::merge(
-            &layers,
-            |key| draft.connect.contains_key(key),
-            |key, at, by| self.conflict(name, key, &at, by),
-        ));
-        settings.extend(draft.connect.clone());
-        self.check_settings(&settings);
-
-        let address =
-            draft.entry.address.as_ref().map_or_else(|| name.to_string(), |a| self.fill(a, draft, name, name));
-        let safe = !address.is_empty()
-            && !address.starts_with('-')
-            && !address.contains(|c: char| c.is_whitespace() || c.is_control());
-        if !safe {
-            let at = draft.entry.address.as_ref().map_or(draft.span, |a| a.span);
-            self.push_once(Diagnostic::error("bad-address", at, format!("invalid address `{address}`")));
+        let own = self.over_groups(name, &groups, |group| &group.connect, draft.connect.clone());
+        let beside = self.shorthands(draft);
+        if own.contains_key("via") {
+            connection.settings.shift_remove("command");
         }
-        connect::check_port(draft.entry.port.as_ref(), self.diags);
-        connect::check_user(draft.entry.user.as_ref(), self.diags);
-        let connect = connect::typed(&settings, |text| self.fill(text, draft, name, &address));
-        let user = draft.entry.user.as_ref().map(|user| self.fill(user, draft, name, &address));
+        // a default for all hosts does not make another kind of connection work
+        let is_set = |key: &str| {
+            own.contains_key(key) || beside.contains_key(key) || key != "via" && self.connect.contains_key(key)
+        };
+        details.unusable =
+            connection.unusable.into_iter().filter(|(key, _)| !is_set(key)).map(|(_, why)| why).collect();
+        details.ignored = connection.ignored;
+        let mut settings = draft.base(&self.connect, connection.settings);
+        settings.extend(own);
+        self.check_settings(&settings);
+        if !is_name(name) {
+            let why = "a name can have only letters, digits, `-`, `_` and `.`; put the address into `ansible_host`";
+            details.unusable.push(Sp::new(why.to_owned(), draft.span));
+            settings.clear();
+        }
+
+        let address = self.address(name, draft, beside.get("address").or(settings.get("address")));
+        let fill = |text: &Sp<String>| self.fill(text, draft, name, &address);
+        let connect =
+            if details.unusable.is_empty() { connect::typed(&settings, fill) } else { ConnectSettings::unusable(name) };
+        let (user, port) = (draft.entry.user.as_ref().map(fill), draft.entry.port.map(|port| port.value));
+        details.settings = settings.iter().chain(&beside).map(|(key, words)| shown(key, words, fill)).collect();
+        if let Some(shown) = details.settings.get_mut("address") {
+            shown.value.clone_from(&address);
+        }
         Host {
             name: name.clone(),
             span: draft.span,
             address,
             user: user.or_else(|| connect.user.clone()),
-            port: draft.entry.port.map(|port| port.value).or(connect.port),
+            port: port.or(connect.port),
             connect,
             groups: groups.into_iter().map(str::to_owned).collect(),
             vars,
+            details,
         }
+    }
+
+    /// The values of a host over those of its groups.
+    fn over_groups<T: Setting>(
+        &self,
+        host: &HostName,
+        groups: &[&str],
+        values: impl Fn(&GroupDraft) -> &IndexMap<String, T>,
+        own: IndexMap<String, T>,
+    ) -> IndexMap<String, T> {
+        let layers: Vec<_> = groups.iter().map(|group| self.layer(group, &values)).collect();
+        let mut all =
+            layers::merge(&layers, |key| own.contains_key(key), |key, at, by| self.conflict(host, key, &at, by));
+        all.extend(own);
+        all
+    }
+
+    /// The settings that a host has beside its `connect`.
+    fn shorthands(&self, draft: &Draft) -> IndexMap<String, Words> {
+        let entry = &draft.entry;
+        connect::check_port(entry.port.as_ref(), self.diags);
+        connect::check_user(entry.user.as_ref(), self.diags);
+        let port = entry.port.map(|port| port.map(|port| port.to_string()));
+        let all = [("address", entry.address.clone()), ("user", entry.user.clone()), ("port", port)];
+        all.into_iter().filter_map(|(key, text)| Some((key.to_owned(), Words(text?.map(|text| vec![text]))))).collect()
+    }
+
+    fn address(&self, name: &str, draft: &Draft, written: Option<&Words>) -> String {
+        let Some(Words(written)) = written else { return draft.ansible_name.as_deref().unwrap_or(name).to_owned() };
+        let address = self.fill(&Sp::new(written.concat(), written.span), draft, name, name);
+        if !is_address(&address) {
+            self.push_once(Diagnostic::error("bad-address", written.span, format!("invalid address `{address}`")));
+        }
+        address
     }
 
     fn layer<'b, T>(
@@ -165,16 +211,13 @@ impl Builder<'_> {
 
     /// The same machine under two names would be stopped twice, or counted twice in a quorum.
     fn check_addresses(&self, hosts: &IndexMap<HostName, Host>) {
-        let mut seen: HashMap<(Via, String, u16), &Host> = HashMap::new();
-        for host in hosts.values() {
-            let key = match host.connect.via {
-                Via::Local => (Via::Local, String::new(), 0),
-                // its command is missing, which was reported
-                Via::Exec if host.connect.command.is_empty() => continue,
-                Via::Exec => (Via::Exec, host.connect.command.join("\u{0}"), 0),
-                Via::Ssh => (Via::Ssh, host.address.to_ascii_lowercase(), host.port.unwrap_or(22)),
-            };
-            let Some(before) = seen.insert(key, host) else { continue };
+        let mut seen: HashMap<Machine, &Host> = HashMap::new();
+        for host in hosts.values().filter(|host| self.hosts[&host.name].ansible_name.is_none()) {
+            // its command is missing, which was reported
+            if host.connect.via == Via::Exec && host.connect.command.is_empty() {
+                continue;
+            }
+            let Some(before) = seen.insert(Machine::of(host), host) else { continue };
             let how = match host.connect.via {
                 Via::Local => "both are this machine".to_owned(),
                 Via::Exec => "both have the same command".to_owned(),
@@ -189,6 +232,56 @@ impl Builder<'_> {
                 found.and(place(before), "the other host")
             });
         }
+    }
+}
+
+impl Draft {
+    /// The values at the top of refloat's own files, and Ansible's. Those of Ansible win for the hosts that it lists.
+    fn base<T: Clone>(&self, top: &IndexMap<String, T>, ansible: IndexMap<String, T>) -> IndexMap<String, T> {
+        let (mut weak, strong) =
+            if self.ansible_name.is_some() { (top.clone(), ansible) } else { (ansible, top.clone()) };
+        weak.extend(strong);
+        weak
+    }
+}
+
+/// A setting for people.
+fn shown(key: &str, Words(words): &Words, fill: impl Fn(&Sp<String>) -> String) -> (String, Sp<String>) {
+    let text = match (key, words.first().map(String::as_str)) {
+        ("become_password", Some("literal")) if words.len() == 1 => "(asked for)".to_owned(),
+        ("become_password", _) => "(hidden)".to_owned(),
+        _ => words.iter().map(|word| fill(&Sp::new(word.clone(), words.span))).collect::<Vec<_>>().join(" "),
+    };
+    (key.to_owned(), Sp::new(text, words.span))
+}
+
+/// What is equal for two names of one machine. Behind different jump hosts, one address may be two machines.
+#[derive(PartialEq, Eq, Hash)]
+enum Machine {
+    Local,
+    Exec(Vec<String>),
+    Ssh { address: String, port: u16, jumps: Vec<String> },
+}
+
+impl Machine {
+    fn of(host: &Host) -> Self {
+        match host.connect.via {
+            Via::Local => Self::Local,
+            Via::Exec => Self::Exec(host.connect.command.clone()),
+            Via::Ssh => {
+                let is_jump = |word: &String| word.starts_with("-J") || word.to_ascii_lowercase().contains("proxy");
+                let jumps = host.connect.ssh_options.iter().skip_while(|word| !is_jump(word)).cloned().collect();
+                Self::Ssh { address: host.address.to_ascii_lowercase(), port: host.port.unwrap_or(22), jumps }
+            }
+        }
+    }
+}
+
+fn find_aliases(hosts: &mut IndexMap<HostName, Host>) {
+    let mut seen = HashMap::new();
+    for host in hosts.values_mut() {
+        let first = seen.entry(Machine::of(host)).or_insert_with(|| host.name.clone());
+        host.details.same_as = (*first != host.name).then(|| first.clone());
     }
 }
 

@@ -39,6 +39,8 @@ impl Names for Inventory {
     fn look_up(&self, name: &str) -> Vec<Name> {
         let group = self.group(name).map(|group| Name { kind: "group", hosts: group.hosts.clone() });
         let host = self.host(name).map(|host| Name { kind: "host", hosts: vec![host.name.clone()] });
+        // Ansible's `[bastion]` with the one host `bastion` is not ambiguous
+        let group = group.filter(|group| host.as_ref().is_none_or(|host| host.hosts != group.hosts));
         group.into_iter().chain(host).collect()
     }
 

@@ -1,0 +1,220 @@
+//! From the `ansible_*` vars of a host to its address and the keys of `connect`.
+
+use indexmap::{IndexMap, IndexSet};
+
+use super::jinja::Resolved;
+use crate::base::diag::Diagnostics;
+use crate::base::privilege::{Method, is_user};
+use crate::base::span::Span;
+use crate::inventory::connect::check_user;
+use crate::inventory::layers::Words;
+use crate::inventory::model::is_address;
+use crate::text::{Node, Sp, yaml11};
+
+/// Vars that change how Ansible connects and have no effect here, without `ansible_`.
+const IGNORED: [(&[&str], &str); 3] = [
+    (&["password", "ssh_pass", "ssh_password"], "refloat logs in with keys only"),
+    (&["ssh_executable"], "refloat runs the `ssh` in your PATH"),
+    (
+        &["become_exe", "become_flags", "sudo_exe", "sudo_flags", "su_exe", "su_flags", "doas_exe", "doas_flags"],
+        "refloat runs sudo, doas or su with its own options",
+    ),
+];
+
+#[derive(Default)]
+pub struct Connection {
+    /// The keys of `connect`, and `address`.
+    pub(in crate::inventory) settings: IndexMap<String, Words>,
+    /// Why a key has no value although the host needs one.
+    pub unusable: IndexMap<&'static str, Sp<String>>,
+    pub ignored: Vec<Sp<String>>,
+}
+
+impl Connection {
+    pub(super) fn new(host: &str, vars: &IndexMap<&str, Resolved>, passwords: &IndexSet<String>) -> Self {
+        let mut reader = Reader { vars, passwords, found: Self::default() };
+        let kind = reader.text("via", &["connection"]);
+        match kind.as_ref().map(|kind| (plugin(kind), kind.span)) {
+            None => reader.ssh(),
+            Some(("ssh" | "smart" | "paramiko" | "paramiko_ssh", span)) => {
+                reader.put("via", ["ssh"], span);
+                reader.ssh();
+            }
+            Some(("local", span)) => reader.put("via", ["local"], span),
+            Some((program @ ("docker" | "podman"), span)) => reader.container(program, host, span),
+            Some(("kubectl", span)) => reader.pod(host, span),
+            Some((other, span)) => reader.refuse("via", format!("the connection `{other}` is not supported"), span),
+        }
+        reader.checked("address", &["ssh_host", "host"], is_address);
+        reader.checked("shell", &["shell_executable"], is_address);
+        reader.privilege();
+        for (names, why) in IGNORED {
+            if let Some((name, value)) = reader.first(names) {
+                reader.found.ignored.push(Sp::new(format!("`{name}` is ignored: {why}"), place(value)));
+            }
+        }
+        reader.found
+    }
+}
+
+/// The name of a plugin without its collection.
+fn plugin(name: &str) -> &str {
+    name.rsplit('.').next().unwrap_or(name)
+}
+
+fn place(value: &Resolved) -> Span {
+    value.as_ref().map_or_else(|why| why.span, |tree| tree.span)
+}
+
+/// In its methods, `key` is the setting that is being read, and `names` are the spellings of one var without `ansible_`,
+/// first the one that wins in Ansible.
+struct Reader<'a> {
+    vars: &'a IndexMap<&'a str, Resolved>,
+    passwords: &'a IndexSet<String>,
+    found: Connection,
+}
+
+impl<'a> Reader<'a> {
+    fn ssh(&mut self) {
+        self.checked("port", &["ssh_port", "port"], |port| port.parse::<u16>().is_ok_and(|port| port > 0));
+        self.checked("user", &["ssh_user", "user"], |user| {
+            let diags = Diagnostics::new();
+            check_user(Some(&Sp::new(user.to_owned(), Span::default())), &diags);
+            !diags.has_errors()
+        });
+        if let Some(file) = self.text("identity", &["ssh_private_key_file", "private_key_file"]) {
+            self.put("identity", [absolute(&file)], file.span);
+        }
+        let key = "ssh_options";
+        let mut options = self.words(key, "ssh_args");
+        if let Some(off) = self.flag(key, &["ssh_host_key_checking", "host_key_checking"]).filter(|on| !on.value) {
+            options.push(off.map(|_| "-oStrictHostKeyChecking=no".to_owned()));
+        }
+        let provider = self.text(key, &["ssh_pkcs11_provider"]);
+        options.extend(provider.map(|file| file.map(|file| format!("-oPKCS11Provider={file}"))));
+        options.extend(self.words(key, "ssh_common_args"));
+        options.extend(self.words(key, "ssh_extra_args"));
+        // as `ssh_config`, the file is found from any folder, and its owner is checked
+        if let Some(at) = options.windows(2).rposition(|pair| pair[0].value == "-F" && pair[1].value != "none") {
+            self.put("ssh_config", [absolute(&options[at + 1])], options[at].span);
+            options.drain(at..at + 2);
+        }
+        if let Some(last) = options.last() {
+            self.put(key, options.iter().map(|word| word.as_str()), last.span);
+        }
+    }
+
+    fn container(&mut self, program: &str, host: &str, span: Span) {
+        let mut command = vec![program.to_owned()];
+        command.extend(self.words("command", &format!("{program}_extra_args")).into_iter().map(|word| word.value));
+        command.extend(["exec", "-i"].map(str::to_owned));
+        command.extend(self.option("--user", &[&format!("{program}_user"), "user"]));
+        command.push(self.target(&[&format!("{program}_host"), "host"], host));
+        self.put("via", ["exec"], span);
+        self.put("command", command, span);
+    }
+
+    fn pod(&mut self, host: &str, span: Span) {
+        let mut command = vec!["kubectl".to_owned()];
+        command.extend(self.option("--kubeconfig", &["kubectl_config", "kubectl_kubeconfig"]));
+        command.extend(self.option("--context", &["kubectl_context"]));
+        command.extend(self.option("--server", &["kubectl_server", "kubectl_host"]));
+        command.extend(self.option("--namespace", &["kubectl_namespace"]));
+        command.extend(self.words("command", "kubectl_extra_args").into_iter().map(|word| word.value));
+        command.extend(["exec".to_owned(), "-i".to_owned(), self.target(&["kubectl_pod", "host"], host)]);
+        command.extend(self.option("--container", &["kubectl_container"]));
+        command.push("--".to_owned());
+        self.put("via", ["exec"], span);
+        self.put("command", command, span);
+        let logins = ["kubectl_token", "kubectl_api_key", "kubectl_password", "kubectl_client_key", "kubectl_key_file"];
+        if let Some((name, value)) = self.first(&logins) {
+            self.refuse("command", format!("`{name}` is not supported; put the login into a kubeconfig"), place(value));
+        }
+    }
+
+    fn privilege(&mut self) {
+        if let Some(on) = self.flag("become", &["become", "sudo", "su"]) {
+            self.put("become", [on.to_string()], on.span);
+        }
+        let su = self.flag("become", &["su"]).filter(|on| on.value).map(|on| on.map(|_| "su".to_owned()));
+        let written = self.text("become_method", &["become_method"]).or(su);
+        let method = written.as_ref().map_or("sudo", |name| plugin(name));
+        match (&written, Method::parse(method)) {
+            (Some(name), Some(_)) => self.put("become_method", [method], name.span),
+            (Some(name), None) => {
+                self.refuse("become_method", format!("the become method `{method}` is not supported"), name.span);
+            }
+            (None, _) => {}
+        }
+        self.checked("become_user", &[&format!("{method}_user"), "become_user"], is_user);
+        let names = [&format!("{method}_pass"), "become_pass", "become_password", &format!("{method}_password")];
+        if let Some((_, value)) = self.first(&names) {
+            // one that cannot be read is asked for
+            let password = value.as_ref().ok().and_then(|tree| tree.text());
+            self.put("become_password", std::iter::once("literal").chain(password), place(value));
+        }
+    }
+
+    fn first(&self, names: &[&str]) -> Option<(&'a str, &'a Resolved)> {
+        let is_empty = |tree: &Sp<Node>| tree.value == Node::Null || tree.text() == Some("");
+        let mut set = names.iter().filter_map(|name| self.vars.get_key_value(format!("ansible_{name}").as_str()));
+        set.find(|(_, value)| !value.as_ref().is_ok_and(is_empty)).map(|(name, value)| (*name, value))
+    }
+
+    fn valid(&mut self, key: &'static str, names: &[&str], is_valid: impl Fn(&str) -> bool) -> Option<Sp<String>> {
+        let (name, value) = self.first(names)?;
+        let why = match value.as_ref().map(|tree| tree.text()) {
+            _ if matches!(key, "ssh_options" | "command") && self.passwords.contains(name) => "it contains a password",
+            Ok(Some(text)) if is_valid(text) && !text.contains("{{") => {
+                return Some(Sp::new(text.into(), place(value)));
+            }
+            Ok(_) => "the value is invalid",
+            Err(why) => why,
+        };
+        self.refuse(key, format!("`{name}`: {why}"), place(value));
+        None
+    }
+
+    fn text(&mut self, key: &'static str, names: &[&str]) -> Option<Sp<String>> {
+        self.valid(key, names, |_| true)
+    }
+
+    fn flag(&mut self, key: &'static str, names: &[&str]) -> Option<Sp<bool>> {
+        let text = self.valid(key, names, |text| yaml11::boolean(text).is_some())?;
+        Some(Sp::new(yaml11::boolean(&text)?, text.span))
+    }
+
+    fn words(&mut self, key: &'static str, name: &str) -> Vec<Sp<String>> {
+        let Some(line) = self.valid(key, &[name], |line| shlex::split(line).is_some()) else { return Vec::new() };
+        shlex::Shlex::new(&line).map(|word| Sp::new(word, line.span)).collect()
+    }
+
+    fn option(&mut self, option: &str, names: &[&str]) -> Vec<String> {
+        self.text("command", names).map(|text| vec![option.to_owned(), text.value]).unwrap_or_default()
+    }
+
+    /// The name of the container or pod.
+    fn target(&mut self, names: &[&str], host: &str) -> String {
+        self.valid("command", names, is_address).map_or_else(|| host.to_owned(), |name| name.value)
+    }
+
+    fn checked(&mut self, key: &'static str, names: &[&str], is_valid: impl Fn(&str) -> bool) {
+        if let Some(text) = self.valid(key, names, is_valid) {
+            self.put(key, [text.value], text.span);
+        }
+    }
+
+    fn put(&mut self, key: &str, words: impl IntoIterator<Item: Into<String>>, span: Span) {
+        self.found.settings.insert(key.to_owned(), Words(Sp::new(words.into_iter().map(Into::into).collect(), span)));
+    }
+
+    fn refuse(&mut self, key: &'static str, why: String, span: Span) {
+        self.found.unusable.insert(key, Sp::new(why, span));
+    }
+}
+
+/// Ansible reads a relative path from the working folder.
+fn absolute(path: &str) -> String {
+    let whole = std::path::absolute(path).ok().filter(|_| !path.starts_with('~'));
+    whole.map_or_else(|| path.to_owned(), |path| path.display().to_string())
+}

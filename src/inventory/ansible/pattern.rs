@@ -1,0 +1,63 @@
+//! Names of hosts with ranges and a port: `web[01:20:2].example.com:2222`, `db-[a:c]`, `[2001:db8::1]:22`.
+
+use std::net::IpAddr;
+
+use crate::inventory::range::MAX_NAMES;
+
+const LETTERS: &str = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+const FORM: &str = "expected a range such as [1:5], [01:20:2] or [a:f]";
+
+/// The names and the port.
+pub(super) fn expand(pattern: &str) -> Result<(Vec<String>, Option<u64>), String> {
+    let (mut rest, port) = split_port(pattern).map_or((pattern, None), |(host, port)| (host, Some(port)));
+    let mut names = vec![String::new()];
+    while let Some((before, after)) = rest.split_once('[') {
+        let (inside, behind) = after.split_once(']').ok_or(FORM)?;
+        let items = range(inside)?;
+        if (names.len() * items.len()) as u64 > MAX_NAMES {
+            return Err(too_many());
+        }
+        names = names.iter().flat_map(|name| items.iter().map(move |item| format!("{name}{before}{item}"))).collect();
+        rest = behind;
+    }
+    Ok((names.into_iter().map(|name| name + rest).collect(), port))
+}
+
+fn split_port(pattern: &str) -> Option<(&str, u64)> {
+    let (host, port) = pattern.rsplit_once(':')?;
+    let port = port.parse().ok()?;
+    if let Some(inside) = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'))
+        && (inside.parse::<IpAddr>().is_ok() || inside.contains("::") || !inside.contains(':'))
+    {
+        return Some((inside, port));
+    }
+    // another colon outside of ranges: an IPv6 address
+    host.split(['[', ']']).step_by(2).all(|outside| !outside.contains(':')).then_some((host, port))
+}
+
+fn range(inside: &str) -> Result<Vec<String>, String> {
+    let (from, to, step) = match inside.split(':').collect::<Vec<_>>()[..] {
+        [from, to] => (from, to, 1),
+        [from, to, step] => (from, to, step.parse().ok().filter(|step| *step > 0).ok_or(FORM)?),
+        _ => return Err(FORM.to_owned()),
+    };
+    let letter = |text: &str| LETTERS.find(text).filter(|_| text.len() == 1);
+    if let (Some(from), Some(to)) = (letter(from), letter(to)) {
+        let letters = LETTERS.get(from..=to).filter(|_| from <= to).ok_or("the range ends before it starts")?;
+        return Ok(letters.chars().step_by(step).map(String::from).collect());
+    }
+    let width = if from.len() > 1 && from.starts_with('0') { from.len() } else { 0 };
+    if width > 0 && width != to.len() {
+        return Err("with leading zeros, both ends of a range need the same number of digits".to_owned());
+    }
+    let from: u64 = if from.is_empty() { 0 } else { from.parse().map_err(|_| FORM)? };
+    let to: u64 = to.parse().map_err(|_| FORM)?;
+    if to.saturating_sub(from) / step as u64 >= MAX_NAMES {
+        return Err(too_many());
+    }
+    Ok((from..=to).step_by(step).map(|n| format!("{n:0width$}")).collect())
+}
+
+fn too_many() -> String {
+    format!("a range can have at most {MAX_NAMES} names")
+}

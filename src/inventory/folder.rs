@@ -1,0 +1,35 @@
+//! Lists the files of a folder.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use crate::base::diag::Diagnostic;
+
+/// The files below a folder, in the order of their names. `wanted` is asked of files and of folders.
+pub(super) fn walk(folder: &Path, wanted: &dyn Fn(&Path) -> bool) -> io::Result<Vec<PathBuf>> {
+    below(folder, wanted, &[])
+}
+
+fn below(folder: &Path, wanted: &dyn Fn(&Path) -> bool, above: &[PathBuf]) -> io::Result<Vec<PathBuf>> {
+    let real = folder.canonicalize()?;
+    // a link may lead back
+    if above.contains(&real) {
+        return Ok(Vec::new());
+    }
+    let above = [above, &[real]].concat();
+    let mut paths = folder.read_dir()?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
+    paths.sort();
+    let mut files = Vec::new();
+    for path in paths.into_iter().filter(|path| wanted(path)) {
+        if path.is_dir() {
+            files.extend(below(&path, wanted, &above)?);
+        } else if path.is_file() {
+            files.push(path);
+        }
+    }
+    Ok(files)
+}
+
+pub(super) fn unreadable(path: &Path, error: &dyn std::fmt::Display) -> Diagnostic {
+    Diagnostic::placeless("inventory-unreadable", format!("cannot read the inventory {}: {error}", path.display()))
+}

@@ -1,0 +1,142 @@
+//! Finds the passwords in Ansible's files, so that they are neither shown nor stored.
+
+use std::collections::{HashMap, HashSet};
+use std::ops::Range;
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+use crate::base::span::{SourceId, Sources, Span};
+use crate::text::{Node, Tree};
+
+/// Whether Ansible logs in or becomes a user with this var.
+fn is_password(name: &str) -> bool {
+    name.starts_with("ansible_") && looks_secret(name)
+}
+
+/// Whether the name of a var suggests a secret. Only a runbook can say for sure.
+#[must_use]
+pub fn looks_secret(name: &str) -> bool {
+    static ENDING: LazyLock<Regex> = LazyLock::new(|| {
+        let keys = "(private|secret|access|api|gossip|encrypt|encryption)[_-]?key";
+        let pattern = format!("(?i-u)((password|passphrase|secret)s?|passwd|token|{keys}|(^|[_-])(pass|pwd?))$");
+        Regex::new(&pattern).expect("a valid pattern")
+    });
+    ENDING.is_match(name)
+}
+
+/// Ansible's passwords, and the vars that they are made of.
+#[derive(Default)]
+pub(super) struct Passwords {
+    names: HashSet<String>,
+    /// Where their values are written: an alias repeats a value under another name.
+    places: HashSet<Span>,
+}
+
+impl Passwords {
+    pub(super) fn among<'a>(vars: impl Iterator<Item = (&'a String, &'a Tree)>) -> Self {
+        let mut by_name: HashMap<&str, Vec<&Tree>> = HashMap::new();
+        for (name, tree) in vars {
+            by_name.entry(name).or_default().push(tree);
+        }
+        let mut found = Self::default();
+        let mut names: Vec<&str> = by_name.keys().copied().filter(|name| is_password(name)).collect();
+        while let Some(name) = names.pop() {
+            found.names.insert(name.to_owned());
+            let mut trees = by_name.remove(name).unwrap_or_default();
+            while let Some(tree) = trees.pop() {
+                found.places.insert(tree.span);
+                match &tree.value {
+                    Node::Str(text) => names.extend(references(text)),
+                    Node::List(items) => trees.extend(items),
+                    Node::Map(entries) => trees.extend(entries.iter().map(|(_, value)| value)),
+                    _ => {}
+                }
+            }
+        }
+        found
+    }
+
+    pub(super) fn of_name(&self, name: &str) -> Secrecy {
+        match name {
+            _ if self.names.contains(name) => Secrecy::Password,
+            _ if looks_secret(name) => Secrecy::Likely,
+            _ => Secrecy::None,
+        }
+    }
+
+    pub(super) fn at(&self, span: Span) -> Secrecy {
+        if self.places.contains(&span) { Secrecy::Password } else { Secrecy::None }
+    }
+}
+
+/// How secret a value is.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Secrecy {
+    None,
+    /// By its name.
+    Likely,
+    /// One of Ansible's passwords.
+    Password,
+}
+
+/// The vars whose values a template may insert. Keys, filters and the arguments of lookups only choose a value.
+fn references(text: &str) -> impl Iterator<Item = &str> {
+    static NAME: LazyLock<Regex> = LazyLock::new(|| {
+        let of_a_host = r#"hostvars(?:\.\w+|\[(?:[^\[\]]|\[[^\]]*\])*\])[.\['"]+(\w+)"#;
+        let skipped = r#"lookup\([^)]*\)|'[^']*'|"[^"]*"|[.|\[]\s*\w+"#;
+        Regex::new(&format!(r"{of_a_host}|{skipped}|(\w+)")).expect("a valid pattern")
+    });
+    let expressions = text.split("{{").skip(1).filter_map(|rest| rest.split("}}").next());
+    let found = expressions.flat_map(|expression| NAME.captures_iter(expression));
+    found.filter_map(|found| Some(found.get(1).or(found.get(2))?.as_str()))
+}
+
+/// Masks secrets in the texts that diagnostics quote. It goes by lines, since a file may have errors of syntax and
+/// passwords in comments.
+pub(super) fn mask(files: &[SourceId], sources: &mut Sources) {
+    static KEY: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#"(?-u)&([\w-]+)|([\w-]+)(?:["']?[ \t]*[:=]|[ \t])"#).expect("a valid pattern"));
+    let texts: Vec<_> = files.iter().map(|file| sources.get(*file).clone()).collect();
+    // where the values of each key and anchor start
+    let mut starts: HashMap<&str, Vec<(usize, Range<usize>)>> = HashMap::new();
+    for (file, source) in texts.iter().enumerate() {
+        for key in KEY.find_iter(&source.text) {
+            let name = key.as_str().trim_matches(['&', '"', '\'', ' ', '\t', ':', '=']);
+            starts.entry(name).or_default().push((file, key.range()));
+        }
+    }
+    let mut masked: HashMap<usize, Vec<u8>> = HashMap::new();
+    let mut names: Vec<&str> = starts.keys().copied().filter(|name| looks_secret(name)).collect();
+    while let Some(name) = names.pop() {
+        for (file, key) in starts.remove(name).unwrap_or_default() {
+            let source = &texts[file];
+            let bytes = masked.entry(file).or_insert_with(|| source.text.as_bytes().to_vec());
+            if bytes[key.start] == b'*' {
+                continue;
+            }
+            let line = source.line_start(source.line(key.start));
+            let value = key.end..line + block_length(&source.text[line..]);
+            let text = &source.text[value.clone()];
+            names.extend(references(text));
+            let is_end = |c: char| c.is_whitespace() || ",]}".contains(c);
+            names.extend(text.split('*').skip(1).filter_map(|alias| alias.split(is_end).next()));
+            let start = value.end - text.trim_start().len();
+            bytes[start..value.end].iter_mut().filter(|byte| **byte != b'\n').for_each(|byte| *byte = b'*');
+        }
+    }
+    for (file, bytes) in masked {
+        sources.mask(files[file], String::from_utf8_lossy(&bytes).into());
+    }
+}
+
+/// The length of the first line and of those that continue it.
+fn block_length(text: &str) -> usize {
+    let indent = |line: &str| line.len() - line.trim_start().len();
+    let mut lines = text.split_inclusive('\n');
+    let first = lines.next().unwrap_or_default();
+    let continues = |line: &&str| {
+        line.trim().is_empty() || indent(line) + usize::from(line.trim_start().starts_with("- ")) > indent(first)
+    };
+    first.len() + lines.take_while(continues).map(str::len).sum::<usize>()
+}
