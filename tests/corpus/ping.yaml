@@ -1,4 +1,4 @@
 runbook: test/ping
 risk: reversible
 steps:
-  - { id: ping, hosts: all, run: id, undo: { run: id } }
+  - { id: ping, hosts: all, run: id, undo: none }
