@@ -43,7 +43,7 @@ fn has(text: &str, parts: &[&str]) {
 }
 
 fn runbook(tree: &Tree, hosts: &str, vars: &str, run: &str) {
-    let steps = format!("steps:\n  - id: a\n    hosts: {hosts}\n    run: {run}\n    undo: none\n");
+    let steps = format!("steps:\n  - id: a\n    hosts: {hosts}\n    run: {run}\n    undo: none\n    why: a test\n");
     tree.write("runbooks/t/r.yaml", format!("runbook: t/r\nrisk: reversible\nvars: {{ {vars} }}\n{steps}"));
 }
 
