@@ -37,6 +37,7 @@ const fn warning(name: &'static str, meaning: &'static str) -> Code {
 pub const CODES: &[Code] = &[
     error("allow-without-reason", "a warning is allowed without a reason"),
     error("ambiguous-name", "a name is both a host and a group"),
+    error("approvers", "the approvers of a gate are invalid"),
     error("around-nothing", "`done_when`, `still` or `verify` is set on a step that changes nothing"),
     error("ask-type", "`ask` does not support this type"),
     error("ask-values", "`ask` has no values to choose from"),

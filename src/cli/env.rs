@@ -68,7 +68,7 @@ pub fn machine() -> Machine {
 }
 
 /// Whether the user's shell runs no commands: `sudo -u` and systemd pass it on for users that nobody logs in as.
-fn is_no_shell(shell: &str) -> bool {
+pub fn is_no_shell(shell: &str) -> bool {
     matches!(shell.rsplit('/').next(), Some("nologin" | "false" | "true"))
 }
 

@@ -158,6 +158,22 @@ Examples:
 
 Changes are undone only if the runbook says `on_failure: undo`. To undo them later, use `refloat undo`.";
 
+/// Of `approve`.
+pub const APPROVE: &str = "\
+Examples:
+  refloat approve               # list the runs that wait on this machine
+  refloat approve 01kd3v7q2m    # read the plan and the question, then decide
+  refloat approve 01kd3v7q2m --refuse --reason 'db-1 is still up'
+
+Use your own login on the machine of the run, without sudo or su.
+
+Exit codes:
+  · 0    listed, or your decision is recorded
+  · 2    invalid command line
+  · 4    nothing is recorded: the run does not wait, you may not approve, or there is no terminal
+  · 6    the run did not answer
+  · 130  you left without a decision";
+
 /// Of `note`.
 pub const NOTE: &str = "\
 Examples:

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 
 use crate::action::reach::MAX_ANSWER;
 use crate::action::{MAX_DOWNLOAD, MAX_SCRIPT_FILE};
+use crate::exec::Ballot;
 use crate::inventory::MAX_NAMES;
 use crate::template::{self, MAX_RENDERED};
 use crate::text::{MAX_ALIASES, MAX_BYTES, MAX_DEPTH, MAX_FINDINGS, MAX_NODES, Size};
@@ -46,6 +47,7 @@ pub fn limits() -> String {
         ("a `download`", Size(MAX_DOWNLOAD).to_string(), "the step fails"),
         ("an HTTP response", size(MAX_ANSWER), "the result is unknown, and the reason is shown"),
         ("standard output or error of a command", Size(Work::default().cap).to_string(), "the middle is left out"),
+        ("the reason of an approver, in characters", Ballot::MAX_REASON.to_string(), "refused"),
         ("a line of a watched log", size(LONGEST_LINE), "the end is left out"),
     ];
     let mut table = "| what | at most | beyond it |\n|---|---|---|\n".to_owned();

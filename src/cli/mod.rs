@@ -5,6 +5,8 @@
 mod print;
 
 mod actions;
+mod approval_socket;
+mod approve;
 mod args;
 mod attach;
 mod bundle;
@@ -25,11 +27,13 @@ mod last_runs;
 mod limits;
 mod live_output;
 mod load;
+mod login;
 mod manual;
 mod new;
 mod operator;
 mod plan;
 mod plan_file;
+mod plan_text;
 mod planned;
 mod program;
 mod report;

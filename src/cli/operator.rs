@@ -4,17 +4,20 @@ use std::collections::VecDeque;
 use std::fs::File;
 use std::io::{BufRead as _, BufReader, IsTerminal as _, Write as _};
 use std::os::fd::AsFd as _;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use rustix::io::Errno;
 use rustix::termios::{QueueSelector, tcflush, tcgetattr};
 use tokio::sync::{mpsc, watch};
 
-use super::{env, print};
+use super::{approval_socket, env, plan_text, print};
 use crate::base::BoxFuture;
 use crate::base::exit::Exit;
-use crate::exec::{Canceller, Expects, Grade, Operator, Question, Reply};
+use crate::base::ids::RunId;
+use crate::exec::{Calls, Canceller, Expects, Grade, Operator, Question, Reply};
+use crate::plan::{self, Plan};
+use crate::runbook::Approvers;
 
 /// How long to wait for the reporter to show a question before the prompt.
 const SHOWN_WITHIN: Duration = Duration::from_secs(2);
@@ -27,8 +30,8 @@ pub struct TerminalOperator {
     pub yes: bool,
     /// Whether an `ask` uses its default without a terminal.
     pub defaults: bool,
-    /// The start of the plan's digest, for the hint on `--confirm`.
-    pub plan: String,
+    pub run: RunId,
+    pub plan: Arc<Plan>,
     /// How many questions the reporter has shown.
     pub shown: watch::Receiver<usize>,
     /// How many questions were asked.
@@ -73,7 +76,8 @@ impl TerminalOperator {
                     Expects::Answer { .. } => "VALUE".to_owned(),
                     Expects::Consent(_) | Expects::Deed | Expects::Way { .. } => expects.words().replace('\'', r"'\''"),
                 };
-                let why = format!("no terminal to ask at; answer with --confirm '{value}@{}'", self.plan);
+                let why =
+                    format!("no terminal to ask at; answer with --confirm '{value}@{}'", self.plan.digest.short());
                 Some(Reply::Nobody(why))
             }
         }
@@ -81,6 +85,10 @@ impl TerminalOperator {
 }
 
 impl Operator for TerminalOperator {
+    fn approvers<'a>(&'a self, _step: &'a str, approvers: &'a Approvers) -> Calls<'a> {
+        approval_socket::listen(&self.run, approvers, plan_text::text(&self.plan, &plan::preview(&self.plan)).into())
+    }
+
     fn ask<'a>(&'a self, question: &'a Question) -> BoxFuture<'a, Reply> {
         Box::pin(async move {
             self.until_shown().await;
@@ -161,7 +169,7 @@ impl Lines {
     }
 
     /// Discards what was typed before a question, if the terminal can do that.
-    async fn discard(&self) {
+    pub async fn discard(&self) {
         if let Some(terminal) = &self.terminal {
             let _ = tcflush(terminal, QueueSelector::IFlush);
         }
@@ -176,7 +184,7 @@ impl Lines {
     }
 
     /// The next line; `None` at the end.
-    async fn line(&self) -> Option<String> {
+    pub async fn line(&self) -> Option<String> {
         let mut lines = self.lines.lock().await;
         let lines = match &mut *lines {
             Some(lines) => lines,

@@ -1,17 +1,15 @@
 //! `refloat plan`: shows every step, host and rendered command, offline.
 
-use std::fmt::Write as _;
-
 use super::args::{Common, Output, PlanArgs};
 use super::dynamic_inventory::{self, Refresh};
+use super::plan_text::text;
 use super::planned::{self, Planned};
 use super::{plan_file, print, secrets};
 use crate::base::exit::Exit;
 use crate::plan::{self, Plan};
 use crate::project::Inputs;
-use crate::report::escape;
 use crate::runbook::SecretFrom;
-use crate::view::{HostView, StepView, only};
+use crate::view::{StepView, only};
 
 pub fn run(args: &PlanArgs, common: &Common) -> Result<Exit, Exit> {
     // a preview needs no secret from a command
@@ -34,40 +32,6 @@ pub fn run(args: &PlanArgs, common: &Common) -> Result<Exit, Exit> {
         plan_file::tell(file, &plan);
     }
     Ok(Exit::Ok)
-}
-
-fn text(plan: &Plan, steps: &[StepView]) -> String {
-    let mut out = String::new();
-    let runbook = &plan.runbook;
-    let _ = writeln!(out, "{} · {}", runbook.name.value, escape(runbook.title.as_deref().unwrap_or_default()));
-    let owner = runbook.owner.as_deref().map(|owner| format!(" · owner {}", escape(owner))).unwrap_or_default();
-    let _ = writeln!(out, "risk {}{owner} · plan {}", runbook.risk.value.word(), plan.digest.short());
-    for line in runbook.description.iter().flat_map(|text| text.lines()) {
-        let _ = writeln!(out, "  {}", escape(line));
-    }
-    for (name, hosts) in &plan.targets {
-        let names: Vec<&str> = hosts.iter().map(crate::inventory::HostName::as_str).collect();
-        let _ = writeln!(out, "  {name}: {}", if names.is_empty() { "none".to_owned() } else { names.join(", ") });
-    }
-    for step in steps {
-        let (indent, (id, title)) = ("  ".repeat(step.depth()), step.names());
-        let _ = writeln!(out, "\n{indent}{id} [{}] {}", step.action, escape(title));
-        if let Some(why) = &step.why {
-            let _ = writeln!(out, "{indent}  why: {}", escape(why));
-        }
-        if !step.how.is_empty() {
-            let _ = writeln!(out, "{indent}  {}", step.how.join(", "));
-        }
-        if let Some(later) = &step.on {
-            let _ = writeln!(out, "{indent}  on {later}");
-        }
-        for HostView { host, user, what, .. } in &step.hosts {
-            let user = user.as_ref().map(|user| format!(" as {}", escape(user))).unwrap_or_default();
-            let place = host.as_ref().map(|name| format!("{name}{user}: ")).unwrap_or_default();
-            let _ = writeln!(out, "{indent}  {place}{}", escape(what));
-        }
-    }
-    out
 }
 
 fn json(plan: &Plan, steps: &[StepView]) -> serde_json::Value {

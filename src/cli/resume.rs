@@ -99,6 +99,10 @@ async fn resume_run(args: &ResumeArgs, common: &Common, state: &Path) -> Result<
         print::error(format!("run {run} has no step `{stranger}`; for its steps, run: refloat report {run}"));
         return Ok(Exit::Usage);
     }
+    if let Some(gate) = plan.runbook.all_steps().iter().find(|s| again.skip.contains(&s.path) && s.needs_approval()) {
+        print::error(format!("cannot skip `{}`: it needs approvers; to ask them: refloat resume {run}", gate.path));
+        return Ok(Exit::Refused);
+    }
     plan.teach(&redactor);
     execute::check_confirm(&plan, &args.confirm).or_exit(Exit::Refused)?;
     drift::tell(&plan, now.header(), &redactor, common);

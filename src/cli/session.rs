@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::args::Common;
 use super::runtime::OrExit as _;
-use super::{env, print, runtime, secrets};
+use super::{env, login, print, runtime, secrets};
 use crate::base::clock::{Clock, SystemClock};
 use crate::base::diag::Diagnostics;
 use crate::base::digest::Digest;
@@ -65,6 +65,7 @@ pub async fn begin(
         stored: BlobRef { file: String::new(), offset: 0, len: 0, digest: plan.digest },
         outline: outline.collect(),
         operator: facts.operator.clone(),
+        uids: login::own_uids(),
         controller: env::controller(),
         mode,
         version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -102,6 +103,7 @@ pub fn lock(plan: &Arc<Plan>, state: &Path, run: &RunId) -> Result<RunbookLock, 
 pub fn resumed(verb: &str, reason: Option<&str>, redactor: &Redactor) -> Resumed {
     Resumed {
         operator: env::operator(),
+        uids: login::own_uids(),
         controller: env::controller(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         verb: verb.to_owned(),

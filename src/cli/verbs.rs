@@ -3,6 +3,7 @@
 use clap::{CommandFactory as _, Parser, Subcommand};
 
 use super::actions::{self, ActionsArgs};
+use super::approve::{self, ApproveArgs};
 use super::args::{Common, PlanArgs};
 use super::attach::{self, AttachArgs};
 use super::bundle::{self, BundleArgs};
@@ -55,6 +56,8 @@ pub enum Verb {
     Plan(PlanArgs),
     /// Watch a run in progress.
     Attach(AttachArgs),
+    /// Approve or refuse a run of another user, or list those that wait.
+    Approve(ApproveArgs),
     /// Cancel a run in progress.
     Cancel(CancelArgs),
     /// Resume an interrupted or failed run.
@@ -108,6 +111,7 @@ impl Verb {
             Self::Run(args) => run::run(args, common),
             Self::Plan(args) => plan::run(args, common),
             Self::Attach(args) => attach::run(args, common),
+            Self::Approve(args) => approve::run(args, common),
             Self::Cancel(args) => cancel::cancel(args, common),
             Self::Resume(args) => resume::run(args, common),
             Self::Undo(args) => undo::run(args, common),

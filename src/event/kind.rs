@@ -5,11 +5,13 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::approval::Vote;
 use super::blob::BlobRef;
 use super::outcome::{Forecast, Outcome, StepOutcome};
 use super::run::{Closed, Opened, Resumed};
 use super::unit::{Phase, Stream, Unit, UnitStart};
 use crate::base::clock::Timestamp;
+use crate::base::digest::Digest;
 use crate::base::ids::UnitKey;
 use crate::base::secret::{Redacted, RedactedJson};
 
@@ -136,6 +138,18 @@ pub enum EventKind {
     Asked { step: String, message: Redacted, expects: Redacted },
     /// The answer.
     Answered { step: String, by: String, answer: Answer, text: Redacted },
+    /// A gate waits for `missing` more approvals of a `question`: `from` these people on `controller`, `except` those.
+    ApprovalAsked {
+        step: String,
+        question: Digest,
+        message: Redacted,
+        missing: usize,
+        from: String,
+        except: Vec<String>,
+        controller: String,
+    },
+    /// An approver approved or refused.
+    Voted(Vote),
     /// A watched log said something that was waited for, or must not be said. `no_return`: undo is refused from here.
     LogMatched {
         step: String,
@@ -188,6 +202,8 @@ impl EventKind {
             | Self::UnitMarked { .. }
             | Self::Asked { .. }
             | Self::Answered { .. }
+            | Self::ApprovalAsked { .. }
+            | Self::Voted(_)
             | Self::Noted { by: Some(_), .. }
             | Self::DutyOpened { .. }
             | Self::DutyClosed { .. }
@@ -230,6 +246,8 @@ impl EventKind {
             | Self::TargetPicked { .. }
             | Self::Asked { .. }
             | Self::Answered { .. }
+            | Self::ApprovalAsked { .. }
+            | Self::Voted(_)
             | Self::LogMatched { .. }
             | Self::NoReturn { .. }
             | Self::Noted { .. }

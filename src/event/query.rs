@@ -2,6 +2,7 @@
 
 use indexmap::IndexMap;
 
+use super::approval::Vote;
 use super::records::{Duty, HostStatus, Left, Matched, Question};
 use super::run::{Closed, Opened, Resumed};
 use super::state::RunState;
@@ -85,6 +86,12 @@ impl RunState {
     #[must_use]
     pub fn questions(&self) -> &[Question] {
         &self.questions
+    }
+
+    /// The votes of approvers, in order.
+    #[must_use]
+    pub fn votes(&self) -> &[(Timestamp, Vote)] {
+        &self.votes
     }
 
     /// The duties, open and closed.

@@ -27,6 +27,9 @@ pub struct Opened {
     pub outline: Vec<PlannedStep>,
     /// Who runs it.
     pub operator: String,
+    /// Their user IDs, as the kernel has them; none of these can approve a gate of the run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub uids: Vec<u32>,
     /// The host name of the controller.
     pub controller: String,
     /// `run` or `check`.
@@ -76,6 +79,9 @@ pub struct PlannedStep {
 pub struct Resumed {
     /// Who.
     pub operator: String,
+    /// Their user IDs, as the kernel has them; none of these can approve a gate of the run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub uids: Vec<u32>,
     /// From where.
     pub controller: String,
     /// With which version.

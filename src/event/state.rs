@@ -15,6 +15,7 @@
 //! | `unit_foreseen` | mode `check`, step open |
 //! | `asked` | the step was opened, no question of it is open |
 //! | `answered` | a question of the step is open |
+//! | `approval_asked`, `voted` | the step was opened |
 //! | `guard_judged`, `log_matched`, `no_return`, `host_left`, `noted` with a step | the step was opened |
 //! | `duty_opened` | the step was opened, the duty is not open |
 //! | `duty_closed` | the duty is open |
@@ -27,6 +28,7 @@ use std::collections::HashMap;
 
 use indexmap::{IndexMap, IndexSet};
 
+use super::approval::Vote;
 use super::illegal::Illegal;
 use super::kind::{Answer, Event, EventKind};
 use super::outcome::{Outcome, StepOutcome};
@@ -58,6 +60,7 @@ pub struct RunState {
     pub(super) hosts: IndexMap<String, HostStatus>,
     pub(super) targets: IndexMap<String, (Vec<String>, Redacted)>,
     pub(super) questions: Vec<Question>,
+    pub(super) votes: Vec<(Timestamp, Vote)>,
     pub(super) duties: Vec<Duty>,
     pub(super) left: Vec<Left>,
     /// By step and host: what its guards found; nothing, where a log said it.
@@ -93,6 +96,7 @@ impl RunState {
             hosts: IndexMap::new(),
             targets: IndexMap::new(),
             questions: Vec::new(),
+            votes: Vec::new(),
             duties: Vec::new(),
             left: Vec::new(),
             no_return: IndexMap::new(),
@@ -229,6 +233,11 @@ impl RunState {
                 if let (Answer::Accepted, Some(opening)) = (answer, self.open_now(step)) {
                     opening.answers.push((message, by.clone(), text.clone()));
                 }
+            }
+            EventKind::ApprovalAsked { step, .. } => self.known(step)?,
+            EventKind::Voted(vote) => {
+                self.known(&vote.step)?;
+                self.votes.push((at, vote.clone()));
             }
             EventKind::LogMatched { step, host, no_return, entry, line, offset, .. } => {
                 self.known(step)?;

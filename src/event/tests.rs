@@ -39,6 +39,7 @@ fn opened(mode: Mode) -> EventKind {
         stored: blob(),
         outline: Vec::new(),
         operator: "ada".into(),
+        uids: Vec::new(),
         controller: "desk".into(),
         mode,
         version: "0.1.0".into(),
@@ -116,6 +117,7 @@ fn close(verdict: Verdict) -> EventKind {
 fn resumed() -> EventKind {
     EventKind::RunResumed(Resumed {
         operator: "bob".into(),
+        uids: Vec::new(),
         controller: "lap".into(),
         version: "0.1.0".into(),
         verb: "resume".into(),

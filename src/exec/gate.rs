@@ -10,6 +10,8 @@ use crate::plan::View;
 use crate::runbook::{ANSWER, Gate, Step, Wants};
 use crate::template::Value;
 
+use super::approval::Request;
+use super::guards::NOT_SHOWN;
 use super::halt::{Halt, Stop, StopKind};
 use super::operator::{Expects, Question, Reply};
 use super::place::Place;
@@ -34,16 +36,39 @@ struct Decided {
     value: Result<Option<Value>, String>,
 }
 
+/// The answer with which the run goes on.
+struct Accepted {
+    text: String,
+    value: Option<Value>,
+    /// `done_when` gave it, not a person.
+    itself: bool,
+}
+
 impl Run {
     pub(super) async fn gate(&self, at: &Place, gate: &Gate, step: &Step, hosts: &[String]) -> Result<(), Halt> {
-        if let Some(judgements) = self.seen_done(at, step, hosts).await? {
-            return Ok(self.write_judgements(&step.path, &judgements).await?);
+        let done = self.seen_done(at, step, hosts).await?;
+        if let Some(judgements) = &done {
+            self.write_judgements(&step.path, judgements).await?;
+            if gate.approvers.is_none() {
+                return Ok(());
+            }
         }
         self.look_ahead(at).await?;
-        self.ask_again(at, step).await?;
+        if done.is_none() {
+            self.ask_again(at, step).await?;
+        }
         let question = self.question(at, gate, step, Holes::No).map_err(|why| Stop::new(StopKind::Failed, why))?;
-        let opened_itself = self.asked(at, &question, Some(gate), step, hosts).await?;
-        if !opened_itself && !step.done_when.is_empty() {
+        let deadline = gate.deadline.and_then(|deadline| tokio::time::Instant::now().checked_add(deadline));
+        let Accepted { text, value, itself } = match done {
+            Some(_) => Accepted { text: String::new(), value: None, itself: true },
+            None => self.asked(at, &question, Some(gate), step, hosts).await?,
+        };
+        if let Some(approvers) = &gate.approvers {
+            let (message, answer) = (&question.message, value.is_some().then_some(text.as_str()));
+            self.approval(at, &Request { step, approvers, hosts, message, answer, deadline }).await?;
+        }
+        self.keep_answer(at, step, &text, value).await?;
+        if !itself && !step.done_when.is_empty() {
             self.becomes_done(at, step, hosts).await?;
         }
         self.verify(at, step, hosts).await
@@ -54,7 +79,7 @@ impl Run {
         self.asked(at, question, None, step, &[]).await.map(|_| ())
     }
 
-    /// The same, of a gate not longer than the person may take; whether it opened itself.
+    /// The same, of a gate not longer than the person may take.
     async fn asked(
         &self,
         at: &Place,
@@ -62,14 +87,15 @@ impl Run {
         gate: Option<&Gate>,
         step: &Step,
         hosts: &[String],
-    ) -> Result<bool, Halt> {
+    ) -> Result<Accepted, Halt> {
         let redact = |text: &str| self.log.redactor().redact(text);
         let message = redact(&question.message);
         let before = self.memory.as_ref().and_then(|memory| memory.answered(at, step, &message));
+        // the journal does not have a sensitive answer
+        let before = before.filter(|text| text != NOT_SHOWN);
         if let Some((text, Ok(value))) = before.map(|text| (text.clone(), question.expects.accepts(&text))) {
             self.progress().silent.clear();
-            self.keep_answer(at, step, &text, value).await?;
-            return Ok(false);
+            return Ok(Accepted { text, value, itself: false });
         }
         self.record([EventKind::Asked {
             step: step.path.clone(),
@@ -88,13 +114,12 @@ impl Run {
         }
         let itself = matches!(opened, Opened::Itself(_));
         let Decided { answer, by, text, value } = decide(question, opened);
-        let text = if step.sensitive { super::guards::NOT_SHOWN } else { &text };
+        let text = if step.sensitive { NOT_SHOWN } else { &text };
         let answered = EventKind::Answered { step: step.path.clone(), by, answer, text: redact(text) };
         self.record([answered]).await?;
         self.progress().silent.clear();
         let value = value.map_err(|why| Stop::new(StopKind::Refused, why))?;
-        self.keep_answer(at, step, text, value).await?;
-        Ok(itself)
+        Ok(Accepted { text: text.to_owned(), value, itself })
     }
 
     async fn keep_answer(&self, at: &Place, step: &Step, text: &str, value: Option<Value>) -> Result<(), Halt> {
@@ -171,7 +196,7 @@ impl Run {
         if !silent.is_empty() {
             message = format!("{message}\nNot proved dead, only silent: {}.", silent.join(", "));
         }
-        if let Wants::Consent(_) = gate.wants {
+        if matches!(gate.wants, Wants::Consent(_)) || gate.approvers.is_some() {
             message = format!("{}\n{}", message.trim_end(), at.world.blast_after(&step.path).words().join("\n"));
         }
         let expects = match &gate.wants {

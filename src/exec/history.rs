@@ -35,6 +35,7 @@ impl History {
             stored: BlobRef { file: String::new(), offset: 0, len: 0, digest: Digest::of("") },
             outline: Vec::new(),
             operator: "ada".to_owned(),
+            uids: Vec::new(),
             controller: "desk".to_owned(),
             mode: Mode::Run,
             version: String::new(),

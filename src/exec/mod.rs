@@ -9,6 +9,7 @@
 
 mod act;
 mod answer;
+mod approval;
 mod attempt;
 mod cancel;
 mod check;
@@ -56,7 +57,7 @@ pub use execute::{Broken, execute};
 pub use hook::{Hook, Idle};
 pub use hosts::address;
 pub use memory::{Again, SKIPPED_BY};
-pub use operator::{Asking, Expects, Operator, Question, Reply};
+pub use operator::{Asking, Ballot, Call, Calls, Expects, Operator, Person, Question, Reply};
 pub use run::{Dry, Setup};
 pub use runbook_lock::{RunbookLock, lock, locked};
 pub use undo::{Undone, can_be_undone, undo_run};

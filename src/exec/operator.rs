@@ -2,9 +2,13 @@
 
 use std::sync::Arc;
 
+use futures_util::stream::BoxStream;
+use serde::{Deserialize, Serialize};
+
 use crate::base::BoxFuture;
-use crate::runbook::Limits;
+use crate::runbook::{Approvers, Limits};
 use crate::template::Value;
+use crate::view::ApprovalView;
 
 /// How people are asked.
 pub(super) struct Prompts {
@@ -124,6 +128,56 @@ pub enum Reply {
 pub trait Operator: Send + Sync {
     /// Asks. A refusal is a text that is not the expected one. The question is withdrawn when the future is dropped.
     fn ask<'a>(&'a self, question: &'a Question) -> BoxFuture<'a, Reply>;
+
+    /// Lets the approvers of a gate call about one question, until the stream is dropped. It must establish who they are,
+    /// and pass on no ballot of anybody else.
+    fn approvers<'a>(&'a self, step: &'a str, approvers: &'a Approvers) -> Calls<'a>;
+}
+
+/// The calls of approvers. An error says why no more can come.
+pub type Calls<'a> = BoxStream<'a, Result<Call, String>>;
+
+/// An approver wants to read the question, or to vote on it.
+pub struct Call {
+    /// Who.
+    pub person: Person,
+    /// Their vote, if they cast one.
+    pub ballot: Option<Ballot>,
+    /// Tells them how the question stands now, or why their vote does not count.
+    pub reply: Respond,
+}
+
+type Respond = Box<dyn FnOnce(Result<ApprovalView, String>) -> BoxFuture<'static, ()> + Send>;
+
+/// Somebody whose identity is established.
+#[derive(Debug)]
+pub struct Person {
+    /// The name, which no other person has.
+    pub name: String,
+    /// The user ID on this machine.
+    pub uid: Option<u32>,
+}
+
+/// A vote before it is counted.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Ballot {
+    /// Approved, or refused.
+    pub approved: bool,
+    /// Why.
+    pub reason: String,
+}
+
+impl Ballot {
+    /// The most characters of a reason.
+    pub const MAX_REASON: usize = 1000;
+
+    /// Refuses a reason that is empty or too long.
+    pub fn check_reason(reason: &str) -> Result<(), String> {
+        if reason.trim().is_empty() || reason.chars().count() > Self::MAX_REASON {
+            return Err(format!("expected a reason of 1 to {} characters", Self::MAX_REASON));
+        }
+        Ok(())
+    }
 }
 
 #[cfg(test)]

@@ -145,7 +145,8 @@ impl Run {
         }
     }
 
-    /// Asks what a failure does, where that is wanted. Without an answer the run stops.
+    /// Asks what a failure does, where that is wanted. Without an answer the run stops. `last`: the user cannot choose to
+    /// continue, since nothing follows, or since that would go around approvers.
     pub(super) async fn decide(
         &self,
         wanted: Option<OnFailure>,

@@ -124,7 +124,7 @@ impl Run {
             return Err((path, stop.into()));
         }
         let written = on_failure(step);
-        let decided = self.decide(written, &path, &stop, false).await;
+        let decided = self.decide(written, &path, &stop, step.needs_approval()).await;
         let decided = decided.map_err(|error| (path.clone(), error.into()))?;
         let group = matches!(step.body, Body::Group(_));
         let about_hosts = group && step.hosts.is_some();

@@ -66,6 +66,7 @@ fn opened(name: &str) -> Opened {
         stored: BlobRef { file: String::new(), offset: 0, len: 0, digest: Digest::of("") },
         outline: Vec::new(),
         operator: "ada".into(),
+        uids: Vec::new(),
         controller: "desk".into(),
         mode: Mode::Run,
         version: "0.1.0".into(),
@@ -79,6 +80,7 @@ fn opened(name: &str) -> Opened {
 fn resumed() -> Resumed {
     Resumed {
         operator: "bob".into(),
+        uids: Vec::new(),
         controller: "lap".into(),
         version: "0.1.0".into(),
         verb: "resume".into(),

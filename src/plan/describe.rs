@@ -94,7 +94,7 @@ fn expected(gate: &Gate) -> String {
         Wants::Deed => "do this by hand, then type `done`".to_owned(),
     };
     let deadline = gate.deadline.map(|deadline| format!(", within {}", seconds(deadline)));
-    format!("{what}{}", deadline.unwrap_or_default())
+    format!("{}{}", gate.and_approvers(&what), deadline.unwrap_or_default())
 }
 
 /// What is undone, when, and what is not.

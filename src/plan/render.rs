@@ -116,7 +116,7 @@ pub(super) fn what(step: &Step, host: Option<&str>, world: &World) -> Result<Str
             let log = watch.map_or("", |watch| &watch.log.source().value);
             format!("watches {log}, within {}", watch.map_or_else(String::new, |w| seconds(w.within)))
         }
-        Body::Gate(gate) => match &gate.wants {
+        Body::Gate(gate) => gate.and_approvers(&match &gate.wants {
             Wants::Consent(Some(text)) => format!("type `{}` to confirm", text.render(&view)?.text),
             Wants::Consent(None) => "type `yes` to confirm".to_owned(),
             Wants::Answer { limits, .. } => format!("answer: {}", limits.in_words()),
@@ -125,7 +125,7 @@ pub(super) fn what(step: &Step, host: Option<&str>, world: &World) -> Result<Str
                 let text = gate.message.render(&view).map_or_else(|_| written(), |rendered| rendered.text);
                 format!("by hand: {}", clip(&text))
             }
-        },
+        }),
         Body::Use(uses) => uses.runbook.value.clone(),
         Body::Group(_) => String::new(),
     })

@@ -199,7 +199,7 @@ pub fn readers(world: &World, step: &Step) -> Vec<String> {
 /// Whether a person agrees somewhere in it.
 fn asks(step: &Step) -> bool {
     let inside = match &step.body {
-        Body::Gate(gate) => matches!(gate.wants, Wants::Consent(_)),
+        Body::Gate(gate) => matches!(gate.wants, Wants::Consent(_)) || gate.approvers.is_some(),
         Body::Group(members) => members.iter().any(asks),
         Body::Use(uses) => uses.steps().iter().any(asks),
         _ => false,

@@ -158,6 +158,14 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
             };
             Words::new(mark, step, "", format!("{said} by {by}")).with(text)
         }
+        EventKind::ApprovalAsked { step, missing, from, except, controller, .. } => {
+            let send = format!("ask them to log in to {controller} and run: refloat approve {}", state.header().run);
+            Words::new(Mark::Ask, step, "", awaited(*missing, from, except)).with_text(&send)
+        }
+        EventKind::Voted(vote) => {
+            let mark = if vote.approved { Mark::Good } else { Mark::Bad };
+            Words::new(mark, &vote.step, "", vote.words()).with(&vote.reason)
+        }
         EventKind::LogMatched { step, host, log, entry, line, no_return, .. } => {
             let mark = if *no_return { Mark::Doubt } else { Mark::Good };
             let past = if *no_return { "; point of no return" } else { "" };
@@ -196,6 +204,12 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
             Words::new(mark, step, "", format!("run ended: {ended}")).with(&closed.reason)
         }
     }
+}
+
+/// Whom a gate waits for.
+pub(super) fn awaited(missing: usize, from: &str, except: &[String]) -> String {
+    let approvals = if missing == 1 { "approval" } else { "approvals" };
+    format!("waiting for {missing} {approvals} from {from}, except {}", except.join(", "))
 }
 
 /// How a run ended, in words: a good end is a recovery only when there was something to recover from, and it was done.

@@ -23,7 +23,7 @@ use super::style::{BOLD, DIM, Look, between, cut, outcome_words, pad, time_of_da
 use super::summary::summary;
 use crate::base::clock::Timestamp;
 use crate::base::ids::UnitKey;
-use crate::event::{Event, EventKind, Outcome, Phase, RunState, Stream, UnitState};
+use crate::event::{Event, EventKind, Outcome, Phase, RunState, Stream, UnitState, Vote};
 use crate::journal::Head;
 use crate::view::{EventView, Mark};
 
@@ -109,7 +109,9 @@ impl<W: Write + Send> Live<W> {
             Some(step) if state.questions().iter().any(|asked| asked.step == step.step && asked.answer.is_none()) => {
                 return None;
             }
-            Some(step) if matches!(step.action.as_str(), "wait" | "watch") => (step.opened, "waiting"),
+            Some(step) if matches!(step.action.as_str(), "wait" | "watch" | "confirm" | "ask" | "manual") => {
+                (step.opened, "waiting")
+            }
             Some(step) => (step.opened, "checking"),
             None if state.steps().next().is_none() => (state.opened(), "connecting"),
             None => return None,
@@ -170,6 +172,8 @@ impl<W: Write + Send> Live<W> {
             EventKind::GuardJudged { step, .. }
             | EventKind::Asked { step, .. }
             | EventKind::Answered { step, .. }
+            | EventKind::ApprovalAsked { step, .. }
+            | EventKind::Voted(Vote { step, .. })
             | EventKind::LogMatched { step, .. }
             | EventKind::NoReturn { step, .. }
             | EventKind::HostLeft { step, .. }

@@ -77,6 +77,9 @@ fn facts(state: &RunState) -> Vec<Named> {
         let who = format!("{} by {}@{}", resumed.verb, resumed.operator, resumed.controller);
         Named::new("then", format!("{} {who}", time_of_day(*at)))
     }));
+    facts.extend(state.votes().iter().map(|(at, vote)| {
+        Named::new("vote", format!("{} {} {}: {}", time_of_day(*at), vote.step, vote.words(), vote.reason))
+    }));
     facts
 }
 

@@ -65,6 +65,7 @@ fn opened(mode: Mode) -> EventKind {
             planned("prove", "Is there a leader?", &[]),
         ],
         operator: "ada".into(),
+        uids: Vec::new(),
         controller: "desk".into(),
         mode,
         version: "0.1.0".into(),
@@ -332,6 +333,7 @@ fn the_sections_of_a_run_that_was_cut_off_are_exact() {
         close("recover/stop", StepOutcome::Failed { reason: text("c-2") }),
         EventKind::RunResumed(Resumed {
             operator: "bob".into(),
+            uids: Vec::new(),
             controller: "lap".into(),
             version: "0.1.0".into(),
             verb: "resume".into(),

@@ -14,6 +14,7 @@ use crate::base::secret::{Redacted, RedactedJson};
 use crate::event::{Answer, Event, EventKind, GuardVerdict, Phase, RunState, Stage, StepState, Unit, UnitState};
 
 use super::escape::escape_lines;
+use super::events::awaited;
 use super::run_view::shown;
 use super::style::{time_of_day, took};
 use crate::view::Because;
@@ -178,6 +179,7 @@ impl Chain<'_> {
             self.said_of(path, None),
             self.questions(path),
             self.answers(path),
+            self.approvals(path),
             self.picked_in(path),
             units.collect(),
         ];
@@ -197,7 +199,8 @@ impl Chain<'_> {
         let passed = self.state.steps().filter(decided).filter_map(|step| match &step.stage {
             Stage::Closed { outcome, at } if *at <= began => {
                 let who = self.answers(&step.step).pop().map(|said| format!(", {}", said.what)).unwrap_or_default();
-                Some(Because::new(*at, format!("before it, {} was {}{who}", step.step, outcome.name())))
+                let what = format!("before it, {} was {}{who}", step.step, outcome.name());
+                Some(Because::new(*at, what).on(self.approvals(&step.step)))
             }
             _ => None,
         });
@@ -228,6 +231,16 @@ impl Chain<'_> {
                 };
                 Some(format!("{word} {by}: {text}"))
             }
+            _ => None,
+        })
+    }
+
+    fn approvals(&self, path: &str) -> Vec<Because> {
+        self.each(|event| match event {
+            EventKind::ApprovalAsked { step, missing, from, except, .. } if step == path => {
+                Some(awaited(*missing, from, except))
+            }
+            EventKind::Voted(vote) if vote.step == path => Some(format!("{}: {}", vote.words(), vote.reason)),
             _ => None,
         })
     }

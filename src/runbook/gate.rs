@@ -9,6 +9,7 @@ use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::template::{AnyText, Plain, Text, Value};
 use crate::text::{self, Dur, Sp, Tree};
 
+use super::approvers::Approvers;
 use super::params::{Limits, ValueType};
 
 /// A gate that the user opens.
@@ -20,6 +21,8 @@ pub struct Gate {
     pub wants: Wants,
     /// The time limit for an answer; after it, the gate is refused.
     pub deadline: Option<Duration>,
+    /// Who else must approve, after the answer.
+    pub approvers: Option<Box<Approvers>>,
 }
 
 /// What opens a gate.
@@ -49,7 +52,8 @@ pub(super) struct ConfirmFields {
     message: Text<Plain>,
     /// What to type; default: `yes`.
     r#type: Option<Text<Plain>>,
-    /// Who may answer; not supported yet.
+    /// How many other people must approve with `refloat approve`, and who may.
+    #[schemars(with = "Option<super::approvers::Form>")]
     approvers: Option<Tree>,
     /// The time limit for an answer; after it, the run is refused.
     deadline: Option<Sp<Dur>>,
@@ -67,7 +71,8 @@ pub(super) struct AskFields {
     r#type: Option<Sp<ValueType>>,
     /// The answer when nobody can be asked.
     default: Option<Tree>,
-    /// Who may answer; not supported yet.
+    /// How many other people must approve with `refloat approve`, and who may.
+    #[schemars(with = "Option<super::approvers::Form>")]
     approvers: Option<Tree>,
     /// The time limit for an answer; after it, the run is refused.
     deadline: Option<Sp<Dur>>,
@@ -79,7 +84,8 @@ pub(super) struct AskFields {
 pub(super) struct ManualFields {
     /// What to do.
     instructions: Text<Plain>,
-    /// Who may answer; not supported yet.
+    /// How many other people must approve with `refloat approve`, and who may.
+    #[schemars(with = "Option<super::approvers::Form>")]
     approvers: Option<Tree>,
     /// The time limit for an answer; after it, the run is refused.
     deadline: Option<Sp<Dur>>,
@@ -116,10 +122,15 @@ impl Gate {
                 (fields.message, Wants::Consent(fields.r#type), fields.deadline, fields.approvers)
             }
         };
-        if let Some(approvers) = approvers {
-            diags.push(crate::action::not_yet(approvers.span, "`approvers`"));
-        }
-        Some(Self { message, wants, deadline: deadline.map(|deadline| deadline.value.0) })
+        let approvers = approvers.and_then(|tree| Approvers::decode(&tree, diags)).map(Box::new);
+        Some(Self { message, wants, deadline: deadline.map(|deadline| deadline.value.0), approvers })
+    }
+
+    /// What is expected of the user, followed by what is expected of others.
+    #[must_use]
+    pub fn and_approvers(&self, expected: &str) -> String {
+        let others = self.approvers.as_ref().map(|approvers| format!("; then {}", approvers.words()));
+        format!("{expected}{}", others.unwrap_or_default())
     }
 
     /// Every text, for the reference check.

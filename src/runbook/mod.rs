@@ -4,6 +4,7 @@
 //! what needs the whole: ids, order, references, selectors. A runbook without recorded errors can be planned.
 
 mod allowed_fields;
+mod approvers;
 mod flow;
 mod gate;
 mod link;
@@ -26,6 +27,7 @@ mod validate;
 mod wait;
 mod watch;
 
+pub use approvers::Approvers;
 pub use gate::{ANSWER, Gate, Wants};
 pub use link::{Find, link};
 pub use log::LogName;

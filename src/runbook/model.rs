@@ -347,6 +347,18 @@ impl Body {
 }
 
 impl Step {
+    /// Whether it is a gate with `approvers`, or contains one.
+    #[must_use]
+    pub fn needs_approval(&self) -> bool {
+        let inside = match &self.body {
+            Body::Gate(gate) => gate.approvers.is_some(),
+            Body::Group(members) => members.iter().any(Self::needs_approval),
+            Body::Use(uses) => uses.steps().iter().any(Self::needs_approval),
+            _ => false,
+        };
+        inside || self.flow.always.iter().any(Self::needs_approval)
+    }
+
     /// The steps inside of it: of a group, or of the runbook that it uses.
     #[must_use]
     pub fn members(&self) -> &[Self] {

@@ -3,6 +3,7 @@
 //!
 //! Invariant: texts are as they were written or said. Whoever lays them out escapes them.
 
+mod approval;
 mod chain;
 mod run;
 
@@ -12,6 +13,7 @@ use serde_json::Value;
 
 use crate::base::span::Span;
 
+pub use approval::ApprovalView;
 pub use chain::Because;
 pub use run::{Answer, EventView, Mark, RunView};
 

@@ -191,6 +191,5 @@ fn every_key_is_explained_and_the_keys_of_runbooks_are_shown() {
         assert_eq!(missing(keys.difference(&runbook), &pages::read(&format!("docs/{page}.md")).text), none, "{of}");
     }
     let examples: String = pages::read("docs/writing-runbooks.md").blocks().into_iter().map(|(_, text)| text).collect();
-    // known, and refused
-    assert_eq!(missing(&runbook, &examples), ["approvers"], "docs/writing-runbooks.md shows each key");
+    assert_eq!(missing(&runbook, &examples), none, "docs/writing-runbooks.md shows each key");
 }

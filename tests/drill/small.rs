@@ -20,7 +20,7 @@ steps:
     symptom:
       - { path: /var/lib/broken, message: nothing is broken }
   - id: agree
-    confirm: { message: Shall it be mended?, type: mend }
+    confirm: { message: Shall it be mended?, type: mend, approvers: 1 }
   - id: mend
     hosts: web
     sudo: true
@@ -40,6 +40,7 @@ title: Something is broken
 runbook: test/mend
 params: { web: \"web-[1:2]\" }
 answers: { agree: mend }
+approvals: { agree: { bob: approve } }
 lab: { kit: bare, hosts: { \"web-[1:2]\": { groups: [ fleet ] } } }
 setup:
   - id: data

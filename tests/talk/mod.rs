@@ -1,6 +1,7 @@
 //! Runs that people talk to while they go on: signals, terminals that go away, other processes that watch, cancel and
 //! note, disks that are full. All on this machine, by the real program.
 
+mod approvers;
 mod attach;
 mod behind_undo;
 mod by_step;

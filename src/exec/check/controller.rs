@@ -102,12 +102,12 @@ impl Check<'_> {
         self.at.world.foresee(&step.id.value, "");
         if let Some(judgements) = opened {
             self.run.write_judgements(&step.path, &judgements).await?;
-            if self.gate_decided_by(&step.done_when, hosts).is_none() {
+            if gate.approvers.is_none() && self.gate_decided_by(&step.done_when, hosts).is_none() {
                 return Ok(self.foresee(step, None, Forecast::Holds).await?);
             }
         }
         let text = |text: String| self.run.redactor().redact(text);
-        let (message, expects) = (text(question.message), text(question.expects.words()));
+        let (message, expects) = (text(question.message), text(gate.and_approvers(&question.expects.words())));
         Ok(self.foresee(step, None, Forecast::WouldAsk { message, expects }).await?)
     }
 }

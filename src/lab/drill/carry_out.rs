@@ -32,7 +32,9 @@ pub async fn carry_out(
     clock: Arc<dyn Clock>,
     (canceller, cancel): (Arc<Canceller>, Cancel),
 ) -> Outcome {
-    let answers = prepare::answers(&case.answers, &ready.recover.runbook);
+    let book = &ready.recover.runbook;
+    let answers = Answers::new(prepare::answers(&case.answers, book), "the drill")
+        .with_approvals(prepare::approvals(&case.approvals, book));
     let mut drill = RunningDrill { observer, lab, clock, canceller, cancel, outcome: Outcome::new(drill, case) };
     let ended = drill.all(case, ready, answers).await;
     let mut outcome = drill.outcome;
@@ -63,7 +65,7 @@ struct Ran {
 
 impl RunningDrill<'_> {
     /// Runs all parts. The error is why the drill stopped early.
-    async fn all(&mut self, case: &Case, ready: Ready, answers: IndexMap<String, String>) -> Result<(), String> {
+    async fn all(&mut self, case: &Case, ready: Ready, answers: Answers) -> Result<(), String> {
         let Ready { setup, night, recover, verify, faults } = ready;
         let copies: Vec<Fault> = faults.iter().flat_map(|(_, _, faults)| faults).filter_map(copy).collect();
         if !copies.is_empty() {
@@ -113,7 +115,7 @@ impl RunningDrill<'_> {
         &mut self,
         plan: Arc<Plan>,
         later: Vec<(When, String, Vec<Fault>)>,
-        answers: IndexMap<String, String>,
+        answers: Answers,
     ) -> Result<Ran, String> {
         let breaker = Arc::new(Breaker {
             lab: self.lab.clone(),
@@ -121,7 +123,7 @@ impl RunningDrill<'_> {
             canceller: Arc::clone(&self.canceller),
             todo: Mutex::new(PendingFaults { waiting: later, failed: Vec::new() }),
         });
-        let operator = Arc::new(Answers::new(answers, "the drill"));
+        let operator = Arc::new(answers);
         let ran = self.execute(Part::Recover, None, plan, operator, Arc::clone(&breaker) as Arc<dyn Hook>).await?;
         let todo = breaker.todo.lock().unwrap_or_else(PoisonError::into_inner);
         let missed = todo.waiting.iter().map(|(when, words, _)| match when {

@@ -5,6 +5,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::inventory::SimpleHost;
+use crate::lab::answers::Decisions;
 use crate::text::{Sp, Tree};
 
 /// A drill: an outage in a lab, and its recovery by a runbook.
@@ -23,6 +24,9 @@ pub(super) struct Fields {
     /// Answers to questions, by step.
     #[serde(default)]
     pub(super) answers: IndexMap<Sp<String>, Sp<String>>,
+    /// Decisions of simulated approvers, by step and name.
+    #[serde(default)]
+    pub(super) approvals: IndexMap<Sp<String>, Decisions>,
     /// Hosts on this machine, for the drill only.
     pub(super) lab: Sp<LabFields>,
     /// Steps before the faults.
@@ -66,6 +70,9 @@ pub(super) struct VariantFields {
     /// Answers to questions, by step.
     #[serde(default)]
     pub(super) answers: IndexMap<Sp<String>, Sp<String>>,
+    /// Decisions of simulated approvers, by step and name.
+    #[serde(default)]
+    pub(super) approvals: IndexMap<Sp<String>, Decisions>,
     /// Hosts on this machine, for the drill only.
     pub(super) lab: Option<Sp<LabFields>>,
     /// Steps before the faults.

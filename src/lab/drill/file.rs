@@ -5,6 +5,7 @@ use indexmap::IndexMap;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::{SourceId, Sources, Span};
 use crate::inventory::Inventory;
+use crate::lab::answers::Decisions;
 use crate::lab::{HostSpec, Kit, Spec};
 use crate::template::Value;
 use crate::text::{self, Sp, Tree};
@@ -38,6 +39,8 @@ pub struct Case {
     pub params: IndexMap<Sp<String>, Tree>,
     /// The answers to questions, by step.
     pub answers: IndexMap<Sp<String>, Sp<String>>,
+    /// Decisions of simulated approvers, by step and name.
+    pub approvals: IndexMap<Sp<String>, Decisions>,
     /// The lab, if it is valid.
     pub lab: Option<Spec>,
     /// The name of its kit.
@@ -72,6 +75,7 @@ impl Drill {
             title: fields.title,
             params: fields.params,
             answers: fields.answers,
+            approvals: fields.approvals,
             lab: fields.lab.value.spec(&fields.drill.value, fields.lab.span, diags),
             kit: fields.lab.value.kit.value.clone(),
             setup: fields.setup,
@@ -91,6 +95,7 @@ impl Drill {
             case.title = None;
             merge(&mut case.params, variant.params);
             merge(&mut case.answers, variant.answers);
+            merge(&mut case.approvals, variant.approvals);
             if let Some(lab) = &variant.lab {
                 case.lab = lab.value.spec(&fields.drill.value, lab.span, diags);
                 case.kit.clone_from(&lab.value.kit.value);

@@ -35,5 +35,7 @@ pub use history::{Entry, History, Times};
 pub use load::{LoadedDrill, load_drill};
 pub use observer::{Begin, DrillObserver, Phase};
 pub use outcome::{Outcome, StepTime};
-pub use prepare::{LabAccess, Part, Ready, answers, check_answers, inventory_text, prepare, step};
+pub use prepare::{
+    LabAccess, Part, Ready, answers, approvals, check_answers, check_approvals, inventory_text, prepare, step,
+};
 pub use schema::schema;

@@ -9,6 +9,7 @@ use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::{SourceId, Sources};
 use crate::inventory::{HostName, Inventory, Name, Names, Selector};
 use crate::lab::access;
+use crate::lab::answers::Decisions;
 use crate::lab::record::Record;
 use crate::lab::{Fault, Mode, Place, Spec};
 use crate::plan::{self, Given, Plan, World};
@@ -174,7 +175,35 @@ fn look(case: &Case, runbook: &Runbook, inventory: &Inventory, diags: &Diagnosti
         }
     }
     check_answers(&case.answers, runbook, diags);
+    check_approvals(&case.approvals, runbook, diags);
     case.expect.check(runbook, inventory, diags);
+}
+
+/// Checks that every approval belongs to a gate that takes it. Simulated approvers are members of every group.
+pub fn check_approvals(approvals: &IndexMap<Sp<String>, Decisions>, runbook: &Runbook, diags: &Diagnostics) {
+    for (id, decisions) in approvals {
+        step(id, runbook, diags);
+        let path = path_of(&id.value, runbook);
+        let Some(found) = runbook.all_steps().into_iter().find(|step| Some(&step.path) == path.as_ref()) else {
+            continue;
+        };
+        let Body::Gate(runbook::Gate { approvers: Some(approvers), .. }) = &found.body else {
+            let none = Diagnostic::error("approvers", id.span, format!("step `{}` has no `approvers`", id.value));
+            diags.push(none.help("remove it, or add `approvers` to the gate"));
+            continue;
+        };
+        let only_users = !approvers.users.is_empty() && approvers.groups.is_empty();
+        for name in decisions.keys().filter(|name| only_users && !approvers.users.contains(&name.value)) {
+            let stranger = Diagnostic::error("approvers", name.span, format!("`{}` may not approve", name.value));
+            diags.push(stranger.help(format!("approvers of this gate: {}", approvers.who())));
+        }
+    }
+}
+
+/// The approvals by the path of their step.
+#[must_use]
+pub fn approvals(approvals: &IndexMap<Sp<String>, Decisions>, runbook: &Runbook) -> IndexMap<String, Decisions> {
+    approvals.iter().filter_map(|(id, decisions)| Some((path_of(&id.value, runbook)?, decisions.clone()))).collect()
 }
 
 /// Checks that every answer belongs to a step with a question.

@@ -7,7 +7,6 @@ use super::prepare::Ready;
 use crate::event::{Closed, RunState};
 use crate::exec::{Asking, Cancel, Dry, Setup, execute};
 use crate::journal::RunLog;
-use crate::lab::answers::Answers;
 use crate::lab::drill::Seen;
 use crate::lab::sim::{Hosts, Simulated};
 use crate::plan::RunFacts;
@@ -43,7 +42,7 @@ pub async fn carry_out(ready: Ready, log: RunLog, facts: RunFacts, hosts: Arc<Ho
         plan,
         log: log.clone(),
         transport: Arc::new(Simulated(Arc::clone(&hosts))),
-        operator: Arc::new(Answers::new(answers, "the test")),
+        operator: Arc::new(answers),
         clock: Arc::clone(&hosts) as _,
         cancel,
         facts,

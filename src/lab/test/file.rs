@@ -9,6 +9,7 @@ use crate::base::ids::RunId;
 use crate::base::span::{SourceId, Sources};
 use crate::event;
 use crate::inventory::SimpleHost;
+use crate::lab::answers::Decisions;
 use crate::text::{self, Node, Sp, Tree};
 
 /// A test: a runbook on simulated hosts.
@@ -25,6 +26,9 @@ pub(super) struct Fields {
     /// Answers to questions, by step.
     #[serde(default)]
     answers: IndexMap<Sp<String>, Sp<String>>,
+    /// Decisions of simulated approvers, by step and name.
+    #[serde(default)]
+    approvals: IndexMap<Sp<String>, Decisions>,
     /// State of the simulated hosts, and how it changes after a step.
     #[schemars(with = "Option<IndexMap<String, crate::lab::sim::HostDescription>>")]
     world: Option<Tree>,
@@ -50,6 +54,9 @@ struct CaseFields {
     /// Answers to questions, by step.
     #[serde(default)]
     answers: IndexMap<Sp<String>, Option<Sp<String>>>,
+    /// Decisions of simulated approvers, by step and name.
+    #[serde(default)]
+    approvals: IndexMap<Sp<String>, Option<Decisions>>,
     /// Changes to the state of the hosts.
     #[schemars(with = "Option<IndexMap<String, crate::lab::sim::HostDescription>>")]
     world: Option<Tree>,
@@ -101,6 +108,8 @@ pub struct Case {
     pub params: IndexMap<Sp<String>, Tree>,
     /// The answers to questions, by step.
     pub answers: IndexMap<Sp<String>, Sp<String>>,
+    /// Decisions of simulated approvers, by step and name.
+    pub approvals: IndexMap<Sp<String>, Decisions>,
     /// The states of the hosts to merge, in order.
     pub(super) world: Vec<Tree>,
     /// The expected result.
@@ -129,6 +138,7 @@ impl Test {
                 mode: case.mode,
                 params: over(&fields.params, params),
                 answers: over(&fields.answers, case.answers),
+                approvals: over(&fields.approvals, case.approvals),
                 world: fields.world.iter().cloned().chain(case.world).collect(),
                 expect: case.expect,
             });

@@ -9,6 +9,7 @@ use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::ids::RunId;
 use crate::base::span::{SourceId, Sources};
 use crate::inventory::{HostName, Inventory, Selector};
+use crate::lab::answers::Answers;
 use crate::lab::drill::{self, Expect, Place};
 use crate::lab::sim::{self, HostDescription};
 use crate::plan::{self, Given, Plan};
@@ -27,7 +28,7 @@ pub struct Ready {
     /// The state of the hosts.
     pub(super) world: IndexMap<String, HostDescription>,
     /// The answers by the path of their step.
-    pub(super) answers: IndexMap<String, String>,
+    pub(super) answers: Answers,
     /// The expected result.
     pub(super) expect: Expect,
 }
@@ -55,11 +56,13 @@ pub fn prepare(
         runbook::validate(&book, sources, &templates, Some(&inventory), diags);
     }
     drill::check_answers(&case.answers, &book, diags);
+    drill::check_approvals(&case.approvals, &book, diags);
     let world = world(case, &run, &book, &inventory, diags);
     let expect = case.expect.as_ref().and_then(|tree| Expect::decode(&of_run(tree, &run), Place::Test, diags));
     let expect = expect.unwrap_or_default();
     expect.check(&book, &inventory, diags);
-    let answers = drill::answers(&case.answers, &book);
+    let answers = Answers::new(drill::answers(&case.answers, &book), "the test")
+        .with_approvals(drill::approvals(&case.approvals, &book));
     let params = given(case, &book);
     // a test must not depend on the user's environment
     let env = |_: &str| None;

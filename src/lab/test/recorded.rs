@@ -51,6 +51,14 @@ impl Recorded<'_> {
             "answers": self.answers(),
             "world": self.world(),
         });
+        let votes = self.state.votes();
+        for (n, (_, vote)) in votes.iter().enumerate() {
+            // a test is not resumed, so it has only a refusal that was the last word
+            if vote.approved || votes[n + 1..].iter().all(|(_, later)| later.step != vote.step) {
+                let decision = if vote.approved { "approve" } else { "refuse" };
+                whole["approvals"][self.name(&vote.step)][&vote.by] = decision.into();
+            }
+        }
         let mut case = json!({ "name": case });
         if header.mode == Mode::Check {
             case["mode"] = "check".into();

@@ -145,7 +145,9 @@ fn body(step: &Step, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line>) {
         }
         Body::Gate(gate) => {
             let itself = match gate.wants {
-                Wants::Deed if !step.done_when.is_empty() => "; the run continues by itself once it is done",
+                Wants::Deed if !step.done_when.is_empty() && gate.approvers.is_none() => {
+                    "; the run continues by itself once it is done"
+                }
                 _ => "",
             };
             lines.push(say(format!("{}{itself}:", capital(&super::expected(gate)))));

@@ -23,7 +23,7 @@ steps:
 # wrong: wrong-value 9:53
 # wrong: wrong-value 9:69
 # wrong: ask-type 11:33
-# wrong: not-yet 11:52
+# wrong: approvers 11:52
 # wrong: no-hosts 12:9
 # wrong: missing-key 14:15
 # wrong: unknown-key 14:15

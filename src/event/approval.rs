@@ -1,0 +1,33 @@
+//! Votes at gates with `approvers`.
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::digest::Digest;
+use crate::base::secret::Redacted;
+
+/// What one approver said to one question.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Vote {
+    /// The gate.
+    pub step: String,
+    /// The digest of what was asked.
+    pub question: Digest,
+    /// The name of the approver.
+    pub by: String,
+    /// Their user ID on the controller; simulated approvers have none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub uid: Option<u32>,
+    /// Approved, or refused.
+    pub approved: bool,
+    /// Why.
+    pub reason: Redacted,
+}
+
+impl Vote {
+    /// `approved by ada (uid 1001)`.
+    #[must_use]
+    pub fn words(&self) -> String {
+        let uid = self.uid.map(|uid| format!(" (uid {uid})")).unwrap_or_default();
+        format!("{} by {}{uid}", if self.approved { "approved" } else { "refused" }, self.by)
+    }
+}

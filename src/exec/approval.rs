@@ -1,0 +1,237 @@
+//! Waits until enough other people have approved a gate.
+//!
+//! [`Operator::approvers`](super::Operator::approvers) says who calls. Here is decided whether a vote counts, so every
+//! way to vote has the same rules: nobody who executed the run, nobody twice, and only for the question that was read.
+
+use futures_util::StreamExt as _;
+use indexmap::{IndexMap, IndexSet};
+use tokio::time::Instant;
+
+use crate::action::seconds;
+use crate::base::digest::Digest;
+use crate::base::secret::Redacted;
+use crate::event::{EventKind, Opening, Phase, RunState, StepOutcome, Vote};
+use crate::runbook::{Approvers, Step};
+use crate::view::ApprovalView;
+
+use super::cancel::Grade;
+use super::guards::NOT_SHOWN;
+use super::halt::{Halt, Stop, StopKind};
+use super::memory::SKIPPED_BY;
+use super::operator::{Ballot, Call, Person};
+use super::outputs;
+use super::place::Place;
+use super::run::Run;
+
+/// What approvers are asked.
+pub(super) struct Request<'a> {
+    pub(super) step: &'a Step,
+    pub(super) approvers: &'a Approvers,
+    pub(super) hosts: &'a [String],
+    pub(super) message: &'a str,
+    /// The operator's answer to an `ask`.
+    pub(super) answer: Option<&'a str>,
+    pub(super) deadline: Option<Instant>,
+}
+
+/// A request as it is shown, without secrets.
+struct Poll<'a> {
+    request: &'a Request<'a>,
+    message: Redacted,
+    facts: IndexMap<String, String>,
+    /// The digest of the message, the facts and the place in the run.
+    question: Digest,
+}
+
+impl Run {
+    /// Returns once enough people have approved, in this process or in an earlier one.
+    pub(super) async fn approval(&self, at: &Place, request: &Request<'_>) -> Result<(), Halt> {
+        let poll = self.poll(at, request);
+        let missing = || self.log.with_state(|state| poll.missing(state));
+        let refused = |why: String| {
+            let again = format!("to ask again: refloat resume {}", self.log.run());
+            Halt::from(Stop::new(StopKind::Refused, why).next(again))
+        };
+        if missing() == 0 {
+            return Ok(());
+        }
+        let mut calls = self.prompts.operator.approvers(&request.step.path, request.approvers);
+        let mut announced = 0;
+        while missing() > 0 {
+            if announced != missing() {
+                announced = missing();
+                self.record([self.log.with_state(|state| poll.announcement(state))]).await?;
+            }
+            let call = tokio::select! {
+                biased;
+                () = self.cancel.reached(Grade::NoNewWork) => {
+                    return Err(Stop::new(StopKind::Cancelled, "cancelled while waiting for approval").into());
+                }
+                () = passed(request.deadline) => {
+                    let needed = request.approvers.at_least;
+                    return Err(refused(format!("not approved in time: {} of {needed} approvals", needed - missing())));
+                }
+                call = calls.next() => call.unwrap_or_else(|| Err("nobody is left to ask".to_owned())),
+            };
+            let call = call.map_err(|why| refused(format!("not approved: {why}")))?;
+            if let Some(vote) = self.take(&poll, call).await?.filter(|vote| !vote.approved) {
+                return Err(refused(format!("refused by {}: {}", vote.by, vote.reason)));
+            }
+        }
+        Ok(())
+    }
+
+    /// Answers a call. A vote that counts is durable before the caller hears so.
+    async fn take(&self, poll: &Poll<'_>, call: Call) -> Result<Option<Vote>, Halt> {
+        let Call { person, ballot, reply } = call;
+        let objection = |ballot| self.log.with_state(|state| poll.objection(state, &person, ballot));
+        if let Some(why) = ballot.as_ref().and_then(objection) {
+            reply(Err(why)).await;
+            return Ok(None);
+        }
+        let vote = ballot.map(|ballot| Vote {
+            step: poll.request.step.path.clone(),
+            question: poll.question,
+            by: person.name.clone(),
+            uid: person.uid,
+            approved: ballot.approved,
+            reason: self.redactor().redact(ballot.reason.trim()),
+        });
+        self.record(vote.clone().map(EventKind::Voted)).await?;
+        reply(Ok(self.log.with_state(|state| poll.view(state, &person)))).await;
+        Ok(vote)
+    }
+
+    /// By this process or by an earlier one.
+    fn is_skipped_by_user(&self, step: &Step) -> bool {
+        let by_user = |opening: &Opening| matches!(&opening.outcome, Some(StepOutcome::Skipped { reason }) if reason.as_str().starts_with(SKIPPED_BY));
+        let before = |state: &RunState| {
+            state.step(&step.path, Phase::Apply).is_some_and(|known| known.openings.iter().any(by_user))
+        };
+        self.skipped(step).is_some() || self.log.with_state(before)
+    }
+
+    /// The item of the loop around a step, as the journal has it.
+    fn item_words(&self, at: &Place, step: &Step) -> Option<String> {
+        let items = self.items_of(step, at.world.index())?;
+        let words = items.of.values().map(|item| outputs::kept(item, self.redactor()).0.as_value().to_string());
+        Some(Vec::from_iter(words.collect::<IndexSet<_>>()).join(", "))
+    }
+
+    fn poll<'a>(&self, at: &Place, request: &'a Request<'a>) -> Poll<'a> {
+        let Request { step, hosts, message, answer, .. } = *request;
+        let hidden = |text: String| if step.sensitive { NOT_SHOWN.to_owned() } else { text };
+        let steps = self.plan.runbook.all_steps();
+        let skipped: Vec<&str> = steps.iter().filter(|step| self.is_skipped_by_user(step)).map(|s| &*s.path).collect();
+        let facts = [
+            ("hosts", Some(hosts.join(", "))),
+            ("batch", at.batch.as_ref().map(|batch| batch.join(", "))),
+            ("item", self.item_words(at, step).map(hidden)),
+            ("skipped", Some(skipped.join(", "))),
+            ("answer", answer.map(|answer| hidden(answer.to_owned()))),
+        ];
+        let known = |(name, words): (&str, Option<String>)| {
+            Some((name.to_owned(), self.redactor().redact(words.filter(|words| !words.is_empty())?).to_string()))
+        };
+        let facts: IndexMap<String, String> = facts.into_iter().filter_map(known).collect();
+        let message = self.redactor().redact(message);
+        // a hidden answer must stay out of the digest, so no later question can be told to be the same
+        let once = (step.sensitive && answer.is_some()).then(crate::base::ids::nonce);
+        let asked = serde_json::json!([self.log.run(), step.path, at.pass, message, facts, once]);
+        Poll { request, message, facts, question: Digest::of(asked.to_string()) }
+    }
+}
+
+async fn passed(deadline: Option<Instant>) {
+    match deadline {
+        Some(deadline) => tokio::time::sleep_until(deadline).await,
+        None => std::future::pending().await,
+    }
+}
+
+impl Poll<'_> {
+    /// The approvals that count: those since the last refusal, by people who have not resumed the run since.
+    fn approvals<'s>(&self, state: &'s RunState) -> Vec<&'s Vote> {
+        let votes = state.votes().iter().rev().map(|(_, vote)| vote).filter(|vote| vote.question == self.question);
+        votes.take_while(|vote| vote.approved).filter(|vote| !is_operator(state, &vote.by, vote.uid)).collect()
+    }
+
+    fn missing(&self, state: &RunState) -> usize {
+        self.request.approvers.at_least.saturating_sub(self.approvals(state).len())
+    }
+
+    fn cannot_approve(&self, state: &RunState, person: &Person) -> Option<String> {
+        let name = &person.name;
+        if is_operator(state, name, person.uid) {
+            return Some(format!("{name} started or resumed this run; another person must approve it"));
+        }
+        let twice = self.approvals(state).iter().any(|vote| vote.by == *name);
+        twice.then(|| format!("{name} has approved this already; another person must approve it too"))
+    }
+
+    /// Why a ballot does not count. Whoever has approved may still refuse.
+    fn objection(&self, state: &RunState, person: &Person, ballot: &Ballot) -> Option<String> {
+        let barred = || self.cannot_approve(state, person).filter(|_| ballot.approved);
+        Ballot::check_reason(&ballot.reason).err().or_else(barred)
+    }
+
+    fn announcement(&self, state: &RunState) -> EventKind {
+        let approved = self.approvals(state).into_iter().map(|vote| vote.by.as_str());
+        EventKind::ApprovalAsked {
+            step: self.request.step.path.clone(),
+            question: self.question,
+            message: self.message.clone(),
+            missing: self.missing(state),
+            from: self.request.approvers.who(),
+            except: operators(state).into_iter().chain(approved).map(str::to_owned).collect(),
+            controller: controller(state).to_owned(),
+        }
+    }
+
+    fn view(&self, state: &RunState, reader: &Person) -> ApprovalView {
+        let (header, step) = (state.header(), self.request.step);
+        let left = |deadline: Instant| std::time::Duration::from_secs((deadline - Instant::now()).as_secs());
+        let about = [
+            ("run by", Some(Vec::from_iter(operators(state)).join(", "))),
+            ("reason", header.reason.as_ref().map(ToString::to_string)),
+            ("plan", Some(format!("{}, {}", header.plan.short(), header.risk))),
+            ("approvers", Some(self.request.approvers.words())),
+            ("time left", self.request.deadline.map(|deadline| seconds(left(deadline)))),
+        ];
+        let about = about.into_iter().filter_map(|(name, words)| Some((name.to_owned(), words?)));
+        // a refusal of this gate matters to the reader even if the question has changed since
+        let matters = |vote: &Vote| vote.question == self.question || (vote.step == step.path && !vote.approved);
+        let votes = state.votes().iter().filter(|(_, vote)| matters(vote));
+        ApprovalView {
+            run: header.run.to_string(),
+            runbook: header.runbook.clone(),
+            step: step.path.clone(),
+            question: self.question.short(),
+            message: self.message.to_string(),
+            facts: about.chain(self.facts.clone()).collect(),
+            votes: votes.map(|(at, vote)| format!("{} {}: {}", at.rfc3339(), vote.words(), vote.reason)).collect(),
+            missing: self.missing(state),
+            cannot_approve: self.cannot_approve(state, reader),
+        }
+    }
+}
+
+/// Who started or resumed the run.
+fn operators(state: &RunState) -> IndexSet<&str> {
+    let later = state.sessions().iter().map(|(_, session)| session.operator.as_str());
+    std::iter::once(state.header().operator.as_str()).chain(later).collect()
+}
+
+/// The machine that executes the run now.
+fn controller(state: &RunState) -> &str {
+    state.sessions().last().map_or(&state.header().controller, |(_, session)| &session.controller)
+}
+
+/// Whether somebody started or resumed the run. The user IDs of another machine mean nothing here; its names may.
+fn is_operator(state: &RunState, name: &str, uid: Option<u32>) -> bool {
+    let header = state.header();
+    let later = state.sessions().iter().map(|(_, session)| (&session.controller, &session.uids));
+    let sessions = std::iter::once((&header.controller, &header.uids)).chain(later);
+    let mut uids = sessions.filter(|(machine, _)| *machine == controller(state)).flat_map(|(_, uids)| uids);
+    uids.any(|known| Some(*known) == uid) || operators(state).contains(name)
+}
