@@ -19,6 +19,7 @@ use crate::base::ids::RunId;
 use crate::base::span::{Sources, Span};
 use crate::exec;
 use crate::inventory::{Host, HostName, Inventory, Selector, Via};
+use crate::project;
 use crate::report::escape;
 use crate::text::Sp;
 use crate::transport::Transport as _;
@@ -53,7 +54,10 @@ struct Row<'a> {
 pub fn run(args: &HostsArgs, common: &Common) -> Result<Exit, Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let refresh = if args.ping { Refresh::Now } else { Refresh::Never };
-    let inventory = load::inventory(&args.inventory, refresh, &mut sources, &diags);
+    let mut inventory = load::inventory(&args.inventory, refresh, &mut sources, &diags);
+    if let Some(inventory) = &mut inventory {
+        inventory.hide(&project::secret_vars());
+    }
     let chosen = inventory.as_ref().map(|inventory| chosen(args, inventory, &mut sources, &diags));
     let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
     let (Some(inventory), Some(chosen), Exit::Ok) = (&inventory, chosen, exit) else { return Err(Exit::Text) };

@@ -36,7 +36,7 @@ impl Format {
             _ if var_files::vault_header(text).is_some() => Self::Encrypted,
             _ if has_name_line(text) => Self::Own,
             Some(line) if YAML.is_match(line) => Self::of_yaml(text),
-            _ if ini::recognises(text) => Self::AnsibleIni,
+            Some(line) if line.contains(" ansible_") || ini::recognises(text) => Self::AnsibleIni,
             _ => Self::Unknown,
         }
     }
@@ -45,7 +45,11 @@ impl Format {
         let Ok(tree) = yaml11::parse(SourceId(0), text) else {
             // the reader says what is wrong
             let mut keys = text.lines().filter_map(|line| Some(line.split_once(':')?.0));
-            return if keys.any(|key| OWN_KEYS.contains(&key)) { Self::Own } else { Self::AnsibleYaml };
+            if keys.any(|key| OWN_KEYS.contains(&key)) {
+                return Self::Own;
+            }
+            let has_groups = ["hosts", "children", "vars"].iter().any(|key| text.contains(key));
+            return if has_groups { Self::AnsibleYaml } else { Self::Unknown };
         };
         let Node::Map(entries) = &tree.value else { return Self::Unknown };
         let others = || entries.iter().filter(|(key, _)| !OWN_KEYS.contains(&key.as_str())).map(|(_, body)| body);

@@ -204,7 +204,7 @@ pub struct Details {
     pub encrypted: Vec<Span>,
     /// The vars that contain one of Ansible's passwords.
     pub passwords: IndexSet<String>,
-    /// The vars that contain a value whose name suggests a secret.
+    /// The vars that may contain another secret.
     pub hidden: IndexSet<String>,
     /// Why refloat cannot connect to it.
     pub unusable: Vec<Sp<String>>,
@@ -266,6 +266,13 @@ impl Inventory {
         }
         let hosts = hosts.into_iter().map(|host| (host.name.clone(), host)).collect();
         Self { name: name.to_owned(), hosts, groups }
+    }
+
+    /// Marks vars as not to be shown.
+    pub fn hide(&mut self, names: &[String]) {
+        for host in self.hosts.values_mut() {
+            host.details.hidden.extend(names.iter().cloned());
+        }
     }
 
     /// Its name: `production`.

@@ -8,10 +8,10 @@ use super::format::Format;
 use crate::base::diag::{Diagnostic, Diagnostics, Severity};
 use crate::text;
 
-/// What Ansible skips in a folder.
+/// What Ansible skips in a folder, and Kubespray's `*.creds`, whose secrets would pass for hosts.
 const SKIPPED_NAMES: [&str; 3] = ["group_vars", "host_vars", "vars_plugins"];
-const SKIPPED_ENDINGS: [&str; 12] =
-    ["~", ".bak", ".cfg", ".md", ".orig", ".pyc", ".pyo", ".retry", ".rpm", ".rst", ".swp", ".txt"];
+const SKIPPED_ENDINGS: [&str; 13] =
+    ["~", ".bak", ".cfg", ".creds", ".md", ".orig", ".pyc", ".pyo", ".retry", ".rpm", ".rst", ".swp", ".txt"];
 
 /// The file itself, or the sources in a folder in the order of their names. `given` are all arguments.
 pub(super) fn of(path: &Path, given: &[impl AsRef<Path>], diags: &Diagnostics) -> Vec<PathBuf> {

@@ -54,6 +54,17 @@ pub fn catalog() -> Vec<Listed> {
     all
 }
 
+/// The vars that the runbooks of the folder `runbooks` declare as secrets.
+#[must_use]
+pub fn secret_vars() -> Vec<String> {
+    let files = files_of(FileKind::Runbook, &[], &Diagnostics::new());
+    let mut names = Vec::new();
+    for book in files.into_iter().filter_map(|file| Listed::read(file).book) {
+        names.extend(book.vars.keys().filter(|name| book.var_is_secret(name) == Some(true)).cloned());
+    }
+    names
+}
+
 /// The start of the first line of a copy; the name and digest of the built-in runbook follow.
 pub const COPY_OF: &str = "# Copy of the built-in runbook ";
 

@@ -60,7 +60,7 @@ fn a_pinned_plan_runs_and_resumes_with_typed_values_and_stores_no_password() {
         "enabled: {type: bool}, count: {type: int}, version: {type: string}, dir: {type: path}, format: {type: string}";
     let echo = "echo {{vars.enabled}} {{vars.count}} {{vars.version}} {{vars.dir}} {{vars.format}}";
     runbook(&tree, "web", vars, &format!("{echo} > {}", tree.path("out/file").display()));
-    has(&tree.run(0, "plan t/r -i prod/hosts --out plan.json"), &["prod"]);
+    has(&tree.run(0, "plan t/r -i prod/hosts --out plan.json"), &["t/r"]);
     has(&tree.run(1, "run --plan plan.json"), &["out/file"]);
     tree.write("out/file", "");
     tree.write("prod/host_vars/here", "root: /opt\nansible_become_pass: hunter2-f\n");
@@ -124,6 +124,8 @@ fn an_odd_host_stops_only_the_runs_that_touch_it() {
 #[test]
 fn hosts_shows_origins_and_no_password() {
     let tree = Tree::new(TEAM);
+    tree.write("prod/host_vars/here", "declared: hunter2\ndb: { password: hunter2 }\ndsn: 'x:{{ db.password }}'\n");
+    runbook(&tree, "web", "declared: { type: secret }", "id");
     has(&tree.run(0, "hosts here -i prod"), &["dir prod/group_vars/all.yml:2 /srv/here", "via prod/hosts:2 local"]);
     has(&tree.run(0, "hosts -i prod --output json"), &[r#""prod/hosts:8""#]);
     has(&tree.run(0, "hosts -i prod --convert"), &["all.yml:5: `computed`", "dir: /srv/here"]);

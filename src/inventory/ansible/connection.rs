@@ -12,7 +12,8 @@ use crate::inventory::model::is_address;
 use crate::text::{Node, Sp, yaml11};
 
 /// Vars that change how Ansible connects and have no effect here, without `ansible_`.
-const IGNORED: [(&[&str], &str); 3] = [
+const IGNORED: [(&[&str], &str); 4] = [
+    (&["ssh_timeout", "ssh_retries"], "refloat has its own timeouts and retries"),
     (&["password", "ssh_pass", "ssh_password"], "refloat logs in with keys only"),
     (&["ssh_executable"], "refloat runs the `ssh` in your PATH"),
     (
