@@ -14,6 +14,7 @@ from ansible.parsing.ajson import AnsibleJSONEncoder
 from ansible.plugins.loader import become_loader, connection_loader
 from ansible.playbook.play_context import PlayContext
 from ansible.template import Templar
+from ansible.vars.hostvars import HostVars
 
 
 def source(name):
@@ -27,7 +28,7 @@ def source(name):
 
 
 def meaning(cli, host):
-    templar = Templar(cli.loader, cli.vm.get_vars(host=host))
+    templar = Templar(cli.loader, variables=cli.vm.get_vars(host=host))
     rendered = {}
     for name, value in cli._get_host_variables(host).items():
         try:
@@ -53,8 +54,6 @@ def ask():
         cli.run()
     except SystemExit:
         pass
-    from ansible.vars.hostvars import HostVars
-
     HostVars(cli.inventory, cli.vm, cli.loader)
     with open(".meaning", "w") as file:
         json.dump({host.name: meaning(cli, host) for host in cli.inventory.get_hosts()}, file, cls=AnsibleJSONEncoder)

@@ -184,7 +184,8 @@ fn connection_vars_become_settings() {
 fn a_bundle_has_the_values_and_no_password() {
     let tree = Tree::new(TEAM);
     runbook(&tree, "web", "dir: { type: path }, url: { type: secret }, computed: { type: string, default: x }", "id");
-    has(&tree.run(0, "bundle kit.tar.gz -i prod"), &["win is listed, but cannot be reached"]);
+    tree.write("small", "#!/bin/sh\n");
+    has(&tree.run(0, "bundle kit.tar.gz -i prod --binary small"), &["win is listed, but cannot be reached"]);
     fs::create_dir(tree.path("kit")).expect("made");
     let tar = ["-xf", "kit.tar.gz", "-C", "kit", "--strip-components=1"];
     assert!(Command::new("tar").args(tar).current_dir(&tree.0).status().expect("tar").success());
