@@ -65,14 +65,3 @@ use ended::{blocked, stopped, succeed};
 use login::body;
 use permissions::staged_path;
 use undo_script::put_back;
-
-use crate::base::diag::Diagnostic;
-use crate::base::span::Span;
-
-/// The diagnostic for what LANGUAGE has and this version does not execute yet. Refused rather than ignored: a step
-/// that means more than what happens is worse than none.
-#[must_use]
-pub fn not_yet(span: Span, what: &str) -> Diagnostic {
-    Diagnostic::error("not-yet", span, format!("{what} is not supported by this version"))
-        .help("it is planned; until then write the step without it")
-}

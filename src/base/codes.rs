@@ -118,6 +118,7 @@ pub const CODES: &[Code] = &[
     error("not-in-the-lab", "a drill uses a host that is not in its lab"),
     error("not-on-group", "a key cannot be used on a group"),
     error("not-on-this", "a key cannot be used here"),
+    error("not-parallel", "a step cannot run at the same time as others"),
     warning("not-passed-on", "a key of a group does not apply to a used runbook"),
     error("not-renderable", "a template fails with these values"),
     error("not-snake-case", "the name of a var is not snake_case"),

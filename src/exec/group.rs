@@ -42,9 +42,13 @@ impl Run {
         };
         let at = at.without(done.iter().cloned());
         // who leaves the group takes part in what always runs
-        let last = at.inside(Group::default());
+        let last = at.inside(Group::default()).regardless_of_siblings();
         let inside = at.inside(Group::new(step, batch, std::mem::take(tally)));
-        let mut result = self.steps(&inside, members).await;
+        let mut result = if step.flow.parallel_steps {
+            self.parallel(&inside, step).await
+        } else {
+            self.steps(&inside, members).await
+        };
         if result.is_ok() {
             result = match self.after_last(&inside, step, &done, &open).await {
                 // who is not as it must be leaves the group, as who failed in one of its steps
@@ -63,6 +67,7 @@ impl Run {
             }
             *tally = left.tally;
         }
+        let result = result.inspect_err(|failed| self.stop_siblings(&at, step, failed));
         let result = self.undo_failed(&at, step, batch, left.failed, result).await;
         self.always(&last, step, (batch, all), result).await.map(|()| Ended::Ok)
     }
@@ -117,7 +122,8 @@ impl Run {
 
     /// After the last step: `done_when` and `verify`, on the hosts that went through it.
     async fn after_last(&self, at: &Place, step: &Step, done: &[String], open: &[String]) -> Result<(), Halt> {
-        let stayed = open.iter().filter(|host| at.includes(host)).cloned().collect::<Vec<_>>();
+        let left = at.left_beside();
+        let stayed = open.iter().filter(|host| at.includes(host) && !left.contains(host)).cloned().collect::<Vec<_>>();
         if step.hosts.is_some() && stayed.is_empty() && done.is_empty() {
             return Ok(());
         }
@@ -223,6 +229,7 @@ impl Run {
         let after = self.steps(&at, &step.flow.always).await;
         match (result, after) {
             (Ok(()), after) => after,
+            (Err((_, Halt::Stop(stop))), Err(failed)) if stop.kind == StopKind::Sibling => Err(failed),
             (Err((_, Halt::Stop(_))), Err((path, Halt::Journal(error)))) => Err((path, error.into())),
             (Err((path, Halt::Stop(mut stop))), Err((other, Halt::Stop(more)))) => {
                 stop.reason = format!("{}; `{other}`, which always runs, failed too: {}", stop.reason, more.reason);

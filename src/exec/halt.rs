@@ -39,6 +39,8 @@ pub(super) enum StopKind {
     Unknown,
     /// A person ended it.
     Cancelled,
+    /// A step that ran beside it failed. Their group ends with that failure, never with this.
+    Sibling,
 }
 
 /// A stop, or the journal's failure, which stops everything.
@@ -106,7 +108,7 @@ impl Stop {
     pub(super) fn verdict(&self, changed: bool, no_return: bool) -> Verdict {
         match (self.kind, changed, no_return) {
             (StopKind::Unknown, ..) | (_, _, true) => Verdict::NeedsAttention,
-            (StopKind::Cancelled, ..) => Verdict::Cancelled,
+            (StopKind::Cancelled | StopKind::Sibling, ..) => Verdict::Cancelled,
             (StopKind::Refused | StopKind::Unready | StopKind::Failed, false, _) => Verdict::Refused,
             (StopKind::Unreachable, false, _) => Verdict::Unreachable,
             (StopKind::Refused | StopKind::Unready | StopKind::Failed | StopKind::Unreachable, true, _) => {
@@ -122,7 +124,7 @@ impl Stop {
             StopKind::Refused | StopKind::Unready => StepOutcome::Refused { reason },
             StopKind::Failed | StopKind::Unreachable => StepOutcome::Failed { reason },
             StopKind::Unknown => StepOutcome::Unknown { reason },
-            StopKind::Cancelled => StepOutcome::Cancelled { reason },
+            StopKind::Cancelled | StopKind::Sibling => StepOutcome::Cancelled { reason },
         }
     }
 }
@@ -148,7 +150,7 @@ pub(super) fn worse(a: Stop, b: Stop) -> Stop {
         StopKind::Failed => 3,
         StopKind::Unreachable => 2,
         StopKind::Refused | StopKind::Unready => 1,
-        StopKind::Cancelled => 0,
+        StopKind::Cancelled | StopKind::Sibling => 0,
     };
     let (mut first, second) = if rank(&a) >= rank(&b) { (a, b) } else { (b, a) };
     first.reason = format!("{}; {}", first.reason, second.reason);

@@ -39,7 +39,7 @@ impl Run {
     }
 
     async fn lock_all(&self, at: &Place) -> Result<(), Halt> {
-        self.look_ahead(at).await?;
+        self.look_ahead_for_all(at).await?;
         let hosts: Vec<&String> = self.hosts.links.keys().filter(|name| self.is_ours_to_lock(name)).collect();
         let links: Vec<&dyn Link> = hosts.iter().filter_map(|name| self.hosts.links[*name].as_deref().ok()).collect();
         let answers = join_all(links.iter().map(|link| link.lock(&self.hosts.ticket))).await;

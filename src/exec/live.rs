@@ -12,6 +12,7 @@ use super::cancel::Grade;
 use super::halt::{Halt, Stop, StopKind};
 use super::mode::{Batches, Ended, Mode, Unreachable};
 use super::operator::{Expects, Question};
+use super::parallel::sibling_failed;
 use super::place::Place;
 use super::run::Run;
 use super::walk::Wanted;
@@ -23,6 +24,10 @@ pub(super) const LEFT_OUT: &str = "left out, ";
 pub(super) struct Live;
 
 impl Mode for Live {
+    fn overlaps(&self) -> bool {
+        true
+    }
+
     fn begin<'a>(&'a self, run: &'a Run, at: &'a Place, step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(run.mark_logs(at, step))
     }
@@ -120,6 +125,7 @@ impl Run {
         }
         tokio::select! {
             () = tokio::time::sleep(rolling.pause) => Ok(()),
+            () = sibling_failed(at) => Ok(()),
             () = self.cancel.reached(Grade::NoNewWork) => {
                 Err(Stop::new(StopKind::Cancelled, "cancelled between batches").into())
             }

@@ -47,6 +47,11 @@ pub(super) trait Mode: Send + Sync {
         None
     }
 
+    /// Whether the steps of a group with `parallel_steps` run at the same time. A forecast keeps the written order.
+    fn overlaps(&self) -> bool {
+        false
+    }
+
     /// A step begins.
     fn begin<'a>(&'a self, _run: &'a Run, _at: &'a Place, _step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async { Ok(()) })

@@ -14,6 +14,7 @@ use crate::plan::{self, Items, World};
 use crate::runbook::Step;
 use crate::text::Amount;
 
+use super::branch::{Branch, Fork};
 use super::halt::{Halt, Stop, StopKind};
 
 /// Where the walk is.
@@ -31,6 +32,8 @@ pub(super) struct Place {
     pub(super) redo: Arc<Redo>,
     /// The hosts of the innermost batch around; none: nothing is rolling.
     pub(super) batch: Option<Arc<[String]>>,
+    /// The branches of `parallel_steps` around, from the outside in.
+    pub(super) branches: Vec<Branch>,
     /// Hosts that take no part.
     excluded: Arc<IndexSet<String>>,
     /// The groups around, from the outside in.
@@ -58,6 +61,7 @@ impl Place {
             entry: None,
             redo: Arc::default(),
             batch: None,
+            branches: Vec::new(),
             excluded: Arc::default(),
             groups: Vec::new(),
         }
@@ -70,6 +74,7 @@ impl Place {
             pass: self.pass.clone(),
             redo: Arc::clone(&self.redo),
             batch: self.batch.clone(),
+            branches: self.branches.clone(),
             excluded: Arc::clone(&self.excluded),
             groups: self.groups.clone(),
             ..*self
@@ -102,6 +107,31 @@ impl Place {
         let groups = self.groups.iter().cloned().chain([Arc::new(group)]).collect();
         let gone = self.gone();
         Self { groups, ..if gone.is_empty() { self.same() } else { self.without(gone) } }
+    }
+
+    /// In one of the branches of the innermost group.
+    pub(super) fn in_branch(&self, fork: &Arc<Fork>, number: usize) -> Self {
+        let mut place = self.inside(Group::default());
+        place.branches.push(Branch { fork: Arc::clone(fork), number, depth: self.groups.len() });
+        place
+    }
+
+    /// The branches of the innermost group have ended: who left one of them has left the group.
+    pub(super) fn join(&self, branches: &[Self]) {
+        if let Some(group) = self.groups.last() {
+            group.lock().gone.extend(branches.iter().flat_map(Self::gone));
+        }
+    }
+
+    /// Who has left a group with `parallel_steps` around, in any of its branches.
+    pub(super) fn left_beside(&self) -> Vec<String> {
+        let groups = self.branches.iter().filter_map(|branch| self.groups[..branch.depth].last());
+        groups.flat_map(|group| group.lock().gone.clone()).collect()
+    }
+
+    /// Where steps run whatever happens in other branches.
+    pub(super) fn regardless_of_siblings(&self) -> Self {
+        Self { branches: Vec::new(), ..self.same() }
     }
 
     /// Without these hosts.
@@ -169,6 +199,11 @@ impl Place {
     /// What has become of the innermost group, when it is over.
     pub(super) fn leaving(&self) -> Leaving {
         self.groups.last().map(|group| std::mem::take(&mut *group.lock())).unwrap_or_default()
+    }
+
+    /// Whether a group around might go on without one of these hosts.
+    pub(super) fn may_tolerate(&self, hosts: &[String]) -> bool {
+        self.groups.iter().any(|group| hosts.iter().any(|host| group.hosts.contains(host)))
     }
 
     /// Whether so many hosts may fail at a step: by its own count, or by that of the innermost group in which they stand

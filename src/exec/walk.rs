@@ -17,6 +17,7 @@ use super::cancel::Grade;
 use super::halt::{Failed, Halt, Stop, StopKind};
 use super::mode::{Batches, Ended, Unreachable};
 use super::outputs;
+use super::parallel::sibling_failed;
 use super::place::{Group, Place, Tally, is_within};
 use super::prompts::on_failure;
 use super::run::Run;
@@ -35,12 +36,13 @@ impl Run {
     pub(super) fn steps<'a>(&'a self, at: &'a Place, steps: &'a [Step]) -> BoxFuture<'a, Result<(), Failed>> {
         Box::pin(async move {
             for step in steps {
+                let at = &self.admit(at, step).await.map_err(|stop| (step.path.clone(), stop.into()))?;
                 self.hook.before(&step.path).await;
                 if self.cancel.ends().await {
                     let stop = Stop::new(StopKind::Cancelled, "cancelled before this step");
                     return Err((step.path.clone(), stop.into()));
                 }
-                let ended = self.step(at, step).await;
+                let ended = self.step(at, step).await.inspect_err(|failed| self.stop_siblings(at, step, failed));
                 self.hook.after(&step.path).await;
                 ended?;
             }
@@ -120,7 +122,7 @@ impl Run {
 
     /// What a failure does, by what is written on the step.
     async fn failed(&self, at: &Place, step: &Step, path: String, stop: Stop) -> Result<(), Failed> {
-        if stop.kind == StopKind::Unready {
+        if matches!(stop.kind, StopKind::Unready | StopKind::Sibling) {
             return Err((path, stop.into()));
         }
         let written = on_failure(step);
@@ -171,7 +173,14 @@ impl Run {
         let mut ended: Result<Option<Ended>, Failed> = Ok(None);
         for items in lists {
             let (index, meant) = (items.index, hosts_with(step, &hosts, &items));
-            let now = self.batches(&at.of_item(items), step, meant).await;
+            let item = at.of_item(items);
+            if index > 0
+                && let Err(stop) = self.may_continue(&item, step, &meant).await
+            {
+                ended = Err((step.path.clone(), stop.into()));
+                break;
+            }
+            let now = self.batches(&item, step, meant).await;
             for id in &ids {
                 at.world.end_item(id, index);
             }
@@ -226,6 +235,9 @@ impl Run {
             rest = later;
             let number = u32::try_from(n).unwrap_or(u32::MAX);
             let at = if step.flow.rolling.is_some() { &at.of_batch(number, batch) } else { at };
+            if n > 0 {
+                self.may_continue(at, step, batch).await.map_err(|stop| here(stop.into()))?;
+            }
             let now = match &step.body {
                 Body::Group(members) => self.group(at, step, members, batch, hosts, tally).await?,
                 Body::Use(uses) => self.part(at, step, uses, batch.to_vec()).await?,
@@ -243,6 +255,9 @@ impl Run {
         let waves: Vec<&[String]> = if batch.is_empty() { vec![batch] } else { batch.chunks(most).collect() };
         let mut ended: Option<Ended> = None;
         for wave in waves {
+            if ended.is_some() {
+                self.may_continue(at, step, wave).await?;
+            }
             let now = self.wave(at, step, wave.to_vec(), tally).await?;
             ended = Some(now.after(ended));
         }
@@ -256,7 +271,7 @@ impl Run {
         loop {
             match self.mode.step(self, &at, step, hosts.clone()).await {
                 // where it went well it is done, and not tried again
-                Err(Halt::Stop(stop)) if self.tries_again(step, attempt.max(stop.tried), &stop).await? => {
+                Err(Halt::Stop(stop)) if self.tries_again(&at, step, attempt.max(stop.tried), &stop).await? => {
                     attempt = attempt.max(stop.tried) + 1;
                     at = at.doing_again(self.in_vain(&at, step, &stop)?);
                 }
@@ -273,11 +288,14 @@ impl Run {
     }
 
     /// Whether a step that failed is tried again; then the pause is over.
-    async fn tries_again(&self, step: &Step, attempt: u32, stop: &Stop) -> Result<bool, Halt> {
+    async fn tries_again(&self, at: &Place, step: &Step, attempt: u32, stop: &Stop) -> Result<bool, Halt> {
         let Some(retry) = &step.flow.retry else { return Ok(false) };
         let code = |exit: &Option<i32>| exit.is_some_and(|exit| retry.exit_codes.contains(&exit));
         let meant = retry.exit_codes.is_empty() || (!stop.exits.is_empty() && stop.exits.iter().all(code));
         if attempt >= retry.attempts || !meant || !matches!(stop.kind, StopKind::Failed | StopKind::Unreachable) {
+            return Ok(false);
+        }
+        if self.may_start(at, step).await.is_err() {
             return Ok(false);
         }
         let pause = retry.pause(attempt, crate::base::ids::random());
@@ -286,6 +304,7 @@ impl Run {
         self.note(Some(step), text).await?;
         tokio::select! {
             () = tokio::time::sleep(pause) => Ok(true),
+            () = sibling_failed(at) => Ok(false),
             () = self.cancel.reached(Grade::NoNewWork) => {
                 Err(Stop::new(StopKind::Cancelled, "cancelled between attempts").into())
             }

@@ -182,7 +182,8 @@ fn one(step: &Step, at: usize, around: Around<'_>, world: &mut World) -> (StepVi
     let whom = |run_on: &Selector| {
         world.resolve(run_on).map_or_else(|_| picked_later(run_on, world), |hosts| hosts.join(", "))
     };
-    let how = [unknown_condition(step, &hosts, world), how(step, hosts.len(), &whom)].concat();
+    let mut how = [unknown_condition(step, &hosts, world), how(step, hosts.len(), &whom)].concat();
+    how.extend(step.flow.parallel_steps.then(|| "its steps run at the same time".to_owned()));
     let shown = StepView { on: later, how, hosts: rows, ..named(step, around.number, at) };
     (shown, own)
 }

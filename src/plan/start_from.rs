@@ -51,8 +51,9 @@ pub fn from(plan: &Arc<Plan>, wanted: &str) -> Result<IndexSet<String>, NotFrom>
     let Some(chain) = chain(steps, wanted) else { return Err(elsewhere(plan, wanted)) };
     let target = chain[chain.len() - 1];
     let around = &chain[..chain.len() - 1];
-    if let Some(whole) = around.iter().find(|step| step.flow.rolling.is_some() || step.flow.for_each.is_some()) {
-        let why = "loops over its hosts or items";
+    let loops = |step: &Step| step.flow.rolling.is_some() || step.flow.for_each.is_some();
+    if let Some(whole) = around.iter().find(|step| loops(step) || step.flow.parallel_steps) {
+        let why = if loops(whole) { "loops over its hosts or items" } else { "runs its steps at the same time" };
         return Err(NotFrom::Piece { wanted: wanted.to_owned(), whole: whole.path.clone(), why });
     }
     let mut walk = Walk { target, before: true, left_out: Vec::new(), kept: Vec::new(), asking: Vec::new() };

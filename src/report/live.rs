@@ -23,7 +23,7 @@ use super::style::{BOLD, DIM, Look, between, cut, outcome_words, pad, time_of_da
 use super::summary::summary;
 use crate::base::clock::Timestamp;
 use crate::base::ids::UnitKey;
-use crate::event::{Event, EventKind, Outcome, Phase, RunState, Stream, UnitState, Vote};
+use crate::event::{Event, EventKind, Outcome, Phase, RunState, StepState, Stream, UnitState, Vote};
 use crate::journal::Head;
 use crate::view::{EventView, Mark};
 
@@ -92,13 +92,26 @@ impl<W: Write + Send> Live<W> {
 
     fn running(&self, state: &RunState) -> Vec<String> {
         let width = state.open_units().map(|unit| unit.start.unit.host().chars().count()).max().unwrap_or(0);
+        let open: Vec<&StepState> = state.steps().filter(|step| is_at_work(step)).collect();
+        // with `parallel_steps` the last heading does not say whose line it is
+        let named = |step: &str| {
+            open.len() > 1 || self.heading.as_deref().is_some_and(|heading| heading.split(' ').next() != Some(step))
+        };
         let line = |unit: &UnitState| {
+            let step = &unit.start.unit.step;
+            let name = if named(step) { format!("{}: ", escape(step)) } else { String::new() };
             let host = pad(&cut(&escape(unit.start.unit.host()), 32), host_width(width));
             let time = pad(&between(unit.started, self.now.max(unit.started)), TIME);
-            let text = format!("  ⋯ {host}  {:OUTCOME$}  {time}  {}", "", escape(unit.start.summary.as_str()));
+            let text = format!("  ⋯ {host}  {:OUTCOME$}  {time}  {name}{}", "", escape(unit.start.summary.as_str()));
             self.look.paint(DIM, &cut(&text, self.look.width.saturating_sub(1)))
         };
-        let units: Vec<String> = state.open_units().map(line).collect();
+        let mut units: Vec<String> = state.open_units().map(line).collect();
+        let idle = |step: &str| state.open_units().all(|unit| unit.start.unit.step != step);
+        for step in open.iter().filter(|step| named(&step.step) && idle(&step.step)) {
+            let time = pad(&between(step.opened, self.now.max(step.opened)), TIME);
+            let text = format!("  ⋯ {time}  {}: {}", escape(&step.step), activity(step));
+            units.push(self.look.paint(DIM, &cut(&text, self.look.width.saturating_sub(1))));
+        }
         if units.is_empty() { self.waiting(state).into_iter().collect() } else { units }
     }
 
@@ -109,10 +122,7 @@ impl<W: Write + Send> Live<W> {
             Some(step) if state.questions().iter().any(|asked| asked.step == step.step && asked.answer.is_none()) => {
                 return None;
             }
-            Some(step) if matches!(step.action.as_str(), "wait" | "watch" | "confirm" | "ask" | "manual") => {
-                (step.opened, "waiting")
-            }
-            Some(step) => (step.opened, "checking"),
+            Some(step) => (step.opened, activity(step)),
             None if state.steps().next().is_none() => (state.opened(), "connecting"),
             None => return None,
         };
@@ -179,6 +189,9 @@ impl<W: Write + Send> Live<W> {
             | EventKind::HostLeft { step, .. }
             | EventKind::DutyOpened { step, .. }
             | EventKind::DutyClosed { step, .. } => self.said(event, Some((step, phase_of(step, state))), state),
+            EventKind::Noted { step: Some(step), .. } if state.step(step, Phase::Apply).is_some_and(is_at_work) => {
+                self.said(event, Some((step, Phase::Apply)), state)
+            }
             EventKind::HostUnreachable { .. }
             | EventKind::RunResumed(_)
             | EventKind::UnitMarked { .. }
@@ -243,6 +256,16 @@ impl<W: Write + Send> Live<W> {
         }
         lines
     }
+}
+
+/// Whether a step is open, and does not only hold others.
+fn is_at_work(step: &StepState) -> bool {
+    step.stage.is_open() && !matches!(step.action.as_str(), "steps" | "use")
+}
+
+/// What an open step does while none of its units runs.
+fn activity(step: &StepState) -> &'static str {
+    if matches!(step.action.as_str(), "wait" | "watch" | "confirm" | "ask" | "manual") { "waiting" } else { "checking" }
 }
 
 /// The phase in which a step is now: its undo, once that began.

@@ -25,6 +25,12 @@ pub(super) fn check(step: &Step, tree: &Tree, each: Option<Span>, tolerate: Opti
                 .help("put this step below `steps:`, and `always:` beside `steps:`"),
         );
     }
+    if let (false, Some(span)) = (group, at("parallel_steps")) {
+        diags.push(
+            Diagnostic::error("only-on-group", span, "`parallel_steps` can only be used on a group")
+                .help("put the steps below `steps:`, and `parallel_steps: true` beside `steps:`"),
+        );
+    }
     if let (Some(outer), Some(span)) = (each, at("for_each")) {
         diags.push(
             Diagnostic::error("for-each-inside", span, "nested `for_each`")

@@ -1,5 +1,5 @@
 //! How a step goes over its hosts and items: where it runs, in which batches, how many at once, how many may fail, how
-//! often it is tried, and what runs whatever happened (`run_on for_each rolling parallel tolerate retry always`).
+//! often it is tried, and what runs whatever happened.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -14,7 +14,8 @@ use super::retry::{self, Retry};
 use super::rolling::{Rolling, at_least_one};
 
 /// The fields that are decoded here.
-pub(super) const KEYS: &[&str] = &["run_on", "for_each", "rolling", "parallel", "tolerate", "retry", "always"];
+pub(super) const KEYS: &[&str] =
+    &["run_on", "for_each", "rolling", "parallel", "parallel_steps", "tolerate", "retry", "always"];
 
 /// How a step goes over its hosts and items.
 #[derive(Deserialize, JsonSchema)]
@@ -30,6 +31,9 @@ pub(super) struct Fields {
     rolling: Option<Tree>,
     /// The most hosts at once.
     parallel: Option<Sp<u32>>,
+    /// On a group: run its steps at the same time. They must not depend on each other.
+    #[serde(default)]
+    parallel_steps: bool,
     /// How many hosts may fail before the run stops.
     tolerate: Option<Amount>,
     /// How to retry the step when it fails.
@@ -55,6 +59,7 @@ impl Flow {
             for_each: fields.for_each,
             rolling: fields.rolling.and_then(|tree| Rolling::decode(&tree, diags)),
             parallel: fields.parallel.and_then(|n| at_least_one(&n, "host", diags)),
+            parallel_steps: fields.parallel_steps,
             tolerate: fields.tolerate,
             retry: fields.retry.map(|fields| Retry::of(fields, diags)),
             always: Vec::new(),

@@ -201,6 +201,8 @@ pub struct Flow {
     pub rolling: Option<Rolling>,
     /// At most so many of its hosts at once.
     pub parallel: Option<usize>,
+    /// Of a group: whether its steps run at the same time.
+    pub parallel_steps: bool,
     /// So many of its hosts may fail.
     pub tolerate: Option<Amount>,
     /// How to retry the step when it fails.

@@ -20,9 +20,6 @@ use super::{Gate, Pick, Surroundings, Wait, Watch, allowed_fields, short_form};
 /// What a step can do besides the actions of the registry.
 const OWN: &[&str] = &["gather", "pick", "require", "symptom", "wait", "confirm", "ask", "manual", "use", "steps"];
 
-/// Fields of a step that this version does not support yet.
-const FIELDS_NOT_YET: &[&str] = &["parallel_steps"];
-
 /// A step: one action, and when, where and how it runs.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "step", deny_unknown_fields)]
@@ -123,13 +120,8 @@ impl Decoder<'_> {
             );
             return None;
         }
-        for key in FIELDS_NOT_YET {
-            if let Some(span) = text::key_span(tree, key) {
-                diags.push(crate::action::not_yet(span, &format!("`{key}`")));
-            }
-        }
         let vocabulary: Vec<&str> = registry::keys().chain(OWN.iter().copied()).collect();
-        let known: Vec<&str> = vocabulary.iter().chain(FIELDS_NOT_YET).chain(flow::KEYS).copied().collect();
+        let known: Vec<&str> = vocabulary.iter().chain(flow::KEYS).copied().collect();
         let (_, rest) = text::split(tree, &known);
         let fields: Fields = text::decode_beside(&rest, &known, diags)?;
         let id = fields.id.clone().unwrap_or_else(|| {

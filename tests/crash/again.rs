@@ -16,7 +16,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use super::links::{self, Place, next, seed};
-use super::scenes::{MANY, SCENES, Scene};
+use super::scenes::{MANY, PARALLEL, SCENES, Scene};
 use crate::support::{sshd, tier};
 
 /// Plays at the same time; much of each is waiting.
@@ -364,6 +364,24 @@ fn a_run_that_was_killed_anywhere_goes_on_to_the_same_end() {
     let some = |most| (1..=most).filter(|n| n * 8 / 15 > (n - 1) * 8 / 15).collect();
     let fired = campaign("points", SCENES, &folders, |_, most| some(most), 10);
     assert!(fired >= 600, "only {fired} points");
+}
+
+#[test]
+fn parallel_steps_go_on_after_a_kill_at_every_third_point() {
+    campaign("parallel-some", PARALLEL, &folders, |_, most| (1..=most - most / 20).step_by(3).collect(), 5);
+}
+
+#[test]
+#[ignore = "takes minutes: make campaign"]
+fn campaign_parallel_steps_go_on_after_a_kill_at_every_point() {
+    campaign("parallel", PARALLEL, &folders, |_, most| (1..=most).collect(), 5);
+}
+
+#[test]
+fn parallel_steps_on_a_real_sshd_go_on_after_a_kill() {
+    if tier("sshd", sshd::available()) {
+        campaign("sshd-parallel", PARALLEL, &links::real, |_, most| random(6, most), 5);
+    }
 }
 
 #[test]

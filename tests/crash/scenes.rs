@@ -356,3 +356,80 @@ steps:
         ("play/inner.yaml", INNER),
     ],
 }];
+
+/// Steps at the same time. They wait for each other, so they must overlap after a resume too.
+pub const PARALLEL: &[Scene] = &[
+    Scene {
+        name: "parallel",
+        exit: 0,
+        words: 2,
+        books: &[(
+            "parallel.yaml",
+            r#"
+runbook: play/parallel
+risk: destructive
+params: { place: { type: path }, words: { type: list } }
+steps:
+  - id: both
+    hosts: "a:b"
+    for_each: params.words
+    rolling: 1
+    parallel_steps: true
+    cwd: "{{params.place}}"
+    env: { N: "{{host.name}}-{{item}}" }
+    timeout: 1m
+    steps:
+      - id: one
+        run: echo one >>"$N.one"; until [ -e "$N.two" ]; do sleep 0.05; done
+      - id: chain
+        steps:
+          - id: first
+            run: echo first >>"$N.first"; echo 7
+          - id: two
+            run: echo {{outputs.first.value}} >>"$N.two"; until [ -e "$N.one" ]; do sleep 0.05; done
+"#,
+        )],
+    },
+    Scene {
+        name: "parallel-undo",
+        exit: 1,
+        words: 1,
+        books: &[(
+            "parallel-undo.yaml",
+            r#"
+runbook: play/parallel-undo
+risk: destructive
+params: { place: { type: path }, words: { type: list } }
+steps:
+  - id: both
+    hosts: a
+    parallel_steps: true
+    on_failure: undo
+    cwd: "{{params.place}}"
+    timeout: 1m
+    steps:
+      - id: slow
+        steps:
+          - id: file
+            file: { path: "{{params.place}}/a.conf", content: "x\n" }
+          - id: waits
+            run: echo begun >>a; until [ -e failed ]; do sleep 0.05; done; echo ended >>a
+            undo: [ { run: echo unwaits >>a } ]
+          - id: never
+            run: echo never >>a
+            undo: none
+      - id: other
+        steps:
+          - id: later
+            run: until [ -s a ]; do sleep 0.05; done
+            undo: none
+          - id: fails
+            run: echo fails >>a; exit 3
+            undo: [ { run: echo unfails >>a } ]
+        always:
+          - id: tell
+            run: echo once >>failed
+"#,
+        )],
+    },
+];

@@ -13,6 +13,7 @@ mod heeded;
 mod lock;
 mod memory;
 mod no_return;
+mod parallel;
 mod pinned;
 mod resume;
 mod secrets;

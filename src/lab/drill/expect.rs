@@ -6,7 +6,6 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::not_yet;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::nearest::nearest;
 use crate::event::Verdict;
@@ -194,7 +193,10 @@ fn refuse_in_a_drill(tree: &Tree, diags: &Diagnostics) {
         }
     }
     if let Some(span) = text::key_span(tree, "commands") {
-        diags.push(not_yet(span, "`commands`").help("use `verify` steps, which run in the lab"));
+        diags.push(
+            Diagnostic::error("not-yet", span, "`commands` is not supported by this version")
+                .help("use `verify` steps, which run in the lab"),
+        );
     }
 }
 

@@ -107,6 +107,7 @@ fn lines(step: &Step, group: Option<&Step>, targets: &dyn TargetResolver<'_>) ->
     } else if !how.is_empty() {
         lines.push(say(format!("Hosts: {how}.")));
     }
+    lines.extend(step.flow.parallel_steps.then(|| say("Its steps run at the same time.")));
     lines.extend(ends(step, group).map(say));
     undo(step, &mut lines);
     guards("Point of no return, on a host where it has started:", &step.no_return, &mut lines);

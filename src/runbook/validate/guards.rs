@@ -9,7 +9,7 @@ use crate::runbook::{Body, Gate, Runbook, Step, Wants};
 use crate::template::Expr;
 
 use super::Check;
-use super::names::{Answer, Place};
+use super::names::{Answer, Place, Wrong};
 
 impl Check<'_> {
     /// Guards are asked around what changes something.
@@ -34,6 +34,7 @@ impl Check<'_> {
     pub(super) fn still(&self, runbook: &Runbook, step: &Step) {
         for id in &step.still {
             match self.known.judging(&id.value) {
+                _ if self.known.is_beside(&id.value) => self.diags.push(Wrong::beside(&id.value).at(id.span)),
                 Some(true) => {}
                 Some(false) => self.diags.push(
                     Diagnostic::error("still-no-guard", id.span, format!("step `{}` has no guards", id.value))

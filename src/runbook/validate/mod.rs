@@ -8,6 +8,7 @@ mod kinds;
 mod lints;
 mod names;
 mod nulls;
+mod parallel;
 mod selectors;
 mod texts;
 mod undo;
@@ -27,7 +28,7 @@ use super::model::{Body, Runbook, Step, Use};
 use super::uses::HOSTS;
 use crate::text::Sp;
 pub use names::outputs_of_hosts;
-use names::{Answer, Known, Place};
+use names::{Answer, Known, Place, Wrong};
 use texts::Texts;
 
 /// The files beside a runbook that were found, by the names that authors write.
@@ -100,6 +101,7 @@ fn whole(
         check.texts.check(expression, &check.known, &place);
     }
     undo::check(runbook, diags);
+    parallel::check(&runbook.steps, diags);
     lints::check(runbook, part.is_some(), sources, diags);
     nulls::check(runbook, sources, diags);
     for step in runbook.own_steps() {
@@ -151,7 +153,10 @@ impl Check<'_> {
         }
         step.when.iter().for_each(|e| self.texts.truth(e, &self.known, &place));
         self.guards(&step.done_when, &place);
-        self.body(&step.body, &place);
+        match &step.body {
+            Body::Group(members) if step.flow.parallel_steps => self.branches(members),
+            body => self.body(body, &place),
+        }
         step.besides.iter().for_each(|body| self.body(body, &place));
         step.flow.always.iter().for_each(|member| self.step(member));
         if let Some(watch) = &step.watch {
@@ -174,6 +179,21 @@ impl Check<'_> {
         self.undo_list(step, &place);
         self.guards(&step.no_return, &place);
         self.known.leave_each(outside);
+    }
+
+    /// Steps that run at the same time: none knows what another finds.
+    fn branches(&mut self, members: &[Step]) {
+        for member in members {
+            self.known.set_beside(member, true);
+        }
+        for member in members {
+            self.known.set_beside(member, false);
+            self.step(member);
+            self.known.set_beside(member, true);
+        }
+        for member in members {
+            self.known.set_beside(member, false);
+        }
     }
 
     fn body(&mut self, body: &Body, place: &Place) {
@@ -277,6 +297,9 @@ impl Check<'_> {
             (Some(since), Body::Action(_)) => {
                 Diagnostic::error("since-beside-action", since.span, "`since` cannot be used with an action")
                     .help("remove it: lines count from the start of the action")
+            }
+            (Some(since), Body::Watch) if self.known.is_beside(&since.value) => {
+                Wrong::beside(&since.value).at(since.span)
             }
             (Some(since), Body::Watch) if self.known.ids().any(|id| id == since.value) => return,
             (Some(since), Body::Watch) if runbook.step(&since.value).is_some() => {

@@ -113,6 +113,12 @@ impl Wrong {
         Diagnostic::error(self.code, place, self.message).maybe_help(self.help)
     }
 
+    /// A step needs one that runs at the same time.
+    pub(super) fn beside(step: &str) -> Self {
+        Self::new("not-parallel", format!("this needs step `{step}`, which runs at the same time"))
+            .help(format!("move `{step}` before the group with `parallel_steps`, or put both into one group inside it"))
+    }
+
     fn unknown<'a>(what: &str, name: &str, known: impl IntoIterator<Item = &'a str>) -> Self {
         Self::unknown_name(format!("there is no {what} `{name}`"), name, known)
     }
@@ -160,6 +166,8 @@ pub(super) struct Known<'a> {
     /// The outputs of the steps so far; `None`: any name may be one.
     steps: IndexMap<String, Option<HashSet<String>>>,
     judges: IndexMap<String, bool>,
+    /// The steps that run at the same time as this one.
+    beside: HashSet<String>,
     /// Whether there are `item` and `index`.
     each: bool,
 }
@@ -176,6 +184,7 @@ impl<'a> Known<'a> {
             kinds: kinds::Outputs::default(),
             steps: IndexMap::new(),
             judges: IndexMap::new(),
+            beside: HashSet::new(),
             each: false,
         };
         for (name, param) in runbook.params.iter().filter(|(_, param)| param.limits.kind.is_target()) {
@@ -204,6 +213,23 @@ impl<'a> Known<'a> {
     /// From here on it is as it was outside.
     pub(super) fn leave_each(&mut self, outside: bool) {
         self.each = outside;
+    }
+
+    /// Says whether a step, with those inside of it, runs at the same time as what is checked next.
+    pub(super) fn set_beside(&mut self, step: &Step, beside: bool) {
+        if beside {
+            self.beside.insert(step.id.value.clone());
+        } else {
+            self.beside.remove(&step.id.value);
+        }
+        let members = if let Body::Group(members) = &step.body { &members[..] } else { &[] };
+        for inner in members.iter().chain(&step.flow.always) {
+            self.set_beside(inner, beside);
+        }
+    }
+
+    pub(super) fn is_beside(&self, id: &str) -> bool {
+        self.beside.contains(id)
     }
 
     fn count(&self, selector: &Selector) -> Count {
@@ -375,6 +401,9 @@ impl<'a> Known<'a> {
     fn var(&self, name: Option<&str>) -> Result<(), Wrong> {
         let Some(name) = name else { return Err(Wrong::new("unknown-name", "`vars` needs a name, `vars.x`")) };
         if let Some(step) = self.runbook.vars.get(name).and_then(|_| self.read_by(name, &mut HashSet::new())) {
+            if self.is_beside(step) {
+                return Err(Wrong::beside(step));
+            }
             let message = format!("`vars.{name}` needs step `{step}`, which runs later");
             return Err(Wrong::new("later-step", message).help(format!("move step `{step}` before this one")));
         }
@@ -396,7 +425,8 @@ impl<'a> Known<'a> {
         texts.into_iter().flat_map(AnyText::references).filter(|_| new).find_map(|reference| {
             match reference.path.as_slice() {
                 [root, step, ..] if root == "outputs" || root == "outcomes" => {
-                    (!self.steps.contains_key(step) && self.runbook.step(step).is_some()).then_some(step.as_str())
+                    let later = !self.steps.contains_key(step) && self.runbook.step(step).is_some();
+                    (later || self.is_beside(step)).then_some(step.as_str())
                 }
                 [root, other, ..] if root == "vars" => self.read_by(other, seen),
                 _ => None,
@@ -432,6 +462,9 @@ impl<'a> Known<'a> {
     }
 
     fn earlier(&self, step: &str) -> Result<&Option<HashSet<String>>, Wrong> {
+        if self.is_beside(step) {
+            return Err(Wrong::beside(step));
+        }
         if let Some(outputs) = self.steps.get(step) {
             return Ok(outputs);
         }

@@ -1,4 +1,4 @@
-runbook: web/not-yet
+runbook: web/mixed
 risk: destructive
 steps:
   - id: a
@@ -35,5 +35,4 @@ steps:
 # wrong: unknown-name 16:37
 # wrong: not-on-this 20:13
 # wrong: no-runbook 21:25
-# wrong: not-yet 23:5
 # wrong: not-on-this 29:16

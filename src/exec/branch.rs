@@ -1,0 +1,77 @@
+//! What the branches of a group with `parallel_steps` know of each other. Each step of the group is a branch.
+
+use std::collections::HashSet;
+use std::sync::{Arc, OnceLock};
+
+use tokio::sync::watch;
+
+use super::halt::{Stop, StopKind};
+
+/// One pass through a group with `parallel_steps`.
+#[derive(Debug)]
+pub(super) struct Fork {
+    /// The path of the group.
+    pub(super) path: String,
+    /// Why the hosts are not ready. One branch looks ahead, and its answer counts for all.
+    pub(super) unready: OnceLock<Stop>,
+    state: watch::Sender<State>,
+}
+
+#[derive(Debug)]
+struct State {
+    /// The first step that failed.
+    failed: Option<String>,
+    /// After a resume: the branches that had a failure, and have not yet come to where they were.
+    behind: HashSet<usize>,
+}
+
+impl Fork {
+    pub(super) fn new(path: &str, behind: HashSet<usize>) -> Arc<Self> {
+        let state = watch::Sender::new(State { failed: None, behind });
+        Arc::new(Self { path: path.to_owned(), unready: OnceLock::new(), state })
+    }
+
+    /// A step has failed, so no branch starts anything new.
+    pub(super) fn fail(&self, step: &str) {
+        self.state.send_modify(|state| {
+            state.failed.get_or_insert_with(|| step.to_owned());
+        });
+    }
+
+    /// Waits until a step has failed.
+    pub(super) async fn failed(&self) {
+        self.until(|state| state.failed.is_some()).await;
+    }
+
+    /// Why nothing new may start, if so.
+    pub(super) fn check(&self) -> Result<(), Stop> {
+        match &self.state.borrow().failed {
+            Some(step) => Err(Stop::new(StopKind::Sibling, format!("stopped, since `{step}` did not succeed"))),
+            None => Ok(()),
+        }
+    }
+
+    /// A branch has come to new work, or to its end.
+    pub(super) fn caught_up(&self, branch: usize) {
+        self.state.send_if_modified(|state| state.behind.remove(&branch));
+    }
+
+    /// Waits until it is known whether the failures from before a resume still count.
+    pub(super) async fn settled(&self) {
+        self.until(|state| state.behind.is_empty() || state.failed.is_some()).await;
+    }
+
+    async fn until(&self, holds: fn(&State) -> bool) {
+        // it fails only without a sender, and `self` has one
+        let _ = self.state.subscribe().wait_for(holds).await;
+    }
+}
+
+/// The branch of a fork that the walk is in.
+#[derive(Clone, Debug)]
+pub(super) struct Branch {
+    pub(super) fork: Arc<Fork>,
+    pub(super) number: usize,
+    /// How many groups are around the branch, that of the fork included.
+    pub(super) depth: usize,
+}

@@ -1,0 +1,76 @@
+//! `parallel_steps`: refuses what cannot run beside other steps. References between them are refused with the names.
+
+use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::runbook::{Body, OnFailure, Step};
+
+/// Logs that may be followed at once. A connection has three channels for bulk data, and one must stay free for output.
+const WATCHES: usize = 2;
+
+/// Checks the outermost groups with `parallel_steps` among these steps.
+pub(super) fn check(steps: &[Step], diags: &Diagnostics) {
+    for step in steps {
+        match &step.body {
+            Body::Group(members) if step.flow.parallel_steps => group(step, members, diags),
+            Body::Group(members) => check(members, diags),
+            _ => {}
+        }
+        check(&step.flow.always, diags);
+    }
+}
+
+fn group(group: &Step, members: &[Step], diags: &Diagnostics) {
+    for member in members {
+        branch(group, member, diags);
+    }
+    let found: usize = members.iter().map(watches).sum();
+    if found > WATCHES {
+        let message = format!("expected at most {WATCHES} watches at the same time, found {found}");
+        let help = format!("make each `watch` a step of its own after the group, with `since: {}`", group.id.value);
+        diags.push(Diagnostic::error("not-parallel", group.id.span, message).help(help));
+    }
+}
+
+fn branch(group: &Step, step: &Step, diags: &Diagnostics) {
+    if let Some((what, help)) = obstacle(step) {
+        diags.push(
+            Diagnostic::error("not-parallel", step.id.span, format!("`{what}` cannot be used inside `parallel_steps`"))
+                .and(group.id.span, "the steps of this group run at the same time")
+                .help(help),
+        );
+    }
+    for inner in step.members().iter().chain(&step.flow.always) {
+        branch(group, inner, diags);
+    }
+}
+
+/// What a step has that needs the run to itself, and what to do.
+fn obstacle(step: &Step) -> Option<(&'static str, &'static str)> {
+    let (of_part, failure) = match &step.body {
+        Body::Use(uses) => (
+            uses.book.as_ref().map(|book| book.on_failure),
+            "set `on_failure: stop` on this step, and this `on_failure` on the group: it acts when all steps have ended",
+        ),
+        _ => (None, "set it on the group: it acts when all steps have ended"),
+    };
+    let key = step.body.key();
+    match (&step.body, step.on_failure.as_ref().map(|written| written.value).or(of_part)) {
+        (Body::Gate(_), _) => Some((key, "move it before or after the group: the other steps would not wait for it")),
+        (Body::Pick(_), _) => Some((key, "move it before or after the group, so that all steps see the same targets")),
+        _ if key == "reboot" => {
+            Some((key, "move it before or after the group: it would kill other steps on its hosts"))
+        }
+        (_, Some(OnFailure::Undo)) => Some(("on_failure: undo", failure)),
+        (_, Some(OnFailure::Ask)) => Some(("on_failure: ask", failure)),
+        _ if step.flow.rolling.as_ref().is_some_and(|rolling| rolling.confirm_after.is_some()) => {
+            Some(("confirm_after", "set `rolling` on the group: the other steps would not wait for the answer"))
+        }
+        _ => None,
+    }
+}
+
+/// The most watches that run at once in a step.
+fn watches(step: &Step) -> usize {
+    let members = step.members().iter().map(watches);
+    let inside = if step.flow.parallel_steps { members.sum() } else { members.max().unwrap_or(0) };
+    step.flow.always.iter().map(watches).fold(inside + usize::from(step.watch.is_some()), usize::max)
+}
