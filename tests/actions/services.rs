@@ -11,6 +11,7 @@ const SYSTEMCTL: &str = r#"#!/bin/sh
 cd "${0%/*}" || exit
 case $1 in
 start) echo active >state; exit;;
+reload) [ -e broken ] || exit 0; echo "Job for web.service failed." >&2; exit 1;;
 show) ;;
 *) exit 9;;
 esac
@@ -52,4 +53,15 @@ fn one_that_cannot_be_asked_is_no_service_in_a_wrong_state() {
     ran.failed("Failed to connect to bus: Connection refused");
     assert!(asked(&bench) < 5, "nothing was done: {}", ran.shown);
     assert_eq!(fs::read_to_string(bench.out("state")).expect("a file"), "inactive");
+}
+
+/// The service runs on as before, so its state does not show the failure.
+#[test]
+fn a_reload_fails_when_systemctl_does() {
+    let bench = bench("");
+    let reloaded = STARTED.replace("started", "reloaded");
+    fs::write(bench.out("state"), "active").expect("a file");
+    bench.run(&reloaded).well(&["changed"]);
+    fs::write(bench.out("broken"), "").expect("a file");
+    bench.run(&reloaded).failed("service web cannot be reloaded: Job for web.service failed.");
 }

@@ -31,7 +31,7 @@ order() {
   case $1 in
   start) sv -w 7 start "$at" >/dev/null || :;;
   stop|restart) sv -w 30 "$1" "$at" >/dev/null || :;;
-  reload) sv hup "$at" >/dev/null || :;;
+  reload) said=$(sv hup "$at" 2>&1);;
   enable) rm -f -- "$at/down";;
   disable) : >"$at/down";;
   esac

@@ -21,7 +21,10 @@ order() {
   case $1 in
   enable|disable) systemctl "$1" --quiet -- "$name";;
   # a start that takes longer than there is time goes on by itself
-  *) said=$(timeout "$limit" systemctl ${begun:+--no-block} "$1" -- "$name" 2>&1 | sed -n '/^Warning:/d; /^See /d; p; q');;
+  *)
+    code=0; said=$(timeout "$limit" systemctl ${begun:+--no-block} "$1" -- "$name" 2>&1) || code=$?
+    said=$(printf '%s\n' "$said" | sed -n '/^Warning:/d; /^See /d; p; q')
+    [ "$1" != reload ] || return "$code";; # its state does not tell
   esac
 }
 property() { systemctl show -p "$1" -- "$name" | sed 's/^[^=]*=//'; }
