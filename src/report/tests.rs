@@ -444,6 +444,12 @@ fn a_terminal_after_a_failed_and_a_recovered_run() {
 fn a_terminal_shows_what_runs_and_never_more_lines_than_it_has() {
     let mut kinds = half();
     kinds.truncate(14);
+    for kind in &mut kinds {
+        match kind {
+            EventKind::StepOpened { step, action, .. } if step.as_str() == "recover" => *action = "steps".into(),
+            _ => {}
+        }
+    }
     let events = number(kinds);
     let state = RunState::fold(&events).expect("legal");
     let draw = |height| {
