@@ -2,7 +2,7 @@
 
 mod built_in;
 mod bundle;
-mod desk;
+pub mod desk;
 mod docs;
 mod examples;
 mod first_day;

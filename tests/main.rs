@@ -17,6 +17,7 @@ mod limits;
 mod recovery;
 mod scale;
 mod schema;
+mod sources;
 mod stored;
 mod support;
 mod talk;

@@ -7,7 +7,6 @@ mod hostile;
 mod kits;
 mod places;
 mod pods;
-mod pods_inventory;
 mod put_back;
 mod ready;
 mod refused;

@@ -44,7 +44,7 @@ pub struct Subject {
     /// Runbook file, or a name from `refloat runbooks`.
     #[arg(value_name = "RUNBOOK")]
     pub runbook: PathBuf,
-    /// Inventory file, folder or program; repeatable.
+    /// Inventory file, folder, program or list of hosts; repeatable.
     #[arg(short, long, value_name = "FILE", required = true)]
     pub inventory: Vec<PathBuf>,
     /// Set a param, such as `lost=web-[1:3]`; repeatable.

@@ -25,7 +25,7 @@ use project::ProjectFiles;
 use ssh::Ssh;
 
 use super::args::{Common, Output};
-use super::dynamic_inventory::Refresh;
+use super::dynamic_inventory::{self, Refresh};
 use super::runtime::OrExit as _;
 use super::{files, help_text, load, print};
 use crate::base::clock::{Clock as _, SystemClock, Timestamp};
@@ -126,7 +126,9 @@ impl Bundle {
         let inventory = load::inventory(&args.inventory, Refresh::Now, &mut sources, &diags);
         let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
         let (Some(inventory), Exit::Ok) = (inventory, exit) else { return Err(Exit::Text) };
-        let at = SystemClock::default().now();
+        // a source that is down has given an older answer
+        let answered = dynamic_inventory::answered(&args.inventory).into_values().flatten();
+        let at = answered.min().unwrap_or_else(|| SystemClock::default().now());
         let project = ProjectFiles::read(&[Inventory::files(&args.inventory), vec![args.file.clone()]].concat())?;
         let ssh = Ssh::of(&inventory).or_exit(Exit::Unreachable)?;
         let is_secret = |name: &str| project.runbooks.iter().filter_map(|book| book.var_is_secret(name)).max();
@@ -141,7 +143,8 @@ impl Bundle {
             entries.insert(Path::new(ssh::FOLDER).join(name), Entry { mode: 0o600, content: text.into_bytes() });
         };
         put("inventory.yaml", format!("# As of {}, without secrets.\n{}", at.rfc3339(), portable.text));
-        for (name, text) in ssh.files().map_err(|error| failed(Path::new("the settings of ssh"), &error))? {
+        let configs = dynamic_inventory::ssh_configs(&args.inventory);
+        for (name, text) in ssh.files(&configs).map_err(|error| failed(Path::new("the settings of ssh"), &error))? {
             put(&name, text);
         }
         refuse_secrets(&entries, &portable)?;
@@ -149,9 +152,8 @@ impl Bundle {
         // everybody may read these, and a file of the user's own replaces them
         for file in built_in::files() {
             let content = built_in::get(&file).unwrap_or_default().to_vec();
-            let mode = if content.starts_with(b"#!") { 0o755 } else { 0o644 };
             let path = file.strip_prefix(built_in::ROOT).unwrap_or(&file).to_owned();
-            entries.entry(path).or_insert(Entry { mode, content });
+            entries.entry(path).or_insert(Entry { mode: 0o644, content });
         }
         let binary = args.binary.clone().map_or_else(std::env::current_exe, Ok);
         let binary = binary.map_err(|error| failed(Path::new("refloat"), &error))?;

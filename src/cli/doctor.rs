@@ -155,16 +155,17 @@ fn processes() -> Finding {
 
 fn inventory(paths: &[PathBuf]) -> Finding {
     let now = SystemClock::default().now();
+    // a dynamic inventory changes rarely, its answer often
+    let mut answered = dynamic_inventory::answered(paths);
     let age = |path: &PathBuf| {
-        let meta = std::fs::metadata(path).map_err(|error| format!("{}: {error}", path.display()))?;
-        Ok(now.since(Timestamp(meta.mtime() * 1_000)))
+        let written = match answered.remove(path) {
+            Some(answered) => answered,
+            None if dynamic_inventory::is_host_list(path) => Ok(now),
+            None => std::fs::metadata(path).map(|meta| Timestamp(meta.mtime() * 1_000)),
+        };
+        written.map(|written| now.since(written)).map_err(|error| format!("{}: {error}", path.display()))
     };
-    // a program changes rarely, its answer often
-    let written = |file: PathBuf| {
-        dynamic_inventory::cache_of(&file).filter(|_| dynamic_inventory::is_program(&file)).unwrap_or(file)
-    };
-    let files: Vec<PathBuf> = Inventory::files(paths).into_iter().map(written).collect();
-    let ages: Result<Vec<Duration>, String> = files.iter().map(age).collect();
+    let ages: Result<Vec<Duration>, String> = Inventory::files(paths).iter().map(age).collect();
     let found = ages.and_then(|ages| {
         let days = |age: Duration| age.as_secs() / 86_400;
         match ages.into_iter().min() {

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::args::{Common, Output, Subject};
-use super::dynamic_inventory::Refresh;
+use super::dynamic_inventory::{self, Refresh};
 use super::load;
 use crate::base::diag::Diagnostics;
 use crate::base::secret::{Redacted, Redactor};
@@ -25,7 +25,11 @@ pub fn origin(subject: &Subject, plan: &Arc<Plan>) -> Origin {
             std::path::absolute(path).ok().filter(|_| !built_in::is_below(path)).unwrap_or_else(|| path.to_owned());
         redactor.redact(whole.to_string_lossy())
     };
-    let inventory = subject.inventory.iter().map(|path| whole(path)).collect();
+    let inventory = subject
+        .inventory
+        .iter()
+        .map(|path| redactor.redact(dynamic_inventory::locate(path).to_string_lossy()))
+        .collect();
     let params = subject.param.iter().map(|(name, value)| redactor.redact(format!("{name}={value}"))).collect();
     Origin { runbook: whole(&load::find(&subject.runbook, ".yaml")), inventory, params }
 }
@@ -36,7 +40,8 @@ pub fn missing(origin: &Origin) -> Option<&str> {
     // opening a pipe may block
     let is_here = |file: &Path| file.metadata().is_ok_and(|meta| meta.is_file() || meta.is_dir());
     let can_be_read = |file: &Path| is_here(file) && std::fs::File::open(file).is_ok();
-    all.into_iter().find(|file| built_in::get(Path::new(file)).is_none() && !can_be_read(Path::new(file)))
+    let needs_no_file = |file: &Path| built_in::get(file).is_some() || dynamic_inventory::is_host_list(file);
+    all.into_iter().find(|file| !needs_no_file(Path::new(file)) && !can_be_read(Path::new(file)))
 }
 
 /// A difference as text: its subject, and its lines below.

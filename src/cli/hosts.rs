@@ -32,7 +32,7 @@ pub struct HostsArgs {
     /// Host, group or pattern, such as `web-*` or `web:!web-3` [default: all].
     #[arg(value_name = "SELECTOR")]
     pub selector: Option<String>,
-    /// Inventory file, folder or program; repeatable.
+    /// Inventory file, folder, program or list of hosts; repeatable.
     #[arg(short, long, value_name = "FILE", required = true)]
     pub inventory: Vec<PathBuf>,
     /// Connect to the hosts, without changing anything.

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::args::{Common, Output};
-use super::dynamic_inventory::{self, Refresh};
+use super::dynamic_inventory::Refresh;
 use crate::base::diag::Diagnostics;
 use crate::base::span::Sources;
 use crate::inventory::Inventory;
@@ -20,7 +20,7 @@ pub fn inventory<P: AsRef<Path>>(
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> Option<Inventory> {
-    project::inventory(paths, &|path| dynamic_inventory::read(path, refresh), sources, diags)
+    project::inventory(paths, &refresh, sources, diags)
 }
 
 /// Prints which file a runbook is read from, if a user might expect another one.

@@ -1,7 +1,7 @@
 //! `refloat plan`: shows every step, host and rendered command, offline.
 
 use super::args::{Common, Output, PlanArgs};
-use super::dynamic_inventory::{self, Refresh};
+use super::dynamic_inventory::Refresh;
 use super::plan_text::text;
 use super::planned::{self, Planned};
 use super::{plan_file, print, secrets};
@@ -17,8 +17,7 @@ pub fn run(args: &PlanArgs, common: &Common) -> Result<Exit, Exit> {
         SecretFrom::Command(_) => Ok(None),
         _ => secrets::read(from),
     };
-    let read = |path: &std::path::Path| dynamic_inventory::read(path, Refresh::Never);
-    let inputs = Inputs { read: &read, secrets: &unasked, ..planned::inputs(&args.subject) };
+    let inputs = Inputs { read: &Refresh::Never, secrets: &unasked, ..planned::inputs(&args.subject) };
     let plan = Planned::new(&args.subject, inputs, common)?.plan;
     let steps = plan::preview(&plan);
     if let Some(file) = &args.out {

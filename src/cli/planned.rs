@@ -33,7 +33,7 @@ pub fn inputs(subject: &Subject) -> Inputs<'_> {
         params: &subject.param,
         shared: false,
         dry: false,
-        read: &|path| dynamic_inventory::read(path, Refresh::Now),
+        read: &Refresh::Now,
         env: &env::var,
         secrets: &secrets::read,
     }
@@ -55,6 +55,11 @@ impl Planned {
     /// Refuses a destructive plan if others can write its files.
     pub fn check_owners(&self) -> Result<(), String> {
         let destructive = self.plan.runbook.risk.value == Risk::Destructive;
-        if destructive { trust::check(&self.files, trust::DESTRUCTIVE) } else { Ok(()) }
+        if !destructive {
+            return Ok(());
+        }
+        let sources: Vec<PathBuf> = self.origin.inventory.iter().map(|path| path.as_str().into()).collect();
+        let included = dynamic_inventory::ssh_configs(&sources).into_values().flat_map(|config| config.included);
+        trust::check(&self.files.iter().cloned().chain(included).collect::<Vec<_>>(), trust::DESTRUCTIVE)
     }
 }

@@ -28,7 +28,7 @@ pub struct RunArgs {
     /// Runbook file, or a name from `refloat runbooks`.
     #[arg(value_name = "RUNBOOK", required_unless_present = "plan")]
     pub runbook: Option<PathBuf>,
-    /// Inventory file, folder or program; repeatable.
+    /// Inventory file, folder, program or list of hosts; repeatable.
     #[arg(short, long, value_name = "FILE", required_unless_present = "plan")]
     pub inventory: Vec<PathBuf>,
     /// Set a param, such as `lost=web-[1:3]`; repeatable.

@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use tokio::runtime::Builder;
 
@@ -10,6 +11,8 @@ use super::{env, print};
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
 use crate::journal::{Journal, JournalError};
+use crate::transport::local::LocalTransport;
+use crate::transport::{Connect, HostAddr, Link, Transport as _, Via};
 
 /// Why the work of a verb stops.
 pub enum Stop {
@@ -95,6 +98,19 @@ pub fn block_on_hosts<T>(work: impl Future<Output = T>) -> Result<T, Exit> {
     // does not wait for a thread that still reads the terminal
     runtime.shutdown_background();
     Ok(done)
+}
+
+/// A link to this machine, for requests outside of a run.
+pub async fn local_link() -> Result<Arc<dyn Link>, String> {
+    let here = HostAddr {
+        name: "controller".to_owned(),
+        address: "127.0.0.1".to_owned(),
+        user: None,
+        port: None,
+        connect: Connect { via: Via::Local, ..Connect::default() },
+    };
+    let transport = LocalTransport::new(env::ssh_options(RunId::generate()));
+    transport.connect(&here).await.map_err(|error| error.to_string())
 }
 
 /// Prints why no future can run.

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::ansible::{ini, var_files};
+use super::ssh_config::SshConfig;
 use crate::base::span::SourceId;
 use crate::text::{Node, Tree, yaml11};
 
@@ -14,6 +15,7 @@ const OWN_KEYS: [&str; 5] = ["inventory", "vars", "connect", "hosts", "groups"];
 pub(super) enum Format {
     /// The YAML of refloat.
     Own,
+    SshConfig,
     AnsibleIni,
     AnsibleYaml,
     /// The JSON of `ansible-inventory --list`.
@@ -35,6 +37,7 @@ impl Format {
             None => Self::Empty,
             _ if var_files::vault_header(text).is_some() => Self::Encrypted,
             _ if has_name_line(text) => Self::Own,
+            _ if SshConfig::is(text) => Self::SshConfig,
             Some(line) if YAML.is_match(line) => Self::of_yaml(text),
             Some(line) if line.contains(" ansible_") || ini::recognises(text) => Self::AnsibleIni,
             _ => Self::Unknown,

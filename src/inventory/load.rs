@@ -10,6 +10,8 @@ use super::file::{File, SimpleHost};
 use super::folder::unreadable;
 use super::format::Format;
 use super::model::Inventory;
+use super::reader::{Files, Reader};
+use super::ssh_config::SshConfig;
 use super::{passwords, source_files};
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::{SourceId, Sources, Span};
@@ -19,25 +21,33 @@ impl Inventory {
     /// Loads files and folders of any format as one inventory. What could be read is returned even when `diags` has
     /// errors; `None` when nothing could.
     pub fn load<P: AsRef<Path>>(paths: &[P], sources: &mut Sources, diags: &Diagnostics) -> Option<Self> {
-        Self::load_by(&text::read, paths, sources, diags)
+        Self::load_by(&Files, paths, sources, diags)
     }
 
-    /// The same, with a function that gives the text of each file, for dynamic inventories.
+    /// The same, with a reader that gives the text of each file, for dynamic inventories.
     pub fn load_by<P: AsRef<Path>>(
-        read: &dyn Fn(&Path) -> std::io::Result<String>,
+        reader: &dyn Reader,
         paths: &[P],
         sources: &mut Sources,
         diags: &Diagnostics,
     ) -> Option<Self> {
         let mut loader = Loader::new(diags);
+        loader.home = reader.home();
+        let mut earlier = Vec::new();
         for given in paths.iter().map(AsRef::as_ref) {
             let files = source_files::of(given, paths, diags);
             let mut skipped = 0;
             for file in &files {
-                match read(file).map(|text| (Format::of(&text), text)) {
+                let text = reader.read(file, &earlier);
+                earlier.push(file.clone());
+                match text.map(|text| (Format::of(&text), text)) {
                     Ok((Format::Empty, _)) if file != given => skipped += 1,
                     Ok((Format::Unknown, _)) if file != given => {
                         diags.push(source_files::skipped(file, "it is not an inventory"));
+                        skipped += 1;
+                    }
+                    Ok((Format::SshConfig, _)) if file != given => {
+                        diags.push(source_files::skipped(file, "an ssh_config lists hosts only if -i names it"));
                         skipped += 1;
                     }
                     Ok((format, text)) => {
@@ -55,10 +65,15 @@ impl Inventory {
         loader.finish(&folders, sources)
     }
 
+    /// The sources that paths stand for, in the order in which they are read.
+    pub fn sources<P: AsRef<Path>>(paths: &[P]) -> Vec<PathBuf> {
+        let known = Diagnostics::new();
+        paths.iter().flat_map(|path| source_files::of(path.as_ref(), paths, &known)).collect()
+    }
+
     /// The files that paths stand for, those in `group_vars` and `host_vars` too.
     pub fn files<P: AsRef<Path>>(paths: &[P]) -> Vec<PathBuf> {
-        let known = Diagnostics::new();
-        let mut files: Vec<_> = paths.iter().flat_map(|path| source_files::of(path.as_ref(), paths, &known)).collect();
+        let mut files = Self::sources(paths);
         if files.iter().any(|file| source_files::format(file) != Some(Format::Own)) {
             let folders = paths.iter().filter_map(|path| source_files::vars_folder(path.as_ref()));
             files.extend(folders.flat_map(|folder| var_files::all_in(&folder)));
@@ -94,6 +109,8 @@ impl Inventory {
 struct Loader<'a> {
     diags: &'a Diagnostics,
     builder: Builder<'a>,
+    /// The user's home folder, for `Include` in an `ssh_config`.
+    home: Option<PathBuf>,
     /// Where the first file in refloat's format starts.
     first: Option<Span>,
     ansible: Data,
@@ -106,7 +123,15 @@ struct Loader<'a> {
 impl<'a> Loader<'a> {
     fn new(diags: &'a Diagnostics) -> Self {
         let builder = Builder::new(diags);
-        Self { diags, builder, first: None, ansible: Data::default(), names: IndexSet::new(), to_mask: Vec::new() }
+        Self {
+            diags,
+            builder,
+            home: None,
+            first: None,
+            ansible: Data::default(),
+            names: IndexSet::new(),
+            to_mask: Vec::new(),
+        }
     }
 
     fn add(&mut self, path: &Path, format: Format, text: &str, sources: &mut Sources) {
@@ -121,6 +146,9 @@ impl<'a> Loader<'a> {
         let tree = || yaml11::parse(source, text);
         match format {
             Format::Own | Format::Empty | Format::Unknown => self.add_own(source, text, folder),
+            Format::SshConfig => {
+                report(self.add_ssh_config(source, &whole, sources).map_err(|error| unreadable(path, &error)));
+            }
             Format::AnsibleIni => ansible::ini::read(source, text, data, diags),
             Format::AnsibleYaml => report(tree().and_then(|tree| ansible::yaml::read(&tree, data, diags))),
             Format::AnsibleList => report(tree().and_then(|tree| ansible::list::read(&tree, data))),
@@ -136,6 +164,13 @@ impl<'a> Loader<'a> {
         let Some(file) = text::decode::<File>(&tree, self.diags) else { return };
         self.first = self.first.or(Some(tree.span));
         self.builder.add(Part { file, folder });
+    }
+
+    fn add_ssh_config(&mut self, source: SourceId, path: &Path, sources: &mut Sources) -> std::io::Result<()> {
+        let file = SshConfig::parse(source, self.home.as_deref(), sources)?.inventory(path)?;
+        self.first = self.first.or(Some(Span::new(source, 0..0)));
+        self.builder.add(Part { file, folder: PathBuf::new() });
+        Ok(())
     }
 
     fn finish(self, folders: &[PathBuf], sources: &mut Sources) -> Option<Inventory> {

@@ -32,7 +32,12 @@ impl FileKind {
         }
         let text = text::read(path).unwrap_or_default();
         // a test has an inventory too
-        let keys = [("test:", Self::Test), ("drill:", Self::Drill), ("inventory:", Self::Inventory)];
+        let keys = [
+            ("test:", Self::Test),
+            ("drill:", Self::Drill),
+            ("inventory:", Self::Inventory),
+            ("source:", Self::Inventory),
+        ];
         let found = keys.into_iter().find(|(key, _)| text.lines().any(|line| line.starts_with(key)));
         // a runbook with mistakes must not pass for an inventory
         let has_key =

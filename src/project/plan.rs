@@ -1,6 +1,5 @@
 //! Makes the plan of a runbook for an inventory and params.
 
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -9,7 +8,7 @@ use indexmap::IndexMap;
 use super::runbook::runbook;
 use crate::base::diag::Diagnostics;
 use crate::base::span::Sources;
-use crate::inventory::Inventory;
+use crate::inventory::{Inventory, Reader};
 use crate::plan::{self, Given, Plan, Secrets};
 use crate::runbook::Runbook;
 use crate::text::{Sp, Tree};
@@ -28,7 +27,7 @@ pub struct Inputs<'a> {
     /// Whether the plan is for a dry run, in which `rehearse` sets the params that nothing else sets.
     pub dry: bool,
     /// Gives the text of an inventory file.
-    pub read: &'a dyn Fn(&Path) -> io::Result<String>,
+    pub read: &'a dyn Reader,
     /// Reads a variable of the environment.
     pub env: &'a dyn Fn(&str) -> Option<String>,
     /// Reads the secrets that `params` do not set.
@@ -67,7 +66,7 @@ pub fn plan(inputs: Inputs<'_>, sources: &mut Sources, diags: &Diagnostics) -> O
 /// Reads the inventory; several files are merged. `None` if there is none, or nothing of it can be read.
 pub fn inventory<P: AsRef<Path>>(
     paths: &[P],
-    read: &dyn Fn(&Path) -> io::Result<String>,
+    read: &dyn Reader,
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> Option<Inventory> {

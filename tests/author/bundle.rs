@@ -55,7 +55,7 @@ fn it_holds_runbooks_inventory_and_refloat_but_no_secret() {
     assert!(read("runbooks/consul/quorum-loss.yaml").starts_with("runbook: consul/quorum-loss"));
     assert!(read("README").contains("./refloat run NAME -i inventory") && read("README").contains("`vars`: key"));
     assert!(!read("inventory/inventory.yaml").contains("r4ck-seven"));
-    for (file, is) in [("refloat", 0o755), ("runbooks/consul/pods", 0o755), ("inventory/inventory.yaml", 0o600)] {
+    for (file, is) in [("refloat", 0o755), ("runbooks/consul/pods", 0o644), ("inventory/inventory.yaml", 0o600)] {
         assert_eq!(mode(&desk.path().join("refloat").join(file)), is, "{file}");
     }
     for left_out in ["runbooks/.env", "runbooks/hosts.yaml"] {

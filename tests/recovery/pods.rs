@@ -9,7 +9,7 @@ use tempfile::TempDir;
 
 use crate::support::{lab::consul_program, tier, until};
 
-const INVENTORY: &str = "runbooks/consul/pods";
+const INVENTORY: &str = "consul/pods";
 const SUBJECT: [&str; 7] =
     ["consul/kubernetes-quorum-loss", "-i", INVENTORY, "-p", "lost=consul-server-[1:2]", "-p", "canary_key=app/key"];
 

@@ -20,7 +20,7 @@ pub const MAX_ANSWER: usize = 4 * 1024 * 1024;
 
 /// An answer.
 #[derive(Debug)]
-pub(in crate::action) struct Exchange {
+pub struct Exchange {
     /// The URL that was asked in the end.
     pub url: String,
     pub status: u16,

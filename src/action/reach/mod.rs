@@ -17,8 +17,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 pub(in crate::action) use error::{Unanswered, Why};
-pub(in crate::action) use exchange::Exchange;
-pub use exchange::MAX_ANSWER;
+pub use exchange::{Exchange, MAX_ANSWER};
 pub use request::Asked;
 pub(in crate::action) use request::{Parts, Sending, To, url_or_api};
 pub(in crate::action) use target::is_url;
@@ -180,6 +179,20 @@ pub(in crate::action) async fn send(
 ) -> Result<Exchange, Unanswered> {
     let opened = open(sending, look, login, timeout).await.map_err(|why| Unanswered { sent: false, why })?;
     opened.exchange(look, timeout).await
+}
+
+/// Gets a path of a product's API, which is found by the product's own variables.
+pub async fn get(
+    product: &str,
+    path: &str,
+    look: &dyn Look,
+    login: &Login,
+    timeout: Duration,
+) -> Result<Exchange, String> {
+    let product = api::Product::find(product).ok_or_else(|| format!("unknown API `{product}`"))?;
+    let to = To::Api(product, path.to_owned());
+    let sending = Sending { method: "GET", to, headers: Vec::new(), body: None, files: Files::default() };
+    send(&sending, look, login, timeout).await.map_err(|unanswered| unanswered.why.to_string())
 }
 
 /// Posts a document from where `look` looks, and gives the status of the answer.

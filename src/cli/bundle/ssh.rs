@@ -2,12 +2,12 @@
 //!
 //! Which keys ssh would take is asked of ssh itself, so aliases, ports and jump hosts count. Nothing connects.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io;
 use std::path::{Path, PathBuf};
 
 use super::super::program;
-use crate::inventory::{Host, Inventory, Via};
+use crate::inventory::{Host, Inventory, SshConfig, Via};
 use crate::text;
 
 /// The file of the keys, and its folder in the bundle.
@@ -83,12 +83,17 @@ impl Ssh {
         (host.connect.via == Via::Ssh).then(|| config_name(at))
     }
 
-    /// The files, by their names.
-    pub fn files(&self) -> io::Result<Vec<(String, String)>> {
+    /// The files, by their names. Those that are `inventories` bring along what they include: their hosts are there.
+    pub fn files(&self, inventories: &BTreeMap<PathBuf, SshConfig>) -> io::Result<Vec<(String, String)>> {
         let keys: String = self.keys.iter().flat_map(|key| [key.as_str(), "\n"]).collect();
         let mut files = vec![(KNOWN_HOSTS.to_owned(), keys)];
         for (at, config) in self.configs.iter().enumerate() {
-            let rest = config.as_ref().map_or_else(|| Ok(OWN.to_owned()), |file| text::read(file))?;
+            let rest = match config {
+                Some(file) => {
+                    inventories.get(file).map_or_else(|| text::read(file), |config| Ok(config.flattened()))?
+                }
+                None => OWN.to_owned(),
+            };
             files.push((config_name(at), format!("{FIRST}\n{rest}")));
         }
         Ok(files)

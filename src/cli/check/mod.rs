@@ -47,7 +47,7 @@ pub struct CheckArgs {
     /// Runbook files, names or folders [default: runbooks].
     #[arg(value_name = "RUNBOOK")]
     pub runbooks: Vec<PathBuf>,
-    /// Inventory file, folder or program; repeatable.
+    /// Inventory file, folder, program or list of hosts; repeatable.
     #[arg(short, long, value_name = "FILE", required_unless_present = "plan")]
     pub inventory: Vec<PathBuf>,
     /// Set a param, such as `lost=web-[1:3]`; repeatable.

@@ -12,12 +12,9 @@ use ring::hmac;
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::Value;
 
-use super::super::{env, print};
+use super::super::{env, print, runtime};
 use crate::action::reach::post;
-use crate::base::ids::RunId;
 use crate::base::process;
-use crate::transport::local::LocalTransport;
-use crate::transport::{Connect, HostAddr, Transport as _, Via};
 
 /// Who hears of a change.
 #[derive(Args, Debug)]
@@ -102,15 +99,7 @@ async fn post_signed(url: &str, body: String) -> Result<(), String> {
         ("Content-Type".to_owned(), "application/json".to_owned()),
         ("X-Refloat-Signature".to_owned(), format!("sha256={signature}")),
     ];
-    let here = HostAddr {
-        name: "controller".to_owned(),
-        address: "127.0.0.1".to_owned(),
-        user: None,
-        port: None,
-        connect: Connect { via: Via::Local, ..Connect::default() },
-    };
-    let transport = LocalTransport::new(env::ssh_options(RunId::generate()));
-    let link = transport.connect(&here).await.map_err(|error| error.to_string())?;
+    let link = runtime::local_link().await?;
     let status = post(url, headers, body, link.look(), TIMEOUT).await?;
     if (200..300).contains(&status) { Ok(()) } else { Err(format!("{url}: {status}")) }
 }
