@@ -9,6 +9,7 @@ mod first_day;
 mod from;
 mod generated;
 mod hosts;
+mod limit;
 mod mutants;
 mod new;
 mod pages;

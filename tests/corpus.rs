@@ -127,6 +127,8 @@ fn every_mistake_is_reported_once_and_at_its_place() {
 
 /// Codes that no file of a user can have, and the test that shows each instead.
 const ELSEWHERE: &[&str] = &[
+    // author::limit: it speaks of an option
+    "limit",
     // plan::restore::tests::a_plan_of_another_form_is_refused: it speaks of what lies in the journal
     "stored-plan",
 ];

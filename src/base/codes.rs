@@ -75,6 +75,7 @@ pub const CODES: &[Code] = &[
     error("kinds-differ", "values of two types are compared"),
     error("lab", "the definition of a lab is invalid"),
     error("later-step", "a step is used before it has run"),
+    error("limit", "the runbook cannot run with this --limit"),
     error("list-field", "a field of one host is read from a list of hosts"),
     warning("maybe-null", "a value may be null where a string is needed"),
     error("missing-key", "a required key is missing"),

@@ -50,6 +50,9 @@ pub struct Subject {
     /// Set a param, such as `lost=web-[1:3]`; repeatable.
     #[arg(short, long, value_name = "NAME=VALUE", value_parser = name_and_value)]
     pub param: Vec<(String, String)>,
+    /// Limit the steps to these hosts, such as `web:!web-3`.
+    #[arg(short, long, value_name = "SELECTOR")]
+    pub limit: Option<String>,
 }
 
 pub fn name_and_value(text: &str) -> Result<(String, String), String> {

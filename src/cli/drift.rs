@@ -31,7 +31,7 @@ pub fn origin(subject: &Subject, plan: &Arc<Plan>) -> Origin {
         .map(|path| redactor.redact(dynamic_inventory::locate(path).to_string_lossy()))
         .collect();
     let params = subject.param.iter().map(|(name, value)| redactor.redact(format!("{name}={value}"))).collect();
-    Origin { runbook: whole(&load::find(&subject.runbook, ".yaml")), inventory, params }
+    Origin { runbook: whole(&load::find(&subject.runbook, ".yaml")), inventory, params, limit: subject.limit.clone() }
 }
 
 /// The first file of an origin that is missing or cannot be read.

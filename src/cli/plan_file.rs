@@ -109,6 +109,7 @@ fn check_files(
         runbook: saved.origin.runbook.as_str().into(),
         inventory: saved.origin.inventory.iter().map(|path| path.as_str().into()).collect(),
         param: saved.params.clone().into_iter().chain(of_the_run).collect(),
+        limit: saved.origin.limit.clone(),
     };
     let env = |name: &str| saved.env.get(name).cloned().unwrap_or_else(|| env::var(name));
     // secrets are not compared, so none is read a second time
@@ -143,6 +144,7 @@ fn command(saved: &PlanFile, file: &Path) -> String {
     let mut words = vec!["refloat plan".to_owned(), quote(saved.origin.runbook.as_str())];
     words.extend(saved.origin.inventory.iter().map(|path| format!("-i {}", quote(path.as_str()))));
     words.extend(saved.params.iter().map(|(name, value)| format!("-p {}", quote(&format!("{name}={value}")))));
+    words.extend(saved.origin.limit.iter().map(|limit| format!("--limit {}", quote(limit))));
     words.push(format!("--out {}", quote(&file.display().to_string())));
     escape(&words.join(" "))
 }

@@ -31,6 +31,7 @@ pub fn inputs(subject: &Subject) -> Inputs<'_> {
         runbook: &subject.runbook,
         inventory: &subject.inventory,
         params: &subject.param,
+        limit: subject.limit.as_deref(),
         shared: false,
         dry: false,
         read: &Refresh::Now,

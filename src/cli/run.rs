@@ -34,6 +34,9 @@ pub struct RunArgs {
     /// Set a param, such as `lost=web-[1:3]`; repeatable.
     #[arg(short, long, value_name = "NAME=VALUE", value_parser = name_and_value)]
     pub param: Vec<(String, String)>,
+    /// Limit the steps to these hosts, such as `web:!web-3`.
+    #[arg(short, long, value_name = "SELECTOR", conflicts_with = "plan")]
+    pub limit: Option<String>,
     /// Ask before each change.
     #[arg(long)]
     pub step: bool,
@@ -61,7 +64,7 @@ impl RunArgs {
     /// What to make a plan of, without `--plan`.
     pub fn subject(&self) -> Subject {
         let runbook = self.runbook.clone().unwrap_or_default();
-        Subject { runbook, inventory: self.inventory.clone(), param: self.param.clone() }
+        Subject { runbook, inventory: self.inventory.clone(), param: self.param.clone(), limit: self.limit.clone() }
     }
 }
 

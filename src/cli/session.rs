@@ -54,7 +54,7 @@ pub async fn begin(
         step: step.path.clone(),
         title: redactor.redact(step.heading()),
         action: step.body.key().to_owned(),
-        hosts: step.hosts.as_ref().and_then(|selector| world.resolve(selector).ok()).unwrap_or_default(),
+        hosts: step.hosts.as_ref().and_then(|selector| world.subjects(selector).ok()).unwrap_or_default(),
     });
     let opened = Opened {
         run: run.clone(),
@@ -88,7 +88,7 @@ pub fn state(params: &[(String, String)], common: &Common) -> Result<PathBuf, Ex
 /// Restores a stored plan, and prints the findings.
 pub fn restore(stored: &[u8], digest: Digest, params: &[(String, String)], common: &Common) -> Result<Arc<Plan>, Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let given = Given { params, written: None, env: &env::var, secrets: &secrets::read };
+    let given = Given { params, written: None, limit: None, env: &env::var, secrets: &secrets::read };
     let plan = plan::restore(stored, digest, &given, &mut sources, &diags);
     print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
     plan.map(Arc::new).ok_or(Exit::Text)

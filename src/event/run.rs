@@ -59,6 +59,9 @@ pub struct Origin {
     /// What was given for params, as `name=value`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub params: Vec<Redacted>,
+    /// The selector of `--limit`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub limit: Option<String>,
 }
 
 /// One step of the plan, for the outline.

@@ -449,6 +449,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
         let key = unit.key();
         let list = vec![name.clone(), "other".into()];
         let maybe = n.is_multiple_of(2).then(|| one.clone());
+        let foreseen = |unit, forecast| EventKind::UnitForeseen { unit, forecast, perhaps: None, sends: None };
         match which {
             0 => opened(if n.is_multiple_of(2) { Mode::Run } else { Mode::Check }),
             1 => resumed(),
@@ -479,20 +480,10 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
                 millis: n,
             },
             9 => EventKind::UnitMarked { key, outcome, by: name },
-            10 => EventKind::UnitForeseen {
-                unit,
-                forecast: Forecast::WouldChange { diff: one },
-                perhaps: None,
-                sends: None,
-            },
-            11 => EventKind::UnitForeseen {
-                unit,
-                forecast: Forecast::UnknownUntil { step: name, reason: one },
-                perhaps: None,
-                sends: None,
-            },
+            10 => foreseen(unit, Forecast::WouldChange { diff: one }),
+            11 => foreseen(unit, Forecast::UnknownUntil { step: name, reason: one }),
             12 => EventKind::GuardJudged {
-                values: None,
+                values: maybe.clone(),
                 step: name,
                 guard: one,
                 host: unit.about,

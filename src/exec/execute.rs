@@ -40,7 +40,7 @@ pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
     let is_dry = setup.log.with_state(|state| state.header().mode == RunMode::Check);
     let mode: Box<dyn Mode> = if is_dry { Box::new(DryRun::new(setup.dry.clone())) } else { Box::new(Live) };
     let (mut run, at) = Run::new(setup, mode);
-    let hosts = plan::touched(&plan.runbook, &plan.inventory, &plan.targets);
+    let hosts = plan::touched(&plan);
     run.connect(&at, &hosts).await.map_err(|error| Broken { error, changed: false })?;
     run.progress().looked_at = Some(std::collections::HashSet::new());
     let cancel = run.cancel.clone();

@@ -143,7 +143,7 @@ impl Run {
             let Some(earlier) = at.world.book().step(&id.value) else { continue };
             let Body::Judge(_, guards) = &earlier.body else { continue };
             let hosts = match &earlier.hosts {
-                Some(selector) => at.world.resolve(selector).map_err(|why| Stop::new(StopKind::Refused, why))?,
+                Some(selector) => at.world.subjects(selector).map_err(|why| Stop::new(StopKind::Refused, why))?,
                 None => Vec::new(),
             };
             let meant = match &earlier.hosts {

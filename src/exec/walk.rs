@@ -54,7 +54,7 @@ impl Run {
         let here = |halt: Halt| (step.path.clone(), halt);
         let failed = |why: String| here(Stop::new(StopKind::Failed, why).into());
         let picked_later = self.mode.picked_later(at, step).is_some();
-        let hosts = step.hosts.as_ref().filter(|_| !picked_later).map(|hosts| at.world.resolve(hosts));
+        let hosts = step.hosts.as_ref().filter(|_| !picked_later).map(|hosts| at.world.subjects(hosts));
         let mut hosts = hosts.transpose().map_err(failed)?.unwrap_or_default();
         hosts.retain(|host| at.includes(host));
         let memory = self.memory.as_ref();

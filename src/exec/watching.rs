@@ -223,7 +223,7 @@ impl Run {
                 let why = format!("cannot mark the log of `{}` when `{}` starts: {why}", step.path, began.path);
                 Halt::from(Stop::new(StopKind::Failed, why))
             };
-            let about = step.hosts.as_ref().map(|selector| at.world.resolve(selector)).transpose().map_err(failed)?;
+            let about = step.hosts.as_ref().map(|selector| at.world.subjects(selector)).transpose().map_err(failed)?;
             let hosts = watched(at, watch, &about.unwrap_or_default()).map_err(failed)?;
             let mut asked = Vec::new();
             for host in hosts {

@@ -10,9 +10,11 @@ use super::World;
 use super::target_resolver::{RunTargets, TargetResolver};
 use crate::view::{Affected, BlastRadius};
 
-fn add(affected: &mut Affected, selector: &Selector, targets: &dyn TargetResolver<'_>) {
+fn add(affected: &mut Affected, step: &Step, selector: &Selector, targets: &dyn TargetResolver<'_>) {
     match targets.hosts(selector) {
-        Some(hosts) => affected.hosts.extend(hosts),
+        Some(hosts) => {
+            affected.hosts.extend(hosts.into_iter().filter(|host| step.flow.run_on.is_some() || targets.admits(host)));
+        }
         None => drop(affected.later.insert(targets.later(selector))),
     }
 }
@@ -78,7 +80,7 @@ impl Walk {
         if let Some(on) = step.flow.run_on.as_ref().or(step.hosts.as_ref())
             && !matches!(step.body, Body::Group(_) | Body::Use(_))
         {
-            add(if changes { &mut self.blast.changes } else { &mut self.blast.looks_at }, on, targets);
+            add(if changes { &mut self.blast.changes } else { &mut self.blast.looks_at }, step, on, targets);
         }
         if changes && !can_be_undone(step) {
             self.blast.for_good.push(step.path.clone());

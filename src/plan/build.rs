@@ -9,7 +9,7 @@ use crate::base::span::Sources;
 use crate::inventory::{HostName, Inventory};
 use crate::runbook::{Runbook, Templates};
 
-use super::{Given, Plan, Stored, external_values, hosts, params, unsupported};
+use super::{Given, Limit, Plan, Stored, external_values, hosts, params, unsupported};
 
 /// Resolves params and targets and fixes everything. `None` when a mistake was recorded.
 pub fn build(
@@ -25,7 +25,11 @@ pub fn build(
     let parts = external_values::of_parts(&runbook, given, diags);
     let vars: IndexMap<_, _> =
         runbook.books().flat_map(|book| external_values::of_vars(book, false, given, diags)).collect();
-    let found = hosts::found(&runbook, &inventory, &resolved.targets);
+    let names = params::Static { inventory: &inventory, targets: &resolved.targets };
+    let limit = given.limit.map(|typed| Limit::parse(typed, &runbook, &names, sources, diags));
+    let limit = limit.unwrap_or_default();
+    let found = hosts::found(&runbook, &inventory, &resolved.targets, &limit);
+    found.refusals(&limit).for_each(|refusal| diags.push(refusal));
     let touched: Vec<HostName> = found.touched.iter().cloned().collect();
     runbook.books().for_each(|book| params::check_vars(book, &inventory, &touched, diags));
     let mut findings = unsupported::connections(touched.iter().filter_map(|name| inventory.host(name)));
@@ -46,7 +50,7 @@ pub fn build(
     let stored = Stored::new(
         &runbook,
         &text,
-        (&inventory, &found),
+        (&inventory, &limit, &found),
         (&resolved, &parts, &vars),
         (&texts, &templates.files),
         sources,
@@ -59,6 +63,7 @@ pub fn build(
         parts,
         vars,
         targets: resolved.targets,
+        limit,
         templates: texts,
         files: templates.files.clone(),
         stored,

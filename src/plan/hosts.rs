@@ -5,23 +5,33 @@ use std::collections::BTreeSet;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::action::guard::Guard;
+use crate::action::guard::{Guard, GuardKind};
+use crate::base::diag::Diagnostic;
+use crate::base::span::Span;
 use crate::inventory::{HostName, Inventory, Selector, Via};
-use crate::runbook::{Body, HOSTS, LogName, Runbook, Step, Use};
+use crate::runbook::{Body, HOSTS, LogName, Runbook, Step, Use, Wait};
+use crate::template::Expr;
 use crate::text::Sp;
 
+use super::limit::{self, Limit};
+use super::model::Plan;
 use super::params::Static;
 use super::part::default_hosts;
 
 /// The hosts, in the order of the inventory; the controller first when it is one of them.
 #[must_use]
-pub fn touched(runbook: &Runbook, inventory: &Inventory, targets: &IndexMap<String, Vec<HostName>>) -> Vec<HostName> {
-    in_order(inventory, &found(runbook, inventory, targets).touched)
+pub fn touched(plan: &Plan) -> Vec<HostName> {
+    in_order(&plan.inventory, &found(&plan.runbook, &plan.inventory, &plan.targets, &plan.limit).touched)
 }
 
 /// All hosts that the steps of a plan speak of.
-pub(super) fn found(runbook: &Runbook, inventory: &Inventory, targets: &IndexMap<String, Vec<HostName>>) -> Found {
-    let mut walk = Walk::new(inventory, targets.clone(), true);
+pub(super) fn found(
+    runbook: &Runbook,
+    inventory: &Inventory,
+    targets: &IndexMap<String, Vec<HostName>>,
+    limit: &Limit,
+) -> Found {
+    let mut walk = Walk::new(inventory, targets.clone(), Some(limit));
     walk.found.read.extend(targets.values().flatten().cloned());
     runbook.steps.iter().for_each(|step| walk.step(step));
     walk.found()
@@ -35,7 +45,7 @@ pub fn asked_by<'a>(
     inventory: &Inventory,
     targets: &IndexMap<String, Vec<HostName>>,
 ) -> Vec<HostName> {
-    let mut walk = Walk::new(inventory, targets.clone(), false);
+    let mut walk = Walk::new(inventory, targets.clone(), None);
     steps.into_iter().for_each(|step| walk.step(step));
     in_order(inventory, &walk.found().touched)
 }
@@ -57,20 +67,32 @@ pub(super) struct Found {
     pub(super) named: IndexSet<HostName>,
     /// Groups without hosts that selectors name.
     pub(super) empty: BTreeSet<String>,
+    /// Whether a step is about a host of the inventory, within the limit.
+    has_work: bool,
+    /// What needs hosts that the limit leaves out.
+    refused: Vec<Diagnostic>,
+}
+
+impl Found {
+    /// Why the runbook cannot run with its limit.
+    pub(super) fn refusals(&self, limit: &Limit) -> impl Iterator<Item = Diagnostic> {
+        let idle = !limit.is_none() && !self.has_work && self.refused.is_empty();
+        self.refused.iter().cloned().chain(idle.then(limit::no_hosts))
+    }
 }
 
 struct Walk<'a> {
     inventory: &'a Inventory,
     targets: IndexMap<String, Vec<HostName>>,
     found: Found,
-    /// Whether the hosts count that a step is about.
-    about: bool,
+    /// Which of the hosts that a step is about count; `None`: only those that it asks do.
+    about: Option<&'a Limit>,
     /// Whether logs are watched that may be those of containers.
     container_logs: bool,
 }
 
 impl<'a> Walk<'a> {
-    fn new(inventory: &'a Inventory, targets: IndexMap<String, Vec<HostName>>, about: bool) -> Self {
+    fn new(inventory: &'a Inventory, targets: IndexMap<String, Vec<HostName>>, about: Option<&'a Limit>) -> Self {
         Self { inventory, targets, found: Found::default(), about, container_logs: false }
     }
 
@@ -127,19 +149,66 @@ impl<'a> Walk<'a> {
     }
 
     fn guards<'g>(&mut self, guards: impl IntoIterator<Item = &'g Guard>) {
-        for selector in guards.into_iter().flat_map(|guard| guard.kind.selectors()) {
-            self.add(selector);
+        for guard in guards {
+            guard.kind.selectors().into_iter().for_each(|selector| self.add(selector));
+            let judged = self.judged(&guard.kind);
+            self.needs("guard", guard.span, &judged);
         }
     }
 
+    /// The hosts that a guard judges together: those that it names, but not those that it only asks from.
+    fn judged(&mut self, guard: &GuardKind) -> Vec<HostName> {
+        match guard {
+            GuardKind::That(that) | GuardKind::Here(_, that) => {
+                let paths = that.iter().flat_map(Expr::references).map(|reference| &reference.path[..]);
+                let targets = paths.filter_map(|path| match path {
+                    [root, name, ..] if root == "targets" => self.targets.get(name),
+                    _ => None,
+                });
+                targets.flatten().cloned().collect()
+            }
+            GuardKind::Every(of, _) | GuardKind::Count(of, _) | GuardKind::Agree(of, _) | GuardKind::Differ(of, _) => {
+                self.resolve(&of.hosts)
+            }
+            GuardKind::Down(ports) | GuardKind::Up(ports) => self.resolve(&ports.hosts),
+            GuardKind::Quorum(some, all) | GuardKind::NoQuorum(some, all) => {
+                [self.resolve(some), self.resolve(all)].concat()
+            }
+        }
+    }
+
+    fn needs(&mut self, what: &str, at: Span, hosts: &[HostName]) {
+        self.found.refused.extend(self.about.and_then(|limit| limit.refusal(what, at, hosts)));
+    }
+
+    /// The hosts that a step is about.
+    fn subjects(&mut self, step: &Step, selector: &Selector, limit: &Limit) {
+        let all = self.resolve(selector);
+        let admitted: Vec<HostName> = all.iter().filter(|host| limit.admits(host)).cloned().collect();
+        // a guard of each host may lose some of them, but without any it would hold unasked
+        if let (Body::Judge(_, guards) | Body::Wait(Wait { until: guards, .. }), []) = (&step.body, &admitted[..]) {
+            for guard in guards {
+                self.needs("guard", guard.span, &all);
+            }
+        }
+        let own_watch = step.watch.iter().filter(|watch| watch.hosts.is_none());
+        for counted in own_watch.flat_map(|watch| &watch.expect).filter(|line| line.amount.is_some()) {
+            self.needs("watch", counted.span, &all);
+        }
+        self.found.has_work |= admitted.iter().any(|host| !host.is_controller());
+        self.found.touched.extend(admitted);
+    }
+
     fn step(&mut self, step: &Step) {
-        if self.about {
-            step.hosts.iter().for_each(|selector| self.add(selector));
+        if let Some(limit) = self.about {
+            step.hosts.iter().for_each(|selector| self.subjects(step, selector, limit));
             step.flow.always.iter().for_each(|member| self.step(member));
         }
         step.flow.run_on.iter().for_each(|selector| self.add(selector));
         if let Some(watch) = &step.watch {
-            watch.hosts.iter().for_each(|selector| self.add(selector));
+            let hosts = watch.hosts.as_ref().map(|selector| self.resolve(selector)).unwrap_or_default();
+            self.needs("watch", watch.span, &hosts);
+            self.found.touched.extend(hosts);
             // the logs of containers are read here
             if !watch.log.is_literal() || watch.log.source().value == LogName::CONTAINER {
                 self.container_logs = true;
@@ -156,6 +225,7 @@ impl<'a> Walk<'a> {
             Body::Pick(picks) => {
                 for pick in picks {
                     let hosts = self.resolve(&pick.from);
+                    self.needs("pick", pick.name.span, &hosts);
                     self.found.touched.extend(hosts.iter().cloned());
                     self.targets.insert(pick.name.value.clone(), hosts);
                 }

@@ -12,6 +12,8 @@ use crate::runbook::{Runbook, SecretFrom};
 use crate::template::Value;
 use crate::text::{Sp, Tree};
 
+use super::limit::Limit;
+
 /// Where secrets come from that nobody gives. `Ok(None)`: it is not asked now, since nothing may be started. The error
 /// says why there is none.
 pub type Secrets<'a> = dyn Fn(&SecretFrom) -> Result<Option<String>, String> + 'a;
@@ -22,6 +24,8 @@ pub struct Given<'a> {
     pub params: &'a [(String, String)],
     /// What a text says under `params:`, and where a param that it lacks would be missed: a drill's.
     pub written: Option<(&'a IndexMap<Sp<String>, Tree>, Span)>,
+    /// `--limit`; a plan that is restored keeps its own.
+    pub limit: Option<&'a str>,
     /// Reads a variable of the environment.
     pub env: &'a dyn Fn(&str) -> Option<String>,
     /// Reads a file or asks a program for a secret.
@@ -43,6 +47,8 @@ pub struct Plan {
     pub vars: IndexMap<(String, String), Value>,
     /// The static targets, params of type host(s) among them.
     pub targets: IndexMap<String, Vec<HostName>>,
+    /// The hosts that steps may be about.
+    pub limit: Limit,
     /// The template files, by the names that the author wrote.
     pub templates: IndexMap<String, Arc<str>>,
     /// The files that are sent as they are, likewise.

@@ -196,7 +196,7 @@ impl<'a> Walk<'a, '_> {
     }
 
     fn part(&mut self, step: &Step, uses: &'a Use, around: &Around<'a>) {
-        let hosts = uses.hosts.and(step.hosts.as_ref()).map(|hosts| self.resolve(hosts));
+        let hosts = uses.hosts.and(step.hosts.as_ref()).map(|hosts| self.world.subjects(hosts).unwrap_or_default());
         // what cannot be worked out yet is unknown in it
         let _ = self.world.begin(&step.path, hosts);
         let before = self.world.enter(&step.path);
@@ -214,7 +214,7 @@ impl<'a> Walk<'a, '_> {
     }
 
     fn leaf(&mut self, step: &'a Step, around: &Around<'a>) {
-        let about = step.hosts.as_ref().map(|hosts| self.resolve(hosts)).unwrap_or_default();
+        let about = step.hosts.as_ref().and_then(|hosts| self.world.subjects(hosts).ok()).unwrap_or_default();
         let guessed = step.hosts.iter().chain(&step.flow.run_on).any(|hosts| self.is_guessed(hosts));
         let items = match Items::of(step, &about, self.world) {
             Ok(None) => vec![self.world.items().cloned()],

@@ -28,7 +28,7 @@ impl World {
         let mut world = Self::offline(Arc::clone(plan));
         for (step, uses, _) in plan.runbook.parts() {
             let before = world.enter_part_of(&step.path);
-            let hosts = uses.hosts.and(step.hosts.as_ref()).and_then(|hosts| world.resolve(hosts).ok());
+            let hosts = uses.hosts.and(step.hosts.as_ref()).and_then(|hosts| world.subjects(hosts).ok());
             // what is wrong with it is told where the plan is shown
             let _ = world.begin(&step.path, hosts);
             world.enter(&before);

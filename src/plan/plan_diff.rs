@@ -92,13 +92,16 @@ impl Effects {
         for tree in trees.values() {
             index(tree, &mut maps);
         }
-        let touched = touched(&plan.runbook, &plan.inventory, &plan.targets);
+        let touched = touched(plan);
         let targets = plan.targets.iter().map(|(name, hosts)| {
             let names: Vec<&str> = hosts.iter().map(HostName::as_str).collect();
             (format!("the hosts of {name}"), names.join("\n"))
         });
         // in which order they are declared makes no difference, and a plan does not keep it
-        let done = targets.collect::<BTreeMap<_, _>>().into_iter().collect();
+        let limit = touched.iter().map(HostName::as_str).filter(|host| plan.limit.admits(host));
+        let limit =
+            (!plan.limit.is_none()).then(|| ("the hosts of --limit".to_owned(), limit.collect::<Vec<_>>().join("\n")));
+        let done = targets.chain(limit).collect::<BTreeMap<_, _>>().into_iter().collect();
         let hosts: Hosts = touched.iter().map(|host| Some(host.to_string())).collect();
         let world = World::offline(Arc::clone(plan));
         let mut walk = Walk { trees: &trees, maps, touched: hosts, world, done };

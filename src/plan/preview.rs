@@ -80,7 +80,7 @@ fn walk(steps: &[Step], first: usize, around: Around<'_>, world: &mut World, int
         let without;
         let mut members = 0;
         if matches!(step.body, Body::Group(_) | Body::Use(_)) {
-            let hosts = step.hosts.as_ref().and_then(|hosts| world.resolve(hosts).ok()).unwrap_or_default();
+            let hosts = step.hosts.as_ref().and_then(|hosts| world.subjects(hosts).ok()).unwrap_or_default();
             let skipped = excluded_hosts(step, &hosts, world);
             let nobody = !hosts.is_empty() && skipped.len() == hosts.len();
             if nobody || matches!(condition(step, None, world), Condition::Fails(_)) {
@@ -120,7 +120,7 @@ fn part(step: &Step, uses: &Use, inner: Around<'_>, world: &mut World, into: &mu
 /// What an action sets is known now where all that it is made of is, so that the plan shows it in later steps. Only for one
 /// that is certainly carried out: a skipped one sets nothing.
 fn foresee(action: &dyn ControllerAction, step: &Step, world: &mut World) {
-    let Ok(hosts) = step.hosts.as_ref().map_or(Ok(Vec::new()), |hosts| world.resolve(hosts)) else { return };
+    let Ok(hosts) = step.hosts.as_ref().map_or(Ok(Vec::new()), |hosts| world.subjects(hosts)) else { return };
     let places: Vec<Option<&str>> = match hosts.as_slice() {
         [] => vec![None],
         hosts => hosts.iter().map(|host| Some(host.as_str())).collect(),
@@ -139,7 +139,7 @@ fn foresee(action: &dyn ControllerAction, step: &Step, world: &mut World) {
 fn one(step: &Step, at: usize, around: Around<'_>, world: &mut World) -> (StepView, Option<Vec<Option<Items>>>) {
     let (mut hosts, later) = match &step.hosts {
         None => (Vec::new(), None),
-        Some(selector) => match world.resolve(selector) {
+        Some(selector) => match world.subjects(selector) {
             Ok(hosts) => (hosts, None),
             Err(_) => (Vec::new(), Some(picked_later(selector, world))),
         },

@@ -17,6 +17,7 @@ use crate::template::Value;
 use super::Plan;
 use super::external_values::VarName;
 use super::hosts::Found;
+use super::limit::Limit;
 use super::params::Resolved;
 
 /// The form of this struct; grows when a field changes its meaning.
@@ -49,6 +50,9 @@ pub struct Stored {
     pub params: BTreeMap<String, serde_json::Value>,
     /// The static targets.
     pub targets: BTreeMap<String, Vec<String>>,
+    /// The hosts that steps may be about.
+    #[serde(default, skip_serializing_if = "Limit::is_none")]
+    pub limit: Limit,
     /// The inventory's name.
     pub inventory: String,
     /// What the inventory says of the hosts that the plan may touch or read, in its order; and that there are those which
@@ -155,7 +159,7 @@ impl Stored {
     pub(super) fn new(
         runbook: &Runbook,
         text: &str,
-        (inventory, found): (&Inventory, &Found),
+        (inventory, limit, found): (&Inventory, &Limit, &Found),
         (resolved, parts, vars): (&Resolved, &PartParams, &IndexMap<VarName, Value>),
         (templates, files): (&Texts, &Files),
         sources: &Sources,
@@ -190,6 +194,7 @@ impl Stored {
                 .iter()
                 .map(|(name, hosts)| (name.clone(), hosts.iter().map(ToString::to_string).collect()))
                 .collect(),
+            limit: limit.clone(),
             inventory: inventory.name().to_owned(),
             hosts: hosts.collect(),
             empty: found.empty.iter().cloned().collect(),

@@ -21,6 +21,11 @@ pub trait TargetResolver<'a> {
     /// And from here on those of whoever uses it.
     fn leave(&mut self);
 
+    /// Whether steps may be about a host.
+    fn admits(&self, _host: &str) -> bool {
+        true
+    }
+
     /// Whom a selector means, in words: by name, or as it is said and when it will be known.
     fn whom(&self, selector: &Selector) -> String {
         self.hosts(selector).map_or_else(|| self.later(selector), |hosts| names(&hosts))
@@ -141,6 +146,10 @@ impl TargetResolver<'_> for RunTargets {
         known.then(|| self.world.resolve(selector).ok()).flatten()
     }
 
+    fn admits(&self, host: &str) -> bool {
+        self.world.plan().limit.admits(host)
+    }
+
     fn book(&self) -> &Runbook {
         self.world.book()
     }
@@ -159,7 +168,7 @@ impl TargetResolver<'_> for RunTargets {
 
 /// From here on names are those of a part. Returns whose they were before, and why the part cannot start.
 pub(super) fn enter_part(world: &mut World, step: &Step, uses: &Use) -> (String, Result<(), String>) {
-    let hosts = uses.hosts.and(step.hosts.as_ref()).and_then(|hosts| world.resolve(hosts).ok());
+    let hosts = uses.hosts.and(step.hosts.as_ref()).and_then(|hosts| world.subjects(hosts).ok());
     let begun = world.begin(&step.path, hosts);
     (world.enter(&step.path), begun)
 }

@@ -311,6 +311,24 @@ impl World {
             .map_err(|diagnostic| diagnostic.message)
     }
 
+    /// The same for the `hosts` of a step, within the limit.
+    pub fn subjects(&self, selector: &Selector) -> Result<Vec<String>, String> {
+        let mut hosts = self.resolve(selector)?;
+        hosts.retain(|host| self.plan.limit.admits(host));
+        Ok(hosts)
+    }
+
+    /// What stands for the results of a step, where they would come from a host that the limit leaves out.
+    fn left_out(&self, step: &str, reader: Option<&str>) -> Option<Value> {
+        if self.plan.limit.is_none() {
+            return None;
+        }
+        let hosts = self.resolve(self.book().step(step)?.hosts.as_ref()?).ok()?;
+        let own = reader.filter(|reader| hosts.iter().any(|host| host == reader));
+        let mut read = hosts.iter().filter(|host| own.is_none_or(|own| own == *host));
+        read.find(|host| !self.plan.limit.admits(host)).map(|host| Value::unasked(format!("--limit leaves out {host}")))
+    }
+
     /// A target's hosts: static, or picked. `Err` names the step that picks it, when it has not been picked yet.
     pub(super) fn target(&self, name: &str) -> Option<Result<Vec<HostName>, String>> {
         let picked = self.lock().picks.get(&self.qualified(name)).cloned();
@@ -332,6 +350,9 @@ impl World {
 
     /// An output, in the eyes of a host.
     pub(super) fn read_output(&self, step: &str, host: Option<&str>, name: Option<&str>) -> Value {
+        if let Some(unknown) = self.left_out(step, host) {
+            return unknown;
+        }
         let known = self.lock();
         let Some(results) = known.results.get(&self.qualified(step)) else { return self.nothing(step) };
         let place = match host {
@@ -361,6 +382,9 @@ impl World {
 
     /// An outcome, in the eyes of a host.
     pub(super) fn read_outcome(&self, step: &str, host: Option<&str>) -> Value {
+        if let Some(unknown) = self.left_out(step, host) {
+            return unknown;
+        }
         let known = self.lock();
         let Some(results) = known.results.get(&self.qualified(step)) else { return self.nothing(step) };
         let place = match (host, results.hosts.as_slice()) {

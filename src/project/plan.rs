@@ -22,6 +22,8 @@ pub struct Inputs<'a> {
     pub inventory: &'a [PathBuf],
     /// The params that the user sets.
     pub params: &'a [(String, String)],
+    /// The selector of `--limit`.
+    pub limit: Option<&'a str>,
     /// Whether `params` are for several runbooks, of which one need not have them all.
     pub shared: bool,
     /// Whether the plan is for a dry run, in which `rehearse` sets the params that nothing else sets.
@@ -57,7 +59,7 @@ pub fn plan(inputs: Inputs<'_>, sources: &mut Sources, diags: &Diagnostics) -> O
     let values = rehearsed(&loaded.runbook, inputs);
     let rehearsed: Vec<String> = values.keys().map(|name| name.value.clone()).collect();
     let written = values.keys().next().map(|name| (&values, name.span));
-    let given = Given { params: &params, written, env: inputs.env, secrets: inputs.secrets };
+    let given = Given { params: &params, written, limit: inputs.limit, env: inputs.env, secrets: inputs.secrets };
     let plan = Arc::new(plan::build(loaded.runbook, inventory, &loaded.templates, &given, sources, diags)?);
     plan::refuse(&plan::preview(&plan), diags);
     Some(Made { plan, files, rehearsed })

@@ -121,7 +121,7 @@ async fn a_failure_says_how_to_mend_it() {
     says(&nowhere, &["unreachable: Could not resolve hostname nowhere.invalid", "Set `address` for web1"]);
 }
 
-/// What ssh_config says of a host counts: whom it includes and matches, through whom it leads, and how it logs in.
+/// What `ssh_config` says of a host counts: whom it includes and matches, through whom it leads, and how it logs in.
 #[tokio::test]
 async fn ssh_config_says_how_a_host_is_reached() {
     if !tier("sshd", available()) {

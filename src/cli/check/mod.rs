@@ -53,6 +53,9 @@ pub struct CheckArgs {
     /// Set a param, such as `lost=web-[1:3]`; repeatable.
     #[arg(short, long, value_name = "NAME=VALUE", value_parser = name_and_value)]
     pub param: Vec<(String, String)>,
+    /// Limit the steps to these hosts, such as `web:!web-3`.
+    #[arg(short, long, value_name = "SELECTOR", conflicts_with = "plan")]
+    pub limit: Option<String>,
     /// Fail unless the outage is present, as a run would.
     #[arg(long)]
     pub now: bool,
@@ -106,8 +109,12 @@ fn make_plans(args: &CheckArgs, common: &Common) -> Result<Plans, Exit> {
     }
     let shared = files.len() > 1;
     let one = |runbook: PathBuf| {
-        let subject =
-            Subject { runbook: runbook.clone(), inventory: args.inventory.clone(), param: args.param.clone() };
+        let subject = Subject {
+            runbook: runbook.clone(),
+            inventory: args.inventory.clone(),
+            param: args.param.clone(),
+            limit: args.limit.clone(),
+        };
         let inputs = Inputs { dry: true, shared, ..planned::inputs(&subject) };
         (runbook, Planned::new(&subject, inputs, &for_people(common)))
     };

@@ -124,7 +124,13 @@ pub fn prepare(
         let found = if part == Part::Recover { main_files.take() } else { None };
         let files = found.unwrap_or_else(|| templates(part, &mut book, sources));
         runbook::validate(&book, sources, &files, Some(&inventory), diags);
-        let given = Given { params: &[], written: Some((&case.params, case.name.span)), env: &env, secrets: &secrets };
+        let given = Given {
+            params: &[],
+            written: Some((&case.params, case.name.span)),
+            limit: None,
+            env: &env,
+            secrets: &secrets,
+        };
         // the lab was checked above, and params are checked once
         let nobody = Diagnostics::new();
         let diags = if part == Part::Recover { diags } else { &nobody };
@@ -137,7 +143,8 @@ pub fn prepare(
         let nobody = Diagnostics::new();
         let mut book = again(sources)?;
         let files = templates(Part::Recover, &mut book, sources);
-        let given = Given { params: &[], written: Some((&params, case.name.span)), env: &env, secrets: &secrets };
+        let given =
+            Given { params: &[], written: Some((&params, case.name.span)), limit: None, env: &env, secrets: &secrets };
         plan::build(book, load(sources, &nobody)?, &files, &given, sources, &nobody).map(Arc::new)
     };
     let known = params.len() == case.params.len();

@@ -67,7 +67,8 @@ pub fn prepare(
     // a test must not depend on the user's environment
     let env = |_: &str| None;
     let secrets = |_: &SecretFrom| Err("set it below `params:` in the test".to_owned());
-    let given = Given { params: &[], written: Some((&params, case.name.span)), env: &env, secrets: &secrets };
+    let given =
+        Given { params: &[], written: Some((&params, case.name.span)), limit: None, env: &env, secrets: &secrets };
     let plan = plan::build(book, inventory, &templates, &given, sources, diags)?;
     let ready = Ready { run, mode: case.mode, plan: Arc::new(plan), world, answers, expect };
     (!diags.has_errors()).then_some(ready)

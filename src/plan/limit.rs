@@ -1,0 +1,81 @@
+//! `--limit`: steps are about fewer hosts, and all names keep their meaning. A limit never changes what a guard or a pick
+//! judges: where it would, it is refused.
+
+use indexmap::IndexSet;
+use serde::{Deserialize, Serialize};
+
+use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::span::{Sources, Span};
+use crate::inventory::{HostName, Names, Selector};
+use crate::runbook::{Risk, Runbook};
+use crate::text::Sp;
+
+/// The hosts that steps may be about; all by default.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Limit(Option<IndexSet<HostName>>);
+
+impl Limit {
+    /// Resolves what the user typed.
+    pub(super) fn parse(
+        typed: &str,
+        runbook: &Runbook,
+        names: &dyn Names,
+        sources: &mut Sources,
+        diags: &Diagnostics,
+    ) -> Self {
+        if runbook.risk.value == Risk::Destructive {
+            let error = Diagnostic::error("limit", runbook.risk.span, "a destructive runbook cannot run with --limit");
+            diags.push(error.help("leave out --limit: the steps that it skips may be those that make the rest safe"));
+            return Self::default();
+        }
+        let text = as_selector(typed);
+        let span = Span::new(sources.add("--limit", text.as_str()), 0..text.len());
+        let Some(selector) = Selector::parse(&Sp::new(text, span), diags) else { return Self::default() };
+        let hosts = selector.resolve(names).map_err(|error| diags.push(error));
+        Self(hosts.ok().map(IndexSet::from_iter))
+    }
+
+    /// Whether there is no limit.
+    #[must_use]
+    pub const fn is_none(&self) -> bool {
+        self.0.is_none()
+    }
+
+    /// Whether steps may be about a host. Those on the controller always run.
+    #[must_use]
+    pub fn admits(&self, host: &str) -> bool {
+        host == HostName::CONTROLLER || self.0.as_ref().is_none_or(|hosts| hosts.contains(host))
+    }
+
+    /// The error for something that needs all of `hosts`, if the limit leaves some out.
+    pub(super) fn refusal(&self, what: &str, at: Span, hosts: &[HostName]) -> Option<Diagnostic> {
+        const NAMED: usize = 5;
+        let out: IndexSet<&str> = hosts.iter().map(HostName::as_str).filter(|host| !self.admits(host)).collect();
+        let names = out.iter().take(NAMED).copied().collect::<Vec<_>>().join(", ");
+        let more = match out.len() {
+            0 => return None,
+            1..=NAMED => String::new(),
+            all => format!(" and {} more", all - NAMED),
+        };
+        let message = format!("--limit leaves out {names}{more}, which this {what} needs");
+        Some(Diagnostic::error("limit", at, message).help("widen --limit, or leave it out"))
+    }
+}
+
+/// The error for a limit under which nothing would run.
+pub(super) fn no_hosts() -> Diagnostic {
+    Diagnostic::placeless("limit", "--limit matches no host that this runbook's steps are about")
+        .help("`refloat plan` without --limit lists the hosts of each step")
+}
+
+/// Takes Ansible's spellings too: commas between names, and `!name` or `&name` at the start.
+fn as_selector(typed: &str) -> String {
+    let terms: Vec<&str> = typed.split(',').map(str::trim).filter(|term| !term.is_empty()).collect();
+    // as there, what narrows comes last
+    let (narrowing, mut adding): (Vec<&str>, Vec<&str>) = terms.iter().partition(|term| term.starts_with(['!', '&']));
+    if adding.is_empty() && !narrowing.is_empty() {
+        adding.push("all");
+    }
+    [adding, narrowing].concat().join(":")
+}

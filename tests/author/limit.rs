@@ -1,0 +1,104 @@
+//! `--limit`: steps are about fewer hosts, and no guard judges less.
+
+use std::fs;
+
+use super::desk::Desk;
+
+const MARK: &str =
+    r#"{ id: mark, hosts: pair, run: 'echo {{host.name}} >>"$HOME/marks"', undo: [ { run: 'rm "$HOME/marks"' } ] }"#;
+
+fn desk(steps: &[&str]) -> Desk {
+    Desk::new(&format!(
+        "runbook: test/limit\nrisk: reversible\ntargets: {{ both: pair }}\nsteps:\n  - {}\n",
+        steps.join("\n  - ")
+    ))
+}
+
+/// What was marked on a-1 and a-2.
+fn marks(desk: &Desk) -> [String; 2] {
+    ["marks", "other-home/marks"].map(|file| fs::read_to_string(desk.path().join(file)).unwrap_or_default())
+}
+
+#[test]
+fn other_hosts_are_not_even_asked() {
+    for limit in ["a-1", "!a-2", "pair:!a-2", "!a-2,both", "a-1,"] {
+        let desk = desk(&["{ id: safe, hosts: pair, require: { path: / } }", MARK]);
+        let inventory = fs::read_to_string(desk.path().join("i.yaml")).expect("a file");
+        desk.write("i.yaml", &inventory.replace("[env,", "[/bin/false,"));
+        for verb in ["check", "run"] {
+            let said = desk.ends(0, &format!("{verb} r.yaml -i i.yaml --limit {limit}"));
+            assert!(!said.out.replace(limit, "").contains("a-2"), "{}", said.out);
+        }
+        assert_eq!(marks(&desk), ["a-1\n", ""]);
+    }
+}
+
+#[test]
+fn a_saved_plan_a_resumed_run_and_its_undo_keep_the_limit() {
+    let desk = desk(&[r#"{ id: go, hosts: pair, run: 'test -e "$HOME/go"', undo: [ { run: "true" } ] }"#, MARK]);
+    let plan = desk.ends(0, "plan r.yaml -i i.yaml -l a-2 --out plan.json").out;
+    assert!(plan.contains("a-2: ") && !plan.contains("a-1: "), "{plan}");
+    desk.ends(1, "run --plan plan.json");
+    desk.write("other-home/go", "");
+    desk.ends(0, "resume @1 --retry-failed");
+    assert_eq!(marks(&desk), ["", "a-2\n"]);
+    let report = desk.ends(0, "report @1").out;
+    assert!(report.lines().any(|line| line.contains("limit") && line.ends_with("a-2")), "{report}");
+    desk.ends(0, "undo @1 --yes");
+    assert_eq!(marks(&desk), ["", ""]);
+}
+
+#[test]
+fn a_step_about_a_host_still_runs_where_run_on_says() {
+    let desk = desk(&[&MARK.replace("hosts: pair", "hosts: pair, run_on: a-2")]);
+    desk.ends(0, "run r.yaml -i i.yaml -l a-1");
+    assert_eq!(marks(&desk), ["", "a-1\n"]);
+}
+
+#[test]
+fn what_needs_the_other_hosts_is_refused_before_anything_runs() {
+    for (what, step) in [
+        ("guard", "require: { quorum: { hosts: a-1, of: pair } }"),
+        ("guard", "require: { count: { hosts: pair, path: /, at_least: 1 } }"),
+        ("guard", "wait: { within: 1s, until: { every: { hosts: both, path: / } } }"),
+        ("guard", "hosts: a-2, require: { path: / }"),
+        ("guard", "require: { that: gt (len targets.both) 1 }"),
+        ("pick", "pick: { one: { from: pair, highest: host.name } }"),
+        ("watch", "hosts: pair, watch: { log: /x, since: mark, expect: [ { line: y, at_most: 1 } ] }"),
+    ] {
+        let desk = desk(&[MARK, &format!("{{ id: then, {step} }}")]);
+        for verb in ["check", "run"] {
+            let said = desk.ends(3, &format!("{verb} r.yaml -i i.yaml -l a-1"));
+            assert!(said.err.contains(&format!("leaves out a-2, which this {what} needs")), "{step}: {}", said.err);
+        }
+        assert_eq!(marks(&desk), ["", ""]);
+        desk.ends(0, "plan r.yaml -i i.yaml -l pair");
+    }
+}
+
+#[test]
+fn a_limit_that_cannot_be_meant_is_refused() {
+    let desk = desk(&[&MARK.replace("pair", "a-1")]);
+    assert!(desk.ends(3, "run r.yaml -i i.yaml -l a-2").err.contains("matches no host"));
+    assert!(desk.ends(3, "run r.yaml -i i.yaml -l pari").err.contains("`pair`"));
+    let book = fs::read_to_string(desk.path().join("r.yaml")).expect("a file");
+    desk.write("r.yaml", &book.replace("reversible", "destructive"));
+    assert!(desk.ends(3, "run r.yaml -i i.yaml -l a-1").err.contains("cannot run with --limit"));
+}
+
+/// The outputs of a step on one host are read from everywhere, but not if only the limit makes it one.
+#[test]
+fn outputs_of_a_host_that_is_left_out_are_unknown() {
+    let desk = desk(&[
+        "{ id: see, hosts: pair, gather: { home: { command: 'echo $HOME' } } }",
+        r#"{ id: tell, hosts: a-1, run: 'echo {{join (pluck targets.both "outputs.see.home") ","}} >"$HOME/marks"', undo: [ { run: "true" } ] }"#,
+    ]);
+    let said = desk.refloat(&["run", "r.yaml", "-i", "i.yaml", "-l", "a-1"]);
+    assert!(
+        said.code != 0 && (said.out.clone() + &said.err).contains("--limit leaves out a-2"),
+        "{}{}",
+        said.out,
+        said.err
+    );
+    assert_eq!(marks(&desk), ["", ""]);
+}
