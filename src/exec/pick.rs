@@ -40,10 +40,10 @@ impl Run {
         let name = &pick.name.value;
         let all = at.world.resolve(&pick.from)?;
         let mut hosts = all.clone();
-        let mut why = vec![format!("{} in {}", all.len(), pick.from.text())];
+        let mut why = vec![format!("{} of {}", pick.from.text(), all.len())];
         if let Some(wanted) = pick.reachable {
             hosts.retain(|host| matches!(self.hosts.links.get(host), Some(Ok(_))) == wanted);
-            why.push(format!("{} {}", hosts.len(), if wanted { "reachable" } else { "unreachable" }));
+            why.push(format!("{} {}", hosts.len(), if wanted { "reachable" } else { "not reachable" }));
         }
         let mut kept = Vec::new();
         for host in hosts {

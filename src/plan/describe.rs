@@ -64,6 +64,7 @@ fn value(param: &Param, targets: &dyn TargetResolver<'_>) -> String {
         (ValueType::Host, None) => "a host".to_owned(),
         (ValueType::Hosts, None) => "hosts".to_owned(),
         (ValueType::Secret, None) => "a secret".to_owned(),
+        (ValueType::String, None) => "a text".to_owned(),
         _ => limits.in_words(),
     };
     let of = param.of.as_ref().map(|of| format!(" of {}", of.words())).unwrap_or_default();

@@ -104,7 +104,7 @@ fn a_run_that_ended_well_is_put_back_newest_first_after_a_person_agreed() {
     undo.shows("each on a: echo no y >> ");
     undo.shows("shift on a: ");
     undo.shows("conf on a: ");
-    undo.shows("Not undone (`undo: none`): told on a, told on b");
+    undo.shows("What these did stays, `undo: none` says so: told on a, told on b");
     undo.shows("Type undo to continue, anything else to stop: ");
     undo.types("undo");
     let (code, screen) = undo.end();

@@ -209,7 +209,7 @@ impl Run {
             lines.extend(what.into_iter().map(line));
         }
         if !stays.is_empty() {
-            lines.push(format!("Not undone (`undo: none`): {}", stays.join(", ")));
+            lines.push(format!("What these did stays, `undo: none` says so: {}", stays.join(", ")));
         }
         let open: Vec<String> = super::preflight::open(state)
             .filter(|unit| !left.contains_key(unit.start.unit.host()))
