@@ -14,6 +14,7 @@ mod drill;
 mod lab;
 mod language;
 mod limits;
+mod privilege;
 mod recovery;
 mod scale;
 mod schema;

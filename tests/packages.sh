@@ -73,6 +73,7 @@ if [ "$what" = test ]; then
     needs fish fish
     needs tcsh tcsh
     needs strace strace
+    if am_root; then needs opendoas doas; fi
     needs perl-base perl
     needs shellcheck shellcheck
     needs nginx-light nginx

@@ -130,6 +130,14 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_user_cannot_become_an_option_or_a_command() {
+        assert!(is_user("consul"));
+        for bad in ["", "-i", "a b", "a'b", "a;b", "#0", "a\nb"] {
+            assert!(!is_user(bad), "{bad:?}");
+        }
+    }
+
+    #[test]
     fn a_literal_is_neither_stored_nor_printed() {
         let password = Password::Literal("hunter2".into());
         let stored = serde_json::to_string(&password).expect("JSON");

@@ -129,7 +129,8 @@ impl Bundle {
         // a source that is down has given an older answer
         let answered = dynamic_inventory::answered(&args.inventory).into_values().flatten();
         let at = answered.min().unwrap_or_else(|| SystemClock::default().now());
-        let project = ProjectFiles::read(&[Inventory::files(&args.inventory), vec![args.file.clone()]].concat())?;
+        let secret = [Inventory::files(&args.inventory), project::password_files(&inventory), vec![args.file.clone()]];
+        let project = ProjectFiles::read(&secret.concat())?;
         let ssh = Ssh::of(&inventory).or_exit(Exit::Unreachable)?;
         let is_secret = |name: &str| project.runbooks.iter().filter_map(|book| book.var_is_secret(name)).max();
         let portable = PortableInventory::new(&inventory, is_secret, |host| ssh.config_of(host));

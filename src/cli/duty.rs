@@ -7,6 +7,7 @@ use clap::Args;
 
 use super::args::{Common, Output, name_and_value};
 use super::execute::{self, Answers, Execution};
+use super::passwords::PasswordArgs;
 use super::runtime::{self, OrExit as _, Stop};
 use super::session::{self, DUTY};
 use super::signals::CancelHandle;
@@ -38,6 +39,8 @@ pub struct DutyArgs {
     /// Reason to record in the report.
     #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
+    #[command(flatten)]
+    pub password: PasswordArgs,
 }
 
 pub fn run(args: &DutyArgs, common: &Common) -> Result<Exit, Exit> {
@@ -77,6 +80,8 @@ async fn finish_duties(args: &DutyArgs, run: &str, common: &Common, state: &Path
     let stored = journal.blob(&run, &now.header().stored).await?.unwrap_or_default();
     let plan = session::restore(&stored, now.header().plan, &args.param, common)?;
     plan.teach(&redactor);
+    let handle = CancelHandle::new();
+    let passwords = args.password.read(&handle).await?;
     let _lock = session::lock(&plan, state, &run)?;
     let log = journal.resume(&run, resumed).await?;
     let facts = session::facts(&run, &now);
@@ -90,9 +95,10 @@ async fn finish_duties(args: &DutyArgs, run: &str, common: &Common, state: &Path
         takeover: None,
         verb: DUTY,
         reporter: None,
+        passwords,
     };
     let work = |setup| async move { Box::pin(serve_duties(setup, &duties, before)).await };
-    let served = execute::carry_out(execution, Answers::default(), CancelHandle::new(), common, work).await?;
+    let served = execute::carry_out(execution, Answers::default(), handle, common, work).await?;
     if common.output == Output::Text {
         print(&served, &run);
     }

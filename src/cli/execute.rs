@@ -18,7 +18,9 @@ use crate::journal::RunLog;
 use crate::plan::{Plan, RunFacts};
 use crate::report::{self, Reporter};
 use crate::runbook::Risk;
+use crate::transport::passwords::Passwords;
 use crate::transport::route::Routes;
+use crate::transport::ssh::Options;
 
 /// Answers to questions that need no terminal.
 #[derive(Default)]
@@ -59,6 +61,7 @@ pub struct Execution {
     pub verb: &'static str,
     /// Shows the run; by default, whatever fits standard output.
     pub reporter: Option<Box<dyn Reporter>>,
+    pub passwords: Arc<Passwords>,
 }
 
 /// Whether `--confirm` is for the plan of this run.
@@ -84,11 +87,11 @@ where
     T: Send + 'static,
     F: Future<Output = Result<T, Broken>> + Send + 'static,
 {
-    let Execution { plan, log, facts, clock, before, again, takeover, verb, reporter } = execution;
+    let Execution { plan, log, facts, clock, before, again, takeover, verb, reporter, passwords } = execution;
     let CancelHandle { canceller, cancel, signals } = handle;
     let run = log.run().clone();
     let requests = tokio::spawn(answer(log.clone(), canceller.clone()));
-    let transport = Arc::new(Routes::new(env::ssh_options(run.clone())));
+    let transport = Arc::new(Routes::new(Options { passwords, ..env::ssh_options(run.clone()) }));
     let (shown, asked) = watch::channel(0);
     let reporter = reporter.unwrap_or_else(|| report::for_stdout(common.output == Output::Json, env::steerable()));
     let reporter = tokio::spawn(live_output::show(log.clone(), before, Arc::clone(&clock), reporter, shown));

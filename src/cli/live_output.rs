@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tokio::sync::watch;
+use tokio::sync::{Notify, RwLock, RwLockWriteGuard, watch};
 
 use crate::base::clock::Clock;
 use crate::event::{EventKind, RunState};
@@ -11,6 +11,16 @@ use crate::report::Reporter;
 
 /// How often a live display is updated.
 const TICK: std::time::Duration = std::time::Duration::from_millis(100);
+
+/// The screen of this process. Reporters share it, and a prompt has it alone.
+static SCREEN: RwLock<()> = RwLock::const_new(());
+static SCREEN_WANTED: Notify = Notify::const_new();
+
+/// Stops the reporter for as long as the result is held, so that it does not draw over a prompt.
+pub async fn pause() -> RwLockWriteGuard<'static, ()> {
+    // in this order: the reporter must queue behind us
+    tokio::join!(biased; SCREEN.write(), async { SCREEN_WANTED.notify_one() }).0
+}
 
 /// Shows a run of this process to its end. A slow or failing reporter never stops it. `known` is the state of a resumed run, whose
 /// earlier events are not shown again.
@@ -40,8 +50,15 @@ pub async fn follow(
     let mut state = known;
     let mut questions = 0;
     let mut tick = tokio::time::interval(TICK);
+    let mut screen = SCREEN.read().await;
     loop {
         let event = tokio::select! {
+            () = SCREEN_WANTED.notified() => {
+                reporter.pause();
+                drop(screen);
+                screen = SCREEN.read().await;
+                continue;
+            }
             event = events.next() => event,
             _ = tick.tick() => {
                 if let Some(state) = &state {

@@ -9,6 +9,7 @@ use clap::Args;
 
 use super::args::{Common, name_and_value, owner, value_at_plan};
 use super::execute::{self, Answers, Execution};
+use super::passwords::PasswordArgs;
 use super::runtime::{self, OrExit as _, Stop};
 use super::signals::CancelHandle;
 use super::{drift, env, help_text, operator, print, session};
@@ -54,6 +55,8 @@ pub struct ResumeArgs {
     /// Reason to record in the report.
     #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
+    #[command(flatten)]
+    pub password: PasswordArgs,
 }
 
 /// The outcome that a user found for an unknown unit.
@@ -106,6 +109,7 @@ async fn resume_run(args: &ResumeArgs, common: &Common, state: &Path) -> Result<
     plan.teach(&redactor);
     execute::check_confirm(&plan, &args.confirm).or_exit(Exit::Refused)?;
     drift::tell(&plan, now.header(), &redactor, common);
+    let passwords = args.password.read(&handle).await?;
     let _lock = session::lock(&plan, state, &run)?;
     let log = journal.resume(&run, session::resumed(Resumed::RESUME, args.reason.as_deref(), &redactor)).await?;
     if !marks.is_empty() {
@@ -123,6 +127,7 @@ async fn resume_run(args: &ResumeArgs, common: &Common, state: &Path) -> Result<
         takeover: args.takeover.clone(),
         verb: Resumed::RESUME,
         reporter: None,
+        passwords,
     };
     let closed = execute::carry_out(execution, answers, handle, common, exec::execute).await?;
     Ok(closed.verdict.exit())

@@ -7,6 +7,7 @@ use clap::Args;
 
 use super::args::{Common, Subject, name_and_value, owner, value_at_plan};
 use super::execute::{self, Answers, Execution};
+use super::passwords::PasswordArgs;
 use super::planned::{self, Planned};
 use super::runtime::{self, OrExit as _, Stop};
 use super::session::{self, Purpose};
@@ -58,6 +59,8 @@ pub struct RunArgs {
     /// Reason to record in the report.
     #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
+    #[command(flatten)]
+    pub password: PasswordArgs,
 }
 
 impl RunArgs {
@@ -109,6 +112,7 @@ fn begin_at(plan: &Arc<Plan>, step: &str) -> Result<(), Exit> {
 
 async fn execute_run(args: &RunArgs, common: &Common, plan: Arc<Plan>, origin: Origin) -> Result<Exit, Stop> {
     let handle = CancelHandle::new();
+    let passwords = args.password.read(&handle).await?;
     let state = runtime::state(common)?;
     let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());
     let redactor = Redactor::default();
@@ -132,6 +136,7 @@ async fn execute_run(args: &RunArgs, common: &Common, plan: Arc<Plan>, origin: O
         takeover: args.takeover.clone(),
         verb: "resume",
         reporter: None,
+        passwords,
     };
     let closed = execute::carry_out(execution, answers, handle, common, exec::execute).await?;
     Ok(closed.verdict.exit())

@@ -7,6 +7,7 @@ use clap::Args;
 
 use super::args::{Common, Output, name_and_value, owner, value_at_plan};
 use super::execute::{self, Answers, Execution};
+use super::passwords::PasswordArgs;
 use super::runtime::{self, OrExit as _, Stop};
 use super::signals::CancelHandle;
 use super::{help_text, print, session};
@@ -41,6 +42,8 @@ pub struct UndoArgs {
     /// Reason to record in the report.
     #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
+    #[command(flatten)]
+    pub password: PasswordArgs,
 }
 
 pub fn run(args: &UndoArgs, common: &Common) -> Result<Exit, Exit> {
@@ -73,6 +76,7 @@ async fn undo_run(args: &UndoArgs, common: &Common, state: &Path) -> Result<Exit
         return Ok(Exit::Ok);
     }
     execute::check_confirm(&plan, &args.confirm).or_exit(Exit::Refused)?;
+    let passwords = args.password.read(&handle).await?;
     let _lock = session::lock(&plan, state, &run)?;
     let log = journal.resume(&run, session::resumed(Resumed::UNDO, args.reason.as_deref(), &redactor)).await?;
     let facts = session::facts(&run, &now);
@@ -89,6 +93,7 @@ async fn undo_run(args: &UndoArgs, common: &Common, state: &Path) -> Result<Exit
         takeover: args.takeover.clone(),
         verb: Resumed::UNDO,
         reporter: None,
+        passwords,
     };
     let work = |setup| exec::undo_run(setup, before);
     let undone = execute::carry_out(execution, answers, handle, common, work).await?;

@@ -113,12 +113,22 @@ impl Run {
         by: &str,
     ) -> Result<Vec<(Duty, Served)>, JournalError> {
         let mut all = Vec::new();
+        let denied = match self.become_users(at).await {
+            Ok(denied) => denied,
+            // cancelled, which each duty notices
+            Err(Halt::Stop(_)) => Vec::new(),
+            Err(Halt::Journal(error)) => return Err(error),
+        };
         for duty in duties {
+            let denied = denied.iter().find(|one| duty.covers(&one.of.step.path, &one.of.placement.subject));
             let served = match self.hosts.links.get(&duty.host) {
                 _ if self.cancel.ends().await => {
                     Served::Stopped(Verdict::Cancelled, "cancelled before it started".to_owned())
                 }
-                Some(Ok(_)) => self.serve_one(at, duty, by).await?,
+                Some(Ok(_)) => match denied {
+                    Some(one) => Served::Stopped(Verdict::Refused, format!("{}: {}", one.of.step.path, one.error)),
+                    None => self.serve_one(at, duty, by).await?,
+                },
                 Some(Err(error)) => Served::Unreachable(error.to_string()),
                 None => Served::Unreachable("not connected".to_owned()),
             };

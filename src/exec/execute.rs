@@ -78,6 +78,14 @@ impl Run {
         if let Some((path, stop)) = self.out_of_sight() {
             return Ok(self.stopped(&path, &stop));
         }
+        match self.become_users(at).await.and_then(|denied| self.mode.denied(self, at, &denied).map_err(Halt::Stop)) {
+            Ok(()) => {}
+            Err(Halt::Stop(stop)) => {
+                let next = self.plan.runbook.steps.iter().find(|step| !self.is_behind(at, step));
+                return Ok(self.stopped(next.map_or("", |step| step.path.as_str()), &stop));
+            }
+            Err(Halt::Journal(error)) => return Err(error),
+        }
         let ready = match self.finish_undo(at).await {
             Ok(()) => self.mode.start(self, at).await,
             Err(halt) => Err(halt),

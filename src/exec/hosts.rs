@@ -159,6 +159,7 @@ pub fn address(name: &HostName, host: Option<&Host>) -> HostAddr {
             ssh_options: settings.ssh_options.clone(),
             path: settings.path.clone(),
             shell: settings.shell.clone(),
+            privilege: settings.privilege.clone(),
         },
     }
 }

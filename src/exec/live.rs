@@ -14,6 +14,7 @@ use super::mode::{Batches, Ended, Mode, Unreachable};
 use super::operator::{Expects, Question};
 use super::parallel::sibling_failed;
 use super::place::Place;
+use super::privilege::Denied;
 use super::run::Run;
 use super::walk::Wanted;
 
@@ -24,6 +25,10 @@ pub(super) const LEFT_OUT: &str = "left out, ";
 pub(super) struct Live;
 
 impl Mode for Live {
+    fn denied(&self, run: &Run, at: &Place, denied: &[Denied<'_>]) -> Result<(), Stop> {
+        run.needs_no_more_passwords(at, denied)
+    }
+
     fn overlaps(&self) -> bool {
         true
     }

@@ -86,7 +86,7 @@ impl Run {
     }
 
     /// Steps that are over, or left out by who began the run.
-    fn is_behind(&self, at: &Place, step: &Step) -> bool {
+    pub(super) fn is_behind(&self, at: &Place, step: &Step) -> bool {
         let over = || {
             let open =
                 self.log.with_state(|state| state.step(&step.path, Phase::Apply).map(|step| step.stage.is_open()));

@@ -39,6 +39,7 @@ mod outputs;
 mod parallel;
 mod pick;
 mod place;
+mod privilege;
 mod prompts;
 mod recorder;
 mod replay;

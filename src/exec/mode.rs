@@ -10,6 +10,7 @@ use crate::transport::Claims;
 
 use super::halt::{Failed, Halt, Stop};
 use super::place::Place;
+use super::privilege::Denied;
 use super::run::Run;
 
 /// How a step ended well.
@@ -37,6 +38,11 @@ pub(super) type Unreachable = IndexMap<String, Vec<String>>;
 
 /// What happens where the walk arrives.
 pub(super) trait Mode: Send + Sync {
+    /// Steps lack a password. A dry run goes on, and reports it at each of them.
+    fn denied(&self, _run: &Run, _at: &Place, _denied: &[Denied<'_>]) -> Result<(), Stop> {
+        Ok(())
+    }
+
     /// Before the first step.
     fn start<'a>(&'a self, _run: &'a Run, _at: &'a Place) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async { Ok(()) })

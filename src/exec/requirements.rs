@@ -195,7 +195,8 @@ async fn ask(
         ..Command::script(SCRIPT)
     };
     let answer = link.look().ask(&ask).await.map_err(|error| {
-        let refused = matches!(error, LinkError::SudoRefused { .. } | LinkError::NotStarted { .. });
+        let refused =
+            matches!(error, LinkError::SudoRefused { .. } | LinkError::Password { .. } | LinkError::NotStarted { .. });
         Unheard { why: error.to_string(), refused }
     })?;
     if answer.timed_out {

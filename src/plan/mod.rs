@@ -36,7 +36,7 @@ pub use hosts::{asked_by, touched};
 pub use items::NoItems;
 pub use limit::Limit;
 pub use model::{Given, Plan, Secrets};
-pub use needs::{Coming, Need, Needed, coming, needs, needs_now};
+pub use needs::{Coming, Need, Needed, as_other_users, coming, needs, needs_now};
 pub use plan_diff::differences;
 pub use plan_file::{PlanFile, PlanFileError};
 pub use preview::{preview, refuse};

@@ -9,7 +9,7 @@ use indexmap::IndexMap;
 use crate::action::fleet::Placement;
 use crate::action::{Action, Effect, Holes, Ready};
 use crate::inventory::{HostName, Selector};
-use crate::runbook::{Body, OnFailure, Step, Use};
+use crate::runbook::{Body, OnFailure, Step, Undo, UndoEntry, Use};
 use crate::template::Value;
 use crate::transport::LogSource;
 
@@ -129,6 +129,24 @@ pub fn coming<'a>(steps: &'a [Step], world: &mut World, left_out: &dyn Fn(&Step)
     walk.all
 }
 
+/// The steps that run as another user than the login, and again for each such user of their `undo`.
+#[must_use]
+pub fn as_other_users<'a>(steps: &'a [Step], world: &mut World, left_out: &dyn Fn(&Step) -> bool) -> Vec<Coming<'a>> {
+    let mut walk = Walk { world, left_out, renders: false, guessed: HashSet::new(), all: Vec::new() };
+    walk.steps(steps, &Around { certain: true, unless: Vec::new() });
+    let mut undos = Vec::new();
+    for one in &walk.all {
+        let Undo::List(entries) = &one.step.undo else { continue };
+        for entry in entries {
+            let UndoEntry::Step(entry) = entry else { continue };
+            let user = user(entry, &one.placement, &walk.world.around(&one.step.path));
+            let perhaps = Around { certain: false, unless: Vec::new() };
+            undos.push(Coming { user, ..walk.one(one.step, one.placement.clone(), &perhaps) });
+        }
+    }
+    walk.all.into_iter().chain(undos).filter(|one| one.user.is_some()).collect()
+}
+
 /// What a step that is carried out next needs for these hosts, and the items that are done now.
 #[must_use]
 pub fn needs_now(step: &Step, hosts: &[String], world: &mut World) -> Vec<Need> {
@@ -219,7 +237,9 @@ impl<'a> Walk<'a, '_> {
         let items = match Items::of(step, &about, self.world) {
             Ok(None) => vec![self.world.items().cloned()],
             Ok(Some(items)) => items.into_iter().map(Some).collect(),
-            Err(_) => return,
+            Err(_) if self.renders => return,
+            // its user may be known though its items are not
+            Err(_) => return self.at(step, &about, &Around { certain: false, ..around.clone() }),
         };
         let around = Around { certain: around.certain && !guessed, ..around.clone() };
         let around_it = self.world.items().cloned();

@@ -279,6 +279,11 @@ fn host_width(longest: usize) -> usize {
 }
 
 impl<W: Write + Send> Reporter for Live<W> {
+    fn pause(&mut self) {
+        let text = self.clear();
+        let _ = self.out.write_all(text.as_bytes()).and_then(|()| self.out.flush());
+    }
+
     fn event(&mut self, event: &Event, state: &RunState) {
         self.evidence.event(event);
         self.now = self.now.max(event.at);

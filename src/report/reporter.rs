@@ -12,6 +12,9 @@ pub trait Reporter: Send {
     /// Time passes: a live display shows it.
     fn tick(&mut self, _now: Timestamp, _state: &RunState) {}
 
+    /// Somebody else needs the terminal: a live display removes what it would draw again.
+    fn pause(&mut self) {}
+
     /// Nothing more will come. `head` is the end of the journal's chain, for people to keep.
     fn finish(&mut self, _state: &RunState, _head: Option<Head>) {}
 }

@@ -73,8 +73,9 @@ impl Sudo {
                 if let Some(method) = fields.method.filter(|method| method.value != "sudo") {
                     let message = format!("expected `sudo`, found `{}`", method.value);
                     diags.push(
-                        Diagnostic::error("sudo-method", method.span, message)
-                            .help("without sudo, log in as that user: `connect: { user: … }` in the inventory"),
+                        Diagnostic::error("sudo-method", method.span, message).help(
+                            "the method depends on the host: set `connect: { become_method: … }` in the inventory",
+                        ),
                     );
                 }
                 Some(Self::of(fields.user, diags))

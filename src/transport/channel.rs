@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use tokio::io::{AsyncRead, AsyncWrite};
 
+use super::LinkError;
 use super::look::Dialed;
-use super::{LinkError, quote};
 use crate::base::BoxFuture;
-use crate::base::privilege::is_user;
+use crate::base::privilege::Method;
 
 /// The streams of a program on a host.
 pub(super) struct Channel {
@@ -48,18 +48,30 @@ pub(super) const MIXED: &str = "standard error is mixed into standard output: a 
 /// How many shells may end without a word before that is an answer: a host that goes down ends them before its connections.
 const SHELLS: usize = 3;
 
-/// What answers a greeting on a further channel, as this user; none: the login user. Nothing was asked of it yet, so it
-/// may be tried again; and where it died of its connection, the next channel says so.
-pub(super) async fn answering<T, F: Future<Output = Result<T, NoGreeting>>>(
+/// Opens a shell of the login user and greets it.
+pub(super) async fn login<T, F: Future<Output = Result<T, NoGreeting>>>(
     opener: &dyn Opener,
-    user: Option<&str>,
     shell: &str,
     greet: impl Fn(Channel) -> F,
 ) -> Result<T, LinkError> {
-    let command = command(user, shell)?;
+    answering(opener, None, || opener.open(command(shell)), greet).await
+}
+
+/// What answers a greeting on a further channel, whose shell is started by `method`; none: by the login. Nothing was asked
+/// of it yet, so it may be tried again; and where it died of its connection, the next channel says so.
+pub(super) async fn answering<T, O, F>(
+    opener: &dyn Opener,
+    method: Option<Method>,
+    open: impl Fn() -> O,
+    greet: impl Fn(Channel) -> F,
+) -> Result<T, LinkError>
+where
+    O: Future<Output = Result<Channel, LinkError>>,
+    F: Future<Output = Result<T, NoGreeting>>,
+{
     let mut ended = 0;
     loop {
-        let no = match greet(opener.open(command.clone()).await?).await {
+        let no = match greet(open().await?).await {
             Ok(answering) => return Ok(answering),
             Err(no) => no,
         };
@@ -68,38 +80,37 @@ pub(super) async fn answering<T, F: Future<Output = Result<T, NoGreeting>>>(
         }
         ended += 1;
         if no.silent || ended == SHELLS {
-            return Err(refused(user, no.stderr));
+            return Err(refused(method, no.stderr));
         }
         if !no.stderr.is_empty() {
-            // a refusal, or what each login says
-            return Err(match opener.open("exit".to_owned()).await {
-                Err(lost @ LinkError::Lost { .. }) => lost,
-                _ => refused(user, no.stderr),
-            });
+            return Err(refused_or_lost(opener, method, no.stderr).await);
         }
     }
 }
 
 /// The command line of a shell that runs a text from its standard input; every login shell agrees on it. Some shells
 /// read in blocks and lose what follows the text, so nothing may follow until the text has said that it runs.
-pub(super) fn command(user: Option<&str>, shell: &str) -> Result<String, LinkError> {
+pub(super) fn command(shell: &str) -> String {
     // `refloat` is for those who look at the host's processes
-    let run = format!("{shell} -s refloat");
-    match user {
-        None => Ok(format!("exec {run}")),
-        Some(user) if is_user(user) => Ok(format!("exec sudo -n -H -u {} -- {run}", quote::word(user))),
-        Some(user) => Err(LinkError::NotStarted { reason: format!("{user:?} is not a user's name") }),
+    format!("exec {shell} -s refloat")
+}
+
+/// Why a program ended with this text: it is a refusal, or what each login prints, and the connection was lost.
+pub(super) async fn refused_or_lost(opener: &dyn Opener, method: Option<Method>, stderr: String) -> LinkError {
+    match opener.open("exit".to_owned()).await {
+        Err(lost @ LinkError::Lost { .. }) => lost,
+        _ => refused(method, stderr),
     }
 }
 
 /// Why a program on an open connection did not answer: nothing was asked of it yet, so nothing has happened.
-fn refused(user: Option<&str>, stderr: String) -> LinkError {
-    match user {
+pub(super) fn refused(method: Option<Method>, stderr: String) -> LinkError {
+    match method {
         // Sudo refuses in words. Where there are none, it let us in and the shell behind it did not come up in time.
-        Some(_) if stderr.is_empty() => {
-            LinkError::SudoRefused { stderr: "no message, and no shell answered in time".to_owned() }
+        Some(method) if stderr.is_empty() => {
+            LinkError::SudoRefused { method, stderr: "no message, and no shell answered in time".to_owned() }
         }
-        Some(_) => LinkError::SudoRefused { stderr },
+        Some(method) => LinkError::SudoRefused { method, stderr },
         None if stderr.is_empty() => LinkError::Channel { reason: "no answer from the host's shell".to_owned() },
         None => LinkError::Channel { reason: stderr },
     }
@@ -110,18 +121,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_user_cannot_become_an_option_or_a_command() {
-        assert!(command(Some("consul"), "/bin/sh").expect("a name").contains("-u 'consul' --"));
-        for bad in ["", "-i", "a b", "a'b", "a;b", "#0", "a\nb"] {
-            assert!(command(Some(bad), "/bin/sh").is_err(), "{bad:?}");
-        }
-    }
-
-    #[test]
     fn silence_is_told_as_such() {
-        let silent = refused(Some("consul"), String::new()).to_string();
+        let silent = refused(Some(Method::Sudo), String::new()).to_string();
         assert_eq!(silent, "sudo refused: no message, and no shell answered in time");
-        let told = refused(Some("consul"), "a password is required".to_owned()).to_string();
+        let told = refused(Some(Method::Sudo), "a password is required".to_owned()).to_string();
         assert_eq!(told, "sudo refused: a password is required");
         assert_eq!(refused(None, String::new()).to_string(), "no channel: no answer from the host's shell");
     }

@@ -5,6 +5,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::base::privilege::Method;
+
 /// A request to a host that was not answered.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum LinkError {
@@ -32,11 +34,21 @@ pub enum LinkError {
         /// Why, and what to change.
         reason: String,
     },
-    /// `sudo -n` did not start the runner of another user.
-    #[error("sudo refused: {stderr}")]
+    /// sudo, doas or su did not start the runner of another user.
+    #[error("{method} refused: {stderr}")]
     SudoRefused {
-        /// In sudo's words.
+        /// Which of them.
+        method: Method,
+        /// In its words.
         stderr: String,
+    },
+    /// The same, for want of a password that works.
+    #[error("{method} refused: {reason}")]
+    Password {
+        /// Which program wants it.
+        method: Method,
+        /// Why there is none.
+        reason: String,
     },
     /// The connection stands, but no further channel or no runner could be opened on it.
     #[error("no channel: {reason}")]

@@ -156,9 +156,14 @@ impl Healed {
                 }
             }
             sent = true;
+            let may_have_begun = work.boot.is_some();
             // what may have been started on one boot of the host is not started on the next
             work.boot.get_or_insert_with(|| link.facts().boot_id.clone());
             match once(&*link, permit, &work, &mut started).await {
+                // only a runner of that user can tell what became of it
+                Err(error @ (LinkError::SudoRefused { .. } | LinkError::Password { .. })) if may_have_begun => {
+                    return Err(LinkError::lost(format!("after reconnecting, {error}")));
+                }
                 Err(LinkError::Lost { reason }) if Instant::now() < end => self.lost(&link, reason),
                 answer => return answer,
             }
@@ -241,6 +246,15 @@ impl Link for Healed {
         started: Option<oneshot::Sender<Started>>,
     ) -> BoxFuture<'a, Result<Done, LinkError>> {
         Box::pin(self.do_claim(permit, work, started))
+    }
+
+    fn become_user<'a>(&'a self, user: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
+        Box::pin(async move {
+            match self.line.state() {
+                State::Up(link) => link.become_user(user).await,
+                State::Down(outage) => Err(LinkError::lost(outage.to_string())),
+            }
+        })
     }
 
     fn worked_as(&self, user: Option<&str>) {

@@ -110,6 +110,11 @@ pub trait Link: Look {
         started: Option<oneshot::Sender<Started>>,
     ) -> BoxFuture<'a, Result<Done, LinkError>>;
 
+    /// Opens a shell as this user for later requests. Unlike them, it may ask a person for a password.
+    fn become_user<'a>(&'a self, _user: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
+        Box::pin(async { Ok(()) })
+    }
+
     /// Says that earlier links of this run have worked as this user, so that `cancel` and `finish` look there too.
     fn worked_as(&self, user: Option<&str>);
 

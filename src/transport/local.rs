@@ -9,6 +9,7 @@ use super::channel::{self, Channel, Opener};
 use super::look::Dialed;
 use super::runner::RunnerLink;
 use super::session::{RunnerOptions, Session};
+use super::shells::Access;
 use super::ssh::Options;
 use super::{HostAddr, Link, LinkError, Transport};
 use crate::base::{BoxFuture, process};
@@ -48,8 +49,9 @@ impl LocalTransport {
         let terms = RunnerOptions::new(&self.options.run, &host.connect, &self.shell);
         let patience = if self.enter.is_empty() { self.options.connect_timeout } else { ENTERING };
         let greet = |channel| Session::greet(channel, &terms, patience);
-        let first = channel::answering(&*opener, None, &self.shell, greet).await?;
-        let link = RunnerLink::new(host.name.clone(), opener, first, terms, self.shell.clone());
+        let first = channel::login(&*opener, &self.shell, greet).await?;
+        let link =
+            RunnerLink::new(Access::new(host, &self.options.passwords), opener, first, terms, self.shell.clone());
         // whom the command enters as is all that a container without sudo has
         let link = if self.enter.is_empty() { link } else { link.of_a_container().await? };
         Ok(Arc::new(link))

@@ -14,6 +14,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use crate::base::BoxFuture;
+use crate::base::privilege::Privilege;
 
 mod bulk;
 mod channel;
@@ -33,6 +34,8 @@ pub mod look;
 mod master;
 mod mux;
 mod outage;
+mod password_prompt;
+pub mod passwords;
 mod paths;
 mod pool;
 mod ports;
@@ -43,6 +46,7 @@ pub mod route;
 mod runner;
 mod session;
 pub mod shared;
+mod shells;
 pub mod ssh;
 mod ssh_errors;
 mod ssh_log;
@@ -106,6 +110,8 @@ pub struct Connect {
     pub path: Option<String>,
     /// The shell of steps on the host; none: `/bin/sh`.
     pub shell: Option<String>,
+    /// How the login becomes another user.
+    pub privilege: Privilege,
 }
 
 /// A way to reach a host.

@@ -8,8 +8,9 @@ use std::time::Duration;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 
 use super::LinkError;
-use super::channel::{self, Opener};
+use super::channel::Opener;
 use super::session::{RunnerOptions, Session};
+use super::shells::Shells;
 
 /// Runners of one user that work at the same time.
 const RUNNERS: usize = 3;
@@ -32,7 +33,7 @@ impl Default for Place {
 pub(super) struct Pool {
     users: Mutex<HashMap<User, Place>>,
     terms: RunnerOptions,
-    shell: String,
+    pub(super) shells: Shells,
     patience: Duration,
     /// Which boot of which machine it is.
     boot: String,
@@ -57,9 +58,9 @@ impl Drop for Freed {
 
 impl Pool {
     /// A pool with the first runner of a connection.
-    pub(super) fn new(first: Session, terms: RunnerOptions, shell: String, patience: Duration) -> Self {
+    pub(super) fn new(first: Session, terms: RunnerOptions, shells: Shells, patience: Duration) -> Self {
         let boot = boot(&first);
-        let pool = Self { users: Mutex::default(), terms, shell, patience, boot };
+        let pool = Self { users: Mutex::default(), terms, shells, patience, boot };
         pool.lock().entry(None).or_default().idle.push(first);
         pool
     }
@@ -137,7 +138,7 @@ impl Pool {
 
     async fn open(&self, opener: &dyn Opener, user: &User) -> Result<Session, LinkError> {
         let greet = |channel| Session::greet(channel, &self.terms, self.patience);
-        let session = channel::answering(opener, user.as_deref(), &self.shell, greet).await?;
+        let session = self.shells.open(opener, user.as_deref(), greet).await?;
         if boot(&session) != self.boot {
             // a further session may have a connection of its own, and an address may lead elsewhere the next time
             return Err(LinkError::lost("the host was restarted, or its address now leads to another machine"));

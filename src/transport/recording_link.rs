@@ -114,6 +114,10 @@ impl Link for RecordingLink {
         })
     }
 
+    fn become_user<'a>(&'a self, user: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
+        self.link.become_user(user)
+    }
+
     fn worked_as(&self, user: Option<&str>) {
         self.link.worked_as(user);
     }

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use super::LinkError;
 use super::bulk::Streaming;
-use super::channel::{self, Opener};
+use super::channel::Opener;
 use super::frame::{Ended, Frame};
 use super::link::{Bulk, Claims, Facts, Link, Record};
 use super::lock::{self, Locked, Ticket};
@@ -20,10 +20,12 @@ use super::pool::Pool;
 use super::ports::Forbidden;
 use super::quote;
 use super::session::{self, Order, RunnerOptions, Session};
+use super::shells::{Access, Shells};
 use super::work::{Done, Started, Work};
 use crate::base::BoxFuture;
 use crate::base::ids::UnitKey;
 use crate::base::permit::Permit;
+use crate::base::privilege::Method;
 
 /// Channels for bulk output at the same time.
 const BULKS: usize = 3;
@@ -47,7 +49,6 @@ pub(super) struct RunnerLink {
     root: String,
     /// The token with which this run has locked the host.
     token: OnceLock<String>,
-    shell: String,
     bulks: Arc<Semaphore>,
     /// The users that may have had claimed work: the login user, and all others that this link has worked as.
     workers: Mutex<BTreeSet<Option<String>>>,
@@ -60,7 +61,7 @@ pub(super) struct RunnerLink {
 impl RunnerLink {
     /// A link from its first runner.
     pub(super) fn new(
-        name: String,
+        access: Access,
         opener: Arc<dyn Opener>,
         first: Session,
         terms: RunnerOptions,
@@ -68,7 +69,8 @@ impl RunnerLink {
     ) -> Self {
         let facts = first.hello.facts.clone();
         let (path, root) = (terms.path.clone(), first.hello.spool.clone());
-        let pool = Pool::new(first, terms, shell.clone(), PATIENCE);
+        let name = access.host.clone();
+        let pool = Pool::new(first, terms, Shells::new(access, facts.login.clone(), shell), PATIENCE);
         Self {
             name,
             facts,
@@ -78,7 +80,6 @@ impl RunnerLink {
             path,
             root,
             token: OnceLock::new(),
-            shell,
             bulks: Arc::new(Semaphore::new(BULKS)),
             workers: Mutex::new(BTreeSet::from([None])),
             finished: AtomicBool::new(false),
@@ -90,7 +91,7 @@ impl RunnerLink {
     /// The same into a container, which often has no sudo.
     pub(super) async fn of_a_container(mut self) -> Result<Self, LinkError> {
         let ask = Command { call: "sudo", ..Command::script("command -v sudo >/dev/null") };
-        self.no_sudo = self.do_ask(&ask).await?.exit != 0;
+        self.no_sudo = self.pool.shells.method() == Method::Sudo && self.do_ask(&ask).await?.exit != 0;
         Ok(self)
     }
 
@@ -273,7 +274,7 @@ impl RunnerLink {
         let permit = Arc::new(permit);
         let start =
             |channel| Streaming::start(channel, Arc::clone(&permit), &text, self.path.as_deref(), &ask.stdin, PATIENCE);
-        Ok(Box::new(channel::answering(&*self.opener, user.as_deref(), &self.shell, start).await?))
+        Ok(Box::new(self.pool.shells.open(&*self.opener, user.as_deref(), start).await?))
     }
 
     async fn do_cancel(&self, key: &UnitKey, grace: Duration) -> Result<(), LinkError> {
@@ -378,6 +379,15 @@ impl Link for RunnerLink {
         let key = permit.key();
         let key = if work.part.is_empty() { key.to_string() } else { format!("{key}-{}", work.part) };
         Box::pin(self.do_claim(key, work, started))
+    }
+
+    fn become_user<'a>(&'a self, user: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
+        Box::pin(async move {
+            let other = self.user(Some(user));
+            let lease = self.pool.shells.asking(user, || self.pool.lease(&*self.opener, &other)).await?;
+            self.pool.put(&other, lease);
+            Ok(())
+        })
     }
 
     fn worked_as(&self, user: Option<&str>) {

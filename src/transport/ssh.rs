@@ -12,8 +12,10 @@ use super::channel;
 use super::connections::Connections;
 use super::control::ControlDir;
 use super::master::Master;
+use super::passwords::Passwords;
 use super::runner::RunnerLink;
 use super::session::{RunnerOptions, Session};
+use super::shells::Access;
 use super::ssh_errors::{Retry, interpret};
 use super::{HostAddr, Link, LinkError, Transport, limits, retry};
 use crate::base::BoxFuture;
@@ -46,6 +48,8 @@ pub struct Options {
     pub parallel: usize,
     /// Why a host cannot be reached from this process, if that is known without trying.
     pub barred: fn(&HostAddr) -> Option<String>,
+    /// The passwords for sudo, doas and su, which outlive a connection.
+    pub passwords: Arc<Passwords>,
 }
 
 impl Options {
@@ -62,6 +66,7 @@ impl Options {
             keepalive: Duration::from_secs(5),
             parallel: 32,
             barred: |_| None,
+            passwords: Arc::default(),
         }
     }
 }
@@ -101,7 +106,7 @@ impl SshTransport {
 
     async fn try_once(&self, host: &HostAddr) -> Result<Arc<dyn Link>, (LinkError, Retry)> {
         let no = |error| (error, Retry::No);
-        let command = channel::command(None, SHELL).map_err(no)?;
+        let command = channel::command(SHELL);
         let (master, channel) = Master::start(host, &self.options, Arc::clone(&self.control), command).map_err(no)?;
         let terms = RunnerOptions::new(&self.options.run, &host.connect, SHELL);
         let patience = self.options.connect_timeout + Duration::from_secs(2);
@@ -109,7 +114,13 @@ impl SshTransport {
             Ok(first) => {
                 let connections =
                     Connections::new(master, host.clone(), self.options.clone(), Arc::clone(&self.control));
-                let link = RunnerLink::new(host.name.clone(), Arc::new(connections), first, terms, SHELL.to_owned());
+                let link = RunnerLink::new(
+                    Access::new(host, &self.options.passwords),
+                    Arc::new(connections),
+                    first,
+                    terms,
+                    SHELL.to_owned(),
+                );
                 Ok(Arc::new(link))
             }
             Err(missing) if missing.mixed => Err(no(LinkError::Unfit { reason: channel::MIXED.to_owned() })),

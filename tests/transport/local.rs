@@ -266,7 +266,7 @@ async fn work_as_another_user() {
     assert_eq!(done.expect("an end").exit, 143);
     let refused = link.claim(&permit("no such user"), &as_user("no-such-user", "true"), None).await;
     assert!(
-        matches!(&refused, Err(LinkError::SudoRefused { stderr }) if stderr.contains("no-such-user")),
+        matches!(&refused, Err(LinkError::SudoRefused { stderr, .. }) if stderr.contains("no-such-user")),
         "{refused:?}"
     );
     other.finish(Claims::Keep).await;

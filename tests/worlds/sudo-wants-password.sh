@@ -1,5 +1,5 @@
 #!/bin/bash
-# sudo wants a password
+# sudo wants a password, and none is given
 # who: hosts that no program has logged in to yet
 # lab: systemd
 # refuses: a password is required

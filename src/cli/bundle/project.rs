@@ -9,7 +9,9 @@ use std::path::{Component, Path, PathBuf};
 use super::super::{env, print};
 use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
+use crate::base::privilege::Password;
 use crate::base::span::Sources;
+use crate::inventory::Inventory;
 use crate::lab::drill::load_drill;
 use crate::lab::test::load_test;
 use crate::project::{self, FileKind};
@@ -68,6 +70,16 @@ fn tests_and_drills() -> Vec<PathBuf> {
         files.append(&mut drill.files);
     }
     files
+}
+
+/// The files that an inventory reads passwords from.
+pub fn password_files(inventory: &Inventory) -> Vec<PathBuf> {
+    let home = env::home().unwrap_or_default();
+    let files = inventory.hosts().filter_map(|host| match &host.connect.privilege.password {
+        Some(Password::File(path)) => Some(home.join(path.strip_prefix("~/").unwrap_or(path))),
+        _ => None,
+    });
+    files.collect()
 }
 
 /// The files that a runbook reads secrets from.

@@ -22,6 +22,7 @@ use since_last::Earlier;
 
 use super::args::{Common, Output, Subject, name_and_value};
 use super::execute::{self, Answers, Execution};
+use super::passwords::PasswordArgs;
 use super::planned::{self, Planned};
 use super::runtime::{self, OrExit as _};
 use super::session::{self, Purpose};
@@ -38,7 +39,9 @@ use crate::exec::{self, Dry, Setup};
 use crate::journal::{Journal, JournalError};
 use crate::project::{self, FileKind, Inputs};
 use crate::report::{self, CheckedBook, Checks, Detail, Unchecked, escape};
+use crate::transport::passwords::Passwords;
 use crate::transport::shared::Shared;
+use crate::transport::ssh::Options;
 
 /// `refloat check`
 #[derive(Args, Debug)]
@@ -67,6 +70,8 @@ pub struct CheckArgs {
     /// Show what changed since the last check.
     #[arg(long)]
     pub since_last: bool,
+    #[command(flatten)]
+    pub password: PasswordArgs,
     #[command(flatten)]
     pub notify: Notify,
     #[command(flatten)]
@@ -155,6 +160,7 @@ struct Checker<'a> {
     common: &'a Common,
     handle: CancelHandle,
     transport: Arc<Shared>,
+    passwords: Arc<Passwords>,
     /// The commands of probes that ran since the last report.
     commands: Arc<AtomicU32>,
     /// None if it cannot be opened; the error was printed.
@@ -166,12 +172,17 @@ struct Checker<'a> {
 
 async fn check_all(args: &CheckArgs, common: &Common, plans: Plans) -> Exit {
     let handle = CancelHandle::new();
+    let passwords = match args.password.read(&handle).await {
+        Ok(passwords) => passwords,
+        Err(exit) => return exit,
+    };
     let commands = Arc::default();
     let observer = explain::observe(&commands, args.shown.explain && common.output == Output::Text);
-    let transport = Arc::new(Shared::new(env::ssh_options(RunId::generate()), Some(observer)));
+    let options = Options { passwords: Arc::clone(&passwords), ..env::ssh_options(RunId::generate()) };
+    let transport = Arc::new(Shared::new(options, Some(observer)));
     let journal = if plans.iter().any(|(_, planned)| planned.is_ok()) { journal(common) } else { None };
     let invalid = InvalidRunbooks::read(args.since_last || args.notify.is_set(), common);
-    let mut checker = Checker { args, common, handle, transport, commands, journal, earlier: None, invalid };
+    let mut checker = Checker { args, common, handle, transport, passwords, commands, journal, earlier: None, invalid };
     let mut checked: Vec<Checked> = Vec::new();
     for (runbook, planned) in plans {
         let broken = checked.last().is_some_and(|last| last.exit == Exit::Bug || last.is_left());
@@ -303,6 +314,7 @@ impl Checker<'_> {
             takeover: None,
             verb: "check",
             reporter: Some(reporter),
+            passwords: Arc::clone(&self.passwords),
         };
         let dry = Dry { now: args.now, explain: args.shown.explain, refused };
         let shared = Arc::clone(&self.transport);

@@ -24,6 +24,7 @@ use super::super::host_locks;
 use super::super::live::Live;
 use super::super::operator::{Expects, Question};
 use super::super::place::Place;
+use super::super::privilege::Denied;
 use super::super::run::{Run, Setup};
 use super::Left;
 use super::order::{Back, past, points, undone, unwind};
@@ -161,6 +162,12 @@ impl Run {
     /// Everything that can stand in the way, up to the person who must agree.
     async fn may_undo(&self, at: &Place, steps: &[&Step], state: &RunState) -> Result<Left, Halt> {
         let backs = unwind(state, steps, None);
+        for Denied { of, error } in self.become_users(at).await? {
+            let is_it = |back: &Back<'_>| back.step.path == of.step.path && back.placements.contains_key(&of.placement);
+            if !matches!(of.step.undo, Undo::None) && backs.iter().any(is_it) {
+                return Err(Stop::new(StopKind::Unready, format!("{}: {error}", of.placement)).into());
+            }
+        }
         let past = self.past_return(at, steps).await?;
         if !past.is_empty() {
             return Err(self.not_back_from(at, state, &backs, &past).into());

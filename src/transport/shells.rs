@@ -1,0 +1,233 @@
+//! Opens shells on a connection: as the login, or as another user by sudo, doas or su.
+//!
+//! sudo and doas are first started with `-n`, which never counts as a failed login. Only if they then want a password are
+//! they started so that they prompt. su has no such option.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use super::channel::{self, Channel, NoGreeting, Opener};
+use super::password_prompt::{Dialog, Reaction};
+use super::passwords::{Account, Candidate, History, Passwords};
+use super::quote::word;
+use super::{HostAddr, LinkError};
+use crate::base::privilege::{Method, Privilege, is_user};
+
+/// How the login of a host becomes other users.
+#[derive(Clone, Debug)]
+pub(super) struct Access {
+    pub(super) host: String,
+    privilege: Privilege,
+    passwords: Arc<Passwords>,
+}
+
+impl Access {
+    pub(super) fn new(host: &HostAddr, passwords: &Arc<Passwords>) -> Self {
+        Self { host: host.name.clone(), privilege: host.connect.privilege.clone(), passwords: Arc::clone(passwords) }
+    }
+}
+
+/// The shells of one connection.
+pub(super) struct Shells {
+    access: Access,
+    login: String,
+    shell: String,
+    /// The login is root and the host has no sudo, so su takes its place.
+    su_instead: AtomicBool,
+}
+
+impl Shells {
+    pub(super) fn new(access: Access, login: String, shell: String) -> Self {
+        Self { access, login, shell, su_instead: AtomicBool::new(false) }
+    }
+
+    pub(super) fn method(&self) -> Method {
+        if self.su_instead.load(Ordering::SeqCst) { Method::Su } else { self.access.privilege.method }
+    }
+
+    /// Opens a shell as this user (none: the login) and greets it. Asks nobody for a password.
+    pub(super) async fn open<T, F: Future<Output = Result<T, NoGreeting>>>(
+        &self,
+        opener: &dyn Opener,
+        user: Option<&str>,
+        greet: impl Fn(Channel) -> F,
+    ) -> Result<T, LinkError> {
+        let Some(user) = user else { return channel::login(opener, &self.shell, greet).await };
+        if !is_user(user) {
+            return Err(LinkError::NotStarted { reason: format!("{user:?} is not a user's name") });
+        }
+        let (method, open) = (self.method(), || Box::pin(self.channel(opener, user)));
+        let first = channel::answering(opener, Some(method), &open, &greet).await;
+        let Err(LinkError::SudoRefused { stderr, .. }) = &first else { return first };
+        if wants_password(stderr) {
+            self.access.passwords.history(&self.account(user)).await.prompts.insert(user.to_owned());
+        } else if !is_missing(method, stderr) {
+            return first;
+        } else if method == Method::Sudo && self.login == "root" {
+            self.su_instead.store(true, Ordering::SeqCst);
+        } else {
+            let stderr = format!("{method} is not installed; install it, or set `become_method` in the inventory");
+            return Err(LinkError::SudoRefused { method, stderr });
+        }
+        channel::answering(opener, Some(self.method()), &open, &greet).await
+    }
+
+    /// Repeats `open` for as long as it lacks the password for `user` and a person types one.
+    pub(super) async fn asking<T, F: Future<Output = Result<T, LinkError>>>(
+        &self,
+        user: &str,
+        open: impl Fn() -> F,
+    ) -> Result<T, LinkError> {
+        let (passwords, mut turn) = (&self.access.passwords, None);
+        loop {
+            let opened = open().await;
+            if !matches!(opened, Err(LinkError::Password { .. })) {
+                return opened;
+            }
+            if turn.is_none() {
+                turn = Some(passwords.turn().await);
+            }
+            // an answer for another host or user may be for this one, too
+            let history = passwords.history(&self.account(user)).await;
+            let has_one = self.password(user, &history).await.is_ok();
+            drop(history);
+            if has_one {
+                turn = None;
+            } else if !passwords.ask(&self.account(user)).await {
+                return opened;
+            }
+        }
+    }
+
+    fn account(&self, user: &str) -> Account {
+        let method = self.method();
+        let owner = if method == Method::Su { user } else { &self.login };
+        Account { host: self.access.host.clone(), user: owner.to_owned(), method }
+    }
+
+    async fn password(&self, user: &str, history: &History) -> Result<Arc<Candidate>, LinkError> {
+        let Access { privilege, passwords, .. } = &self.access;
+        let chosen = passwords.choose(&self.account(user), history, user, privilege.password.as_ref()).await;
+        chosen.map_err(|reason| LinkError::Password { method: self.method(), reason })
+    }
+
+    /// A channel on which the next thing to read standard input is the shell of `user`.
+    async fn channel(&self, opener: &dyn Opener, user: &str) -> Result<Channel, LinkError> {
+        let method = self.method();
+        let mut history = self.access.passwords.history(&self.account(user)).await;
+        if let Some(last) = history.given_up(user) {
+            return Err(channel::refused(Some(method), last.clone()));
+        }
+        loop {
+            let channel = if history.prompts.contains(user) {
+                self.with_password(opener, user, &mut history).await?
+            } else if method == Method::Su {
+                self.su_without_password(opener, user, &mut history).await?
+            } else {
+                drop(history);
+                return opener.open(without_prompt(method, user, &self.shell)).await;
+            };
+            if let Some(channel) = channel {
+                return Ok(channel);
+            }
+        }
+    }
+
+    /// None: it prompts.
+    async fn su_without_password(
+        &self,
+        opener: &dyn Opener,
+        user: &str,
+        history: &mut History,
+    ) -> Result<Option<Channel>, LinkError> {
+        let (dialog, reaction) = self.start(opener, user, history).await?;
+        if reaction == Reaction::Ready {
+            return Ok(Some(dialog.into_channel()));
+        }
+        history.prompts.insert(user.to_owned());
+        dialog.abandon(opener).await;
+        Ok(None)
+    }
+
+    /// Tries one password. None: the history has changed, and says what to try next.
+    async fn with_password(
+        &self,
+        opener: &dyn Opener,
+        user: &str,
+        history: &mut History,
+    ) -> Result<Option<Channel>, LinkError> {
+        let method = self.method();
+        let password = self.password(user, history).await?;
+        let Ok(mut trial) = password.trial().await else { return Ok(None) };
+        let (mut dialog, reaction) = self.start(opener, user, history).await?;
+        if reaction == Reaction::Ready {
+            history.prompts.remove(user);
+            // the terminal of doas would take the first line that is meant for the shell
+            return Ok((method != Method::Doas).then(|| dialog.into_channel()));
+        }
+        // written down first, in case nobody waits for the answer
+        if !history.accepted.contains_key(user) {
+            history.failed.entry(user.to_owned()).or_default().push(String::new());
+        }
+        let reaction = dialog.answer(&password.text).await;
+        if let Reaction::Failed(text) = reaction {
+            if let Some(last) = history.failed.get_mut(user).and_then(|failures| failures.last_mut()) {
+                last.clone_from(&text);
+            }
+            dialog.abandon(opener).await;
+            return Err(channel::refused_or_lost(opener, Some(method), text).await);
+        }
+        history.failed.remove(user);
+        if let Some(trial) = &mut trial {
+            trial.record(&self.access.host, reaction == Reaction::Ready);
+        }
+        if reaction == Reaction::Ready {
+            history.accepted.insert(user.to_owned(), Arc::clone(&password));
+            return Ok(Some(dialog.into_channel()));
+        }
+        history.accepted.shift_remove(user);
+        history.rejected.push(Arc::clone(&password));
+        dialog.abandon(opener).await;
+        Ok(None)
+    }
+
+    /// Starts the program, and waits until it prompts or the shell runs.
+    async fn start(
+        &self,
+        opener: &dyn Opener,
+        user: &str,
+        history: &mut History,
+    ) -> Result<(Dialog, Reaction), LinkError> {
+        let (method, login) = (self.method(), opener.open(channel::command(&self.shell)).await?);
+        let mut dialog = Dialog::start(login, method, user, &self.shell).await;
+        let text = match dialog.next().await {
+            Reaction::Failed(text) => text,
+            Reaction::Rejected => "authentication failed without a prompt; the account may be locked".to_owned(),
+            reaction => return Ok((dialog, reaction)),
+        };
+        if dialog.is_waiting() {
+            // it asks for something else, such as a one-time code, and will do so again
+            history.failed.entry(user.to_owned()).or_default().push(text.clone());
+        }
+        dialog.abandon(opener).await;
+        Err(channel::refused_or_lost(opener, Some(method), text).await)
+    }
+}
+
+/// The command line of sudo or doas that never prompts, and refuses in English.
+fn without_prompt(method: Method, user: &str, shell: &str) -> String {
+    let home = if method == Method::Sudo { " -H" } else { "" };
+    format!("exec env LC_ALL=C {method} -n{home} -u {} -- {shell} -s refloat", word(user))
+}
+
+/// Whether sudo, sudo-rs or doas refused `-n` for want of a password.
+fn wants_password(stderr: &str) -> bool {
+    ["a password is required", "authentication is required", "Authentication required", "Authorization required"]
+        .iter()
+        .any(|words| stderr.contains(words))
+}
+
+/// Whether `env` did not find the program.
+fn is_missing(method: Method, stderr: &str) -> bool {
+    stderr.lines().any(|line| ["env: ", method.name(), "No such file"].iter().all(|words| line.contains(words)))
+}
