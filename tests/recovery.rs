@@ -15,5 +15,6 @@ mod secret;
 mod server;
 mod staged;
 mod systemd;
+mod teams_day;
 mod undo;
 mod whole;
