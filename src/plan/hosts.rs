@@ -191,6 +191,9 @@ impl<'a> Walk<'a> {
                 self.needs("guard", guard.span, &all);
             }
         }
+        if admitted.is_empty() && step.needs_approval() {
+            self.needs("approval", step.id.span, &all);
+        }
         let own_watch = step.watch.iter().filter(|watch| watch.hosts.is_none());
         for counted in own_watch.flat_map(|watch| &watch.expect).filter(|line| line.amount.is_some()) {
             self.needs("watch", counted.span, &all);

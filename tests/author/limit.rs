@@ -63,6 +63,7 @@ fn what_needs_the_other_hosts_is_refused_before_anything_runs() {
         ("guard", "wait: { within: 1s, until: { every: { hosts: both, path: / } } }"),
         ("guard", "hosts: a-2, require: { path: / }"),
         ("guard", "require: { that: gt (len targets.both) 1 }"),
+        ("approval", "hosts: a-2, steps: [ { id: sure, confirm: { message: Go?, approvers: 1 } } ]"),
         ("pick", "pick: { one: { from: pair, highest: host.name } }"),
         ("watch", "hosts: pair, watch: { log: /x, since: mark, expect: [ { line: y, at_most: 1 } ] }"),
     ] {

@@ -158,7 +158,7 @@ pub(super) fn hint(wrong: &str, known: &[&str]) -> Option<String> {
     if let Some(name) = nearest(wrong, known.iter().copied()) {
         return Some(format!("did you mean `{name}`?"));
     }
-    (1..=12).contains(&known.len()).then(|| format!("known keys: {}", listed(known)))
+    (1..=16).contains(&known.len()).then(|| format!("known keys: {}", listed(known)))
 }
 
 /// "`a`, `b`".
