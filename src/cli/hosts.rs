@@ -48,7 +48,13 @@ struct Row<'a> {
     host: &'a Host,
     source: String,
     /// The login there, or the error; none without `--ping`.
-    pinged: Option<Result<String, String>>,
+    pinged: Option<Result<String, Failure>>,
+}
+
+/// Why a host does not answer, and what to do.
+struct Failure {
+    reason: String,
+    help: Option<String>,
 }
 
 pub fn run(args: &HostsArgs, common: &Common) -> Result<Exit, Exit> {
@@ -77,7 +83,7 @@ pub fn run(args: &HostsArgs, common: &Common) -> Result<Exit, Exit> {
     }
     match common.output {
         Output::Json => print::json(&rows.iter().map(|row| document(row, &sources)).collect()),
-        Output::Text => out!("{}{}", text(&rows), details(args, &rows, &sources)),
+        Output::Text => out!("{}{}{}", text(&rows), failures(&rows), details(args, &rows, &sources)),
     }
     Ok(if rows.iter().any(|row| matches!(row.pinged, Some(Err(_)))) { Exit::Unreachable } else { Exit::Ok })
 }
@@ -102,13 +108,16 @@ async fn ping(rows: &mut [Row<'_>]) {
         let transport = &transport;
         async move {
             if let Some(why) = row.host.details.unusable.first() {
-                return Err(why.value.clone());
+                return Err(Failure { reason: why.value.clone(), help: None });
             }
-            let link = transport.connect(&address).await.map_err(|error| error.to_string())?;
+            let link = transport.connect(&address).await.map_err(|error| Failure {
+                reason: error.to_string(),
+                help: crate::transport::help(&error, &address),
+            })?;
             Ok(link.facts().login.clone())
         }
     });
-    let answers: Vec<Result<String, String>> = join_all(asked).await;
+    let answers: Vec<Result<String, Failure>> = join_all(asked).await;
     for (row, answer) in rows.iter_mut().zip(answers) {
         row.pinged = Some(answer);
     }
@@ -138,7 +147,7 @@ fn text(rows: &[Row<'_>]) -> String {
         let answers = match &row.pinged {
             None => String::new(),
             Some(Ok(login)) => format!("yes, as {login}"),
-            Some(Err(why)) => format!("no: {why}"),
+            Some(Err(why)) => format!("no: {}", why.reason.lines().next().unwrap_or_default()),
         };
         let groups = row.host.groups.join(", ");
         let user = user.unwrap_or_else(|| "-".to_owned());
@@ -147,6 +156,16 @@ fn text(rows: &[Row<'_>]) -> String {
     }));
     let columns = if pinged { 7 } else { 6 };
     table(&cells.iter().map(|row| row[..columns].to_vec()).collect::<Vec<_>>())
+}
+
+/// Below the table: the rest of each reason, and what to do.
+fn failures(rows: &[Row<'_>]) -> String {
+    let of_row = |row: &Row<'_>| {
+        let Failure { reason, help } = row.pinged.as_ref()?.as_ref().err()?;
+        let lines: Vec<String> = reason.lines().skip(1).chain(help.as_deref()).map(escape).collect();
+        (!lines.is_empty()).then(|| format!("\n{}: {}\n", row.host.name, lines.join("\n  ")))
+    };
+    rows.iter().filter_map(of_row).collect()
 }
 
 /// Below the table: the values of a host that the selector names, else why hosts are not supported.
@@ -186,7 +205,8 @@ fn document(row: &Row<'_>, sources: &Sources) -> serde_json::Value {
     if let Some(pinged) = pinged {
         document["answers"] = json!(pinged.is_ok());
         document["login"] = json!(pinged.as_ref().ok());
-        document["reason"] = json!(pinged.as_ref().err());
+        document["reason"] = json!(pinged.as_ref().err().map(|why| &why.reason));
+        document["help"] = json!(pinged.as_ref().err().and_then(|why| why.help.as_ref()));
     }
     for (key, value) in values::document(host, sources) {
         document[key] = value;

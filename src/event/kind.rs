@@ -37,8 +37,13 @@ pub enum EventKind {
     RunResumed(Resumed),
     /// A host answered, and what it said about itself.
     HostReached { host: String, facts: BTreeMap<String, Redacted> },
-    /// A host did not answer.
-    HostUnreachable { host: String, reason: Redacted },
+    /// A host did not answer, and what to do about it.
+    HostUnreachable {
+        host: String,
+        reason: Redacted,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        help: Option<Redacted>,
+    },
     /// A step began. `hosts` is fixed here, and so are the number of `items` of a `for_each` and their values, `list`: for
     /// each item an object, by host (`""`: of a step without hosts). `pass` tells apart how often the loops around it
     /// went round: the items and the batches, from the outside in.

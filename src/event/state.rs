@@ -144,7 +144,7 @@ impl RunState {
             EventKind::HostReached { host, facts } => {
                 self.hosts.insert(host.clone(), HostStatus::Reached(facts.clone()));
             }
-            EventKind::HostUnreachable { host, reason } => {
+            EventKind::HostUnreachable { host, reason, .. } => {
                 self.hosts.insert(host.clone(), HostStatus::Unreachable(reason.clone()));
             }
             EventKind::StepOpened { step, phase, title, why, action, hosts, items, pass, list, unknown } => {

@@ -177,7 +177,7 @@ fn a_whole_run_folds() {
     let state = fold(vec![
         opened(Mode::Run),
         EventKind::HostReached { host: "a".into(), facts: BTreeMap::from([("os".into(), text("linux"))]) },
-        EventKind::HostUnreachable { host: "c".into(), reason: text("timed out") },
+        EventKind::HostUnreachable { host: "c".into(), reason: text("timed out"), help: None },
         open_step("stop", &["a", "b"]),
         start(&[a.clone(), b.clone()]),
         EventKind::UnitOutput { key: a.key(), stream: Stream::Stdout, blob: blob(), omitted: 0, tail: text("bye") },
@@ -454,7 +454,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
             0 => opened(if n.is_multiple_of(2) { Mode::Run } else { Mode::Check }),
             1 => resumed(),
             2 => EventKind::HostReached { host: name.clone(), facts: BTreeMap::from([(name, one)]) },
-            3 => EventKind::HostUnreachable { host: name, reason: one },
+            3 => EventKind::HostUnreachable { host: name, reason: one, help: maybe },
             4 => EventKind::StepOpened {
                 step: name.clone(),
                 phase: unit.phase,

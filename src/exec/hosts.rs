@@ -77,19 +77,19 @@ pub(super) async fn connect(
                     () = cancel.reached(Grade::NoNewWork) => Err(ended()),
                     () = cancel.reached(Grade::Leave) => Err(ended()),
                 };
-                (name, link)
+                (addr, link)
             }
         })
         .collect();
     let mut answered: Links = IndexMap::new();
-    while let Some((name, link)) = waiting.next().await {
+    while let Some((addr, link)) = waiting.next().await {
         if let Ok(link) = &link {
             let log = log.clone();
             // it takes its place in the history now; after the end of the run nobody wants to know
             link.told(Box::new(move |host, notice| drop(log.record(vec![noted(host, &notice, &log)]))));
         }
-        log.record(vec![event(name, &link, log)]).await?;
-        answered.insert(name.to_string(), link.map(|link| recording(link, &hear)));
+        log.record(vec![event(&addr, &link, log)]).await?;
+        answered.insert(addr.name, link.map(|link| recording(link, &hear)));
     }
     // in the order of the inventory, whoever answered first
     let order = |name: &str| hosts.iter().position(|host| host.as_str() == name);
@@ -97,7 +97,7 @@ pub(super) async fn connect(
     Ok(answered)
 }
 
-fn event(name: &HostName, link: &Result<Arc<dyn Link>, LinkError>, log: &RunLog) -> EventKind {
+fn event(host: &HostAddr, link: &Result<Arc<dyn Link>, LinkError>, log: &RunLog) -> EventKind {
     let redactor = log.redactor();
     match link {
         Ok(link) => {
@@ -112,9 +112,13 @@ fn event(name: &HostName, link: &Result<Arc<dyn Link>, LinkError>, log: &RunLog)
             .filter(|(_, value)| !value.is_empty())
             .map(|(name, value)| (name.to_owned(), redactor.redact(value)))
             .collect();
-            EventKind::HostReached { host: name.to_string(), facts }
+            EventKind::HostReached { host: host.name.clone(), facts }
         }
-        Err(error) => EventKind::HostUnreachable { host: name.to_string(), reason: redactor.redact(error.to_string()) },
+        Err(error) => EventKind::HostUnreachable {
+            host: host.name.clone(),
+            reason: redactor.redact(error.to_string()),
+            help: transport::help(error, host).map(|help| redactor.redact(help)),
+        },
     }
 }
 

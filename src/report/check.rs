@@ -150,8 +150,9 @@ impl<W: Write + Send> Reporter for Checks<W> {
     fn event(&mut self, event: &Event, state: &RunState) {
         match &event.kind {
             EventKind::RunOpened(_) => self.opened(state),
-            EventKind::HostUnreachable { host, reason } => {
-                let text = escape_lines(&format!("{host}: {reason}")).join("\n      ");
+            EventKind::HostUnreachable { host, reason, help } => {
+                let help = help.as_ref().map(|help| format!("\n{help}")).unwrap_or_default();
+                let text = escape_lines(&format!("{host}: {reason}{help}")).join("\n      ");
                 self.line(&format!("  {}", self.look.marked(Mark::Bad, &text)));
             }
             EventKind::Noted { step: None, by: None, text } => {

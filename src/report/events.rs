@@ -88,9 +88,9 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
             let text = facts.get("login").map_or_else(|| "reached".to_owned(), |login| format!("reached as {login}"));
             Words::new(Mark::Fact, "", host, text)
         }
-        EventKind::HostUnreachable { host, reason } => {
+        EventKind::HostUnreachable { host, reason, help } => {
             let why = reason.as_str().trim_start_matches("unreachable: ");
-            Words::new(Mark::Bad, "", host, "unreachable").with_text(why)
+            Words::new(Mark::Bad, "", host, "unreachable").with_text(why).with(help)
         }
         EventKind::StepOpened { step, phase, title, why, hosts, .. } => {
             let on = if hosts.is_empty() { String::new() } else { format!(" ({})", list(hosts)) };

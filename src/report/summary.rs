@@ -51,7 +51,10 @@ pub(super) fn summary(state: &RunState, evidence: &Evidence, head: Option<Head>,
     }
     group("outputs", view.outputs.iter().map(|output| wide(&format!("{} = {}", output.name, output.words))).collect());
     let open = of(HostState::Duty).filter(|row| row.outcome == "open");
-    group("duties", open.map(|row| doubt(&format!("{}: {}", name(row), row.what))).collect());
+    group(
+        "duties",
+        open.map(|row| doubt(&format!("{}: {}", name(row), row.what.lines().next().unwrap_or_default()))).collect(),
+    );
     group("next", view.next.iter().map(|next| look.paint(BOLD, &escape(next))).collect());
     group("journal", head.iter().map(|head| format!("{} after {} events", head.digest, head.seq)).collect());
     group("report", vec![format!("refloat report {}", view.run)]);

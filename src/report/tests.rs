@@ -160,7 +160,7 @@ fn half() -> Vec<EventKind> {
     vec![
         opened(Mode::Run),
         EventKind::HostReached { host: "c-1".into(), facts },
-        EventKind::HostUnreachable { host: "c-4".into(), reason: text("connect: timed out after 5 s") },
+        EventKind::HostUnreachable { host: "c-4".into(), reason: text("connect: timed out after 5 s"), help: None },
         step("no-leader", "Is the leader gone?", None, &["c-1", "c-2"], Phase::Apply),
         guard("c-1", GuardVerdict::Holds, "\"\""),
         guard("c-2", GuardVerdict::Holds, "\"\""),

@@ -61,6 +61,7 @@ pub use log::{Cursor, LogSource};
 pub use look::{Answer, Command, Dialed, FileType, Look, Port, Stat, Stream};
 pub use paths::LookError;
 pub use quote::{MAX_SCRIPT, MAX_STDIN};
+pub use ssh_errors::help;
 pub use work::{Done, Started, Work};
 
 /// A host as the transports need it.

@@ -1,7 +1,7 @@
 //! What ssh says when it fails. Its exit code is 255 for everything, so the words decide; this is the only place that
 //! reads them.
 
-use super::{HostAddr, LinkError};
+use super::{HostAddr, LinkError, Via};
 
 /// What a failure to connect means, and whether the same may succeed a moment later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,37 +27,22 @@ const FORBIDDEN: [&str; 1] = ["administratively prohibited"];
 /// What does not pass by itself, whatever else is said.
 const HOPELESS: [&str; 4] = ["invalid format", "Invalid SSH identification string", "not found", "No such file"];
 
-/// Reads the text of a failed connection to a host. Each error has ssh's own words first, then what to do.
+/// Reads the text of a failed connection to a host.
 pub(super) fn interpret(text: &str, host: &HostAddr) -> (LinkError, Retry) {
     let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
     let find = |words: &[&str]| lines.iter().rev().copied().find(|line| words.iter().any(|word| line.contains(word)));
-    let unreachable =
-        |line: &str, help: &str| LinkError::Unreachable { reason: format!("{}\n{help}", plain(line, host)) };
+    let unreachable = |line: &str| LinkError::Unreachable { reason: plain(line, host) };
     if find(&["Host key verification failed", CHANGED, "host key is known for"]).is_some() {
         return (LinkError::HostKey { text: host_key(&lines) }, Retry::No);
     }
     if let Some(line) = find(&NO_LOGIN) {
-        return (LinkError::Auth { reason: format!("{line}\n{}", let_me_in(line, host)) }, Retry::No);
-    }
-    if let Some(line) = find(&NO_NAME) {
-        let help = format!(
-            "Set `address` for {} in the inventory, or correct DNS or ssh_config. Try it: {}",
-            host.name,
-            typed(host)
-        );
-        return (unreachable(line, &help), Retry::No);
+        return (LinkError::Auth { reason: line.to_owned() }, Retry::No);
     }
     if let Some(line) = find(&REFUSED) {
-        let help = "Start the SSH server there (systemctl start sshd), or correct the port.";
-        return (unreachable(line, help), Retry::Refused);
+        return (unreachable(line), Retry::Refused);
     }
-    if let Some(line) = find(&SILENT) {
-        let help = format!("Check that it is up and that no firewall is in the way: {}", typed(host));
-        return (unreachable(line, &help), Retry::No);
-    }
-    if let Some(line) = find(&FORBIDDEN) {
-        let help = "Allow it there: AllowTcpForwarding yes in sshd_config, and no PermitOpen without this host.";
-        return (unreachable(line, help), Retry::No);
+    if let Some(line) = find(&NO_NAME).or_else(|| find(&SILENT)).or_else(|| find(&FORBIDDEN)) {
+        return (unreachable(line), Retry::No);
     }
     // what a jump host or a ProxyCommand says stands before the line that only tells of the end
     let reason = if lines.is_empty() {
@@ -69,13 +54,32 @@ pub(super) fn interpret(text: &str, host: &HostAddr) -> (LinkError, Retry) {
     (LinkError::Unreachable { reason }, if busy { Retry::Busy } else { Retry::No })
 }
 
-/// A line of ssh without what only ssh needs, and with the machine that says so where that is a jump host.
+/// What to do about a failure to connect by ssh. The text about a host key says that itself.
+#[must_use]
+pub fn help(error: &LinkError, host: &HostAddr) -> Option<String> {
+    let reason = match error {
+        LinkError::Auth { reason } => return Some(let_me_in(reason, host)),
+        LinkError::Unreachable { reason } if host.connect.via == Via::Ssh => reason,
+        _ => return None,
+    };
+    let mends: [(&[&str], &str); 5] = [
+        (&NO_NAME, "Correct its address in the inventory, DNS or ssh_config."),
+        (&REFUSED, "Start the SSH server there (systemctl start sshd), or correct the port."),
+        (&SILENT, "Check that it is up and that no firewall is in the way."),
+        (&FORBIDDEN, "Set AllowTcpForwarding yes on the jump host, and check its PermitOpen."),
+        (&BUSY, "Check sshd's MaxStartups and any jump host; -q in a ProxyCommand hides the reason."),
+    ];
+    let (_, mend) = mends.iter().find(|(words, _)| words.iter().any(|word| reason.contains(word)))?;
+    Some(format!("{mend} Then try: {}", typed(host)))
+}
+
+/// A line of ssh; that of a jump host says so.
 fn plain(line: &str, host: &HostAddr) -> String {
     if let Some((_, why)) = line.split_once("open failed: ") {
         let why = why.trim_start_matches("connect failed: ");
         return format!("the jump host cannot connect to {}: {why}", host.address);
     }
-    line.trim_start_matches("ssh: ").to_owned()
+    line.to_owned()
 }
 
 /// The command that shows how far ssh gets.
@@ -190,6 +194,8 @@ mod tests {
             assert!(error.to_string().starts_with(kind), "{text}: {error}");
             assert_eq!(found, again, "{text}");
         }
+        let silent = help(&interpret(cases[1].1, &host).0, &host).expect("a help");
+        assert!(silent.ends_with("no firewall is in the way. Then try: ssh -v 127.0.0.1"), "{silent}");
         let (LinkError::HostKey { text }, _) = interpret(cases[11].1, &host) else { panic!("a host key") };
         assert!(text.contains("/tmp/known:1"));
         let config =

@@ -115,3 +115,13 @@ fn a_program_is_asked_by_verbs_that_connect_and_remembered_by_the_others() {
     let failed = unwrapped(&desk.ends(3, "run r.yaml -i told").err);
     assert!(failed.contains("no such cluster"), "{failed}");
 }
+
+#[test]
+fn each_verb_says_once_what_to_do_about_a_host_that_refuses() {
+    let step = "{ id: see, hosts: all, require: { path: / } }";
+    let desk = Desk::new(&format!("runbook: test/refused\nrisk: read-only\nsteps: [ {step} ]\n"));
+    for (code, verb) in [(6, "hosts --ping"), (1, "check r.yaml"), (6, "run r.yaml")] {
+        let out = desk.ends(code, &format!("{verb} -i 127.0.0.1:1,")).out;
+        assert_eq!(out.matches("or correct the port. Then try: ssh -v -p 1 127.0.0.1\n").count(), 1, "{out}");
+    }
+}

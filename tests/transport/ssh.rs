@@ -87,7 +87,7 @@ async fn a_failure_says_how_to_mend_it() {
     let (transport, _) = transport(&sshd);
     let connect = async |host: &HostAddr| transport.connect(host).await.err().expect("refused");
     let says = |error: &LinkError, words: &[&str]| {
-        let text = error.to_string();
+        let text = format!("{error}\n{}", refloat::transport::help(error, &sshd.host()).unwrap_or_default());
         assert!(words.iter().all(|word| text.contains(word)), "{words:?}: {text}");
     };
     let port = sshd.port;
@@ -115,10 +115,13 @@ async fn a_failure_says_how_to_mend_it() {
     says(&auth, &["publickey", "ssh-add", &format!("ssh-copy-id -p {port} root@127.0.0.1")]);
     let begun = Instant::now();
     let refused = connect(&HostAddr { port: Some(1), ..sshd.host() }).await;
-    says(&refused, &["unreachable: connect to host 127.0.0.1 port 1: Connection refused", "systemctl start sshd"]);
+    says(&refused, &["unreachable: ssh: connect to host 127.0.0.1 port 1: Connection refused", "systemctl start sshd"]);
     assert!(begun.elapsed() < Duration::from_secs(10));
     let nowhere = connect(&HostAddr { address: "nowhere.invalid".to_owned(), ..sshd.host() }).await;
-    says(&nowhere, &["unreachable: Could not resolve hostname nowhere.invalid", "Set `address` for web1"]);
+    says(
+        &nowhere,
+        &["unreachable: ssh: Could not resolve hostname nowhere.invalid", "Correct its address", "ssh -v -F "],
+    );
 }
 
 /// What `ssh_config` says of a host counts: whom it includes and matches, through whom it leads, and how it logs in.

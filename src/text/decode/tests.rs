@@ -226,7 +226,11 @@ fn a_comma_that_broke_a_flow_map_is_named() {
         "name: x\nsteps:\n  - { id: a, run: psql -c a, b }\n",
         &["unknown-key @b: unknown key `b`; inside `{ }` a comma ends the value; quote a string that contains one"],
     );
-    findings("name: x\nbb:\n", &["unknown-key @bb: unknown key `bb`"]);
+    findings(
+        "name: x\nbb:\n",
+        &["unknown-key @bb: unknown key `bb`; known keys: `name`, `count`, `big`, `type`, `steps`, `vars`, `hosts`, \
+           `within`, `mode`, `sudo`, `pair`, `inner`, `ports`"],
+    );
 }
 
 #[test]
