@@ -23,6 +23,10 @@ const NO_NAME: [&str; 3] = ["Could not resolve hostname", "Name or service not k
 const REFUSED: [&str; 1] = ["Connection refused"];
 const SILENT: [&str; 4] = ["timed out", "No route to host", "Network is unreachable", "not responding"];
 const BUSY: [&str; 3] = ["kex_exchange_identification", "banner exchange: Connection", "ssh_exchange_identification"];
+/// All that newer versions of ssh say when a jump host drops the connection.
+const PROXY_CLOSED: &str = "Connection closed by UNKNOWN";
+const CLOSED: [&str; 4] = ["Connection closed by", "Connection reset by", "Received disconnect", "without a message"];
+const MISCONFIGURED: [&str; 4] = ["Unable to negotiate", "Bad configuration", "Bad owner", "open user config file"];
 const FORBIDDEN: [&str; 1] = ["administratively prohibited"];
 /// What does not pass by itself, whatever else is said.
 const HOPELESS: [&str; 4] = ["invalid format", "Invalid SSH identification string", "not found", "No such file"];
@@ -50,27 +54,35 @@ pub(super) fn interpret(text: &str, host: &HostAddr) -> (LinkError, Retry) {
     } else {
         lines[lines.len().saturating_sub(SAID)..].join("\n")
     };
-    let busy = find(&BUSY).is_some() && find(&HOPELESS).is_none();
+    let busy = find(&BUSY).or_else(|| find(&[PROXY_CLOSED])).is_some() && find(&HOPELESS).is_none();
     (LinkError::Unreachable { reason }, if busy { Retry::Busy } else { Retry::No })
 }
 
-/// What to do about a failure to connect by ssh. The text about a host key says that itself.
+/// What to do about a failure to connect by ssh.
 #[must_use]
 pub fn help(error: &LinkError, host: &HostAddr) -> Option<String> {
     let reason = match error {
         LinkError::Auth { reason } => return Some(let_me_in(reason, host)),
+        LinkError::HostKey { .. } => {
+            return Some(format!(
+                "UserKnownHostsFile must not be /dev/null. Behind a jump host, add the key with: {} true",
+                typed("-oStrictHostKeyChecking=ask", host)
+            ));
+        }
         LinkError::Unreachable { reason } if host.connect.via == Via::Ssh => reason,
         _ => return None,
     };
-    let mends: [(&[&str], &str); 5] = [
+    let mends: [(&[&str], &str); 7] = [
         (&NO_NAME, "Correct its address in the inventory, DNS or ssh_config."),
         (&REFUSED, "Start the SSH server there (systemctl start sshd), or correct the port."),
         (&SILENT, "Check that it is up and that no firewall is in the way."),
         (&FORBIDDEN, "Set AllowTcpForwarding yes on the jump host, and check its PermitOpen."),
         (&BUSY, "Check sshd's MaxStartups and any jump host; -q in a ProxyCommand hides the reason."),
+        (&CLOSED, "Check sshd's log and any jump host; -q in a ProxyCommand hides the reason."),
+        (&MISCONFIGURED, "Correct the SSH options in the inventory or ssh_config."),
     ];
     let (_, mend) = mends.iter().find(|(words, _)| words.iter().any(|word| reason.contains(word)))?;
-    Some(format!("{mend} Then try: {}", typed(host)))
+    Some(format!("{mend} Then try: {}", typed("-v", host)))
 }
 
 /// A line of ssh; that of a jump host says so.
@@ -82,9 +94,9 @@ fn plain(line: &str, host: &HostAddr) -> String {
     line.to_owned()
 }
 
-/// The command that shows how far ssh gets.
-fn typed(host: &HostAddr) -> String {
-    let mut words = vec!["ssh".to_owned(), "-v".to_owned()];
+/// The ssh command for a host, with one more option.
+fn typed(option: &str, host: &HostAddr) -> String {
+    let mut words = vec!["ssh".to_owned(), option.to_owned()];
     words.extend(host.ssh_options().iter().map(|word| word.to_string_lossy().into_owned()));
     words.push(host.address.clone());
     shlex::try_join(words.iter().map(String::as_str)).unwrap_or_default()
@@ -194,6 +206,7 @@ mod tests {
             assert!(error.to_string().starts_with(kind), "{text}: {error}");
             assert_eq!(found, again, "{text}");
         }
+        assert_eq!(interpret("Connection closed by UNKNOWN port 65535", &host).1, Retry::Busy);
         let silent = help(&interpret(cases[1].1, &host).0, &host).expect("a help");
         assert!(silent.ends_with("no firewall is in the way. Then try: ssh -v 127.0.0.1"), "{silent}");
         let (LinkError::HostKey { text }, _) = interpret(cases[11].1, &host) else { panic!("a host key") };

@@ -96,6 +96,10 @@ async fn a_failure_says_how_to_mend_it() {
     let unknown = connect(&sshd.host()).await;
     assert!(matches!(unknown, LinkError::HostKey { .. }), "{unknown:?}");
     says(&unknown, &["ED25519", &format!("ssh-keyscan -p {port} 127.0.0.1 >>")]);
+    let help = refloat::transport::help(&unknown, &sshd.host()).expect("a help");
+    let accept = help.split_once("with: ").expect("a command").1.replace("=ask", "=accept-new");
+    assert!(Command::new("sh").args(["-c", &accept]).output().expect("sh").status.success(), "{help}");
+    assert!(std::fs::read_to_string(sshd.path("nothing")).expect("a file").contains("ssh-ed25519"));
     let stranger = std::fs::read_to_string(sshd.path("stranger.pub")).expect("a key");
     std::fs::write(sshd.path("wrong"), format!("[127.0.0.1]:{port} {stranger}")).expect("a file");
     sshd.client("", "client", "wrong");
