@@ -59,7 +59,7 @@ struct Failure {
 
 pub fn run(args: &HostsArgs, common: &Common) -> Result<Exit, Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let refresh = if args.ping { Refresh::Now } else { Refresh::Never };
+    let refresh = if args.ping { Refresh::Now } else { Refresh::IfMissing };
     let mut inventory = load::inventory(&args.inventory, refresh, &mut sources, &diags);
     if let Some(inventory) = &mut inventory {
         inventory.hide(&project::secret_vars());
@@ -91,6 +91,7 @@ pub fn run(args: &HostsArgs, common: &Common) -> Result<Exit, Exit> {
 /// The hosts of the selector, or all.
 fn chosen(args: &HostsArgs, inventory: &Inventory, sources: &mut Sources, diags: &Diagnostics) -> Vec<HostName> {
     let Some(text) = &args.selector else { return inventory.hosts().map(|host| host.name.clone()).collect() };
+    let text = Selector::normalize(text);
     let source = sources.add("the selector", text.as_str());
     let selector = Selector::parse(&Sp::new(text.clone(), Span::new(source, 0..text.len())), diags);
     let Some(selector) = selector else { return Vec::new() };

@@ -23,6 +23,7 @@ pub fn limits() -> String {
             "refused; an inventory may be several files",
         ),
         ("values in such a file, with those that aliases repeat", MAX_NODES.to_string(), "refused"),
+        ("the answer of an Ansible script or plugin", size(super::dynamic_inventory::MAX_ANSWER), "refused"),
         ("nested maps and lists", MAX_DEPTH.to_string(), "refused"),
         ("aliases (`*name`) in a file", MAX_ALIASES.to_string(), "refused"),
         ("mistakes shown for a file", MAX_FINDINGS.to_string(), "the rest of the file is not checked"),

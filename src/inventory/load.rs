@@ -174,7 +174,7 @@ impl<'a> Loader<'a> {
     }
 
     fn finish(self, folders: &[PathBuf], sources: &mut Sources) -> Option<Inventory> {
-        let Self { mut builder, first, ansible, names, mut to_mask, .. } = self;
+        let Self { mut builder, first, ansible, names, mut to_mask, diags, .. } = self;
         let inventory = if names.is_empty() {
             first.map(|first| builder.finish(first))
         } else {
@@ -182,7 +182,11 @@ impl<'a> Loader<'a> {
             builder.close_groups();
             to_mask.extend(builder.import(&ansible, folders, sources));
             let name = builder.name().unwrap_or_else(|| Vec::from_iter(names).join("+"));
-            Some(builder.finish_named(&name))
+            let inventory = builder.finish_named(&name);
+            for warning in ansible::project::unread(&inventory, folders) {
+                diags.push(warning);
+            }
+            Some(inventory)
         };
         passwords::mask(&to_mask, sources);
         inventory

@@ -18,7 +18,7 @@ fn is_password(name: &str) -> bool {
 #[must_use]
 pub fn looks_secret(name: &str) -> bool {
     static ENDING: LazyLock<Regex> = LazyLock::new(|| {
-        let keys = "(private|secret|access|api|gossip|encrypt|encryption)[_-]?key";
+        let keys = "(private|secret|access|api|gossip|encrypt|encryption|raw|unseal)[_-]?key(_base)?|secret_id|(consul|nomad)_encrypt";
         let pattern = format!("(?i-u)((password|passphrase|secret)s?|passwd|token|{keys}|(^|[_-])(pass|pwd?))$");
         Regex::new(&pattern).expect("a valid pattern")
     });

@@ -29,7 +29,7 @@ impl Limit {
             diags.push(error.help("leave out --limit: the steps that it skips may be those that make the rest safe"));
             return Self::default();
         }
-        let text = as_selector(typed);
+        let text = Selector::normalize(typed);
         let span = Span::new(sources.add("--limit", text.as_str()), 0..text.len());
         let Some(selector) = Selector::parse(&Sp::new(text, span), diags) else { return Self::default() };
         let hosts = selector.resolve(names).map_err(|error| diags.push(error));
@@ -67,15 +67,4 @@ impl Limit {
 pub(super) fn no_hosts() -> Diagnostic {
     Diagnostic::placeless("limit", "--limit matches no host that this runbook's steps are about")
         .help("`refloat plan` without --limit lists the hosts of each step")
-}
-
-/// Takes Ansible's spellings too: commas between names, and `!name` or `&name` at the start.
-fn as_selector(typed: &str) -> String {
-    let terms: Vec<&str> = typed.split(',').map(str::trim).filter(|term| !term.is_empty()).collect();
-    // as there, what narrows comes last
-    let (narrowing, mut adding): (Vec<&str>, Vec<&str>) = terms.iter().partition(|term| term.starts_with(['!', '&']));
-    if adding.is_empty() && !narrowing.is_empty() {
-        adding.push("all");
-    }
-    [adding, narrowing].concat().join(":")
 }

@@ -240,3 +240,34 @@ fn what_multiplies_is_refused() {
     doubled("vN: '{{ vM }}{{ vM }}'\n");
     has(&tree.hosts("-i hosts")[0]["unresolved"]["v39"].to_string(), &["too large"]);
 }
+
+#[test]
+fn what_only_ansible_reads_in_the_working_folder_is_named() {
+    let tree = Tree::new(
+        "@@ prod/hosts\n[web]\na\n@@ group_vars/all.yml\nansible_user: ops\n\
+         @@ ansible.cfg\n[defaults]\nremote_user = ops\n#remote_port = 2\n[ssh_connection]\nssh_args = -C\n",
+    );
+    runbook(&tree, "web", "", "echo");
+    for verb in ["hosts", "plan runbooks/t/r.yaml"] {
+        let said = tree.run(0, &format!("{verb} -i prod"));
+        has(&said, &["group_vars is skipped", "ansible.cfg is skipped", "set ansible_user in the inventory"]);
+    }
+    tree.write("vars.ini", "[all]\n");
+    let said = tree.run(0, "hosts -i prod -i vars.ini");
+    assert!(said.contains("ops") && !said.contains("skipped"), "{said}");
+}
+
+#[test]
+fn passwords_in_urls_and_gossip_keys_are_hidden() {
+    let tree = Tree::new("@@ hosts\n[web]\na db=pg://u:hunter2@db/x consul_encrypt=hunter2 ui=http://ui:80/@me\n");
+    for words in ["a", "--output json", "--convert"] {
+        has(&tree.run(0, &format!("hosts -i hosts {words}")), &["http://ui:80/@me"]);
+    }
+}
+
+#[test]
+fn known_hosts_count_even_if_the_inventory_discards_them() {
+    let options = "-o UserKnownHostsFile=/dev/null -C -ouserknownhostsfile=/dev/null";
+    let tree = Tree::new(&format!("@@ hosts\n[web]\na ansible_ssh_common_args='{options}'\n"));
+    assert_eq!(tree.hosts("-i hosts")[0]["connect"]["ssh_options"]["value"], "-C");
+}

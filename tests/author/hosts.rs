@@ -31,6 +31,7 @@ fn hosts_are_shown_as_they_are_resolved_and_nobody_is_asked() {
     assert_eq!(json.as_array().map(Vec::len), Some(1));
     assert_eq!((&json[0]["host"], &json[0]["port"]), (&"web-2".into(), &2222.into()));
     assert!(json[0].get("answers").is_none());
+    assert_eq!(desk.ends(0, "hosts !web-1,web -i many.yaml --output json").out, some);
     assert!(desk.ends(3, "hosts webb -i many.yaml").err.contains("did you mean"));
     desk.ends(2, "hosts");
 }
@@ -81,7 +82,7 @@ fn a_program_is_asked_by_verbs_that_connect_and_remembered_by_the_others() {
     let copied = unwrapped(&desk.ends(3, "hosts -i told --ping").err);
     assert!(copied.contains("the program is not executable; run: chmod +x told"), "{copied}");
     may(0o755);
-    for verb in ["hosts", "plan r.yaml", "show r.yaml", "validate r.yaml"] {
+    for verb in ["plan r.yaml", "show r.yaml", "validate r.yaml"] {
         let unasked = unwrapped(&desk.ends(3, &format!("{verb} -i told")).err);
         assert!(unasked.contains("refloat hosts -i told --ping"), "{unasked}");
     }
@@ -124,4 +125,12 @@ fn each_verb_says_once_what_to_do_about_a_host_that_refuses() {
         let out = desk.ends(code, &format!("{verb} -i 127.0.0.1:1,")).out;
         assert_eq!(out.matches("or correct the port. Then try: ssh -v -p 1 127.0.0.1\n").count(), 1, "{out}");
     }
+}
+
+#[test]
+fn a_mistake_in_the_options_of_ssh_has_a_command_to_try() {
+    let desk = Desk::new("");
+    desk.write("hosts.ini", "127.0.0.1:1 ansible_ssh_args=-oBogus=1\n");
+    let out = desk.ends(6, "hosts -i hosts.ini --ping").out;
+    assert!(out.contains("or ssh_config. Then try: ssh -v -p 1"), "{out}");
 }

@@ -60,3 +60,13 @@ fn a_program_works_with_every_verb() {
     let site = site("2", r#"{"web": ["a"]}"#);
     site.works_with_every_verb("script", "script", || site.write("list.json", r#"{"web": ["a", "b"]}"#));
 }
+
+#[test]
+fn hosts_asks_once_and_keeps_an_answer_that_is_larger_than_a_file_may_be() {
+    let vars = serde_json::json!({ "user_data": ".".repeat(refloat::text::MAX_BYTES / 2) });
+    let list = serde_json::json!({ "web": ["a", "b"], "_meta": { "hostvars": { "a": vars, "b": vars } } });
+    let site = site("2", &list.to_string());
+    assert_eq!(site.ends(0, "hosts -i script").out.lines().count(), 3);
+    assert!(site.ends(0, "hosts -i script").err.contains("Using the cached result"));
+    assert_eq!(std::fs::read_to_string(site.path("calls")).expect("called"), "[]\n[--list]\n");
+}

@@ -8,7 +8,9 @@ use std::path::{Path, PathBuf};
 use crate::base::clock::{Clock as _, SystemClock, Timestamp};
 use crate::base::digest::Digest;
 use crate::cli::{env, files};
-use crate::text;
+
+/// The size of an answer in bytes. Cloud plugins print several KiB for each host.
+pub const MAX_ANSWER: usize = 32 << 20;
 
 /// An answer from the cache.
 pub struct Cached {
@@ -32,7 +34,9 @@ pub fn write(file: &Path, text: &str) -> Result<()> {
 
 impl Cached {
     pub fn read(file: PathBuf) -> Option<Self> {
-        Some(Self { text: text::read(&file).ok()?, at: Timestamp(file.metadata().ok()?.mtime() * 1_000), file })
+        let meta = file.metadata().ok().filter(|meta| meta.is_file() && meta.len() <= MAX_ANSWER as u64)?;
+        let text = crate::text::from_bytes(&std::fs::read(&file).ok()?).ok()?;
+        Some(Self { text, at: Timestamp(meta.mtime() * 1_000), file })
     }
 
     /// Its age, such as `3 h`.

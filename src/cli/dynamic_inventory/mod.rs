@@ -1,5 +1,5 @@
 //! Dynamic inventories: programs, Ansible's plugins, Kubernetes and Consul. Verbs that connect to hosts ask them, once
-//! per call, and cache the answer. The other verbs use the cached answer, and say so.
+//! per call, and cache the answer. The other verbs use the cached answer, and say so; `hosts` asks if there is none.
 //!
 //! Every source ends as text for [`crate::inventory`]: refloat's format, or the JSON of Ansible's `--list`.
 
@@ -19,6 +19,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use cache::Cached;
+pub use cache::MAX_ANSWER;
 use source::Source;
 
 use super::{env, print, program, trust};
@@ -26,7 +27,7 @@ use crate::base::clock::Timestamp;
 use crate::inventory::{Inventory, Reader, SshConfig};
 use crate::project;
 use crate::report::escape;
-use crate::text::{self, Dur, MAX_BYTES, built_in};
+use crate::text::{self, Dur, built_in};
 
 /// How long an API may take, and a plugin whose last answer can stand in.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -40,6 +41,8 @@ const QUIET: Duration = Duration::from_secs(3);
 pub enum Refresh {
     /// They are run.
     Now,
+    /// They are run if no output is cached.
+    IfMissing,
     /// Their cached output is used.
     Never,
 }
@@ -71,7 +74,8 @@ impl Reader for Refresh {
         let Some(dynamic) = Dynamic::of(path, earlier)? else { return text::read(path) };
         OUTPUTS.get(&dynamic.file, || match self {
             Self::Now => dynamic.refresh(),
-            Self::Never => dynamic.recall(),
+            Self::IfMissing if dynamic.cached().is_err() => dynamic.refresh(),
+            Self::IfMissing | Self::Never => dynamic.recall(),
         })
     }
 
@@ -211,8 +215,8 @@ impl Dynamic {
             }
             asking.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
         })?;
-        if text.len() > MAX_BYTES {
-            return Err(format!("its output exceeds {} MiB", MAX_BYTES >> 20));
+        if text.len() > MAX_ANSWER {
+            return Err(format!("its output exceeds {} MiB; make it list fewer hosts or vars", MAX_ANSWER >> 20));
         }
         Ok(text)
     }

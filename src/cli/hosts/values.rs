@@ -1,5 +1,8 @@
 //! The settings and vars of one host, each with its origin.
 
+use std::sync::LazyLock;
+
+use regex::Regex;
 use serde_json::{Map, Value as Json, json};
 
 use crate::base::span::{Sources, Span};
@@ -57,7 +60,7 @@ pub fn tables(host: &Host, sources: &Sources) -> [Vec<Vec<String>>; 3] {
         let value = match (host.details.unresolved.get(name), host.vars.get(name).unwrap_or(tree)) {
             (Some(why), _) => format!("(no value: {})", why.value),
             _ if is_hidden(host, name) => HIDDEN.to_owned(),
-            (None, tree) => tree.text().map_or_else(|| shown(host, name, tree).to_string(), str::to_owned),
+            (None, tree) => tree.text().map_or_else(|| shown(host, name, tree).to_string(), without_url_passwords),
         };
         vec![name.to_owned(), origin(tree.span, sources), value]
     });
@@ -81,7 +84,7 @@ fn shown(host: &Host, name: &str, tree: &Tree) -> Json {
     if is_hidden(host, name) { HIDDEN.into() } else { without_secrets(Value::from_tree(tree).to_json()) }
 }
 
-/// Hides the entries of maps whose keys suggest a secret.
+/// Hides the entries of maps whose keys suggest a secret, and passwords in URLs.
 pub fn without_secrets(value: Json) -> Json {
     let entry = |(key, value): (String, Json)| {
         let value = if looks_secret(&key) { HIDDEN.into() } else { without_secrets(value) };
@@ -90,6 +93,13 @@ pub fn without_secrets(value: Json) -> Json {
     match value {
         Json::Object(map) => map.into_iter().map(entry).collect(),
         Json::Array(items) => items.into_iter().map(without_secrets).collect(),
+        Json::String(text) => without_url_passwords(&text).into(),
         other => other,
     }
+}
+
+fn without_url_passwords(text: &str) -> String {
+    static LOGIN: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"(://[^/:@ \n]*:)[^/ \n]+@").expect("a valid pattern"));
+    LOGIN.replace_all(text, format!("${{1}}{HIDDEN}@")).into_owned()
 }

@@ -95,6 +95,11 @@ impl<'a> Reader<'a> {
         options.extend(provider.map(|file| file.map(|file| format!("-oPKCS11Provider={file}"))));
         options.extend(self.words(key, "ssh_common_args"));
         options.extend(self.words(key, "ssh_extra_args"));
+        // host keys are always checked, so no host could be reached with this option
+        while let Some(at) = options.iter().position(|word| discards_host_keys(word)) {
+            let has_flag = at > 0 && options[at - 1].value == "-o";
+            options.drain(at - usize::from(has_flag)..=at);
+        }
         // as `ssh_config`, the file is found from any folder, and its owner is checked
         if let Some(at) = options.windows(2).rposition(|pair| pair[0].value == "-F" && pair[1].value != "none") {
             self.put("ssh_config", [absolute(&options[at + 1])], options[at].span);
@@ -212,6 +217,10 @@ impl<'a> Reader<'a> {
     fn refuse(&mut self, key: &'static str, why: String, span: Span) {
         self.found.unusable.insert(key, Sp::new(why, span));
     }
+}
+
+fn discards_host_keys(option: &str) -> bool {
+    option.trim_start_matches("-o").replace([' ', '='], "").eq_ignore_ascii_case("UserKnownHostsFile/dev/null")
 }
 
 /// Ansible reads a relative path from the working folder.

@@ -10,6 +10,7 @@ pub(super) mod ini;
 mod jinja;
 pub(super) mod list;
 mod pattern;
+pub(super) mod project;
 mod python;
 pub(super) mod var_files;
 pub(super) mod yaml;

@@ -34,6 +34,19 @@ impl Selector {
         Self::parse_list(std::slice::from_ref(text), diags)
     }
 
+    /// Rewrites Ansible's spellings on the command line: commas between names, and `!name` or `&name` at the start.
+    #[must_use]
+    pub fn normalize(typed: &str) -> String {
+        let terms: Vec<&str> = typed.split(',').map(str::trim).filter(|term| !term.is_empty()).collect();
+        // as there, what narrows comes last
+        let (narrowing, mut adding): (Vec<&str>, Vec<&str>) =
+            terms.iter().partition(|term| term.starts_with(['!', '&']));
+        if adding.is_empty() && !narrowing.is_empty() {
+            adding.push("all");
+        }
+        [adding, narrowing].concat().join(":")
+    }
+
     /// Parses several texts, their union.
     pub fn parse_list(texts: &[Sp<String>], diags: &Diagnostics) -> Option<Self> {
         let span = Span { end: texts.last()?.span.end.max(texts.first()?.span.end), ..texts.first()?.span };
