@@ -147,6 +147,10 @@ pub trait Action: Debug + Send + Sync {
     fn writes_files(&self) -> bool {
         false
     }
+    /// Whether it restarts its host, which ends all other steps there.
+    fn restarts_host(&self) -> bool {
+        false
+    }
     /// The names of the outputs that a step with this action has by itself.
     fn outputs(&self) -> &'static [&'static str] {
         &["changed"]

@@ -59,6 +59,10 @@ impl Action for Reboot {
         Effect::Once
     }
 
+    fn restarts_host(&self) -> bool {
+        true
+    }
+
     fn texts<'a>(&'a self, _visit: &mut dyn FnMut(&'a dyn AnyText)) {}
 
     fn describe(&self) -> Description {

@@ -56,7 +56,7 @@ fn obstacle(step: &Step) -> Option<(&'static str, &'static str)> {
     match (&step.body, step.on_failure.as_ref().map(|written| written.value).or(of_part)) {
         (Body::Gate(_), _) => Some((key, "move it before or after the group: the other steps would not wait for it")),
         (Body::Pick(_), _) => Some((key, "move it before or after the group, so that all steps see the same targets")),
-        _ if key == "reboot" => {
+        (Body::Action(action), _) if action.restarts_host() => {
             Some((key, "move it before or after the group: it would kill other steps on its hosts"))
         }
         (_, Some(OnFailure::Undo)) => Some(("on_failure: undo", failure)),
