@@ -111,7 +111,8 @@ async fn resume_run(args: &ResumeArgs, common: &Common, state: &Path) -> Result<
     drift::tell(&plan, now.header(), &redactor, common);
     let passwords = args.password.read(&handle).await?;
     let _lock = session::lock(&plan, state, &run)?;
-    let log = journal.resume(&run, session::resumed(Resumed::RESUME, args.reason.as_deref(), &redactor)).await?;
+    let resumed = session::resumed(Resumed::RESUME, args.reason.as_deref(), &redactor);
+    let log = journal.resume(&run, Resumed { retry_failed: args.retry_failed, ..resumed }).await?;
     if !marks.is_empty() {
         log.record(marks).await?;
     }

@@ -107,6 +107,7 @@ pub fn resumed(verb: &str, reason: Option<&str>, redactor: &Redactor) -> Resumed
         controller: env::controller(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         verb: verb.to_owned(),
+        retry_failed: false,
         reason: reason.map(|reason| redactor.redact(reason)),
     }
 }

@@ -105,7 +105,7 @@ impl RunState {
         self.duties.iter().filter(|duty| duty.end.is_none())
     }
 
-    /// The hosts that failed and were left behind, in order.
+    /// The hosts that failed and were left behind, in order, without those that were retried since.
     #[must_use]
     pub fn left(&self) -> &[Left] {
         &self.left

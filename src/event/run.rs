@@ -91,6 +91,9 @@ pub struct Resumed {
     pub version: String,
     /// What for: `resume`, `undo`, `duty`, `note`.
     pub verb: String,
+    /// `--retry-failed`: hosts that left a step take part again when it is opened.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub retry_failed: bool,
     /// What `--reason` said.
     pub reason: Option<Redacted>,
 }

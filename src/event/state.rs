@@ -321,6 +321,10 @@ impl RunState {
         if known.stage.is_open() {
             return Err(Illegal::StepOpen(opened.step));
         }
+        if opened.phase == Phase::Apply && self.sessions.last().is_some_and(|(_, session)| session.retry_failed) {
+            let here = |left: &Left| left.step == opened.step && left.pass.starts_with(&opening.pass);
+            self.left.retain(|left| !(here(left) && opening.hosts.contains(&left.host)));
+        }
         for host in opened.hosts {
             if !known.hosts.contains(&host) {
                 known.hosts.push(host);

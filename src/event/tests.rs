@@ -121,6 +121,7 @@ fn resumed() -> EventKind {
         controller: "lap".into(),
         version: "0.1.0".into(),
         verb: "resume".into(),
+        retry_failed: false,
         reason: None,
     })
 }

@@ -224,13 +224,18 @@ impl Run {
     /// What a step found on a host is an output; of a sensitive one a secret, which is masked wherever it comes up.
     pub(super) fn found(&self, at: &Place, step: &Step, host: &str, name: &str, value: Value) {
         let value = if step.sensitive { value.concealed() } else { value };
+        self.mask(&value);
+        at.world.output(&step.id.value, host, name, value);
+    }
+
+    /// Masks the secrets in a value from now on.
+    pub(super) fn mask(&self, value: &Value) {
         value.secrets(&mut |secret| {
             let text = secret.expose_secret().trim();
             if text.len() >= SHORTEST {
                 self.redactor().learn(&SecretString::from(text.to_owned()));
             }
         });
-        at.world.output(&step.id.value, host, name, value);
     }
 
     /// Stages everything; or says why not, and then nothing was changed anywhere.

@@ -27,10 +27,8 @@ impl Run {
         step: &Step,
         hosts: &[String],
     ) -> Result<(), Halt> {
-        let places: Vec<Option<&str>> =
-            if step.hosts.is_none() { vec![None] } else { hosts.iter().map(|host| Some(host.as_str())).collect() };
         let mut all = Vec::new();
-        for &place in &places {
+        for place in places(step, hosts) {
             let said = action.render(&View::new(&at.world, place, None)).map_err(|error| {
                 let why = place.map_or_else(|| error.to_string(), |host| format!("{host}: {error}"));
                 Stop::new(StopKind::Failed, why)
@@ -66,7 +64,9 @@ impl Run {
             let unit = Unit { about: place.map(str::to_owned), on: None, ..self.unit(at, step, &Placement::at("")) };
             let names = said.outputs.keys().cloned().collect::<Vec<_>>().join(", ");
             let summary = if step.sensitive { names } else { said.summary.clone() };
-            UnitStart::new(unit, Digest::of(json(&said.outputs).to_string()), self.redactor().redact(summary))
+            // a password could be guessed from its digest
+            let body = if step.sensitive { summary.clone() } else { json(&said.outputs).to_string() };
+            UnitStart::new(unit, Digest::of(body), self.redactor().redact(summary))
         });
         let starts: Vec<UnitStart> = starts.collect();
         let keys: Vec<_> = starts.iter().map(|start| start.key).collect();
@@ -84,6 +84,10 @@ impl Run {
             let outputs = said.outputs.iter().filter(|_| !step.sensitive);
             self.log.end(key, Outcome::Ok, outputs::written(outputs, self.redactor()), 0).await?;
             for (name, value) in &said.outputs {
+                // masked, but still a text: released versions let command lines read it
+                if step.sensitive {
+                    self.mask(&value.clone().concealed());
+                }
                 at.world.output(&step.id.value, place.unwrap_or_default(), name, value.clone());
             }
         }
@@ -109,6 +113,11 @@ impl Run {
         self.record(events).await?;
         Ok(())
     }
+}
+
+/// For whom the outputs of a step are kept: each of its hosts, or nobody.
+pub(super) fn places<'a>(step: &Step, hosts: &'a [String]) -> Vec<Option<&'a str>> {
+    if step.hosts.is_none() { vec![None] } else { hosts.iter().map(|host| Some(host.as_str())).collect() }
 }
 
 fn json(outputs: &IndexMap<String, Value>) -> serde_json::Value {

@@ -11,8 +11,10 @@ use crate::runbook::{ANSWER, Gate, Step, Wants};
 use crate::template::Value;
 
 use super::approval::Request;
+use super::controller::places;
 use super::guards::NOT_SHOWN;
 use super::halt::{Halt, Stop, StopKind};
+use super::memory::last_units;
 use super::operator::{Expects, Question, Reply};
 use super::place::Place;
 use super::run::Run;
@@ -61,17 +63,50 @@ impl Run {
         let deadline = gate.deadline.and_then(|deadline| tokio::time::Instant::now().checked_add(deadline));
         let Accepted { text, value, itself } = match done {
             Some(_) => Accepted { text: String::new(), value: None, itself: true },
-            None => self.asked(at, &question, Some(gate), step, hosts).await?,
+            None => self.gate_answer(at, &question, gate, step, hosts).await?,
         };
         if let Some(approvers) = &gate.approvers {
             let (message, answer) = (&question.message, value.is_some().then_some(text.as_str()));
             self.approval(at, &Request { step, approvers, hosts, message, answer, deadline }).await?;
         }
-        self.keep_answer(at, step, &text, value).await?;
+        self.keep_answer(at, step, hosts, &text, value).await?;
         if !itself && !step.done_when.is_empty() {
             self.becomes_done(at, step, hosts).await?;
         }
         self.verify(at, step, hosts).await
+    }
+
+    /// Asks a gate. Later steps and their undo read the first answer for an item and host, so no other is accepted.
+    async fn gate_answer(
+        &self,
+        at: &Place,
+        question: &Question,
+        gate: &Gate,
+        step: &Step,
+        hosts: &[String],
+    ) -> Result<Accepted, Halt> {
+        let ask = self.asked(at, question, Some(gate), step, hosts);
+        let Some(kept) = self.kept_answer(at, question, step, hosts) else { return ask.await };
+        // in a batch, the question also holds the batch back
+        if step.flow.for_each.is_some() && at.batch.is_none() {
+            self.progress().silent.clear();
+            return Ok(kept);
+        }
+        let now = ask.await?;
+        if now.itself || now.value == kept.value || self.redactor().redact(now.text.as_str()).as_str() == kept.text {
+            return Ok(now);
+        }
+        let why = format!("this run already uses the answer `{}`; to give another, start a new run", kept.text);
+        Err(Stop::new(StopKind::Refused, why).into())
+    }
+
+    /// The answer to an `ask` that the journal has for this item and one of these hosts.
+    fn kept_answer(&self, at: &Place, question: &Question, step: &Step, hosts: &[String]) -> Option<Accepted> {
+        let text = self.log.with_state(|state| {
+            let unit = last_units(state, at, step, hosts).into_iter().find(|unit| unit.end.is_some())?;
+            Some(unit.start.summary.as_str().strip_prefix(&summary(""))?.to_owned())
+        })?;
+        Some(Accepted { value: question.expects.accepts(&text).ok()?, text, itself: false })
     }
 
     /// Puts a question of a step to the person, and goes on only with the answer that goes on.
@@ -122,11 +157,21 @@ impl Run {
         Ok(Accepted { text: text.to_owned(), value, itself })
     }
 
-    async fn keep_answer(&self, at: &Place, step: &Step, text: &str, value: Option<Value>) -> Result<(), Halt> {
+    async fn keep_answer(
+        &self,
+        at: &Place,
+        step: &Step,
+        hosts: &[String],
+        text: &str,
+        value: Option<Value>,
+    ) -> Result<(), Halt> {
         let Some(value) = value else { return Ok(()) };
-        let summary = format!("{ANSWER} = {text}");
-        let outputs = [(ANSWER.to_owned(), value)].into_iter().collect();
-        self.set(at, step, &[(None, ControllerOutcome { summary, outputs, ..ControllerOutcome::default() })]).await
+        let outcome = || {
+            let outputs = [(ANSWER.to_owned(), value.clone())].into_iter().collect();
+            ControllerOutcome { summary: summary(text), outputs, ..ControllerOutcome::default() }
+        };
+        let all: Vec<_> = places(step, hosts).into_iter().map(|place| (place, outcome())).collect();
+        self.set(at, step, &all).await
     }
 
     /// Whether there is nothing to do any more, as `done_when` sees it.
@@ -209,6 +254,10 @@ impl Run {
         };
         Ok(Question { step: step.path.clone(), message, expects })
     }
+}
+
+fn summary(answer: &str) -> String {
+    format!("{ANSWER} = {answer}")
 }
 
 fn decide(question: &Question, opened: Opened) -> Decided {

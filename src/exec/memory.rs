@@ -19,7 +19,7 @@ use crate::watch::Match;
 
 use super::halt::{Stop, StopKind};
 use super::outputs::{self, HIDDEN};
-use super::place::{Place, is_within};
+use super::place::{Group, Place, is_within};
 use super::wording::same_question;
 
 /// How the reason begins of a step that a person had left out.
@@ -124,6 +124,12 @@ fn items_of(opening: &Opening) -> Option<(Vec<Items>, bool)> {
     Some((items, whole))
 }
 
+/// Whether a step has one at `path` inside it, with no group between them that counts its own failed hosts.
+fn passes_failure_on(step: &Step, path: &str) -> bool {
+    let mut inside = step.members().iter().chain(&step.flow.always);
+    !Group::is_of_hosts(step) && inside.any(|inner| inner.path == path || passes_failure_on(inner, path))
+}
+
 /// A host that left a step, as if it left it now.
 pub(super) fn again(left: &Left) -> Stop {
     Stop::new(StopKind::Failed, left.reason.as_str()).on([&left.host])
@@ -154,7 +160,17 @@ impl Memory {
     /// Whether it ended well, and that is to stand.
     pub(super) fn stands(&self, at: &Place, step: &Step, hosts: &[String]) -> bool {
         let anew = self.again.skip.contains(&step.path) || at.redo.steps.contains(&step.path);
-        !anew && self.ended_well(&step.path, &at.pass, hosts)
+        !anew && !self.retries_inside(at, step) && self.ended_well(&step.path, &at.pass, hosts)
+    }
+
+    /// Whether a host is retried that failed inside a step, and so left a group around it.
+    fn retries_inside(&self, at: &Place, step: &Step) -> bool {
+        let retried = |left: &Left| {
+            left.pass.starts_with(&at.pass)
+                && at.may_tolerate(std::slice::from_ref(&left.host))
+                && passes_failure_on(step, &left.step)
+        };
+        self.again.retry_failed && self.state.left().iter().any(retried)
     }
 
     /// Its items, as they were fixed when it was opened.

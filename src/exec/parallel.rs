@@ -65,6 +65,10 @@ impl Run {
 
     /// Whether a step goes on with a further item, batch or wave: that of this place, on these hosts.
     pub(super) async fn may_continue(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Stop> {
+        // a group stops before its next step
+        if step.members().is_empty() && self.cancel.ends().await {
+            return Err(Stop::new(StopKind::Cancelled, "cancelled before its remaining items or hosts"));
+        }
         let begun = |memory: &Memory| {
             !last_units(&memory.state, at, step, hosts).is_empty()
                 || step.members().iter().any(|member| memory.taken_up(at, member).is_some())

@@ -84,6 +84,7 @@ fn resumed() -> Resumed {
         controller: "lap".into(),
         version: "0.1.0".into(),
         verb: "resume".into(),
+        retry_failed: false,
         reason: None,
     }
 }

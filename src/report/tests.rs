@@ -337,6 +337,7 @@ fn the_sections_of_a_run_that_was_cut_off_are_exact() {
             controller: "lap".into(),
             version: "0.1.0".into(),
             verb: "resume".into(),
+            retry_failed: false,
             reason: None,
         }),
         step("recover/stop", "Stop the survivors", None, &["c-2"], Phase::Apply),

@@ -235,6 +235,35 @@ fn each_pass_of_a_loop_is_approved_by_itself() {
 }
 
 #[test]
+fn each_batch_is_approved_by_itself_and_a_refusal_is_not_tolerated() {
+    let desk = super::parallel::desk(
+        "
+  - id: roll
+    hosts: a:b
+    rolling: 1
+    tolerate: 1
+    steps:
+      - { id: gate, confirm: { message: Next?, approvers: 1 } }
+      - { id: both, parallel_steps: true, steps: [{ id: one, run: 'LOG {{host.name}}' }, { id: two, run: 'LOG {{host.name}}' }] }
+",
+    );
+    let Some(machine) = Machine::of(&desk) else { return };
+    std::os::unix::fs::chown(desk.path("home-b"), Some(ADA), None).expect("ours");
+    let run = machine.start(ADA, &format!("{RUN} --yes"));
+    let first = machine.approval();
+    machine.by(BOB, &first).is(0, "batch      a");
+    until("the second batch", || run.text("out").matches("waiting for 1 approval").count() == 2);
+    machine.by(BOB, &first).is(4, "another question");
+    machine.by(BOB, &format!("approve {} --refuse --reason no", machine.waiting("run"))).is(0, "Refused");
+    run.end().is(1, "refused by bob");
+    assert_eq!(super::parallel::log(&desk), "a a");
+    let run = machine.start(ADA, "resume @1 --yes");
+    machine.by(BOB, &machine.approval()).is(0, "batch      b");
+    run.end().is(0, "");
+    assert_eq!(super::parallel::log(&desk), "a a b b");
+}
+
+#[test]
 fn approvers_see_what_was_skipped() {
     let desk = Desk::with(
         " [{ id: safe, hosts: a, require: { path: OUT/backup } }, { id: gate, confirm: { message: Go?, approvers: 1 } }]",

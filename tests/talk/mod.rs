@@ -11,6 +11,7 @@ mod disk;
 mod duties;
 mod heeded;
 mod lock;
+mod loops;
 mod memory;
 mod no_return;
 mod parallel;

@@ -8,10 +8,10 @@ use rustix::process::Signal;
 use super::{Desk, Going, events, until};
 use crate::support::terminal::Terminal;
 
-const RUN: [&str; 4] = ["run", "book.yaml", "-i", "inventory.yaml"];
+pub(super) const RUN: [&str; 4] = ["run", "book.yaml", "-i", "inventory.yaml"];
 
 /// `AWAIT name` waits for a file, and `LOG word` adds a line to the log. The host `b` is there unless `away` is.
-fn desk(steps: &str) -> Desk {
+pub(super) fn desk(steps: &str) -> Desk {
     let waits = "until [ ! -d OUT ] || [ -e OUT/$1 ]; do sleep 0.05; done";
     let steps = Regex::new(r"AWAIT ([\w{}.-]+)").expect("a pattern").replace_all(steps, waits);
     let desk = Desk::with(&Regex::new(r"LOG ([\w{}.-]+)").expect("a pattern").replace_all(&steps, "echo $1 >>OUT/log"));
@@ -24,7 +24,7 @@ fn desk(steps: &str) -> Desk {
     desk
 }
 
-fn log(desk: &Desk) -> String {
+pub(super) fn log(desk: &Desk) -> String {
     fs::read_to_string(desk.path("out/log")).unwrap_or_default().trim().replace('\n', " ")
 }
 

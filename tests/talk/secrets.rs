@@ -76,3 +76,19 @@ fn no_part_and_no_spelling_of_a_secret_is_written_or_shown() {
     }
     assert!(shown.contains("no login with [secret]") && shown.contains("pin [secret], port 5432 of db is open: true"));
 }
+
+#[test]
+fn a_sensitive_answer_is_a_secret_in_later_steps() {
+    let desk = Desk::with(
+        "
+  - { id: token, sensitive: true, ask: { message: Token? } }
+  - { id: uses, hosts: a, run: 'echo {{outputs.token.answer}} | tee OUT/got' }
+",
+    );
+    let said = super::loops::answering(&desk, &super::parallel::RUN, &["hunter22"]);
+    said.is(0, "");
+    assert_eq!(fs::read_to_string(desk.path("out/got")).expect("a file"), "hunter22\n");
+    assert!(!format!("{said:?}").contains("hunter22"), "{said:?}");
+    let found = desk.program("grep", &["-rl", "hunter22", "state"]).output().expect("grep");
+    assert_eq!(found.status.code(), Some(1), "{found:?}");
+}

@@ -1,0 +1,110 @@
+//! Items and batches, when a run is cancelled, retried or asks a question.
+
+use serde_json::Value;
+
+use super::parallel::{RUN, desk, log};
+use super::{Desk, Said};
+
+const RESUME: [&str; 2] = ["resume", "@1"];
+const ITEMS: &str = r#"for_each: 'split "x y" " "'"#;
+
+pub(super) fn answering(desk: &Desk, verb: &[&str], answers: &[&str]) -> Said {
+    let plan = desk.refloat(&["plan", "book.yaml", "-i", "inventory.yaml", "--output", "json"]);
+    let plan: Value = serde_json::from_str(&plan.out).unwrap_or_else(|error| panic!("{error}: {plan:?}"));
+    let digest = plan["plan"].as_str().expect("a digest");
+    let answers = answers.iter().map(|answer| format!("--confirm={answer}@{digest}"));
+    Said::of(&desk.command(verb).args(answers).output().expect("it starts"))
+}
+
+#[test]
+fn a_cancel_starts_no_further_item_or_host() {
+    for keys in [format!("hosts: a, {ITEMS}"), "hosts: 'a:b', parallel: 1".to_owned()] {
+        let desk = desk(&format!(" [{{ id: many, {keys}, run: 'LOG once; touch OUT/started; AWAIT go' }}]"));
+        let run = desk.run();
+        desk.refloat(&["cancel", "@1"]).is(0, "");
+        desk.touch("go");
+        run.end().is(130, "remaining items or hosts");
+        assert_eq!(log(&desk), "once", "{keys}");
+        desk.refloat(&RESUME).is(0, "every step is done");
+        assert_eq!(log(&desk), "once once", "{keys}");
+    }
+}
+
+#[test]
+fn a_retried_host_is_back_for_good_however_deep_it_failed() {
+    let bad = "{ id: bad, run: 'test -e OUT/mended' }";
+    for step in [
+        bad.to_owned(),
+        "{ id: bad, require: { path: OUT/mended } }".to_owned(),
+        format!("{{ id: outer, steps: [{{ id: inner, steps: [{bad}] }}] }}"),
+        format!("{{ id: both, parallel_steps: true, steps: [{bad}, {{ id: other, run: 'true' }}] }}"),
+    ] {
+        let desk = desk(
+            &"
+  - id: roll
+    hosts: a:b
+    rolling: 1
+    steps:
+      - { id: first, run: 'LOG first-{{host.name}}' }
+      - STEP
+      - { id: gate, confirm: { message: Go? } }
+      - { id: last, run: 'LOG last-{{host.name}}' }
+"
+            .replace("STEP", &step),
+        );
+        desk.refloat(&RUN).is(1, "1 host failed");
+        desk.touch("mended");
+        desk.refloat(&["resume", "@1", "--retry-failed"]).is(1, "not confirmed");
+        let end = desk.refloat(&["resume", "@1", "--yes"]);
+        end.is(0, "every step is done");
+        assert!(!end.out.contains("left behind"), "{end:?}");
+        assert_eq!(log(&desk), "first-a last-a first-b last-b", "{step}");
+    }
+}
+
+#[test]
+fn each_batch_reads_its_own_answer() {
+    let desk = desk(
+        "
+  - id: roll
+    hosts: a:b
+    rolling: 1
+    steps:
+      - { id: which, ask: { message: Which? } }
+      - { id: uses, run: 'LOG {{outputs.which.answer}}', undo: [{ run: 'LOG {{host.name}}-{{outputs.which.answer}}' }] }
+",
+    );
+    answering(&desk, &RUN, &["one"]).is(1, "not answered");
+    answering(&desk, &RESUME, &["two"]).is(0, "");
+    assert_eq!(log(&desk), "one two");
+    desk.refloat(&["undo", "@1", "--yes"]).is(0, "");
+    assert!(log(&desk).contains("a-one") && log(&desk).contains("b-two"), "{}", log(&desk));
+}
+
+#[test]
+fn a_resume_asks_only_the_items_without_an_answer() {
+    let steps = " [{ id: which, ITEMS, ask: { message: Which? } }, { id: say, note: '{{json outputs.which.answer}}' }]";
+    let desk = desk(&steps.replace("ITEMS", ITEMS));
+    answering(&desk, &RUN, &["one"]).is(4, "not answered");
+    answering(&desk, &RESUME, &["two"]).is(0, r#"["one","two"]"#);
+}
+
+#[test]
+fn an_answer_that_the_run_would_not_use_is_refused() {
+    let desk = desk(
+        "
+  - id: roll
+    hosts: a:b
+    rolling: 2
+    steps:
+      - { id: bad, run: 'test {{host.name}} = a || test -e OUT/mended' }
+      - { id: which, ask: { message: Which? } }
+      - { id: uses, run: 'LOG {{host.name}}-{{outputs.which.answer}}' }
+",
+    );
+    answering(&desk, &RUN, &["one"]).is(1, "1 host failed");
+    desk.touch("mended");
+    answering(&desk, &["resume", "@1", "--retry-failed"], &["two"]).is(1, "already uses the answer `one`");
+    answering(&desk, &RESUME, &["one"]).is(0, "every step is done");
+    assert_eq!(log(&desk), "a-one b-one");
+}
