@@ -116,7 +116,7 @@ impl Run {
 }
 
 /// For whom the outputs of a step are kept: each of its hosts, or nobody.
-pub(super) fn places<'a>(step: &Step, hosts: &'a [String]) -> Vec<Option<&'a str>> {
+fn places<'a>(step: &Step, hosts: &'a [String]) -> Vec<Option<&'a str>> {
     if step.hosts.is_none() { vec![None] } else { hosts.iter().map(|host| Some(host.as_str())).collect() }
 }
 

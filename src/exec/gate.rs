@@ -11,7 +11,6 @@ use crate::runbook::{ANSWER, Gate, Step, Wants};
 use crate::template::Value;
 
 use super::approval::Request;
-use super::controller::places;
 use super::guards::NOT_SHOWN;
 use super::halt::{Halt, Stop, StopKind};
 use super::memory::last_units;
@@ -103,7 +102,8 @@ impl Run {
     /// The answer to an `ask` that the journal has for this item and one of these hosts.
     fn kept_answer(&self, at: &Place, question: &Question, step: &Step, hosts: &[String]) -> Option<Accepted> {
         let text = self.log.with_state(|state| {
-            let unit = last_units(state, at, step, hosts).into_iter().find(|unit| unit.end.is_some())?;
+            let mut ended = last_units(state, at, step, hosts).into_iter().filter(|unit| unit.end.is_some());
+            let unit = ended.find(|unit| unit.start.unit.about.is_some() == step.hosts.is_some())?;
             Some(unit.start.summary.as_str().strip_prefix(&summary(""))?.to_owned())
         })?;
         Some(Accepted { value: question.expects.accepts(&text).ok()?, text, itself: false })
@@ -170,7 +170,9 @@ impl Run {
             let outputs = [(ANSWER.to_owned(), value.clone())].into_iter().collect();
             ControllerOutcome { summary: summary(text), outputs, ..ControllerOutcome::default() }
         };
-        let all: Vec<_> = places(step, hosts).into_iter().map(|place| (place, outcome())).collect();
+        // steps without hosts read the first answer
+        let places = std::iter::once(None).chain(hosts.iter().map(|host| Some(host.as_str())));
+        let all: Vec<_> = places.map(|place| (place, outcome())).collect();
         self.set(at, step, &all).await
     }
 

@@ -82,6 +82,17 @@ fn each_batch_reads_its_own_answer() {
 }
 
 #[test]
+fn a_step_without_hosts_reads_the_answer_of_a_group() {
+    let desk = desk(
+        "
+  - { id: group, hosts: 'a:b', steps: [{ id: which, ask: { message: Which? } }] }
+  - { id: say, note: 'got {{outputs.which.answer}}' }
+",
+    );
+    answering(&desk, &RUN, &["one"]).is(0, "got one");
+}
+
+#[test]
 fn a_resume_asks_only_the_items_without_an_answer() {
     let steps = " [{ id: which, ITEMS, ask: { message: Which? } }, { id: say, note: '{{json outputs.which.answer}}' }]";
     let desk = desk(&steps.replace("ITEMS", ITEMS));
