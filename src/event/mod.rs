@@ -10,6 +10,7 @@
 mod approval;
 mod blob;
 mod dry_run;
+mod end;
 mod illegal;
 mod kind;
 mod outcome;

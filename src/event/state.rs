@@ -69,6 +69,8 @@ pub struct RunState {
     /// By the step of the watch, the pass and the host.
     pub(super) noted: IndexMap<(String, Vec<u32>, String), RedactedJson>,
     pub(super) closed: Option<(Timestamp, Closed)>,
+    /// When it was last closed, other than after a duty.
+    pub(super) ended: Option<Timestamp>,
     /// Whether a person has had it undone, and nothing of it was begun anew since.
     pub(super) undone: bool,
     /// The runs whose hosts it has taken over.
@@ -103,6 +105,7 @@ impl RunState {
             matched: Vec::new(),
             noted: IndexMap::new(),
             closed: None,
+            ended: None,
             undone: false,
             over: IndexSet::new(),
         })
@@ -297,6 +300,10 @@ impl RunState {
                     return Err(Illegal::RunHasOpenUnits(closed.verdict.words()));
                 }
                 self.closed = Some((at, (**closed).clone()));
+                let verb = self.sessions.last().map(|(_, session)| session.verb.as_str());
+                if matches!(verb, None | Some(Resumed::RESUME | Resumed::UNDO)) {
+                    self.ended = Some(at);
+                }
             }
         }
         Ok(())

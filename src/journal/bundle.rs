@@ -95,7 +95,14 @@ impl Journal {
         blocking(move || unpack(&folder, &files)).await?;
         let (answer, durable) = tokio::sync::oneshot::channel();
         let done = Box::new(move |result| drop(answer.send(result)));
-        self.store.append(Batch { run: run.clone(), rows: new, sync: Some(Box::new(|| Ok(()))), reserve: None, done });
+        self.store.append(Batch {
+            run: run.clone(),
+            rows: new,
+            sync: Some(Box::new(|| Ok(()))),
+            reserve: None,
+            listed: None,
+            done,
+        });
         durable.await.unwrap_or(Err(JournalError::Stopped))?;
         self.take_back(&run)?;
         Ok(run)

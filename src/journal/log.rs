@@ -10,6 +10,7 @@ use super::blobs::{self, BlobFile};
 use super::error::JournalError;
 use super::folder::RunLock;
 use super::follow::Follower;
+use super::listed::Listed;
 use super::requests::Requests;
 use super::reserve::Reserve;
 use super::store::{Batch, Head, Row, Store, Synced};
@@ -264,8 +265,9 @@ impl RunLog {
             }
             let _ = answer.send(result);
         });
+        let listed = front.state.closed().map(|_| Listed::of(&front.state));
         // Under the lock, so that the order in the store is the order of the numbers.
-        self.0.store.append(Batch { run: self.0.run.clone(), rows, sync, reserve, done });
+        self.0.store.append(Batch { run: self.0.run.clone(), rows, sync, reserve, listed, done });
         drop(front);
         Ok((events, durable))
     }

@@ -1,24 +1,29 @@
 //! The store of runs that nobody will go on with: those on simulated hosts. Rows live in memory and are there at once, so
 //! that simulated time does not go on while a disk works.
 
+use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use indexmap::IndexMap;
 use tokio::sync::mpsc;
 
 use super::error::JournalError;
+use super::listed::{Filter, Indexed, Listed};
 use super::requests::{Answer, Request, Want};
 use super::store::{Batch, Row, Store};
 use crate::base::BoxFuture;
 use crate::base::ids::RunId;
 
-/// Rows by run.
+/// Rows by run, and documents by kind and key.
 #[derive(Default)]
-pub(super) struct MemoryStore(Mutex<IndexMap<RunId, Vec<Row>>>);
+pub(super) struct MemoryStore {
+    rows: Mutex<IndexMap<RunId, Vec<Row>>>,
+    documents: Mutex<BTreeMap<(String, String), String>>,
+}
 
 impl MemoryStore {
     fn all(&self) -> MutexGuard<'_, IndexMap<RunId, Vec<Row>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.rows.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -58,6 +63,39 @@ impl Store for MemoryStore {
         let all = self.all();
         let holds = |rows: &[Row]| rows.iter().any(|row| row.json.contains(words));
         ready(Ok(all.iter().rev().filter(|(_, rows)| holds(rows)).map(|(run, _)| run.clone()).collect()))
+    }
+
+    fn indexed(&self, _filter: &Filter) -> BoxFuture<'static, Result<Indexed, JournalError>> {
+        ready(Ok(Indexed { rows: Vec::new(), stale: self.all().keys().rev().cloned().collect() }))
+    }
+
+    fn index(&self, _rows: Vec<Listed>) -> BoxFuture<'static, Result<(), JournalError>> {
+        ready(Ok(()))
+    }
+
+    fn set_document(
+        &self,
+        kind: &str,
+        key: &str,
+        json: Option<String>,
+    ) -> BoxFuture<'static, Result<(), JournalError>> {
+        let mut documents = self.documents.lock().unwrap_or_else(PoisonError::into_inner);
+        let name = (kind.to_owned(), key.to_owned());
+        match json {
+            Some(json) => documents.insert(name, json),
+            None => documents.remove(&name),
+        };
+        ready(Ok(()))
+    }
+
+    fn documents(
+        &self,
+        kind: &str,
+        key: Option<&str>,
+    ) -> BoxFuture<'static, Result<Vec<(String, String)>, JournalError>> {
+        let documents = self.documents.lock().unwrap_or_else(PoisonError::into_inner);
+        let wanted = documents.iter().filter(|((of, name), _)| of == kind && key.is_none_or(|key| key == name));
+        ready(Ok(wanted.map(|((_, key), json)| (key.clone(), json.clone())).collect()))
     }
 
     // no other process knows of such a run

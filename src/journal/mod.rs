@@ -14,15 +14,20 @@
 //! - The newest run is the one that began last, also when the clock was set back in between ([`Journal::new_run`]).
 //!
 //! Limits: one state folder is used by one machine. The chain shows damage, not fraud, unless a head is kept elsewhere.
-//! A run that is listed is folded, about 10 µs an event.
+//! [`Journal::list`] reads an index, and folds only the runs that are not in it yet, about 10 µs an event.
 
 mod blobs;
 mod bundle;
+mod document_table;
+mod documents;
 mod error;
 mod folder;
 mod follow;
 mod history;
+mod index_table;
 mod integrity;
+mod list;
+mod listed;
 mod log;
 mod memory;
 mod queries;
@@ -44,6 +49,7 @@ pub use error::{Damage, JournalError};
 pub use folder::file_system;
 pub use follow::Follower;
 pub use history::{History, RunStatus, RunSummary};
+pub use listed::{CheckResult, Filter, Indexed, Listed, OpenDuty};
 pub use log::RunLog;
 pub use repair::{Repaired, Saved};
 pub use requests::{Answer, Reply, Request, Requests, Want};
@@ -82,7 +88,8 @@ impl Journal {
         Ok(Self { folder: Folder::open(folder)?, store: Arc::new(memory::MemoryStore::default()), clock, redactor })
     }
 
-    /// Opens a journal that is there, to look at it: nothing is written, so the folder may be a read-only one.
+    /// Opens a journal that is there, to look at it: the folder may be a read-only one. Nothing is written, except that
+    /// [`Journal::list`] may bring the index of an intact journal up to date.
     pub fn read(state: &Path) -> Result<Self, JournalError> {
         let folder = Folder::look(state)?;
         let store = Arc::new(sqlite::SqliteStore::read(&folder.database())?);
@@ -123,7 +130,14 @@ impl Journal {
         let head = row.head;
         let (answer, durable) = tokio::sync::oneshot::channel();
         let done = Box::new(move |result| drop(answer.send(result)));
-        self.store.append(Batch { run, rows: vec![row], sync: Some(Box::new(|| Ok(()))), reserve: None, done });
+        self.store.append(Batch {
+            run,
+            rows: vec![row],
+            sync: Some(Box::new(|| Ok(()))),
+            reserve: None,
+            listed: None,
+            done,
+        });
         durable.await.unwrap_or(Err(JournalError::Stopped))?;
         Ok(self.log(state, head, lock, files))
     }

@@ -114,7 +114,12 @@ fn read_row(row: &rusqlite::Row<'_>) -> rusqlite::Result<Row> {
     Ok(Row { head: Head { seq, digest }, json: row.get(1)? })
 }
 
-fn ids(runs: impl Iterator<Item = rusqlite::Result<String>>) -> rusqlite::Result<Vec<RunId>> {
+/// Whether the file has a table.
+pub(super) fn has_table(connection: &Connection, name: &str) -> rusqlite::Result<bool> {
+    connection.prepare("SELECT 1 FROM sqlite_schema WHERE name = ?1")?.exists([name])
+}
+
+pub(super) fn ids(runs: impl Iterator<Item = rusqlite::Result<String>>) -> rusqlite::Result<Vec<RunId>> {
     runs.filter_map(|run| run.map(|run| RunId::parse(&run)).transpose()).collect()
 }
 

@@ -11,7 +11,7 @@ use super::queries::{log_of, read};
 use super::salvage::Salvage;
 use super::sqlite::{self, SqliteStore};
 use super::store::{Batch, Head, Row};
-use super::{Journal, integrity, transcript};
+use super::{Journal, document_table, integrity, transcript};
 use crate::base::digest::Digest;
 use crate::base::ids::RunId;
 
@@ -86,7 +86,12 @@ fn failed<'a>(doing: &'static str, path: &'a Path) -> impl FnOnce(std::io::Error
 fn make(new: &Path, folder: &Folder, salvage: &Salvage) -> Result<Vec<(RunId, Saved)>, JournalError> {
     let _ = std::fs::remove_file(new);
     open_private(new)?;
-    let mut connection = sqlite::connect(new)?;
+    let mut connection = sqlite::connect_checked(new)?;
+    let documents = read(&folder.database(), document_table::readable).unwrap_or_default();
+    let copy = |all: &Connection| {
+        documents.iter().try_for_each(|[kind, key, json]| document_table::set(all, kind, key, Some(json)))
+    };
+    sqlite::change(&mut connection, true, copy).map_err(|error| JournalError::sqlite(new, error))?;
     let mut runs: Vec<RunId> = salvage.runs().cloned().chain(folder.runs()).collect();
     runs.sort_by(|one, other| other.cmp(one));
     runs.dedup();
@@ -122,7 +127,7 @@ fn left(run: &RunId, mut rows: Vec<Row>, folder: &Path) -> (Vec<Row>, Saved) {
 }
 
 fn keep(connection: &mut Connection, new: &Path, run: &RunId, rows: Vec<Row>) -> Result<(), JournalError> {
-    let batch = Batch { run: run.clone(), rows, sync: None, reserve: None, done: Box::new(drop) };
+    let batch = Batch { run: run.clone(), rows, sync: None, reserve: None, listed: None, done: Box::new(drop) };
     sqlite::commit(connection, &[batch], true).map_err(|error| JournalError::sqlite(new, error))
 }
 

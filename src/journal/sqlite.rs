@@ -16,12 +16,13 @@ use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior, ffi, param
 use tokio::sync::mpsc;
 
 use super::error::JournalError;
-use super::integrity;
+use super::listed::{Filter, Indexed, Listed};
 use super::queries::{self, BUSY, number, read};
 use super::request_table::{self, Listener};
 use super::requests::{Answer, Request, Want};
 use super::salvage::Salvage;
 use super::store::{Batch, Row, Store};
+use super::{document_table, index_table, integrity};
 use crate::base::ids::RunId;
 use crate::base::{BoxFuture, crash};
 
@@ -63,8 +64,7 @@ impl SqliteStore {
     /// Opens the file, which must exist (an empty one is a new journal), and brings it to the present format. Refused when a
     /// run that begins now could not rely on it.
     pub fn open(path: &Path) -> Result<Self, JournalError> {
-        let mut connection = connect(path)?;
-        integrity::check(&mut connection, path)?;
+        let connection = connect_checked(path)?;
         let (queue, batches) = channel();
         let file = path.to_owned();
         let writer = std::thread::Builder::new()
@@ -173,6 +173,50 @@ impl Store for SqliteStore {
         )
     }
 
+    fn indexed(&self, filter: &Filter) -> BoxFuture<'static, Result<Indexed, JournalError>> {
+        let filter = filter.clone();
+        self.look(
+            move |connection| index_table::select(connection, &filter),
+            |salvage| Indexed { rows: Vec::new(), stale: salvage.runs().cloned().collect() },
+        )
+    }
+
+    fn index(&self, rows: Vec<Listed>) -> BoxFuture<'static, Result<(), JournalError>> {
+        let path = self.path.clone();
+        blocking(move || {
+            let mut connection = connect_checked(&path)?;
+            // short transactions: a run may be waiting to write
+            let mut parts = rows.chunks(500);
+            let saved = parts.try_for_each(|rows| change(&mut connection, false, |all| index_table::save(all, rows)));
+            saved.map_err(|source| JournalError::sqlite(&path, source))
+        })
+    }
+
+    fn set_document(
+        &self,
+        kind: &str,
+        key: &str,
+        json: Option<String>,
+    ) -> BoxFuture<'static, Result<(), JournalError>> {
+        let (path, kind, key, writable) = (self.path.clone(), kind.to_owned(), key.to_owned(), self.queue.is_some());
+        blocking(move || {
+            if !writable {
+                return Err(JournalError::Stopped);
+            }
+            let set = document_table::set(&connect(&path)?, &kind, &key, json.as_deref());
+            set.map_err(|source| JournalError::sqlite(&path, source))
+        })
+    }
+
+    fn documents(
+        &self,
+        kind: &str,
+        key: Option<&str>,
+    ) -> BoxFuture<'static, Result<Vec<(String, String)>, JournalError>> {
+        let (kind, key) = (kind.to_owned(), key.map(str::to_owned));
+        self.look(move |connection| document_table::select(connection, &kind, key.as_deref()), |_| Vec::new())
+    }
+
     fn ask(&self, run: &RunId, by: &str, want: &Want) -> BoxFuture<'static, Result<i64, JournalError>> {
         let (path, run, by, want) = (self.path.clone(), run.to_string(), by.to_owned(), want.clone());
         blocking(move || request_table::ask(&path, &run, &by, &want))
@@ -222,6 +266,29 @@ pub(super) fn connect(path: &Path) -> Result<Connection, JournalError> {
     Ok(connection)
 }
 
+/// The same for a file that is intact, with the tables for documents and the index. Earlier versions can ignore these, so
+/// they are no new format.
+pub(super) fn connect_checked(path: &Path) -> Result<Connection, JournalError> {
+    let mut connection = connect(path)?;
+    integrity::check(&mut connection, path)?;
+    let created =
+        change(&mut connection, false, |all| document_table::create(all).and_then(|()| index_table::create(all)));
+    created.map_err(|source| JournalError::sqlite(path, source))?;
+    Ok(connection)
+}
+
+/// One transaction. `synced`: with an fsync of the write-ahead log, and so of all that was committed before.
+pub(super) fn change(
+    connection: &mut Connection,
+    synced: bool,
+    work: impl FnOnce(&Connection) -> rusqlite::Result<()>,
+) -> rusqlite::Result<()> {
+    connection.pragma_update(None, "synchronous", if synced { "FULL" } else { "NORMAL" })?;
+    let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
+    work(&transaction)?;
+    transaction.commit()
+}
+
 fn version(connection: &Connection) -> rusqlite::Result<u32> {
     connection.pragma_query_value(None, "user_version", |row| row.get(0))
 }
@@ -244,6 +311,11 @@ fn write_all(mut connection: Connection, path: &Path, batches: &Receiver<Batch>)
             written = durable;
             poison = result.err();
             crash::point("after a journal write");
+        }
+        let ended: Vec<&Listed> = together.iter().filter_map(|batch| batch.listed.as_ref()).collect();
+        if poison.is_none() && !full && !ended.is_empty() {
+            // if this fails, the runs stay stale and lists fold them
+            let _ = change(&mut connection, false, |all| index_table::save(all, ended));
         }
         for (n, batch) in together.into_iter().enumerate() {
             let broken = poison.clone().filter(|_| n >= written);
@@ -302,22 +374,18 @@ fn failure(code: i32) -> rusqlite::Error {
     rusqlite::Error::SqliteFailure(ffi::Error::new(code), None)
 }
 
-/// `synced`: with an fsync of the write-ahead log, and so of all that was committed before.
+/// Adds the rows of batches in one transaction.
 pub(super) fn commit(connection: &mut Connection, batches: &[Batch], synced: bool) -> rusqlite::Result<()> {
-    connection.pragma_update(None, "synchronous", if synced { "FULL" } else { "NORMAL" })?;
-    let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-    {
-        let mut insert =
-            transaction.prepare_cached("INSERT INTO events (run, seq, json, head) VALUES ($1, $2, $3, $4)")?;
+    change(connection, synced, |all| {
+        let mut insert = all.prepare_cached("INSERT INTO events (run, seq, json, head) VALUES ($1, $2, $3, $4)")?;
         for batch in batches {
             for Row { head, json } in &batch.rows {
                 insert.execute(params![batch.run.as_str(), number(head.seq), json, head.digest.to_string()])?;
             }
         }
-    }
-    crash::write().map_err(|error| match error.kind() {
-        ErrorKind::StorageFull => failure(ffi::SQLITE_FULL),
-        _ => failure(ffi::SQLITE_IOERR_FSYNC),
-    })?;
-    transaction.commit()
+        crash::write().map_err(|error| match error.kind() {
+            ErrorKind::StorageFull => failure(ffi::SQLITE_FULL),
+            _ => failure(ffi::SQLITE_IOERR_FSYNC),
+        })
+    })
 }

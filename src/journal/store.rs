@@ -13,6 +13,7 @@ use crate::base::digest::Digest;
 use crate::base::ids::RunId;
 
 use super::error::JournalError;
+use super::listed::{Filter, Indexed, Listed};
 use super::requests::{Answer, Request, Want};
 use super::reserve::Reserve;
 
@@ -66,6 +67,8 @@ pub struct Batch {
     pub sync: Option<Synced>,
     /// The last room on a full disk, if these rows may use it: what became of something, never what begins.
     pub(super) reserve: Option<Arc<Reserve>>,
+    /// The row of the run for the index, if the run has ended. Failing to save it does not fail the batch.
+    pub listed: Option<Listed>,
     /// Who waits for it.
     pub done: Done,
 }
@@ -92,6 +95,23 @@ pub trait Store: Send + Sync {
 
     /// The runs in whose events these words stand, newest first.
     fn holding(&self, words: &'static str) -> BoxFuture<'static, Result<Vec<RunId>, JournalError>>;
+
+    /// What the index has for a filter. Every new event makes the row of its run stale.
+    fn indexed(&self, filter: &Filter) -> BoxFuture<'static, Result<Indexed, JournalError>>;
+
+    /// Adds rows to the index, except those whose runs have later events.
+    fn index(&self, rows: Vec<Listed>) -> BoxFuture<'static, Result<(), JournalError>>;
+
+    /// Replaces a document, or removes it, durably.
+    fn set_document(&self, kind: &str, key: &str, json: Option<String>)
+    -> BoxFuture<'static, Result<(), JournalError>>;
+
+    /// The keys and documents of a kind in the order of the keys, or only that of one key.
+    fn documents(
+        &self,
+        kind: &str,
+        key: Option<&str>,
+    ) -> BoxFuture<'static, Result<Vec<(String, String)>, JournalError>>;
 
     /// Puts a request to whoever executes a run; the number under which it is answered.
     fn ask(&self, run: &RunId, by: &str, want: &Want) -> BoxFuture<'static, Result<i64, JournalError>>;

@@ -5,9 +5,7 @@ use crate::base::clock::Timestamp;
 use crate::base::exit::Exit;
 use crate::base::ids::UnitKey;
 use crate::base::secret::Redacted;
-use crate::event::{
-    Answer, Event, EventKind, Forecast, GuardVerdict, Phase, RunState, Stream, Unit, UnitState, Verdict,
-};
+use crate::event::{Answer, Event, EventKind, Forecast, GuardVerdict, Phase, RunState, Stream, Unit, Verdict};
 use crate::view::{EventView, Mark};
 
 /// What an event says, before its time is known.
@@ -215,17 +213,7 @@ pub(super) fn awaited(missing: usize, from: &str, except: &[String]) -> String {
 /// How a run ended, in words: a good end is a recovery only when there was something to recover from, and it was done.
 #[must_use]
 pub fn end_words(state: &RunState, verdict: Verdict) -> &'static str {
-    let header = state.header();
-    let applied = |unit: &&UnitState| unit.start.unit.phase == Phase::Apply;
-    match verdict {
-        Verdict::Recovered => good_end(
-            header.risk == "destructive" || header.outline.iter().any(|step| step.action == "symptom"),
-            header.risk != "read-only" && state.units().any(|unit| applied(&unit)),
-            state.units().filter(applied).any(UnitState::may_have_had_an_effect),
-        ),
-        Verdict::Cancelled if state.was_undone() => "undone",
-        other => other.words(),
-    }
+    state.end_words(verdict)
 }
 
 /// The exit code of the command that ended a run. One that was undone as a whole is as it should be.
@@ -235,15 +223,6 @@ pub(super) fn end_exit(state: &RunState, verdict: Verdict) -> u8 {
 
 pub(super) fn end_mark(state: &RunState, verdict: Verdict) -> Mark {
     if end_exit(state, verdict) == Exit::Ok.code() { Mark::Good } else { verdict_mark(verdict) }
-}
-
-/// The words for a good end: of a runbook that `recovers`, that `acts`, and of a run that `changed` something.
-fn good_end(recovers: bool, acts: bool, changed: bool) -> &'static str {
-    match (recovers, acts, changed) {
-        (true, _, true) => Verdict::Recovered.words(),
-        (_, true, false) => "nothing to do",
-        (false, _, true) | (_, false, false) => "done",
-    }
 }
 
 fn verdict_mark(verdict: Verdict) -> Mark {
@@ -279,23 +258,4 @@ fn of_unit(mark: Mark, key: &UnitKey, state: &RunState, text: impl Into<String>)
         || Words::new(mark, &key.0.short(), "", ""),
         |unit| Words::new(mark, &unit_step(&unit.start.unit), unit.start.unit.host(), text),
     )
-}
-
-#[cfg(test)]
-mod tests {
-    use super::good_end;
-
-    #[test]
-    fn the_table_of_good_ends() {
-        for (recovers, acts, changed, wanted) in [
-            (true, true, true, "recovered"),
-            (true, true, false, "nothing to do"),
-            (true, false, false, "done"),
-            (false, true, true, "done"),
-            (false, true, false, "nothing to do"),
-            (false, false, false, "done"),
-        ] {
-            assert_eq!(good_end(recovers, acts, changed), wanted, "{recovers} {acts} {changed}");
-        }
-    }
 }

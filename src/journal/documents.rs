@@ -1,0 +1,29 @@
+//! Small JSON documents by kind and key, for what is no event of a run. They are stored as given: keep secrets out.
+
+use serde_json::Value;
+
+use super::Journal;
+use super::error::JournalError;
+
+impl Journal {
+    /// Stores a document, in place of any with the same kind and key. It is durable when this returns.
+    pub async fn put(&self, kind: &str, key: &str, json: &Value) -> Result<(), JournalError> {
+        self.store.set_document(kind, key, Some(json.to_string())).await
+    }
+
+    /// Removes a document, if it exists.
+    pub async fn remove(&self, kind: &str, key: &str) -> Result<(), JournalError> {
+        self.store.set_document(kind, key, None).await
+    }
+
+    /// One document.
+    pub async fn get(&self, kind: &str, key: &str) -> Result<Option<Value>, JournalError> {
+        Ok(self.store.documents(kind, Some(key)).await?.pop().and_then(|(_, json)| serde_json::from_str(&json).ok()))
+    }
+
+    /// All documents of a kind with their keys, in the order of the keys.
+    pub async fn documents(&self, kind: &str) -> Result<Vec<(String, Value)>, JournalError> {
+        let all = self.store.documents(kind, None).await?.into_iter();
+        Ok(all.filter_map(|(key, json)| Some((key, serde_json::from_str(&json).ok()?))).collect())
+    }
+}

@@ -1,0 +1,65 @@
+//! Lists of runs: rows of the index, and folded runs where the index is behind.
+
+use std::time::Duration;
+
+use super::Journal;
+use super::error::JournalError;
+use super::history::History;
+use super::listed::{Filter, Indexed, Listed};
+
+/// A list that had to fold so many runs adds them to the index.
+const WORTH_SAVING: usize = 25;
+
+/// How long after the end of a run its process may still hold it.
+const CLOSING: Duration = Duration::from_mins(1);
+
+impl Journal {
+    /// The runs that pass a filter, newest first. Runs that cannot be read are left out; `verify` names the damage.
+    pub async fn list(&self, filter: &Filter) -> Result<Vec<Listed>, JournalError> {
+        let Indexed { rows, stale } = self.store.indexed(&for_store(filter)).await?;
+        let passing = |row: Listed| Some(self.with_liveness(row)).filter(|row| filter.matches(row));
+        let limit = filter.limit.unwrap_or(usize::MAX);
+        let mut rows = rows.into_iter().filter_map(passing).collect::<Vec<_>>().into_iter().peekable();
+        let (mut found, mut folded) = (Vec::new(), Vec::new());
+        for run in stale {
+            found.extend(std::iter::from_fn(|| rows.next_if(|row| row.run > run)));
+            if found.len() >= limit {
+                break;
+            }
+            let history = History::of(&run, &self.store.rows(&run, 1).await?);
+            let Some(row) = history.state.as_ref().map(Listed::of) else { continue };
+            folded.extend(history.damage.is_none().then(|| row.clone()));
+            found.extend(passing(row));
+        }
+        found.extend(rows);
+        found.truncate(limit);
+        if folded.len() >= WORTH_SAVING
+            && let Err(error) = self.store.index(folded).await
+        {
+            tracing::debug!("the index of runs was not updated: {error}");
+        }
+        Ok(found)
+    }
+
+    fn with_liveness(&self, mut row: Listed) -> Listed {
+        let may_live = row.verdict.is_none() || self.clock.now().since(row.updated) < CLOSING;
+        if may_live && self.is_alive(&row.run) {
+            Listed::RUNNING.clone_into(&mut row.state);
+        }
+        row
+    }
+}
+
+/// A store does not know which runs are alive, so it cannot count the runs in a state.
+fn for_store(filter: &Filter) -> Filter {
+    /// More runs than are ever alive at once.
+    const SPARE: usize = 1_000;
+    let mut filter = filter.clone();
+    if filter.states.iter().any(|state| state == Listed::RUNNING) {
+        filter.states.push(Listed::INTERRUPTED.to_owned());
+        filter.limit = None;
+    } else if !filter.states.is_empty() {
+        filter.limit = filter.limit.map(|limit| limit.saturating_add(SPARE));
+    }
+    filter
+}

@@ -1,0 +1,225 @@
+//! A run as one small row, and the filters on such rows.
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::clock::Timestamp;
+use crate::base::ids::RunId;
+use crate::event::{Mode, RunState, Symptom, Verdict};
+
+/// A run in a list. Everything in it follows from the events of the run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Listed {
+    /// Its ID.
+    pub run: RunId,
+    /// The number of the last event that this row reflects.
+    pub seq: u64,
+    /// The name of its runbook.
+    pub runbook: String,
+    /// Run or check.
+    pub mode: Mode,
+    /// Whether it is the run of a drill.
+    pub drill: bool,
+    /// Whether `--limit` or `--from` left something out.
+    pub partial: bool,
+    /// The sources of its inventory.
+    pub inventory: Vec<String>,
+    /// Who started it.
+    pub operator: String,
+    /// What `--reason` said.
+    pub reason: Option<String>,
+    /// When it began.
+    pub opened: Timestamp,
+    /// The time of its last event.
+    pub updated: Timestamp,
+    /// How long it took, without duties that were finished later; none if it has not ended.
+    pub millis: Option<u64>,
+    /// One of [`Listed::STATES`].
+    pub state: String,
+    /// How it ended.
+    pub verdict: Option<Verdict>,
+    /// The first line of why it ended badly.
+    pub failure: Option<String>,
+    /// Whether a user has had it undone, or begun to.
+    pub undone: bool,
+    /// Its open duties.
+    pub duties: Vec<OpenDuty>,
+    /// The result of a check that has ended and was not cancelled.
+    pub check: Option<CheckResult>,
+}
+
+/// Work that is left for a host.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OpenDuty {
+    /// The step.
+    pub step: String,
+    /// The host.
+    pub host: String,
+    /// Why it is left.
+    pub reason: String,
+}
+
+/// What a check found.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CheckResult {
+    /// The first reason why a run could not start; none if it could.
+    pub blocked: Option<String>,
+    /// How many more reasons there are.
+    pub more: usize,
+    /// Whether the outage is there.
+    pub symptom: Option<Symptom>,
+}
+
+impl CheckResult {
+    fn of(state: &RunState) -> Option<Self> {
+        let (_, closed) = state.closed().filter(|_| state.header().mode == Mode::Check)?;
+        let failed = matches!(closed.verdict, Verdict::Failed | Verdict::Unreachable | Verdict::Bug);
+        if state.ready().is_none() && !failed {
+            return None;
+        }
+        let obstacles = state.obstacles();
+        let blocked = obstacles.first().map(|first| {
+            let (place, reason) = (first.host.unwrap_or(first.step), first_line(first.reason.as_str()));
+            let named = reason.split([' ', ':', ',']).next() == Some(place);
+            if named { reason } else { format!("{place}: {reason}") }
+        });
+        let blocked = blocked.or_else(|| failed.then(|| first_line(closed.reason.as_str())));
+        Some(Self { blocked, more: obstacles.len().saturating_sub(1), symptom: state.symptom() })
+    }
+}
+
+fn first_line(text: &str) -> String {
+    text.lines().next().unwrap_or_default().chars().take(500).collect()
+}
+
+impl Listed {
+    /// The state of a run that a process executes. It is never stored.
+    pub const RUNNING: &str = "running";
+    /// The state of a run that has not ended, and that no process executes.
+    pub const INTERRUPTED: &str = "interrupted";
+    /// All states.
+    pub const STATES: [&str; 15] = [
+        Self::RUNNING,
+        Self::INTERRUPTED,
+        "recovered",
+        "done",
+        "nothing to do",
+        "ready",
+        "not ready",
+        "failed",
+        "refused",
+        "needs attention",
+        "unreachable",
+        "detached",
+        "cancelled",
+        "undone",
+        "a bug in refloat",
+    ];
+
+    /// The row of a run that no process executes.
+    #[must_use]
+    pub fn of(state: &RunState) -> Self {
+        let (header, closed) = (state.header(), state.closed().map(|(_, closed)| closed));
+        let (origin, reason) = (header.origin.as_ref(), header.reason.as_ref().map(ToString::to_string));
+        let duties = state.open_duties().map(|duty| OpenDuty {
+            step: duty.step.clone(),
+            host: duty.host.clone(),
+            reason: duty.reason.to_string(),
+        });
+        Self {
+            run: header.run.clone(),
+            seq: state.last_seq(),
+            runbook: header.runbook.clone(),
+            mode: header.mode,
+            drill: origin.is_none() && reason.as_ref().is_some_and(|reason| reason.starts_with("drill ")),
+            partial: header.from.is_some() || origin.is_some_and(|origin| origin.limit.is_some()),
+            inventory: origin.iter().flat_map(|origin| &origin.inventory).map(ToString::to_string).collect(),
+            operator: header.operator.clone(),
+            reason,
+            opened: state.opened(),
+            updated: state.last_at(),
+            millis: state.duration().and_then(|took| took.as_millis().try_into().ok()),
+            state: closed.map_or(Self::INTERRUPTED, |closed| state.end_words(closed.verdict)).to_owned(),
+            verdict: closed.map(|closed| closed.verdict),
+            failure: closed.filter(|closed| !closed.verdict.is_good()).map(|closed| first_line(closed.reason.as_str())),
+            undone: state.was_undone(),
+            duties: duties.collect(),
+            check: CheckResult::of(state),
+        }
+    }
+
+    /// `run`, `check` or `drill`.
+    #[must_use]
+    pub fn kind(&self) -> &'static str {
+        if self.drill { "drill" } else { self.mode.word() }
+    }
+
+    /// The answer of a complete check of all hosts, to compare it with others: readiness and symptom.
+    #[must_use]
+    pub fn answer(&self) -> Option<String> {
+        let check = self.check.as_ref().filter(|_| !self.partial)?;
+        Some(format!("{} {}", check.blocked.is_none(), check.symptom.map_or("", Symptom::word)))
+    }
+
+    /// What [`Filter::text`] searches, in lower case.
+    #[must_use]
+    pub fn searched(&self) -> String {
+        let blocked = self.check.iter().flat_map(|check| &check.blocked);
+        let texts = [&self.runbook, &self.operator].into_iter().chain(&self.inventory);
+        let texts = texts.chain(&self.reason).chain(&self.failure).chain(blocked).map(String::as_str);
+        texts.chain([self.run.as_str()]).collect::<Vec<_>>().join("\n").replace('\0', " ").to_lowercase()
+    }
+}
+
+/// Which runs to list. The default is all.
+#[derive(Clone, Debug, Default)]
+pub struct Filter {
+    /// The name of the runbook.
+    pub runbook: Option<String>,
+    /// Runs, those of drills included, or checks.
+    pub mode: Option<Mode>,
+    /// Only the runs of drills, or none of them.
+    pub drill: Option<bool>,
+    /// Any of these [`Listed::STATES`].
+    pub states: Vec<String>,
+    /// Who started it.
+    pub who: Option<String>,
+    /// It began at this time or later.
+    pub since: Option<Timestamp>,
+    /// It began before this time.
+    pub until: Option<Timestamp>,
+    /// A part of its ID, runbook, inventory, operator, reason or failure, in any case.
+    pub text: Option<String>,
+    /// It is older than this run: the next page.
+    pub before: Option<RunId>,
+    /// At most so many.
+    pub limit: Option<usize>,
+    /// Only checks with an [answer](Listed::answer). For each runbook and inventory, a store may leave out all but the last
+    /// check with each answer, and the first one since the answer last changed.
+    pub last_answers: bool,
+}
+
+impl Filter {
+    /// Whether a run passes.
+    #[must_use]
+    pub fn matches(&self, run: &Listed) -> bool {
+        self.runbook.as_ref().is_none_or(|name| *name == run.runbook)
+            && self.mode.is_none_or(|mode| mode == run.mode)
+            && self.drill.is_none_or(|drill| drill == run.drill)
+            && (self.states.is_empty() || self.states.contains(&run.state))
+            && self.who.as_ref().is_none_or(|who| *who == run.operator)
+            && self.since.is_none_or(|since| run.opened >= since)
+            && self.until.is_none_or(|until| run.opened < until)
+            && self.text.as_ref().is_none_or(|text| run.searched().contains(&text.to_lowercase()))
+            && self.before.as_ref().is_none_or(|before| run.run < *before)
+            && (!self.last_answers || run.answer().is_some())
+    }
+}
+
+/// What the index of a store has for a filter, at one moment.
+#[derive(Debug, Default)]
+pub struct Indexed {
+    /// The rows that are up to date and pass the filter, newest first.
+    pub rows: Vec<Listed>,
+    /// The runs whose row is missing or outdated, newest first. Those that cannot pass may be left out.
+    pub stale: Vec<RunId>,
+}
