@@ -1,5 +1,7 @@
 //! What a dry run foresees, and the two answers that follow from it.
 
+use std::collections::HashSet;
+
 use serde::{Deserialize, Serialize};
 
 use super::outcome::Forecast;
@@ -139,8 +141,9 @@ impl RunState {
     /// Whether the outage is there; `None`: the runbook has no `symptom`.
     #[must_use]
     pub fn symptom(&self) -> Option<Symptom> {
-        let asks = |step: &str| self.header.outline.iter().any(|known| known.step == step && known.action == "symptom");
-        let asked = self.forecasts.iter().filter(|foreseen| asks(&foreseen.unit.step));
+        let asks: HashSet<&String> =
+            self.header.outline.iter().filter(|known| known.action == "symptom").map(|known| &known.step).collect();
+        let asked = self.forecasts.iter().filter(|foreseen| asks.contains(&foreseen.unit.step));
         let each = asked.map(|foreseen| match foreseen.forecast {
             Forecast::Absent { .. } => Symptom::Absent,
             Forecast::Holds => Symptom::Present,
@@ -156,11 +159,11 @@ impl RunState {
     /// Everything that would stop a run, each host and reason once.
     #[must_use]
     pub fn obstacles(&self) -> Vec<Obstacle<'_>> {
-        let mut all: Vec<Obstacle<'_>> = Vec::new();
+        let (mut all, mut known) = (Vec::new(), HashSet::new());
         for foreseen in &self.forecasts {
             let Forecast::Blocked { reason } = &foreseen.forecast else { continue };
             let host = foreseen.unit.about.as_deref();
-            if !all.iter().any(|known| known.host == host && known.reason == reason) {
+            if known.insert((host, reason)) {
                 all.push(Obstacle { step: &foreseen.unit.step, host, reason });
             }
         }

@@ -67,7 +67,7 @@ impl RunState {
 
     /// The units that were started and have no outcome: they may have run.
     pub fn open_units(&self) -> impl Iterator<Item = &UnitState> {
-        self.open.iter().filter_map(|key| self.units.get(key))
+        self.open.iter().map(|&place| &self.units[place])
     }
 
     /// Which hosts answered.

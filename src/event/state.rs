@@ -24,7 +24,7 @@
 //!
 //! Sequence numbers run from 1 without a gap. A refused event leaves the state as it was.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use indexmap::{IndexMap, IndexSet};
 
@@ -53,7 +53,8 @@ pub struct RunState {
     pub(super) sessions: Vec<(Timestamp, Resumed)>,
     pub(super) steps: IndexMap<(String, Phase), StepState>,
     pub(super) units: IndexMap<UnitKey, UnitState>,
-    pub(super) open: IndexSet<UnitKey>,
+    /// The places of the units without an outcome.
+    pub(super) open: BTreeSet<usize>,
     /// By what was done (the unit in its first attempt): the places of the units that put it back.
     pub(super) undos: HashMap<Unit, Vec<usize>>,
     pub(super) forecasts: Vec<Foreseen>,
@@ -62,6 +63,8 @@ pub struct RunState {
     pub(super) questions: Vec<Question>,
     pub(super) votes: Vec<(Timestamp, Vote)>,
     pub(super) duties: Vec<Duty>,
+    /// The places of the open ones, by step and host.
+    owed: HashMap<(String, String), usize>,
     pub(super) left: Vec<Left>,
     /// By step and host: what its guards found; nothing, where a log said it.
     pub(super) no_return: IndexMap<(String, String), Option<Redacted>>,
@@ -92,7 +95,7 @@ impl RunState {
             sessions: Vec::new(),
             steps: IndexMap::new(),
             units: IndexMap::new(),
-            open: IndexSet::new(),
+            open: BTreeSet::new(),
             undos: HashMap::new(),
             forecasts: Vec::new(),
             hosts: IndexMap::new(),
@@ -100,6 +103,7 @@ impl RunState {
             questions: Vec::new(),
             votes: Vec::new(),
             duties: Vec::new(),
+            owed: HashMap::new(),
             left: Vec::new(),
             no_return: IndexMap::new(),
             matched: Vec::new(),
@@ -158,6 +162,7 @@ impl RunState {
                     why: why.clone(),
                     action: action.clone(),
                     hosts: hosts.clone(),
+                    host_set: hosts.iter().cloned().collect(),
                     items: *items,
                     opened: at,
                     stage: Stage::Open,
@@ -201,7 +206,7 @@ impl RunState {
                     marked_by: None,
                 };
                 self.running(key)?.end = Some(end);
-                self.open.shift_remove(key);
+                self.close_unit(key);
             }
             EventKind::UnitMarked { key, outcome, by } => self.mark(at, key, outcome, by)?,
             EventKind::UnitForeseen { unit, forecast, perhaps, sends } => {
@@ -284,14 +289,15 @@ impl RunState {
             EventKind::StepClosed { step, phase, outcome, reads: _ } => self.close_step(at, step, *phase, outcome)?,
             EventKind::DutyOpened { step, host, reason } => {
                 self.known(step)?;
-                if self.open_duties().any(|duty| duty.step == *step && duty.host == *host) {
+                if self.owed.contains_key(&(step.clone(), host.clone())) {
                     return Err(Illegal::DutyOpen { step: step.clone(), host: host.clone() });
                 }
                 let duty = Duty { step: step.clone(), host: host.clone(), reason: reason.clone(), end: None };
+                self.owed.insert((step.clone(), host.clone()), self.duties.len());
                 self.duties.push(duty);
             }
             EventKind::DutyClosed { step, host, by, reason, done } => {
-                let duty = self.duties.iter_mut().find(|d| d.step == *step && d.host == *host && d.end.is_none());
+                let duty = self.owed.remove(&(step.clone(), host.clone())).map(|place| &mut self.duties[place]);
                 let duty = duty.ok_or_else(|| Illegal::NoDuty { step: step.clone(), host: host.clone() })?;
                 duty.end = Some(DutyEnd { done: *done, by: by.clone(), reason: reason.clone() });
             }
@@ -333,7 +339,7 @@ impl RunState {
             self.left.retain(|left| !(here(left) && opening.hosts.contains(&left.host)));
         }
         for host in opened.hosts {
-            if !known.hosts.contains(&host) {
+            if known.host_set.insert(host.clone()) {
                 known.hosts.push(host);
             }
         }
@@ -345,8 +351,9 @@ impl RunState {
     }
 
     fn close_step(&mut self, at: Timestamp, step: &str, phase: Phase, how: &StepOutcome) -> Result<(), Illegal> {
-        let closing = self.open_step_of(step, phase)?;
-        if closing.units.iter().any(|key| self.open.contains(key)) {
+        self.open_step_of(step, phase)?;
+        let mut open = self.open.iter().map(|&place| &self.units[place].start.unit);
+        if open.any(|unit| unit.step == step && unit.phase == phase) {
             return Err(Illegal::UnitsOpen(step.to_owned()));
         }
         if let Some(state) = self.steps.get_mut(&(step.to_owned(), phase)) {
@@ -384,7 +391,6 @@ impl RunState {
                 step.by_item.entry(start.unit.item).or_default().push(start.key);
                 step.now().into_iter().for_each(|opening| opening.units.push(start.key));
             }
-            self.open.insert(start.key);
             let host = start.unit.on.as_deref().unwrap_or_else(|| start.unit.host());
             let unit = UnitState {
                 start: start.clone(),
@@ -395,6 +401,7 @@ impl RunState {
                 end: None,
             };
             let (place, _) = self.units.insert_full(start.key, unit);
+            self.open.insert(place);
             if start.unit.phase == Phase::Undo {
                 self.undos.entry(start.unit.done()).or_default().push(place);
             }
@@ -414,8 +421,14 @@ impl RunState {
         let untouched = matches!(outcome, Outcome::Failed { .. });
         let (outcome, marked_by) = (outcome.clone(), Some(by.to_owned()));
         unit.end = Some(UnitEnd { outcome, outputs, unknown, whole: false, untouched, millis, at, marked_by });
-        self.open.shift_remove(key);
+        self.close_unit(key);
         Ok(())
+    }
+
+    fn close_unit(&mut self, key: &UnitKey) {
+        if let Some(place) = self.units.get_index_of(key) {
+            self.open.remove(&place);
+        }
     }
 
     fn ask(&mut self, step: &str, message: &Redacted, expects: &Redacted) -> Result<(), Illegal> {

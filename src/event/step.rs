@@ -1,6 +1,6 @@
 //! The parts of the state that stand for one step and one unit.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use crate::base::clock::Timestamp;
 use crate::base::ids::UnitKey;
@@ -26,6 +26,8 @@ pub struct StepState {
     pub action: String,
     /// The hosts it is about, of all times it was opened, in order.
     pub hosts: Vec<String>,
+    /// The same, to look one up.
+    pub(super) host_set: HashSet<String>,
     /// How many items a `for_each` has.
     pub items: Option<u32>,
     /// When it was opened last.
@@ -74,6 +76,12 @@ pub struct Opening {
 }
 
 impl StepState {
+    /// Whether it was opened for this host.
+    #[must_use]
+    pub fn is_about(&self, host: &str) -> bool {
+        self.host_set.contains(host)
+    }
+
     /// The openings in this pass, in order.
     pub fn openings_in(&self, pass: &[u32]) -> impl Iterator<Item = &Opening> {
         self.by_pass.get(pass).into_iter().flatten().filter_map(|&at| self.openings.get(at))

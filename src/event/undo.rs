@@ -16,9 +16,8 @@ impl RunState {
         // an undo can have several entries: it has ended when its step was closed
         let pass: Vec<u32> = unit.item.into_iter().collect();
         let openings = self.step(&unit.step, Phase::Undo).into_iter().flat_map(|step| step.openings_in(&pass));
-        let mut here = openings.filter(|opening| opening.hosts.iter().any(|host| host == unit.host()));
-        let closed = here.all(|opening| opening.outcome.is_some());
-        unit.phase == Phase::Apply && ended && closed
+        let mut open = openings.filter(|opening| opening.outcome.is_none());
+        unit.phase == Phase::Apply && ended && !open.any(|opening| opening.hosts.iter().any(|host| host == unit.host()))
     }
 
     /// Whether its undo has begun and did not come to its end.
@@ -44,9 +43,9 @@ impl RunState {
 
     /// What was done since to put back what a unit did.
     fn undos(&self, unit: &Unit) -> impl Iterator<Item = &UnitState> {
-        let place = self.units.get_index_of(&unit.key());
-        let undos = self.undos.get(&unit.done()).into_iter().flatten().copied();
-        let after = undos.filter(move |&undo| place.is_some_and(|place| undo > place));
+        let undos = self.undos.get(&unit.done());
+        let place = undos.and_then(|_| self.units.get_index_of(&unit.key()));
+        let after = undos.into_iter().flatten().copied().filter(move |&undo| place.is_some_and(|place| undo > place));
         after.filter_map(|undo| Some(self.units.get_index(undo)?.1))
     }
 
