@@ -15,5 +15,6 @@ if [ ! -x target/peers/bin/pyinfra ] || [ ! -x target/peers/bin/ansible-playbook
 fi
 # nothing is built while it measures
 cargo bench --locked --bench side_by_side --no-run
+[ -n "${ONLY-}" ] || python3 benches/report.py "${CARGO_TARGET_DIR:-target}/release/refloat"
 cargo bench --locked --bench side_by_side -- --rounds "${ROUNDS:-5}" ${ONLY:+--only "$ONLY"}
 exec sh benches/instructions.sh "${CARGO_TARGET_DIR:-target}/release/refloat"

@@ -5,6 +5,7 @@ mod addition;
 mod ansible;
 mod architecture;
 mod author;
+mod browser;
 mod check;
 mod conformance;
 mod corpus;

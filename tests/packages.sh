@@ -67,6 +67,9 @@ if [ "$what" = bench ]; then needs valgrind valgrind; fi
 if [ "$what" = picture ]; then needs tmux tmux; fi
 if [ "$what" = test ]; then
     needs busybox-static busybox
+    needs chromium chromium
+    needs nodejs node
+    needs npm npm
     needs mksh mksh
     needs ansible-core /usr/bin/ansible-inventory
     needs zsh zsh

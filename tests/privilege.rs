@@ -78,7 +78,7 @@ fn each_method_takes_a_password_that_is_found_nowhere_afterwards() {
     traced(&format!("undo {run} --yes"));
     traced("bundle bundle.tgz -i hosts.yaml --binary /bin/true");
     assert_eq!(std::fs::read_to_string(fleet.folder().join("asked")).unwrap(), "node-3\n".repeat(3));
-    for format in ["text", "markdown", "json"] {
+    for format in ["text", "markdown", "json", "html", "junit"] {
         fleet.write(format, fleet.refloat(&format!("report {run} --format {format}"), 0));
     }
     fleet.refloat("plan book.yaml -i hosts.yaml --out plan.json", 0);

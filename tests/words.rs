@@ -173,7 +173,7 @@ fn what_a_runbook_does_not_declare_is_kept_nowhere() {
     let desk = Desk::new("runbook: test/other\nrisk: read-only\nsteps: [{ id: say, hosts: a-1, note: hello }]\n");
     assert_eq!(desk.run("run r.yaml -i i.yaml").0, 0);
     assert!(kept(&desk.path().join("state"), &[b"inventory-key"]) >= 2);
-    for form in ["text", "markdown", "json"] {
+    for form in ["text", "markdown", "json", "html", "junit"] {
         assert!(!desk.run(&format!("report --format {form}")).1.contains("inventory-key"), "{form}");
     }
 }

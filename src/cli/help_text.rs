@@ -75,6 +75,7 @@ Exit codes:
 pub const REPORT: &str = "\
 Examples:
   refloat report
+  refloat report --format html > report.html
   refloat report @2 --format markdown > post-mortem.md
   refloat report @2 --as-test > runbooks/web/api-is-down.test.yaml
   refloat report @2 --verify

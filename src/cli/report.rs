@@ -1,13 +1,23 @@
 //! `refloat report`: shows what a run did, verifies its history, or makes a test from it.
 
-use clap::Args;
+use clap::{Args, ValueEnum};
 
-use super::args::{Common, Format, Output};
+use super::args::{Common, Output};
 use super::runtime::{self, OrExit as _, Stop};
 use super::{help_text, print, test_from_run};
 use crate::base::exit::Exit;
 use crate::journal::{Damage, Journal, JournalError};
-use crate::report::Report;
+use crate::report::{Recorded, html, markdown, run_junit};
+
+/// The formats of the report of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Format {
+    Text,
+    Markdown,
+    Json,
+    Html,
+    Junit,
+}
 
 /// `refloat report`
 #[derive(Args, Debug)]
@@ -61,17 +71,16 @@ async fn show_run(args: &ReportArgs, common: &Common, state: &std::path::Path) -
             }
         });
     }
-    let summary = journal.summary(&run).await?;
-    let history = journal.history(&run).await?;
-    let state = history.state.as_ref().unwrap_or(&summary.state);
-    let report = Report { events: &history.events, state, status: summary.status, head: Some(history.head) };
+    let recorded = Recorded::read(&journal, &run).await?;
     let format = if common.output == Output::Json { Format::Json } else { args.format };
     match format {
-        Format::Text => out!("{}", report.text()),
-        Format::Markdown => out!("{}", report.markdown()),
-        Format::Json => print::json(&report.json()),
+        Format::Text => out!("{}", recorded.report().text()),
+        Format::Json => print::json(&recorded.report().json()),
+        Format::Markdown => out!("{}", markdown(&recorded.view(&journal).await?)),
+        Format::Html => out!("{}", html::document(&recorded.view(&journal).await?).into_string()),
+        Format::Junit => out!("{}", run_junit(&recorded.view(&journal).await?)),
     }
-    let Some(damage) = history.damage else { return Ok(Exit::Ok) };
+    let Some(damage) = recorded.damage else { return Ok(Exit::Ok) };
     print::error(format!("the history of run {run} is damaged; the report covers only the part before that: {damage}"));
     Ok(Exit::Failed)
 }

@@ -6,7 +6,7 @@ use indexmap::IndexSet;
 
 use crate::base::clock::Timestamp;
 use crate::base::unmet::lasting;
-use crate::event::{Forecast, RunState, Symptom};
+use crate::event::{RunState, Symptom};
 
 use super::inert;
 
@@ -28,7 +28,7 @@ pub enum Unchecked {
 }
 
 impl Unchecked {
-    fn words(self) -> &'static str {
+    pub(super) fn words(self) -> &'static str {
         match self {
             Self::NotBegun => "invalid runbook, or the journal is unavailable",
             Self::Ended => "not checked: the check was cancelled",
@@ -51,63 +51,6 @@ impl CheckedBook<'_> {
     fn is_ready(&self) -> bool {
         self.state.is_ok_and(|state| state.ready() == Some(true))
     }
-}
-
-/// One suite a runbook, one case a step and host.
-#[must_use]
-pub fn junit(books: &[CheckedBook<'_>]) -> String {
-    let mut out = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"refloat check\">\n".to_owned();
-    for book in books {
-        let mut cases = String::new();
-        let (mut tests, mut failures, mut skipped) = (0, 0, 0);
-        let mut case = |step: &str, host: Option<&str>, inside: &str| {
-            let on = host.map(|host| format!(" on {host}")).unwrap_or_default();
-            let (class, name) = (xml(book.name), xml(&format!("{step}{on}")));
-            let _ = writeln!(cases, "    <testcase classname=\"{class}\" name=\"{name}\">{inside}</testcase>");
-            tests += 1;
-            failures += usize::from(inside.starts_with("<failure") || inside.starts_with("<error"));
-            skipped += usize::from(inside == "<skipped/>");
-        };
-        for foreseen in book.state.iter().flat_map(|state| state.forecasts()) {
-            let inside = match &foreseen.forecast {
-                Forecast::Blocked { reason } => {
-                    let first = reason.as_str().lines().next().unwrap_or_default();
-                    format!("<failure message=\"{}\">{}</failure>", xml(first), xml(reason.as_str()))
-                }
-                Forecast::Skipped { .. } => "<skipped/>".to_owned(),
-                _ => String::new(),
-            };
-            case(&foreseen.unit.step, foreseen.unit.about.as_deref(), &inside);
-        }
-        match book.state {
-            Err(why) => case("text", None, &format!("<error message=\"{}\"/>", why.words())),
-            Ok(_) if book.ended().is_none() => case("end", None, "<error message=\"the check did not finish\"/>"),
-            Ok(_) => {}
-        }
-        let head =
-            format!("name=\"{}\" tests=\"{tests}\" failures=\"{failures}\" skipped=\"{skipped}\"", xml(book.name));
-        let _ = writeln!(out, "  <testsuite {head} time=\"{:.3}\">\n{cases}  </testsuite>", book.seconds());
-    }
-    out.push_str("</testsuites>\n");
-    out
-}
-
-/// Text that can stand in XML 1.0, between quotes too.
-fn xml(text: &str) -> String {
-    let mut out = String::new();
-    for c in inert(text).chars() {
-        match c {
-            '&' => out.push_str("&amp;"),
-            '<' => out.push_str("&lt;"),
-            '>' => out.push_str("&gt;"),
-            '"' => out.push_str("&quot;"),
-            '\n' => out.push_str("&#10;"),
-            '\t' => out.push(' '),
-            c if c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}') => out.push('\u{fffd}'),
-            c => out.push(c),
-        }
-    }
-    out
 }
 
 /// The exposition format of Prometheus.

@@ -40,7 +40,7 @@ pub(super) fn unit_step(unit: &Unit) -> String {
     format!("{}{item}{}{entry}", unit.step, phase_words(unit.phase))
 }
 
-fn phase_words(phase: Phase) -> &'static str {
+pub(super) fn phase_words(phase: Phase) -> &'static str {
     match phase {
         Phase::Apply => "",
         Phase::Undo => " (undo)",

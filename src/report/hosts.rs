@@ -14,7 +14,7 @@ use crate::event::{Duty, Left, Outcome, Phase, RunState, Stage, StepOutcome, Ste
 use crate::view::{HostState, HostView};
 
 /// The place of what has no host.
-const CONTROLLER: &str = "controller";
+pub(super) const CONTROLLER: &str = "controller";
 
 /// Where a unit belongs, whatever the attempt.
 type Place<'a> = (&'a str, Phase, Option<u32>, Option<u32>, Option<&'a str>, Option<&'a str>);
@@ -22,7 +22,6 @@ type Place<'a> = (&'a str, Phase, Option<u32>, Option<u32>, Option<&'a str>, Opt
 /// The steps of a run on their hosts, by what became of them: in the order in which the steps began; what never began, in
 /// the order of the plan.
 pub(super) fn hosts(state: &RunState) -> Vec<HostView> {
-    let groups = groups(state);
     let mut last: IndexMap<Place, &UnitState> = IndexMap::new();
     for unit in state.units() {
         let of = &unit.start.unit;
@@ -33,9 +32,31 @@ pub(super) fn hosts(state: &RunState) -> Vec<HostView> {
         |unit: &UnitState| unit.end.as_ref().is_some_and(|end| !end.outcome.is_good()) && !unit.is_unresolved();
     let counts = |unit: &&UnitState| failed(unit) || !state.is_undone(&unit.start.unit);
     let mut rows: Vec<HostView> = last.into_values().filter(counts).map(of_unit).collect();
-    rows.extend(state.duties().iter().map(of_duty));
+    rows.extend(without_units(state));
+    let planned = order(state.header().outline.iter().map(|planned| planned.step.as_str()));
+    let began = order(state.steps().map(|step| step.step.as_str()));
+    rows.sort_by_cached_key(|row| {
+        let order = match row.state {
+            HostState::Undone | HostState::Duty => return (row.state, 0),
+            HostState::NotStarted => &planned,
+            _ => &began,
+        };
+        (row.state, order.get(path(row)).copied().unwrap_or(usize::MAX))
+    });
+    rows
+}
+
+/// The step of a row, without item and phase.
+pub(super) fn path(row: &HostView) -> &str {
+    row.step.split(['[', ' ']).next().unwrap_or_default()
+}
+
+/// The rows that have neither a unit nor a forecast: duties, guards, gates, and what never started.
+pub(super) fn without_units(state: &RunState) -> Vec<HostView> {
+    let (groups, index) = (groups(state), Index::of(state));
+    let mut rows: Vec<HostView> = state.duties().iter().map(of_duty).collect();
     for step in state.steps().filter(|step| !groups.contains(step.step.as_str())) {
-        of_step(step, state, &mut rows);
+        of_step(step, state, &index, &mut rows);
     }
     for planned in state.header().outline.iter().filter(|planned| !groups.contains(planned.step.as_str())) {
         let opened = state.step(&planned.step, Phase::Apply);
@@ -44,23 +65,41 @@ pub(super) fn hosts(state: &RunState) -> Vec<HostView> {
             rows.push(never(CONTROLLER));
         }
         let known = |host: &String| {
-            state.duties().iter().any(|duty| duty.covers(&planned.step, host))
-                || opened.is_some_and(|step| step.hosts.is_empty() || step.hosts.contains(host))
+            index.is_owed(&planned.step, host)
+                || opened.is_some_and(|step| step.hosts.is_empty() || step.is_about(host))
         };
         rows.extend(planned.hosts.iter().filter(|host| !known(host)).map(|host| never(host)));
     }
-    let planned = order(state.header().outline.iter().map(|planned| planned.step.as_str()));
-    let began = order(state.steps().map(|step| step.step.as_str()));
-    rows.sort_by_key(|row| {
-        let order = match row.state {
-            HostState::Undone | HostState::Duty => return (row.state, 0),
-            HostState::NotStarted => &planned,
-            _ => &began,
-        };
-        let step = row.step.split(['[', ' ']).next().unwrap_or_default();
-        (row.state, order.get(step).copied().unwrap_or(usize::MAX))
-    });
     rows
+}
+
+/// What is looked up for each step on each host.
+struct Index<'a> {
+    foreseen: HashSet<(&'a str, Phase, &'a str)>,
+    duties: HashSet<(&'a str, &'a str)>,
+    left: HashMap<(&'a str, &'a str), &'a Left>,
+}
+
+impl<'a> Index<'a> {
+    fn of(state: &'a RunState) -> Self {
+        let foreseen = state.forecasts().iter().map(|foreseen| &foreseen.unit);
+        Self {
+            foreseen: foreseen.map(|unit| (&*unit.step, unit.phase, unit.host())).collect(),
+            duties: state.duties().iter().map(|duty| (&*duty.step, &*duty.host)).collect(),
+            // reversed, so that the first time counts
+            left: state.left().iter().rev().map(|left| ((&*left.step, &*left.host), left)).collect(),
+        }
+    }
+
+    /// Whether the step, or a group around it, is a duty on this host.
+    fn is_owed(&self, step: &str, host: &str) -> bool {
+        around(step).chain([step]).any(|step| self.duties.contains(&(step, host)))
+    }
+}
+
+/// The groups around a step.
+fn around(step: &str) -> impl Iterator<Item = &str> {
+    step.match_indices('/').map(|(at, _)| &step[..at])
 }
 
 /// The first place of each step.
@@ -77,7 +116,7 @@ fn row(step: &str, host: &str, state: HostState, what: &str) -> HostView {
     HostView { step, host, state, mark: state.mark(), what, ..HostView::default() }
 }
 
-fn of_unit(unit: &UnitState) -> HostView {
+pub(super) fn of_unit(unit: &UnitState) -> HostView {
     let of = &unit.start.unit;
     let mut what = unit.start.summary.to_string();
     if let Some(on) = of.on.as_ref().filter(|on| *on != of.host()) {
@@ -119,21 +158,16 @@ fn of_duty(duty: &Duty) -> HostView {
 }
 
 /// The hosts of a step on which no unit was started.
-fn of_step(step: &StepState, state: &RunState, rows: &mut Vec<HostView>) {
+fn of_step(step: &StepState, state: &RunState, index: &Index<'_>, rows: &mut Vec<HostView>) {
     let units = step.units.iter().filter_map(|key| state.unit(key)).map(|unit| &unit.start.unit);
     let seen: HashSet<(&str, Option<u32>)> = units.map(|unit| (unit.host(), unit.item)).collect();
     let undo = if step.phase == Phase::Undo { " (undo)" } else { "" };
     let controller = [CONTROLLER.to_owned()];
     let hosts = if step.hosts.is_empty() && seen.is_empty() { &controller[..] } else { &step.hosts[..] };
     let items: Vec<Option<u32>> = step.items.map_or_else(|| vec![None], |items| (0..items).map(Some).collect());
-    let foreseen = |host: &str| {
-        let mut units = state.forecasts().iter().map(|foreseen| &foreseen.unit);
-        units.any(|unit| unit.step == step.step && unit.phase == step.phase && unit.host() == host)
-    };
-    let owed = |host: &str| state.duties().iter().any(|duty| duty.covers(&step.step, host));
-    for host in hosts.iter().filter(|host| !foreseen(host) && !owed(host)) {
-        let is_left = |left: &&Left| step.phase == Phase::Apply && left.step == step.step && left.host == *host;
-        let left = state.left().iter().find(is_left);
+    let foreseen = |host: &str| index.foreseen.contains(&(&*step.step, step.phase, host));
+    for host in hosts.iter().filter(|host| !foreseen(host) && !index.is_owed(&step.step, host)) {
+        let left = index.left.get(&(&*step.step, host.as_str())).filter(|_| step.phase == Phase::Apply);
         let (became, outcome, reason) = match (left, &step.stage) {
             (Some(left), _) => (HostState::Failed, "failed", Some(&left.reason)),
             (None, Stage::Open | Stage::Interrupted) => (HostState::NotStarted, "", None),
@@ -164,5 +198,5 @@ fn of_step(step: &StepState, state: &RunState, rows: &mut Vec<HostView>) {
 fn groups(state: &RunState) -> HashSet<&str> {
     let outline = state.header().outline.iter().map(|planned| planned.step.as_str());
     let steps = outline.chain(state.steps().map(|step| step.step.as_str()));
-    steps.flat_map(|step| step.match_indices('/').map(|(at, _)| &step[..at])).collect()
+    steps.flat_map(around).collect()
 }

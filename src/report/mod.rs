@@ -3,7 +3,8 @@
 //!
 //! - [`Live`]: a terminal, with a line for each unit that runs. [`Plain`]: one line an event, for pipes and logs.
 //!   [`JsonLines`]: one event a line, for programs. [`for_stdout`] chooses.
-//! - [`Report`]: a run afterwards, as text, markdown or one JSON document.
+//! - [`Report`]: a run afterwards, as text or one JSON document. [`load_view`]: all of it, for [`html`], [`markdown()`]
+//!   and [`run_junit`].
 //!
 //! Invariant: text from outside (hosts, runbooks, people) reaches a terminal or a document only through [`escape`] or
 //! the escapes of the document's own language.
@@ -17,12 +18,18 @@ mod escape;
 mod events;
 mod evidence;
 mod hosts;
+pub mod html;
+mod junit;
 mod lines;
 mod live;
+mod load;
+mod markdown;
+mod milestones;
 mod reporter;
 mod run;
 mod run_view;
 mod runbook;
+mod steps;
 mod style;
 mod summary;
 mod why;
@@ -30,13 +37,16 @@ mod why;
 use std::io::IsTerminal as _;
 
 pub use check::{Checks, Detail, Silent, check_json};
-pub use check_files::{CheckedBook, Unchecked, junit, prometheus};
+pub use check_files::{CheckedBook, Unchecked, prometheus};
 pub use escape::{escape, escape_lines, in_markdown, inert};
 pub use events::end_words;
+pub use junit::{junit, run_junit};
 pub use lines::{JsonLines, Plain};
 pub use live::Live;
+pub use load::{Recorded, load_view};
+pub use markdown::markdown;
 pub use reporter::Reporter;
-pub use run::{Report, timeline};
+pub use run::{DRILL, Report, timeline};
 pub use runbook::{runbook_json, runbook_markdown, runbook_text};
 pub use style::Look;
 pub use why::{NoUnit, why, why_json, why_text};

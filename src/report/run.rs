@@ -1,18 +1,21 @@
-//! A run, from its events: what people see of it, and that as text, as markdown and as one JSON document.
+//! A run, from its events: what people see of it, and that as text and as one JSON document.
 
 use std::fmt::Write as _;
 
 use serde_json::{Value, json};
 
-use super::escape::{escape, escape_lines, in_markdown};
-use super::events::{end_exit, event_views};
+use super::escape::{escape, escape_lines};
+use super::events::{end_exit, end_words, event_views};
 use super::evidence::Evidence;
-use super::hosts::hosts;
-use super::run_view::{kept, run_view, status};
-use super::style::{pad, time_of_day, took};
-use crate::event::{Event, Mode, RunState};
+use super::hosts::{CONTROLLER, hosts};
+use super::milestones::{milestones, people};
+use super::run_view::{kept, kept_on_at_most, kind, run_view, status};
+use super::steps::{Printed, matrix, steps};
+use super::style::{between, pad, time_of_day, took};
+use crate::base::clock::Timestamp;
+use crate::event::{Event, EventKind, HostStatus, Mode, Resumed, RunState, Verdict};
 use crate::journal::{Head, RunStatus};
-use crate::view::{EventView, HostState, HostView, Named, RunView, only};
+use crate::view::{EventView, HostState, HostView, Named, RunKind, RunView, only};
 
 /// A run, read back.
 #[derive(Clone, Copy, Debug)]
@@ -33,14 +36,88 @@ pub fn timeline(events: &[Event], state: &RunState) -> String {
     Report { events, state, status: status(state), head: None }.text()
 }
 
-impl Report<'_> {
-    /// What people see of it.
+/// The author of the note that says why a drill was not as expected.
+pub const DRILL: &str = "the drill";
+
+impl<'a> Report<'a> {
+    /// What people see of it, as far as its events say. [`super::load_view`] adds output, params and inventory.
     #[must_use]
     pub fn view(&self) -> RunView {
+        self.view_and_outputs().0
+    }
+
+    /// The view, and the output that belongs to its results.
+    pub(super) fn view_and_outputs(&self) -> (RunView, Vec<Printed<'a>>) {
+        let (mut view, evidence) = self.flat_view();
+        let (steps, printed) = steps(self.state, self.events, &evidence, self.status == RunStatus::Alive);
+        view.matrix = matrix(&steps, self.state);
+        view.steps = steps;
+        view.step_evidence = evidence.by_step();
+        if !view.kept.is_empty() {
+            view.kept = kept_on_at_most(self.state, 6);
+        }
+        view.timeline = milestones(self.events, self.state);
+        view.people = people(self.events, self.state);
+        view.figures = self.figures(&view);
+        (view, printed)
+    }
+
+    /// The part of the view in which no hosts are grouped.
+    fn flat_view(&self) -> (RunView, Evidence) {
         let mut evidence = Evidence::default();
         self.events.iter().for_each(|event| evidence.event(event));
-        let events = self.events.iter().flat_map(|event| event_views(event, self.state)).collect();
-        RunView { events, ..run_view(self.state, self.status, &evidence) }
+        let mut view = run_view(self.state, self.status, &evidence);
+        view.events = self.events.iter().flat_map(|event| event_views(event, self.state)).collect();
+        view.recovery_millis = self.recovery_millis();
+        view.facts.extend(view.recovery_millis.map(|millis| Named::new("recovery", took(millis))));
+        view.journal = self.head.map(|head| format!("{} after {} events", head.digest, head.seq));
+        for event in self.events {
+            if let EventKind::Noted { by: Some(by), text, .. } = &event.kind
+                && by == DRILL
+            {
+                view.warnings.push(text.to_string());
+            }
+        }
+        (view, evidence)
+    }
+
+    /// When it ended itself. Duties and undos close it again, perhaps days later.
+    fn own_end(&self) -> Option<Timestamp> {
+        let (mut own, mut end) = (true, None);
+        for event in self.events {
+            if let EventKind::RunResumed(resumed) = &event.kind {
+                own = resumed.verb == Resumed::RESUME;
+                end = end.filter(|_| !own);
+            } else if own && matches!(event.kind, EventKind::RunClosed(_)) {
+                end = Some(event.at);
+            }
+        }
+        end
+    }
+
+    fn recovery_millis(&self) -> Option<u64> {
+        let (_, closed) = self.state.closed().filter(|(_, closed)| closed.verdict == Verdict::Recovered)?;
+        let recovered = kind(self.state.header()) == RunKind::Drill
+            || end_words(self.state, closed.verdict) == Verdict::Recovered.words();
+        self.own_end().filter(|_| recovered)?.since(self.state.opened()).as_millis().try_into().ok()
+    }
+
+    fn figures(&self, view: &RunView) -> Vec<Named> {
+        let time = match (view.recovery_millis, self.own_end()) {
+            (Some(millis), _) => Named::new("Recovery time", took(millis)),
+            (None, Some(end)) => Named::new("Duration", between(view.started, end)),
+            (None, None) => Named::new("Until the last event", between(view.started, self.state.last_at())),
+        };
+        let started = view.steps.iter().filter(|step| !step.periods.is_empty()).count();
+        let hosts: Vec<_> = self.state.hosts().iter().filter(|(name, _)| name.as_str() != CONTROLLER).collect();
+        let reached = hosts.iter().filter(|(_, host)| matches!(host, HostStatus::Reached(_))).count();
+        let steps = if view.kind == RunKind::Check { "Steps checked" } else { "Steps reached" };
+        vec![
+            time,
+            Named::new(steps, format!("{started} of {}", view.steps.len())),
+            Named::new("Hosts reached", format!("{reached} of {}", hosts.len())),
+            Named::new("Started by", &self.state.header().operator),
+        ]
     }
 
     fn is_good(&self) -> bool {
@@ -72,7 +149,7 @@ impl Report<'_> {
     /// As text.
     #[must_use]
     pub fn text(&self) -> String {
-        let view = self.view();
+        let (view, _) = self.flat_view();
         let mut out = String::new();
         let mut line = |text: &str| {
             let _ = writeln!(out, "{}", text.trim_end());
@@ -100,50 +177,8 @@ impl Report<'_> {
         }
         line("\ntimeline");
         view.events.iter().for_each(|event| line(&format!("  {} {}", when(event), event_words(event))));
-        if let Some(head) = self.head {
-            line(&format!("\njournal {} after {} events", head.digest, head.seq));
-        }
-        out
-    }
-
-    /// As markdown, the draft of a post-mortem. Text from outside can neither become markup nor leave its cell.
-    #[must_use]
-    pub fn markdown(&self) -> String {
-        let view = self.view();
-        let mut out = String::new();
-        let mut line = |text: &str| {
-            let _ = writeln!(out, "{text}");
-        };
-        line(&format!("# {}\n", in_markdown(&view.title)));
-        line(&format!("Run `{}` of {}\n", view.run, in_markdown(&view.runbook)));
-        for Named { name, words } in &view.facts {
-            line(&format!("- {name}: {}", in_markdown(words)));
-        }
-        for (n, text) in ended(&view).iter().enumerate() {
-            let text = in_markdown(text.trim());
-            line(&if n == 0 { format!("\n**{text}**\n") } else { format!("- {text}") });
-        }
-        for (title, rows) in self.sections(&view) {
-            line(&format!("\n## {title}\n"));
-            if rows.is_empty() {
-                line("none");
-                continue;
-            }
-            line("| step | host | outcome | took | |\n|---|---|---|---|---|");
-            for row in rows {
-                let [step, host, outcome, time] = cells(row);
-                let cells = [&step, &host, &outcome, &time, &row.what].map(|cell| in_markdown(cell));
-                line(&format!("| {} |", cells.join(" | ")));
-            }
-        }
-        if !view.evidence.is_empty() {
-            line("\n## evidence\n");
-            view.evidence.iter().for_each(|text| line(&format!("- {}", in_markdown(text))));
-        }
-        line("\n## timeline\n");
-        view.events.iter().for_each(|event| line(&format!("- {} {}", when(event), in_markdown(&event_words(event)))));
-        if let Some(head) = self.head {
-            line(&format!("\nJournal `{}` after {} events", head.digest, head.seq));
+        if let Some(journal) = &view.journal {
+            line(&format!("\njournal {journal}"));
         }
         out
     }
@@ -182,6 +217,7 @@ impl Report<'_> {
             "outputs": closed.map(|closed| closed.outputs.as_value()),
             "opened": self.state.opened().rfc3339(),
             "last": self.state.last_at().rfc3339(),
+            "recovery_millis": self.recovery_millis(),
             "head": self.head.map(|head| json!({ "seq": head.seq, "digest": head.digest })),
             "stands": kept(self.state).iter().map(|text| escape(text)).collect::<Vec<_>>(),
             "done": rows(HostState::Done),
@@ -198,10 +234,10 @@ impl Report<'_> {
 
 /// How it ended, and below it why, what stays, and what to do.
 fn ended(view: &RunView) -> Vec<String> {
-    let step = view.step.as_ref().map(|step| format!(" at {}", escape(step))).unwrap_or_default();
     let exit = view.exit.map(|exit| format!(" (exit {exit})")).unwrap_or_default();
-    let mut lines = vec![format!("{}{step}{exit}", view.state)];
+    let mut lines = vec![format!("{}{exit}", escape(&view.ending()))];
     lines.extend(escape_lines(&view.why));
+    lines.extend(view.warnings.iter().map(|text| format!("warning: {}", escape(text))));
     lines.extend(view.kept.iter().map(|text| format!("kept: {}", escape(text))));
     lines.extend(view.next.iter().map(|text| format!("next: {}", escape(text))));
     lines

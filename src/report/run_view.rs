@@ -8,9 +8,9 @@ use super::evidence::Evidence;
 use super::hosts::hosts;
 use super::style::{between, time_of_day};
 use crate::base::ids::RunId;
-use crate::event::{Closed, Forecast, Foreseen, Mode, RunState, Symptom, Verdict};
+use crate::event::{Closed, Forecast, Foreseen, Mode, Opened, RunState, Symptom, Verdict};
 use crate::journal::RunStatus;
-use crate::view::{Answer, HostView, Mark, Named, RunView, TextKind};
+use crate::view::{Answer, HostView, Mark, Named, RunKind, RunView, TextKind, host_names};
 
 /// What people see of a run, but for what happened event by event.
 pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence) -> RunView {
@@ -34,7 +34,9 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
         next: Vec::new(),
         hosts: state.forecasts().iter().map(foreseen).chain(hosts(state)).collect(),
         evidence: evidence.lines(),
-        events: Vec::new(),
+        kind: kind(header),
+        started: state.opened(),
+        ..RunView::default()
     };
     if let Some(closed) = closed {
         (view.state, view.mark) = (end_words(state, closed.verdict), end_mark(state, closed.verdict));
@@ -52,6 +54,16 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
     }
     view.next.extend(duty_words(state));
     view
+}
+
+/// A drill names itself as the reason, and has no files as its origin.
+pub(super) fn kind(header: &Opened) -> RunKind {
+    let drill = header.reason.as_ref().is_some_and(|reason| reason.as_str().starts_with("drill "));
+    match header.mode {
+        Mode::Check => RunKind::Check,
+        Mode::Run if drill && header.origin.is_none() => RunKind::Drill,
+        Mode::Run => RunKind::Run,
+    }
 }
 
 /// The state of a run that nobody executes any more.
@@ -178,6 +190,11 @@ fn way_on(run: &RunId, closed: &Closed) -> Option<String> {
 
 /// What was changed and not undone since, in order: one line for the hosts of a step.
 pub(super) fn kept(state: &RunState) -> Vec<String> {
+    kept_on_at_most(state, usize::MAX)
+}
+
+/// The same, naming at most so many hosts in a line.
+pub(super) fn kept_on_at_most(state: &RunState, most: usize) -> Vec<String> {
     let mut lines: IndexMap<(String, &str, bool), Vec<String>> = IndexMap::new();
     for unit in state.standing() {
         let part = state.is_half_undone(&unit.start.unit);
@@ -186,7 +203,7 @@ pub(super) fn kept(state: &RunState) -> Vec<String> {
     }
     let line = |((step, what, part), hosts): ((String, &str, bool), Vec<String>)| {
         let part = if part { "; its undo did not finish" } else { "" };
-        format!("{what} on {} ({step}{part})", hosts.join(", "))
+        format!("{what} on {} ({step}{part})", host_names(&hosts, most))
     };
     lines.into_iter().map(line).collect()
 }

@@ -390,7 +390,7 @@ fn a_batch_that_was_not_reached_and_items_that_were_not_are_not_started() {
 #[test]
 fn a_failed_run_as_text_markdown_and_json() {
     insta::assert_snapshot!("failed_text", report(&failed(), |report| report.text()));
-    insta::assert_snapshot!("failed_markdown", report(&failed(), |report| report.markdown()));
+    insta::assert_snapshot!("failed_markdown", report(&failed(), |report| markdown(&report.view())));
     let json = report(&failed(), |report| serde_json::to_string_pretty(&report.json()).expect("writes"));
     let document: serde_json::Value = serde_json::from_str(&json).expect("reads");
     assert_eq!(document["verdict"], "failed");
@@ -502,7 +502,7 @@ fn colours_only_where_they_are_wanted_and_nothing_from_outside_steers_the_termin
         plain(&recovered()),
         live(&failed(), Look::PLAIN),
         report(&recovered(), |report| report.text()),
-        report(&recovered(), |report| report.markdown()),
+        report(&recovered(), |report| markdown(&report.view())),
         report(&failed(), |report| report.text()),
     ] {
         assert!(!text.contains(['\u{1b}', '\u{202e}']), "{text}");

@@ -8,6 +8,7 @@ mod chain;
 mod run;
 
 use indexmap::IndexSet;
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -15,7 +16,10 @@ use crate::base::span::Span;
 
 pub use approval::ApprovalView;
 pub use chain::Because;
-pub use run::{Answer, EventView, Mark, RunView};
+pub use run::{
+    Answer, Cell, EventView, HostColumn, InventoryHost, Mark, OutputView, Period, ResultView, RunKind, RunView,
+    StepEvidence, StepRun, host_names,
+};
 
 /// The parts of a view that a document has, in this order.
 #[must_use]
@@ -62,7 +66,7 @@ pub struct RunbookView {
 }
 
 /// Something with a name.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Named {
     /// The name.
     pub name: String,
@@ -131,7 +135,7 @@ pub enum Line {
 }
 
 /// A step on one host: what is done there, and what became of it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct HostView {
     /// The step; in a run with its item and phase: `recover/stop[2] (undo)`.
     pub step: String,
@@ -158,7 +162,7 @@ pub struct HostView {
 }
 
 /// What kind of text something is, for those who colour or shorten it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum TextKind {
     /// Sentences.
@@ -171,7 +175,7 @@ pub enum TextKind {
 }
 
 /// What became of a step on a host.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum HostState {
     /// Nothing yet.

@@ -123,6 +123,10 @@ fn a_drill_breaks_a_lab_and_tells_how_it_was_mended() {
     // the run is one like any other, and its time is kept
     let report = range.refloat(&["report", seen["run"].as_str().unwrap()]);
     assert!(report.code == Some(0) && report.out.contains("drill test/mend"), "{report:?}");
+    let page = range.refloat(&["report", "--format", "html"]).out;
+    for wanted in ["Drill of test/mend", "<dt>Recovery time<", "approved by bob", "<code>web-1, web-2<"] {
+        assert!(page.contains(wanted) && !page.contains("Warning"), "{wanted}: {page}");
+    }
     let again = range.refloat(&["drill", "test/mend.drill.yaml", "--variant", "main", "-q", "-n", "2"]);
     assert_eq!(again.code, Some(0), "{again:?}");
     range.nothing_is_left();
@@ -186,6 +190,8 @@ fn what_is_not_as_expected_is_listed_all_at_once_with_what_was_seen() {
         assert!(unmet.starts_with(expected), "{unmet}\n{expected}");
         assert!(said.err.contains(unmet), "{said:?}");
     }
+    let page = range.refloat(&["report", "--format", "html"]).out;
+    assert!(page.contains("Warning: </b>the drill was not as expected: fault not caused"), "{said:?}");
 }
 
 #[test]

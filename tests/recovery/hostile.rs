@@ -196,7 +196,7 @@ fn a_value_arrives_as_it_is_wherever_it_is_written() {
         assert_eq!(ran.said.code, Some(0), "{:#}\n{}", ran.closed(), ran.said.err);
         ground.was_not_obeyed(&ran.said);
         shows_nothing_that_steers(&ran.said);
-        for form in ["text", "markdown", "json"] {
+        for form in ["text", "markdown", "json", "html", "junit"] {
             shows_nothing_that_steers(&ground.desk.refloat(&["report", "--format", form]));
         }
         let copy = ground.fetched();

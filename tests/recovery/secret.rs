@@ -109,7 +109,7 @@ fn a_secret_is_used_and_stands_nowhere() {
             let blob = std::fs::read_to_string(folder.join(output["blob"]["file"].as_str().unwrap())).unwrap();
             assert!(blob.contains(&digest) && blob.contains("said: [secret]"), "{blob}");
         }
-        for format in ["text", "markdown", "json"] {
+        for format in ["text", "markdown", "json", "html", "junit"] {
             said(SECRET, format, &desk.refloat(&["report", "--format", format]));
         }
         said(SECRET, "the plan", &desk.refloat(&["plan", &runbook, "-i", &inventory]));

@@ -21,9 +21,9 @@ use crate::base::secret::Redactor;
 use crate::base::span::Sources;
 use crate::event::Mode;
 use crate::exec::{Cancel, Canceller};
-use crate::journal::Journal;
+use crate::journal::{Journal, JournalError};
 use crate::lab::Lab;
-use crate::lab::drill::{Begin, DrillObserver, Part, Phase, carry_out, load_drill};
+use crate::lab::drill::{Begin, DrillObserver, Outcome, Part, Phase, carry_out, load_drill};
 use crate::plan::Plan;
 use crate::report;
 use crate::transport::route::Routes;
@@ -54,7 +54,15 @@ pub fn run(file: &Path, variant: Option<&str>, quiet: bool, common: &Common, dir
         let (canceller, cancel) = Cancel::pair();
         let canceller = Arc::new(canceller);
         let _signals = AbortOnDropHandle::new(tokio::spawn(obey(Arc::clone(&canceller))));
-        carry_out(observer, (&drill, &case), ready, &lab, clock, (canceller, cancel)).await
+        let secrets = Redactor::default();
+        for plan in [&ready.setup, &ready.recover, &ready.verify] {
+            plan.teach(&secrets);
+        }
+        let outcome = carry_out(observer.clone(), (&drill, &case), ready, &lab, clock, (canceller, cancel)).await;
+        if let Err(error) = observer.note_unmet(&outcome, secrets).await {
+            print::failure(&error);
+        }
+        outcome
     })?;
     let written = serde_json::to_vec(&outcome).map_err(std::io::Error::from);
     let written = written.and_then(|text| std::fs::write(dir.join(RESULT), text));
@@ -89,6 +97,16 @@ struct Observer {
     clock: Arc<dyn Clock>,
     reason: String,
     quiet: bool,
+}
+
+impl Observer {
+    /// Notes in the run what was not as expected: a run can end well in a drill that fails, and its report must say so.
+    async fn note_unmet(&self, outcome: &Outcome, secrets: Redactor) -> Result<(), JournalError> {
+        let Some(run) = outcome.run.as_ref().filter(|_| !outcome.unmet.is_empty()) else { return Ok(()) };
+        let text = format!("the drill was not as expected: {}", outcome.unmet.join("; "));
+        let journal = Journal::open(&self.state, Arc::clone(&self.clock), secrets)?;
+        journal.note(&journal.find(run).await?, report::DRILL, &text).await
+    }
 }
 
 impl DrillObserver for Observer {

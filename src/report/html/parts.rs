@@ -1,0 +1,55 @@
+//! The small parts that sections share.
+
+use maud::{Markup, html};
+
+use crate::report::escape::escape_lines;
+use crate::view::{Mark, Named};
+
+/// Text from outside. It cannot become markup, and characters that hide or reorder text are spelled out.
+#[must_use]
+pub fn text(text: &str) -> Markup {
+    html! { (escape_lines(text).join("\n")) }
+}
+
+/// The class that gives an element the colours of a mark.
+#[must_use]
+pub fn tone(mark: Mark) -> &'static str {
+    match mark {
+        Mark::Good => "good",
+        Mark::Bad => "bad",
+        Mark::Doubt => "doubt",
+        Mark::Ask | Mark::Start => "active",
+        Mark::Skip | Mark::Fact => "quiet",
+    }
+}
+
+/// An outcome, told by colour, symbol and words.
+#[must_use]
+pub fn badge(mark: Mark, words: &str) -> Markup {
+    html! { span.badge.(tone(mark)) { i aria-hidden="true" { (mark.symbol()) } " " span { (text(words)) } } }
+}
+
+/// A section with a heading.
+#[must_use]
+pub fn section(id: &str, title: &str, body: &Markup) -> Markup {
+    html! { @if !body.0.is_empty() { section id=(id) { h2 { (title) } (body) } } }
+}
+
+/// Names and their values.
+#[must_use]
+pub fn pairs(all: &[Named]) -> Markup {
+    html! {
+        @if !all.is_empty() {
+            dl.pairs { @for one in all { dt { (text(&one.name)) } dd { code { (text(&one.words)) } } } }
+        }
+    }
+}
+
+/// The first `most` of a long list, and the others folded.
+pub(super) fn folded<T>(all: &[T], most: usize, show: impl Fn(&[T]) -> Markup) -> Markup {
+    let (first, rest) = all.split_at(if all.len() > most + 2 { most } else { all.len() });
+    html! {
+        @if !first.is_empty() { (show(first)) }
+        @if !rest.is_empty() { details.more { summary { (rest.len()) " more" } (show(rest)) } }
+    }
+}

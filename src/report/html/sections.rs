@@ -1,0 +1,154 @@
+//! The sections about a run as a whole.
+
+use maud::{Markup, html};
+
+use super::parts::{badge, folded, pairs, section, text, tone};
+use crate::base::clock::Timestamp;
+use crate::view::{EventView, Named, RunKind, RunView};
+
+/// What was run, and when.
+#[must_use]
+pub fn heading(view: &RunView) -> Markup {
+    let (day, time) = day_and_time(view.started);
+    html! {
+        header #heading {
+            p.meta {
+                b { "refloat" } " · " (view.kind.title()) " of " (text(&view.runbook)) " · "
+                time datetime=(view.started.rfc3339()) { (day) " " (time) " UTC" }
+            }
+            h1 { (text(view.heading())) }
+            @for reason in view.facts.iter().filter(|fact| fact.name == "reason") { p.meta { (text(&reason.words)) } }
+        }
+    }
+}
+
+/// How it ended, its figures, and what is left to do.
+#[must_use]
+pub fn summary(view: &RunView) -> Markup {
+    let aftermath = view.aftermath();
+    html! {
+        section.card #summary {
+            @for warning in &view.warnings { p.banner.doubt { b { "Warning: " } (text(warning)) } }
+            div.banner.(tone(view.mark)) {
+                h2 { (badge(view.mark, &view.ending())) }
+                @if !view.why.is_empty() { p.lines { (text(&view.why)) } }
+            }
+            dl.figures { @for one in &view.figures { div { dt { (one.name) } dd { (text(&one.words)) } } } }
+            @if !aftermath.is_empty() {
+                dl.pairs { @for (label, lines) in &aftermath { dt { (label) } dd { (folded(lines, 5, list)) } } }
+            }
+        }
+    }
+}
+
+/// What happened, without the routine.
+#[must_use]
+pub fn timeline(view: &RunView) -> Markup {
+    section("timeline", "Timeline (UTC)", &folded(&view.timeline, 60, |some| events(some, view.started)))
+}
+
+/// Who did what.
+#[must_use]
+pub fn people(view: &RunView) -> Markup {
+    section("people", "Who did what", &folded(&view.people, 30, |some| events(some, view.started)))
+}
+
+/// What logs and guards showed.
+#[must_use]
+pub fn evidence(view: &RunView) -> Markup {
+    let body = folded(&view.step_evidence, 30, |steps| {
+        html! { dl.pairs { @for one in steps { dt { (text(&one.step)) } dd { (folded(&one.lines, 4, list)) } } } }
+    });
+    section("evidence", "Evidence", &body)
+}
+
+/// The params and the inventory.
+#[must_use]
+pub fn inputs(view: &RunView) -> Markup {
+    let vars = view.inventory.iter().any(|host| !host.vars.is_empty());
+    let hosts = folded(&view.inventory, 10, |hosts| {
+        html! {
+            table.inventory {
+                thead { tr { th { "Host" } th { "Address" } th { "Groups" } @if vars { th { "Vars" } } } }
+                tbody {
+                    @for host in hosts {
+                        tr {
+                            th scope="row" { (text(&host.name)) }
+                            td { code { (text(&host.address)) } }
+                            td { (text(&host.groups.join(", "))) }
+                            @if vars {
+                                td { @for var in &host.vars { div { code { (text(&var.name)) "=" (text(&var.words)) } } } }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    });
+    section("inputs", "Params and inventory", &html! { (pairs(&view.params)) (hosts) })
+}
+
+/// Room for the notes of a postmortem.
+#[must_use]
+pub fn notes(view: &RunView) -> Markup {
+    let body = html! {
+        @if view.kind != RunKind::Check {
+            p.meta.screen {
+                "This file does not save what you type: print it to PDF. To keep a note with the run: "
+                code { "refloat note " (view.run) " 'TEXT'" }
+            }
+            div.notes {
+                @for title in ["Impact", "Cause", "Follow-up"] {
+                    div {
+                        h3 { (title) }
+                        div contenteditable="true" spellcheck="false" role="textbox" aria-multiline="true" aria-label=(title) {}
+                    }
+                }
+            }
+        }
+    };
+    section("notes", "Notes", &body)
+}
+
+/// What identifies the run and its history.
+#[must_use]
+pub fn record(view: &RunView) -> Markup {
+    let mut facts = vec![Named::new("run", &view.run)];
+    facts.extend_from_slice(&view.facts);
+    facts.extend(view.exit.map(|exit| Named::new("exit code", exit.to_string())));
+    facts.extend(view.journal.iter().map(|journal| Named::new("journal", journal)));
+    section("record", "Record", &pairs(&facts))
+}
+
+fn list(lines: &[String]) -> Markup {
+    html! { ul.plain { @for line in lines { li { code { (text(line)) } } } } }
+}
+
+/// Events of another day than the start have their date.
+fn events(events: &[EventView], started: Timestamp) -> Markup {
+    let (first_day, _) = day_and_time(started);
+    html! {
+        ol.events {
+            @for event in events {
+                @let (day, time) = day_and_time(event.at);
+                li {
+                    time datetime=(event.at.rfc3339()) { @if day != first_day { (day) " " } (time) } " "
+                    (badge(event.mark, ""))
+                    div {
+                        @if !event.step.is_empty() { b { (text(&event.step)) } " " }
+                        @if !event.host.is_empty() { span.host { (text(&event.host)) } " " }
+                        (text(&event.what))
+                        @if !event.more.is_empty() { p.meta { code { (text(&event.more.join("\n"))) } } }
+                    }
+                }
+                "\n"
+            }
+        }
+    }
+}
+
+fn day_and_time(at: Timestamp) -> (String, String) {
+    let full = at.rfc3339();
+    let mut parts = full.split(['T', '.']).map(str::to_owned);
+    (parts.next().unwrap_or_default(), parts.next().unwrap_or_default())
+}

@@ -1,0 +1,143 @@
+//! The steps of a run: over time with their output, and against their hosts.
+
+use maud::{Markup, html};
+
+use super::parts::{badge, folded, section, text, tone};
+use crate::report::style::took;
+use crate::view::{HostColumn, HostState, Mark, OutputView, ResultView, RunView, StepRun, TextKind, host_names};
+
+/// The width of the time axis, in its own units.
+const AXIS: u64 = 1000;
+
+/// The width of the shortest bar.
+const THINNEST: u64 = 6;
+
+/// The most columns of hosts that fit on a sheet of paper.
+const COLUMNS: usize = 6;
+
+/// Each step with a bar for its time, and what it did folded below. The first failures are unfolded.
+#[must_use]
+pub fn steps(view: &RunView) -> Markup {
+    let whole = view.steps.iter().flat_map(|step| &step.periods).map(|period| period.to).max().unwrap_or(0).max(1);
+    let failed = view.steps.iter().enumerate().filter(|(_, step)| step.mark == Mark::Bad);
+    let unfolded: Vec<usize> = failed.map(|(n, _)| n).take(3).collect();
+    let body = html! {
+        @for (n, step) in view.steps.iter().enumerate() {
+            details.step open[unfolded.contains(&n)] {
+                summary {
+                    span.name { b { (text(&step.step)) } " " span.meta { (text(&step.title)) } } " "
+                    (badge(step.mark, &step.outcome)) " "
+                    (bar(step, whole))
+                    span.took { (step.millis().map(took).unwrap_or_default()) }
+                }
+                div id={ "step-" (n) } {
+                    @if let Some(why) = &step.why { p.meta { (text(why)) } }
+                    @if let Some(reason) = &step.reason { p.lines { (text(reason)) } }
+                    (folded(&step.results, 5, |results| html! { @for one in results { (result(step, one)) "\n" } }))
+                }
+            }
+        }
+    };
+    section("steps", "Steps", &body)
+}
+
+fn bar(step: &StepRun, whole: u64) -> Markup {
+    let scaled = |millis: u64| millis.saturating_mul(AXIS - THINNEST) / whole;
+    let mut bars: Vec<_> = step.periods.iter().map(|period| (scaled(period.from), scaled(period.to))).collect();
+    bars.dedup();
+    html! {
+        svg.bar.(tone(step.mark)) height="10" viewBox={ "0 0 " (AXIS) " 1" } preserveAspectRatio="none" aria-hidden="true" {
+            @for (from, to) in bars { rect x=(from) width=((to - from).max(THINNEST)) height="1" {} }
+        }
+    }
+}
+
+fn result(step: &StepRun, result: &ResultView) -> Markup {
+    html! {
+        div.result {
+            div.who {
+                (badge(result.mark, &result.outcome)) " "
+                (names(&result.hosts, 6)) " "
+                @if result.step != step.step { span.meta { (text(&result.step)) } " " }
+                @if let Some(millis) = result.millis { span.took { (took(millis)) } }
+            }
+            @if !result.what.is_empty() {
+                @match result.text {
+                    TextKind::Words => p.lines { (text(&result.what)) },
+                    TextKind::Command => p { code { (text(&result.what)) } },
+                    TextKind::Diff => (diff(&result.what)),
+                }
+            }
+            @for one in &result.outputs { (output(one, result.state == HostState::Failed && !result.retried)) }
+        }
+    }
+}
+
+/// Many hosts are folded, and can still be searched for.
+fn names(hosts: &[String], most: usize) -> Markup {
+    html! {
+        @if hosts.len() > most {
+            details.names { summary { (text(&host_names(hosts, most))) } (text(&hosts[most..].join(", "))) }
+        } @else {
+            span { (text(&hosts.join(", "))) }
+        }
+    }
+}
+
+fn diff(diff: &str) -> Markup {
+    html! {
+        pre {
+            @for line in diff.lines() {
+                @match line.chars().next() {
+                    Some('+') => ins.good { (text(line)) "\n" },
+                    Some('-') => del.bad { (text(line)) "\n" },
+                    _ => { (text(line)) "\n" },
+                }
+            }
+        }
+    }
+}
+
+fn output(output: &OutputView, unfolded: bool) -> Markup {
+    html! {
+        details.output open[unfolded] {
+            summary {
+                (output.stream) " · " (output.bytes) @if output.bytes == 1 { " byte" } @else { " bytes" }
+                @if let Some(note) = output.note { " · " (note) }
+            }
+            @if !output.text.is_empty() { pre tabindex="0" { samp { (text(&output.text)) } } }
+        }
+    }
+}
+
+/// What became of each step on each host.
+#[must_use]
+pub fn matrix(view: &RunView) -> Markup {
+    let tables = |columns: &[HostColumn]| html! { @for some in columns.chunks(COLUMNS) { (table(&view.steps, some)) } };
+    section("hosts", "Hosts × steps", &folded(&view.matrix, 2 * COLUMNS, tables))
+}
+
+fn table(steps: &[StepRun], columns: &[HostColumn]) -> Markup {
+    let rows = steps.iter().enumerate().filter(|(n, _)| columns.iter().any(|column| column.cells[*n].is_some()));
+    html! {
+        div.scroll tabindex="0" {
+            table.matrix {
+                thead { tr { th scope="col" { "Step" } @for column in columns { th scope="col" { (names(&column.hosts, 2)) } } } }
+                tbody {
+                    @for (n, step) in rows {
+                        tr {
+                            th scope="row" { a href={ "#step-" (n) } { (text(&step.step)) } }
+                            @for column in columns {
+                                @match &column.cells[n] {
+                                    Some(cell) => td.(tone(cell.mark)) { (badge(cell.mark, &cell.outcome)) },
+                                    None => td {},
+                                }
+                            }
+                        }
+                        "\n"
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,112 @@
+//! Runs and checks as `JUnit` XML, for continuous integration: a suite for each runbook, a case for each step and host.
+
+use std::fmt::Write as _;
+use std::time::Duration;
+
+use super::check_files::CheckedBook;
+use super::escape::inert;
+use super::run::Report;
+use super::run_view::status;
+use crate::view::{HostState, Mark, ResultView, RunKind, RunView};
+
+/// The checks of several runbooks.
+#[must_use]
+pub fn junit(books: &[CheckedBook<'_>]) -> String {
+    let suites = books.iter().map(|book| match book.state {
+        Ok(state) => {
+            let view = Report { events: &[], state, status: status(state), head: None }.view();
+            suite(book.name, view.millis, &cases(&view))
+        }
+        Err(why) => suite(book.name, None, &[("text".to_owned(), Case::Error(why.words().to_owned()))]),
+    });
+    document(RunKind::Check, &suites.collect::<String>())
+}
+
+/// One run, check or drill.
+#[must_use]
+pub fn run_junit(view: &RunView) -> String {
+    document(view.kind, &suite(&view.runbook, view.recovery_millis.or(view.millis), &cases(view)))
+}
+
+enum Case {
+    Passed,
+    Skipped,
+    Failure(String),
+    Error(String),
+}
+
+/// By their names. Whatever did not end well has one that fails.
+fn cases(view: &RunView) -> Vec<(String, Case)> {
+    let (mut cases, check) = (Vec::new(), view.kind == RunKind::Check);
+    for step in &view.steps {
+        for result in step
+            .results
+            .iter()
+            .filter(|result| if check { result.state == HostState::Planned } else { !result.retried })
+        {
+            let name = if check { &step.step } else { &result.step };
+            cases.extend(result.hosts.is_empty().then(|| (name.clone(), case(result))));
+            cases.extend(result.hosts.iter().map(|host| (format!("{name} on {host}"), case(result))));
+        }
+    }
+    let end = if check {
+        let finished = view.answers.first().is_some_and(|ready| ready.mark != Mark::Doubt);
+        (!finished).then(|| Case::Error("the check did not finish".to_owned()))
+    } else {
+        Some(match view.mark {
+            Mark::Good => Case::Passed,
+            Mark::Bad => Case::Failure(format!("{}\n{}", view.ending(), view.why)),
+            _ => Case::Error(format!("{}\n{}", view.ending(), view.why)),
+        })
+    };
+    cases.extend(end.map(|end| ("end".to_owned(), end)));
+    cases.extend(view.warnings.iter().map(|warning| ("warning".to_owned(), Case::Error(warning.clone()))));
+    cases
+}
+
+fn case(result: &ResultView) -> Case {
+    match (result.state, result.mark) {
+        (_, Mark::Bad) => {
+            let texts = [&*result.what].into_iter().chain(result.outputs.iter().map(|output| &*output.text));
+            Case::Failure(texts.collect::<Vec<_>>().join("\n"))
+        }
+        (_, Mark::Good) => Case::Passed,
+        (HostState::MayHaveRun, _) => Case::Error(format!("{}: {}", result.outcome, result.what)),
+        (HostState::NotStarted | HostState::Skipped | HostState::Duty, _) | (_, Mark::Skip) => Case::Skipped,
+        _ => Case::Passed,
+    }
+}
+
+fn document(kind: RunKind, suites: &str) -> String {
+    let verb = kind.title().to_lowercase();
+    format!("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"refloat {verb}\">\n{suites}</testsuites>\n")
+}
+
+fn suite(name: &str, millis: Option<u64>, cases: &[(String, Case)]) -> String {
+    let (name, tests) = (xml(name), cases.len());
+    let failures = cases.iter().filter(|(_, case)| matches!(case, Case::Failure(_) | Case::Error(_))).count();
+    let skipped = cases.iter().filter(|(_, case)| matches!(case, Case::Skipped)).count();
+    let counts = format!("tests=\"{tests}\" failures=\"{failures}\" skipped=\"{skipped}\"");
+    let time = Duration::from_millis(millis.unwrap_or(0)).as_secs_f64();
+    let mut out = format!("  <testsuite name=\"{name}\" {counts} time=\"{time:.3}\">\n");
+    let problem = |tag: &str, text: &str| {
+        let message = xml(text.lines().next().unwrap_or_default());
+        format!("><{tag} message=\"{message}\">{}</{tag}></testcase>", xml(text))
+    };
+    for (title, case) in cases {
+        let rest = match case {
+            Case::Passed => "/>".to_owned(),
+            Case::Skipped => "><skipped/></testcase>".to_owned(),
+            Case::Failure(text) => problem("failure", text),
+            Case::Error(text) => problem("error", text),
+        };
+        let _ = writeln!(out, "    <testcase classname=\"{name}\" name=\"{}\"{rest}", xml(title));
+    }
+    out + "  </testsuite>\n"
+}
+
+/// Text that can stand in XML 1.0, between quotes too.
+fn xml(text: &str) -> String {
+    let text = inert(&text.replace('\t', " ")).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}");
+    maud::html! { (text) }.into_string().replace('\n', "&#10;")
+}

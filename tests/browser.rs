@@ -1,0 +1,4 @@
+//! Pages in real Chromium. Screenshots go to `target/tmp/screenshots`.
+
+pub mod harness;
+mod report;
