@@ -19,6 +19,7 @@ mod privilege;
 mod recovery;
 mod scale;
 mod schema;
+mod screen;
 mod sources;
 mod stored;
 mod support;

@@ -82,6 +82,7 @@ if [ "$what" = test ]; then
     needs nginx-light nginx
     needs haproxy haproxy
     needs socat socat
+    needs tmux tmux
     if am_root; then
         needs systemd systemctl journalctl
         needs podman podman

@@ -143,7 +143,7 @@ fn a_person_types_one_password_for_all_hosts() {
         ("password for ops on node-", "a typo"),
         ("rejected the password.\n", PASSWORD),
         ("(Enter: the previous one, for all hosts): ", ""),
-        ("anything else to stop: ", "go"),
+        ("or no to stop: ", "go"),
     ] {
         terminal.shows(prompt);
         terminal.types(line);

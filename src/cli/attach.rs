@@ -8,7 +8,7 @@ use tokio::sync::watch;
 
 use super::args::{Common, Output};
 use super::runtime::{self, Stop};
-use super::{env, help_text, live_output, print};
+use super::{env, help_text, live_output, print, usual_time};
 use crate::base::clock::SystemClock;
 use crate::base::exit::Exit;
 use crate::event::{EventKind, RunState};
@@ -36,7 +36,10 @@ async fn watch_run(args: &AttachArgs, common: &Common, state: &Path) -> Result<E
     let run = runtime::find_run(&journal, args.run.as_deref()).await?;
     let known = if args.from_now { Some(RunState::fold(&journal.events(&run).await?)?) } else { None };
     let events = journal.follow(&run, known.as_ref().map_or(1, |state| state.last_seq() + 1));
-    let mut reporter = report::for_stdout(common.output == Output::Json, env::steerable());
+    let activity = watch::Sender::default();
+    let mut reporter = report::for_stdout(common.output == Output::Json, env::steerable(), &activity);
+    let summary = if activity.is_closed() { None } else { journal.summary(&run).await.ok() };
+    let _usual = summary.map(|run| usual_time::look_up(state, &run.state.header().runbook, &activity));
     let (questions, _) = watch::channel(0);
     let interrupted = signal(SignalKind::interrupt());
     let clock = SystemClock::default();
@@ -48,10 +51,12 @@ async fn watch_run(args: &AttachArgs, common: &Common, state: &Path) -> Result<E
                 Err(_) => std::future::pending().await,
             }
         } => {
+            reporter.pause();
             errln!("\nStopped watching; the run continues.\nWatch it again: refloat attach {run}\nCancel it: refloat cancel {run}");
             return Ok(Exit::Detached);
         }
     };
+    reporter.pause();
     let history = journal.history(&run).await?;
     let (Some(shown), None) = (shown, history.damage) else {
         print::error(format!(

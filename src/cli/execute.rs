@@ -4,16 +4,17 @@
 use std::sync::{Arc, Mutex};
 
 use tokio::sync::watch;
+use tokio_util::task::AbortOnDropHandle;
 
 use super::args::{Common, Output};
 use super::operator::{Lines, TerminalOperator};
 use super::signals::CancelHandle;
-use super::{env, live_output, print};
+use super::{env, live_output, print, usual_time};
 use crate::base::clock::Clock;
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
 use crate::event::RunState;
-use crate::exec::{Again, Asking, Broken, Dry, Idle, Setup, answer};
+use crate::exec::{Again, Asking, Broken, Dry, Grade, Idle, Setup, answer};
 use crate::journal::RunLog;
 use crate::plan::{Plan, RunFacts};
 use crate::report::{self, Reporter};
@@ -93,7 +94,14 @@ where
     let requests = tokio::spawn(answer(log.clone(), canceller.clone()));
     let transport = Arc::new(Routes::new(Options { passwords, ..env::ssh_options(run.clone()) }));
     let (shown, asked) = watch::channel(0);
-    let reporter = reporter.unwrap_or_else(|| report::for_stdout(common.output == Output::Json, env::steerable()));
+    let reporter =
+        reporter.unwrap_or_else(|| report::for_stdout(common.output == Output::Json, env::steerable(), log.activity()));
+    let _usual = env::state(common).map(|state| usual_time::look_up(&state, &plan.runbook.name.value, log.activity()));
+    let (activity, cancelled) = (log.activity().clone(), cancel.clone());
+    let _cancelling = AbortOnDropHandle::new(tokio::spawn(async move {
+        cancelled.reached(Grade::NoNewWork).await;
+        activity.send_modify(|activity| activity.cancelling = true);
+    }));
     let reporter = tokio::spawn(live_output::show(log.clone(), before, Arc::clone(&clock), reporter, shown));
     let operator = Arc::new(TerminalOperator {
         given: Mutex::new(answers.given.into()),
@@ -126,14 +134,14 @@ where
     requests.abort();
     // until it has released the journal
     let _ = requests.await;
+    if !matches!(ended, Ok(Ok(_))) {
+        reporter.abort();
+    }
+    // until it has shown the last event, or has cleared its panel
+    let _ = reporter.await;
     match ended {
-        Ok(Ok(done)) => {
-            // until it has shown the last event
-            let _ = reporter.await;
-            Ok(done)
-        }
+        Ok(Ok(done)) => Ok(done),
         Ok(Err(broken)) => {
-            reporter.abort();
             print::failure(&broken.error);
             let look = if broken.changed {
                 format!(
@@ -146,7 +154,6 @@ where
             Err(if broken.changed { Exit::Attention } else { Exit::Unreachable })
         }
         Err(panic) => {
-            reporter.abort();
             print::error(format!("bug in refloat: {panic}; to see what the run did: refloat report {run}"));
             Err(Exit::Bug)
         }

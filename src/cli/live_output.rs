@@ -1,13 +1,15 @@
 //! Passes the events of a run to a reporter while it runs.
 
+use std::io::{IsTerminal as _, Write as _};
 use std::sync::Arc;
 
 use tokio::sync::{Notify, RwLock, RwLockWriteGuard, watch};
 
+use super::env;
 use crate::base::clock::Clock;
 use crate::event::{EventKind, RunState};
 use crate::journal::{Follower, RunLog};
-use crate::report::Reporter;
+use crate::report::{CLEAR, Reporter};
 
 /// How often a live display is updated.
 const TICK: std::time::Duration = std::time::Duration::from_millis(100);
@@ -20,6 +22,18 @@ static SCREEN_WANTED: Notify = Notify::const_new();
 pub async fn pause() -> RwLockWriteGuard<'static, ()> {
     // in this order: the reporter must queue behind us
     tokio::join!(biased; SCREEN.write(), async { SCREEN_WANTED.notify_one() }).0
+}
+
+/// Prints a message to standard error at once: above a live display, and in place of an echoed `^C`.
+pub fn announce(text: &str) {
+    let mut err = std::io::stderr();
+    let start = match (err.is_terminal(), env::steerable()) {
+        (true, true) => CLEAR,
+        (true, false) => "\n",
+        (false, _) => "",
+    };
+    // one write, so that no frame comes in between
+    let _ = err.write_all(format!("{start}{text}\n").as_bytes());
 }
 
 /// Shows a run of this process to its end. A slow or failing reporter never stops it. `known` is the state of a resumed run, whose
@@ -50,6 +64,7 @@ pub async fn follow(
     let mut state = known;
     let mut questions = 0;
     let mut tick = tokio::time::interval(TICK);
+    tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut screen = SCREEN.read().await;
     loop {
         let event = tokio::select! {
@@ -79,6 +94,8 @@ pub async fn follow(
                 questions += 1;
                 shown.send_replace(questions);
             }
+            // a prompt is repeated below it
+            EventKind::Noted { .. } => shown.send_modify(|_| ()),
             EventKind::RunClosed(_) if to_the_end => break,
             _ => {}
         }

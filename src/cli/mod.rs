@@ -53,6 +53,7 @@ mod test;
 mod test_from_run;
 mod trust;
 mod undo;
+mod usual_time;
 mod validate;
 mod verbs;
 mod welcome;

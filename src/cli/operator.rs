@@ -54,6 +54,19 @@ impl TerminalOperator {
         let _ = tokio::time::timeout(SHOWN_WITHIN, shown.wait_for(|n| *n >= number)).await;
     }
 
+    /// Prompts for a line, and again whenever the reporter has written below the prompt.
+    async fn line(&self, expects: &Expects) -> Option<String> {
+        let mut shown = self.shown.clone();
+        shown.mark_unchanged();
+        loop {
+            prompt(expects);
+            tokio::select! {
+                line = self.lines.line() => return line,
+                Ok(()) = shown.changed() => print::tell("\r"),
+            }
+        }
+    }
+
     /// The answer, if it needs no terminal.
     fn unattended(&self, question: &Question) -> Option<Reply> {
         let by = |how: &str| format!("{} ({how})", env::operator());
@@ -97,8 +110,7 @@ impl Operator for TerminalOperator {
             }
             self.lines.discard().await;
             loop {
-                prompt(&question.expects);
-                let Some(mut text) = self.lines.line().await else {
+                let Some(mut text) = self.line(&question.expects).await else {
                     if self.lines.is_closed() {
                         // not a refusal: the user is gone, as with SIGHUP
                         let _ = self.canceller.at_least(Grade::Leave);
@@ -109,10 +121,7 @@ impl Operator for TerminalOperator {
                 if let (Expects::Answer { default: Some(default), .. }, true) = (&question.expects, text.is_empty()) {
                     text.clone_from(default);
                 }
-                // an invalid answer is asked for again
-                if let (Expects::Answer { .. } | Expects::Way { .. }, Err(why)) =
-                    (&question.expects, question.expects.accepts(&text))
-                {
+                if let Some(why) = mistake(&question.expects, &text) {
                     let _ = writeln!(anstream::stderr(), "{}", crate::report::escape(&why));
                     continue;
                 }
@@ -136,12 +145,24 @@ fn has_terminal() -> bool {
     std::io::stdin().is_terminal()
 }
 
+/// What is wrong with an answer that neither continues nor stops the run. A typo must not end a recovery.
+fn mistake(expects: &Expects, text: &str) -> Option<String> {
+    let is_no = ["no", "n", Expects::STOP].iter().any(|word| text.trim().eq_ignore_ascii_case(word));
+    match expects.accepts(text) {
+        Ok(_) => None,
+        Err(_) if is_no && matches!(expects, Expects::Consent(_) | Expects::Deed) => None,
+        Err(_) if text.is_empty() => Some("no answer was typed".to_owned()),
+        Err(why) => Some(why),
+    }
+}
+
 fn prompt(expects: &Expects) {
     let words = crate::report::escape(&expects.words());
     let mut err = anstream::stderr();
     let _ = match expects {
-        Expects::Consent(_) => write!(err, "Type {words} to continue, anything else to stop: "),
-        Expects::Deed => write!(err, "Type {words} when it is done, anything else to stop: "),
+        Expects::Consent(text) if text == "no" => write!(err, "Type no to continue, or press Ctrl-C to stop: "),
+        Expects::Consent(_) => write!(err, "Type {words} to continue, or no to stop: "),
+        Expects::Deed => write!(err, "Type {words} when it is done, or no to stop: "),
         Expects::Answer { .. } | Expects::Way { .. } => write!(err, "Type {words}: "),
     };
     let _ = err.flush();

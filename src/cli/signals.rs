@@ -7,6 +7,7 @@ use std::sync::Arc;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio_util::task::AbortOnDropHandle;
 
+use super::live_output;
 use crate::base::exit::Exit;
 use crate::exec::{Cancel, Canceller, Grade};
 
@@ -74,15 +75,15 @@ async fn obey(canceller: Canceller, mut interrupt: Signal, mut terminate: Signal
             // recording that we detach failed, or takes too long
             Grade::Leave if before == Grade::Leave && insists => std::process::exit(Exit::Detached.code().into()),
             Grade::Leave if before == Grade::Leave => continue,
-            Grade::Leave => "Detached. Steps that are still running continue on the hosts.",
+            Grade::Leave => "Detached. Running steps continue on the hosts.",
             Grade::StopHosts => "Stopping the running steps. Press Ctrl-C again to detach.",
             Grade::NoNewWork => {
-                "Cancelling after the running steps. Press Ctrl-C again to stop them, and a third time to detach."
+                "Cancelling after the running steps.\nPress Ctrl-C again to stop them, a third time to detach."
             }
             Grade::Go => continue,
         };
         // a blocked terminal must not delay the end
-        drop(tokio::task::spawn_blocking(move || errln!("{words}")));
+        drop(tokio::task::spawn_blocking(move || live_output::announce(words)));
     }
 }
 

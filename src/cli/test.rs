@@ -199,8 +199,8 @@ fn case(mut ready: Ready, shown: bool) -> Result<Ended, String> {
         let reporter = shown.then(|| {
             let (events, (questions, _)) = (log.subscribe(1), watch::channel(0));
             tokio::spawn(async move {
-                let mut reporter = report::for_stdout(false, false);
-                live_output::follow(events, None, &*clock, &mut *reporter, &questions, true).await;
+                let mut reporter = report::Plain::new(std::io::stdout());
+                live_output::follow(events, None, &*clock, &mut reporter, &questions, true).await;
             })
         });
         let ended = test::carry_out(ready, log, facts, hosts).await?;

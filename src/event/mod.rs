@@ -7,6 +7,7 @@
 //! A new event is a variant in `kind.rs`, its transition in `state.rs`, and whatever the compiler then asks: there is no
 //! `_ =>` on [`EventKind`] or [`Outcome`] anywhere.
 
+mod activity;
 mod approval;
 mod blob;
 mod dry_run;
@@ -22,6 +23,7 @@ mod step;
 mod undo;
 mod unit;
 
+pub use activity::Activity;
 pub use approval::Vote;
 pub use blob::BlobRef;
 pub use dry_run::{Change, Obstacle, Place, Symptom, WORDING};

@@ -104,6 +104,7 @@ impl Run {
         let mut cancelled = false;
         let done = tokio::select! {
             done = &mut work => done,
+            never = self.read_last_lines(step, &part.placement.executor, part.hands.key()) => match never {},
             wanted = async {
                 tokio::select! {
                     () = self.cancel.reached(Grade::StopHosts) => true,
@@ -119,6 +120,7 @@ impl Run {
             }
         };
         let millis = self.millis_since(began);
+        self.log.activity().send_if_modified(|activity| activity.last_lines.remove(part.hands.key()).is_some());
         let done = match kept_quiet(step, done) {
             Err(error) if cut.is_cancelled() && !cancelled && !matches!(error, ActionError::Link(_)) => {
                 Err(ActionError::failed("stopped: its log says what it must never say"))

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use indexmap::IndexMap;
-use tokio::sync::OnceCell;
+use tokio::sync::{OnceCell, Semaphore};
 
 use crate::base::ids::RunId;
 use crate::event::{EventKind, RunState};
@@ -16,6 +16,9 @@ use crate::transport::recording_link::recording;
 use crate::transport::{self, Connect, HostAddr, Link, LinkError, Notice, Ticket, Transport};
 
 use super::cancel::{Cancel, Grade};
+
+/// Of how many running commands the output is read at the same time: each needs a second shell on its host.
+pub(super) const READERS: usize = 5;
 
 /// The open links, and why there is none to the other hosts.
 pub(super) type Links = IndexMap<String, Result<Arc<dyn Link>, LinkError>>;
@@ -28,6 +31,8 @@ pub(super) struct Hosts {
     pub(super) ticket: Ticket,
     /// Whether they are.
     pub(super) locked: OnceCell<()>,
+    /// A permit for each of the [`READERS`].
+    pub(super) readers: Semaphore,
 }
 
 impl Hosts {
@@ -66,6 +71,7 @@ pub(super) async fn connect(
     cancel: &Cancel,
 ) -> Result<Links, JournalError> {
     let hear = super::recorder::hear(log);
+    log.activity().send_modify(|activity| activity.connecting = hosts.iter().map(ToString::to_string).collect());
     let mut waiting: FuturesUnordered<_> = hosts
         .iter()
         .map(|name| {
@@ -85,10 +91,10 @@ pub(super) async fn connect(
     while let Some((addr, link)) = waiting.next().await {
         if let Ok(link) = &link {
             let log = log.clone();
-            // it takes its place in the history now; after the end of the run nobody wants to know
-            link.told(Box::new(move |host, notice| drop(log.record(vec![noted(host, &notice, &log)]))));
+            link.told(Box::new(move |host, notice| report(host, &notice, &log)));
         }
         log.record(vec![event(&addr, &link, log)]).await?;
+        log.activity().send_if_modified(|activity| activity.connecting.remove(&addr.name));
         answered.insert(addr.name, link.map(|link| recording(link, &hear)));
     }
     // in the order of the inventory, whoever answered first
@@ -120,6 +126,17 @@ fn event(host: &HostAddr, link: &Result<Arc<dyn Link>, LinkError>, log: &RunLog)
             help: transport::help(error, host).map(|help| redactor.redact(help)),
         },
     }
+}
+
+/// Passes news of a link on to the history and the live display.
+fn report(host: &str, notice: &Notice, log: &RunLog) {
+    // it takes its place in the history now; after the end of the run nobody wants to know
+    drop(log.record(vec![noted(host, notice, log)]));
+    log.activity().send_if_modified(|activity| match notice {
+        Notice::Lost { .. } => activity.reconnecting.insert(host.to_owned()),
+        Notice::Back => activity.reconnecting.remove(host),
+        Notice::Still { .. } | Notice::Forbidden { .. } => false,
+    });
 }
 
 /// What is said of a link while its host is waited for.

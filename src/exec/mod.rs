@@ -30,6 +30,7 @@ mod hook;
 mod host_locks;
 mod host_records;
 mod hosts;
+mod last_line;
 mod live;
 mod look_ahead;
 mod memory;

@@ -111,7 +111,13 @@ impl Run {
         let Setup { plan, log, transport, operator, clock, cancel, facts, hook, again, takeover, asking, .. } = setup;
         let at = Place::start(World::new(Arc::clone(&plan), facts));
         let ticket = log.with_state(|state| hosts::ticket(state, takeover.as_ref()));
-        let hosts = Hosts { links: Links::new(), transport, ticket, locked: tokio::sync::OnceCell::new() };
+        let hosts = Hosts {
+            links: Links::new(),
+            transport,
+            ticket,
+            locked: tokio::sync::OnceCell::new(),
+            readers: tokio::sync::Semaphore::new(hosts::READERS),
+        };
         let memory = again.map(|again| Memory { state: log.state(), again });
         let no_return = memory.iter().flat_map(|memory| memory.state.no_return().keys()).map(|(_, host)| host.clone());
         let progress = Mutex::new(Progress { no_return: no_return.collect(), ..Progress::default() });

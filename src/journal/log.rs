@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use tokio::sync::{broadcast, oneshot};
+use tokio::sync::{broadcast, oneshot, watch};
 
 use super::blobs::{self, BlobFile};
 use super::error::JournalError;
@@ -19,7 +19,7 @@ use crate::base::clock::Clock;
 use crate::base::ids::{RunId, UnitKey};
 use crate::base::permit::Permit;
 use crate::base::secret::Redactor;
-use crate::event::{BlobRef, Event, EventKind, Outcome, Outputs, RunState, UnitStart, UnitState};
+use crate::event::{Activity, BlobRef, Event, EventKind, Outcome, Outputs, RunState, UnitStart, UnitState};
 
 /// How many events a follower may lag behind before it reads them from the store instead.
 const LAG: usize = 1024;
@@ -48,6 +48,7 @@ struct Inner {
     reserve: Arc<Reserve>,
     front: Mutex<Front>,
     committed: broadcast::Sender<Arc<Event>>,
+    activity: watch::Sender<Activity>,
     _lock: RunLock,
 }
 
@@ -90,6 +91,7 @@ impl RunLog {
             reserve: Arc::new(parts.reserve),
             front: Mutex::new(front),
             committed: broadcast::Sender::new(LAG),
+            activity: watch::Sender::default(),
             _lock: parts.lock,
         }))
     }
@@ -98,6 +100,12 @@ impl RunLog {
     #[must_use]
     pub fn run(&self) -> &RunId {
         &self.0.run
+    }
+
+    /// What a live display shows besides the events. It has receivers only while there is one.
+    #[must_use]
+    pub fn activity(&self) -> &watch::Sender<Activity> {
+        &self.0.activity
     }
 
     /// The redactor that makes the texts of this run's events.

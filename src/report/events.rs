@@ -182,7 +182,7 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
             Words::new(Mark::from(outcome), &step, "", outcome.name()).with(outcome.reason())
         }
         EventKind::HostLeft { step, host, reason, .. } => {
-            Words::new(Mark::Bad, step, host, "failed; the run continues without it").with(reason)
+            Words::new(Mark::Bad, step, host, "failed; left out of the next steps").with(reason)
         }
         EventKind::DutyOpened { step, host, reason } => {
             Words::new(Mark::Doubt, step, host, "left as a duty").with(reason)

@@ -1,15 +1,13 @@
 //! What people and programs see of a run. Every reporter is a consumer of events; replay feeds the same ones. Nothing
 //! here decides anything, and a reporter that fails or lags never stops a run.
 //!
-//! - [`Live`]: a terminal, with a line for each unit that runs. [`Plain`]: one line an event, for pipes and logs.
+//! - [`Live`]: a terminal, with the [`progress`] in its last lines. [`Plain`]: one line an event, for pipes and logs.
 //!   [`JsonLines`]: one event a line, for programs. [`for_stdout`] chooses.
 //! - [`Report`]: a run afterwards, as text or one JSON document. [`load_view`]: all of it, for [`html`], [`markdown()`]
 //!   and [`run_junit`].
 //!
 //! Invariant: text from outside (hosts, runbooks, people) reaches a terminal or a document only through [`escape`] or
 //! the escapes of the document's own language.
-//!
-//! Limits: columns are counted in characters; wide ones (CJK) shift what follows them.
 
 mod check;
 mod check_files;
@@ -17,6 +15,7 @@ pub mod diagnostics;
 mod escape;
 mod events;
 mod evidence;
+mod fold;
 mod hosts;
 pub mod html;
 mod junit;
@@ -25,10 +24,12 @@ mod live;
 mod load;
 mod markdown;
 mod milestones;
+mod progress;
 mod reporter;
 mod run;
 mod run_view;
 mod runbook;
+mod sections;
 mod steps;
 mod style;
 mod summary;
@@ -36,15 +37,20 @@ mod why;
 
 use std::io::IsTerminal as _;
 
+use tokio::sync::watch;
+
+use crate::event::Activity;
+
 pub use check::{Checks, Detail, Silent, check_json};
 pub use check_files::{CheckedBook, Unchecked, prometheus};
 pub use escape::{escape, escape_lines, in_markdown, inert};
 pub use events::end_words;
 pub use junit::{junit, run_junit};
 pub use lines::{JsonLines, Plain};
-pub use live::Live;
+pub use live::{CLEAR, Live};
 pub use load::{Recorded, load_view};
 pub use markdown::markdown;
+pub use progress::progress;
 pub use reporter::Reporter;
 pub use run::{DRILL, Report, timeline};
 pub use runbook::{runbook_json, runbook_markdown, runbook_text};
@@ -54,14 +60,15 @@ pub use why::{NoUnit, why, why_json, why_text};
 /// The reporter that fits standard output: JSON lines when asked for, a live display on a terminal, else plain lines.
 /// `steerable`: the terminal can move its cursor. Colours follow `NO_COLOR`, `CLICOLOR_FORCE` and the terminal.
 #[must_use]
-pub fn for_stdout(json: bool, steerable: bool) -> Box<dyn Reporter> {
+pub fn for_stdout(json: bool, steerable: bool, activity: &watch::Sender<Activity>) -> Box<dyn Reporter> {
     let out = std::io::stdout();
     if json {
         Box::new(JsonLines::new(out))
     } else if out.is_terminal() && steerable {
-        Box::new(Live::new(out, Look::of_stdout()))
+        Box::new(Live::new(out, Look::of_stdout, activity.subscribe()))
     } else {
-        Box::new(Plain::new(out))
+        let terminal = out.is_terminal().then(Look::of_stdout);
+        Box::new(Plain::new(out).on(terminal))
     }
 }
 

@@ -1,6 +1,7 @@
 //! How things look: colours, symbols, columns, times.
 
 use anstyle::{AnsiColor, Style};
+use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
 use crate::base::clock::Timestamp;
 use crate::event::{Forecast, GuardVerdict, Outcome, StepOutcome};
@@ -52,10 +53,13 @@ impl Look {
     }
 }
 
+/// Paths and digests of up to so many bytes are never broken.
+const LONGEST_WORD: usize = 100;
+
 pub(super) const BOLD: Style = Style::new().bold();
 pub(super) const DIM: Style = Style::new().dimmed();
 
-fn style(mark: Mark) -> Style {
+pub(super) fn style(mark: Mark) -> Style {
     match mark {
         Mark::Good => AnsiColor::Green.on_default(),
         Mark::Bad => AnsiColor::Red.on_default().bold(),
@@ -139,27 +143,46 @@ pub(super) fn time_of_day(at: Timestamp) -> String {
     full.split_once('T').map_or_else(|| full.clone(), |(_, time)| time.to_owned())
 }
 
-/// The text padded to a width, in characters.
+/// The text padded to a width in columns.
 pub(super) fn pad(text: &str, width: usize) -> String {
-    format!("{text:<width$}")
+    text.to_owned() + &" ".repeat(width.saturating_sub(columns(text)))
 }
 
-/// How many columns a terminal gives a character; combining ones are counted as well, so this is never too small.
-fn columns(c: char) -> usize {
-    let wide = matches!(u32::from(c),
-        0x1100..=0x115f | 0x2e80..=0xa4cf | 0xac00..=0xd7a3 | 0xf900..=0xfaff | 0xfe30..=0xfe6f | 0xff00..=0xff60
-        | 0xffe0..=0xffe6 | 0x1_f300..=0x1_faff | 0x2_0000..=0x3_fffd);
-    if wide { 2 } else { 1 }
+/// How many columns a terminal gives a text.
+pub(super) fn columns(text: &str) -> usize {
+    text.width()
+}
+
+/// The text in lines of a width, broken at spaces. A suggested command stays in one line, so that it can be copied.
+pub(super) fn wrap(text: &str, width: usize) -> Vec<String> {
+    let (mut lines, mut line, mut used, mut rest) = (Vec::new(), String::new(), 0, text);
+    while !rest.is_empty() {
+        let is_ours = rest.starts_with("refloat ") && (line.is_empty() || line.ends_with(": "));
+        let is_command = is_ours || ["try: ", "run: "].iter().any(|words| line.ends_with(words));
+        let ends: &[&str] = if is_command { &["  ", "; ", ", "] } else { &[" "] };
+        let end = ends.iter().filter_map(|end| Some(rest.find(end)? + end.len())).min().unwrap_or(rest.len());
+        // a word of several lines is data, which may be broken anywhere
+        let most = rest.floor_char_boundary(width.max(LONGEST_WORD));
+        let (word, after) = rest.split_at(if is_command { end } else { end.min(most) });
+        if word != " " && used + columns(word.trim_end()) > width && !line.trim().is_empty() {
+            lines.push(std::mem::take(&mut line).trim_end().to_owned());
+            used = 0;
+        }
+        line.push_str(word);
+        (used, rest) = (used + columns(word), after);
+    }
+    lines.push(line);
+    lines
 }
 
 /// The text cut to a width in columns, with a sign that it was cut.
 pub(super) fn cut(text: &str, width: usize) -> String {
-    if text.chars().map(columns).sum::<usize>() <= width {
+    if columns(text) <= width {
         return text.to_owned();
     }
     let mut left = width.saturating_sub(1);
     let fits = |c: &char| {
-        let wide = columns(*c);
+        let wide = c.width().unwrap_or(1);
         let fits = wide <= left;
         left = left.saturating_sub(wide);
         fits

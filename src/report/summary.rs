@@ -1,62 +1,192 @@
-//! The end of a run in a few lines: what happened, what proves it, what is left to do.
+//! The end of a run: what happened, what is left to do, what to type next, and last the failure. A terminal gets it on one
+//! screen; a pipe gets it whole.
 
-use std::fmt::Write as _;
+use std::collections::BTreeMap;
+
+use anstyle::Style;
+use indexmap::{IndexMap, IndexSet};
 
 use super::escape::{escape, escape_lines};
 use super::evidence::Evidence;
+use super::fold::{FEW, LIST, about, causes, host_list, similar};
+use super::progress::is_group;
 use super::run_view::{run_view, status};
-use super::style::{BOLD, DIM, Look, cut, took};
-use crate::event::RunState;
+use super::sections::{Keep, LABEL, Section, fit};
+use super::style::{BOLD, DIM, Look, cut, style, took};
+use crate::event::{Event, EventKind, Phase, RunState, Stream, UnitState};
 use crate::journal::Head;
-use crate::view::{HostState, HostView, Mark};
+use crate::view::{HostState, HostView, Mark, RunView};
 
-/// At most so many lines of evidence are shown; the report has them all.
-const SHOWN: usize = 8;
+/// The most lines of evidence; the report has them all.
+const EVIDENCE: usize = 8;
+/// The most lines of each stream of a failed unit.
+const TAIL: usize = 12;
+/// How many different outputs, and how many different logs, a failure shows.
+const EXAMPLES: usize = 2;
 
-/// Below an empty line. Nothing after an undo that was refused: the run stands as it ended before.
-pub(super) fn summary(state: &RunState, evidence: &Evidence, head: Option<Head>, look: Look) -> String {
-    if state.undo_was_refused() {
-        return String::new();
-    }
-    let view = run_view(state, status(state), evidence);
-    let mut out = "\n".to_owned();
-    let time = view.millis.map_or_else(String::new, |millis| {
-        let after = if view.mark == Mark::Good { "in" } else { "after" };
-        format!(" {after} {}", took(millis))
-    });
-    let step = view.step.as_ref().map_or_else(String::new, |step| format!(", at {}", escape(step)));
-    let _ = writeln!(out, "{}{time}{step}", look.marked(view.mark, view.state));
-    for reason in escape_lines(&view.why) {
-        let _ = writeln!(out, "  {reason}");
-    }
-    // each group with its label before the first line
-    let mut group = |label: &str, lines: Vec<String>| {
-        for (n, line) in lines.iter().enumerate() {
-            let label = look.paint(DIM, &format!("  {:<10}", if n == 0 { label } else { "" }));
-            let _ = writeln!(out, "{label}{line}");
+/// Collects what the end needs besides the state.
+#[derive(Default)]
+pub(super) struct Summary {
+    evidence: Evidence,
+    /// What failed watches saw last, by step and host.
+    logs: BTreeMap<(String, String), Vec<String>>,
+}
+
+impl Summary {
+    pub(super) fn event(&mut self, event: &Event, state: &RunState) {
+        self.evidence.event(event);
+        if let EventKind::Noted { step: Some(step), by: None, text } = &event.kind
+            && let Some((host, text)) = about(text.as_str(), state)
+            && let Some(lines) = text.strip_prefix("last lines of the log:\n")
+        {
+            self.logs.insert((step.clone(), host.to_owned()), escape_lines(lines));
+        } else if let EventKind::StepOpened { step, phase: Phase::Apply, .. } = &event.kind {
+            self.logs.retain(|(of, _), _| of != step);
         }
-    };
-    let wide = |text: &str| cut(&escape(text), look.width.saturating_sub(14));
-    let doubt = |text: &str| look.mark(Mark::Doubt, &escape(text));
-    let of = |state| view.hosts.iter().filter(move |row| row.state == state);
-    let name = |row: &HostView| format!("{} on {}", row.step, row.host.as_deref().unwrap_or_default());
-    let unknown = of(HostState::MayHaveRun);
-    let unknown = unknown.map(|row| doubt(&format!("{} may have run; its outcome is unknown", name(row))));
-    group("unknown", unknown.collect());
-    group("kept", view.kept.iter().map(|text| wide(text)).collect());
-    let hidden = view.evidence.len().saturating_sub(SHOWN);
-    group("evidence", view.evidence[hidden..].iter().map(|text| wide(text)).collect());
-    if hidden > 0 {
-        group("", vec![format!("and {hidden} more, in the report")]);
     }
-    group("outputs", view.outputs.iter().map(|output| wide(&format!("{} = {}", output.name, output.words))).collect());
-    let open = of(HostState::Duty).filter(|row| row.outcome == "open");
-    group(
-        "duties",
-        open.map(|row| doubt(&format!("{}: {}", name(row), row.what.lines().next().unwrap_or_default()))).collect(),
-    );
-    group("next", view.next.iter().map(|next| look.paint(BOLD, &escape(next))).collect());
-    group("journal", head.iter().map(|head| format!("{} after {} events", head.digest, head.seq)).collect());
-    group("report", vec![format!("refloat report {}", view.run)]);
-    out
+
+    /// Starts with an empty line. Nothing after an undo that was refused: the run stands as it ended before.
+    pub(super) fn lines(&self, state: &RunState, head: Option<Head>, terminal: Option<Look>) -> Vec<String> {
+        if state.undo_was_refused() {
+            return Vec::new();
+        }
+        let view = run_view(state, status(state), &self.evidence);
+        let fold = |texts: &[String]| if terminal.is_some() { similar(texts, state) } else { texts.to_vec() };
+        let why = if terminal.is_some() { causes(&view.why, state) } else { vec![view.why.clone()] };
+        let why: Vec<String> = why.iter().flat_map(|why| escape_lines(why)).collect();
+        let failed = view.step.as_deref().filter(|_| view.mark != Mark::Good);
+        let (why, cause) = if failed.is_some() { (Vec::new(), why) } else { (why, Vec::new()) };
+
+        let of = |state| view.hosts.iter().filter(move |row| row.state == state);
+        let name = |row: &HostView| format!("{} on {}", row.step, row.host.as_deref().unwrap_or_default());
+        let unknown =
+            of(HostState::MayHaveRun).map(|row| format!("{} may have run; its outcome is unknown", name(row)));
+        let duties = of(HostState::Duty).filter(|row| row.outcome == "open");
+        let duties = duties.map(|row| format!("{}: {}", name(row), row.what.lines().next().unwrap_or_default()));
+        let outputs = view.outputs.iter().map(|output| format!("{} = {}", output.name, output.words));
+        let journal = head.map(|head| match terminal {
+            Some(_) => head.digest.to_string(),
+            None => format!("{} after {} events", head.digest, head.seq),
+        });
+        let kept = if terminal.is_some() && !view.kept.is_empty() { kept(state) } else { view.kept.clone() };
+
+        let width = terminal.map_or(usize::MAX, |look| look.width.saturating_sub(LABEL + 1));
+        let evidence = fold(&view.evidence).into_iter().map(|line| cut(&escape(&line), width));
+        // each may hold a command for its host
+        let next = if view.next.len() > FEW { fold(&view.next) } else { view.next.chunks(1).flat_map(fold).collect() };
+
+        let (plain, doubt) = (Style::new(), style(Mark::Doubt));
+        let mut sections = vec![
+            headline(&view, state),
+            Section::indented(2, Keep::Cause, why),
+            Section::labelled("evidence", plain, Keep::Detail, evidence).last(EVIDENCE),
+            Section::labelled("outputs", plain, Keep::Result, outputs),
+            Section::labelled("kept", plain, Keep::Result, kept),
+            Section::labelled("unknown", doubt, Keep::Cause, fold(&unknown.collect::<Vec<_>>())),
+            Section::labelled("duties", doubt, Keep::Cause, fold(&duties.collect::<Vec<_>>())),
+            Section::labelled("not run", plain, Keep::Result, failed.and_then(|_| not_run(state))),
+            Section::labelled("next", BOLD, Keep::Command, next),
+            Section::labelled("report", plain, Keep::All, [format!("refloat report {}", view.run)]),
+            Section::labelled("journal", DIM, Keep::All, journal),
+        ];
+        if let Some(step) = failed {
+            let title = state.step(step, Phase::Apply).map_or(step, |step| step.title.as_str());
+            sections.push(Section::heading(view.mark, if title.is_empty() { "Before the first step" } else { title }));
+            sections.push(Section::indented(2, Keep::Cause, cause));
+            sections.extend(self.failure(step, &view.why, state));
+        }
+        fit(sections, terminal)
+    }
+
+    /// What the failed units of a step have printed, and what its watch saw.
+    fn failure(&self, step: &str, why: &str, state: &RunState) -> Vec<Section> {
+        let within = |path: &str| path.strip_prefix(step).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
+        let units = state.units().filter(|unit| within(&unit.start.unit.step));
+        let last: IndexMap<_, _> = units.map(|unit| ((unit.start.unit.done(), unit.start.unit.phase), unit)).collect();
+        let (bad, good): (Vec<&UnitState>, _) =
+            last.into_values().partition(|unit| unit.end.as_ref().is_some_and(|end| !end.outcome.is_good()));
+        let logs = self.logs.iter().filter(|((of, _), _)| within(of));
+        let logs: Vec<(&str, Vec<String>)> = logs.map(|((_, host), lines)| (host.as_str(), lines.clone())).collect();
+        // where a watch or a guard has failed, the command itself has succeeded
+        let own = |unit: &&UnitState| unit.start.unit.step == step && unit.start.unit.phase == Phase::Apply;
+        let units = if bad.is_empty() { good.into_iter().filter(own).collect() } else { bad };
+        let outputs = units.iter().map(|unit| (unit.start.unit.host(), output_lines(unit))).collect();
+        let blamed: IndexSet<&str> = why.split([' ', ',', ':', ';', '(', ')']).collect();
+        [examples("output", outputs, &blamed), examples("log", logs, &blamed)].into_iter().flatten().collect()
+    }
+}
+
+/// Some of the different texts of hosts: of those that the reason names, if it names any.
+fn examples(what: &str, mut texts: Vec<(&str, Vec<String>)>, blamed: &IndexSet<&str>) -> Vec<Section> {
+    if texts.iter().any(|(host, _)| blamed.contains(host)) {
+        texts.retain(|(host, _)| blamed.contains(host));
+    }
+    let mut same: IndexMap<Vec<String>, Vec<&str>> = IndexMap::new();
+    for (host, lines) in texts.into_iter().filter(|(_, lines)| !lines.is_empty()) {
+        same.entry(lines).or_default().push(host);
+    }
+    let section = |(index, (lines, hosts))| {
+        let keep = if index == 0 { Keep::Cause } else { Keep::Detail };
+        let title = escape(&format!("{what} of {}:", host_list(hosts, LIST)));
+        Section::indented(4, keep, lines).titled(title).last(2 * TAIL)
+    };
+    same.into_iter().take(EXAMPLES).enumerate().map(section).collect()
+}
+
+/// The last lines that a unit has printed, each after the name of its stream.
+pub(super) fn output_lines(unit: &UnitState) -> Vec<String> {
+    let lines = unit.output.iter().flat_map(|output| {
+        let name = match output.stream {
+            Stream::Stdout => "stdout",
+            Stream::Stderr => "stderr",
+        };
+        let lines = escape_lines(output.tail.as_str().trim_end());
+        let earlier = lines.len().saturating_sub(TAIL);
+        lines.into_iter().skip(earlier).map(move |line| format!("{name}: {line}"))
+    });
+    lines.collect()
+}
+
+/// How it ended. It has a tick only if nothing is left to do.
+fn headline(view: &RunView, state: &RunState) -> Section {
+    let good = view.mark == Mark::Good;
+    let time = view.millis.map(|millis| format!(" {} {}", if good { "in" } else { "after" }, took(millis)));
+    let step = view.step.iter().find(|step| !step.is_empty()).map(|step| format!(", at {step}"));
+    let text = format!("{}{}{}", view.state, time.unwrap_or_default(), step.unwrap_or_default());
+    let failed: IndexSet<&str> = state.left().iter().map(|left| left.host.as_str()).collect();
+    let left = [
+        (state.open_duties().count(), "duty is open", "duties are open"),
+        (failed.len(), "host failed", "hosts failed"),
+    ];
+    let left = left.into_iter().filter(|(count, ..)| good && *count > 0 && !state.was_undone());
+    let left: Vec<String> = left.map(|(n, one, many)| format!("{n} {}", if n == 1 { one } else { many })).collect();
+    if left.is_empty() {
+        Section::heading(view.mark, &text)
+    } else {
+        Section::heading(Mark::Doubt, &format!("{text}, but {}", left.join(" and ")))
+    }
+}
+
+/// The steps whose changes stand, without their commands.
+fn kept(state: &RunState) -> Vec<String> {
+    let mut steps: IndexMap<(&str, bool), Vec<&str>> = IndexMap::new();
+    for unit in state.standing().map(|unit| &unit.start.unit) {
+        steps.entry((&unit.step, state.is_half_undone(unit))).or_default().push(unit.host());
+    }
+    let line = |((step, half), hosts)| {
+        format!("{step} on {}{}", host_list(hosts, LIST), if half { "; its undo did not finish" } else { "" })
+    };
+    steps.into_iter().map(line).collect()
+}
+
+/// The steps that never started.
+fn not_run(state: &RunState) -> Option<String> {
+    let planned = state.header().outline.iter().filter(|step| !is_group(&step.action));
+    let steps: Vec<&str> =
+        planned.map(|step| step.step.as_str()).filter(|step| state.step(step, Phase::Apply).is_none()).collect();
+    match steps.len() {
+        0 => None,
+        1..=3 => Some(steps.join(", ")),
+        count => Some(format!("{count} steps, from {} on", steps[0])),
+    }
 }

@@ -284,25 +284,14 @@ fn plain(events: &[Event]) -> String {
     shown(events, Plain::new(screen.clone()), &screen)
 }
 
-/// What a terminal shows in the end: the moves of the cursor carried out.
+/// What a terminal shows in the end.
 fn live(events: &[Event], look: Look) -> String {
     let screen = Screen::default();
-    on_screen(&shown(events, Live::new(screen.clone(), look), &screen))
+    shown(events, terminal(&screen, look), &screen).replace(CLEAR, "")
 }
 
-fn on_screen(written: &str) -> String {
-    let mut lines: Vec<&str> = Vec::new();
-    let mut rest = written;
-    while let Some((before, after)) = rest.split_once("\u{1b}[") {
-        lines.extend(before.split_terminator('\n'));
-        let (up, after) = after.split_once("A\r\u{1b}[J").expect("only moves up and clears");
-        let up: usize = up.parse().expect("a number");
-        assert!(up <= lines.len(), "moves above the first line");
-        lines.truncate(lines.len() - up);
-        rest = after;
-    }
-    lines.extend(rest.split_terminator('\n'));
-    lines.join("\n")
+fn terminal(screen: &Screen, look: Look) -> Live<Screen> {
+    Live::new(screen.clone(), move || look, tokio::sync::watch::Sender::default().subscribe())
 }
 
 fn report(events: &[Event], with: impl FnOnce(Report<'_>) -> String) -> String {
@@ -442,60 +431,9 @@ fn a_terminal_after_a_failed_and_a_recovered_run() {
 }
 
 #[test]
-fn a_terminal_shows_what_runs_and_never_more_lines_than_it_has() {
-    let mut kinds = half();
-    kinds.truncate(14);
-    for kind in &mut kinds {
-        match kind {
-            EventKind::StepOpened { step, action, .. } if step.as_str() == "recover" => *action = "steps".into(),
-            _ => {}
-        }
-    }
-    let events = number(kinds);
-    let state = RunState::fold(&events).expect("legal");
-    let draw = |height| {
-        let screen = Screen::default();
-        let mut live = Live::new(screen.clone(), Look { colour: false, width: 60, height });
-        live.tick(Timestamp(events[13].at.0 + 4_000), &state);
-        live.tick(Timestamp(events[13].at.0 + 75_000), &state);
-        on_screen(&screen.text())
-    };
-    let line = |host| format!("  ⋯ {host}               1 min 15 s   systemctl stop con…");
-    assert_eq!(draw(24).lines().collect::<Vec<_>>(), [line("c-1     "), line("c-2     "), line("c-3     ")]);
-    assert_eq!(draw(4).lines().collect::<Vec<_>>(), [line("c-1     "), "  ⋯ and 2 more".to_owned()]);
-    assert_eq!(draw(2), "");
-}
-
-#[test]
-fn a_terminal_has_a_clock_while_hosts_are_connected_to_and_while_a_step_waits() {
-    let opened = half().remove(0);
-    let step = EventKind::StepOpened {
-        step: "settle".into(),
-        phase: Phase::Apply,
-        title: text("Wait for a leader"),
-        why: None,
-        action: "wait".into(),
-        hosts: Vec::new(),
-        items: None,
-        pass: Vec::new(),
-        list: None,
-        unknown: None,
-    };
-    for (kinds, what) in [(vec![opened.clone()], "connecting"), (vec![opened, step], "waiting")] {
-        let events = number(kinds);
-        let state = RunState::fold(&events).expect("legal");
-        let screen = Screen::default();
-        let mut live = Live::new(screen.clone(), Look { colour: false, width: 60, height: 24 });
-        live.tick(Timestamp(events[events.len() - 1].at.0 + 12_000), &state);
-        let shown = on_screen(&screen.text());
-        assert!(shown.starts_with("  ⋯ 12 s ") && shown.contains(what), "{shown:?}");
-    }
-}
-
-#[test]
 fn colours_only_where_they_are_wanted_and_nothing_from_outside_steers_the_terminal() {
     let screen = Screen::default();
-    let coloured = shown(&failed(), Live::new(screen.clone(), Look { colour: true, width: 78, height: 24 }), &screen);
+    let coloured = shown(&failed(), terminal(&screen, Look { colour: true, width: 78, height: 24 }), &screen);
     assert!(coloured.contains("\u{1b}[32m"), "green");
     for text in [
         plain(&failed()),

@@ -248,6 +248,17 @@ impl Link for Healed {
         Box::pin(self.do_claim(permit, work, started))
     }
 
+    fn tail<'a>(&'a self, key: &'a UnitKey, bytes: usize) -> BoxFuture<'a, Result<Vec<u8>, LinkError>> {
+        Box::pin(async move {
+            // a loss is for the work itself to notice and heal
+            let State::Up(link) = self.line.state() else { return Ok(Vec::new()) };
+            match link.tail(key, bytes).await {
+                Err(LinkError::Lost { .. }) => Ok(Vec::new()),
+                tail => tail,
+            }
+        })
+    }
+
     fn become_user<'a>(&'a self, user: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
         Box::pin(async move {
             match self.line.state() {

@@ -110,6 +110,11 @@ pub trait Link: Look {
         started: Option<oneshot::Sender<Started>>,
     ) -> BoxFuture<'a, Result<Done, LinkError>>;
 
+    /// The last bytes that an author's command has printed while it runs under this key; empty if none is running.
+    fn tail<'a>(&'a self, _key: &'a UnitKey, _bytes: usize) -> BoxFuture<'a, Result<Vec<u8>, LinkError>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
     /// Opens a shell as this user for later requests. Unlike them, it may ask a person for a password.
     fn become_user<'a>(&'a self, _user: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
         Box::pin(async { Ok(()) })

@@ -114,6 +114,10 @@ impl Link for RecordingLink {
         })
     }
 
+    fn tail<'a>(&'a self, key: &'a UnitKey, bytes: usize) -> BoxFuture<'a, Result<Vec<u8>, LinkError>> {
+        self.link.tail(key, bytes)
+    }
+
     fn become_user<'a>(&'a self, user: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
         self.link.become_user(user)
     }

@@ -1,6 +1,6 @@
 //! A link whose far end is the runner, whatever carries the channels.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
@@ -52,6 +52,8 @@ pub(super) struct RunnerLink {
     bulks: Arc<Semaphore>,
     /// The users that may have had claimed work: the login user, and all others that this link has worked as.
     workers: Mutex<BTreeSet<Option<String>>>,
+    /// The running commands of authors, by key: the user, and the path of the record.
+    running: Mutex<HashMap<String, (Option<String>, String)>>,
     finished: AtomicBool,
     forbidden: Forbidden,
     /// There is no sudo: what is for root is done as the login user.
@@ -82,6 +84,7 @@ impl RunnerLink {
             token: OnceLock::new(),
             bulks: Arc::new(Semaphore::new(BULKS)),
             workers: Mutex::new(BTreeSet::from([None])),
+            running: Mutex::default(),
             finished: AtomicBool::new(false),
             forbidden: Forbidden::default(),
             no_sudo: false,
@@ -149,7 +152,12 @@ impl RunnerLink {
             fence: token.map(|token| lock::line(&self.root, token)),
             sources: &work.cursors,
         };
+        let running = || self.running.lock().unwrap_or_else(PoisonError::into_inner);
+        if work.call.is_empty() && !work.secret {
+            running().insert(key.clone(), (user.clone(), format!("{spool}/{key}")));
+        }
         let ran = lease.session.run(order, started).await;
+        running().remove(&key);
         self.pool.put(&user, lease);
         let (ended, output) = ran?;
         let (stdout, stderr) = match output {
@@ -167,6 +175,20 @@ impl RunnerLink {
         }
         let truncated = omitted != [0, 0];
         Ok(Done { exit, stdout, stderr, timed_out, idle, cancelled, truncated, omitted, background, millis })
+    }
+
+    /// The end of the stream that was written last.
+    async fn do_tail(&self, key: &UnitKey, bytes: usize) -> Result<Vec<u8>, LinkError> {
+        let running = self.running.lock().unwrap_or_else(PoisonError::into_inner).get(&key.to_string()).cloned();
+        let Some((user, record)) = running else { return Ok(Vec::new()) };
+        let script = format!(
+            r#"f={}; s=o
+            if [ -s "$f.e" ] && {{ [ ! -s "$f.o" ] || [ "$f.e" -nt "$f.o" ]; }}; then s=e; fi
+            tail -c {bytes} <"$f.$s""#,
+            quote::word(&record)
+        );
+        let ask = Command { script, user, timeout: Duration::from_secs(10), ..Command::default() };
+        Ok(self.do_ask(&ask).await?.stdout)
     }
 
     /// What the runner of this user is to find in the host's lock, if this run has one.
@@ -379,6 +401,10 @@ impl Link for RunnerLink {
         let key = permit.key();
         let key = if work.part.is_empty() { key.to_string() } else { format!("{key}-{}", work.part) };
         Box::pin(self.do_claim(key, work, started))
+    }
+
+    fn tail<'a>(&'a self, key: &'a UnitKey, bytes: usize) -> BoxFuture<'a, Result<Vec<u8>, LinkError>> {
+        Box::pin(self.do_tail(key, bytes))
     }
 
     fn become_user<'a>(&'a self, user: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {

@@ -5,6 +5,7 @@
 
 mod approval;
 mod chain;
+mod progress;
 mod run;
 
 use indexmap::IndexSet;
@@ -16,6 +17,7 @@ use crate::base::span::Span;
 
 pub use approval::ApprovalView;
 pub use chain::Because;
+pub use progress::{HostGroup, HostLine, Progress, RunningStep};
 pub use run::{
     Answer, Cell, EventView, HostColumn, InventoryHost, Mark, OutputView, Period, ResultView, RunKind, RunView,
     StepEvidence, StepRun, host_names,

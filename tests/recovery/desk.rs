@@ -138,7 +138,7 @@ impl<'a> Desk<'a> {
         let (mut keys, mut screen) = (child.stdin.take().expect("keys"), child.stdout.take().expect("a screen"));
         let mut out = Vec::new();
         let mut byte = [0];
-        while !out.ends_with(b"anything else to stop: ") && screen.read(&mut byte).is_ok_and(|n| n > 0) {
+        while !out.ends_with(b"or no to stop: ") && screen.read(&mut byte).is_ok_and(|n| n > 0) {
             out.push(byte[0]);
         }
         assert!(out.ends_with(b"to stop: "), "it asks nothing: {}", String::from_utf8_lossy(&out));

@@ -285,12 +285,12 @@ fn what_a_later_step_lacks_refuses_every_branch() {
 }
 
 #[test]
-fn the_live_screen_names_the_step_of_each_running_line() {
+fn the_live_screen_names_each_running_step() {
     let desk = desk(TWO);
     let words = [&["TERM=xterm", env!("CARGO_BIN_EXE_refloat")], &RUN[..]].concat();
     let mut run = Terminal::start(&mut desk.program("env", &words));
-    run.shows("both/one: touch");
-    run.shows("both/slow/two: until");
+    run.shows("running   one");
+    run.shows("running   two");
     desk.touch("go");
     assert_eq!(run.end().0, Some(0));
 }

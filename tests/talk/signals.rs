@@ -135,7 +135,7 @@ fn a_terminal_that_goes_away_at_a_question_is_no_refusal() {
     let args = ["--ctty", env!("CARGO_BIN_EXE_refloat"), "run", "book.yaml", "-i", "inventory.yaml"];
     let mut command = desk.program("setsid", &args);
     let run = desk.spawn("run", command.stdin(screen));
-    run.says("err", "anything else to stop: ");
+    run.says("err", "or no to stop: ");
     drop(command);
     drop(keys);
     let said = run.end();

@@ -105,7 +105,7 @@ fn a_run_that_ended_well_is_put_back_newest_first_after_a_person_agreed() {
     undo.shows("shift on a: ");
     undo.shows("conf on a: ");
     undo.shows("What these did stays, `undo: none` says so: told on a, told on b");
-    undo.shows("Type undo to continue, anything else to stop: ");
+    undo.shows("Type undo to continue, or no to stop: ");
     undo.types("undo");
     let (code, screen) = undo.end();
     assert_eq!(code, Some(0), "{screen}");

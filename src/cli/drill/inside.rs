@@ -11,7 +11,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::super::args::Common;
 use super::super::runtime::{self, OrExit as _};
 use super::super::session::{self, Purpose};
-use super::super::{env, lab, live_output, print};
+use super::super::{env, lab, live_output, print, usual_time};
 use super::progress;
 use crate::base::BoxFuture;
 use crate::base::clock::{Clock, SystemClock};
@@ -84,7 +84,7 @@ async fn obey(canceller: Arc<Canceller>) {
         if again {
             std::process::exit(Exit::Cancelled.code().into());
         }
-        errln!("Cancelling the drill and removing its lab. Press Ctrl-C again to quit at once.");
+        live_output::announce("Cancelling the drill and removing its lab.\nPress Ctrl-C again to quit at once.");
         let _ = canceller.more();
         let _ = canceller.more();
     }
@@ -127,8 +127,13 @@ impl DrillObserver for Observer {
             let transport = Arc::new(Routes::new(env::ssh_options(id)));
             let shown = (real && !self.quiet).then(|| {
                 let (questions, _) = watch::channel(0);
-                let reporter = report::for_stdout(false, env::steerable());
-                tokio::spawn(live_output::show(log.clone(), None, Arc::clone(&self.clock), reporter, questions))
+                let reporter = report::for_stdout(false, env::steerable(), log.activity());
+                let usual = usual_time::look_up(state, &plan.runbook.name.value, log.activity());
+                let show = live_output::show(log.clone(), None, Arc::clone(&self.clock), reporter, questions);
+                tokio::spawn(async move {
+                    show.await;
+                    drop(usual);
+                })
             });
             Ok(Begin { log, facts, transport, shown, held })
         })

@@ -1,0 +1,245 @@
+//! The lines of a live display that stay. In a run with many hosts, lines about hosts are held back until their step ends,
+//! and those that say the same become one.
+
+use indexmap::{IndexMap, IndexSet};
+
+use crate::base::ids::UnitKey;
+use crate::event::{Event, EventKind, Outcome, Phase, RunState, Vote};
+use crate::report::escape::{escape, escape_lines};
+use crate::report::events::event_views;
+use crate::report::fold::{FEW, LIST, about, causes, host_list, with_ranges, without_host};
+use crate::report::style::{BOLD, DIM, Look, columns, cut, outcome_words, time_of_day, took, wrap};
+use crate::report::summary::output_lines;
+use crate::view::{EventView, Mark};
+
+/// What is not written yet.
+#[derive(Default)]
+pub(super) struct History {
+    /// The title of the run, and what else names it.
+    banner: Option<(String, String)>,
+    held: IndexMap<Option<Heading>, Vec<Entry>>,
+    /// Something is held that must not wait for the end of its step.
+    urgent: bool,
+    /// The heading that was written last.
+    heading: Option<Heading>,
+    /// Why the step is there whose heading comes last.
+    why: Vec<String>,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct Heading {
+    title: String,
+    path: String,
+}
+
+/// Something that happened.
+struct Entry {
+    view: EventView,
+    /// Of a unit: how long it took, and what it did.
+    work: Option<(u64, String)>,
+}
+
+impl History {
+    /// Adds an event. Returns whether the lines so far are to be written now.
+    pub(super) fn add(&mut self, event: &Event, state: &RunState) -> bool {
+        let under = match &event.kind {
+            EventKind::RunOpened(_) => {
+                self.banner = Some(banner(state));
+                return true;
+            }
+            EventKind::RunResumed(_) => {
+                self.banner = Some(banner(state));
+                None
+            }
+            EventKind::StepOpened { step, phase, why, .. } => {
+                self.heading.take_if(|last| *last == heading(step, *phase, state));
+                self.held.entry(Some(heading(step, *phase, state))).or_default();
+                self.why = why.iter().flat_map(|why| escape_lines(why.as_str())).collect();
+                return true;
+            }
+            EventKind::UnitEnded { key, outcome, millis, .. } => {
+                self.unit(event, key, outcome, *millis, state);
+                return state.hosts().len() <= FEW;
+            }
+            EventKind::StepClosed { outcome, .. } if outcome.reason().is_none() => return true,
+            EventKind::StepClosed { step, phase, .. } => Some(heading(step, *phase, state)),
+            EventKind::UnitForeseen { unit, .. } => Some(heading(&unit.step, unit.phase, state)),
+            EventKind::GuardJudged { step, .. }
+            | EventKind::Asked { step, .. }
+            | EventKind::Answered { step, .. }
+            | EventKind::ApprovalAsked { step, .. }
+            | EventKind::Voted(Vote { step, .. })
+            | EventKind::LogMatched { step, .. }
+            | EventKind::NoReturn { step, .. }
+            | EventKind::HostLeft { step, .. }
+            | EventKind::DutyOpened { step, .. }
+            | EventKind::DutyClosed { step, .. } => {
+                Some(heading(step, if is_open(step, Phase::Undo, state) { Phase::Undo } else { Phase::Apply }, state))
+            }
+            EventKind::Noted { step: Some(step), .. } if is_open(step, Phase::Apply, state) => {
+                Some(heading(step, Phase::Apply, state))
+            }
+            EventKind::HostUnreachable { .. }
+            | EventKind::UnitMarked { .. }
+            | EventKind::TargetPicked { .. }
+            | EventKind::Noted { .. } => None,
+            // Shown by the panel, with the unit's end, or by the summary.
+            EventKind::HostReached { .. }
+            | EventKind::UnitsStarted { .. }
+            | EventKind::CursorTaken { .. }
+            | EventKind::LogNoted { .. }
+            | EventKind::UnitOutput { .. }
+            | EventKind::RunClosed(_) => return false,
+        };
+        let Some(view) = event_views(event, state).next().map(|view| shortened(view, event, state)) else {
+            return false;
+        };
+        // while connecting, the number of hosts is not known
+        let few = state.hosts().len() <= FEW && !matches!(event.kind, EventKind::HostUnreachable { .. });
+        let is_due = few || view.host.is_empty();
+        self.urgent |= view.mark == Mark::Doubt || matches!(event.kind, EventKind::Noted { .. });
+        self.held.entry(under).or_default().push(Entry { view, work: None });
+        is_due
+    }
+
+    fn unit(&mut self, event: &Event, key: &UnitKey, outcome: &Outcome, millis: u64, state: &RunState) {
+        let (Some(unit), Some(mut view)) = (state.unit(key), event_views(event, state).next()) else { return };
+        let of = &unit.start.unit;
+        view.what = outcome_words(outcome);
+        if !outcome.is_good() {
+            view.more.extend(output_lines(unit));
+        }
+        let item = of.item.map_or_else(String::new, |item| format!("[{item}] "));
+        let work = Some((millis, format!("{item}{}", unit.start.summary)));
+        self.held.entry(Some(heading(&of.step, of.phase, state))).or_default().push(Entry { view, work });
+    }
+
+    pub(super) fn is_urgent(&self) -> bool {
+        self.urgent
+    }
+
+    /// The lines of everything that was added since the last time.
+    pub(super) fn take(&mut self, look: Look) -> Vec<String> {
+        self.urgent = false;
+        let mut lines = Vec::new();
+        if let Some((title, facts)) = self.banner.take() {
+            lines.push(look.paint(BOLD, &escape(&title)));
+            lines.extend(escape_lines(&facts).iter().map(|line| look.paint(DIM, line)));
+            lines.push(String::new());
+        }
+        for (heading, entries) in std::mem::take(&mut self.held) {
+            if let Some(heading) = heading.filter(|heading| self.heading.as_ref() != Some(heading)) {
+                lines.push(heading.line(look));
+                self.heading = Some(heading);
+            }
+            lines.extend(folded(entries, look));
+        }
+        let why = self.why.drain(..).flat_map(|why| wrap(&why, look.width.saturating_sub(3)));
+        lines.extend(why.map(|line| look.paint(DIM, &format!("  {line}"))));
+        lines
+    }
+}
+
+fn banner(state: &RunState) -> (String, String) {
+    let run = state.header();
+    let what = format!("{} · {} · plan {}", run.runbook, run.risk, run.plan.short());
+    (run.title.to_string(), format!("{what}\nrun {} · {}@{}", run.run, run.operator, run.controller))
+}
+
+fn is_open(step: &str, phase: Phase, state: &RunState) -> bool {
+    state.step(step, phase).is_some_and(|step| step.stage.is_open())
+}
+
+fn heading(step: &str, phase: Phase, state: &RunState) -> Heading {
+    let title = escape(state.step(step, phase).map_or(step, |step| step.title.as_str()));
+    Heading { title: if phase == Phase::Undo { format!("{title} (undo)") } else { title }, path: escape(step) }
+}
+
+impl Heading {
+    fn line(&self, look: Look) -> String {
+        let title = cut(&self.title, look.width.saturating_sub(4));
+        // a step without a title has its id as one
+        let with_path = self.path != title && columns(&title) + columns(&self.path) + 6 <= look.width;
+        let path = if with_path { format!("  ({})", self.path) } else { String::new() };
+        format!("{} {}{}", look.symbol(Mark::Start), look.paint(BOLD, &title), look.paint(DIM, &path))
+    }
+}
+
+/// Makes a note about a host a line of that host, and folds texts that name many.
+fn shortened(mut view: EventView, event: &Event, state: &RunState) -> EventView {
+    if let EventKind::Noted { by: None, text, .. } = &event.kind
+        && let Some((host, text)) = about(text.as_str(), state)
+    {
+        let mut lines = escape_lines(text).into_iter();
+        (view.host, view.what, view.more) = (host.to_owned(), lines.next().unwrap_or_default(), lines.collect());
+    } else if matches!(event.kind, EventKind::Asked { .. }) {
+        // hundreds of names would push the question off the screen
+        for line in view.more.iter_mut().filter(|line| line.starts_with("May change ")) {
+            *line = with_ranges(line, state, usize::MAX);
+        }
+    } else if matches!(event.kind, EventKind::StepClosed { .. } | EventKind::HostLeft { .. }) {
+        view.more = causes(&view.more.join("\n"), state).iter().flat_map(|cause| escape_lines(cause)).collect();
+    }
+    view
+}
+
+/// One line for the entries that say the same, problems last.
+fn folded(mut entries: Vec<Entry>, look: Look) -> Vec<String> {
+    entries.sort_by_key(|Entry { view, .. }| (view.host.is_empty(), matches!(view.mark, Mark::Bad | Mark::Doubt)));
+    let mut kinds: IndexMap<_, IndexMap<String, Vec<&Entry>>> = IndexMap::new();
+    for entry in &entries {
+        let EventView { mark, host, what, more, .. } = &entry.view;
+        let more = if *mark == Mark::Good { String::new() } else { more.join("\n") };
+        let kind = kinds.entry((mark.symbol(), host.is_empty(), entry.work.is_some())).or_default();
+        kind.entry(without_host(&format!("{what}\n{more}"), host)).or_default().push(entry);
+    }
+    let mut lines = Vec::new();
+    for groups in kinds.values() {
+        lines.extend(groups.values().take(FEW).flat_map(|same| entry_lines(same, look)));
+        let rest: Vec<&EventView> = groups.values().skip(FEW).flatten().map(|entry| &entry.view).collect();
+        if let Some(first) = rest.first() {
+            let hosts = escape(&host_list(rest.iter().map(|view| &view.host), LIST));
+            lines.push(format!("  {} {hosts}  see the report", look.symbol(first.mark)));
+        }
+    }
+    lines
+}
+
+/// The lines of entries that say the same.
+fn entry_lines(same: &[&Entry], look: Look) -> Vec<String> {
+    let Entry { view, work } = same[0];
+    // a text is shown only if it holds for all of them
+    let common = |text: &dyn Fn(&Entry) -> String| match same {
+        [one] => text(one),
+        all => {
+            let mut texts: IndexSet<String> = all.iter().map(|it| without_host(&text(it), &it.view.host)).collect();
+            texts.pop().filter(|_| texts.is_empty()).unwrap_or_default()
+        }
+    };
+    let hosts = escape(&host_list(same.iter().map(|entry| &entry.view.host), LIST.min(look.width / 2)));
+    let gap = if hosts.is_empty() { "" } else { "  " };
+    let what = escape(&common(&|entry| entry.view.what.clone()));
+    let (symbol, room) = (look.symbol(view.mark), look.width.saturating_sub(7));
+    let mut more = escape_lines(&common(&|entry| entry.view.more.join("\n")));
+    let mut lines = Vec::new();
+    if work.is_some() {
+        let longest = same.iter().filter_map(|entry| Some(entry.work.as_ref()?.0)).max().unwrap_or_default();
+        let did = common(&|entry| entry.work.iter().map(|(_, did)| did.as_str()).collect());
+        let did = cut(&escape(&did), room.saturating_sub(columns(&hosts) + what.len() + 15));
+        let after = format!("{}  {did}", took(longest));
+        lines.push(format!(
+            "  {symbol} {hosts}  {}  {}",
+            look.mark(view.mark, &what),
+            look.paint(DIM, after.trim_end())
+        ));
+        // for whoever looks for it in other logs
+        more.extend(matches!(view.mark, Mark::Bad | Mark::Doubt).then(|| format!("at {}", time_of_day(view.at))));
+    } else {
+        lines.push(format!("  {symbol} {hosts}{gap}{what}"));
+    }
+    let quiet = matches!(view.mark, Mark::Good | Mark::Fact | Mark::Skip);
+    // they may hold tables, and commands to copy, so only the terminal wraps them
+    let more = more.into_iter().filter(|line| !line.is_empty());
+    lines.extend(more.map(|line| format!("      {}", if quiet { look.paint(DIM, &line) } else { line })));
+    lines
+}

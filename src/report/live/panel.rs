@@ -1,0 +1,65 @@
+//! Lays out the progress of a run for the last lines of a terminal.
+
+use crate::report::escape::escape;
+use crate::report::fold::host_list;
+use crate::report::style::{BOLD, DIM, Look, columns, cut, took};
+use crate::view::{HostGroup, Progress};
+
+/// How many lines the panel may have: half of the screen is for the history.
+pub(super) fn room(look: Look) -> usize {
+    (look.height / 2).min(look.height.saturating_sub(2))
+}
+
+/// The most detailed panel that fits.
+pub(super) fn lines(progress: &Progress, look: Look) -> Vec<String> {
+    let mut layouts = [5, 3, 1, 0].into_iter().map(|lines| layout(progress, look, Some(lines)));
+    layouts.find(|lines| lines.len() <= room(look)).unwrap_or_else(|| layout(progress, look, None))
+}
+
+/// `detail`: how many lines each group of hosts has below it; none: no hosts are shown.
+fn layout(progress: &Progress, look: Look, detail: Option<usize>) -> Vec<String> {
+    let width = look.width.saturating_sub(1);
+    let row = |label: &str, title: &str, after: &str| {
+        let title = cut(&escape(title), width.saturating_sub(12 + columns(after)));
+        format!("  {label:<10}{title}{after}")
+    };
+    let hosts = |groups: &[HostGroup]| -> Vec<String> {
+        detail.iter().flat_map(|&detail| groups.iter().flat_map(move |it| group(it, look, detail))).collect()
+    };
+    let mut lines = vec![look.paint(BOLD, &cut(&headline(progress), width))];
+    lines.extend(hosts(&progress.connections));
+    if let Some((last, before)) = progress.done.split_last() {
+        let more = if before.is_empty() { String::new() } else { format!(" (and {} before)", before.len()) };
+        lines.push(look.paint(DIM, &row("done", last, &more)));
+    }
+    for step in &progress.running {
+        lines.push(row(step.state, &step.title, &format!(" · {}", took(step.millis))));
+        lines.extend(hosts(&step.hosts));
+    }
+    lines.extend(progress.next.iter().map(|next| look.paint(DIM, &row("next", next, ""))));
+    lines
+}
+
+fn headline(progress: &Progress) -> String {
+    let place = match progress.step {
+        _ if !progress.connections.is_empty() => "Connecting".to_owned(),
+        0 => "Starting".to_owned(),
+        step => format!("Step {step} of {}", progress.steps),
+    };
+    let mut parts = vec![place, took(progress.millis)];
+    parts.extend(progress.cancelling.then(|| "cancelling".to_owned()));
+    parts.extend(progress.usual_millis.map(|millis| format!("usually {}", took(millis))));
+    parts.extend(progress.drill_millis.map(|millis| format!("{} in drills", took(millis))));
+    parts.join(" · ")
+}
+
+fn group(group: &HostGroup, look: Look, detail: usize) -> Vec<String> {
+    let state = format!("{:<16}", format!("{} {}", group.hosts.len(), group.state));
+    let room = look.width.saturating_sub(8 + state.len());
+    let hosts = cut(&escape(&host_list(&group.hosts, room)), room);
+    let lines = group.lines.iter().take(detail).map(|said| {
+        let line = escape(&format!("        {}: {}", said.host, said.line.replace('\t', " ")));
+        look.paint(DIM, &cut(&line, look.width.saturating_sub(1)))
+    });
+    std::iter::once(format!("    {} {hosts}", look.marked(group.mark, &state))).chain(lines).collect()
+}

@@ -1,0 +1,136 @@
+//! Makes the view of a run's progress from its state. Pure.
+
+use std::collections::HashSet;
+
+use indexmap::IndexMap;
+
+use super::style::outcome_words;
+use crate::base::clock::Timestamp;
+use crate::base::secret::Redacted;
+use crate::event::{Activity, HostStatus, Phase, PlannedStep, RunState, Stage, StepOutcome, StepState, UnitState};
+use crate::view::{HostGroup, HostLine, Mark, Progress, RunningStep};
+
+/// How far a run is at `now`.
+#[must_use]
+pub fn progress(state: &RunState, activity: &Activity, now: Timestamp) -> Progress {
+    let planned: Vec<&PlannedStep> = state.header().outline.iter().filter(|step| !is_group(&step.action)).collect();
+    let started = |step: &PlannedStep| state.step(&step.step, Phase::Apply);
+    let open: Vec<&StepState> = state.steps().filter(|step| step.stage.is_open() && !is_group(&step.action)).collect();
+    let latest = || planned.iter().filter_map(|step| started(step)).max_by_key(|step| step.opened);
+    let current = open.last().copied().or_else(latest);
+    let step = current.and_then(|current| planned.iter().position(|step| step.step == current.step));
+    let step = step.map_or(0, |index| index + 1);
+    let is_done =
+        |step: &&StepState| matches!(step.stage, Stage::Closed { outcome: StepOutcome::Ok | StepOutcome::Changed, .. });
+    let done = planned[..step].iter().filter_map(|step| started(step)).filter(is_done);
+    let resumed = state.sessions().last().map(|(at, _)| *at);
+    let goes_on = !activity.cancelling && current.is_none_or(leads_on) && !state.was_undone();
+    Progress {
+        step,
+        steps: planned.len(),
+        millis: millis(resumed.unwrap_or(state.opened()), now),
+        // the rest of a run does not compare with whole runs
+        usual_millis: activity.usual_millis.filter(|_| resumed.is_none()),
+        drill_millis: activity.drill_millis.filter(|_| resumed.is_none()),
+        cancelling: activity.cancelling,
+        connections: connections(state, activity),
+        done: done.map(|step| step.title.to_string()).collect(),
+        running: open.iter().map(|step| running(step, state, activity, now)).collect(),
+        next: planned.get(step).filter(|_| goes_on).map(|next| next_words(current, next)),
+    }
+}
+
+/// Whether an action only holds other steps.
+pub(super) fn is_group(action: &str) -> bool {
+    matches!(action, "steps" | "use")
+}
+
+/// Whether the next step of the plan is expected after this one.
+fn leads_on(step: &StepState) -> bool {
+    match &step.stage {
+        _ if step.phase == Phase::Undo => false,
+        Stage::Open => true,
+        Stage::Interrupted => false,
+        Stage::Closed { outcome, .. } => outcome.is_good(),
+    }
+}
+
+fn next_words(current: Option<&StepState>, next: &PlannedStep) -> String {
+    let ends_a_round = current.is_some_and(|step| {
+        let repeats = step.openings.get(step.current).is_some_and(|opening| !opening.pass.is_empty());
+        repeats && step.step.split('/').next() != next.step.split('/').next()
+    });
+    if ends_a_round { format!("{}, after the last batch or item", next.title) } else { next.title.to_string() }
+}
+
+fn millis(from: Timestamp, to: Timestamp) -> u64 {
+    u64::try_from(to.max(from).since(from).as_millis()).unwrap_or(u64::MAX)
+}
+
+/// What one host does: a mark, a state, and a line about it.
+type Doing<'a> = (Mark, String, Option<&'a str>);
+
+fn connections(state: &RunState, activity: &Activity) -> Vec<HostGroup> {
+    if activity.connecting.is_empty() {
+        return Vec::new();
+    }
+    let answered = state.hosts().iter().map(|(host, status)| match status {
+        HostStatus::Reached(_) => (host.as_str(), (Mark::Good, "connected".to_owned(), None)),
+        HostStatus::Unreachable(why) => (host.as_str(), (Mark::Bad, "unreachable".to_owned(), Some(why.as_str()))),
+    });
+    let awaited = activity.connecting.iter().map(|host| (host.as_str(), (Mark::Start, "connecting".to_owned(), None)));
+    grouped(answered.chain(awaited).collect())
+}
+
+fn running(step: &StepState, state: &RunState, activity: &Activity, now: Timestamp) -> RunningStep {
+    let opening = step.openings.get(step.current);
+    let units: Vec<&UnitState> = opening.iter().flat_map(|it| &it.units).filter_map(|key| state.unit(key)).collect();
+    let word = match step.action.as_str() {
+        _ if step.phase == Phase::Undo => "undoing",
+        "wait" | "watch" | "pause" | "confirm" | "ask" | "manual" => "waiting",
+        _ if units.iter().any(|unit| unit.end.is_none()) => "running",
+        _ => "checking",
+    };
+    let (mark, idle) = if units.is_empty() { (Mark::Start, word) } else { (Mark::Fact, "not started") };
+    let hosts = opening.iter().flat_map(|opening| &opening.hosts);
+    let mut hosts: IndexMap<&str, Doing> = hosts.map(|host| (host.as_str(), (mark, idle.to_owned(), None))).collect();
+    // of several units about a host, a running one counts, or else the last one
+    let mut busy = HashSet::new();
+    for unit in units {
+        let host = unit.start.unit.host();
+        if !busy.contains(host) {
+            hosts.insert(host, doing(unit, activity));
+        }
+        busy.extend(unit.end.is_none().then_some(host));
+    }
+    for host in &activity.reconnecting {
+        if let Some(doing @ (Mark::Start | Mark::Fact, ..)) = hosts.get_mut(host.as_str()) {
+            *doing = (Mark::Doubt, "reconnecting".to_owned(), None);
+        }
+    }
+    let (title, millis) = (step.title.to_string(), millis(step.opened, now));
+    RunningStep { step: step.step.clone(), title, state: word, millis, hosts: grouped(hosts) }
+}
+
+fn doing<'a>(unit: &'a UnitState, activity: &'a Activity) -> Doing<'a> {
+    let Some(end) = &unit.end else {
+        let line = activity.last_lines.get(&unit.start.key);
+        return (Mark::Start, "running".to_owned(), line.map(Redacted::as_str));
+    };
+    let why = end.outcome.reason().filter(|_| !end.outcome.is_good());
+    (Mark::from(&end.outcome), outcome_words(&end.outcome), why.map(Redacted::as_str))
+}
+
+fn grouped(hosts: IndexMap<&str, Doing>) -> Vec<HostGroup> {
+    let mut groups: IndexMap<String, HostGroup> = IndexMap::new();
+    for (host, (mark, state, line)) in hosts {
+        let group = groups.entry(state.clone()).or_insert_with(|| HostGroup { state, mark, ..HostGroup::default() });
+        group.hosts.push(host.to_owned());
+        let line = line.and_then(|text| text.lines().next());
+        group.lines.extend(line.map(|line| HostLine { host: host.to_owned(), line: line.to_owned() }));
+    }
+    let order = [Mark::Bad, Mark::Doubt, Mark::Start, Mark::Good, Mark::Skip, Mark::Fact];
+    let mut groups: Vec<HostGroup> = groups.into_values().collect();
+    groups.sort_by_key(|group| order.iter().position(|mark| *mark == group.mark));
+    groups
+}

@@ -1,0 +1,68 @@
+//! How far a run is, at one moment.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::run::Mark;
+
+/// The progress of a run. Groups do not count as steps.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct Progress {
+    /// The number of the current step, from 1; 0 before the first one.
+    pub step: usize,
+    /// How many steps there are.
+    pub steps: usize,
+    /// Milliseconds since the run started or was resumed.
+    pub millis: u64,
+    /// How long earlier runs took.
+    pub usual_millis: Option<u64>,
+    /// How long drills took.
+    pub drill_millis: Option<u64>,
+    /// Whether the run is being cancelled.
+    pub cancelling: bool,
+    /// The hosts by their connection, until all have answered.
+    pub connections: Vec<HostGroup>,
+    /// The titles of the steps that are done, in order.
+    pub done: Vec<String>,
+    /// The steps that are running.
+    pub running: Vec<RunningStep>,
+    /// The step that follows.
+    pub next: Option<String>,
+}
+
+/// A step that is running.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct RunningStep {
+    /// Its path.
+    pub step: String,
+    /// Its title.
+    pub title: String,
+    /// `running`, `waiting`, `checking` or `undoing`.
+    pub state: &'static str,
+    /// Milliseconds since it started.
+    pub millis: u64,
+    /// Its hosts by what they do, problems first.
+    pub hosts: Vec<HostGroup>,
+}
+
+/// Hosts that are in the same state.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct HostGroup {
+    /// The state, such as `running` or `failed`.
+    pub state: String,
+    /// Whether that is as it should be.
+    pub mark: Mark,
+    /// Their names.
+    pub hosts: Vec<String>,
+    /// A line for each host that has one: its last output, or why it failed.
+    pub lines: Vec<HostLine>,
+}
+
+/// A line about one host.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct HostLine {
+    /// The host.
+    pub host: String,
+    /// The line.
+    pub line: String,
+}
