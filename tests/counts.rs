@@ -69,6 +69,8 @@ fn multiply(desk: &Desk, times: usize) {
         }
     }
     all.commit().expect("commits");
+    // the first long list adds them to the index
+    desk.refloat(&["runs", "-n", "100000"]).is(0, "");
 }
 
 /// How often a command opens the journal, and reads a piece of any file.
@@ -91,7 +93,7 @@ fn the_runs_before_cost_nothing() {
     fs::copy(desk.path("book.yaml"), desk.path("other.yaml")).expect("a file");
     let check = ["check", "book.yaml", "other.yaml", "-i", "inventory.yaml", "--since-last"];
     desk.refloat(&["run", "book.yaml", "-i", "inventory.yaml"]).is(0, "");
-    multiply(&desk, 20);
+    multiply(&desk, 30);
     let few = [looks(&desk, &["runs", "-n", "3"]), looks(&desk, &["runs", "--duties"]), looks(&desk, &check)];
     let again = Desk::with("\n  - { id: is, hosts: a, require: { path: OUT } }\n");
     fs::copy(again.path("book.yaml"), again.path("other.yaml")).expect("a file");
@@ -103,4 +105,23 @@ fn the_runs_before_cost_nothing() {
     assert!(many[0].0 == few[0].0 && many[0].1 <= 2 * few[0].1, "runs: {few:?} {many:?}");
     assert_eq!(many[1].0, few[1].0, "runs --duties: {few:?} {many:?}");
     assert!(many[2].0 <= few[2].0 + 8, "check: {few:?} {many:?}");
+}
+
+/// A run that is folded opens the journal once more.
+#[test]
+fn lists_and_readiness_fold_no_run() {
+    if !strace() {
+        return;
+    }
+    let check = ["check", "book.yaml", "-i", "inventory.yaml"];
+    let [few, many] = [(30, 0), (1_000, 2)].map(|(old, new)| {
+        let desk = Desk::with("\n  - { id: is, hosts: a, require: { path: OUT } }\n");
+        desk.refloat(&check).is(0, "");
+        multiply(&desk, old);
+        (0..new).for_each(|_| desk.refloat(&check).is(0, ""));
+        [&["runs", "-n", "5000"][..], &["runs", "--search", "absent"], &["readiness"]].map(|args| looks(&desk, args))
+    });
+    assert_eq!(few.map(|(opened, _)| opened), many.map(|(opened, _)| opened));
+    assert!(many[0].1 - few[0].1 < 400, "a page holds several runs: {few:?} {many:?}");
+    assert!(many[2].1 - few[2].1 < 100, "readiness reads few rows: {few:?} {many:?}");
 }

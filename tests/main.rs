@@ -15,6 +15,7 @@ mod drill;
 mod lab;
 mod language;
 mod limits;
+mod morning;
 mod privilege;
 mod recovery;
 mod scale;

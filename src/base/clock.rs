@@ -29,6 +29,12 @@ impl Timestamp {
     }
 }
 
+impl From<Timestamp> for jiff::Timestamp {
+    fn from(at: Timestamp) -> Self {
+        Self::from_millisecond(at.0).unwrap_or_default()
+    }
+}
+
 /// What time it is. The only source of time outside of timeouts.
 pub trait Clock: Send + Sync {
     /// The wall clock.

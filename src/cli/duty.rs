@@ -45,7 +45,7 @@ pub struct DutyArgs {
 
 pub fn run(args: &DutyArgs, common: &Common) -> Result<Exit, Exit> {
     let state = session::state(&args.param, common)?;
-    let Some(run) = &args.run else { return runs::list(usize::MAX, true, common) };
+    let Some(run) = &args.run else { return runs::duties(common) };
     runtime::block_on_hosts(finish_duties(args, run, common, &state))?.map_err(|stop| {
         stop.exit(|error| {
             print::error(error);

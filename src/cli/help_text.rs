@@ -192,10 +192,27 @@ Exit codes:
   · 4    a file exists already
   · 6    a file cannot be written";
 
+/// Of `readiness`.
+pub const READINESS: &str = "\
+Examples:
+  refloat readiness
+  refloat readiness consul --max-age 8d    # with weekly checks
+  refloat readiness --forget web/old       # after you removed a runbook
+
+It reads the journal, and asks no host. `refloat check` brings it up to date.
+
+Exit codes:
+  · 0    all are ready
+  · 1    one is not ready, invalid or outdated, or none was checked
+  · 2    invalid command line
+  · 6    the journal cannot be read";
+
 /// Of `runs`.
 pub const RUNS: &str = "\
 Examples:
   refloat runs
+  refloat runs --status failed --since 7d
+  refloat runs consul/quorum-loss --chart
   refloat runs --export @1 run.refloat    # move a run to another machine,
   refloat runs --import run.refloat       # and import it there
   refloat runs --repair                   # save what is left of a damaged journal

@@ -43,10 +43,20 @@ pub fn inputs(subject: &Subject) -> Inputs<'_> {
 impl Planned {
     /// Makes the plan, and prints all findings.
     pub fn new(subject: &Subject, inputs: Inputs<'_>, common: &Common) -> Result<Self, Exit> {
+        Self::with_findings(subject, inputs, common, &Diagnostics::new())
+    }
+
+    /// The same, and the caller keeps the findings.
+    pub fn with_findings(
+        subject: &Subject,
+        inputs: Inputs<'_>,
+        common: &Common,
+        diags: &Diagnostics,
+    ) -> Result<Self, Exit> {
         project::given_once(inputs.params).or_exit(Exit::Usage)?;
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-        let made = project::plan(inputs, &mut sources, &diags);
-        let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
+        let mut sources = Sources::default();
+        let made = project::plan(inputs, &mut sources, diags);
+        let exit = print::findings_of_a_plan(&sources, &diags.sorted(), common);
         let made = made.filter(|_| exit == Exit::Ok).ok_or(Exit::Text)?;
         load::tell_which(&made.files[0], &made.plan.runbook.name.value, common);
         let origin = drift::origin(subject, &made.plan);

@@ -1,12 +1,12 @@
 //! Prints results, errors and diagnostics. Only the reporter of a run writes to standard output by itself.
 
-use std::io::{ErrorKind, Write as _};
+use std::io::{ErrorKind, IsTerminal as _, Write as _};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::base::diag::{Diagnostic, Severity};
 use crate::base::exit::Exit;
 use crate::base::span::Sources;
-use crate::report::{diagnostics, escape_lines, inert};
+use crate::report::{Look, diagnostics, escape_lines, inert};
 
 use super::args::{Common, Output};
 
@@ -48,6 +48,12 @@ pub fn print(text: &str) {
         }
         _ => {}
     }
+}
+
+/// How standard output looks. Only a terminal has a width.
+pub fn look() -> Look {
+    let look = Look::of_stdout();
+    Look { width: if std::io::stdout().is_terminal() { look.width } else { usize::MAX }, ..look }
 }
 
 /// Whether some output was lost.

@@ -8,20 +8,25 @@ use std::sync::Arc;
 use clap::Args;
 
 use super::args::{Common, Output};
-use super::last_runs::status;
+use super::run_filter::RunFilter;
 use super::{env, help_text, print, runtime};
 use crate::base::clock::SystemClock;
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
-use crate::base::secret::{Redacted, Redactor};
+use crate::base::secret::Redactor;
 use crate::event::{Mode, Verdict};
-use crate::journal::{Journal, JournalError, Repaired, RunStatus, RunSummary, Saved};
-use crate::report::escape;
+use crate::journal::{Filter, Journal, JournalError, Listed, Repaired, RunStatus, RunSummary, Saved};
+use crate::report::{escape, recovery_times, run_list};
 
 /// `refloat runs`
 #[derive(Args, Debug)]
 #[command(after_help = help_text::RUNS)]
 pub struct RunsArgs {
+    #[command(flatten)]
+    pub filter: RunFilter,
+    /// Show recovery times by month, from runs and drills.
+    #[arg(long, conflicts_with_all = ["duties", "limit", "export", "import", "repair"])]
+    pub chart: bool,
     /// List only runs with open duties, and the duties.
     #[arg(long)]
     pub duties: bool,
@@ -43,8 +48,11 @@ pub fn run(args: &RunsArgs, common: &Common) -> Result<Exit, Exit> {
     if args.repair {
         return repair(&runtime::state(common)?, common);
     }
+    if args.chart {
+        return chart(&args.filter, common);
+    }
     if args.export.is_none() && args.import.is_none() {
-        return list(args.limit, args.duties, common);
+        return list(&args.filter, args.limit, args.duties, common);
     }
     let moved = runtime::block_on(export_or_import(args, &runtime::state(common)?))?;
     moved.map(|()| Exit::Ok).map_err(|error| {
@@ -128,7 +136,7 @@ async fn export_or_import(args: &RunsArgs, state: &Path) -> Result<(), MoveError
         let journal = Journal::open(state, Arc::new(SystemClock::default()), Redactor::default())?;
         let run = journal.import(bytes).await?;
         let summary = journal.summary(&run).await?;
-        outln!("Imported run {run}: {}, {}.", escape(&summary.state.header().runbook), status(&summary));
+        outln!("Imported run {run}: {}, {}.", escape(&summary.state.header().runbook), summary.listed().state);
         outln!("Show it: refloat report {run}\nResume it: refloat resume {run}");
     }
     Ok(())
@@ -178,85 +186,69 @@ impl MoveError {
     }
 }
 
-/// Lists the runs, or only those with open duties and these.
-pub fn list(limit: usize, duties: bool, common: &Common) -> Result<Exit, Exit> {
+fn chart(chosen: &RunFilter, common: &Common) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |state| {
-        print(&read(limit, duties, state).await?, duties, common);
+        let journal = Journal::read(state)?;
+        let all = recovery_times::load(&journal, &chosen.resolve(&journal).await?).await?;
+        let charts = all.iter().map(|times| recovery_times::chart(times, print::look()));
+        match common.output {
+            Output::Json => print::json(&serde_json::json!(all)),
+            Output::Text if all.is_empty() => outln!("No successful runs or drills to show."),
+            Output::Text => out!("{}", charts.collect::<Vec<_>>().join("\n")),
+        }
         Ok(Exit::Ok)
     })
 }
 
-/// The runs, each with its number: `@1` is the newest of all.
-async fn read(limit: usize, duties: bool, state: &Path) -> Result<Vec<(usize, RunSummary)>, JournalError> {
-    let journal = Journal::read(state)?;
-    let runs = if duties { journal.owing(limit).await? } else { journal.runs(limit).await? };
-    let ids = journal.ids(if duties { usize::MAX } else { limit }).await?;
-    Ok(runs.into_iter().map(|run| (1 + ids.partition_point(|id| id > run.run()), run)).collect())
+/// Lists all open duties.
+pub fn duties(common: &Common) -> Result<Exit, Exit> {
+    list(&RunFilter::default(), usize::MAX, true, common)
 }
 
-/// The status in JSON, where words never change.
-fn json_status(status: RunStatus, undone: bool) -> &'static str {
-    match status {
-        RunStatus::Alive => "running",
-        RunStatus::CutOff => "cut off",
-        RunStatus::Closed(Verdict::Cancelled) if undone => "undone",
-        RunStatus::Closed(verdict) => verdict.words(),
-    }
-}
-
-fn print(runs: &[(usize, RunSummary)], duties: bool, common: &Common) {
-    if common.output == Output::Json {
-        let rows: Vec<_> = runs
-            .iter()
-            .map(|(_, run)| {
-                let duties: Vec<_> = run
-                    .state
-                    .open_duties()
-                    .map(|duty| {
-                        serde_json::json!({"step": duty.step, "host": duty.host, "reason": duty.reason.as_str()})
-                    })
-                    .collect();
-                serde_json::json!({
-                    "run": run.run(), "opened": run.opened().rfc3339(), "status": json_status(run.status, run.state.was_undone()),
-                    "runbook": run.state.header().runbook, "duties": duties,
-                    "reason": run.state.header().reason.as_ref().map(Redacted::as_str),
-                })
-            })
-            .collect();
-        print::json(&serde_json::Value::Array(rows));
-        return;
-    }
-    if runs.is_empty() {
-        outln!("{}", if duties { "No open duties." } else { "No runs yet." });
-    }
-    let wide = runs.last().map_or(0, |(number, _)| number.to_string().len());
-    for (number, run) in runs {
-        let owed = run.state.open_duties().count();
-        let runbook = escape(&run.state.header().runbook);
-        let note = match owed {
-            0 => String::new(),
-            1 => "  1 duty".to_owned(),
-            n => format!("  {n} duties"),
+/// Lists the runs, or only those with open duties and these.
+fn list(chosen: &RunFilter, limit: usize, duties: bool, common: &Common) -> Result<Exit, Exit> {
+    /// Older runs are shown by their ID only.
+    const NUMBERED: usize = 99;
+    runtime::with_journal(common, async |state| {
+        let journal = Journal::read(state)?;
+        let filter = Filter { limit: Some(limit), ..chosen.resolve(&journal).await? };
+        let runs: Vec<Listed> = if duties {
+            let owing = journal.owing(usize::MAX).await?;
+            owing.iter().map(RunSummary::listed).filter(|run| filter.matches(run)).take(limit).collect()
+        } else {
+            journal.list(&filter).await?
         };
-        let reason = run.state.header().reason.as_ref();
-        let reason = reason.map_or_else(String::new, |reason| format!("  \"{}\"", escape(reason.as_str())));
-        let (id, opened) = (run.run().as_str(), run.opened().rfc3339());
-        outln!("@{number:<wide$}  {id:16}  {opened}  {:<25}  {runbook}{reason}{note}", status(run));
-        if duties {
-            for duty in run.state.open_duties() {
-                outln!("  {}  {}", escape(&duty.name()), escape(duty.reason.as_str()));
+        match common.output {
+            Output::Json => print::json(&runs.iter().map(run_list::json).collect()),
+            Output::Text if runs.is_empty() && chosen.is_set() => outln!("No runs match."),
+            Output::Text if runs.is_empty() => outln!("{}", if duties { "No open duties." } else { "No runs yet." }),
+            Output::Text => {
+                let numbered = if duties || chosen.is_set() { NUMBERED } else { limit.min(NUMBERED) };
+                print(&runs, &journal.ids(numbered).await?, duties);
             }
         }
+        Ok(Exit::Ok)
+    })
+}
+
+fn print(runs: &[Listed], newest: &[RunId], duties: bool) {
+    let width = Some(print::look().width).filter(|width| *width < usize::MAX);
+    let mut lines = Vec::new();
+    for (run, line) in runs.iter().zip(run_list::lines(runs, newest, width)) {
+        lines.push(line);
+        let shown = run.duties.iter().filter(|_| duties);
+        lines.extend(shown.map(|duty| escape(&format!("  {}/{}  {}", duty.host, duty.step, duty.reason))));
     }
-    let left = |(_, run): &&(usize, RunSummary)| {
-        let left = matches!(run.status, RunStatus::CutOff | RunStatus::Closed(Verdict::Detached));
-        left && run.state.header().mode == Mode::Run
+    outln!("{}", lines.join("\n"));
+    let left = |run: &&Listed| {
+        run.mode == Mode::Run && run.state != Listed::RUNNING && matches!(run.verdict, None | Some(Verdict::Detached))
     };
-    if let (false, Some((number, run))) = (duties, runs.iter().find(left)) {
-        let verb = if run.state.was_undone() { "undo" } else { "resume" };
-        outln!("\nContinue the interrupted run: refloat {verb} @{number}");
+    if let (false, Some(run)) = (duties, runs.iter().find(left)) {
+        let verb = if run.undone { "undo" } else { "resume" };
+        let name = run_list::number(&run.run, newest).unwrap_or_else(|| run.run.to_string());
+        outln!("\nContinue the interrupted run: refloat {verb} {name}");
     }
-    if duties && !runs.is_empty() {
+    if duties {
         outln!(
             "\nWhen a host is back, finish its duties: refloat duty RUN\nTo close them instead: refloat duty --help"
         );

@@ -18,6 +18,7 @@ use super::lab::{self, LabArgs};
 use super::manual::{self, CompletionsArgs, ManArgs};
 use super::new::{self, NewArgs};
 use super::plan;
+use super::readiness::{self, ReadinessArgs};
 use super::report::{self, ReportArgs};
 use super::resume::{self, ResumeArgs};
 use super::run::{self, RunArgs};
@@ -74,6 +75,8 @@ pub enum Verb {
     Note(NoteArgs),
     /// List, export and import runs.
     Runs(RunsArgs),
+    /// Show which runbooks were ready at their last check.
+    Readiness(ReadinessArgs),
     /// List the hosts of an inventory.
     Hosts(HostsArgs),
     /// Pack refloat, its runbooks and an inventory into one archive.
@@ -119,6 +122,7 @@ impl Verb {
             Self::Report(args) => report::run(args, common),
             Self::Why(args) => why::run(args, common),
             Self::Note(args) => cancel::note(args, common),
+            Self::Readiness(args) => readiness::run(args, common),
             Self::Runs(args) => runs::run(args, common),
             Self::Hosts(args) => hosts::run(args, common),
             Self::Bundle(args) => bundle::run(args, common),

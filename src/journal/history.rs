@@ -6,9 +6,10 @@ use crate::base::ids::RunId;
 use crate::event::{Event, RunState, Verdict};
 
 use super::error::Damage;
+use super::listed::Listed;
 use super::store::{Head, Row};
 
-/// A run in one line of `refloat runs`.
+/// A folded run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunSummary {
     /// The run, its state and all.
@@ -39,6 +40,13 @@ impl RunSummary {
     #[must_use]
     pub fn opened(&self) -> Timestamp {
         self.state.opened()
+    }
+
+    /// Its row in a list.
+    #[must_use]
+    pub fn listed(&self) -> Listed {
+        let row = Listed::of(&self.state);
+        if self.status == RunStatus::Alive { Listed { state: Listed::RUNNING.to_owned(), ..row } } else { row }
     }
 
     pub(super) fn new(state: RunState, alive: bool) -> Self {

@@ -26,7 +26,7 @@ const TABLES: &str = "
         searched TEXT NOT NULL,
         json TEXT NOT NULL
     ) STRICT;
-    CREATE INDEX runs_by_runbook ON runs (runbook, run);
+    CREATE INDEX runs_by_runbook ON runs (runbook, mode, run);
     CREATE INDEX runs_by_mode ON runs (mode, run);
     CREATE INDEX runs_by_answer ON runs (subject, answer, run) WHERE answer IS NOT NULL;
     CREATE TABLE stale_runs (run TEXT PRIMARY KEY) STRICT, WITHOUT ROWID;

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::clock::Timestamp;
 use crate::base::ids::RunId;
-use crate::event::{Mode, RunState, Symptom, Verdict};
+use crate::event::{HostStatus, Mode, RunState, Symptom, Verdict};
 
 /// A run in a list. Everything in it follows from the events of the run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,7 +61,7 @@ pub struct OpenDuty {
 /// What a check found.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CheckResult {
-    /// The first reason why a run could not start; none if it could.
+    /// The main reason why a run could not start; none if it could.
     pub blocked: Option<String>,
     /// How many more reasons there are.
     pub more: usize,
@@ -77,8 +77,14 @@ impl CheckResult {
             return None;
         }
         let obstacles = state.obstacles();
-        let blocked = obstacles.first().map(|first| {
-            let (place, reason) = (first.host.unwrap_or(first.step), first_line(first.reason.as_str()));
+        // an unreachable host is the cause of whatever quotes it
+        let unreachable = state.hosts().iter().filter_map(|(host, status)| {
+            let HostStatus::Unreachable(why) = status else { return None };
+            obstacles.iter().any(|one| one.reason.as_str().contains(why.as_str())).then_some((host.as_str(), why))
+        });
+        let first = obstacles.first().map(|first| (first.host.unwrap_or(first.step), first.reason));
+        let blocked = unreachable.min_by_key(|(host, _)| *host).or(first).map(|(place, reason)| {
+            let reason = first_line(reason.as_str());
             let named = reason.split([' ', ':', ',']).next() == Some(place);
             if named { reason } else { format!("{place}: {reason}") }
         });

@@ -20,6 +20,7 @@ mod blobs;
 mod bundle;
 mod document_table;
 mod documents;
+mod drills;
 mod error;
 mod folder;
 mod follow;
@@ -45,6 +46,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+pub use drills::DrillResult;
 pub use error::{Damage, JournalError};
 pub use folder::file_system;
 pub use follow::Follower;

@@ -7,17 +7,6 @@ use crate::base::ids::RunId;
 use crate::event::{Event, EventKind, Opened};
 
 impl Journal {
-    /// The runs, newest first, at most `limit`. Runs that cannot be read are left out; `verify` names the damage.
-    pub async fn runs(&self, limit: usize) -> Result<Vec<RunSummary>, JournalError> {
-        let mut summaries = Vec::new();
-        for run in self.store.runs("", limit).await? {
-            if let Some(state) = self.history(&run).await?.state {
-                summaries.push(RunSummary::new(state, self.is_alive(&run)));
-            }
-        }
-        Ok(summaries)
-    }
-
     /// The runs that still owe something to a host, newest first, at most `limit`.
     pub async fn owing(&self, limit: usize) -> Result<Vec<RunSummary>, JournalError> {
         self.having("\"event\":\"duty_opened\"", limit, |run| run.state.open_duties().next().is_some()).await

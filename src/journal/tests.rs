@@ -423,8 +423,8 @@ async fn runs_are_found_by_their_beginning() {
         let error = journal.find(none).await.expect_err(none).to_string();
         assert!(error.starts_with(&format!("there is no run {none} here")), "{error}");
     }
-    let runs = journal.runs(2).await.expect("there");
-    assert_eq!(runs.iter().map(|summary| summary.run().as_str()).collect::<Vec<_>>(), ["02", "01ab"]);
+    let runs = journal.list(&Filter { limit: Some(2), ..Filter::default() }).await.expect("there");
+    assert_eq!(runs.iter().map(|row| row.run.as_str()).collect::<Vec<_>>(), ["02", "01ab"]);
 }
 
 #[tokio::test]

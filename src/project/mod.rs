@@ -4,11 +4,13 @@
 //! What depends on the process or its user is handed in: how an inventory is read, the variables of the environment, and
 //! secrets. Nothing is printed: findings go to the caller's `Diagnostics`.
 
+mod applicable;
 mod catalog;
 mod files;
 mod plan;
 mod runbook;
 
+pub use applicable::{left_out, runbook_name};
 pub use catalog::{COPY_OF, Listed, built_in, catalog, secret_vars, warn_of_old_copy};
 pub use files::{FileKind, built_in_runbook, files, files_of, find, find_runbook};
 pub use plan::{Inputs, Made, given_once, inventory, plan};

@@ -4,6 +4,7 @@
 //! what needs the whole: ids, order, references, selectors. A runbook without recorded errors can be planned.
 
 mod allowed_fields;
+mod applies_to;
 mod approvers;
 mod flow;
 mod gate;
@@ -27,6 +28,7 @@ mod validate;
 mod wait;
 mod watch;
 
+pub use applies_to::AppliesTo;
 pub use approvers::Approvers;
 pub use gate::{ANSWER, Gate, Wants};
 pub use link::{Find, link};

@@ -16,6 +16,7 @@ use crate::inventory::Selector;
 use crate::template::{Data, Expr, Plain, Text};
 use crate::text::{Amount, Sp, Tree};
 
+use super::applies_to::AppliesTo;
 use super::{Gate, Param, Pick, Retry, Rolling, Surroundings, Var, Wait, Watch};
 
 /// A runbook.
@@ -39,6 +40,8 @@ pub struct Runbook {
     pub vars: IndexMap<String, Var>,
     /// Static host sets.
     pub targets: IndexMap<String, Target>,
+    /// What an inventory must have for it.
+    pub applies_to: Vec<AppliesTo>,
     /// Values of params for a dry run to which nobody gives any.
     pub rehearse: IndexMap<Sp<String>, Tree>,
     /// The steps, in order.

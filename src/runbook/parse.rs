@@ -14,7 +14,7 @@ use crate::text::{self, Dur, Node, OneOrMany, Sp, Tree};
 
 use super::model::{Broken, OnFailure, Risk, Runbook, Target};
 use super::step::{self, Outer};
-use super::{Param, Surroundings, Var};
+use super::{AppliesTo, Param, Surroundings, Var};
 
 /// The steps to recover a cluster.
 #[derive(Deserialize, JsonSchema)]
@@ -46,6 +46,8 @@ struct Fields {
     targets: IndexMap<Sp<String>, Tree>,
     /// Settings for every step; a step or group can override them.
     defaults: Option<Defaults>,
+    /// Groups that an inventory must have; otherwise `refloat check FOLDER` leaves the runbook out.
+    applies_to: Option<OneOrMany<AppliesTo>>,
     /// Values for `refloat check` when none are given.
     rehearse: Option<Rehearse>,
     /// The steps, in order.
@@ -161,6 +163,7 @@ pub(super) fn part(source: SourceId, path: &str, sources: &Sources, diags: &Diag
         params,
         vars,
         targets,
+        applies_to: fields.applies_to.map(|many| many.0).unwrap_or_default(),
         rehearse: fields.rehearse.map(|rehearse| rehearse.params).unwrap_or_default(),
         steps,
         on_failure: fields.on_failure.map(|f| f.value).unwrap_or_default(),

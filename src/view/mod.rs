@@ -5,7 +5,10 @@
 
 mod approval;
 mod chain;
+mod mark;
 mod progress;
+mod readiness;
+mod recovery_times;
 mod run;
 
 use indexmap::IndexSet;
@@ -17,10 +20,13 @@ use crate::base::span::Span;
 
 pub use approval::ApprovalView;
 pub use chain::Because;
+pub use mark::Mark;
 pub use progress::{HostGroup, HostLine, Progress, RunningStep};
+pub use readiness::{LastDrill, Readiness, ReadinessRow, ReadinessView};
+pub use recovery_times::{Durations, RecoveryMonth, RecoveryTimes};
 pub use run::{
-    Answer, Cell, EventView, HostColumn, InventoryHost, Mark, OutputView, Period, ResultView, RunKind, RunView,
-    StepEvidence, StepRun, host_names,
+    Answer, Cell, EventView, HostColumn, InventoryHost, OutputView, Period, ResultView, RunKind, RunView, StepEvidence,
+    StepRun, host_names,
 };
 
 /// The parts of a view that a document has, in this order.

@@ -5,6 +5,7 @@ use serde::Serialize;
 
 use crate::base::clock::Timestamp;
 
+use super::mark::Mark;
 use super::{HostState, HostView, Named, TextKind};
 
 /// A run.
@@ -289,41 +290,4 @@ pub struct EventView {
     pub what: String,
     /// What was seen, line by line.
     pub more: Vec<String>,
-}
-
-/// What kind of thing a line says.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum Mark {
-    /// As it should be.
-    Good,
-    /// Not as it should be.
-    Bad,
-    /// Not known, or to be looked at.
-    Doubt,
-    /// Not wanted.
-    Skip,
-    /// A person is asked, or answers.
-    Ask,
-    /// Something begins.
-    Start,
-    /// For the record.
-    #[default]
-    Fact,
-}
-
-impl Mark {
-    /// As one character.
-    #[must_use]
-    pub fn symbol(self) -> char {
-        match self {
-            Self::Good => '✓',
-            Self::Bad => '✗',
-            Self::Doubt => '!',
-            Self::Skip => '-',
-            Self::Ask => '?',
-            Self::Start => '▸',
-            Self::Fact => '·',
-        }
-    }
 }

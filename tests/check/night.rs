@@ -252,9 +252,9 @@ fn junit_has_a_case_for_each_step_and_host_and_a_broken_text_is_one_too() {
     let read = String::from_utf8_lossy(&python.stdout).into_owned();
     assert!(python.status.success(), "{xml}\n{}", String::from_utf8_lossy(&python.stderr));
     assert!(read.contains("test/talk 2 1\n  outage on a []\n  flag on a [('failure', 'no \"flag\" <here> ("), "{read}");
-    assert!(read.contains("wrong.yaml 1 1\n  text [('error', "), "{read}");
+    assert!(read.contains("test/wrong 1 1\n  text [('error', "), "{read}");
     let metrics = fs::read_to_string(desk.path("out.prom")).expect("metrics");
-    assert!(metrics.contains("refloat_check_ready{runbook=\"wrong.yaml\"} 0\n"), "{metrics}");
+    assert!(metrics.contains("refloat_check_ready{runbook=\"test/wrong\"} 0\n"), "{metrics}");
     let said = desk.refloat(&["check", "-i", "inventory.yaml", "book.yaml", "--textfile", "no/such/folder/x.prom"]);
     assert_eq!(said.code, Some(6), "{said:?}");
     assert!(said.err.contains("cannot write no/such/folder/x.prom"), "{said:?}");

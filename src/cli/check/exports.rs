@@ -8,6 +8,7 @@ use super::super::files;
 use super::super::runtime::OrExit as _;
 use crate::base::exit::Exit;
 use crate::report::{self, CheckedBook};
+use crate::view::ReadinessRow;
 
 /// The files to write.
 #[derive(Args, Debug)]
@@ -21,8 +22,8 @@ pub struct Exports {
 
 impl Exports {
     /// Writes the files. If one cannot be written, the command fails.
-    pub fn write(&self, books: &[CheckedBook<'_>]) -> Result<(), Exit> {
-        for (path, text) in [(&self.textfile, report::prometheus(books)), (&self.junit, report::junit(books))] {
+    pub fn write(&self, books: &[CheckedBook<'_>], rows: &[ReadinessRow]) -> Result<(), Exit> {
+        for (path, text) in [(&self.textfile, report::prometheus(books, rows)), (&self.junit, report::junit(books))] {
             let Some(path) = path else { continue };
             // collectors run as other users
             let written = files::replace(path, text.as_bytes(), 0o644);

@@ -5,9 +5,10 @@ mod exports;
 mod invalid;
 mod notify;
 mod since_last;
+mod table;
 
+use std::cell::LazyCell;
 use std::collections::HashMap;
-use std::io::IsTerminal as _;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU32;
@@ -19,8 +20,10 @@ use exports::Exports;
 use invalid::InvalidRunbooks;
 use notify::Notify;
 use since_last::Earlier;
+use table::Table;
 
 use super::args::{Common, Output, Subject, name_and_value};
+use super::dynamic_inventory::Refresh;
 use super::execute::{self, Answers, Execution};
 use super::passwords::PasswordArgs;
 use super::planned::{self, Planned};
@@ -29,19 +32,21 @@ use super::session::{self, Purpose};
 use super::signals::CancelHandle;
 use super::{env, help_text, plan_file, print};
 use crate::base::clock::{Clock, SystemClock};
-use crate::base::diag::Diagnostics;
+use crate::base::diag::{Diagnostics, Severity};
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
 use crate::base::secret::Redactor;
 use crate::base::span::Sources;
 use crate::event::{Closed, Mode, RunState, Verdict};
 use crate::exec::{self, Dry, Setup};
-use crate::journal::{Journal, JournalError};
+use crate::journal::{Journal, JournalError, Listed};
 use crate::project::{self, FileKind, Inputs};
 use crate::report::{self, CheckedBook, Checks, Detail, Unchecked, escape};
+use crate::runbook::Runbook;
 use crate::transport::passwords::Passwords;
 use crate::transport::shared::Shared;
 use crate::transport::ssh::Options;
+use crate::view::{Readiness, ReadinessView};
 
 /// `refloat check`
 #[derive(Args, Debug)]
@@ -91,11 +96,12 @@ pub struct Shown {
 
 pub fn run(args: &CheckArgs, common: &Common) -> Result<Exit, Exit> {
     args.notify.can_sign().or_exit(Exit::Usage)?;
+    let mut table = Table::new(&args.inventory);
     let plans = match &args.plan {
         Some(file) => vec![(file.clone(), plan_file::take(file, &args.param, &for_people(common)))],
-        None => make_plans(args, common)?,
+        None => make_plans(args, common, &mut table)?,
     };
-    runtime::block_on_hosts(check_all(args, common, plans))
+    runtime::block_on_hosts(check_all(args, common, table, plans))
 }
 
 /// Findings are printed as text also with `--output json`, whose one document comes at the end.
@@ -106,13 +112,29 @@ fn for_people(common: &Common) -> Common {
 /// The runbook files, each with its plan or the exit code of why there is none.
 type Plans = Vec<(PathBuf, Result<Planned, Exit>)>;
 
-fn make_plans(args: &CheckArgs, common: &Common) -> Result<Plans, Exit> {
+/// Plans the runbooks that apply. Those that do not, and the invalid ones, are added to the table.
+fn make_plans(args: &CheckArgs, common: &Common, table: &mut Table) -> Result<Plans, Exit> {
     let diags = Diagnostics::new();
-    let files = project::files_of(FileKind::Runbook, &args.runbooks, &diags);
+    let mut files = project::files_of(FileKind::Runbook, &args.runbooks, &diags);
     if diags.has_errors() {
         return Err(print::findings(&Sources::default(), &diags.into_sorted(), common));
     }
     let shared = files.len() > 1;
+    let inventory = LazyCell::new(|| {
+        project::inventory(&args.inventory, &Refresh::Now, &mut Sources::default(), &diags)
+            .filter(|_| !diags.has_errors())
+    });
+    let mut left_out = Vec::new();
+    files.retain(|file| {
+        let in_folder = Some(file).filter(|file| !args.runbooks.contains(file));
+        let Some((book, why)) = in_folder.and_then(|file| project::left_out(file, &args.param, || inventory.as_ref()))
+        else {
+            return true;
+        };
+        table.add_unchecked(file, &book.name.value, Readiness::LeftOut, &why);
+        left_out.push(book);
+        false
+    });
     let one = |runbook: PathBuf| {
         let subject = Subject {
             runbook: runbook.clone(),
@@ -121,10 +143,15 @@ fn make_plans(args: &CheckArgs, common: &Common) -> Result<Plans, Exit> {
             limit: args.limit.clone(),
         };
         let inputs = Inputs { dry: true, shared, ..planned::inputs(&subject) };
-        (runbook, Planned::new(&subject, inputs, &for_people(common)))
+        let findings = Diagnostics::new();
+        let planned = Planned::with_findings(&subject, inputs, &for_people(common), &findings);
+        if let Some(error) = findings.into_sorted().iter().find(|finding| finding.severity == Severity::Error) {
+            table.add_unchecked(&runbook, &project::runbook_name(&runbook), Readiness::Invalid, &error.message);
+        }
+        (runbook, planned)
     };
     let plans: Plans = files.into_iter().map(one).collect();
-    match unknown_param(&args.param, &plans) {
+    match unknown_param(&args.param, &plans, &left_out).filter(|_| shared) {
         None => Ok(plans),
         Some(name) => {
             print::error(format!("none of these runbooks has a param `{name}`"));
@@ -134,17 +161,17 @@ fn make_plans(args: &CheckArgs, common: &Common) -> Result<Plans, Exit> {
 }
 
 /// Finds a param that none of several runbooks has.
-fn unknown_param<'a>(given: &'a [(String, String)], plans: &Plans) -> Option<&'a str> {
+fn unknown_param<'a>(given: &'a [(String, String)], plans: &Plans, left_out: &[Runbook]) -> Option<&'a str> {
     let made: Option<Vec<&Planned>> = plans.iter().map(|(_, planned)| planned.as_ref().ok()).collect();
-    let made = made.filter(|made| made.len() > 1)?;
-    let known = |name: &str| made.iter().any(|planned| planned.plan.runbook.params.contains_key(name));
+    let books: Vec<&Runbook> = made?.into_iter().map(|planned| &planned.plan.runbook).chain(left_out).collect();
+    let known = |name: &str| books.iter().any(|book| book.params.contains_key(name));
     given.iter().map(|(name, _)| name.as_str()).find(|name| !known(name))
 }
 
 /// The result of one runbook.
 struct Checked {
     runbook: PathBuf,
-    /// Its name, or its file if it is invalid.
+    /// Its name, or its file if the name cannot be read.
     name: String,
     exit: Exit,
     /// The dry run, as recorded in the journal.
@@ -170,7 +197,7 @@ struct Checker<'a> {
     invalid: InvalidRunbooks,
 }
 
-async fn check_all(args: &CheckArgs, common: &Common, plans: Plans) -> Exit {
+async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, plans: Plans) -> Exit {
     let handle = CancelHandle::new();
     let passwords = match args.password.read(&handle).await {
         Ok(passwords) => passwords,
@@ -180,7 +207,7 @@ async fn check_all(args: &CheckArgs, common: &Common, plans: Plans) -> Exit {
     let observer = explain::observe(&commands, args.shown.explain && common.output == Output::Text);
     let options = Options { passwords: Arc::clone(&passwords), ..env::ssh_options(RunId::generate()) };
     let transport = Arc::new(Shared::new(options, Some(observer)));
-    let journal = if plans.iter().any(|(_, planned)| planned.is_ok()) { journal(common) } else { None };
+    let journal = journal(common);
     let invalid = InvalidRunbooks::read(args.since_last || args.notify.is_set(), common);
     let mut checker = Checker { args, common, handle, transport, passwords, commands, journal, earlier: None, invalid };
     let mut checked: Vec<Checked> = Vec::new();
@@ -198,13 +225,23 @@ async fn check_all(args: &CheckArgs, common: &Common, plans: Plans) -> Exit {
     if !left.is_empty() {
         errln!("Not checked, because the check was cancelled: {}", left.join(", "));
     }
-    if common.output == Output::Json {
-        print::json(&document(&checked));
+    for one in &checked {
+        one.add_to(&mut table);
+    }
+    let table = table.finish(checker.journal.as_ref(), args.plan.is_none() && args.limit.is_none()).await;
+    match common.output {
+        Output::Json => print::json(&document(&checked, &table)),
+        // the report of one named runbook needs no summary
+        Output::Text if args.plan.is_some() || matches!(&args.runbooks[..], [one] if !one.is_dir()) => {}
+        Output::Text => out!("\n{}", report::readiness_text(&table, print::look())),
+    }
+    if checked.is_empty() {
+        print::error("no runbook applies to this inventory; to check one anyway, name it");
     }
     let names = unique_names(&checked);
     let states = checked.iter().map(|one| one.state.as_ref().map_err(|why| *why));
     let books: Vec<_> = names.iter().zip(states).map(|(name, state)| CheckedBook { name, state }).collect();
-    args.exports.write(&books).map_or_else(|exit| exit, |()| worst(&checked))
+    args.exports.write(&books, &table.runbooks).map_or_else(|exit| exit, |()| worst(&checked))
 }
 
 fn journal(common: &Common) -> Option<Journal> {
@@ -226,7 +263,7 @@ fn unique_names(checked: &[Checked]) -> Vec<String> {
     checked.iter().map(name).collect()
 }
 
-/// The exit code of several checks is the worst one.
+/// The exit code of several checks is the worst one. Having checked nothing is no success.
 fn worst(checked: &[Checked]) -> Exit {
     const ORDER: [Exit; 8] = [
         Exit::Bug,
@@ -239,7 +276,7 @@ fn worst(checked: &[Checked]) -> Exit {
         Exit::Failed,
     ];
     let mut worst = ORDER.into_iter().filter(|exit| checked.iter().any(|one| one.exit == *exit));
-    worst.next().unwrap_or(Exit::Ok)
+    worst.next().unwrap_or(if checked.is_empty() { Exit::Text } else { Exit::Ok })
 }
 
 impl Checked {
@@ -247,9 +284,21 @@ impl Checked {
     fn not(runbook: PathBuf, planned: &Result<Planned, Exit>, exit: Exit, why: Unchecked) -> Self {
         let name = match planned {
             Ok(planned) => planned.plan.runbook.name.value.clone(),
-            Err(_) => runbook.display().to_string(),
+            Err(_) => project::runbook_name(&runbook),
         };
         Self { runbook, name, exit, state: Err(why), rehearsed: Vec::new(), since: None }
+    }
+
+    fn add_to(&self, table: &mut Table) {
+        match &self.state {
+            Ok(state) => table.add(&self.runbook, report::readiness::of_check(&Listed::of(state))),
+            // it is invalid
+            Err(_) if table.has(&self.runbook) => {}
+            Err(_) => {
+                let why = if self.is_left() { "the check was cancelled" } else { "the check could not start" };
+                table.add_unchecked(&self.runbook, &self.name, Readiness::NotChecked, why);
+            }
+        }
     }
 
     /// Whether the check was cancelled before this runbook.
@@ -297,12 +346,7 @@ impl Checker<'_> {
         let detail = Detail { diff: args.shown.diff, explain: args.shown.explain, rehearsed, commands };
         let reporter: Box<dyn report::Reporter> = match common.output {
             Output::Json => Box::new(report::Silent),
-            Output::Text => {
-                let look = report::Look::of_stdout();
-                // lines are cut only for a terminal
-                let width = if std::io::stdout().is_terminal() { look.width } else { usize::MAX };
-                Box::new(Checks::new(std::io::stdout(), report::Look { width, ..look }, detail))
-            }
+            Output::Text => Box::new(Checks::new(std::io::stdout(), print::look(), detail)),
         };
         let execution = Execution {
             plan,
@@ -358,7 +402,7 @@ fn exit(verdict: Verdict) -> Exit {
     }
 }
 
-fn document(checked: &[Checked]) -> serde_json::Value {
+fn document(checked: &[Checked], table: &ReadinessView) -> serde_json::Value {
     let each = checked.iter().map(|one| {
         let result = one.state.as_ref().ok().map(report::check_json);
         serde_json::json!({
@@ -370,8 +414,9 @@ fn document(checked: &[Checked]) -> serde_json::Value {
         })
     });
     serde_json::json!({
-        "ready": checked.iter().all(|one| one.exit == Exit::Ok),
+        "ready": !checked.is_empty() && checked.iter().all(|one| one.exit == Exit::Ok),
         "exit": worst(checked).code(),
         "checks": each.collect::<Vec<_>>(),
+        "runbooks": table.runbooks,
     })
 }

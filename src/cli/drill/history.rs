@@ -1,20 +1,40 @@
 //! `refloat drill --history`, and the table after several drills.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
+use crate::base::clock::SystemClock;
 use crate::base::exit::Exit;
+use crate::base::secret::Redactor;
+use crate::journal::{DrillResult, Journal, JournalError};
 use crate::lab::drill::{Case, Drill, History, Times};
 use crate::report::escape;
 
 use super::super::args::Format;
 use super::super::print;
-use super::super::runtime::OrExit as _;
+use super::super::runtime::{self, OrExit as _};
 use super::progress::name;
+
+fn load(state: &Path) -> Result<History, Exit> {
+    match runtime::block_on(async { Journal::read(state)?.drills().await })? {
+        Err(JournalError::NoJournal { .. }) => Ok(History::default()),
+        drills => drills.map(History).map_err(|error| runtime::no_journal(&error)),
+    }
+}
+
+/// Records a drill, and returns the history with it.
+pub fn add(state: &Path, result: &DrillResult) -> Result<History, Exit> {
+    let drills = runtime::block_on(async {
+        let journal = Journal::open(state, Arc::new(SystemClock::default()), Redactor::default())?;
+        journal.add_drill(result).await?;
+        journal.drills().await
+    })?;
+    drills.map(History).map_err(|error| format!("cannot update the drill history: {error}")).or_exit(Exit::Unreachable)
+}
 
 /// Shows how long past drills took.
 pub fn run(files: &[PathBuf], format: Format, state: &Path) -> Result<Exit, Exit> {
-    let history = History::load(state).map_err(|error| format!("cannot read the drill history: {error}"));
-    let history = history.or_exit(Exit::Unreachable)?;
+    let history = load(state)?;
     let wanted = |times: &Times| {
         let named = |path: &PathBuf| path.display().to_string().contains(times.drill.as_str());
         files.is_empty() || files.iter().any(named)
@@ -31,7 +51,7 @@ pub fn run(files: &[PathBuf], format: Format, state: &Path) -> Result<Exit, Exit
 
 /// The same for the drills of this call.
 pub fn print<'a>(state: &Path, drills: impl Iterator<Item = (&'a Drill, &'a Case)>) {
-    let Ok(history) = History::load(state) else { return };
+    let Ok(history) = load(state) else { return };
     let times = drills.filter_map(|(drill, case)| history.of(&drill.name.value, &case.name.value));
     let times: Vec<Times> = times.collect();
     if !times.is_empty() {

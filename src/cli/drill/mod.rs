@@ -22,7 +22,7 @@ use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::exit::Exit;
 use crate::base::process;
 use crate::base::span::Sources;
-use crate::lab::drill::{Case, Drill, Entry, History, Outcome, load_drill};
+use crate::lab::drill::{Case, Drill, Outcome, load_drill};
 use crate::lab::{Lab, LabError, Mode};
 use crate::project::{self, FileKind};
 use crate::runbook::Risk;
@@ -195,14 +195,8 @@ impl Runner<'_> {
             }
         }
         outcome.as_expected = outcome.unmet.is_empty() && !outcome.interrupted;
-        let mut times = None;
-        if !outcome.interrupted {
-            let entry = Entry::new(&outcome, clock.now().rfc3339());
-            match History::add(&self.state, &entry).and_then(|()| History::load(&self.state)) {
-                Ok(history) => times = history.of(&outcome.drill, &outcome.variant),
-                Err(error) => print::error(format!("cannot update the drill history: {error}")),
-            }
-        }
+        let history = (!outcome.interrupted).then(|| history::add(&self.state, &outcome.result(clock.now().rfc3339())));
+        let times = history.and_then(|history| history.ok()?.of(&outcome.drill, &outcome.variant));
         progress::finish(self.common, &outcome, times.as_ref());
         Ok(outcome)
     }

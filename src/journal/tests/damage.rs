@@ -184,11 +184,11 @@ async fn what_is_left_of_a_damaged_journal_can_be_read_before_it_is_repaired() {
     file[PAGE..2 * PAGE].fill(0);
     fs::write(place.file("journal.db"), file).expect("ours");
     let journal = Journal::read(&place.temp.path().join("state")).expect("opens");
-    let found = journal.runs(10).await.expect("listed");
+    let found = journal.list(&Filter::default()).await.expect("listed");
     assert!(found.len() + 2 >= before.len(), "{}", found.len());
     assert!(journal.latest().await.is_ok() && journal.openings(|opened| Some(opened.run.clone())).await.is_ok());
-    let whole = journal.events(found[0].run()).await;
-    assert_eq!(whole.expect("whole"), before[found[0].run()]);
+    let whole = journal.events(&found[0].run).await;
+    assert_eq!(whole.expect("whole"), before[&found[0].run]);
 }
 
 /// The clock of the journal stands still at its beginning; ids are those of a clock that was ahead.
@@ -200,5 +200,5 @@ async fn the_run_that_began_last_is_the_newest_also_when_the_clock_was_set_back(
     let next = journal.new_run().await.expect("an id");
     begun(&journal, next.as_str()).await;
     assert_eq!(journal.latest().await.expect("there"), next);
-    assert_eq!(journal.runs(9).await.expect("there")[0].run(), &next);
+    assert_eq!(journal.list(&Filter::default()).await.expect("there")[0].run, next);
 }

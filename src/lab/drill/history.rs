@@ -1,45 +1,16 @@
-//! The duration of past drills, in a file in the state folder with one line of JSON per drill. Each line is appended
-//! with one write, so that several drills can end at the same time. Invalid lines are ignored.
-
-use std::fs;
-use std::io::Write as _;
-use std::os::unix::fs::OpenOptionsExt as _;
-use std::path::{Path, PathBuf};
+//! How long past drills took.
 
 use indexmap::IndexMap;
-use serde::{Deserialize, Serialize};
 
 use super::outcome::Outcome;
+use crate::journal::DrillResult;
 
 /// How many of the latest runs of a drill count.
 const LATEST: usize = 100;
 
-/// An entry of the history.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Entry {
-    /// When it ended, RFC 3339.
-    pub at: String,
-    /// The drill.
-    pub drill: String,
-    /// Its variant.
-    pub variant: String,
-    /// The run in the journal.
-    pub run: Option<String>,
-    /// The lab's kit.
-    pub kit: String,
-    /// How many hosts the lab had.
-    pub hosts: usize,
-    /// Whether everything was as expected.
-    pub as_expected: bool,
-    /// How long the run took, in seconds.
-    pub recovery_seconds: Option<f64>,
-    /// The version of refloat.
-    pub version: String,
-}
-
 /// All drills of a state folder, in the order in which they ended.
 #[derive(Clone, Debug, Default)]
-pub struct History(Vec<Entry>);
+pub struct History(pub Vec<DrillResult>);
 
 /// The drills of one case.
 #[derive(Clone, Debug, PartialEq)]
@@ -58,60 +29,35 @@ pub struct Times {
     pub p95: Option<f64>,
 }
 
-impl Entry {
-    /// The entry of a drill that has ended.
+impl Outcome {
+    /// What the journal keeps of a drill that has ended.
     #[must_use]
-    pub fn new(outcome: &Outcome, at: String) -> Self {
-        Self {
+    pub fn result(&self, at: String) -> DrillResult {
+        DrillResult {
             at,
-            drill: outcome.drill.clone(),
-            variant: outcome.variant.clone(),
-            run: outcome.run.clone(),
-            kit: outcome.kit.clone(),
-            hosts: outcome.hosts,
-            as_expected: outcome.as_expected,
-            recovery_seconds: outcome.recovery_seconds,
+            drill: self.drill.clone(),
+            variant: self.variant.clone(),
+            runbook: Some(self.runbook.clone()),
+            recovered: self.recovered,
+            run: self.run.clone(),
+            kit: self.kit.clone(),
+            hosts: self.hosts,
+            as_expected: self.as_expected,
+            recovery_seconds: self.recovery_seconds,
             version: env!("CARGO_PKG_VERSION").to_owned(),
         }
     }
 }
 
 impl History {
-    fn path(state: &Path) -> PathBuf {
-        state.join("drills.jsonl")
-    }
-
-    /// Reads the history of a state folder.
-    pub fn load(state: &Path) -> std::io::Result<Self> {
-        match fs::read_to_string(Self::path(state)) {
-            Ok(text) => Ok(Self(text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect())),
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Self::default()),
-            Err(error) => Err(error),
-        }
-    }
-
-    /// Adds an entry to the history of an existing state folder.
-    pub fn add(state: &Path, entry: &Entry) -> std::io::Result<()> {
-        let mut file = fs::OpenOptions::new().append(true).create(true).mode(0o600).open(Self::path(state))?;
-        let mut line = serde_json::to_vec(entry)?;
-        line.push(b'\n');
-        file.write_all(&line)?;
-        file.sync_all()
-    }
-
-    /// All entries, in the order in which the drills ended.
-    pub fn entries(&self) -> impl Iterator<Item = &Entry> {
-        self.0.iter()
-    }
-
     /// The times of each case, in the order in which they were first drilled.
     #[must_use]
     pub fn times(&self) -> Vec<Times> {
-        let mut cases: IndexMap<(&str, &str), Vec<&Entry>> = IndexMap::new();
+        let mut cases: IndexMap<(&str, &str), Vec<&DrillResult>> = IndexMap::new();
         for entry in &self.0 {
             cases.entry((&entry.drill, &entry.variant)).or_default().push(entry);
         }
-        let times = |((drill, variant), entries): ((&str, &str), Vec<&Entry>)| {
+        let times = |((drill, variant), entries): ((&str, &str), Vec<&DrillResult>)| {
             let latest = &entries[entries.len().saturating_sub(LATEST)..];
             let good = latest.iter().filter(|entry| entry.as_expected);
             let mut seconds: Vec<f64> = good.clone().filter_map(|entry| entry.recovery_seconds).collect();
@@ -145,8 +91,8 @@ fn percentile(sorted: &[f64], percent: usize) -> Option<f64> {
 mod tests {
     use super::*;
 
-    fn entry(variant: &str, seconds: f64, as_expected: bool) -> Entry {
-        Entry {
+    fn entry(variant: &str, seconds: f64, as_expected: bool) -> DrillResult {
+        DrillResult {
             at: String::new(),
             drill: "a/b".to_owned(),
             variant: variant.to_owned(),
@@ -155,7 +101,7 @@ mod tests {
             hosts: 3,
             as_expected,
             recovery_seconds: Some(seconds),
-            version: String::new(),
+            ..DrillResult::default()
         }
     }
 
@@ -171,13 +117,7 @@ mod tests {
 
     #[test]
     fn what_was_not_as_expected_counts_and_has_no_time() {
-        let state = tempfile::tempdir().unwrap();
-        assert!(History::load(state.path()).unwrap().times().is_empty());
-        for one in [entry("main", 9.0, false), entry("main", 2.0, true), entry("other", 1.0, true)] {
-            History::add(state.path(), &one).unwrap();
-        }
-        fs::OpenOptions::new().append(true).open(History::path(state.path())).unwrap().write_all(b"torn").unwrap();
-        let history = History::load(state.path()).unwrap();
+        let history = History(vec![entry("main", 9.0, false), entry("main", 2.0, true), entry("other", 1.0, true)]);
         let main = history.of("a/b", "main").unwrap();
         assert_eq!((main.drills, main.as_expected, main.p50, main.p95), (2, 1, Some(2.0), Some(2.0)));
         assert_eq!(history.times().len(), 2);

@@ -31,7 +31,7 @@ pub use dry_run::DryRun;
 pub use expect::{Expect, Fields as ExpectForm, Place, Wanted};
 pub use fault::{Moment, When};
 pub use file::{Case, Drill, MAIN};
-pub use history::{Entry, History, Times};
+pub use history::{History, Times};
 pub use load::{LoadedDrill, load_drill};
 pub use observer::{Begin, DrillObserver, Phase};
 pub use outcome::{Outcome, StepTime};

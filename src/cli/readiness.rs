@@ -1,0 +1,69 @@
+//! `refloat readiness`: the result of the last checks, without asking a host.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use clap::Args;
+
+use super::args::{Common, Output};
+use super::{help_text, print, run_filter, runtime};
+use crate::base::clock::{Clock as _, SystemClock};
+use crate::base::exit::Exit;
+use crate::base::secret::Redactor;
+use crate::journal::{Journal, JournalError};
+use crate::report::{escape, readiness, readiness_text};
+use crate::view::{ReadinessRow, ReadinessView};
+
+/// `refloat readiness`
+#[derive(Args, Debug)]
+#[command(after_help = help_text::READINESS)]
+pub struct ReadinessArgs {
+    /// Runbook names, or areas such as `consul` [default: all].
+    #[arg(value_name = "RUNBOOK")]
+    runbooks: Vec<String>,
+    /// Treat older checks as outdated [default: 36h].
+    #[arg(long, value_name = "AGE", value_parser = run_filter::age)]
+    max_age: Option<Duration>,
+    /// Hide these runbooks until they are checked again.
+    #[arg(long, requires = "runbooks")]
+    forget: bool,
+}
+
+pub fn run(args: &ReadinessArgs, common: &Common) -> Result<Exit, Exit> {
+    runtime::with_journal(common, async |state| {
+        let now = SystemClock::default().now().into();
+        let mut rows = match Journal::read(state) {
+            Err(JournalError::NoJournal { .. }) => Vec::new(),
+            journal => readiness::load(&journal?, now, args.max_age.unwrap_or(readiness::MAX_AGE)).await?.runbooks,
+        };
+        if let Some(name) = args.runbooks.iter().find(|name| !rows.iter().any(|row| is_named(row, name))) {
+            print::error(format!("no check of `{name}` in {}; list all with `refloat readiness`", state.display()));
+            return Ok(Exit::Failed);
+        }
+        rows.retain(|row| args.runbooks.is_empty() || args.runbooks.iter().any(|name| is_named(row, name)));
+        if args.forget {
+            let journal = Journal::open(state, Arc::new(SystemClock::default()), Redactor::default())?;
+            for row in &rows {
+                readiness::forget(&journal, &row.runbook, now).await?;
+                errln!("{} is hidden until it is checked again.", escape(&row.runbook));
+            }
+            return Ok(Exit::Ok);
+        }
+        let view = ReadinessView::new(now, rows);
+        match common.output {
+            Output::Json => print::json(&serde_json::json!(view)),
+            Output::Text if view.runbooks.is_empty() => {
+                outln!(
+                    "No checks yet in {}. Make one: refloat check -i INVENTORY",
+                    escape(&state.display().to_string())
+                );
+            }
+            Output::Text => out!("{}", readiness_text(&view, print::look())),
+        }
+        Ok(if view.ready { Exit::Ok } else { Exit::Failed })
+    })
+}
+
+fn is_named(row: &ReadinessRow, name: &str) -> bool {
+    row.runbook.strip_prefix(name.trim_end_matches('/')).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+}

@@ -1,0 +1,96 @@
+//! The options of `refloat runs` that choose runs.
+
+use std::time::Duration;
+
+use clap::{Args, ValueEnum};
+use jiff::civil::DateTime;
+use jiff::tz::TimeZone;
+use jiff::{Span, SpanRelativeTo};
+
+use crate::base::clock::{Clock as _, SystemClock, Timestamp};
+use crate::event::Mode;
+use crate::journal::{Filter, Journal, JournalError, Listed};
+
+/// Which runs to show.
+#[derive(Args, Debug, Default, PartialEq)]
+#[group(conflicts_with_all = ["export", "import", "repair"])]
+pub struct RunFilter {
+    /// Only runs of the runbook with this name.
+    #[arg(value_name = "RUNBOOK")]
+    runbook: Option<String>,
+    /// Only this kind.
+    #[arg(long, value_enum)]
+    kind: Option<Kind>,
+    /// Only with this status, such as `failed,not-ready`.
+    #[arg(long, value_delimiter = ',', value_parser = status)]
+    status: Vec<String>,
+    /// Only runs that this user started.
+    #[arg(long, value_name = "USER")]
+    by: Option<String>,
+    /// Only from this time on, such as `7d` or `2026-11-22`.
+    #[arg(long, value_name = "TIME", value_parser = time)]
+    since: Option<Timestamp>,
+    /// Only before this time.
+    #[arg(long, value_name = "TIME", value_parser = time)]
+    until: Option<Timestamp>,
+    /// Search runbook, inventory, user, reason and failure.
+    #[arg(long, value_name = "TEXT")]
+    search: Option<String>,
+    /// Only runs older than this one.
+    #[arg(long, value_name = "RUN")]
+    before: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, ValueEnum)]
+enum Kind {
+    Run,
+    Check,
+    Drill,
+}
+
+impl RunFilter {
+    /// Whether any option is set.
+    pub fn is_set(&self) -> bool {
+        *self != Self::default()
+    }
+
+    /// The filter for a journal.
+    pub async fn resolve(&self, journal: &Journal) -> Result<Filter, JournalError> {
+        Ok(Filter {
+            runbook: self.runbook.clone(),
+            mode: self.kind.map(|kind| if kind == Kind::Check { Mode::Check } else { Mode::Run }),
+            drill: self.kind.map(|kind| kind == Kind::Drill),
+            states: self.status.clone(),
+            who: self.by.clone(),
+            since: self.since,
+            until: self.until,
+            text: self.search.clone(),
+            before: match &self.before {
+                Some(run) => Some(journal.find(run).await?),
+                None => None,
+            },
+            ..Filter::default()
+        })
+    }
+}
+
+fn status(text: &str) -> Result<String, String> {
+    let known = Some(text.replace(['-', '_'], " ")).filter(|words| Listed::STATES.contains(&words.as_str()));
+    known.ok_or_else(|| format!("expected one of {}", Listed::STATES.map(|state| state.replace(' ', "-")).join(", ")))
+}
+
+/// Parses a length of time.
+pub fn age(text: &str) -> Result<Duration, &'static str> {
+    let length = text.parse::<Span>().and_then(|span| span.to_duration(SpanRelativeTo::days_are_24_hours()));
+    length.map(jiff::SignedDuration::unsigned_abs).map_err(|_| "expected an age such as 90m, 36h, 7d or 4w")
+}
+
+/// Parses an age, a date or a time; UTC unless it has an offset.
+fn time(text: &str) -> Result<Timestamp, &'static str> {
+    let now = jiff::Timestamp::from(SystemClock::default().now()).to_zoned(TimeZone::UTC);
+    let at = text.parse::<jiff::Timestamp>();
+    let at = at.or_else(|_| TimeZone::UTC.to_timestamp(text.parse::<DateTime>()?));
+    let at = at.or_else(|_| now.checked_sub(text.parse::<Span>()?.abs()).map(|then| then.timestamp()));
+    let expected = "expected an age such as 12h, 7d or 6mo, or a time such as 2026-11-22 or 2026-11-22T03:15";
+    at.map(|at| Timestamp(at.as_millisecond())).map_err(|_| expected)
+}

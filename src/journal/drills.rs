@@ -1,0 +1,84 @@
+//! The results of past drills: documents, and the lines of the file in which earlier versions keep them.
+
+use std::collections::HashMap;
+use std::io::ErrorKind;
+
+use serde::{Deserialize, Serialize};
+
+use super::error::JournalError;
+use super::listed::Filter;
+use super::{Journal, blocking};
+use crate::base::ids::RunId;
+use crate::event::{Mode, Verdict};
+
+const KIND: &str = "drill";
+
+/// The file of earlier versions in the state folder, with one line of JSON for each drill.
+const FILE: &str = "drills.jsonl";
+
+/// A drill that has ended.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct DrillResult {
+    /// When it ended, RFC 3339.
+    pub at: String,
+    /// The drill.
+    pub drill: String,
+    /// Its variant.
+    pub variant: String,
+    /// The name of the runbook; none if an earlier version recorded a drill without a run.
+    pub runbook: Option<String>,
+    /// The run in the journal.
+    pub run: Option<String>,
+    /// The lab's kit.
+    pub kit: String,
+    /// How many hosts the lab had.
+    pub hosts: usize,
+    /// Whether everything was as expected.
+    pub as_expected: bool,
+    /// Whether the run succeeded. A drill may expect it not to.
+    #[serde(default)]
+    pub recovered: bool,
+    /// How long the run took, in seconds.
+    pub recovery_seconds: Option<f64>,
+    /// The version of refloat.
+    pub version: String,
+}
+
+impl Journal {
+    /// Records the result of a drill.
+    pub async fn add_drill(&self, result: &DrillResult) -> Result<(), JournalError> {
+        self.put(KIND, RunId::generate().as_str(), &serde_json::json!(result)).await
+    }
+
+    /// All drills, in the order in which they ended. Results that cannot be read are left out.
+    pub async fn drills(&self) -> Result<Vec<DrillResult>, JournalError> {
+        let mut all = self.drills_of_file().await?;
+        let stored = self.store.documents(KIND, None).await?;
+        all.extend(stored.iter().filter_map(|(_, json)| serde_json::from_str(json).ok()));
+        all.sort_by(|one, other| one.at.cmp(&other.at));
+        Ok(all)
+    }
+
+    /// The file has neither the runbook nor whether it recovered; the run has.
+    async fn drills_of_file(&self) -> Result<Vec<DrillResult>, JournalError> {
+        let path = self.path().join(FILE);
+        let read = move || match std::fs::read(&path) {
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
+            read => read.map_err(|source| JournalError::file("reading", &path, source)),
+        };
+        let bytes = blocking(read).await?;
+        let lines = bytes.split(|byte| *byte == b'\n');
+        let mut all: Vec<DrillResult> = lines.filter_map(|line| serde_json::from_slice(line).ok()).collect();
+        if all.is_empty() {
+            return Ok(all);
+        }
+        let runs = self.list(&Filter { mode: Some(Mode::Run), ..Filter::default() }).await?;
+        let runs: HashMap<_, _> = runs.iter().map(|run| (run.run.as_str(), run)).collect();
+        for result in &mut all {
+            let Some(run) = result.run.as_deref().and_then(|run| runs.get(run)) else { continue };
+            result.runbook = Some(run.runbook.clone());
+            result.recovered = run.verdict == Some(Verdict::Recovered);
+        }
+        Ok(all)
+    }
+}

@@ -1,0 +1,38 @@
+//! What `check` must know of a runbook that it cannot plan: its name, and whether it applies to the inventory at all.
+
+use std::path::Path;
+
+use super::files::find;
+use super::runbook::runbook;
+use crate::base::diag::Diagnostics;
+use crate::base::span::Sources;
+use crate::inventory::Inventory;
+use crate::runbook::Runbook;
+use crate::text;
+
+/// A runbook that does not apply to an inventory, and why. One with errors is never left out, and neither is one for which `params`
+/// name hosts. The inventory is asked for only if it matters.
+pub fn left_out<'a>(
+    file: &Path,
+    params: &[(String, String)],
+    inventory: impl FnOnce() -> Option<&'a Inventory>,
+) -> Option<(Runbook, String)> {
+    let diags = Diagnostics::new();
+    let book = runbook(file, None, &mut Sources::default(), &diags)?.runbook;
+    let names_hosts =
+        params.iter().filter_map(|(name, _)| book.params.get(name)).any(|param| param.limits.kind.is_target());
+    if book.applies_to.is_empty() || diags.has_errors() || names_hosts {
+        return None;
+    }
+    let inventory = inventory()?;
+    book.applies_to.iter().find_map(|needed| needed.unmet(inventory)).map(|why| (book, why))
+}
+
+/// The name in a file that need not be valid YAML, or else the path.
+#[must_use]
+pub fn runbook_name(file: &Path) -> String {
+    let content = text::read(&find(file, ".yaml")).unwrap_or_default();
+    let name = content.lines().find_map(|line| line.strip_prefix("runbook:")?.split_whitespace().next());
+    let name = name.map(|name| name.trim_matches(['"', '\''])).filter(|name| name.split('/').all(text::is_kebab));
+    name.map_or_else(|| file.display().to_string(), str::to_owned)
+}

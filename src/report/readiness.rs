@@ -1,0 +1,171 @@
+//! The readiness of runbooks, from the journal alone. Checks are runs. A runbook that is invalid or left out has no run,
+//! so a document says so.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::time::Duration;
+
+use jiff::{SignedDuration, Timestamp};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use crate::event::{Mode, Symptom};
+use crate::journal::{DrillResult, Filter, Journal, JournalError, Listed};
+use crate::view::{LastDrill, Readiness, ReadinessRow, ReadinessView};
+
+/// A nightly check that is older than this has missed a night.
+pub const MAX_AGE: Duration = Duration::from_hours(36);
+
+/// The kind of [`Skipped`], by file and inventory.
+const SKIPPED: &str = "skipped-check";
+/// The kind of the time at which a runbook was forgotten, by its name.
+const FORGOTTEN: &str = "forgotten-runbook";
+
+/// A runbook that was invalid or left out.
+#[derive(Serialize, Deserialize)]
+struct Skipped {
+    runbook: String,
+    inventory: Vec<String>,
+    state: Readiness,
+    reason: String,
+    since: Timestamp,
+    checked: Timestamp,
+    /// The first real check after that.
+    until: Option<Timestamp>,
+}
+
+/// The last state of each runbook on each inventory, by inventory and name. Checks with `--limit` do not count.
+pub async fn load(journal: &Journal, now: Timestamp, max_age: Duration) -> Result<ReadinessView, JournalError> {
+    let checks = journal.list(&Filter { mode: Some(Mode::Check), last_answers: true, ..Filter::default() }).await?;
+    let mut rows = merge(&checks, documents::<Skipped>(journal, SKIPPED).await?.into_values());
+    let forgotten = documents::<Timestamp>(journal, FORGOTTEN).await?;
+    rows.retain(|row| forgotten.get(&row.runbook).is_none_or(|at| row.checked > *at));
+    let drills = last_drills(&journal.drills().await?);
+    for row in &mut rows {
+        row.outdated = Duration::try_from(now.duration_since(row.checked)).is_ok_and(|age| age > max_age);
+        row.drill = drills.get(&row.runbook).cloned();
+    }
+    Ok(ReadinessView::new(now, rows))
+}
+
+/// Records which runbooks are invalid or left out, and which no longer are. Each row comes with the absolute path of its file.
+pub async fn record(journal: &Journal, rows: &[(String, &ReadinessRow)]) -> Result<(), JournalError> {
+    let mut known = documents::<Skipped>(journal, SKIPPED).await?;
+    for (file, row) in rows {
+        let key = json!([file, row.inventory]).to_string();
+        let skipped = match (row.state, known.remove(&key).filter(|before| before.until.is_none())) {
+            (Readiness::Invalid | Readiness::LeftOut, before) => Skipped {
+                runbook: row.runbook.clone(),
+                inventory: row.inventory.clone(),
+                state: row.state,
+                reason: row.reason.clone().unwrap_or_default(),
+                since: before.filter(|before| before.state == row.state).map_or(row.checked, |before| before.since),
+                checked: row.checked,
+                until: None,
+            },
+            (Readiness::Ready | Readiness::NotReady, Some(before)) => Skipped { until: Some(row.checked), ..before },
+            _ => continue,
+        };
+        journal.put(SKIPPED, &key, &json!(skipped)).await?;
+    }
+    Ok(())
+}
+
+/// Hides a runbook until it is checked again.
+pub async fn forget(journal: &Journal, runbook: &str, now: Timestamp) -> Result<(), JournalError> {
+    journal.put(FORGOTTEN, runbook, &json!(now)).await
+}
+
+/// The row of one check, without what came before it.
+#[must_use]
+pub fn of_check(run: &Listed) -> ReadinessRow {
+    let (state, reason) = match &run.check {
+        Some(check) if check.blocked.is_none() => (Readiness::Ready, None),
+        Some(check) => (Readiness::NotReady, check.blocked.clone()),
+        None => (Readiness::NotChecked, Some("the check did not finish".to_owned())),
+    };
+    ReadinessRow {
+        reason,
+        more_reasons: run.check.as_ref().map_or(0, |check| check.more),
+        symptom: run.check.as_ref().and_then(|check| check.symptom).map(Symptom::word),
+        run: Some(run.run.to_string()),
+        ..without_check(&run.runbook, &run.inventory, state, "", run.opened.into())
+    }
+}
+
+/// The row of a runbook whose check did not start.
+#[must_use]
+pub fn without_check(
+    runbook: &str,
+    inventory: &[String],
+    state: Readiness,
+    reason: &str,
+    at: Timestamp,
+) -> ReadinessRow {
+    ReadinessRow {
+        runbook: runbook.to_owned(),
+        inventory: inventory.to_vec(),
+        state,
+        reason: Some(reason.to_owned()),
+        more_reasons: 0,
+        symptom: None,
+        since: at,
+        checked: at,
+        outdated: false,
+        run: None,
+        drill: None,
+    }
+}
+
+async fn documents<T: serde::de::DeserializeOwned>(
+    journal: &Journal,
+    kind: &str,
+) -> Result<BTreeMap<String, T>, JournalError> {
+    let all = journal.documents(kind).await?.into_iter();
+    Ok(all.filter_map(|(key, json)| Some((key, serde_json::from_value(json).ok()?))).collect())
+}
+
+/// One row for each runbook and inventory. `checks` are newest first.
+fn merge(checks: &[Listed], skipped: impl Iterator<Item = Skipped>) -> Vec<ReadinessRow> {
+    let mut rows: BTreeMap<(Vec<String>, String), ReadinessRow> = BTreeMap::new();
+    for mut row in checks.iter().rev().map(of_check) {
+        let key = (row.inventory.clone(), row.runbook.clone());
+        let same = rows.get(&key).filter(|before| (before.state, before.symptom) == (row.state, row.symptom));
+        row.since = same.map_or(row.since, |before| before.since);
+        rows.insert(key, row);
+    }
+    for Skipped { runbook, inventory, state, reason, since, checked, until } in skipped {
+        let own = ReadinessRow { since, ..without_check(&runbook, &inventory, state, &reason, checked) };
+        let key = (inventory, runbook);
+        match (rows.get_mut(&key), until) {
+            (Some(row), Some(until)) => row.since = row.since.max(until),
+            (None, Some(_)) => {}
+            // it was checked since, from another file
+            (Some(row), None) if row.checked > checked => row.since = row.since.max(checked),
+            (_, None) => drop(rows.insert(key, own)),
+        }
+    }
+    rows.into_values().collect()
+}
+
+/// By runbook. `drills` are oldest first.
+fn last_drills(drills: &[DrillResult]) -> HashMap<String, LastDrill> {
+    const TIMES: usize = 20;
+    const SAME_DAY: SignedDuration = SignedDuration::from_hours(24);
+    let (mut all, mut variants) = (HashMap::<String, LastDrill>::new(), HashSet::new());
+    for drill in drills.iter().rev() {
+        let (Some(runbook), Ok(at)) = (&drill.runbook, drill.at.parse::<Timestamp>()) else { continue };
+        let own =
+            |recovery_millis| LastDrill { at, passed: drill.as_expected, run: drill.run.clone(), recovery_millis };
+        let last = all.entry(runbook.clone()).or_insert_with(|| own(Vec::new()));
+        let still_fails = variants.insert((&drill.drill, &drill.variant)) && !drill.as_expected;
+        if still_fails && last.passed && last.at.duration_since(at) < SAME_DAY {
+            *last = own(std::mem::take(&mut last.recovery_millis));
+        }
+        let seconds = drill.recovery_seconds.filter(|_| drill.as_expected && drill.recovered);
+        let millis = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()?.as_millis().try_into().ok());
+        if let Some(millis) = millis.filter(|_| last.recovery_millis.len() < TIMES) {
+            last.recovery_millis.insert(0, millis);
+        }
+    }
+    all
+}

@@ -1,0 +1,104 @@
+//! The table of all runbooks, at the end of `check` and in `readiness`.
+
+use indexmap::IndexMap;
+use jiff::Timestamp;
+
+use super::columns::columns;
+use super::escape::escape;
+use super::style::{BOLD, DIM, Look, cut, took};
+use crate::view::{LastDrill, Mark, Readiness, ReadinessRow, ReadinessView};
+
+/// One table for each inventory.
+#[must_use]
+pub fn readiness_text(view: &ReadinessView, look: Look) -> String {
+    let inventories = view.runbooks.chunk_by(|one, other| one.inventory == other.inventory);
+    inventories.map(|rows| inventory(rows, view.at, look).join("\n") + "\n").collect::<Vec<_>>().join("\n")
+}
+
+fn inventory(all: &[ReadinessRow], now: Timestamp, look: Look) -> Vec<String> {
+    let (left_out, mut rows): (Vec<_>, Vec<_>) = all.iter().partition(|row| row.state == Readiness::LeftOut);
+    // problems last, where a full screen still shows them
+    rows.sort_by_key(|row| (row.mark() == Mark::Bad, row.mark() != Mark::Good, row.reason.clone()));
+    let newest = all.iter().map(|row| row.checked).max().unwrap_or(now);
+    let checked = ago(newest, now);
+    let mut lines = vec![format!("{} · checked {checked}", look.paint(BOLD, &escape(&all[0].inventory.join(", "))))];
+    let (head, table) = table(&rows, now, look.width);
+    lines.extend((!rows.is_empty()).then(|| look.paint(DIM, &head)));
+    let rows: Vec<_> = rows.into_iter().zip(table).collect();
+    // one dead host blocks many runbooks: its reason is shown once
+    for same in rows.chunk_by(|(one, _), (other, _)| one.reason == other.reason) {
+        for (row, line) in same {
+            lines.push(format!("{} {line}", look.symbol(row.mark())));
+            let own = ago(row.checked, now);
+            if row.outdated {
+                lines.push(format!("    {}", look.mark(Mark::Doubt, &format!("outdated: checked {own}"))));
+            } else if newest.duration_since(row.checked).as_hours() > 0 {
+                lines.push(look.paint(DIM, &format!("    checked {own}")));
+            }
+        }
+        let Some(reason) = &same[0].0.reason else { continue };
+        let these = if same.len() == 1 { String::new() } else { format!("these {}: ", same.len()) };
+        let more = if same.iter().any(|(row, _)| row.more_reasons > 0) { " (and more)" } else { "" };
+        lines.push(format!("    {these}{}{more}", cut(&escape(reason), look.width.saturating_mul(2))));
+    }
+    let mut by_reason: IndexMap<&str, Vec<&str>> = IndexMap::new();
+    for row in left_out {
+        by_reason.entry(row.reason.as_deref().unwrap_or_default()).or_default().push(&row.runbook);
+    }
+    let left_out = by_reason.iter().map(|(reason, names)| format!("left out ({reason}): {}", names.join(", ")));
+    lines.extend(left_out.map(|line| look.marked(Mark::Skip, &escape(&line))));
+    lines.push(summary(all));
+    lines
+}
+
+/// The heading and the rows. On a narrow screen each name has a line of its own.
+fn table(rows: &[&ReadinessRow], now: Timestamp, width: usize) -> (String, Vec<String>) {
+    let mut cells = vec![["runbook", "state", "symptom", "since", "last drill"].map(str::to_owned)];
+    cells.extend(rows.iter().map(|row| {
+        let drill = row.drill.as_ref().map_or_else(|| "never".to_owned(), |last| drill(last, now));
+        [
+            escape(&row.runbook),
+            row.state.words().to_owned(),
+            row.symptom.unwrap_or("-").to_owned(),
+            ago(row.since, now),
+            drill,
+        ]
+    }));
+    let mut lines = columns(&cells);
+    if lines.iter().all(|line| line.chars().count() + 2 <= width) {
+        return (format!("  {}", lines.remove(0)), lines);
+    }
+    let names: Vec<String> = cells.iter_mut().map(|row| std::mem::take(&mut row[0])).collect();
+    let lines = columns(&cells);
+    let stacked = names.iter().zip(&lines).skip(1).map(|(name, rest)| format!("{name}\n    {rest}"));
+    (format!("    {}", lines[0]), stacked.collect())
+}
+
+fn drill(last: &LastDrill, now: Timestamp) -> String {
+    let result = match (last.passed, last.recovery_millis.last()) {
+        (false, _) => "failed".to_owned(),
+        (true, Some(millis)) => took(*millis),
+        (true, None) => "passed".to_owned(),
+    };
+    format!("{result}, {}", ago(last.at, now))
+}
+
+fn summary(rows: &[ReadinessRow]) -> String {
+    let count = |is: &dyn Fn(&ReadinessRow) -> bool, words: &str| {
+        let count = rows.iter().filter(|row| is(row)).count();
+        (count > 0).then(|| format!("{count} {words}"))
+    };
+    let states = Readiness::ALL.map(|state| count(&|row| row.state == state, state.words()));
+    let present = count(&|row| row.symptom == Some("present"), "with the symptom present");
+    let outdated = count(&|row| row.outdated && row.state != Readiness::LeftOut, "outdated");
+    states.into_iter().chain([present, outdated]).flatten().collect::<Vec<_>>().join(", ")
+}
+
+fn ago(then: Timestamp, now: Timestamp) -> String {
+    match now.duration_since(then).as_mins() {
+        ..1 => "now".to_owned(),
+        minutes @ 1..60 => format!("{minutes} min ago"),
+        minutes @ 60..2880 => format!("{} h ago", minutes / 60),
+        minutes => format!("{} d ago", minutes / 1440),
+    }
+}

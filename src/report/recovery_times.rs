@@ -1,0 +1,55 @@
+//! Recovery times by month, from the journal alone, and as a chart.
+
+use std::collections::{BTreeMap, HashSet};
+
+use super::columns::columns;
+use super::escape::escape;
+use super::style::{BOLD, DIM, Look, took};
+use crate::event::{Mode, Verdict};
+use crate::journal::{Filter, Journal, JournalError};
+use crate::view::{Durations, RecoveryMonth, RecoveryTimes};
+
+/// The times of the runs and drills that pass a filter and succeeded, by runbook. Runs that had nothing to do, or left
+/// something out with `--limit` or `--from`, do not count.
+pub async fn load(journal: &Journal, filter: &Filter) -> Result<Vec<RecoveryTimes>, JournalError> {
+    let runs = journal.list(&Filter { mode: filter.mode.or(Some(Mode::Run)), limit: None, ..filter.clone() }).await?;
+    let failed = journal.drills().await?.into_iter().filter(|drill| !drill.as_expected);
+    let failed: HashSet<String> = failed.filter_map(|drill| drill.run).collect();
+    let mut all: BTreeMap<String, BTreeMap<String, [Vec<u64>; 2]>> = BTreeMap::new();
+    for run in runs {
+        let succeeded = run.verdict == Some(Verdict::Recovered) && !failed.contains(run.run.as_str());
+        if succeeded && !run.partial && run.state != "nothing to do" {
+            let month = jiff::Timestamp::from(run.opened).strftime("%Y-%m").to_string();
+            all.entry(run.runbook).or_default().entry(month).or_default()[usize::from(run.drill)].extend(run.millis);
+        }
+    }
+    let month = |(month, [runs, drills]): (String, [Vec<u64>; 2])| RecoveryMonth {
+        month,
+        runs: Durations::of(runs),
+        drills: Durations::of(drills),
+    };
+    let times = all
+        .into_iter()
+        .map(|(runbook, months)| RecoveryTimes { runbook, months: months.into_iter().map(month).collect() });
+    Ok(times.collect())
+}
+
+/// The chart of one runbook: a bar for the median of each month.
+#[must_use]
+pub fn chart(times: &RecoveryTimes, look: Look) -> String {
+    let mut rows = vec![["month", "from", "median", "slowest", ""].map(str::to_owned)];
+    let medians = times.months.iter().flat_map(|month| [month.runs, month.drills]).flatten();
+    let longest = medians.map(|one| one.median_millis).max().unwrap_or(0).max(1);
+    let room = look.width.saturating_sub(48).clamp(8, 32) as u64;
+    for month in &times.months {
+        for (kind, block, durations) in [("run", "█", month.runs), ("drill", "░", month.drills)] {
+            let Some(Durations { count, median_millis, slowest_millis }) = durations else { continue };
+            let length = usize::try_from(median_millis.saturating_mul(room).div_ceil(longest)).unwrap_or(0);
+            let from = format!("{count} {kind}{}", if count == 1 { "" } else { "s" });
+            rows.push([month.month.clone(), from, took(median_millis), took(slowest_millis), block.repeat(length)]);
+        }
+    }
+    let mut lines = columns(&rows);
+    lines[0] = look.paint(DIM, &lines[0]);
+    format!("{}\n  {}\n", look.paint(BOLD, &escape(&times.runbook)), lines.join("\n  "))
+}

@@ -1,0 +1,60 @@
+//! A list of runs, as text and as JSON.
+
+use serde_json::{Value, json};
+
+use super::columns::columns;
+use super::escape::escape;
+use super::style::{cut, took};
+use crate::base::ids::RunId;
+use crate::event::Verdict;
+use crate::journal::Listed;
+
+/// So many characters tell the runs of a journal apart.
+const SHORT_ID: usize = 10;
+
+/// `@1` for the first of `newest`, and so on.
+#[must_use]
+pub fn number(run: &RunId, newest: &[RunId]) -> Option<String> {
+    newest.binary_search_by(|other| run.cmp(other)).ok().map(|at| format!("@{}", at + 1))
+}
+
+/// One line for each run. For a terminal of this `width`, IDs are short and a narrow one does not show the operator.
+#[must_use]
+pub fn lines(runs: &[Listed], newest: &[RunId], width: Option<usize>) -> Vec<String> {
+    let cells = |run: &Listed| {
+        let duties = match run.duties.len() {
+            0 => String::new(),
+            1 => "  1 duty".to_owned(),
+            n => format!("  {n} duties"),
+        };
+        let reason =
+            run.reason.as_ref().map(|reason| format!("  \"{}\"", cut(&escape(reason), 200))).unwrap_or_default();
+        [
+            number(&run.run, newest).unwrap_or_default(),
+            run.run.as_str().chars().take(width.map_or(usize::MAX, |_| SHORT_ID)).collect(),
+            jiff::Timestamp::from(run.opened).strftime("%Y-%m-%dT%H:%MZ").to_string(),
+            run.kind().to_owned(),
+            run.state.clone(),
+            run.millis.map_or_else(|| "-".to_owned(), took),
+            if width.is_some_and(|width| width < 100) { String::new() } else { escape(&run.operator) },
+            format!("{}{reason}{duties}", escape(&run.runbook)),
+        ]
+    };
+    columns(&runs.iter().map(cells).collect::<Vec<_>>())
+}
+
+/// A run for programs.
+#[must_use]
+pub fn json(run: &Listed) -> Value {
+    // these words never change
+    let status = match run.verdict {
+        _ if run.state == Listed::RUNNING => "running",
+        None => "cut off",
+        Some(Verdict::Cancelled) if run.undone => "undone",
+        Some(verdict) => verdict.words(),
+    };
+    json!({
+        "run": run.run, "opened": run.opened.rfc3339(), "status": status, "runbook": run.runbook, "duties": run.duties,
+        "reason": run.reason, "kind": run.kind(), "operator": run.operator, "millis": run.millis,
+    })
+}

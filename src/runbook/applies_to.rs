@@ -1,0 +1,45 @@
+//! `applies_to`: what an inventory must have for a runbook to be checked against it.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::inventory::{HostName, Inventory, Names as _, Via};
+
+/// Hosts that an inventory must have. Without a number, one is enough.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[schemars(rename = "applies-to", deny_unknown_fields)]
+pub struct AppliesTo {
+    /// A group of the inventory.
+    group: String,
+    /// Count only the hosts that are reached this way.
+    via: Option<Via>,
+    /// Exactly so many hosts.
+    exactly: Option<usize>,
+    /// At least so many hosts.
+    at_least: Option<usize>,
+    /// At most so many hosts.
+    at_most: Option<usize>,
+}
+
+impl AppliesTo {
+    /// What the inventory lacks, if anything.
+    #[must_use]
+    pub fn unmet(&self, inventory: &Inventory) -> Option<String> {
+        let group = &self.group;
+        let named = || Some(inventory.look_up(group).pop()?.hosts);
+        let hosts = if group == "all" { Some(inventory.all_hosts()) } else { named() };
+        let Some(hosts) = hosts else { return Some(format!("no group {group}")) };
+        let counts = |name: &&HostName| {
+            inventory.host(name.as_str()).is_some_and(|host| self.via.is_none_or(|via| via == host.connect.via))
+        };
+        let found = hosts.iter().filter(counts).count();
+        let (how, wanted) = match (self.exactly, self.at_least.or(self.exactly).unwrap_or(1), self.at_most) {
+            (Some(exactly), ..) if found != exactly => ("exactly", exactly),
+            (_, least, _) if found < least => ("at least", least),
+            (.., Some(most)) if found > most => ("at most", most),
+            _ => return None,
+        };
+        let via = self.via.map(|via| format!(" via {via:?}").to_lowercase()).unwrap_or_default();
+        Some(format!("needs {how} {wanted} of {group}{via}, found {found}"))
+    }
+}

@@ -1,0 +1,118 @@
+//! Which runbooks could run, as of their last checks.
+
+use jiff::Timestamp;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::mark::Mark;
+
+/// The last known state of all runbooks.
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+pub struct ReadinessView {
+    /// When this view was made.
+    #[schemars(with = "String")]
+    pub at: Timestamp,
+    /// Whether something was checked, and all of it is ready and recent.
+    pub ready: bool,
+    /// One row for each runbook and inventory.
+    pub runbooks: Vec<ReadinessRow>,
+}
+
+impl ReadinessView {
+    /// The view of these rows.
+    #[must_use]
+    pub fn new(at: Timestamp, runbooks: Vec<ReadinessRow>) -> Self {
+        let mut counted = runbooks.iter().filter(|row| row.state != Readiness::LeftOut).peekable();
+        let ready = counted.peek().is_some() && counted.all(|row| row.state == Readiness::Ready && !row.outdated);
+        Self { at, ready, runbooks }
+    }
+}
+
+/// A runbook on an inventory.
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+pub struct ReadinessRow {
+    /// Its name, or its file if the name cannot be read.
+    pub runbook: String,
+    /// The sources of the inventory.
+    pub inventory: Vec<String>,
+    /// Whether a run could start.
+    pub state: Readiness,
+    /// The main reason why not: an unreachable host, or else the first.
+    pub reason: Option<String>,
+    /// How many more reasons the check found.
+    pub more_reasons: usize,
+    /// Whether the outage is `present`, `absent` or `unknown`; null if the runbook has no symptom or was not checked.
+    pub symptom: Option<&'static str>,
+    /// The first check with this state and symptom since they last changed.
+    #[schemars(with = "String")]
+    pub since: Timestamp,
+    /// The last check.
+    #[schemars(with = "String")]
+    pub checked: Timestamp,
+    /// Whether the last check is too old to rely on.
+    pub outdated: bool,
+    /// The run ID of the last check; null if it could not start.
+    pub run: Option<String>,
+    /// The last drill of the runbook.
+    pub drill: Option<LastDrill>,
+}
+
+impl ReadinessRow {
+    /// Whether it is as it should be.
+    #[must_use]
+    pub fn mark(&self) -> Mark {
+        match self.state {
+            Readiness::Ready if !self.outdated && self.symptom != Some("present") => Mark::Good,
+            Readiness::Ready | Readiness::NotChecked => Mark::Doubt,
+            Readiness::NotReady | Readiness::Invalid => Mark::Bad,
+            Readiness::LeftOut => Mark::Skip,
+        }
+    }
+}
+
+/// Whether a run could start.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Readiness {
+    /// It could.
+    Ready,
+    /// It would be refused or fail.
+    NotReady,
+    /// The runbook, a param or the inventory has an error.
+    Invalid,
+    /// The check was cancelled, or could not start.
+    NotChecked,
+    /// The runbook does not apply to the inventory.
+    LeftOut,
+}
+
+impl Readiness {
+    /// All states.
+    pub const ALL: [Self; 5] = [Self::Ready, Self::NotReady, Self::Invalid, Self::NotChecked, Self::LeftOut];
+
+    /// The words for it.
+    #[must_use]
+    pub fn words(self) -> &'static str {
+        match self {
+            Self::Ready => "ready",
+            Self::NotReady => "not ready",
+            Self::Invalid => "invalid",
+            Self::NotChecked => "not checked",
+            Self::LeftOut => "left out",
+        }
+    }
+}
+
+/// The last drill of a runbook. A variant that failed on the same day stands in for it until that variant passes.
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+pub struct LastDrill {
+    /// When it ended.
+    #[schemars(with = "String")]
+    pub at: Timestamp,
+    /// Whether everything was as expected.
+    pub passed: bool,
+    /// The ID of its run.
+    pub run: Option<String>,
+    /// The recovery times of the last 20 drills that recovered, in milliseconds, oldest first.
+    pub recovery_millis: Vec<u64>,
+}

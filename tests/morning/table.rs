@@ -1,0 +1,145 @@
+//! The table of `check`, `readiness`, `applies_to` and the metrics.
+
+use std::fs;
+
+use refloat::report::{Look, readiness, readiness_text};
+use refloat::view::{Readiness, ReadinessView};
+
+use super::{block, book, copy, desk, has, ids, json, sql};
+
+const CHECK: &str = "check -i i.yaml";
+
+#[test]
+fn a_check_ends_with_a_table_that_readiness_shows_again() {
+    let desk = desk();
+    has(&desk.ends(1, "readiness").out, "No checks yet");
+    desk.write(
+        "runbooks/sick.yaml",
+        "runbook: t/sick\nrisk: read-only\nsteps: [{ id: is, hosts: a-1, symptom: { path: / } }]",
+    );
+    desk.write("runbooks/torn.yaml", "\u{feff}runbook: \"t/torn\" # ours\r\nsteps: [ {\r\n");
+    book(&desk, "db-1", "applies_to: { group: db }");
+    book(&desk, "db-2", "applies_to: [ { group: pair }, { group: db } ]");
+    block(&desk);
+    let checked = desk.ends(3, "check -i i.yaml --textfile m");
+    let metrics = fs::read_to_string(desk.path().join("m")).expect("metrics");
+    has(&metrics, "refloat_check_ready{runbook=\"t/torn\"} 0");
+    has(&metrics, "refloat_check_state{runbook=\"t/torn\",state=\"invalid\"} 1");
+    has(&metrics, "refloat_check_state{runbook=\"t/torn\",state=\"ready\"} 0");
+    has(&metrics, "refloat_check_state{runbook=\"t/db-1\",state=\"left_out\"} 1");
+    has(&metrics, "reason=\"only N KiB are free");
+    fs::remove_file(desk.path().join("i.yaml")).expect("no host can be asked");
+    for shown in [checked.out, desk.ends(1, "readiness").out] {
+        for part in ["! t/sick ready present", "✗ t/one not ready -", "never\n a-1: only 12 KiB", "✗ t/torn invalid"]
+        {
+            has(&shown, part);
+        }
+        let end = "- left out (no group db): t/db-1, t/db-2\n1 ready, 1 not ready, 1 invalid, 2 left out, 1 with the symptom present\n";
+        assert!(shown.ends_with(end) && shown.matches("db-1").count() == 1, "{shown}");
+    }
+    let schema = schemars::schema_for!(ReadinessView).to_value();
+    assert!(jsonschema::is_valid(&schema, &json(&desk, 1, "readiness t")));
+    desk.ends(0, "readiness t/sick");
+    has(&desk.ends(1, "readiness t/si").err, "no check of `t/si`");
+    desk.ends(0, "readiness --forget t/one t/torn");
+    desk.ends(0, "readiness");
+}
+
+#[test]
+fn since_is_the_first_check_after_the_last_change() {
+    let desk = desk();
+    let check = |code: i32| {
+        let row = json(&desk, code, CHECK)["runbooks"][0].take();
+        assert_eq!(json(&desk, code.min(1), "readiness")["runbooks"], serde_json::json!([row]));
+        row
+    };
+    let stays = |code: i32| {
+        let [first, _, third] = [code; 3].map(check);
+        assert!(first["since"] == first["checked"] && third["since"] == first["since"], "{first} {third}");
+        assert_ne!(third["checked"], first["checked"]);
+    };
+    stays(0);
+    block(&desk);
+    stays(1);
+    desk.write("flag", "");
+    desk.ends(0, "check -i i.yaml --limit a-1");
+    desk.ends(1, "readiness");
+    stays(0);
+    book(&desk, "one", "titel: wrong");
+    stays(3);
+    has(&desk.ends(1, "readiness").out, "titel");
+    book(&desk, "one", "");
+    desk.ends(3, "check -i mistyped.yaml");
+    desk.ends(3, "check mistyped.yaml -i i.yaml");
+    stays(0);
+}
+
+#[test]
+fn each_inventory_has_its_rows_and_an_old_check_is_outdated() {
+    let desk = desk();
+    desk.ends(0, CHECK);
+    let run = &ids(&desk, "runs")[0];
+    copy(&desk, run, "001", "2020-01-01", 1);
+    sql(&desk).execute("DELETE FROM events WHERE run = ?1", [run]).expect("deletes");
+    fs::copy(desk.path().join("i.yaml"), desk.path().join("j.yaml")).expect("a file");
+    desk.ends(0, "check -i j.yaml");
+    let shown = desk.ends(1, "readiness").out;
+    has(&shown, " d ago\n1 ready, 1 outdated\n");
+    has(&shown, "j.yaml · checked ");
+    assert_eq!(json(&desk, 0, "readiness --max-age 9999w")["runbooks"][0]["run"], "001");
+}
+
+#[test]
+fn applies_to_leaves_out_only_what_a_folder_brings() {
+    let desk = desk();
+    for (needs, why) in [
+        ("exactly: 1", "needs exactly 1 of pair, found 2"),
+        ("at_least: 3", "needs at least 3 of pair, found 2"),
+        ("at_most: 1", "needs at most 1 of pair, found 2"),
+        ("via: ssh", "needs at least 1 of pair via ssh, found 0"),
+    ] {
+        let head =
+            format!("applies_to: {{ group: pair, {needs} }}\nparams: {{ some: {{ type: hosts, default: a-1 }} }}");
+        book(&desk, "one", &head);
+        let said = desk.ends(3, CHECK);
+        has(&said.out, why);
+        has(&said.err, "no runbook applies");
+    }
+    desk.ends(1, "readiness");
+    desk.ends(0, "check runbooks/one.yaml -i i.yaml");
+    desk.ends(0, "check -i i.yaml -p some=a-2");
+    book(&desk, "one", "applies_to: { group: pair, via: exec, exactly: 1 }");
+    book(&desk, "db", "applies_to: { group: db }\nparams: { name: { type: string } }");
+    desk.ends(0, "check -i i.yaml -p name=main");
+    desk.ends(2, "check -i i.yaml -p nmae=main");
+    book(&desk, "db", "applies_to: { group: db }\ntitel: wrong");
+    has(&desk.ends(3, CHECK).out, "t/db invalid");
+}
+
+#[test]
+fn every_shipped_runbook_says_what_it_needs() {
+    let desk = desk();
+    let said = desk.refloat(&["check", "-i", "i.yaml", "runbooks", concat!(env!("CARGO_MANIFEST_DIR"), "/runbooks")]);
+    assert_eq!((said.code, said.err.as_str()), (0, ""), "{}", said.out);
+    assert_eq!(said.out.matches("no group consul_servers").count(), 1, "{}", said.out);
+}
+
+#[test]
+fn the_table_fits_a_narrow_screen_and_its_texts_are_inert() {
+    let (name, at) = ("consul/failed-server-remove-offline", jiff::Timestamp::UNIX_EPOCH);
+    let row = readiness::without_check(name, &["\x1b[2J".to_owned()], Readiness::NotReady, "\x1b[2J", at);
+    let text = readiness_text(&ReadinessView::new(at, vec![row; 3]), Look { width: 60, ..Look::PLAIN });
+    has(&text, &format!("{name}\n not ready - now never\n"));
+    assert!(text.contains("these 3: ") && text.matches("[2J").count() == 2, "{text}");
+    assert!(!text.contains('\x1b') && text.lines().all(|line| line.chars().count() <= 60), "{text}");
+}
+
+#[test]
+fn a_dead_host_is_the_one_reason_of_all_that_it_blocks() {
+    let desk = desk();
+    desk.write("i.yaml", "inventory: dead\nhosts: { a-1: { connect: { via: exec, command: [ \"false\" ] } } }\n");
+    let steps =
+        "[{ id: here, hosts: controller, require: { path: /none } }, { id: is, hosts: a-1, require: { path: / } }]";
+    desk.write("runbooks/two.yaml", &format!("runbook: t/two\nrisk: read-only\nsteps: {steps}\n"));
+    has(&desk.ends(1, CHECK).out, "these 2: a-1: ");
+}
