@@ -14,6 +14,7 @@ pub mod exec;
 pub mod inventory;
 pub mod journal;
 pub mod lab;
+pub mod notify;
 pub mod plan;
 pub mod project;
 pub mod report;

@@ -16,6 +16,7 @@ mod lab;
 mod language;
 mod limits;
 mod morning;
+mod notify;
 mod privilege;
 mod recovery;
 mod scale;

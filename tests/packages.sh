@@ -72,6 +72,7 @@ if [ "$what" = test ]; then
     needs npm npm
     needs mksh mksh
     needs ansible-core /usr/bin/ansible-inventory
+    needs python3-aiosmtpd /usr/lib/python3/dist-packages/aiosmtpd
     needs zsh zsh
     needs fish fish
     needs tcsh tcsh

@@ -131,6 +131,29 @@ Examples:
 Editors with the YAML language server find the schema by the first line of a file:
   # yaml-language-server: $schema=runbook.schema.json";
 
+/// Of `notify`.
+pub const NOTIFY: &str = "\
+Examples:
+  refloat notify --test
+  refloat notify --test team    # only this channel
+  refloat notify                # send now what failed before
+
+`refloat check` notifies the channels in refloat.yaml:
+  notify:
+    team: { slack: { url: { env: SLACK_URL } } }
+    pager: { pagerduty: { routing_key: { file: pager.key } }, only: outage }
+    ops: { mail: { host: smtp.example.org, from: refloat@example.org, to: ops@example.org } }
+    bot: { webhook: { url: https://example.org/refloat, secret: { env: BOT_KEY } } }
+
+A test triggers a PagerDuty alert and resolves it at once, which may page somebody.
+
+Exit codes:
+  · 0    every channel accepted its messages
+  · 1    a channel failed
+  · 2    wrong command line
+  · 3    invalid settings, or no channels
+  · 6    the journal cannot be used";
+
 /// Of `doctor`.
 pub const DOCTOR: &str = "\
 Examples:
@@ -263,9 +286,11 @@ Examples:
 A check tells whether a run could start, with all reasons why not, and whether the outage is present. Params that you do \
 not set take the value under `rehearse` in the runbook.
 
+The channels in refloat.yaml get one message for each cause that is new or gone: see `refloat notify --help`.
+
 The command of `--notify` gets the change as JSON on standard input; `--webhook` sends the same JSON. Its header \
 `X-Refloat-Signature` is `sha256=` and the HMAC-SHA256 of the body, with the key in `REFLOAT_WEBHOOK_SECRET`. If either \
-fails, the exit code stays the same.
+fails, the next check sends it again; the exit code stays the same.
 
 Exit codes:
   · 0    ready

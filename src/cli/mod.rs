@@ -31,6 +31,7 @@ mod load;
 mod login;
 mod manual;
 mod new;
+mod notify;
 mod operator;
 mod passwords;
 mod plan;

@@ -6,6 +6,7 @@ use super::{help_text, print};
 use crate::base::exit::Exit;
 use crate::inventory;
 use crate::lab;
+use crate::notify::Config;
 use crate::runbook;
 
 /// `refloat schema`
@@ -24,12 +25,14 @@ pub enum SchemaOf {
     Drill,
     Test,
     Inventory,
+    Config,
 }
 
 pub fn run(args: &SchemaArgs) -> Exit {
     let schema = match args.of {
         SchemaOf::Runbook => runbook::schema(),
         SchemaOf::Inventory => inventory::schema(),
+        SchemaOf::Config => Config::schema(),
         SchemaOf::Drill => lab::drill::schema(),
         SchemaOf::Test => lab::test::schema(),
     };

@@ -6,7 +6,7 @@ use clap::Args;
 
 use super::args::{Common, Output};
 use super::dynamic_inventory::Refresh;
-use super::{help_text, load, print};
+use super::{help_text, load, notify, print};
 use crate::base::codes::CODES;
 use crate::base::diag::{Diagnostic, Diagnostics, Severity};
 use crate::base::exit::Exit;
@@ -22,7 +22,7 @@ use crate::runbook::Runbook;
 #[derive(Args, Debug)]
 #[command(after_help = help_text::VALIDATE)]
 pub struct ValidateArgs {
-    /// Runbooks, tests, drills, inventories, or folders of them [default: runbooks].
+    /// Runbooks, tests, drills, inventories, settings, or folders [default: runbooks, refloat.yaml].
     #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
     /// Also check hosts and selectors against this inventory; repeatable.
@@ -39,11 +39,13 @@ pub fn run(args: &ValidateArgs, common: &Common) -> Exit {
     }
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let inventory = load::inventory(&args.inventory, Refresh::Never, &mut sources, &diags);
-    let files = project::files(&args.files, &diags);
+    let mut files = project::files(&args.files, &diags);
+    files.extend(project::config().filter(|_| args.files.is_empty()));
     for file in &files {
         match FileKind::of(file) {
             FileKind::Test => test(file, &mut sources, &diags),
             FileKind::Drill => drill(file, &mut sources, &diags),
+            FileKind::Config => drop(notify::read(file, &mut sources, &diags)),
             FileKind::Inventory => {
                 load::inventory(std::slice::from_ref(file), Refresh::Never, &mut sources, &diags);
             }

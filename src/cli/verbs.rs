@@ -17,6 +17,7 @@ use super::hosts::{self, HostsArgs};
 use super::lab::{self, LabArgs};
 use super::manual::{self, CompletionsArgs, ManArgs};
 use super::new::{self, NewArgs};
+use super::notify::{self, NotifyArgs};
 use super::plan;
 use super::readiness::{self, ReadinessArgs};
 use super::report::{self, ReportArgs};
@@ -79,6 +80,8 @@ pub enum Verb {
     Readiness(ReadinessArgs),
     /// List the hosts of an inventory.
     Hosts(HostsArgs),
+    /// Test the channels for notifications, or send what failed.
+    Notify(NotifyArgs),
     /// Pack refloat, its runbooks and an inventory into one archive.
     Bundle(BundleArgs),
     /// Create a runbook with a test and a drill.
@@ -125,6 +128,7 @@ impl Verb {
             Self::Readiness(args) => readiness::run(args, common),
             Self::Runs(args) => runs::run(args, common),
             Self::Hosts(args) => hosts::run(args, common),
+            Self::Notify(args) => notify::run(args, common),
             Self::Bundle(args) => bundle::run(args, common),
             Self::New(args) => new::run(args, common),
             Self::Validate(args) => Ok(validate::run(args, common)),

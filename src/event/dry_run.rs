@@ -84,9 +84,15 @@ pub struct Place {
 impl Place {
     /// Reasons that are worded differently cannot be compared.
     fn is_the_same(&self, other: &Self, alike: bool) -> bool {
-        let reason = |place: &Self| alike.then(|| without_numbers(&lasting(place.reason.as_str())));
+        let reason = |place: &Self| alike.then(|| gist(place.reason.as_str()));
         (&self.step, &self.host, reason(self)) == (&other.step, &other.host, reason(other))
     }
+}
+
+/// What stays the same of a reason from one check to the next.
+#[must_use]
+pub fn gist(reason: &str) -> String {
+    without_numbers(&lasting(reason))
 }
 
 /// A text without what may be a measurement: numbers that stand alone, also with a unit behind them.

@@ -26,7 +26,7 @@ mod unit;
 pub use activity::Activity;
 pub use approval::Vote;
 pub use blob::BlobRef;
-pub use dry_run::{Change, Obstacle, Place, Symptom, WORDING};
+pub use dry_run::{Change, Obstacle, Place, Symptom, WORDING, gist};
 pub use illegal::Illegal;
 pub use kind::{Answer, Event, EventKind, GuardVerdict, Outputs};
 pub use outcome::{Forecast, Outcome, StepOutcome};

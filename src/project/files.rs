@@ -6,6 +6,9 @@ use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::inventory::Inventory;
 use crate::text::{self, Sp, built_in};
 
+/// The usual name of the settings.
+const CONFIG: &str = "refloat.yaml";
+
 /// What a file of a project describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileKind {
@@ -17,6 +20,8 @@ pub enum FileKind {
     Drill,
     /// Hosts and groups.
     Inventory,
+    /// The settings of the project.
+    Config,
 }
 
 impl FileKind {
@@ -45,12 +50,20 @@ impl FileKind {
         let is_yaml = path.extension().is_some_and(|ending| ending == "yaml" || ending == "yml");
         let may_be_inventory =
             !has_key(&["runbook:", "steps:"]) && (!is_yaml || has_key(&["all:", "hosts:", "children:"]));
+        let is_config = name == CONFIG || text.lines().any(|line| line.starts_with("notify:"));
         match found {
             Some((_, kind)) => kind,
             None if may_be_inventory && (text.contains("ansible_") || Inventory::is_ansible(&text)) => Self::Inventory,
+            None if is_config && !has_key(&["runbook:", "steps:", "hosts:"]) => Self::Config,
             None => Self::Runbook,
         }
     }
+}
+
+/// The settings in the working folder. A runbook or an inventory may have their name.
+#[must_use]
+pub fn config() -> Option<PathBuf> {
+    Some(PathBuf::from(CONFIG)).filter(|file| file.exists() && FileKind::of(file) == FileKind::Config)
 }
 
 /// The given files, and every `*.yaml` in the given folders. The default is the folder `runbooks`.

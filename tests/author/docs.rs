@@ -9,6 +9,9 @@ use super::pages::{self, Page, root};
 
 /// Where a file of the documentation belongs, which its first key says.
 fn place(text: &str) -> Option<String> {
+    if text.starts_with("notify:") {
+        return Some("refloat.yaml".to_owned());
+    }
     text.lines().find_map(|line| match line.split_once(": ")? {
         ("runbook", name) => Some(format!("runbooks/{name}.yaml")),
         (kind @ ("drill" | "test"), name) => Some(format!("runbooks/{name}.{kind}.yaml")),
@@ -186,7 +189,9 @@ fn every_key_is_explained_and_the_keys_of_runbooks_are_shown() {
     let runbook = keys(&desk, "runbook");
     assert!(runbook.len() > 100, "{runbook:?}");
     assert_eq!(missing(&runbook, &pages::read("docs/language.md").text), none, "docs/language.md explains each key");
-    for (of, page) in [("drill", "rehearsing"), ("test", "rehearsing"), ("inventory", "inventories")] {
+    for (of, page) in
+        [("drill", "rehearsing"), ("test", "rehearsing"), ("inventory", "inventories"), ("config", "notifications")]
+    {
         let keys = keys(&desk, of);
         assert_eq!(missing(keys.difference(&runbook), &pages::read(&format!("docs/{page}.md")).text), none, "{of}");
     }

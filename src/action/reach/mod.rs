@@ -4,10 +4,12 @@
 //! The private key of a client is read into memory for the request, and written down nowhere.
 
 mod api;
+mod client;
 mod error;
 mod exchange;
 mod from_host;
 mod last_word;
+mod proxy;
 mod request;
 mod target;
 mod tls;
@@ -16,11 +18,12 @@ mod tls_words;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+pub use client::{Request, Variables, fetch};
 pub(in crate::action) use error::{Unanswered, Why};
 pub use exchange::{Exchange, MAX_ANSWER};
 pub use request::Asked;
 pub(in crate::action) use request::{Parts, Sending, To, url_or_api};
-pub(in crate::action) use target::is_url;
+pub use target::is_url;
 pub(in crate::action) use tls::Files;
 
 use crate::action::simulated::{Simulated, bad, cat};
@@ -28,7 +31,7 @@ use crate::action::words::seconds;
 use crate::transport::{Dialed, Look, Port, Stream, Work};
 
 use super::Login;
-use exchange::{Fetched, Request};
+use exchange::Fetched;
 use from_host::{FromHost, HostReply};
 use target::Target;
 use tls::Trust;
@@ -46,7 +49,7 @@ pub(in crate::action) fn names() -> impl Iterator<Item = &'static str> {
 pub(in crate::action) struct Opened {
     url: String,
     target: Target,
-    request: Request,
+    request: exchange::Request,
     way: Way,
 }
 
@@ -193,18 +196,4 @@ pub async fn get(
     let to = To::Api(product, path.to_owned());
     let sending = Sending { method: "GET", to, headers: Vec::new(), body: None, files: Files::default() };
     send(&sending, look, login, timeout).await.map_err(|unanswered| unanswered.why.to_string())
-}
-
-/// Posts a document from where `look` looks, and gives the status of the answer.
-pub async fn post(
-    url: &str,
-    headers: Vec<(String, String)>,
-    body: String,
-    look: &dyn Look,
-    timeout: Duration,
-) -> Result<u16, String> {
-    let (to, body) = (To::Url(url.to_owned()), Some(body));
-    let sending = Sending { method: "POST", to, headers, body, files: Files::default() };
-    let answer = send(&sending, look, &Login::default(), timeout).await;
-    answer.map(|exchange| exchange.status).map_err(|unanswered| unanswered.why.to_string())
 }

@@ -52,7 +52,8 @@ impl Target {
 }
 
 /// Whether a request can be sent to a URL.
-pub(in crate::action) fn is_url(url: &str) -> bool {
+#[must_use]
+pub fn is_url(url: &str) -> bool {
     Target::parse(url).is_some()
 }
 

@@ -20,7 +20,7 @@ use super::last_word::LastWord;
 use super::tls_words;
 
 /// Where the authorities stand that a host trusts by itself: Debian's, Red Hat's, SUSE's, Alpine's and BSD's.
-const OF_THE_HOST: &[&str] = &[
+pub(super) const OF_THE_HOST: &[&str] = &[
     "/etc/ssl/certs/ca-certificates.crt",
     "/etc/pki/tls/certs/ca-bundle.crt",
     "/etc/ssl/ca-bundle.pem",
@@ -112,7 +112,7 @@ impl Trust {
     }
 
     /// From the texts of the files. Without authorities any certificate will do.
-    fn of(place: &str, authorities: Option<&[u8]>, client: Option<(&str, &[u8])>) -> Result<Self, String> {
+    pub(super) fn of(place: &str, authorities: Option<&[u8]>, client: Option<(&str, &[u8])>) -> Result<Self, String> {
         let provider = Arc::new(ring::default_provider());
         let config = ClientConfig::builder_with_provider(Arc::clone(&provider))
             .with_safe_default_protocol_versions()

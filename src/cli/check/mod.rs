@@ -241,7 +241,10 @@ async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, plans: P
     let names = unique_names(&checked);
     let states = checked.iter().map(|one| one.state.as_ref().map_err(|why| *why));
     let books: Vec<_> = names.iter().zip(states).map(|(name, state)| CheckedBook { name, state }).collect();
-    args.exports.write(&books, &table.runbooks).map_or_else(|exit| exit, |()| worst(&checked))
+    let written = args.exports.write(&books, &table.runbooks);
+    let each = checked.iter().map(|one| (one.name.as_str(), one.runbook.as_path(), one.state.as_ref().ok()));
+    let told = args.notify.send(&notify::round(each, &table), &checker.handle.cancel, common).await;
+    written.and(told).map_or_else(|exit| exit, |()| worst(&checked))
 }
 
 fn journal(common: &Common) -> Option<Journal> {
@@ -312,7 +315,7 @@ impl Checker<'_> {
         let shown = self.args.since_last && self.common.output == Output::Text;
         let since = self.invalid.change(&runbook, planned.is_err(), shown);
         if let Some(change) = &since {
-            self.args.notify.send(change).await;
+            self.args.notify.queue(change, self.common).await;
         }
         let none = Checked::not(runbook, &planned, Exit::Unreachable, Unchecked::NotBegun);
         let planned = match planned {
@@ -370,7 +373,7 @@ impl Checker<'_> {
         Some((exit, log.state()))
     }
 
-    /// Shows what changed since the last check of the same runbook, and sends the notifications.
+    /// Shows what changed since the last check of the same runbook, and queues it for the hooks.
     async fn compare(&mut self, state: &RunState) -> Option<Value> {
         let journal = self.journal.as_ref()?;
         let failed = |error: JournalError| print::failure(&error);
@@ -387,7 +390,7 @@ impl Checker<'_> {
         }
         let document = since_last::document(&change, state, last.as_ref());
         if !change.is_empty() {
-            self.args.notify.send(&document).await;
+            self.args.notify.queue(&document, self.common).await;
         }
         Some(document)
     }

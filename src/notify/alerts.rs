@@ -1,0 +1,160 @@
+//! Decides which causes are new and which are gone. Pure.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::time::Duration;
+
+use indexmap::IndexMap;
+use serde::{Deserialize, Serialize};
+
+use super::findings::{Finding, Round, unreachable};
+use super::message::Topic;
+use crate::base::clock::Timestamp;
+use crate::base::digest::Digest;
+use crate::event::{RunState, Symptom};
+
+/// A finding that no check has repeated for so long is forgotten: its runbook may be gone.
+const FORGOTTEN: Duration = Duration::from_hours(35 * 24);
+
+/// A cause that people were told of. Hosts that it hits in the same round share an alert.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Alert {
+    pub key: String,
+    pub topic: Topic,
+    pub since: Timestamp,
+    pub reason: String,
+    /// All that it has ever hit.
+    pub hosts: BTreeSet<String>,
+    pub runbooks: BTreeSet<String>,
+    /// The runbooks whose symptom came with its unreachable hosts.
+    pub symptoms: BTreeSet<String>,
+    /// It is open as long as it has one.
+    pub findings: Vec<Finding>,
+}
+
+/// What a round has changed.
+pub(super) enum Change {
+    /// With the other reasons of the same checks.
+    Opened(Alert, Vec<Finding>),
+    /// Its hosts answer again.
+    Back(Alert),
+    Resolved(Alert),
+    /// Nobody checks it any more.
+    Forgotten(Alert),
+}
+
+/// Applies a round to the open alerts of its inventory. `scope` keeps their keys apart from those of other inventories.
+pub(super) fn update(open: &mut Vec<Alert>, round: &Round<'_>, scope: &str) -> Vec<Change> {
+    let found: Vec<Finding> = round.checks.iter().flat_map(|check| check.findings(round.at)).collect();
+    let proof = Proof::of(round, &found);
+    let identity = |one: &Finding| (one.topic, one.cause.clone(), one.host.clone());
+    let repeated: HashSet<_> = found.iter().map(|one| (identity(one), one.check)).collect();
+    let mut known = HashMap::new();
+    for (index, alert) in open.iter_mut().enumerate() {
+        known.extend(alert.findings.iter().map(|one| (identity(one), index)));
+        alert.findings.retain(|one| !proof.ends(one) && !repeated.contains(&(identity(one), one.check)));
+    }
+    let mut new: IndexMap<_, Vec<&Finding>> = IndexMap::new();
+    for one in &found {
+        match known.get(&identity(one)) {
+            Some(index) => open[*index].add(one),
+            None => new.entry((one.topic, &one.cause)).or_default().push(one),
+        }
+    }
+    let is_stale = |one: &Finding| round.at.since(one.seen) > FORGOTTEN;
+    let closed = open.extract_if(.., |alert| alert.findings.iter().all(is_stale));
+    let mut changes: Vec<Change> = closed.map(|alert| proof.close(alert)).collect();
+    let (causes, others): (Vec<_>, Vec<_>) = new.into_values().partition(|all| all.iter().any(|one| one.leads));
+    // an outage that comes with dead hosts is told in their message
+    let lost = causes.iter().flatten().filter(|one| one.topic == Topic::Unreachable);
+    let lost: HashSet<String> = lost.filter_map(|one| one.host.clone()).collect();
+    let (outages, causes): (Vec<_>, Vec<_>) =
+        causes.into_iter().partition(|all| all[0].topic == Topic::Outage && proof.lacks_any(all[0], &lost));
+    for findings in causes {
+        let checks: HashSet<Digest> = findings.iter().map(|one| one.check).collect();
+        let also = others.iter().filter_map(|all| all.iter().copied().find(|one| checks.contains(&one.check)));
+        let mut alert = Alert::new(&findings, scope);
+        if alert.topic == Topic::Unreachable {
+            for outage in outages.iter().flatten() {
+                alert.add(outage);
+            }
+        }
+        changes.push(Change::Opened(alert.clone(), also.cloned().collect()));
+        open.push(alert);
+    }
+    changes
+}
+
+impl Alert {
+    fn new(findings: &[&Finding], scope: &str) -> Self {
+        let first = findings[0];
+        let hosts: BTreeSet<String> = findings.iter().filter_map(|one| one.host.clone()).collect();
+        let key = Digest::of(serde_json::json!([scope, first.topic, first.cause, hosts]).to_string()).to_string();
+        Self {
+            key: format!("refloat-{key:.24}"),
+            topic: first.topic,
+            since: first.seen,
+            reason: first.reason.clone(),
+            hosts,
+            symptoms: BTreeSet::new(),
+            runbooks: findings.iter().map(|one| one.runbook.clone()).collect(),
+            findings: findings.iter().copied().cloned().collect(),
+        }
+    }
+
+    fn add(&mut self, finding: &Finding) {
+        let runbooks = if finding.topic == self.topic { &mut self.runbooks } else { &mut self.symptoms };
+        runbooks.insert(finding.runbook.clone());
+        self.findings.push(finding.clone());
+    }
+}
+
+/// What a round can prove. What it could not look at stays as it was.
+struct Proof<'a> {
+    checks: HashMap<Digest, &'a RunState>,
+    files: HashSet<&'a str>,
+    left_out: &'a HashSet<&'a str>,
+    reached: HashSet<&'a str>,
+    /// The checks that lacked a host that they need.
+    partial: HashSet<Digest>,
+}
+
+impl<'a> Proof<'a> {
+    fn of(round: &'a Round<'_>, found: &[Finding]) -> Self {
+        let checks: HashMap<_, _> = round.checks.iter().filter_map(|one| Some((one.id(), one.complete()?))).collect();
+        let hosts = checks.values().flat_map(|&state| state.hosts().keys().map(move |host| (state, host.as_str())));
+        Self {
+            reached: hosts.filter(|(state, host)| unreachable(state, host).is_none()).map(|(_, host)| host).collect(),
+            files: round.checks.iter().map(|one| one.file.as_str()).collect(),
+            partial: found.iter().filter(|one| one.topic == Topic::Unreachable).map(|one| one.check).collect(),
+            left_out: &round.left_out,
+            checks,
+        }
+    }
+
+    /// Whether the check of a finding could not reach one of these hosts.
+    fn lacks_any(&self, finding: &Finding, hosts: &HashSet<String>) -> bool {
+        self.checks.get(&finding.check).is_some_and(|state| hosts.iter().any(|host| unreachable(state, host).is_some()))
+    }
+
+    /// Whether the round would have found this again if it were still so.
+    fn ends(&self, finding: &Finding) -> bool {
+        let (state, host) = (self.checks.get(&finding.check), finding.host.as_deref().unwrap_or_default());
+        let looked = state.is_some_and(|state| unreachable(state, host).is_none());
+        match finding.topic {
+            Topic::Invalid => self.files.contains(&*finding.file) || self.left_out.contains(&*finding.runbook),
+            Topic::Outage => state.is_some_and(|state| state.symptom() != Some(Symptom::Unknown)),
+            Topic::Unreachable => looked || self.reached.contains(host),
+            Topic::Blocked => looked && !self.partial.contains(&finding.check),
+        }
+    }
+
+    fn close(&self, alert: Alert) -> Change {
+        if !alert.findings.is_empty() {
+            Change::Forgotten(alert)
+        } else if alert.topic == Topic::Unreachable && alert.hosts.iter().all(|host| self.reached.contains(&**host)) {
+            Change::Back(alert)
+        } else {
+            Change::Resolved(alert)
+        }
+    }
+}

@@ -1,0 +1,26 @@
+//! Why a message was not accepted, and what follows from that.
+
+use std::time::Duration;
+
+/// How long a service may take for one message.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Why a message was not accepted. The text holds no secret.
+#[derive(Debug, thiserror::Error)]
+pub enum Failure {
+    /// The channel does not work now, so the next message would fail too.
+    #[error("{0}")]
+    Channel(String),
+    /// It may be due to this message, so the next one is worth a try.
+    #[error("{0}")]
+    Message(String),
+    /// The service asks for a pause.
+    #[error("rate limited: the service asks to wait {} s", .0.as_secs())]
+    RateLimited(Duration),
+}
+
+impl From<String> for Failure {
+    fn from(why: String) -> Self {
+        Self::Channel(why)
+    }
+}

@@ -1,0 +1,29 @@
+//! Tells people what has changed: by mail, in a chat, by pager, or through a webhook.
+//!
+//! ```text
+//! checks → findings → alerts, one for each cause → messages → an outbox for each channel → the service
+//! ```
+//!
+//! Open alerts and outboxes are documents in the journal. A message is stored before its alert counts as told, and
+//! removed after the service has accepted it: a crash can repeat a message, but cannot lose one.
+
+mod alerts;
+mod failure;
+mod findings;
+mod mail;
+mod message;
+mod notifier;
+mod outbox;
+mod settings;
+mod source;
+mod web;
+mod wording;
+
+pub use failure::Failure;
+pub use findings::{Check, Round};
+pub use message::{Message, Status, Topic};
+pub use notifier::Notifier;
+pub use outbox::{Delivery, Outbox};
+pub use settings::{Config, Settings};
+pub use source::{Context, hide_secrets};
+pub use web::post_signed;

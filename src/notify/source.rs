@@ -1,0 +1,143 @@
+//! Where the secrets of channels come from. They are read for each message, and stored nowhere.
+
+use std::borrow::Cow;
+use std::path::PathBuf;
+
+use regex::bytes::Regex;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use secrecy::{ExposeSecret as _, SecretString};
+use serde::{Deserialize, Deserializer};
+
+use crate::action::reach::{Variables, is_url};
+use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::secret::Redactor;
+use crate::base::span::{SourceId, Sources};
+use crate::text::{self, Shape, Shaped, Sp, Tree, schema};
+
+/// What channels need to know of this process.
+#[derive(Clone, Debug)]
+pub struct Context {
+    /// The absolute path of the settings. Other paths start in its folder.
+    pub file: PathBuf,
+    /// The name of this machine.
+    pub controller: String,
+    pub variables: Variables,
+    /// Learns each secret that is read, since a service may repeat it in an error.
+    pub redactor: Redactor,
+}
+
+impl Context {
+    pub(super) fn path(&self, written: &str) -> PathBuf {
+        match (written.strip_prefix("~/"), (self.variables)("HOME")) {
+            (Some(rest), Some(home)) => PathBuf::from(home).join(rest),
+            _ => self.file.with_file_name(written),
+        }
+    }
+
+    pub(super) fn read_file(&self, written: &str) -> Result<String, String> {
+        let path = self.path(written);
+        text::read(&path).map_err(|error| format!("cannot read {}: {error}", path.display()))
+    }
+
+    pub(super) fn read(&self, source: &Source) -> Result<String, String> {
+        let value = match source {
+            Source::Written(value) => value.expose_secret().to_owned(),
+            Source::Secret(Secret { file: Some(file), .. }) => {
+                let text = self.read_file(file)?;
+                if text.trim().is_empty() {
+                    return Err(format!("{} is empty", self.path(file).display()));
+                }
+                text.trim_end_matches(['\r', '\n']).to_owned()
+            }
+            Source::Secret(Secret { env, .. }) => {
+                let name = env.as_deref().unwrap_or_default();
+                (self.variables)(name).ok_or_else(|| format!("the environment variable {name} is not set"))?
+            }
+        };
+        self.redactor.learn(&value.clone().into());
+        Ok(value)
+    }
+}
+
+/// A value, or where to read it.
+#[derive(Clone, Debug)]
+pub(super) enum Source {
+    Written(SecretString),
+    Secret(Secret),
+}
+
+/// Where a secret is read.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields, transform = env_or_file)]
+pub(super) struct Secret {
+    /// The name of an environment variable.
+    env: Option<String>,
+    /// A file, relative to this one.
+    file: Option<String>,
+}
+
+fn env_or_file(schema: &mut Schema) {
+    schema::exactly_one(schema, ["env", "file"], Vec::new());
+}
+
+impl Shaped for Source {
+    fn from_shape<'de, D: Deserializer<'de>>(shape: &Shape, form: D) -> Result<Self, D::Error> {
+        if shape.is_map() {
+            return Secret::deserialize(form).map(Self::Secret);
+        }
+        // as a tree, so that no error of the decoder quotes it
+        Tree::deserialize(form).map(|tree| Self::Written(tree.value.text().unwrap_or_default().into()))
+    }
+}
+
+impl<'de> Deserialize<'de> for Source {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        text::shaped(deserializer)
+    }
+}
+
+impl JsonSchema for Source {
+    fn schema_name() -> Cow<'static, str> {
+        "string-or-secret".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        json_schema!({ "anyOf": [{ "type": "string" }, generator.subschema_for::<Secret>()] })
+    }
+}
+
+pub(super) fn validate_secret(source: &Sp<Source>, diags: &Diagnostics) {
+    let message = match &source.value {
+        Source::Written(_) => "a secret cannot be written in this file",
+        Source::Secret(Secret { env, file }) if env.is_some() == file.is_some() => "expected either `env` or `file`",
+        Source::Secret(_) => return,
+    };
+    if !source.span.is_nowhere() && !diags.has_errors_within(source.span) {
+        diags.push(Diagnostic::error("from", source.span, message).help("write `{ env: NAME }` or `{ file: PATH }`"));
+    }
+}
+
+pub(super) fn validate_url(source: &Sp<Source>, diags: &Diagnostics) {
+    match &source.value {
+        Source::Secret(_) => validate_secret(source, diags),
+        Source::Written(url) if source.span.is_nowhere() || is_url(url.expose_secret()) => {}
+        Source::Written(_) => {
+            let help = "write `https://HOST/PATH`, `{ env: NAME }` or `{ file: PATH }`";
+            diags.push(Diagnostic::error("wrong-value", source.span, "invalid URL").help(help));
+        }
+    }
+}
+
+/// Keeps diagnostics from quoting secrets and URLs that are written in a file, also in one that is no valid YAML.
+///
+/// # Panics
+/// Never: the pattern is fixed.
+pub fn hide_secrets(file: SourceId, sources: &mut Sources) {
+    let pattern = r#"(?-u)(?:(?:pass\w*|secret|token|key|url)["']?:[ \t]+(?:[|>]\S*\s+)?|://)([^\s{][^\n]*)"#;
+    let text = sources.get(file).text.as_bytes();
+    let mut masked = text.to_vec();
+    for value in Regex::new(pattern).expect("a valid pattern").captures_iter(text).filter_map(|found| found.get(1)) {
+        masked[value.range()].fill(b'*');
+    }
+    sources.mask(file, String::from_utf8_lossy(&masked).into());
+}

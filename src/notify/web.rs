@@ -1,0 +1,169 @@
+//! The services that take JSON over HTTP.
+
+use std::fmt::Write as _;
+use std::time::Duration;
+
+use ring::hmac;
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_json::json;
+
+use super::failure::{Failure, TIMEOUT};
+use super::message::{Message, Status, Topic};
+use super::source::{Context, Secret, Source, validate_secret, validate_url};
+use crate::action::clip;
+use crate::action::reach::{Exchange, Request, fetch};
+use crate::base::clock::{Clock as _, SystemClock, Timestamp};
+use crate::base::diag::Diagnostics;
+use crate::base::secret::Redactor;
+use crate::text::Sp;
+
+const PAGERDUTY: &str = "https://events.pagerduty.com/v2/enqueue";
+/// The pause after a rate limit that names none.
+const PAUSE: Duration = Duration::from_secs(5);
+
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub(super) struct Slack {
+    /// The URL of the incoming webhook. Whoever knows it can post.
+    url: Sp<Source>,
+}
+
+impl Slack {
+    pub(super) fn validate(&self, diags: &Diagnostics) {
+        validate_url(&self.url, diags);
+    }
+
+    pub(super) async fn send(&self, message: &Message, ca: Option<&str>, context: &Context) -> Result<(), Failure> {
+        let mark = if message.status == Status::Firing { "🔴" } else { "✅" };
+        let text = in_chat(&format!("{mark} {}\n\n{}", message.subject, message.text));
+        let body = json!({ "text": text, "mrkdwn": false, "unfurl_links": false, "unfurl_media": false });
+        post(&context.read(&self.url)?, body.to_string(), None, ca, context).await
+    }
+}
+
+/// Text that mentions nobody and disguises no link. Other chats ignore `mrkdwn`; a zero-width space works there.
+fn in_chat(text: &str) -> String {
+    let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+    text.replace('@', "@\u{200b}").replace("](", "]\u{200b}(")
+}
+
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub(super) struct PagerDuty {
+    /// The integration key of the service.
+    #[schemars(with = "Secret")]
+    routing_key: Sp<Source>,
+    /// Another endpoint, such as that of the EU region.
+    url: Option<Sp<Source>>,
+}
+
+impl PagerDuty {
+    pub(super) fn validate(&self, diags: &Diagnostics) {
+        validate_secret(&self.routing_key, diags);
+        self.url.as_ref().inspect(|url| validate_url(url, diags));
+    }
+
+    pub(super) async fn send(&self, message: &Message, ca: Option<&str>, context: &Context) -> Result<(), Failure> {
+        let url = self.url.as_ref().map_or_else(|| Ok(PAGERDUTY.to_owned()), |url| context.read(url))?;
+        let key = context.read(&self.routing_key)?;
+        let event = |action: &str| json!({ "routing_key": key, "event_action": action, "dedup_key": message.key });
+        if message.status != Status::Resolved {
+            let severity = match message.status {
+                Status::Test => "info",
+                _ if message.topics.contains(&Topic::Outage) => "critical",
+                _ => "warning",
+            };
+            let mut trigger = event("trigger");
+            trigger["client"] = json!("refloat");
+            trigger["payload"] = json!({
+                "summary": message.subject,
+                "source": message.hosts.first().unwrap_or(&context.controller),
+                "severity": severity,
+                "timestamp": message.at.rfc3339(),
+                "custom_details": { "text": message.text },
+            });
+            post(&url, trigger.to_string(), None, ca, context).await?;
+        }
+        if message.status != Status::Firing {
+            post(&url, event("resolve").to_string(), None, ca, context).await?;
+        }
+        Ok(())
+    }
+}
+
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub(super) struct Webhook {
+    /// Where to post.
+    url: Sp<Source>,
+    /// The key of the signature in the header `X-Refloat-Signature`.
+    #[schemars(with = "Secret")]
+    secret: Sp<Source>,
+}
+
+impl Webhook {
+    pub(super) fn validate(&self, diags: &Diagnostics) {
+        validate_url(&self.url, diags);
+        validate_secret(&self.secret, diags);
+    }
+
+    pub(super) async fn send(&self, message: &Message, ca: Option<&str>, context: &Context) -> Result<(), Failure> {
+        let mut body = json!(message);
+        body["at"] = json!(message.at.rfc3339());
+        body["id"] = json!(message.id());
+        body["controller"] = json!(context.controller);
+        post(&context.read(&self.url)?, format!("{body}\n"), Some(&context.read(&self.secret)?), ca, context).await
+    }
+}
+
+/// Posts JSON with a signature, and without a proxy.
+pub async fn post_signed(url: &str, body: String, key: &str) -> Result<(), Failure> {
+    accepted(&fetch(request(url, body, Some(key)), |_| None).await?, &Redactor::default())
+}
+
+async fn post(url: &str, body: String, key: Option<&str>, ca: Option<&str>, context: &Context) -> Result<(), Failure> {
+    let ca = ca.map(|ca| context.path(ca));
+    let request = Request { ca: ca.as_deref(), ..request(url, body, key) };
+    accepted(&fetch(request, context.variables).await?, &context.redactor)
+}
+
+fn request<'a>(url: &'a str, body: String, key: Option<&str>) -> Request<'a> {
+    let mut headers = vec![("Content-Type".to_owned(), "application/json".to_owned())];
+    headers.extend(key.map(|key| ("X-Refloat-Signature".to_owned(), signature(key, &body))));
+    Request { method: "POST", url, headers, body: Some(body), ca: None, timeout: TIMEOUT }
+}
+
+fn signature(key: &str, body: &str) -> String {
+    let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key.as_bytes()), body.as_bytes());
+    tag.as_ref().iter().fold("sha256=".to_owned(), |mut hex, byte| {
+        let _ = write!(hex, "{byte:02x}");
+        hex
+    })
+}
+
+fn accepted(answer: &Exchange, redactor: &Redactor) -> Result<(), Failure> {
+    let why = |help: &str| {
+        // error pages repeat the path, which is the secret of a chat's URL
+        answer.url.split(['/', '?', '=', '&']).skip(3).for_each(|part| redactor.learn_part(part));
+        let said = format!("HTTP {} {}", answer.status, redactor.redact(answer.body.as_str()));
+        format!("{}{help}", clip(&said))
+    };
+    Err(match (answer.status, retry_after(answer)) {
+        (200..300, _) => return Ok(()),
+        (429, pause) | (503, pause @ Some(_)) => Failure::RateLimited(pause.unwrap_or(PAUSE)),
+        (300..400, _) => Failure::Channel(why("; refloat follows no redirect, so use the final URL")),
+        (401 | 403 | 404 | 410, _) => Failure::Channel(why("; check that the URL and its secret are still valid")),
+        (400..=500, _) => Failure::Message(why("")),
+        _ => Failure::Channel(why("")),
+    })
+}
+
+/// `Retry-After` is a number of seconds, or a date.
+fn retry_after(answer: &Exchange) -> Option<Duration> {
+    let (_, value) = answer.headers.iter().find(|(name, _)| name == "retry-after")?;
+    value.parse().ok().map(Duration::from_secs).or_else(|| {
+        let date = jiff::fmt::rfc2822::DateTimeParser::new().parse_timestamp(value).ok()?;
+        Some(Timestamp(date.as_millisecond()).since(SystemClock::default().now()))
+    })
+}

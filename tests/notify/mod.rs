@@ -1,0 +1,6 @@
+//! Notifications: what is sent when, and each channel against a server on loopback.
+
+mod causes;
+mod channels;
+mod settings;
+mod team;
