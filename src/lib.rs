@@ -19,6 +19,7 @@ pub mod plan;
 pub mod project;
 pub mod report;
 pub mod runbook;
+pub mod serve;
 pub mod template;
 pub mod text;
 pub mod transport;

@@ -22,6 +22,7 @@ mod recovery;
 mod scale;
 mod schema;
 mod screen;
+mod serve;
 mod sources;
 mod stored;
 mod support;

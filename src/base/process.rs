@@ -31,6 +31,9 @@ impl From<String> for SecretVariable {
     }
 }
 
+/// The program of this process, even if an upgrade has replaced its file.
+pub const THIS_PROGRAM: &str = "/proc/self/exe";
+
 /// A program to be started with pipes, that dies with us: for what we talk to while it runs.
 #[must_use]
 pub fn piped(program: impl AsRef<OsStr>) -> tokio::process::Command {

@@ -63,7 +63,12 @@ async fn admit(mut stream: UnixStream, approvers: &Approvers, plan: Arc<str>) ->
         }
     };
     let with_plan = move |view| Waiting { view, plan: plan.to_string() };
-    Some(Call { person, ballot, reply: Box::new(move |view| Box::pin(respond(stream, view.map(with_plan)))) })
+    Some(Call {
+        person,
+        question: None,
+        ballot,
+        reply: Box::new(move |view| Box::pin(respond(stream, view.map(with_plan)))),
+    })
 }
 
 async fn identify(stream: &mut UnixStream, approvers: &Approvers) -> Result<(Person, Option<Ballot>), String> {

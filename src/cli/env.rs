@@ -80,10 +80,16 @@ fn control() -> PathBuf {
         .unwrap_or_else(|| "/tmp".into())
 }
 
+/// The person for whom a server has started this process.
+pub fn served_for() -> Option<String> {
+    var("REFLOAT_SERVED_FOR")
+}
+
 /// The user who runs refloat.
 pub fn operator() -> String {
-    // under sudo, the user who called it
-    var("SUDO_USER")
+    served_for()
+        // under sudo, the user who called it
+        .or_else(|| var("SUDO_USER"))
         .or_else(|| var("USER"))
         .or_else(|| var("LOGNAME"))
         .unwrap_or_else(|| format!("uid {}", rustix::process::getuid().as_raw()))

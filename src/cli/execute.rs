@@ -2,8 +2,10 @@
 //! questions and signals, do the work in its own task, and show how it ended.
 
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::args::{Common, Output};
@@ -14,7 +16,7 @@ use crate::base::clock::Clock;
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
 use crate::event::RunState;
-use crate::exec::{Again, Asking, Broken, Dry, Grade, Idle, Setup, answer};
+use crate::exec::{Again, Asking, Broken, Dry, Grade, Idle, Remote, Setup, answer};
 use crate::journal::RunLog;
 use crate::plan::{Plan, RunFacts};
 use crate::report::{self, Reporter};
@@ -22,6 +24,9 @@ use crate::runbook::Risk;
 use crate::transport::passwords::Passwords;
 use crate::transport::route::Routes;
 use crate::transport::ssh::Options;
+
+/// How long the answer to a request may take after the run has ended.
+const LAST_ANSWER: Duration = Duration::from_secs(5);
 
 /// Answers to questions that need no terminal.
 #[derive(Default)]
@@ -91,7 +96,6 @@ where
     let Execution { plan, log, facts, clock, before, again, takeover, verb, reporter, passwords } = execution;
     let CancelHandle { canceller, cancel, signals } = handle;
     let run = log.run().clone();
-    let requests = tokio::spawn(answer(log.clone(), canceller.clone()));
     let transport = Arc::new(Routes::new(Options { passwords, ..env::ssh_options(run.clone()) }));
     let (shown, asked) = watch::channel(0);
     let reporter =
@@ -112,8 +116,11 @@ where
         shown: asked,
         asked: Mutex::new(0),
         lines: Lines::here(),
-        canceller,
+        canceller: canceller.clone(),
     });
+    let operator = Arc::new(Remote::new(operator, Arc::clone(&plan), env::served_for().is_some()));
+    let done = CancellationToken::new();
+    let mut requests = tokio::spawn(answer(log.clone(), canceller, Arc::clone(&operator), done.clone()));
     let setup = Setup {
         plan,
         log,
@@ -131,9 +138,12 @@ where
     // its own task, so that a panic can be reported
     let ended = tokio::spawn(work(setup)).await;
     drop(signals);
-    requests.abort();
+    done.cancel();
     // until it has released the journal
-    let _ = requests.await;
+    if tokio::time::timeout(LAST_ANSWER, &mut requests).await.is_err() {
+        requests.abort();
+        let _ = requests.await;
+    }
     if !matches!(ended, Ok(Ok(_))) {
         reporter.abort();
     }

@@ -49,6 +49,7 @@ mod runs;
 mod runtime;
 mod schema;
 mod secrets;
+mod serve;
 mod session;
 mod show;
 mod signals;

@@ -16,7 +16,7 @@ use crate::base::secret::Redactor;
 use crate::base::span::Sources;
 use crate::journal::Journal;
 use crate::notify::{Config, Context, Delivery, Notifier, Status};
-use crate::project;
+use crate::project::{self, FileKind};
 use crate::report::escape;
 
 /// `refloat notify`
@@ -42,6 +42,10 @@ pub struct ConfigArg {
 }
 
 impl ConfigArg {
+    pub fn new(config: Option<PathBuf>) -> Self {
+        Self { config }
+    }
+
     /// Reads the channels, and prints the mistakes of their file. None if there are no channels.
     pub fn notifier(&self, common: &Common) -> Result<Option<Notifier>, Exit> {
         let Some(file) = self.config.clone().or_else(project::config) else { return Ok(None) };
@@ -59,6 +63,9 @@ impl ConfigArg {
 
 /// Reads and validates a settings file.
 pub fn read(file: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<Config> {
+    if FileKind::of(file) == FileKind::Server {
+        return Some(Config { notify: crate::serve::settings::Settings::read(file, sources, diags)?.notify });
+    }
     Config::parse(project::read(file, sources, diags)?, sources, diags)
 }
 

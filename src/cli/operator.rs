@@ -110,7 +110,7 @@ impl Operator for TerminalOperator {
             }
             self.lines.discard().await;
             loop {
-                let Some(mut text) = self.line(&question.expects).await else {
+                let Some(text) = self.line(&question.expects).await else {
                     if self.lines.is_closed() {
                         // not a refusal: the user is gone, as with SIGHUP
                         let _ = self.canceller.at_least(Grade::Leave);
@@ -118,14 +118,10 @@ impl Operator for TerminalOperator {
                     }
                     return Reply::Nobody("the terminal was closed".to_owned());
                 };
-                if let (Expects::Answer { default: Some(default), .. }, true) = (&question.expects, text.is_empty()) {
-                    text.clone_from(default);
+                match question.expects.typed(&text) {
+                    Ok(text) => return Reply::Typed { text, by: env::operator() },
+                    Err(why) => drop(writeln!(anstream::stderr(), "{}", crate::report::escape(&why))),
                 }
-                if let Some(why) = mistake(&question.expects, &text) {
-                    let _ = writeln!(anstream::stderr(), "{}", crate::report::escape(&why));
-                    continue;
-                }
-                return Reply::Typed { text, by: env::operator() };
             }
         })
     }
@@ -143,17 +139,6 @@ pub fn can_ask(by_step: bool) -> Result<(), Exit> {
 /// Whether standard input is a terminal.
 fn has_terminal() -> bool {
     std::io::stdin().is_terminal()
-}
-
-/// What is wrong with an answer that neither continues nor stops the run. A typo must not end a recovery.
-fn mistake(expects: &Expects, text: &str) -> Option<String> {
-    let is_no = ["no", "n", Expects::STOP].iter().any(|word| text.trim().eq_ignore_ascii_case(word));
-    match expects.accepts(text) {
-        Ok(_) => None,
-        Err(_) if is_no && matches!(expects, Expects::Consent(_) | Expects::Deed) => None,
-        Err(_) if text.is_empty() => Some("no answer was typed".to_owned()),
-        Err(why) => Some(why),
-    }
 }
 
 fn prompt(expects: &Expects) {

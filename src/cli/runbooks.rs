@@ -130,7 +130,7 @@ fn tests_and_drills(runbook: &str) -> impl Iterator<Item = PathBuf> {
         let of = match FileKind::of(file) {
             FileKind::Test => load_test(file, &mut sources, &diags).map(|test| test.test.runbook.value),
             FileKind::Drill => load_drill(file, &mut sources, &diags).map(|drill| drill.drill.runbook.value),
-            FileKind::Runbook | FileKind::Inventory | FileKind::Config => None,
+            FileKind::Runbook | FileKind::Inventory | FileKind::Config | FileKind::Server => None,
         };
         of.is_some_and(|of| of == runbook)
     })

@@ -26,6 +26,7 @@ pub enum SchemaOf {
     Test,
     Inventory,
     Config,
+    Serve,
 }
 
 pub fn run(args: &SchemaArgs) -> Exit {
@@ -33,6 +34,7 @@ pub fn run(args: &SchemaArgs) -> Exit {
         SchemaOf::Runbook => runbook::schema(),
         SchemaOf::Inventory => inventory::schema(),
         SchemaOf::Config => Config::schema(),
+        SchemaOf::Serve => crate::serve::settings::Settings::schema(),
         SchemaOf::Drill => lab::drill::schema(),
         SchemaOf::Test => lab::test::schema(),
     };

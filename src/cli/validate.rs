@@ -40,12 +40,12 @@ pub fn run(args: &ValidateArgs, common: &Common) -> Exit {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let inventory = load::inventory(&args.inventory, Refresh::Never, &mut sources, &diags);
     let mut files = project::files(&args.files, &diags);
-    files.extend(project::config().filter(|_| args.files.is_empty()));
+    files.extend(project::config().into_iter().chain(project::server_settings()).filter(|_| args.files.is_empty()));
     for file in &files {
         match FileKind::of(file) {
             FileKind::Test => test(file, &mut sources, &diags),
             FileKind::Drill => drill(file, &mut sources, &diags),
-            FileKind::Config => drop(notify::read(file, &mut sources, &diags)),
+            FileKind::Config | FileKind::Server => drop(notify::read(file, &mut sources, &diags)),
             FileKind::Inventory => {
                 load::inventory(std::slice::from_ref(file), Refresh::Never, &mut sources, &diags);
             }

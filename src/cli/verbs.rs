@@ -26,6 +26,7 @@ use super::run::{self, RunArgs};
 use super::runbooks::{self, RunbooksArgs};
 use super::runs::{self, RunsArgs};
 use super::schema::{self, SchemaArgs};
+use super::serve::{self, ServeArgs};
 use super::show::{self, ShowArgs};
 use super::test::{self, TestArgs};
 use super::undo::{self, UndoArgs};
@@ -82,6 +83,8 @@ pub enum Verb {
     Hosts(HostsArgs),
     /// Test the channels for notifications, or send what failed.
     Notify(NotifyArgs),
+    /// Serve pages, an API and schedules for a team.
+    Serve(ServeArgs),
     /// Pack refloat, its runbooks and an inventory into one archive.
     Bundle(BundleArgs),
     /// Create a runbook with a test and a drill.
@@ -128,6 +131,7 @@ impl Verb {
             Self::Readiness(args) => readiness::run(args, common),
             Self::Runs(args) => runs::run(args, common),
             Self::Hosts(args) => hosts::run(args, common),
+            Self::Serve(args) => serve::run(args, common),
             Self::Notify(args) => notify::run(args, common),
             Self::Bundle(args) => bundle::run(args, common),
             Self::New(args) => new::run(args, common),

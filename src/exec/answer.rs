@@ -1,13 +1,19 @@
 //! Answering what other processes ask of a run that this one executes.
 
+use std::sync::Arc;
+
+use tokio_util::sync::CancellationToken;
+
 use crate::event::EventKind;
 use crate::journal::{Answer, JournalError, Request, RunLog, Want};
 
 use super::cancel::{Canceller, Grade};
+use super::operator::Ballot;
+use super::remote::Remote;
 
-/// Answers requests until the run has ended or its journal is broken. Where none can be heard nobody is answered, which
-/// is no reason not to run.
-pub async fn answer(log: RunLog, canceller: Canceller) {
+/// Answers requests until the run is `done` or its journal is broken. A request that ends the run still gets its answer.
+/// Where none can be heard nobody is answered, which is no reason not to run.
+pub async fn answer(log: RunLog, canceller: Canceller, remote: Arc<Remote>, done: CancellationToken) {
     let mut requests = match log.requests() {
         Ok(requests) => requests,
         Err(error) => {
@@ -15,15 +21,15 @@ pub async fn answer(log: RunLog, canceller: Canceller) {
             return;
         }
     };
-    while let Some(request) = requests.next().await {
-        let answer = one(&log, &canceller, &request).await;
+    while let Some(request) = done.run_until_cancelled(requests.next()).await.flatten() {
+        let answer = one(&log, &canceller, &remote, &request).await;
         if let Err(error) = requests.answer(&request, &answer).await {
             tracing::warn!(%error, "cannot answer a request");
         }
     }
 }
 
-async fn one(log: &RunLog, canceller: &Canceller, request: &Request) -> Answer {
+async fn one(log: &RunLog, canceller: &Canceller, remote: &Remote, request: &Request) -> Answer {
     let ended = log.with_state(|state| state.closed().map(|(_, closed)| closed.verdict.words()));
     if let Some(verdict) = ended {
         return Answer::Refused(format!("the run has just ended: {verdict}"));
@@ -49,6 +55,12 @@ async fn one(log: &RunLog, canceller: &Canceller, request: &Request) -> Answer {
         Want::Note { text } => {
             let note = noted(log, request, text.clone()).await;
             note.map_or_else(|error| refused(&error), |()| Answer::Accepted("noted".to_owned()))
+        }
+        Want::Answer { question, text } => remote.answer(log, &request.by, *question, text).await.into(),
+        Want::Approval { groups } => remote.call(&request.by, groups, None).await.into(),
+        Want::Vote { groups, question, approved, reason } => {
+            let ballot = Ballot { approved: *approved, reason: reason.clone() };
+            remote.call(&request.by, groups, Some((question.clone(), ballot))).await.into()
         }
         Want::Unknown => {
             Answer::Refused("the refloat that executes the run is too old for this; use its version".to_owned())

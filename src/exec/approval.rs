@@ -83,9 +83,11 @@ impl Run {
 
     /// Answers a call. A vote that counts is durable before the caller hears so.
     async fn take(&self, poll: &Poll<'_>, call: Call) -> Result<Option<Vote>, Halt> {
-        let Call { person, ballot, reply } = call;
+        let Call { person, question, ballot, reply } = call;
         let objection = |ballot| self.log.with_state(|state| poll.objection(state, &person, ballot));
-        if let Some(why) = ballot.as_ref().and_then(objection) {
+        let outdated = question.filter(|read| *read != poll.question.short());
+        let outdated = outdated.map(|_| "the run now asks another question; read that first".to_owned());
+        if let Some(why) = outdated.or_else(|| ballot.as_ref().and_then(objection)) {
             reply(Err(why)).await;
             return Ok(None);
         }
@@ -164,6 +166,11 @@ impl Poll<'_> {
         let name = &person.name;
         if is_operator(state, name, person.uid) {
             return Some(format!("{name} started or resumed this run; another person must approve it"));
+        }
+        // through a server, others than the operator can answer
+        let asked = state.questions().iter().rfind(|asked| asked.step == self.request.step.path);
+        if asked.and_then(|asked| asked.answer.as_ref()).is_some_and(|(by, ..)| by == name) {
+            return Some(format!("{name} answered this gate; another person must approve it"));
         }
         let twice = self.approvals(state).iter().any(|vote| vote.by == *name);
         twice.then(|| format!("{name} has approved this already; another person must approve it too"))

@@ -99,6 +99,21 @@ impl Expects {
         }
     }
 
+    /// The reply that a person means by what they typed. The error says what is wrong with a text that neither continues
+    /// nor stops the run: a typo must not end a recovery.
+    pub fn typed(&self, text: &str) -> Result<String, String> {
+        let is_no = ["no", "n", Self::STOP].iter().any(|word| text.trim().eq_ignore_ascii_case(word));
+        match (self, self.accepts(text)) {
+            (_, Ok(_)) => Ok(text.to_owned()),
+            (Self::Consent(_) | Self::Deed, _) if is_no => Ok(text.to_owned()),
+            (Self::Answer { default: Some(default), .. }, _) if text.is_empty() => {
+                self.accepts(default).map(|_| default.clone())
+            }
+            _ if text.is_empty() => Err("no answer was typed".to_owned()),
+            (_, Err(why)) => Err(why),
+        }
+    }
+
     /// How a gate that stays shut is called.
     #[must_use]
     pub fn refused(&self) -> &'static str {
@@ -141,6 +156,8 @@ pub type Calls<'a> = BoxStream<'a, Result<Call, String>>;
 pub struct Call {
     /// Who.
     pub person: Person,
+    /// The ID of the question that they have read. None if the call can reach no other.
+    pub question: Option<String>,
     /// Their vote, if they cast one.
     pub ballot: Option<Ballot>,
     /// Tells them how the question stands now, or why their vote does not count.

@@ -25,6 +25,22 @@ pub(super) fn set(connection: &Connection, kind: &str, key: &str, json: Option<&
     .map(drop)
 }
 
+/// The same if the document is `before`; whether it was.
+pub(super) fn swap(
+    connection: &mut Connection,
+    kind: &str,
+    key: &str,
+    before: Option<&str>,
+    after: Option<&str>,
+) -> rusqlite::Result<bool> {
+    let transaction = connection.transaction_with_behavior(rusqlite::TransactionBehavior::Immediate)?;
+    if select(&transaction, kind, Some(key))?.first().map(|(_, json)| json.as_str()) != before {
+        return Ok(false);
+    }
+    set(&transaction, kind, key, after)?;
+    transaction.commit().map(|()| true)
+}
+
 /// The keys and documents of a kind, or only that of one key.
 pub(super) fn select(
     connection: &Connection,

@@ -16,6 +16,17 @@ impl Journal {
         self.store.set_document(kind, key, None).await
     }
 
+    /// Stores or removes a document only if it is still `before`, and says whether it was. `None` is no document.
+    pub async fn swap(
+        &self,
+        kind: &str,
+        key: &str,
+        before: Option<&Value>,
+        after: Option<&Value>,
+    ) -> Result<bool, JournalError> {
+        self.store.swap_document(kind, key, before.map(Value::to_string), after.map(Value::to_string)).await
+    }
+
     /// One document.
     pub async fn get(&self, kind: &str, key: &str) -> Result<Option<Value>, JournalError> {
         Ok(self.store.documents(kind, Some(key)).await?.pop().and_then(|(_, json)| serde_json::from_str(&json).ok()))

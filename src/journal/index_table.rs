@@ -130,6 +130,11 @@ fn conditions(filter: &Filter) -> (String, Vec<Value>) {
     let text = |text: &str| Value::Text(text.to_owned());
     let all = [
         ("runbook = ?", filter.runbook.as_deref().map(text)),
+        ("run = ?", filter.run.as_ref().map(|run| text(run.as_str()))),
+        (
+            "substr(runbook, 1, instr(runbook || '/', '/') - 1) IN (SELECT value FROM json_each(?))",
+            filter.areas.as_ref().map(|areas| serde_json::json!(areas).to_string().into()),
+        ),
         ("mode = ?", filter.mode.map(|mode| text(mode.word()))),
         ("drill = ?", filter.drill.map(Value::from)),
         ("operator = ?", filter.who.as_deref().map(text)),

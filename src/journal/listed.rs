@@ -179,6 +179,10 @@ impl Listed {
 /// Which runs to list. The default is all.
 #[derive(Clone, Debug, Default)]
 pub struct Filter {
+    /// Only this run.
+    pub run: Option<RunId>,
+    /// Only runbooks of these areas.
+    pub areas: Option<Vec<String>>,
     /// The name of the runbook.
     pub runbook: Option<String>,
     /// Runs, those of drills included, or checks.
@@ -209,6 +213,11 @@ impl Filter {
     #[must_use]
     pub fn matches(&self, run: &Listed) -> bool {
         self.runbook.as_ref().is_none_or(|name| *name == run.runbook)
+            && self.run.as_ref().is_none_or(|id| *id == run.run)
+            && self
+                .areas
+                .as_ref()
+                .is_none_or(|areas| areas.iter().any(|area| run.runbook.split('/').next() == Some(area)))
             && self.mode.is_none_or(|mode| mode == run.mode)
             && self.drill.is_none_or(|drill| drill == run.drill)
             && (self.states.is_empty() || self.states.contains(&run.state))

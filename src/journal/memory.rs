@@ -88,6 +88,23 @@ impl Store for MemoryStore {
         ready(Ok(()))
     }
 
+    fn swap_document(
+        &self,
+        kind: &str,
+        key: &str,
+        before: Option<String>,
+        after: Option<String>,
+    ) -> BoxFuture<'static, Result<bool, JournalError>> {
+        let mut documents = self.documents.lock().unwrap_or_else(PoisonError::into_inner);
+        let name = (kind.to_owned(), key.to_owned());
+        let same = documents.get(&name) == before.as_ref();
+        if same {
+            documents.remove(&name);
+            documents.extend(after.map(|json| (name, json)));
+        }
+        ready(Ok(same))
+    }
+
     fn documents(
         &self,
         kind: &str,

@@ -28,6 +28,12 @@ pub enum Want {
         /// The words.
         text: String,
     },
+    /// That it takes an answer to its question with this number.
+    Answer { question: usize, text: String },
+    /// What it asks of approvers, as a member of these groups reads it.
+    Approval { groups: Vec<String> },
+    /// That it counts a vote on the question with this ID.
+    Vote { groups: Vec<String>, question: String, approved: bool, reason: String },
     /// Something that this version does not know.
     #[serde(other)]
     Unknown,
@@ -51,6 +57,12 @@ pub enum Answer {
     Accepted(String),
     /// It is not, and why.
     Refused(String),
+}
+
+impl From<Result<String, String>> for Answer {
+    fn from(result: Result<String, String>) -> Self {
+        result.map_or_else(Self::Refused, Self::Accepted)
+    }
 }
 
 /// What came of a request.

@@ -208,6 +208,23 @@ impl Store for SqliteStore {
         })
     }
 
+    fn swap_document(
+        &self,
+        kind: &str,
+        key: &str,
+        before: Option<String>,
+        after: Option<String>,
+    ) -> BoxFuture<'static, Result<bool, JournalError>> {
+        let (path, kind, key, writable) = (self.path.clone(), kind.to_owned(), key.to_owned(), self.queue.is_some());
+        blocking(move || {
+            if !writable {
+                return Err(JournalError::Stopped);
+            }
+            let swapped = document_table::swap(&mut connect(&path)?, &kind, &key, before.as_deref(), after.as_deref());
+            swapped.map_err(|source| JournalError::sqlite(&path, source))
+        })
+    }
+
     fn documents(
         &self,
         kind: &str,

@@ -106,6 +106,15 @@ pub trait Store: Send + Sync {
     fn set_document(&self, kind: &str, key: &str, json: Option<String>)
     -> BoxFuture<'static, Result<(), JournalError>>;
 
+    /// The same if the document is `before`, in one step; whether it was.
+    fn swap_document(
+        &self,
+        kind: &str,
+        key: &str,
+        before: Option<String>,
+        after: Option<String>,
+    ) -> BoxFuture<'static, Result<bool, JournalError>>;
+
     /// The keys and documents of a kind in the order of the keys, or only that of one key.
     fn documents(
         &self,

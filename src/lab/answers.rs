@@ -47,6 +47,7 @@ impl Operator for Answers {
     fn approvers<'a>(&'a self, step: &'a str, _approvers: &'a Approvers) -> Calls<'a> {
         let call = |(name, decision): (&Sp<String>, &Decision)| Call {
             person: Person { name: format!("{} ({})", name.value, self.by), uid: None },
+            question: None,
             ballot: Some(Ballot { approved: *decision == Decision::Approve, reason: "simulated".to_owned() }),
             reply: Box::new(|_| Box::pin(async {})),
         };

@@ -143,6 +143,7 @@ impl<'a> Proof<'a> {
         match finding.topic {
             Topic::Invalid => self.files.contains(&*finding.file) || self.left_out.contains(&*finding.runbook),
             Topic::Outage => state.is_some_and(|state| state.symptom() != Some(Symptom::Unknown)),
+            Topic::Approval => false,
             Topic::Unreachable => looked || self.reached.contains(host),
             Topic::Blocked => looked && !self.partial.contains(&finding.check),
         }

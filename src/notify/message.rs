@@ -41,6 +41,8 @@ pub enum Topic {
     Blocked,
     /// A runbook, a param or the inventory is invalid.
     Invalid,
+    /// A gate waits for approvers; only `refloat serve` sends this.
+    Approval,
 }
 
 /// Whether something begins or ends.

@@ -78,7 +78,7 @@ fn subject(alert: &Alert) -> String {
         Topic::Outage => format!("Outage: {}", cause(alert)),
         Topic::Unreachable if !alert.symptoms.is_empty() => format!("Outage: {}; {runbooks} not ready", cause(alert)),
         Topic::Unreachable => format!("{}: {runbooks} not ready", cause(alert)),
-        Topic::Blocked | Topic::Invalid => format!("{runbooks} not ready: {}", cause(alert)),
+        Topic::Blocked | Topic::Invalid | Topic::Approval => format!("{runbooks} not ready: {}", cause(alert)),
     }
 }
 
@@ -88,7 +88,7 @@ fn cause(alert: &Alert) -> String {
         Topic::Outage => format!("the symptom of {} is present", named(&alert.runbooks, "runbooks")),
         Topic::Unreachable => format!("{} unreachable", are(&alert.hosts, "hosts")),
         _ if alert.hosts.is_empty() => reason.to_owned(),
-        Topic::Blocked | Topic::Invalid => format!("{reason} ({})", named(&alert.hosts, "hosts")),
+        Topic::Blocked | Topic::Invalid | Topic::Approval => format!("{reason} ({})", named(&alert.hosts, "hosts")),
     }
 }
 

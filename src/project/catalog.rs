@@ -18,7 +18,9 @@ pub struct Listed {
 }
 
 impl Listed {
-    fn read(file: PathBuf) -> Self {
+    /// Reads a file, without its findings.
+    #[must_use]
+    pub fn read(file: PathBuf) -> Self {
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
         let source = super::runbook::read(&file, &mut sources, &diags);
         let book = source.and_then(|source| runbook::parse(source, &sources, &diags));

@@ -8,6 +8,10 @@ use crate::text::{self, Sp, built_in};
 
 /// The usual name of the settings.
 const CONFIG: &str = "refloat.yaml";
+/// And of those of the server.
+const SERVER: &str = "serve.yaml";
+/// Keys that only the settings of the server have.
+const SERVER_KEYS: [&str; 7] = ["inventories:", "runbooks:", "schedules:", "listen:", "url:", "tls:", "roles:"];
 
 /// What a file of a project describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,6 +26,8 @@ pub enum FileKind {
     Inventory,
     /// The settings of the project.
     Config,
+    /// The settings of `refloat serve`.
+    Server,
 }
 
 impl FileKind {
@@ -51,8 +57,11 @@ impl FileKind {
         let may_be_inventory =
             !has_key(&["runbook:", "steps:"]) && (!is_yaml || has_key(&["all:", "hosts:", "children:"]));
         let is_config = name == CONFIG || text.lines().any(|line| line.starts_with("notify:"));
+        let has_top_key = |keys: &[&str]| text.lines().any(|line| keys.iter().any(|key| line.starts_with(key)));
+        let is_server = name == SERVER || (name != CONFIG && has_top_key(&SERVER_KEYS));
         match found {
             Some((_, kind)) => kind,
+            None if is_server && !has_top_key(&["runbook:", "steps:", "hosts:", "all:", "plugin:"]) => Self::Server,
             None if may_be_inventory && (text.contains("ansible_") || Inventory::is_ansible(&text)) => Self::Inventory,
             None if is_config && !has_key(&["runbook:", "steps:", "hosts:"]) => Self::Config,
             None => Self::Runbook,
@@ -64,6 +73,12 @@ impl FileKind {
 #[must_use]
 pub fn config() -> Option<PathBuf> {
     Some(PathBuf::from(CONFIG)).filter(|file| file.exists() && FileKind::of(file) == FileKind::Config)
+}
+
+/// The settings of the server in the working folder.
+#[must_use]
+pub fn server_settings() -> Option<PathBuf> {
+    Some(PathBuf::from(SERVER)).filter(|file| file.exists())
 }
 
 /// The given files, and every `*.yaml` in the given folders. The default is the folder `runbooks`.

@@ -12,6 +12,6 @@ mod runbook;
 
 pub use applicable::{left_out, runbook_name};
 pub use catalog::{COPY_OF, Listed, built_in, catalog, secret_vars, warn_of_old_copy};
-pub use files::{FileKind, built_in_runbook, config, files, files_of, find, find_runbook};
+pub use files::{FileKind, built_in_runbook, config, files, files_of, find, find_runbook, server_settings};
 pub use plan::{Inputs, Made, given_once, inventory, plan};
 pub use runbook::{Loaded, complete, own_files, read, runbook};

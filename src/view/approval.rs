@@ -1,9 +1,12 @@
 //! A gate that waits for approvers.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::plan::PlanView;
+
 /// What an approver reads before deciding.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ApprovalView {
     /// The ID of the run.
     pub run: String,
@@ -23,4 +26,13 @@ pub struct ApprovalView {
     pub missing: usize,
     /// Why the reader cannot approve.
     pub cannot_approve: Option<String>,
+}
+
+/// A gate that waits, with the plan of its run.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct PendingApproval {
+    pub gate: ApprovalView,
+    /// Whether the reader may refuse. Whoever has approved still may.
+    pub may_refuse: bool,
+    pub plan: PlanView,
 }

@@ -6,6 +6,7 @@
 mod approval;
 mod chain;
 mod mark;
+mod plan;
 mod progress;
 mod readiness;
 mod recovery_times;
@@ -18,9 +19,10 @@ use serde_json::Value;
 
 use crate::base::span::Span;
 
-pub use approval::ApprovalView;
+pub use approval::{ApprovalView, PendingApproval};
 pub use chain::Because;
 pub use mark::Mark;
+pub use plan::{PlanHost, PlanStep, PlanView};
 pub use progress::{HostGroup, HostLine, Progress, RunningStep};
 pub use readiness::{LastDrill, Readiness, ReadinessRow, ReadinessView};
 pub use recovery_times::{Durations, RecoveryMonth, RecoveryTimes};
@@ -37,7 +39,7 @@ pub fn only(view: &impl Serialize, keys: &[&str]) -> Value {
 }
 
 /// A runbook, for readers who have never seen the tool.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct RunbookView {
     /// Its name.
     pub runbook: String,
@@ -90,7 +92,7 @@ impl Named {
 }
 
 /// A step.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct StepView {
     /// Its number: `3.1` is the first of the third.
     pub number: String,
@@ -131,7 +133,7 @@ impl StepView {
 }
 
 /// A line of a step.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Line {
     /// A sentence.
@@ -223,7 +225,7 @@ impl HostState {
 }
 
 /// How far a runbook reaches.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct BlastRadius {
     /// The hosts that it may change.
     pub changes: Affected,
@@ -238,7 +240,7 @@ pub struct BlastRadius {
 }
 
 /// Hosts, as far as they are known.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Affected {
     /// By name.
     pub hosts: IndexSet<String>,

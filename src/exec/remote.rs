@@ -1,0 +1,113 @@
+//! People who reach a run through a server. The server establishes who they are, and puts their requests into the journal.
+
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+
+use futures_util::{StreamExt as _, stream};
+use tokio::sync::{mpsc, oneshot};
+
+use super::operator::{Ballot, Call, Calls, Expects, Operator, Person, Question, Reply};
+use crate::base::BoxFuture;
+use crate::event::EventKind;
+use crate::journal::RunLog;
+use crate::plan::{self, Plan};
+use crate::runbook::Approvers;
+use crate::view::{PendingApproval, PlanView};
+
+/// Adds the approvers of a server to those of another operator. If a server started the run, questions go there too.
+pub struct Remote {
+    local: Arc<dyn Operator>,
+    served: bool,
+    plan: Arc<Plan>,
+    outline: OnceLock<PlanView>,
+    asked: Mutex<Option<(Expects, oneshot::Sender<Reply>)>>,
+    gate: Mutex<Option<(Approvers, mpsc::UnboundedSender<Call>)>>,
+}
+
+impl Remote {
+    pub fn new(local: Arc<dyn Operator>, plan: Arc<Plan>, served: bool) -> Self {
+        Self { local, served, plan, outline: OnceLock::new(), asked: Mutex::default(), gate: Mutex::default() }
+    }
+
+    /// Answers the question with this number, and waits until that is durable. After an error the question stays open.
+    pub(super) async fn answer(&self, log: &RunLog, by: &str, question: usize, text: &str) -> Result<String, String> {
+        const CLOSED: &str = "the run does not wait at this question; look at it again";
+        if !self.served {
+            return Err("this run was started at a terminal; answer it there".to_owned());
+        }
+        let mut events = log.subscribe(log.head().seq + 1);
+        {
+            let mut asked = lock(&self.asked);
+            let is_last = log.with_state(|state| state.questions().len()) == question;
+            let (expects, _) = asked.as_ref().filter(|_| is_last).ok_or(CLOSED)?;
+            let text = expects.typed(text).map_err(|why| log.redactor().redact(why).to_string())?;
+            let (_, reply) = asked.take().ok_or(CLOSED)?;
+            reply.send(Reply::Typed { text, by: by.to_owned() }).map_err(|_| CLOSED)?;
+        }
+        loop {
+            match events.next().await.map_err(|error| error.to_string())?.map(|event| event.kind) {
+                Some(EventKind::Answered { by: who, .. }) if who == by => return Ok("answered".to_owned()),
+                Some(EventKind::Noted { .. }) => {}
+                _ => return Err(CLOSED.to_owned()),
+            }
+        }
+    }
+
+    /// Reads the gate that waits for approvers, or votes on the question with an ID. Returns a [`PendingApproval`] as JSON.
+    pub(super) async fn call(
+        &self,
+        by: &str,
+        groups: &[String],
+        vote: Option<(String, Ballot)>,
+    ) -> Result<String, String> {
+        const NONE: &str = "the run does not wait for approval";
+        let (approvers, calls) = lock(&self.gate).clone().filter(|(_, calls)| !calls.is_closed()).ok_or(NONE)?;
+        let among = approvers.is_anyone()
+            || approvers.users.contains(by)
+            || groups.iter().any(|group| approvers.groups.contains(group));
+        let stranger = (!among).then(|| format!("{by} is not among the approvers: {}", approvers.who()));
+        if let (Some(why), Some(_)) = (&stranger, &vote) {
+            return Err(why.clone());
+        }
+        let (sender, replied) = oneshot::channel();
+        let (person, (question, ballot)) = (Person { name: by.to_owned(), uid: None }, vote.unzip());
+        let call =
+            Call { person, question, ballot, reply: Box::new(|view| Box::pin(async { drop(sender.send(view)) })) };
+        calls.send(call).map_err(|_| NONE)?;
+        let mut gate = replied.await.map_err(|_| NONE)??;
+        gate.cannot_approve = stranger.or(gate.cannot_approve);
+        let plan = self.outline.get_or_init(|| plan::outline(&self.plan, plan::preview(&self.plan))).clone();
+        Ok(serde_json::json!(PendingApproval { gate, may_refuse: among, plan }).to_string())
+    }
+}
+
+impl Operator for Remote {
+    fn ask<'a>(&'a self, question: &'a Question) -> BoxFuture<'a, Reply> {
+        if !self.served {
+            return self.local.ask(question);
+        }
+        Box::pin(async move {
+            let sensitive =
+                self.plan.runbook.all_steps().iter().any(|step| step.path == question.step && step.sensitive);
+            if sensitive && matches!(question.expects, Expects::Answer { .. }) {
+                return Reply::Nobody(
+                    "a sensitive answer must not pass through the journal; resume the run at a terminal".to_owned(),
+                );
+            }
+            let (sender, reply) = oneshot::channel();
+            *lock(&self.asked) = Some((question.expects.clone(), sender));
+            reply.await.unwrap_or_else(|_| Reply::Nobody("another question took its place".to_owned()))
+        })
+    }
+
+    fn approvers<'a>(&'a self, step: &'a str, approvers: &'a Approvers) -> Calls<'a> {
+        let (sender, mut calls) = mpsc::unbounded_channel();
+        *lock(&self.gate) = Some((approvers.clone(), sender));
+        let remote = stream::poll_fn(move |context| calls.poll_recv(context)).map(Ok);
+        // accounts of the server's machine have none of its roles
+        if self.served { remote.boxed() } else { stream::select(remote, self.local.approvers(step, approvers)).boxed() }
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

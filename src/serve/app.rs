@@ -1,0 +1,18 @@
+//! What all requests share.
+
+use std::sync::Arc;
+
+use tokio_util::sync::CancellationToken;
+
+use super::folder::Folder;
+use super::jobs::Jobs;
+use crate::journal::Journal;
+
+/// One server. Its methods are in [`super::team`].
+pub struct App {
+    pub journal: Journal,
+    pub folder: Arc<Folder>,
+    pub jobs: Jobs,
+    /// Cancelled when the server stops.
+    pub stopping: CancellationToken,
+}

@@ -1,0 +1,59 @@
+//! What is queued, and what became of it.
+
+use indexmap::IndexMap;
+use jiff::Timestamp;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// What a job does. Runbooks and inventories have the names that the server gives them. It holds no secret.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum Work {
+    /// Checks runbooks in one go, so that one cause makes one notification.
+    Check { runbooks: Vec<String>, inventory: String, params: IndexMap<String, String> },
+    /// Runs the drill of a runbook.
+    Drill { runbook: String },
+    /// Runs a runbook, unless its plan now has another digest than `plan`.
+    Run { runbook: String, inventory: String, params: IndexMap<String, String>, plan: String, reason: Option<String> },
+    /// Continues a run.
+    Resume { runbook: String, run: String, retry_failed: bool },
+}
+
+impl Work {
+    #[must_use]
+    pub fn runbooks(&self) -> &[String] {
+        match self {
+            Self::Check { runbooks, .. } => runbooks,
+            Self::Drill { runbook } | Self::Run { runbook, .. } | Self::Resume { runbook, .. } => {
+                std::slice::from_ref(runbook)
+            }
+        }
+    }
+}
+
+/// A check, drill or run that a server has accepted.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Job {
+    pub id: String,
+    pub work: Work,
+    /// Who asked for it, or the schedule.
+    pub by: String,
+    #[schemars(with = "String")]
+    pub queued: Timestamp,
+    pub state: JobState,
+    /// The IDs of its runs. That of a run is here as soon as the journal has it.
+    pub runs: Vec<String>,
+    /// The exit code of its command, once it has ended.
+    pub exit: Option<u8>,
+    /// Why it could not start, or ended without a run that says so.
+    pub error: Option<String>,
+}
+
+/// How far a job is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum JobState {
+    Queued,
+    Running,
+    Ended,
+}

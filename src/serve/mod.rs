@@ -1,0 +1,30 @@
+//! `refloat serve`: the journal and the runbooks of one folder, for a team.
+//!
+//! ```text
+//! request → access (who calls?) → pages or api (layout) → team (may they? do it, record it) → journal, jobs
+//! ```
+//!
+//! The server touches no host. Each check, drill and run is a `refloat` process of its own on the same journal, and the
+//! server talks to it as `refloat cancel` does. So a run from a terminal is like any other.
+
+pub mod access;
+pub mod api;
+mod app;
+pub mod caller;
+pub mod folder;
+pub mod jobs;
+mod pages;
+pub mod problem;
+pub mod settings;
+pub mod team;
+
+use std::sync::Arc;
+
+use axum::Router;
+
+pub use app::App;
+
+/// The pages and the API. Each request needs a [`caller::Caller`] among its extensions, which [`access`] adds.
+pub fn routes(app: &Arc<App>) -> Router {
+    pages::routes(app).merge(api::routes(app))
+}

@@ -1,0 +1,50 @@
+//! Why a request fails. Pages and the API lay it out.
+
+use axum::http::StatusCode;
+
+use crate::journal::JournalError;
+
+/// A status, and what to do about it.
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{message}")]
+pub struct Problem {
+    pub status: StatusCode,
+    pub message: String,
+}
+
+impl Problem {
+    pub fn new(status: StatusCode, message: impl Into<String>) -> Self {
+        Self { status, message: message.into() }
+    }
+
+    /// The request has a wrong value.
+    pub fn invalid(message: impl Into<String>) -> Self {
+        Self::new(StatusCode::UNPROCESSABLE_ENTITY, message)
+    }
+
+    pub fn not_found(message: impl Into<String>) -> Self {
+        Self::new(StatusCode::NOT_FOUND, message)
+    }
+
+    /// The request is valid, but not as things are now.
+    pub fn conflict(message: impl Into<String>) -> Self {
+        Self::new(StatusCode::CONFLICT, message)
+    }
+
+    /// Something that the server needs does not answer.
+    pub fn unavailable(message: impl Into<String>) -> Self {
+        Self::new(StatusCode::SERVICE_UNAVAILABLE, message)
+    }
+}
+
+impl From<JournalError> for Problem {
+    fn from(error: JournalError) -> Self {
+        match error {
+            JournalError::NoSuchRun { .. } | JournalError::NoRuns { .. } => Self::not_found(error.to_string()),
+            // the candidates may be of areas that the caller cannot see
+            JournalError::Ambiguous { .. } => Self::not_found("several runs match; give more of the ID"),
+            JournalError::Alive { .. } | JournalError::Away { .. } => Self::conflict(error.to_string()),
+            _ => Self::unavailable(error.to_string()),
+        }
+    }
+}

@@ -1,0 +1,55 @@
+//! `serve.yaml`
+
+use std::path::{Path, PathBuf};
+
+use indexmap::IndexMap;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::span::Sources;
+use crate::text::{self, OneOrMany, Sp, schema};
+use crate::{notify, project};
+
+/// The settings of `refloat serve`. Runbooks and inventories are looked for in the working folder.
+#[derive(Debug, Default, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct Settings {
+    /// Inventories by name, each with what `-i` would take.
+    pub inventories: Option<IndexMap<String, OneOrMany<String>>>,
+    /// Runbook files, folders, and names of built-in ones; by default the folder `runbooks`.
+    pub runbooks: Option<Vec<Sp<String>>>,
+    /// Who is notified; by default the channels of `refloat.yaml`.
+    pub notify: Option<notify::Settings>,
+}
+
+impl Settings {
+    /// Decodes and validates a file. The result is complete only if `diags` has no error.
+    pub fn read(file: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<Self> {
+        let file = project::read(file, sources, diags)?;
+        let tree = text::parse(file, &sources.get(file).text, diags);
+        notify::hide_secrets(file, sources);
+        let settings: Self = text::decode(&tree?, diags)?;
+        settings.notify.as_ref().inspect(|notify| notify.validate(diags));
+        for named in settings.runbooks.iter().flatten() {
+            let found = project::find(named.value.as_ref(), ".yaml");
+            if !found.is_dir() && !text::is_file(&found) {
+                let error = Diagnostic::error("no-runbook", named.span, format!("no runbook `{}`", named.value));
+                diags.push(error.help("list them with `refloat runbooks`"));
+            }
+        }
+        Some(settings)
+    }
+
+    /// What `runbooks` names.
+    #[must_use]
+    pub fn runbook_paths(&self) -> Vec<PathBuf> {
+        self.runbooks.iter().flatten().map(|named| PathBuf::from(&named.value)).collect()
+    }
+
+    /// The JSON Schema, for editors.
+    #[must_use]
+    pub fn schema() -> serde_json::Value {
+        schema::whole(schema::fields::<Self>)
+    }
+}

@@ -1,0 +1,88 @@
+//! Who did what through a server, refused attempts included.
+
+use jiff::Timestamp;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::base::clock::{Clock as _, SystemClock};
+use crate::base::ids::{self, RunId};
+use crate::journal::Journal;
+use crate::serve::app::App;
+use crate::serve::caller::{Caller, Role};
+use crate::serve::problem::Problem;
+
+/// The most characters that are kept of a text.
+const LONGEST: usize = 500;
+
+/// Something that somebody did, or tried to.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Act {
+    #[schemars(with = "String")]
+    pub at: Timestamp,
+    pub by: String,
+    /// A verb, such as `log in`, `check` or `approve`.
+    pub what: String,
+    pub runbooks: Vec<String>,
+    pub run: Option<String>,
+    /// Why it was refused, or failed.
+    pub error: Option<String>,
+}
+
+impl Act {
+    /// An act of this moment.
+    #[must_use]
+    pub fn new(by: &str, what: &str, runbooks: &[String]) -> Self {
+        let runbooks = runbooks.iter().map(|name| cut(name)).collect();
+        Self { at: SystemClock::default().now().into(), by: cut(by), what: cut(what), runbooks, run: None, error: None }
+    }
+
+    pub(super) fn on_run(by: &Caller, what: &str, runbook: &str, run: &RunId) -> Self {
+        Self { run: Some(run.to_string()), ..Self::new(&by.name, what, &[runbook.to_owned()]) }
+    }
+
+    /// Records the act, then does it. What cannot be recorded is not done.
+    pub async fn perform<T>(
+        mut self,
+        journal: &Journal,
+        work: impl Future<Output = Result<T, Problem>>,
+    ) -> Result<T, Problem> {
+        let kind = kind(&self.at.strftime("%Y-%m").to_string());
+        let key = format!("{:015} {}", self.at.as_millisecond(), ids::nonce());
+        journal.put(&kind, &key, &serde_json::json!(self)).await?;
+        let done = work.await;
+        if let Err(problem) = &done {
+            self.error = Some(cut(&problem.message));
+            journal.put(&kind, &key, &serde_json::json!(self)).await?;
+        }
+        done
+    }
+
+    /// Acts without a runbook, such as logins, are for those who see all areas.
+    fn is_visible_to(&self, caller: &Caller) -> bool {
+        let sees = |runbook: &str| caller.may(Role::View, runbook);
+        self.by == caller.name
+            || if self.runbooks.is_empty() { sees("") } else { self.runbooks.iter().all(|name| sees(name)) }
+    }
+}
+
+fn cut(text: &str) -> String {
+    text.chars().take(LONGEST).collect()
+}
+
+fn kind(month: &str) -> String {
+    format!("acts {month}")
+}
+
+impl App {
+    /// The acts of a month in UTC, such as `2026-11`, newest first; by default of this one.
+    pub async fn acts(&self, caller: &Caller, month: Option<&str>) -> Result<Vec<Act>, Problem> {
+        let now = Timestamp::from(SystemClock::default().now()).strftime("%Y-%m").to_string();
+        let month = month.unwrap_or(&now);
+        if month.len() != now.len() || format!("{month}-01").parse::<jiff::civil::Date>().is_err() {
+            return Err(Problem::invalid(format!("expected a month such as {now}")));
+        }
+        let all = self.journal.documents(&kind(month)).await?.into_iter().rev();
+        let all = all.filter_map(|(_, act)| serde_json::from_value::<Act>(act).ok());
+        Ok(all.filter(|act| act.is_visible_to(caller)).collect())
+    }
+}

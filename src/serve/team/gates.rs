@@ -1,0 +1,128 @@
+//! Answers and approvals. The process that executes a run decides whether they count.
+
+use futures_util::future::join_all;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::acts::Act;
+use super::start::check_text;
+use crate::base::ids::RunId;
+use crate::event::{Mode, RunState};
+use crate::exec::Ballot;
+use crate::journal::{Filter, Listed, Want};
+use crate::serve::app::App;
+use crate::serve::caller::{Caller, Role};
+use crate::serve::problem::Problem;
+use crate::view::PendingApproval;
+
+/// A question to the operator of a run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct OpenQuestion {
+    /// Its number in the run, which an answer names.
+    pub question: usize,
+    pub step: String,
+    pub message: String,
+    /// What to type.
+    pub expects: String,
+}
+
+impl OpenQuestion {
+    /// The question that a run waits at, if a process executes it.
+    #[must_use]
+    pub fn of(state: &RunState) -> Option<Self> {
+        let last = state.questions().last().filter(|last| last.answer.is_none() && state.closed().is_none())?;
+        let (message, expects) = (last.message.to_string(), last.expects.to_string());
+        Some(Self { question: state.questions().len(), step: last.step.clone(), message, expects })
+    }
+}
+
+/// An answer, as typed at a terminal.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewAnswer {
+    /// The number of the question that was read.
+    pub question: usize,
+    pub text: String,
+}
+
+/// An approval or a refusal.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewVote {
+    /// The ID of the question that was read.
+    pub question: String,
+    pub approved: bool,
+    pub reason: String,
+}
+
+/// The gates that wait for approvers.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct Approvals {
+    pub waiting: Vec<PendingApproval>,
+    /// Runs that may wait too: their process did not answer.
+    pub silent: Vec<String>,
+}
+
+impl App {
+    /// Answers a question of a run that a server executes. After a wrong answer the question stays open.
+    pub async fn answer(&self, caller: &Caller, id: &str, answer: NewAnswer) -> Result<(), Problem> {
+        let Listed { run, runbook, .. } = self.run(caller, id).await?;
+        let NewAnswer { question, text } = answer;
+        let work = async {
+            caller.require(Role::Run, &runbook)?;
+            check_text("the answer", &text)?;
+            self.ask(&caller.name, &run, &Want::Answer { question, text }).await.map(drop)
+        };
+        Act::on_run(caller, "answer", &runbook, &run).perform(&self.journal, work).await
+    }
+
+    pub async fn approvals(&self, caller: &Caller) -> Result<Approvals, Problem> {
+        let runs = self.runs(caller, running()).await?;
+        let want = Want::Approval { groups: caller.groups.clone() };
+        let answers = join_all(runs.iter().map(|one| self.call_gate(caller, &one.run, &want))).await;
+        let mut all = Approvals::default();
+        for (one, answer) in runs.iter().zip(answers) {
+            match answer {
+                Ok(pending) => all.waiting.push(pending),
+                Err(problem) if problem.status.is_server_error() => all.silent.push(one.run.to_string()),
+                Err(_) => {}
+            }
+        }
+        Ok(all)
+    }
+
+    /// What one run asks of approvers. A conflict if it waits for none.
+    pub async fn approval(&self, caller: &Caller, id: &str) -> Result<PendingApproval, Problem> {
+        let run = self.run(caller, id).await?.run;
+        self.call_gate(caller, &run, &Want::Approval { groups: caller.groups.clone() }).await
+    }
+
+    /// Returns how the question stands after the vote, which is durable then.
+    pub async fn vote(&self, caller: &Caller, id: &str, vote: NewVote) -> Result<PendingApproval, Problem> {
+        let Listed { run, runbook, .. } = self.run(caller, id).await?;
+        let NewVote { question, approved, reason } = vote;
+        let work = async {
+            caller.require(Role::Approve, &runbook)?;
+            Ballot::check_reason(&reason).map_err(Problem::invalid)?;
+            self.call_gate(caller, &run, &Want::Vote { groups: caller.groups.clone(), question, approved, reason })
+                .await
+        };
+        let what = if approved { "approve" } else { "refuse" };
+        Act::on_run(caller, what, &runbook, &run).perform(&self.journal, work).await
+    }
+
+    async fn call_gate(&self, caller: &Caller, run: &RunId, want: &Want) -> Result<PendingApproval, Problem> {
+        let mut pending: PendingApproval = serde_json::from_str(&self.ask(&caller.name, run, want).await?)
+            .map_err(|error| Problem::unavailable(format!("cannot read the answer of run {run}: {error}")))?;
+        if let Err(problem) = caller.require(Role::Approve, &pending.gate.runbook) {
+            pending.gate.cannot_approve = Some(problem.message);
+            pending.may_refuse = false;
+        }
+        Ok(pending)
+    }
+}
+
+/// The runs on real hosts that a process executes now.
+pub(super) fn running() -> Filter {
+    Filter { mode: Some(Mode::Run), drill: Some(false), states: vec![Listed::RUNNING.to_owned()], ..Filter::default() }
+}

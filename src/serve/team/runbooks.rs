@@ -1,0 +1,89 @@
+//! What a runbook does, and the form that starts it.
+
+use std::path::Path;
+
+use indexmap::IndexMap;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::base::diag::{Diagnostics, Severity};
+use crate::base::span::Sources;
+use crate::plan::{InventoryTargets, describe};
+use crate::project;
+use crate::runbook::{Param, ValueType, as_typed};
+use crate::serve::app::App;
+use crate::serve::caller::{Caller, Role};
+use crate::serve::folder::blocking;
+use crate::serve::problem::Problem;
+use crate::template::Value;
+use crate::view::RunbookView;
+
+/// A runbook of a server.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct RunbookDetails {
+    pub view: RunbookView,
+    pub params: Vec<ParamField>,
+    /// The inventories that it can be started on.
+    pub inventories: Vec<String>,
+}
+
+/// A param as a field of a form.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct ParamField {
+    pub name: String,
+    /// What it may be, in words.
+    pub expects: String,
+    /// All that it may be; empty if there is no such list.
+    pub choices: Vec<String>,
+    pub default: Option<String>,
+    pub required: bool,
+    /// A secret cannot be sent: the server reads it from its `env` or `from`.
+    pub secret: bool,
+    pub description: Option<String>,
+    pub example: Option<String>,
+}
+
+impl ParamField {
+    fn of(param: &Param) -> Self {
+        let (limits, kind) = (&param.limits, param.limits.kind.value);
+        let secret = kind == ValueType::Secret;
+        Self {
+            name: param.name.value.clone(),
+            expects: limits.in_words(),
+            choices: match kind {
+                ValueType::Bool => vec!["true".to_owned(), "false".to_owned()],
+                ValueType::List | ValueType::Secret => Vec::new(),
+                _ => limits.values.iter().flatten().map(as_typed).collect(),
+            },
+            default: param.default.as_ref().filter(|_| !secret).map(|tree| as_typed(&Value::as_written(tree))),
+            required: param.default.is_none() && !limits.optional && param.env.is_none() && param.from.is_none(),
+            secret,
+            description: param.description.clone(),
+            example: param.example.clone(),
+        }
+    }
+}
+
+impl App {
+    /// A conflict if the runbook is invalid.
+    pub async fn runbook(&self, caller: &Caller, name: &str) -> Result<RunbookDetails, Problem> {
+        caller.require(Role::View, name)?;
+        let file = self.folder.runbook(name).await?.file;
+        let inventories = self.folder.inventories.keys().cloned().collect();
+        blocking(move || details(&file, inventories)).await?
+    }
+}
+
+fn details(file: &Path, inventories: Vec<String>) -> Result<RunbookDetails, Problem> {
+    let diags = Diagnostics::new();
+    let loaded = project::runbook(file, None, &mut Sources::default(), &diags).filter(|_| !diags.has_errors());
+    let Some(book) = loaded.map(|loaded| loaded.runbook) else {
+        let first = diags.into_sorted().into_iter().find(|one| one.severity == Severity::Error);
+        let (first, file) = (first.map(|one| one.message).unwrap_or_default(), file.display());
+        return Err(Problem::conflict(format!(
+            "the runbook is invalid: {first}; for details: refloat validate {file}"
+        )));
+    };
+    let view = describe(&book, &mut InventoryTargets::new(&book, None, &IndexMap::new()));
+    Ok(RunbookDetails { view, params: book.params.values().map(ParamField::of).collect(), inventories })
+}

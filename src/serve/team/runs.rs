@@ -1,0 +1,102 @@
+//! Finding runs, and requests to them.
+
+use std::time::Duration;
+
+use super::acts::Act;
+use super::start::check_text;
+use crate::base::ids::RunId;
+use crate::event::{Mode, Verdict};
+use crate::journal::{Answer, Filter, Listed, Reply, Want};
+use crate::report::recovery_times;
+use crate::serve::app::App;
+use crate::serve::caller::{Caller, Role};
+use crate::serve::jobs::{Job, Work};
+use crate::serve::problem::Problem;
+use crate::view::RecoveryTimes;
+
+/// A live process answers within a fraction of a second.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
+
+impl App {
+    /// The runs that pass a filter, newest first.
+    pub async fn runs(&self, caller: &Caller, filter: Filter) -> Result<Vec<Listed>, Problem> {
+        Ok(self.journal.list(&visible(caller, filter)).await?)
+    }
+
+    pub async fn recovery_times(&self, caller: &Caller, filter: Filter) -> Result<Vec<RecoveryTimes>, Problem> {
+        Ok(recovery_times::load(&self.journal, &visible(caller, filter)).await?)
+    }
+
+    /// A run that the caller may read from the journal, by its ID or the start of it.
+    pub async fn run(&self, caller: &Caller, id: &str) -> Result<Listed, Problem> {
+        let none = || Problem::not_found(format!("no run `{id}`"));
+        let run = self.journal.find(RunId::parse(id).ok_or_else(none)?.as_str()).await?;
+        let found = self.journal.list(&Filter { run: Some(run), ..Filter::default() }).await?.pop().ok_or_else(none)?;
+        caller.require(Role::View, &found.runbook)?;
+        Ok(found)
+    }
+
+    /// As `refloat cancel`. Returns what the run says to it.
+    pub async fn cancel(&self, caller: &Caller, id: &str, now: bool) -> Result<String, Problem> {
+        let Listed { run, runbook, mode, drill, .. } = self.run(caller, id).await?;
+        let work = async {
+            caller.require(if mode == Mode::Check || drill { Role::Check } else { Role::Run }, &runbook)?;
+            self.ask(&caller.name, &run, &Want::Cancel { now }).await
+        };
+        Act::on_run(caller, "cancel", &runbook, &run).perform(&self.journal, work).await
+    }
+
+    pub async fn note(&self, caller: &Caller, id: &str, text: &str) -> Result<(), Problem> {
+        let Listed { run, runbook, .. } = self.run(caller, id).await?;
+        let work = async {
+            if !caller.may_note(&runbook) {
+                caller.require(Role::Check, &runbook)?;
+            }
+            check_text("the note", text)?;
+            let text = text.trim().replace("\r\n", "\n");
+            if text.is_empty() {
+                return Err(Problem::invalid("the note is empty"));
+            }
+            match self.ask(&caller.name, &run, &Want::Note { text: text.clone() }).await {
+                // no process executes it
+                Err(problem) if problem.status.is_client_error() => {
+                    Ok(self.journal.note(&run, &caller.name, &text).await?)
+                }
+                asked => asked.map(drop),
+            }
+        };
+        Act::on_run(caller, "note", &runbook, &run).perform(&self.journal, work).await
+    }
+
+    /// As `refloat resume`.
+    pub async fn resume(&self, caller: &Caller, id: &str, retry_failed: bool) -> Result<Job, Problem> {
+        let found = self.run(caller, id).await?;
+        let Listed { run, runbook, state, .. } = &found;
+        let work = async {
+            caller.require(Role::Run, runbook)?;
+            if found.kind() != "run" || state == Listed::RUNNING || found.verdict.is_some_and(Verdict::is_good) {
+                return Err(Problem::conflict(format!("this {} cannot be resumed; its state: {state}", found.kind())));
+            }
+            let work = Work::Resume { runbook: runbook.clone(), run: run.to_string(), retry_failed };
+            self.jobs.submit(work, &caller.name).await
+        };
+        Act::on_run(caller, "resume", runbook, run).perform(&self.journal, work).await
+    }
+
+    /// Asks the process that executes a run. A conflict if it refuses, or if there is none.
+    pub(super) async fn ask(&self, by: &str, run: &RunId, want: &Want) -> Result<String, Problem> {
+        match self.journal.ask(run, by, want, ANSWER_TIMEOUT).await? {
+            Reply::Answered(Answer::Accepted(words)) => Ok(words),
+            Reply::Answered(Answer::Refused(why)) => Err(Problem::conflict(why)),
+            Reply::Gone => Err(Problem::conflict("no process executes this run: it has ended, or was interrupted")),
+            Reply::Silent => Err(Problem::unavailable(format!(
+                "the process of this run did not answer within {} s; see what it has recorded before you try again",
+                ANSWER_TIMEOUT.as_secs()
+            ))),
+        }
+    }
+}
+
+fn visible(caller: &Caller, filter: Filter) -> Filter {
+    Filter { areas: caller.grants.iter().map(|grant| grant.area.clone()).collect(), ..filter }
+}

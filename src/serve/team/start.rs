@@ -1,0 +1,196 @@
+//! Plans, and the start of checks, drills and runs.
+
+use std::time::Duration;
+
+use indexmap::IndexMap;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use tokio::sync::Semaphore;
+
+use super::acts::Act;
+use crate::base::process;
+use crate::serve::app::App;
+use crate::serve::caller::{Caller, Role};
+use crate::serve::jobs::{Job, Work};
+use crate::serve::problem::Problem;
+use crate::view::PlanView;
+
+const PLAN_TIMEOUT: Duration = Duration::from_mins(1);
+
+/// How many plans are made at once.
+static PLANNERS: Semaphore = Semaphore::const_new(4);
+
+/// A runbook, its hosts and its params.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Subject {
+    pub runbook: String,
+    /// May be left out if the server has only one.
+    pub inventory: Option<String>,
+    /// As `-p` takes them, without secrets.
+    #[serde(default)]
+    pub params: IndexMap<String, String>,
+}
+
+/// A run to start.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewRun {
+    pub subject: Subject,
+    /// The digest of the plan that was read.
+    pub plan: String,
+    pub reason: Option<String>,
+}
+
+/// Runbooks to check.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewCheck {
+    /// By default all that the caller may check.
+    #[serde(default)]
+    pub runbooks: Vec<String>,
+    /// May be left out if the server has only one.
+    pub inventory: Option<String>,
+    /// As `-p` takes them, without secrets.
+    #[serde(default)]
+    pub params: IndexMap<String, String>,
+}
+
+impl App {
+    /// What a run would do. `refloat plan` makes it, so it is the same as at a terminal.
+    pub async fn plan(&self, caller: &Caller, subject: &Subject) -> Result<PlanView, Problem> {
+        caller.require(Role::Run, &subject.runbook)?;
+        let file = self.folder.runbook(&subject.runbook).await?.file;
+        let (_, sources) = self.folder.inventory(subject.inventory.as_deref())?;
+        self.check_params(caller, std::slice::from_ref(&subject.runbook), &subject.params).await?;
+        let mut command = process::piped(process::THIS_PROGRAM);
+        command.args(["plan", "--output=json"]).args(sources.iter().map(|source| format!("--inventory={source}")));
+        command.args(subject.params.iter().map(|(name, value)| format!("--param={name}={value}"))).arg("--").arg(file);
+        let _turn = PLANNERS.acquire().await;
+        let output = tokio::time::timeout(PLAN_TIMEOUT, command.output()).await.unwrap_or_else(|late| Err(late.into()));
+        let output = output.map_err(|error| Problem::unavailable(format!("cannot make the plan: {error}")))?;
+        serde_json::from_slice(&output.stdout).map_err(|_| Problem::invalid(errors(&output.stdout)))
+    }
+
+    /// Queues a run. Its questions are answered with [`Self::answer`].
+    pub async fn start(&self, caller: &Caller, new: NewRun) -> Result<Job, Problem> {
+        let NewRun { subject, plan, reason } = new;
+        let act = Act::new(&caller.name, "run", std::slice::from_ref(&subject.runbook));
+        let work = async {
+            if self.plan(caller, &subject).await?.plan != plan {
+                return Err(Problem::conflict("the plan has changed since it was shown; review it again"));
+            }
+            let reason = reason.filter(|reason| !reason.trim().is_empty());
+            reason.iter().try_for_each(|reason| check_text("the reason", reason))?;
+            let inventory = self.folder.inventory(subject.inventory.as_deref())?.0.to_owned();
+            let Subject { runbook, params, .. } = subject;
+            self.jobs.submit(Work::Run { runbook, inventory, params, plan, reason }, &caller.name).await
+        };
+        act.perform(&self.journal, work).await
+    }
+
+    pub async fn check(&self, caller: &Caller, new: NewCheck) -> Result<Job, Problem> {
+        let NewCheck { mut runbooks, inventory, params } = new;
+        if runbooks.is_empty() {
+            let all = self.folder.runbooks().await?;
+            // a caller who may check nothing is told so below
+            let role =
+                if all.iter().any(|entry| caller.may(Role::Check, &entry.name)) { Role::Check } else { Role::View };
+            runbooks.extend(all.iter().map(|entry| entry.name.clone()).filter(|name| caller.may(role, name)));
+        }
+        runbooks.sort();
+        runbooks.dedup();
+        let act = Act::new(&caller.name, "check", &runbooks);
+        let work = async {
+            runbooks.first().ok_or_else(|| Problem::not_found("there is no runbook that you may check"))?;
+            for name in &runbooks {
+                caller.require(Role::Check, name)?;
+                self.folder.runbook(name).await?;
+            }
+            // a param can decide what a probe runs on a host
+            if !params.is_empty() {
+                runbooks.iter().try_for_each(|name| caller.require(Role::Run, name))?;
+            }
+            self.check_params(caller, &runbooks, &params).await?;
+            let inventory = self.folder.inventory(inventory.as_deref())?.0.to_owned();
+            self.jobs.submit(Work::Check { runbooks, inventory, params }, &caller.name).await
+        };
+        act.perform(&self.journal, work).await
+    }
+
+    pub async fn drill(&self, caller: &Caller, runbook: &str) -> Result<Job, Problem> {
+        let work = async {
+            caller.require(Role::Check, runbook)?;
+            self.jobs.submit(Work::Drill { runbook: self.folder.runbook(runbook).await?.name }, &caller.name).await
+        };
+        Act::new(&caller.name, "drill", &[runbook.to_owned()]).perform(&self.journal, work).await
+    }
+
+    pub async fn job(&self, caller: &Caller, id: &str) -> Result<Job, Problem> {
+        let job = self.jobs.get(id).await?.ok_or_else(|| Problem::not_found(format!("no job `{id}`")))?;
+        job.work.runbooks().iter().try_for_each(|name| caller.require(Role::View, name))?;
+        Ok(job)
+    }
+
+    /// The jobs that wait or run, oldest first.
+    pub async fn open_jobs(&self, caller: &Caller) -> Result<Vec<Job>, Problem> {
+        let mut all = self.jobs.open().await?;
+        all.retain(|job| job.work.runbooks().iter().all(|name| caller.may(Role::View, name)));
+        Ok(all)
+    }
+
+    /// Refuses params that no runbook declares, and secrets: a job is stored, and its command line can be seen.
+    async fn check_params(
+        &self,
+        caller: &Caller,
+        runbooks: &[String],
+        params: &IndexMap<String, String>,
+    ) -> Result<(), Problem> {
+        if params.is_empty() {
+            return Ok(());
+        }
+        let mut fields = Vec::new();
+        for name in runbooks {
+            fields.extend(self.runbook(caller, name).await?.params);
+        }
+        for (name, value) in params {
+            match fields.iter().filter(|field| field.name == *name).map(|field| field.secret).max() {
+                None => return Err(Problem::invalid(format!("no param `{name}`"))),
+                Some(true) => {
+                    let how = "give it `env` or `from` in the runbook, so that the server reads it";
+                    return Err(Problem::invalid(format!("`{name}` is a secret and cannot be sent; {how}")));
+                }
+                Some(false) => check_text(name, value)?,
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Refuses a text that no command line can hold.
+pub(super) fn check_text(name: &str, text: &str) -> Result<(), Problem> {
+    const LONGEST: usize = 10_000;
+    if text.contains('\0') || text.chars().count() > LONGEST {
+        return Err(Problem::invalid(format!("{name}: expected at most {LONGEST} characters, and no NUL")));
+    }
+    Ok(())
+}
+
+/// The errors that `refloat plan` printed as JSON, without the lines of files that they point to.
+fn errors(printed: &[u8]) -> String {
+    let document: Value = serde_json::from_slice(printed).unwrap_or_default();
+    let errors = document["diagnostics"]["diagnostics"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter(|one| one["severity"] == "error");
+    let line =
+        |one: &Value| ["message", "help"].iter().filter_map(|key| one[key].as_str()).collect::<Vec<_>>().join("; ");
+    let lines: Vec<String> = errors.map(line).collect();
+    if lines.is_empty() {
+        "cannot make the plan; for details, run `refloat plan` on the server".to_owned()
+    } else {
+        lines.join("\n")
+    }
+}
