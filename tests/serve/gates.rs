@@ -1,1 +1,122 @@
-//! To be written.
+//! Answers and votes that come through a server.
+
+use std::process::Stdio;
+
+use serde_json::{Value, json};
+
+use super::server::{Response, Server, Team};
+use crate::support::until;
+
+/// Waits for the question with this number, and answers it.
+fn answer(server: &Server, who: &str, run: &str, question: usize, text: &str) -> Response {
+    server.wait_for(&format!("/runs/{run}"), |run| run["question"]["question"] == question);
+    server.post(who, &format!("/runs/{run}/answer"), &json!({ "question": question, "text": text }))
+}
+
+/// Waits for the gate, and votes.
+fn vote(server: &Server, who: &str, run: &str, approved: bool) -> Response {
+    let question = &server.wait_for(&format!("/runs/{run}/approval"), |_| true)["gate"]["question"];
+    let vote = json!({ "question": question, "approved": approved, "reason": "I read it" });
+    server.post(who, &format!("/runs/{run}/votes"), &vote)
+}
+
+fn ends(server: &Server, run: &str, state: &str) -> Value {
+    server.wait_for(&format!("/runs/{run}"), |run| run["summary"]["state"] == state)
+}
+
+fn edit(team: &Team, old: &str, new: &str) {
+    const FILE: &str = "runbooks/web/restart.yaml";
+    assert!(team.read(FILE).contains(old));
+    team.write(FILE, &team.read(FILE).replace(old, new));
+}
+
+#[test]
+fn a_run_needs_the_typed_word_and_a_second_person() {
+    let team = Team::new("");
+    let server = team.serve(&[]);
+    let run = server.start_run("ruth", "web/restart");
+    answer(&server, "ruth", &run, 1, "wbe").refused(409, "expected `web`, got `wbe`");
+    let other = json!({ "question": 2, "text": "web" });
+    server.post("ruth", &format!("/runs/{run}/answer"), &other).refused(409, "does not wait at this question");
+    answer(&server, "ada", &run, 1, "web").json();
+    vote(&server, "ada", &run, true).refused(409, "ada answered this gate");
+    vote(&server, "dora", &run, true).refused(403, "in the area `web`");
+    let other = json!({ "question": "00000000", "approved": true, "reason": "unread" });
+    server.post("april", &format!("/runs/{run}/votes"), &other).refused(409, "another question");
+    assert_eq!(server.get("dora", "/approvals").json()["waiting"], json!([]));
+    assert_eq!(team.read("web-1/restarts"), "");
+
+    assert_eq!(vote(&server, "april", &run, true).json()["gate"]["missing"], 0);
+    assert_eq!(ends(&server, &run, "done")["summary"]["operator"], "ruth");
+    assert_eq!([team.read("web-1/restarts"), team.read("web-2/restarts")], ["restarted\n"; 2]);
+    let acts = server.get("vera", "/acts").json();
+    let done = acts["acts"].as_array().expect("acts").iter().filter(|act| act["error"].is_null());
+    let done: Value = done.map(|act| json!([act["by"], act["what"]])).collect();
+    assert_eq!(done, json!([["april", "approve"], ["ada", "answer"], ["ruth", "run"]]));
+    assert_eq!(server.get("dora", "/acts").json()["acts"], json!([]));
+}
+
+#[test]
+fn a_run_from_a_terminal_is_refused_by_one_of_its_approvers() {
+    let team = Team::new("");
+    edit(&team, "approvers: 1", "approvers: { users: [april] }");
+    let server = team.serve(&[]);
+    let plan = server.post("ruth", "/plans", &json!({ "runbook": "web/restart" })).json();
+    let confirm = format!("web@{}", plan["plan"].as_str().expect("a digest"));
+    let mut command = team.command(&["run", "web/restart", "-i", "inventory.yaml", "--confirm", &confirm]);
+    let terminal = command.stdout(Stdio::piped()).spawn().expect("it starts");
+    let waiting = &server.wait_for("/approvals", |all| all["waiting"][0].is_object())["waiting"][0];
+    assert_eq!(waiting["plan"], plan);
+    let run = waiting["gate"]["run"].as_str().expect("an ID");
+    vote(&server, "ada", run, false).refused(409, "ada is not among the approvers");
+    vote(&server, "april", run, false).json();
+    let ended = terminal.wait_with_output().expect("it ends");
+    assert_eq!(ended.status.code(), Some(4));
+    assert!(String::from_utf8_lossy(&ended.stdout).contains("refused by april: I read it"));
+    assert_eq!(team.read("web-1/restarts"), "");
+}
+
+#[test]
+fn secrets_do_not_pass_through_a_server() {
+    let team = Team::new("");
+    edit(&team, "params:\n", "params:\n  key: { type: secret, optional: true }\n");
+    edit(&team, "steps:\n", "steps:\n  - { id: pin, sensitive: true, ask: { message: The PIN?, type: string } }\n");
+    let server = team.serve(&[]);
+    let subject = json!({ "runbook": "web/restart", "params": { "key": "hunter2-hunter2" } });
+    server.post("ruth", "/plans", &subject).refused(422, "`key` is a secret");
+    let ended = ends(&server, &server.start_run("ruth", "web/restart"), "refused");
+    assert!(ended["summary"]["failure"].to_string().contains("resume the run at a terminal"), "{ended}");
+}
+
+#[test]
+fn two_servers_tell_once_that_a_gate_waits_and_once_that_it_is_over() {
+    use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+    let chat = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    chat.set_nonblocking(true).expect("set");
+    let next_message = || {
+        let mut stream = None;
+        until("a message", || {
+            stream = chat.accept().ok();
+            stream.is_some()
+        });
+        let mut request = BufReader::new(stream.expect("accepted").0);
+        let head = (&mut request).lines().map_while(Result::ok).take_while(|line| !line.is_empty());
+        let length = head.filter_map(|line| line.to_lowercase().strip_prefix("content-length: ")?.parse().ok()).last();
+        let mut body = vec![0; length.expect("a length")];
+        request.read_exact(&mut body).expect("a body");
+        request.get_mut().write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok").expect("answered");
+        String::from_utf8(body).expect("text")
+    };
+    let address = chat.local_addr().expect("an address");
+    let team = Team::new(&format!("notify:\n  chat: {{ slack: {{ url: 'http://{address}/hook' }} }}\n"));
+    let (server, _other) = (team.serve(&[]), team.serve(&[]));
+    let run = server.start_run("ruth", "web/restart");
+    answer(&server, "ruth", &run, 1, "web").json();
+    let first = next_message();
+    assert!(
+        first.contains("web/restart waits for approval") && first.contains(&format!("/approvals/{run}")),
+        "{first}"
+    );
+    vote(&server, "april", &run, true).json();
+    assert!(next_message().contains("web/restart no longer waits"));
+}
