@@ -52,6 +52,11 @@ impl Journal {
         }
     }
 
+    /// Whether a run has events after the one with this number.
+    pub async fn has_events_after(&self, run: &RunId, seq: u64) -> Result<bool, JournalError> {
+        Ok(!self.store.rows(run, seq + 1).await?.is_empty())
+    }
+
     /// The newest run.
     pub async fn latest(&self) -> Result<RunId, JournalError> {
         let newest = self.store.runs("", 1).await?.pop();

@@ -225,7 +225,7 @@ pub(super) fn end_mark(state: &RunState, verdict: Verdict) -> Mark {
     if end_exit(state, verdict) == Exit::Ok.code() { Mark::Good } else { verdict_mark(verdict) }
 }
 
-fn verdict_mark(verdict: Verdict) -> Mark {
+pub(crate) fn verdict_mark(verdict: Verdict) -> Mark {
     match verdict {
         Verdict::Recovered | Verdict::Ready => Mark::Good,
         Verdict::Failed | Verdict::Refused | Verdict::Unreachable | Verdict::NotReady | Verdict::Bug => Mark::Bad,

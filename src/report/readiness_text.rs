@@ -94,7 +94,7 @@ fn summary(rows: &[ReadinessRow]) -> String {
     states.into_iter().chain([present, outdated]).flatten().collect::<Vec<_>>().join(", ")
 }
 
-fn ago(then: Timestamp, now: Timestamp) -> String {
+pub(crate) fn ago(then: Timestamp, now: Timestamp) -> String {
     match now.duration_since(then).as_mins() {
         ..1 => "now".to_owned(),
         minutes @ 1..60 => format!("{minutes} min ago"),

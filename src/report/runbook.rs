@@ -15,7 +15,7 @@ fn named(all: &[Named]) -> impl Iterator<Item = Line> {
 }
 
 /// The sections between the header and the steps: each with its title and its lines.
-fn sections(view: &RunbookView) -> impl Iterator<Item = (&'static str, Vec<Line>)> {
+pub(crate) fn sections(view: &RunbookView) -> impl Iterator<Item = (&'static str, Vec<Line>)> {
     let say = |lines: &[String]| lines.iter().cloned().map(Line::Say).collect::<Vec<_>>();
     let mut touched = say(&view.reach_words);
     if !view.reach.looks_at.is_empty() {
@@ -79,7 +79,7 @@ pub fn runbook_text(view: &RunbookView) -> String {
 }
 
 /// Splits a text at blank lines.
-fn paragraphs(text: &str) -> Vec<String> {
+pub(crate) fn paragraphs(text: &str) -> Vec<String> {
     let blocks = text.split("\n\n").map(|block| block.split_whitespace().collect::<Vec<_>>().join(" "));
     blocks.filter(|block| !block.is_empty()).collect()
 }

@@ -122,7 +122,7 @@ pub(super) fn outcome_words(outcome: &Outcome) -> String {
 }
 
 /// How long something took.
-pub(super) fn took(millis: u64) -> String {
+pub(crate) fn took(millis: u64) -> String {
     let seconds = millis / 1000;
     match seconds {
         0..10 => format!("{seconds}.{} s", millis % 1000 / 100),

@@ -17,6 +17,7 @@ use crate::view::RunView;
 pub use parts::{badge, pairs, section, text, tone};
 pub use sections::{evidence, heading, inputs, notes, people, record, summary, timeline};
 pub use steps::{matrix, steps};
+pub(crate) use {parts::folded, steps::names};
 
 /// The styles of all sections: light, dark, narrow and print.
 pub const STYLESHEET: &str = include_str!("style.css");

@@ -46,7 +46,7 @@ pub fn pairs(all: &[Named]) -> Markup {
 }
 
 /// The first `most` of a long list, and the others folded.
-pub(super) fn folded<T>(all: &[T], most: usize, show: impl Fn(&[T]) -> Markup) -> Markup {
+pub(crate) fn folded<T>(all: &[T], most: usize, show: impl Fn(&[T]) -> Markup) -> Markup {
     let (first, rest) = all.split_at(if all.len() > most + 2 { most } else { all.len() });
     html! {
         @if !first.is_empty() { (show(first)) }

@@ -54,7 +54,7 @@ fn bar(step: &StepRun, whole: u64) -> Markup {
 
 fn result(step: &StepRun, result: &ResultView) -> Markup {
     html! {
-        div.result {
+        div.result data-key=[result.hosts.first().map(|host| text(host))] {
             div.who {
                 (badge(result.mark, &result.outcome)) " "
                 (names(&result.hosts, 6)) " "
@@ -74,7 +74,7 @@ fn result(step: &StepRun, result: &ResultView) -> Markup {
 }
 
 /// Many hosts are folded, and can still be searched for.
-fn names(hosts: &[String], most: usize) -> Markup {
+pub(crate) fn names(hosts: &[String], most: usize) -> Markup {
     html! {
         @if hosts.len() > most {
             details.names { summary { (text(&host_names(hosts, most))) } (text(&hosts[most..].join(", "))) }

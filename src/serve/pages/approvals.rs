@@ -1,0 +1,131 @@
+//! The gates that wait for approvers, and the form that decides one.
+
+use std::time::Duration;
+
+use axum::extract::Path;
+use axum::http::StatusCode;
+use axum::response::{Redirect, Response};
+use maud::{Markup, html};
+
+use super::form::{Visit, hidden};
+use super::layout::{Page, post};
+use super::live::{self, Section};
+use super::parts::{self, count, empty, risk, run_link, runbook_link};
+use super::plan::plan;
+use crate::report::html::{badge, text};
+use crate::serve::caller::Caller;
+use crate::serve::problem::Problem;
+use crate::serve::team::NewVote;
+use crate::view::{ApprovalView, Mark, PendingApproval};
+
+pub(super) async fn list(visit: Visit) -> Result<Page, Page> {
+    let waiting = waiting(&visit).await?;
+    let body = html! { h1 { "Approvals" } p.meta { "Runs that wait for another person to agree." } (waiting) };
+    Ok(Page::new("Approvals", body).live("/live/approvals".to_owned()))
+}
+
+pub(super) async fn updates(visit: Visit) -> Response {
+    live::poll(visit, Duration::from_secs(3), |visit| async move { waiting(&visit).await })
+}
+
+/// This page is not live: the question must not change under the reader's finger.
+pub(super) async fn show(Path(run): Path<String>, visit: Visit) -> Result<Page, Page> {
+    Ok(page(&visit, &run, "").await?)
+}
+
+pub(super) async fn vote(Path(run): Path<String>, visit: Visit) -> Result<Redirect, Page> {
+    let Visit { app, caller, fields } = &visit;
+    let (question, reason) = (fields.text("question").to_owned(), fields.text("reason").replace("\r\n", "\n"));
+    let voted = match fields.text("vote") {
+        vote @ ("approve" | "refuse") => {
+            app.vote(caller, &run, NewVote { question, approved: vote == "approve", reason }).await
+        }
+        _ => Err(Problem::invalid("choose Approve or Refuse")),
+    };
+    match voted {
+        // the reader sees that the vote has counted, and who is missing
+        Ok(after) if after.gate.missing > 0 && fields.text("vote") == "approve" => {
+            Ok(Redirect::to(&format!("/approvals/{run}")))
+        }
+        Ok(_) => Ok(Redirect::to(&format!("/runs/{run}"))),
+        Err(problem) => {
+            Err(page(&visit, &run, fields.text("reason")).await.unwrap_or_else(Page::from).refused(problem))
+        }
+    }
+}
+
+async fn waiting(visit: &Visit) -> Result<Section, Problem> {
+    let all = visit.app.approvals(&visit.caller).await?;
+    let body = html! {
+        @for gate in all.waiting.iter().map(|pending| &pending.gate) {
+            section.card data-key=(gate.run) {
+                div.banner.doubt.heading {
+                    div { h2 { (text(&gate.runbook)) } p { "Needs " (count(gate.missing, "approval")) " at " (text(&gate.step)) } }
+                    a.button.primary[gate.cannot_approve.is_none()] href={ "/approvals/" (gate.run) } { "Review" }
+                }
+                (question(gate))
+            }
+        }
+        @for run in &all.silent {
+            p.error { "Run " (run_link(Some(run.as_str()), &text(run))) " may be waiting: its process does not answer." }
+        }
+        @if all.waiting.is_empty() && all.silent.is_empty() {
+            (empty("Nothing waits for approval", "A run appears here when it reaches a gate that has approvers."))
+        }
+    };
+    Ok(Section::new("approvals", &body))
+}
+
+async fn page(Visit { app, caller, .. }: &Visit, id: &str, reason: &str) -> Result<Page, Problem> {
+    let run = app.run(caller, id).await?;
+    let body = match app.approval(caller, id).await {
+        Ok(pending) => html! {
+            p.meta { (runbook_link(&run.runbook)) " " (risk(&pending.plan.risk)) }
+            h1 { "Approve this run?" }
+            section.card {
+                div.banner.doubt { h2 { (badge(Mark::Ask, &format!("Needs {}", count(pending.gate.missing, "approval")))) } }
+                (question(&pending.gate))
+                div {
+                    p { a href="#plan" { "Read the plan" } " or " a href={ "/runs/" (id) } { "see the run so far" } "." }
+                    (decision(&pending, caller, reason))
+                }
+            }
+            (plan(&pending.plan, Some(pending.gate.step.as_str())))
+        },
+        Err(problem) if problem.status == StatusCode::CONFLICT => html! {
+            h1 { "Nothing to approve" }
+            p.meta { "This run does not wait for approval now. Its page shows who decided what." }
+            (parts::runs(std::slice::from_ref(&run), false))
+            @if !reason.is_empty() { p { "Your reason:" } pre { (text(reason)) } }
+        },
+        Err(problem) => return Err(problem),
+    };
+    Ok(Page::new(&format!("Approval of {}", run.runbook), body))
+}
+
+fn question(gate: &ApprovalView) -> Markup {
+    html! {
+        p.lines { (text(&gate.message)) }
+        dl.pairs.facts {
+            @for (name, words) in &gate.facts { dt { (text(name)) } dd { (text(words)) } }
+            @for vote in &gate.votes { dt { "vote" } dd { (text(vote)) } }
+        }
+    }
+}
+
+fn decision(pending: &PendingApproval, caller: &Caller, reason: &str) -> Markup {
+    let gate = &pending.gate;
+    let fields = html! {
+        (hidden("question", &gate.question))
+        // in a field of one line, Enter would approve
+        label { "Your reason" textarea name="reason" rows="2" required { (reason) } }
+        div.actions.decision {
+            @if gate.cannot_approve.is_none() { button.primary name="vote" value="approve" { "Approve" } }
+            button.danger name="vote" value="refuse" { "Refuse" }
+        }
+    };
+    html! {
+        @if let Some(why) = &gate.cannot_approve { p.meta { "You cannot approve: " (text(why)) "." } }
+        @if pending.may_refuse { (post(caller, &format!("/approvals/{}", gate.run), &fields)) }
+    }
+}

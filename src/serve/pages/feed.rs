@@ -1,0 +1,126 @@
+//! One task for each run that somebody watches. It renders the run when it has changed, and all watchers share that.
+//!
+//! The task reads only the journal, so it goes on whichever process executes the run next.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use futures_util::{Stream, stream};
+use tokio::runtime::Handle;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
+
+use super::live::Section;
+use super::run_controls::Status;
+use super::run_sections::{self, Sections};
+use crate::base::ids::RunId;
+use crate::journal::RunStatus;
+use crate::report::Recorded;
+use crate::serve::app::App;
+use crate::serve::folder::blocking;
+use crate::serve::problem::Problem;
+
+/// The shortest pause between two looks. After a slow look it is twice as long as that took, up to [`LONGEST_PAUSE`].
+const PAUSE: Duration = Duration::from_millis(200);
+const LONGEST_PAUSE: Duration = Duration::from_secs(5);
+
+/// A run at one moment.
+pub(super) struct Frame {
+    recorded: Arc<Recorded>,
+    pub sections: Arc<Sections>,
+    pub progress: Section,
+    pub status: Status,
+}
+
+type Look = Result<Arc<Frame>, Problem>;
+
+/// The last look at a run, and when it began.
+type Latest = Option<(Instant, Look)>;
+
+/// The runs that are watched.
+#[derive(Default)]
+pub(super) struct Feeds(Mutex<HashMap<RunId, watch::Sender<Latest>>>);
+
+impl Feeds {
+    /// The frames of a run, none of them older than this call. A slow reader skips some.
+    pub fn watch(self: &Arc<Self>, app: &Arc<App>, run: &RunId) -> impl Stream<Item = Look> + Send + use<> {
+        let asked = Instant::now();
+        let start = || {
+            let sender = watch::Sender::new(None);
+            tokio::spawn(Arc::clone(self).feed(Arc::clone(app), run.clone(), sender.clone()));
+            sender
+        };
+        let receiver = self.lock().entry(run.clone()).or_insert_with(start).subscribe();
+        stream::unfold(receiver, move |mut receiver| async move {
+            loop {
+                receiver.changed().await.ok()?;
+                let latest = receiver.borrow_and_update().clone();
+                if let Some((_, look)) = latest.filter(|(began, _)| *began >= asked) {
+                    return Some((look, receiver));
+                }
+            }
+        })
+    }
+
+    async fn feed(self: Arc<Self>, app: Arc<App>, run: RunId, sender: watch::Sender<Latest>) {
+        let mut last = None;
+        while self.keeps(&run) {
+            let began = Instant::now();
+            let seen = off_thread(&app, look(Arc::clone(&app), run.clone(), last.take())).await;
+            last = seen.clone().ok();
+            sender.send_replace(Some((began, seen)));
+            sleep((began.elapsed() * 2).clamp(PAUSE, LONGEST_PAUSE)).await;
+        }
+    }
+
+    /// Whether a run still has a watcher. If not, it is forgotten.
+    fn keeps(&self, run: &RunId) -> bool {
+        let mut all = self.lock();
+        let watched = all.get(run).is_some_and(|sender| !sender.is_closed());
+        if !watched {
+            all.remove(run);
+        }
+        watched
+    }
+
+    fn lock(&self) -> MutexGuard<'_, HashMap<RunId, watch::Sender<Latest>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+async fn look(app: Arc<App>, run: RunId, last: Option<Arc<Frame>>) -> Look {
+    let (recorded, sections) = match last {
+        Some(last) if !has_changed(&app, &run, &last.recorded).await? => {
+            (Arc::clone(&last.recorded), Arc::clone(&last.sections))
+        }
+        _ => {
+            let recorded = Recorded::read(&app.journal, &run).await?;
+            let view = recorded.view(&app.journal).await?;
+            let sections = Sections::of(&view, &recorded.report());
+            (Arc::new(recorded), Arc::new(sections))
+        }
+    };
+    let mut status = Status::of(&recorded.report());
+    if status.question.is_some() {
+        status.served = app.jobs.open().await?.iter().any(|job| job.runs.iter().any(|own| own == run.as_str()));
+    }
+    let progress = run_sections::progress(&recorded.report());
+    Ok(Arc::new(Frame { recorded, sections, progress, status }))
+}
+
+async fn has_changed(app: &App, run: &RunId, known: &Recorded) -> Result<bool, Problem> {
+    let report = known.report();
+    Ok(app.journal.is_alive(run) != (report.status == RunStatus::Alive)
+        || app.journal.has_events_after(run, report.state.last_seq()).await?)
+}
+
+/// Reads and renders a run, which can take long, without holding up other requests.
+pub(super) async fn off_thread<T: Send + 'static>(
+    app: &App,
+    work: impl Future<Output = Result<T, Problem>> + Send + 'static,
+) -> Result<T, Problem> {
+    let (runtime, stopping) = (Handle::current(), app.stopping.clone());
+    let done = blocking(move || runtime.block_on(stopping.run_until_cancelled(work))).await?;
+    done.unwrap_or_else(|| Err(Problem::unavailable("the server is stopping")))
+}

@@ -1,0 +1,88 @@
+//! What a browser sends, and the fields that show it again.
+
+use std::sync::Arc;
+
+use axum::Form;
+use axum::extract::{FromRequest, Request};
+use axum::http::StatusCode;
+use maud::{Markup, html};
+use url::form_urlencoded::Serializer;
+
+use super::layout::Page;
+use crate::report::html::text;
+use crate::serve::app::App;
+use crate::serve::caller::Caller;
+use crate::serve::problem::Problem;
+
+/// A request for a page.
+pub(super) struct Visit {
+    pub app: Arc<App>,
+    pub caller: Caller,
+    pub fields: Fields,
+}
+
+impl FromRequest<Arc<App>> for Visit {
+    type Rejection = Page;
+
+    async fn from_request(request: Request, app: &Arc<App>) -> Result<Self, Page> {
+        let caller = request.extensions().get::<Caller>().cloned();
+        let caller = caller.ok_or_else(|| Problem::new(StatusCode::UNAUTHORIZED, "log in first"))?;
+        let sent = Form::<Vec<(String, String)>>::from_request(request, app).await;
+        let Form(mut fields) = sent.map_err(|error| Problem::new(error.status(), error.body_text()))?;
+        if fields.iter().any(|(name, value)| name.contains('\0') || value.contains('\0')) {
+            return Err(Problem::invalid("a field cannot contain NUL").into());
+        }
+        fields.retain(|(name, value)| name != "csrf" && !value.is_empty());
+        Ok(Self { app: Arc::clone(app), caller, fields: Fields(fields) })
+    }
+}
+
+/// The fields of a form or a query that are not empty.
+#[derive(Default)]
+pub(super) struct Fields(Vec<(String, String)>);
+
+impl Fields {
+    pub fn all(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.0.iter().map(|(name, value)| (name.as_str(), value.as_str()))
+    }
+
+    pub fn get(&self, name: &str) -> Option<&str> {
+        self.all().find(|(own, _)| *own == name).map(|(_, value)| value)
+    }
+
+    pub fn owned(&self, name: &str) -> Option<String> {
+        self.get(name).map(str::to_owned)
+    }
+
+    /// Empty if it is missing.
+    pub fn text(&self, name: &str) -> &str {
+        self.get(name).unwrap_or_default()
+    }
+
+    /// An address with these fields, and another value for one of them.
+    pub fn address_with(&self, path: &str, name: &str, value: &str) -> String {
+        address(path, self.all().filter(|(own, _)| *own != name).chain([(name, value)]))
+    }
+
+    pub fn input(&self, label: &str, name: &str, kind: &str) -> Markup {
+        html! { label { (label) input type=(kind) name=(name) value=(self.text(name)); } }
+    }
+
+    /// A filter, whose first choice is everything.
+    pub fn select<'a>(&self, label: &str, name: &str, choices: impl IntoIterator<Item = &'a str>) -> Markup {
+        html! { label { (label) select name=(name) { option value="" { "All" } (self.options(name, choices)) } } }
+    }
+
+    pub fn options<'a>(&self, name: &str, choices: impl IntoIterator<Item = &'a str>) -> Markup {
+        html! { @for one in choices { option value=(one) selected[self.get(name) == Some(one)] { (text(one)) } } }
+    }
+}
+
+pub(super) fn hidden(name: &str, value: &str) -> Markup {
+    html! { input type="hidden" name=(name) value=(value); }
+}
+
+/// A path with a query.
+pub(super) fn address<'a>(path: &str, query: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
+    format!("{path}?{}", Serializer::new(String::new()).extend_pairs(query).finish())
+}

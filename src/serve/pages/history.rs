@@ -1,0 +1,188 @@
+//! The past: runs, recovery times and acts.
+
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+use maud::{Markup, html};
+
+use super::form::{Fields, Visit};
+use super::layout::Page;
+use super::parts::{self, count, empty, moment, run_link, runbook_link, table};
+use crate::base::clock::Timestamp;
+use crate::base::ids::RunId;
+use crate::event::Mode;
+use crate::journal::{Filter, Listed};
+use crate::report::html::{badge, names, text};
+use crate::report::took;
+use crate::serve::problem::Problem;
+use crate::serve::team::Act;
+use crate::view::{Mark, RecoveryTimes};
+
+/// The rows of one page.
+const ROWS: usize = 50;
+
+const TABS: [(&str, &str); 3] =
+    [("Runs", "/history"), ("Recovery times", "/history/recovery-times"), ("Acts", "/history/acts")];
+
+pub(super) async fn runs(Visit { app, caller, fields }: Visit) -> Page {
+    let found = match filter(&fields) {
+        Ok(filter) => app.runs(&caller, Filter { limit: Some(ROWS + 1), ..filter }).await,
+        Err(problem) => Err(problem),
+    };
+    let search = html! {
+        label.grow { "Search" input type="search" name="text" value=(fields.text("text")) placeholder="Runbook, person, reason, failure or ID"; }
+        (fields.select("Kind", "kind", ["run", "check", "drill"]))
+        (fields.select("State", "state", Listed::STATES))
+        (scope(&fields))
+    };
+    page("Runs", &search, found.map(|found| run_list(&found, &fields)))
+}
+
+pub(super) async fn recovery_times(Visit { app, caller, fields }: Visit) -> Page {
+    let found = match filter(&fields) {
+        Ok(filter) => app.recovery_times(&caller, filter).await,
+        Err(problem) => Err(problem),
+    };
+    let charts = found.map(|all| {
+        html! {
+            @for times in &all { (chart(times)) }
+            @if all.is_empty() { (empty("No recoveries found", "Each run or drill that succeeds adds its time here.")) }
+        }
+    });
+    page("Recovery times", &html! { (fields.input("Search", "text", "search")) (scope(&fields)) }, charts)
+}
+
+pub(super) async fn acts(Visit { app, caller, fields }: Visit) -> Page {
+    let found = app.acts(&caller, fields.get("month")).await;
+    let search =
+        html! { (fields.input("Person", "by", "search")) (fields.input("Month, if not this one", "month", "month")) };
+    page("Acts", &search, found.map(|all| act_list(&all, &fields)))
+}
+
+fn page(tab: &str, search: &Markup, found: Result<Markup, Problem>) -> Page {
+    let body = html! {
+        h1 { "History" }
+        nav.tabs aria-label="History" {
+            @for (name, path) in TABS { a href=(path) aria-current=[(name == tab).then_some("page")] { (name) } }
+        }
+        form.fields role="search" { (search) button { "Search" } }
+        @if let Ok(found) = &found { (found) }
+    };
+    let page = Page::new(tab, body);
+    match found {
+        Ok(_) => page,
+        Err(problem) => page.refused(problem),
+    }
+}
+
+fn scope(fields: &Fields) -> Markup {
+    html! {
+        @if let Some(name) = fields.get("runbook") { (fields.select("Runbook", "runbook", [name])) }
+        (fields.input("From", "from", "date"))
+        (fields.input("To", "to", "date"))
+    }
+}
+
+fn filter(fields: &Fields) -> Result<Filter, Problem> {
+    const DAY_MILLIS: i64 = 24 * 60 * 60 * 1000;
+    let (mode, drill) = match fields.get("kind") {
+        None => (None, None),
+        Some("check") => (Some(Mode::Check), None),
+        Some(kind @ ("run" | "drill")) => (Some(Mode::Run), Some(kind == "drill")),
+        Some(other) => return Err(Problem::invalid(format!("expected run, check or drill, got `{other}`"))),
+    };
+    Ok(Filter {
+        runbook: fields.owned("runbook"),
+        mode,
+        drill,
+        states: Vec::from_iter(fields.owned("state")),
+        since: fields.get("from").map(midnight).transpose()?,
+        until: fields.get("to").map(midnight).transpose()?.map(|start| Timestamp(start.0 + DAY_MILLIS)),
+        text: fields.get("text").map(|words| words.trim().to_owned()),
+        before: fields.get("before").and_then(RunId::parse),
+        ..Filter::default()
+    })
+}
+
+/// The start of a day in UTC.
+fn midnight(day: &str) -> Result<Timestamp, Problem> {
+    let start = day.parse::<Date>().and_then(|date| date.to_zoned(TimeZone::UTC));
+    let start = start.map_err(|_| Problem::invalid(format!("expected a day such as 2026-11-30, got `{day}`")))?;
+    Ok(Timestamp(start.timestamp().as_millisecond()))
+}
+
+fn run_list(found: &[Listed], fields: &Fields) -> Markup {
+    let shown = &found[..found.len().min(ROWS)];
+    html! {
+        @if let Some(oldest) = shown.last() {
+            form action="/history/compare" {
+                (parts::runs(shown, true))
+                div.actions.below {
+                    button { "Compare" }
+                    span.meta.grow { "Select two runs, or one to compare it with the one before." }
+                    @if found.len() > ROWS {
+                        a.button rel="next" href=(fields.address_with("/history", "before", oldest.run.as_str())) { "Older" }
+                    }
+                }
+            }
+        } @else if fields.all().next().is_some() {
+            (empty("No run matches", "Try fewer words, or fewer filters."))
+        } @else {
+            (empty("No runs yet", "Checks, drills and runs appear here, also those from a terminal."))
+        }
+    }
+}
+
+fn chart(times: &RecoveryTimes) -> Markup {
+    let all = times.months.iter().flat_map(|month| [month.runs, month.drills]).flatten();
+    let longest = all.map(|one| one.slowest_millis).max().unwrap_or(0).max(1);
+    let width = |millis: u64| (millis.saturating_mul(1000) / longest).max(4);
+    let rows = html! {
+        @for month in &times.months {
+            @for (kind, tone, durations) in [("run", "active", month.runs), ("drill", "quiet", month.drills)] {
+                @if let Some(one) = durations {
+                    tr {
+                        th scope="row" { (month.month) span.meta { " · " (count(one.count, kind)) } }
+                        td data-label="Median" { (took(one.median_millis)) }
+                        td data-label="Slowest" { (took(one.slowest_millis)) }
+                        td.whole {
+                            svg.bar.(tone) height="10" viewBox="0 0 1000 1" preserveAspectRatio="none" aria-hidden="true" {
+                                rect width=(width(one.slowest_millis)) height="1" opacity="0.3" {}
+                                rect width=(width(one.median_millis)) height="1" {}
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    };
+    html! { section { h2 { (runbook_link(&times.runbook)) } (table("times", &["Month", "Median", "Slowest", "Median and slowest"], &rows)) } }
+}
+
+fn act_list(all: &[Act], fields: &Fields) -> Markup {
+    let skip: usize = fields.text("skip").parse().unwrap_or(0);
+    let found: Vec<&Act> =
+        all.iter().filter(|act| act.by.contains(fields.text("by").trim())).skip(skip).take(ROWS + 1).collect();
+    if found.is_empty() {
+        return empty(
+            "No acts found in this month",
+            "What people do through this server is listed here, also what it refuses.",
+        );
+    }
+    let rows = html! {
+        @for act in found.iter().take(ROWS) {
+            tr {
+                td { (moment(act.at)) }
+                td { b { (text(&act.by)) } }
+                td { (text(&act.what)) }
+                td { (run_link(act.run.as_deref(), &names(&act.runbooks, 3))) }
+                td.whole { @if let Some(error) = &act.error { (badge(Mark::Bad, error)) } }
+            }
+        }
+    };
+    html! {
+        (table("acts", &["Time (UTC)", "Person", "Act", "Runbook", "Error"], &rows))
+        @if found.len() > ROWS {
+            div.actions { a.button rel="next" href=(fields.address_with("/history/acts", "skip", &(skip + ROWS).to_string())) { "Older" } }
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! A job, from the button that queued it to its runs.
+
+use std::time::Duration;
+
+use axum::extract::Path;
+use axum::response::{IntoResponse as _, Redirect, Response};
+use maud::html;
+
+use super::form::Visit;
+use super::layout::Page;
+use super::live::{self, Section};
+use super::parts::{self, count, moment};
+use crate::journal::Listed;
+use crate::report::html::{badge, section, text, tone};
+use crate::serve::jobs::{Job, JobState, Work};
+use crate::serve::problem::Problem;
+use crate::view::Mark;
+
+pub(super) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Response, Page> {
+    let (job, runs) = load(&visit, &id).await?;
+    if let Some(next) = only_run(&job, &runs) {
+        return Ok(Redirect::to(&next).into_response());
+    }
+    let body = html! {
+        p.meta { "Queued by " (text(&job.by)) " · " (moment(job.queued)) " UTC" }
+        h1 { (text(&title(&job))) }
+        (content(&job, &runs))
+        @if job.state != JobState::Ended { noscript { meta http-equiv="refresh" content="2"; } }
+    };
+    Ok(Page::new(&title(&job), body).live(format!("/live/jobs/{}", job.id)).into_response())
+}
+
+pub(super) async fn updates(Path(id): Path<String>, visit: Visit) -> Result<Response, Page> {
+    visit.app.job(&visit.caller, &id).await?;
+    Ok(live::poll(visit, Duration::from_millis(500), move |visit| {
+        let id = id.clone();
+        async move { load(&visit, &id).await.map(|(job, runs)| content(&job, &runs)) }
+    }))
+}
+
+async fn load(Visit { app, caller, .. }: &Visit, id: &str) -> Result<(Job, Vec<Listed>), Problem> {
+    let (job, mut runs) = (app.job(caller, id).await?, Vec::new());
+    for run in &job.runs {
+        match app.run(caller, run).await {
+            Err(problem) if problem.status.is_server_error() => return Err(problem),
+            found => runs.extend(found.ok()),
+        }
+    }
+    Ok((job, runs))
+}
+
+/// The address of the run that says all there is to say about a job.
+fn only_run(job: &Job, runs: &[Listed]) -> Option<String> {
+    let ([run], [_]) = (runs, job.work.runbooks()) else { return None };
+    let has_begun = job.state == JobState::Ended || run.state == Listed::RUNNING;
+    (has_begun && job.error.is_none() && !run.drill).then(|| format!("/runs/{}", run.run))
+}
+
+pub(super) fn title(job: &Job) -> String {
+    let kind = match job.work {
+        Work::Check { .. } => "Check",
+        Work::Drill { .. } => "Drill",
+        Work::Run { .. } | Work::Resume { .. } => "Run",
+    };
+    match job.work.runbooks() {
+        [one] => format!("{kind} of {one}"),
+        all => format!("{kind} of {}", count(all.len(), "runbook")),
+    }
+}
+
+fn content(job: &Job, runs: &[Listed]) -> Section {
+    let (mark, words) = match (job.state, job.exit) {
+        (JobState::Queued, _) => (Mark::Start, "Queued".to_owned()),
+        (JobState::Running, _) => (Mark::Start, "Running".to_owned()),
+        (JobState::Ended, Some(0)) => (Mark::Good, "Done".to_owned()),
+        (JobState::Ended, Some(1)) if matches!(job.work, Work::Check { .. }) => {
+            (Mark::Bad, "Ended: not all are ready".to_owned())
+        }
+        (JobState::Ended, Some(exit)) => (Mark::Bad, format!("Ended with exit code {exit}")),
+        (JobState::Ended, None) => (Mark::Bad, "Did not finish".to_owned()),
+    };
+    let body = html! {
+        section.card {
+            div.banner.(tone(mark)) role="status" {
+                h2 { (badge(mark, &words)) }
+                @if let Some(next) = only_run(job, runs) {
+                    a href=(next) data-follow { "Open the run" }
+                } @else {
+                    p {
+                        @if job.state != JobState::Ended { "It continues if you leave this page. " }
+                        a href="/" { "Go to the board" }
+                    }
+                }
+            }
+            @if let Some(error) = &job.error { p { code { (text(error)) } } }
+        }
+        (section("runs", "Runs", &parts::runs(runs, false)))
+    };
+    Section::new("job", &body)
+}

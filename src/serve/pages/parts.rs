@@ -1,0 +1,91 @@
+//! The small parts that pages share.
+
+use jiff::Timestamp;
+use maud::{Markup, html};
+use url::form_urlencoded::byte_serialize;
+
+use crate::journal::Listed;
+use crate::report::html::{badge, text};
+use crate::report::{took, verdict_mark};
+use crate::view::Mark;
+
+/// `1 run`, `2 runs`.
+pub(super) fn count(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// The day and the minute in UTC.
+pub(super) fn moment(at: Timestamp) -> Markup {
+    html! { time datetime=(format!("{at:.0}")) { (at.strftime("%Y-%m-%d %H:%M").to_string()) } }
+}
+
+/// An invalid runbook is named after its file, so a name can hold anything.
+pub(super) fn runbook_path(name: &str) -> String {
+    let encoded: String = byte_serialize(name.as_bytes()).collect();
+    format!("/runbooks/{}", encoded.replace('+', "%20").replace("%2F", "/"))
+}
+
+pub(super) fn runbook_link(name: &str) -> Markup {
+    html! { a href=(runbook_path(name)) { (text(name)) } }
+}
+
+/// Links to a run, if there is one.
+pub(super) fn run_link(run: Option<&str>, label: &Markup) -> Markup {
+    html! { @if let Some(run) = run { a href={ "/runs/" (run) } { (label) } } @else { (label) } }
+}
+
+pub(super) fn risk(risk: &str) -> Markup {
+    html! { span.pill.(if risk == "destructive" { "bad" } else { "quiet" }) { (risk) } }
+}
+
+/// Stands in for a list without entries, and says how it gets some.
+pub(super) fn empty(title: &str, hint: &str) -> Markup {
+    html! { div.empty { p { b { (title) } } p.meta { (hint) } } }
+}
+
+/// A table whose rows become cards on a phone.
+pub(super) fn table(class: &str, columns: &[&str], rows: &Markup) -> Markup {
+    html! { table.list.(class) { thead { tr { @for name in columns { th scope="col" { (name) } } } } tbody { (rows) } } }
+}
+
+pub(super) fn state(run: &Listed) -> Markup {
+    let mark = match run.state.as_str() {
+        Listed::RUNNING => Mark::Start,
+        "nothing to do" | "undone" => Mark::Good,
+        _ => run.verdict.map_or(Mark::Doubt, verdict_mark),
+    };
+    badge(mark, &run.state)
+}
+
+/// Runs as a table; with `pick`, each has a checkbox.
+pub(super) fn runs(all: &[Listed], pick: bool) -> Markup {
+    let rows = html! {
+        @for run in all {
+            @let id = run.run.as_str();
+            @let blocked = run.check.as_ref().and_then(|check| check.blocked.as_ref());
+            tr data-key=(id) {
+                th scope="row" {
+                    div.picked {
+                        @if pick { input type="checkbox" name="run" value=(id) aria-label={ "Select " (id) }; }
+                        div {
+                            (run_link(Some(id), &text(&run.runbook))) " " span.pill.quiet { (run.kind()) }
+                            // the reason of a check is the ID of its job
+                            @if let Some(reason) = run.reason.as_ref().filter(|_| run.kind() != "check") {
+                                p.meta { (text(reason)) }
+                            }
+                        }
+                    }
+                }
+                td.whole {
+                    (state(run))
+                    @if !run.duties.is_empty() { " " span.pill.doubt { "open duties" } }
+                    @if let Some(why) = blocked.or(run.failure.as_ref()) { p.meta { (text(why)) } }
+                }
+                td { (text(&run.operator)) }
+                td { (moment(run.opened.into())) }
+                td.took { (run.millis.map(took).unwrap_or_default()) }
+            }
+        }
+    };
+    html! { @if !all.is_empty() { (table("runs", &["Run", "State", "By", "Started (UTC)", "Took"], &rows)) } }
+}

@@ -1,0 +1,122 @@
+//! A run, as it happens and afterwards.
+
+use std::sync::Arc;
+
+use axum::Extension;
+use axum::extract::Path;
+use axum::http::header;
+use axum::response::{Html, IntoResponse as _, Redirect, Response};
+use futures_util::StreamExt as _;
+use maud::{Markup, html};
+
+use super::feed::{Feeds, Frame, off_thread};
+use super::form::{Fields, Visit};
+use super::layout::{Page, post};
+use super::live::{self, Section};
+use crate::report::html::{document, text};
+use crate::report::load_view;
+use crate::serve::caller::Caller;
+use crate::serve::problem::Problem;
+use crate::serve::team::NewAnswer;
+
+pub(super) async fn show(Path(id): Path<String>, feeds: Extension<Arc<Feeds>>, visit: Visit) -> Result<Page, Page> {
+    // a link must not fill in a confirmation
+    Ok(page(&visit, &feeds, &id, &Fields::default()).await?)
+}
+
+pub(super) async fn updates(
+    Path(id): Path<String>,
+    feeds: Extension<Arc<Feeds>>,
+    visit: Visit,
+) -> Result<Response, Page> {
+    let Visit { app, caller, .. } = visit;
+    let run = app.run(&caller, &id).await?.run;
+    Ok(live::respond(&app, feeds.0.watch(&app, &run).map(move |look| look.map(|frame| sections(&frame, &caller)))))
+}
+
+pub(super) async fn download(Path(id): Path<String>, Visit { app, caller, .. }: Visit) -> Result<Response, Page> {
+    let (run, reader) = (app.run(&caller, &id).await?.run, Arc::clone(&app));
+    let name = format!("attachment; filename=\"refloat-{run}.html\"");
+    let report = off_thread(&app, async move { Ok(document(&load_view(&reader.journal, &run).await?).0) }).await?;
+    Ok(([(header::CONTENT_DISPOSITION, name)], Html(report)).into_response())
+}
+
+pub(super) async fn act(
+    Path((id, act)): Path<(String, String)>,
+    feeds: Extension<Arc<Feeds>>,
+    visit: Visit,
+) -> Result<Redirect, Page> {
+    let Visit { app, caller, fields } = &visit;
+    let done = match act.as_str() {
+        "answer" => {
+            let question = fields.text("question").parse().unwrap_or_default();
+            let answer = NewAnswer { question, text: fields.text("answer").to_owned() };
+            app.answer(caller, &id, answer).await.map(|()| format!("/runs/{id}"))
+        }
+        "notes" => app.note(caller, &id, fields.text("note")).await.map(|()| format!("/runs/{id}#notes")),
+        "cancel" => app.cancel(caller, &id, fields.get("now").is_some()).await.map(|_| format!("/runs/{id}")),
+        "resume" => {
+            app.resume(caller, &id, fields.get("retry_failed").is_some()).await.map(|job| format!("/jobs/{}", job.id))
+        }
+        _ => Err(Problem::not_found("there is no form at this address")),
+    };
+    match done {
+        Ok(next) => Ok(Redirect::to(&next)),
+        Err(problem) => {
+            Err(page(&visit, &feeds, &id, fields).await.unwrap_or_else(|_| unsent(fields)).refused(problem))
+        }
+    }
+}
+
+/// For when not even the run can be shown.
+fn unsent(typed: &Fields) -> Page {
+    let body = html! {
+        h1 { "That did not work" }
+        @if let Some(words) = typed.get("note").or(typed.get("answer")) { p { "You typed:" } pre { (text(words)) } }
+    };
+    Page::new("That did not work", body)
+}
+
+async fn page(visit: &Visit, feeds: &Arc<Feeds>, id: &str, typed: &Fields) -> Result<Page, Problem> {
+    let found = visit.app.run(&visit.caller, id).await?;
+    let first = feeds.watch(&visit.app, &found.run).boxed().next().await;
+    let frame = first.ok_or_else(|| Problem::unavailable("the server is stopping"))??;
+    let title = format!("{} of {}", found.kind(), found.runbook);
+    Ok(Page::new(&title, body(&frame, &visit.caller, typed)).live(format!("/live/runs/{}", found.run)))
+}
+
+fn sections(frame: &Frame, caller: &Caller) -> Vec<Section> {
+    let own = [frame.status.gate(caller, &Fields::default()), frame.status.actions(caller), frame.progress.clone()];
+    own.into_iter().chain(frame.sections.all().cloned()).collect()
+}
+
+fn body(frame: &Frame, caller: &Caller, typed: &Fields) -> Markup {
+    let Frame { sections, progress, status, .. } = frame;
+    let run = status.listed.run.as_str();
+    html! {
+        header.heading {
+            div { (sections.heading) }
+            div.actions {
+                a.button href={ "/history/compare?run=" (run) } { "Compare" }
+                a.button href={ "/runs/" (run) "/report.html" } download { "Download report" }
+                (status.actions(caller))
+            }
+        }
+        div aria-live="polite" { (status.gate(caller, typed)) (sections.summary) }
+        (progress)
+        div.columns {
+            div { @for section in &sections.work { (section) } }
+            section.side #notes {
+                h2 { "Notes" }
+                (sections.notes)
+                @if caller.may_note(&status.listed.runbook) {
+                    (post(caller, &format!("/runs/{run}/notes"), &html! {
+                        label { "New note" textarea name="note" rows="2" required { (typed.text("note")) } }
+                        button { "Add note" }
+                    }))
+                }
+            }
+            div { @for section in &sections.record { (section) } }
+        }
+    }
+}

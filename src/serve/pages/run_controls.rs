@@ -1,0 +1,114 @@
+//! The sections of a run's page that depend on what the reader may do.
+
+use maud::{Markup, html};
+
+use super::form::{Fields, hidden};
+use super::layout::post;
+use super::live::Section;
+use super::parts::count;
+use super::run_sections::is_running;
+use crate::event::{EventKind, Verdict};
+use crate::journal::Listed;
+use crate::report::Report;
+use crate::report::html::{badge, text};
+use crate::serve::caller::{Caller, Role};
+use crate::serve::team::OpenQuestion;
+use crate::view::Mark;
+
+/// What a run waits for, and what can be done with it.
+pub(super) struct Status {
+    pub listed: Listed,
+    pub question: Option<OpenQuestion>,
+    /// Whether a server takes the answer, and not a terminal.
+    pub served: bool,
+    /// Whose approval is missing, in words.
+    approval: Option<String>,
+}
+
+impl Status {
+    pub fn of(run: &Report<'_>) -> Self {
+        let mut status = Self { listed: Listed::of(run.state), question: None, served: false, approval: None };
+        if is_running(run) {
+            Listed::RUNNING.clone_into(&mut status.listed.state);
+            status.question = OpenQuestion::of(run.state);
+            let last =
+                run.events.iter().map(|event| &event.kind).rfind(|kind| !matches!(kind, EventKind::Noted { .. }));
+            if let Some(EventKind::ApprovalAsked { missing, from, .. }) = last {
+                status.approval = Some(format!("Needs {} from {from}.", count(*missing, "approval")));
+            }
+        }
+        status
+    }
+
+    /// The open question or approval.
+    pub fn gate(&self, caller: &Caller, typed: &Fields) -> Section {
+        let body = html! {
+            @if let Some(asked) = &self.question {
+                // the ID keeps what was typed for one question out of the next
+                section.card id={ "question-" (asked.question) } {
+                    div.banner.doubt { h2 { (badge(Mark::Ask, &format!("Waiting for an answer at {}", asked.step))) } }
+                    div { p.lines { (text(&asked.message)) } (self.answer(asked, caller, typed)) }
+                }
+            } @else if let Some(missing) = &self.approval {
+                section.card #approval {
+                    div.banner.doubt.heading {
+                        div { h2 { (badge(Mark::Ask, "Waiting for approval")) } p { (text(missing)) } }
+                        a.button href={ "/approvals/" (self.listed.run.as_str()) } { "Open the approval" }
+                    }
+                }
+            }
+        };
+        Section::new("gate", &body)
+    }
+
+    fn answer(&self, asked: &OpenQuestion, caller: &Caller, typed: &Fields) -> Markup {
+        if !self.served {
+            return html! { p.meta { "This run was started at a terminal, and takes its answer there." } };
+        }
+        if !caller.may(Role::Run, &self.listed.runbook) {
+            return html! { p.meta { "Answering needs the role " code { "run" } "." } };
+        }
+        let number = asked.question.to_string();
+        let before = typed.get("answer").filter(|_| typed.text("question") == number);
+        let fields = html! {
+            (hidden("question", &number))
+            div.fields {
+                label {
+                    "To continue, type " kbd { (text(&asked.expects)) }
+                    input name="answer" value=[before] autocomplete="off" autocapitalize="none" spellcheck="false";
+                }
+                button.primary { "Answer" }
+            }
+        };
+        post(caller, &format!("/runs/{}/answer", self.listed.run), &fields)
+    }
+
+    /// Cancel or resume. Each unfolds first, so that no single tap does it.
+    pub fn actions(&self, caller: &Caller) -> Section {
+        let Listed { run, runbook, state, verdict, undone, .. } = &self.listed;
+        let is_real = self.listed.kind() == "run";
+        let may = caller.may(if is_real { Role::Run } else { Role::Check }, runbook);
+        let body = html! {
+            @if may && state == Listed::RUNNING {
+                details.menu #cancel {
+                    summary.button { "Cancel…" }
+                    (post(caller, &format!("/runs/{run}/cancel"), &html! {
+                        p { "No new step starts, and nothing is undone. A second cancel also stops running steps." }
+                        label.tick { input type="checkbox" name="now"; "Stop running steps now" }
+                        button.danger { "Cancel the " (self.listed.kind()) }
+                    }))
+                }
+            } @else if may && is_real && !*undone && !verdict.is_some_and(Verdict::is_good) {
+                details.menu #resume {
+                    summary.button { "Resume…" }
+                    (post(caller, &format!("/runs/{run}/resume"), &html! {
+                        p { "Finished steps are kept. Unfinished ones are checked on their hosts." }
+                        label.tick { input type="checkbox" name="retry_failed"; "Retry failed steps" }
+                        button.primary { "Resume the run" }
+                    }))
+                }
+            }
+        };
+        Section::new("actions", &body)
+    }
+}

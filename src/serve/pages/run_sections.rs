@@ -1,0 +1,117 @@
+//! The sections of a run's page that are the same for everybody.
+
+use maud::{Markup, html};
+
+use super::live::Section;
+use super::parts::{moment, runbook_link};
+use crate::base::clock::{Clock as _, SystemClock};
+use crate::event::{Activity, Event, EventKind};
+use crate::journal::RunStatus;
+use crate::report::html::{self as report, badge, names, text};
+use crate::report::{Report, progress as progress_of};
+use crate::view::{Mark, Progress, RunView};
+
+/// What changes only with the events of a run.
+pub(super) struct Sections {
+    pub heading: Markup,
+    pub summary: Section,
+    pub work: [Section; 2],
+    pub notes: Section,
+    pub record: [Section; 5],
+}
+
+impl Sections {
+    pub fn of(view: &RunView, run: &Report<'_>) -> Self {
+        let header = run.state.header();
+        let summary = html! { @if !is_running(run) || !view.warnings.is_empty() { (report::summary(view)) } };
+        Self {
+            heading: html! {
+                p.meta {
+                    (view.kind.title()) " of " (runbook_link(&view.runbook)) " by " (text(&header.operator))
+                    " · " (moment(view.started.into())) " UTC"
+                }
+                h1 { (text(view.heading())) }
+                @if let Some(reason) = &header.reason { p.meta { (text(reason.as_str())) } }
+            },
+            summary: Section::new("summary", &summary),
+            work: [Section::new("steps", &report::steps(view)), Section::new("hosts", &report::matrix(view))],
+            notes: Section::new("notes", &notes(run.events)),
+            record: [
+                Section::new("timeline", &report::timeline(view)),
+                Section::new("evidence", &report::evidence(view)),
+                Section::new("people", &report::people(view)),
+                Section::new("inputs", &report::inputs(view)),
+                Section::new("record", &report::record(view)),
+            ],
+        }
+    }
+
+    pub fn all(&self) -> impl Iterator<Item = &Section> {
+        [&self.summary, &self.notes].into_iter().chain(&self.work).chain(&self.record)
+    }
+}
+
+pub(super) fn is_running(run: &Report<'_>) -> bool {
+    run.status == RunStatus::Alive && run.state.closed().is_none()
+}
+
+fn notes(events: &[Event]) -> Markup {
+    let all = html! {
+        @for event in events {
+            @if let EventKind::Noted { by: Some(by), text: words, .. } = &event.kind {
+                div.note {
+                    p { b { (text(by)) } " " span.meta { (moment(event.at.into())) } }
+                    p.lines { (text(words.as_str())) }
+                }
+            }
+        }
+    };
+    html! { @if all.0.is_empty() { p.meta { "No notes yet. Notes stay with the run and its report." } } @else { (all) } }
+}
+
+/// How far a run is now; empty unless it is running.
+pub(super) fn progress(run: &Report<'_>) -> Section {
+    let now = SystemClock::default().now();
+    Section::new(
+        "progress",
+        &html! { @if is_running(run) { (panel(&progress_of(run.state, &Activity::default(), now))) } },
+    )
+}
+
+fn panel(now: &Progress) -> Markup {
+    let place = if now.step == 0 { "Starting".to_owned() } else { format!("Step {} of {}", now.step, now.steps) };
+    html! {
+        section.card #progress {
+            div.banner.active.meter {
+                h2 { (badge(Mark::Start, &place)) }
+                progress aria-label="Steps done" max=(now.steps) value=(now.step.saturating_sub(1)) {}
+                span.took { (stopwatch(now.millis)) }
+            }
+            dl.pairs {
+                @if let Some(last) = now.done.last() { dt { "done" } dd.meta { (text(last)) } }
+                @for step in &now.running {
+                    dt { (step.state) }
+                    dd data-key=(text(&step.step)) {
+                        b { (text(&step.title)) } " " span.took { (stopwatch(step.millis)) }
+                        @for group in &step.hosts {
+                            div.who data-key=(group.state) {
+                                (badge(group.mark, &format!("{} {}", group.hosts.len(), group.state))) " "
+                                (names(&group.hosts, 8))
+                            }
+                            @for one in group.lines.iter().take(3) { p { code { (text(&one.host)) ": " (text(&one.line)) } } }
+                        }
+                    }
+                }
+                @if let Some(next) = &now.next { dt { "next" } dd.meta { (text(next)) } }
+            }
+        }
+    }
+}
+
+/// In whole seconds, so that a run that waits causes few updates.
+fn stopwatch(millis: u64) -> String {
+    match millis / 1000 {
+        seconds @ 0..60 => format!("{seconds} s"),
+        _ => crate::report::took(millis),
+    }
+}
