@@ -50,6 +50,7 @@ mod runtime;
 mod schema;
 mod secrets;
 mod serve;
+mod serve_logins;
 mod session;
 mod show;
 mod signals;

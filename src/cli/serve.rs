@@ -10,12 +10,15 @@ use tokio_util::sync::CancellationToken;
 
 use super::args::Common;
 use super::runtime::{self, OrExit as _};
-use super::{dynamic_inventory, notify, print};
+use super::serve_logins::{self, LoginCommand};
+use super::{dynamic_inventory, env, notify, print};
 use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
+use crate::base::secret::Redactor;
 use crate::base::span::Sources;
-use crate::notify::Notifier;
+use crate::notify::{Context, Notifier};
 use crate::project;
+use crate::serve::access::{Listener, Site};
 use crate::serve::folder::Folder;
 use crate::serve::jobs::Jobs;
 use crate::serve::settings::Settings;
@@ -26,11 +29,13 @@ use crate::serve::{self, App};
 #[derive(Args, Debug)]
 #[command(after_help = HELP)]
 pub struct ServeArgs {
+    #[command(subcommand)]
+    command: Option<LoginCommand>,
     /// Inventory file, folder, program or list of hosts; repeatable.
     #[arg(short, long, value_name = "FILE")]
     inventory: Vec<PathBuf>,
     /// File with schedules, logins and notifications [default: serve.yaml].
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, global = true, value_name = "FILE")]
     config: Option<PathBuf>,
     /// Address and port to listen on [default: 127.0.0.1:7380].
     #[arg(long, value_name = "ADDRESS")]
@@ -41,6 +46,7 @@ const HELP: &str = "\
 Examples:
   refloat serve
   refloat serve -i inventory.yaml
+  refloat serve token ana-laptop --user ana
 
 Exit codes:
   · 0    stopped
@@ -54,7 +60,11 @@ const USUAL_INVENTORIES: [&str; 8] =
 
 pub fn run(args: &ServeArgs, common: &Common) -> Result<Exit, Exit> {
     let file = args.config.clone().or_else(project::server_settings);
-    let settings = file.as_deref().map(|file| load(file, common)).transpose()?.unwrap_or_default();
+    let settings = || file.as_deref().map_or_else(|| Ok(Settings::default()), |file| load(file, common));
+    if let Some(command) = &args.command {
+        return serve_logins::run(command, settings, common);
+    }
+    let settings = settings()?;
     let folder = Folder::new(inventories(&args.inventory, &settings).or_exit(Exit::Usage)?, settings.runbook_paths());
     let notifier = notify::ConfigArg::new(file.filter(|_| settings.notify.is_some())).notifier(common)?;
     runtime::block_on_hosts(serve(args, common, &settings, Arc::new(folder), notifier))?
@@ -63,10 +73,11 @@ pub fn run(args: &ServeArgs, common: &Common) -> Result<Exit, Exit> {
 async fn serve(
     args: &ServeArgs,
     common: &Common,
-    _settings: &Settings,
+    settings: &Settings,
     folder: Arc<Folder>,
     notifier: Option<Notifier>,
 ) -> Result<Exit, Exit> {
+    let listener = Listener::bind(site(args, settings).or_exit(Exit::Text)?).await.or_exit(Exit::Unreachable)?;
     let stopping = on_signal().or_exit(Exit::Unreachable)?;
     let journal = notify::journal(common).or_exit(Exit::Unreachable)?;
 
@@ -74,16 +85,15 @@ async fn serve(
 
     let app = Arc::new(App { journal, folder, jobs, stopping });
 
-    let listener = tokio::net::TcpListener::bind(args.listen.ok_or(Exit::Usage)?).await.or_exit(Exit::Unreachable)?;
-    let url = format!("http://{}", listener.local_addr().or_exit(Exit::Unreachable)?);
-    outln!("Listening on {url}");
+    let url = listener.site.url();
+    serve_logins::announce(&listener.site, &app.journal).await?;
 
     if let Some(notifier) = notifier {
         let (app, url) = (Arc::clone(&app), url.clone());
         tokio::spawn(async move { reminders::send(&app, &notifier, &url).await });
     }
 
-    app.stopping.run_until_cancelled(axum::serve(listener, serve::routes(&app)).into_future()).await;
+    listener.serve(serve::routes(&app), app.journal.clone(), app.stopping.clone()).await;
 
     Ok(Exit::Ok)
 }
@@ -96,6 +106,12 @@ fn on_signal() -> std::io::Result<CancellationToken> {
         tokio::spawn(async move { signal.recv().await.inspect(|()| stopping.cancel()) });
     }
     Ok(stopping)
+}
+
+fn site(args: &ServeArgs, settings: &Settings) -> Result<Site, String> {
+    let file = args.config.clone().or_else(project::server_settings).unwrap_or_default();
+    let context = Context { file, controller: env::controller(), variables: env::var, redactor: Redactor::default() };
+    Site::new(settings, args.listen, &context)
 }
 
 fn load(file: &Path, common: &Common) -> Result<Settings, Exit> {

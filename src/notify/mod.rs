@@ -26,4 +26,5 @@ pub use notifier::Notifier;
 pub use outbox::{Delivery, Outbox};
 pub use settings::{Config, Settings};
 pub use source::{Context, hide_secrets};
+pub(crate) use source::{Source, validate_secret};
 pub use web::post_signed;

@@ -27,7 +27,7 @@ pub struct Context {
 }
 
 impl Context {
-    pub(super) fn path(&self, written: &str) -> PathBuf {
+    pub(crate) fn path(&self, written: &str) -> PathBuf {
         match (written.strip_prefix("~/"), (self.variables)("HOME")) {
             (Some(rest), Some(home)) => PathBuf::from(home).join(rest),
             _ => self.file.with_file_name(written),
@@ -39,7 +39,7 @@ impl Context {
         text::read(&path).map_err(|error| format!("cannot read {}: {error}", path.display()))
     }
 
-    pub(super) fn read(&self, source: &Source) -> Result<String, String> {
+    pub(crate) fn read(&self, source: &Source) -> Result<String, String> {
         let value = match source {
             Source::Written(value) => value.expose_secret().to_owned(),
             Source::Secret(Secret { file: Some(file), .. }) => {
@@ -61,7 +61,7 @@ impl Context {
 
 /// A value, or where to read it.
 #[derive(Clone, Debug)]
-pub(super) enum Source {
+pub(crate) enum Source {
     Written(SecretString),
     Secret(Secret),
 }
@@ -69,7 +69,7 @@ pub(super) enum Source {
 /// Where a secret is read.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields, transform = env_or_file)]
-pub(super) struct Secret {
+pub(crate) struct Secret {
     /// The name of an environment variable.
     env: Option<String>,
     /// A file, relative to this one.
@@ -106,7 +106,7 @@ impl JsonSchema for Source {
     }
 }
 
-pub(super) fn validate_secret(source: &Sp<Source>, diags: &Diagnostics) {
+pub(crate) fn validate_secret(source: &Sp<Source>, diags: &Diagnostics) {
     let message = match &source.value {
         Source::Written(_) => "a secret cannot be written in this file",
         Source::Secret(Secret { env, file }) if env.is_some() == file.is_some() => "expected either `env` or `file`",
@@ -133,7 +133,7 @@ pub(super) fn validate_url(source: &Sp<Source>, diags: &Diagnostics) {
 /// # Panics
 /// Never: the pattern is fixed.
 pub fn hide_secrets(file: SourceId, sources: &mut Sources) {
-    let pattern = r#"(?-u)(?:(?:pass\w*|secret|token|key|url)["']?:[ \t]+(?:[|>]\S*\s+)?|://)([^\s{][^\n]*)"#;
+    let pattern = r#"(?-u)(?:(?:pass\w*|secret|token|sha256|key|url)["']?:[ \t]+(?:[|>]\S*\s+)?|://)([^\s{][^\n]*)"#;
     let text = sources.get(file).text.as_bytes();
     let mut masked = text.to_vec();
     for value in Regex::new(pattern).expect("a valid pattern").captures_iter(text).filter_map(|found| found.get(1)) {

@@ -6,6 +6,8 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use super::access::settings::{Limits, Names, Oidc, Rule, Tls, Token, User};
+use super::access::validate::validate;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::Sources;
 use crate::text::{self, OneOrMany, Sp, schema};
@@ -15,6 +17,24 @@ use crate::{notify, project};
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct Settings {
+    /// IP address and port; by default `127.0.0.1:7380`. Any address but loopback needs logins and TLS.
+    pub listen: Option<Sp<String>>,
+    /// The address that people open, such as `https://refloat.example.com`.
+    pub url: Option<Sp<String>>,
+    /// Serve HTTPS with this certificate.
+    pub tls: Option<Tls>,
+    /// The addresses or networks of proxies in front, which do the TLS and set `X-Forwarded-For`.
+    pub proxy: Option<Names>,
+    /// People with a password, by name.
+    pub users: Option<IndexMap<String, User>>,
+    /// Tokens for programs and the command line, by name.
+    pub tokens: Option<IndexMap<String, Token>>,
+    /// Single sign-on.
+    pub oidc: Option<Oidc>,
+    /// Who may do what. Without a role, nobody gets in.
+    pub roles: Option<Vec<Sp<Rule>>>,
+    /// Rates, connections and lifetimes.
+    pub limits: Option<Limits>,
     /// Inventories by name, each with what `-i` would take.
     pub inventories: Option<IndexMap<String, OneOrMany<String>>>,
     /// Runbook files, folders, and names of built-in ones; by default the folder `runbooks`.
@@ -30,6 +50,7 @@ impl Settings {
         let tree = text::parse(file, &sources.get(file).text, diags);
         notify::hide_secrets(file, sources);
         let settings: Self = text::decode(&tree?, diags)?;
+        validate(&settings, diags);
         settings.notify.as_ref().inspect(|notify| notify.validate(diags));
         for named in settings.runbooks.iter().flatten() {
             let found = project::find(named.value.as_ref(), ".yaml");

@@ -1,0 +1,99 @@
+//! Verifies the signature and the claims of an ID token.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use ring::signature::{self, RsaParameters, RsaPublicKeyComponents, UnparsedPublicKey, VerificationAlgorithm};
+use serde::Deserialize;
+use serde_json::Value;
+
+/// By how many seconds the clocks may differ.
+const LEEWAY: i64 = 60;
+
+/// The provider's public keys.
+#[derive(Deserialize)]
+pub struct Keys {
+    keys: Vec<Value>,
+}
+
+pub struct Expected<'a> {
+    pub issuer: &'a str,
+    pub client: &'a str,
+    pub nonce: &'a str,
+    /// In seconds since the Unix epoch.
+    pub now: i64,
+}
+
+enum Algorithm {
+    Rsa(&'static RsaParameters),
+    Curve(&'static str, &'static dyn VerificationAlgorithm),
+}
+
+impl Algorithm {
+    /// Only those with public keys: neither `none` nor HMAC.
+    fn named(name: &str) -> Option<Self> {
+        Some(match name {
+            "RS256" => Self::Rsa(&signature::RSA_PKCS1_2048_8192_SHA256),
+            "RS384" => Self::Rsa(&signature::RSA_PKCS1_2048_8192_SHA384),
+            "RS512" => Self::Rsa(&signature::RSA_PKCS1_2048_8192_SHA512),
+            "PS256" => Self::Rsa(&signature::RSA_PSS_2048_8192_SHA256),
+            "ES256" => Self::Curve("P-256", &signature::ECDSA_P256_SHA256_FIXED),
+            "ES384" => Self::Curve("P-384", &signature::ECDSA_P384_SHA384_FIXED),
+            "EdDSA" => Self::Curve("Ed25519", &signature::ED25519),
+            _ => return None,
+        })
+    }
+
+    fn verifies(&self, key: &Value, message: &[u8], signature: &[u8]) -> bool {
+        let part = |name: &str| key[name].as_str().and_then(decode).unwrap_or_default();
+        match *self {
+            Self::Rsa(parameters) => {
+                let number = |name: &str| part(name).into_iter().skip_while(|byte| *byte == 0).collect::<Vec<u8>>();
+                let key = RsaPublicKeyComponents { n: number("n"), e: number("e") };
+                key.verify(parameters, message, signature).is_ok()
+            }
+            Self::Curve(curve, algorithm) => {
+                // 4 marks an uncompressed point
+                let point = if key["kty"] == "EC" { [vec![4], part("x"), part("y")].concat() } else { part("x") };
+                key["crv"] == curve && UnparsedPublicKey::new(algorithm, point).verify(message, signature).is_ok()
+            }
+        }
+    }
+}
+
+/// Returns the claims. An error completes "the ID token …".
+pub fn verify(token: &str, keys: &Keys, expected: &Expected<'_>) -> Result<Value, &'static str> {
+    const MALFORMED: &str = "is no signed JWT";
+    let json =
+        |part: &str| decode(part).and_then(|bytes| serde_json::from_slice::<Value>(&bytes).ok()).ok_or(MALFORMED);
+    let (signed, signature) = token.rsplit_once('.').ok_or(MALFORMED)?;
+    let (header, claims) = signed.split_once('.').ok_or(MALFORMED)?;
+    let (header, claims, signature) = (json(header)?, json(claims)?, decode(signature).ok_or(MALFORMED)?);
+    let algorithm = header["alg"].as_str().and_then(Algorithm::named).filter(|_| header["crit"].is_null());
+    let algorithm = algorithm.ok_or("has an unsupported signature; set the provider to RS256")?;
+    let fits = |key: &&Value| key["use"] != "enc" && key.get("alg").is_none_or(|own| *own == header["alg"]);
+    let is_signed = keys.keys.iter().filter(fits).any(|key| algorithm.verifies(key, signed.as_bytes(), &signature));
+    let audience = strings(&claims["aud"]);
+    let is_ours = claims.get("azp").map_or(audience.len() == 1, |party| *party == expected.client);
+    let checks = [
+        (is_signed, "is not signed by the provider"),
+        (claims["iss"] == expected.issuer, "is from another issuer"),
+        (audience.contains(&expected.client) && is_ours, "is for another client"),
+        (claims["exp"].as_i64().is_some_and(|end| expected.now - LEEWAY < end), "has expired; check the clocks"),
+        (
+            claims["nbf"].as_i64().is_none_or(|start| start <= expected.now + LEEWAY),
+            "is not valid yet; check the clocks",
+        ),
+        (claims["nonce"] == expected.nonce, "belongs to another login"),
+        (claims["sub"].is_string(), "names no subject"),
+    ];
+    checks.into_iter().find(|(holds, _)| !holds).map_or(Ok(claims), |(_, why)| Err(why))
+}
+
+/// A claim that is one string, or a list of them.
+pub fn strings(claim: &Value) -> Vec<&str> {
+    claim.as_array().map_or(std::slice::from_ref(claim), Vec::as_slice).iter().filter_map(Value::as_str).collect()
+}
+
+fn decode(text: &str) -> Option<Vec<u8>> {
+    URL_SAFE_NO_PAD.decode(text.trim_end_matches('=')).ok()
+}

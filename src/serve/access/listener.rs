@@ -1,0 +1,109 @@
+//! Accepts connections, and ends those that are too many, too slow or too old.
+
+use std::collections::HashMap;
+use std::io::ErrorKind;
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::{Router, middleware};
+use hyper::body::Incoming;
+use hyper::server::conn::http1;
+use hyper::service::{Service as _, service_fn};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::service::TowerToHyperService;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::task::{Id, JoinSet};
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
+
+use super::site::Site;
+use super::state::{Access, Peer};
+use super::{guard, login, network};
+use crate::journal::Journal;
+use crate::serve::folder::blocking;
+use crate::transport::Stream;
+
+const MAX_HEADERS: usize = 64 << 10;
+
+/// How long a connection takes new requests. Its last response has as long again, so a client that never reads is let go.
+const CONNECTION_LASTS: Duration = Duration::from_mins(10);
+
+/// How long open requests may take when the server stops.
+const GRACE: Duration = Duration::from_secs(5);
+
+/// A bound socket.
+pub struct Listener {
+    socket: TcpListener,
+    pub site: Site,
+}
+
+impl Listener {
+    pub async fn bind(mut site: Site) -> Result<Self, String> {
+        let address = site.address;
+        let failed = |error: std::io::Error| match error.kind() {
+            ErrorKind::AddrInUse => {
+                format!("{address} is in use; stop the other server, or choose a port with --listen")
+            }
+            _ => format!("cannot listen on {address}: {error}"),
+        };
+        let socket = TcpListener::bind(address).await.map_err(failed)?;
+        site.address = socket.local_addr().map_err(failed)?;
+        Ok(Self { socket, site })
+    }
+
+    /// Serves the routes to those who may call, until `stopping` is cancelled.
+    pub async fn serve(self, routes: Router, journal: Journal, stopping: CancellationToken) {
+        let Self { mut socket, site } = self;
+        let access = Arc::new(Access::new(site, journal, stopping));
+        let guard = middleware::from_fn_with_state(Arc::clone(&access), guard::guard);
+        let routes = routes.merge(login::routes(&access)).layer(guard);
+        let (mut tasks, mut open) = (JoinSet::<()>::new(), HashMap::<Id, IpAddr>::new());
+        // axum's `accept` outlasts errors, such as too many open files
+        while let Some((stream, peer)) =
+            access.stopping.run_until_cancelled(axum::serve::Listener::accept(&mut socket)).await
+        {
+            while let Some(ended) = tasks.try_join_next_with_id() {
+                open.remove(&ended.map_or_else(|panic| panic.id(), |(id, ())| id));
+            }
+            let (peer, most) = (peer.ip().to_canonical(), access.site.limits.connections());
+            let address = network::subscriber(peer);
+            let own = open.values().filter(|other| **other == address).count();
+            if open.len() < most && (own < most.div_ceil(2) || access.site.is_proxy(peer)) {
+                let task = tasks.spawn(connect(Arc::clone(&access), routes.clone(), stream, Peer(peer)));
+                open.insert(task.id(), address);
+            }
+        }
+        drop(socket);
+        let _ = timeout(GRACE, async { while tasks.join_next().await.is_some() {} }).await;
+    }
+}
+
+async fn connect(access: Arc<Access>, routes: Router, stream: TcpStream, peer: Peer) {
+    // events are small, and must not wait for more
+    let _ = stream.set_nodelay(true);
+    let Some(certificate) = access.site.certificate.clone() else {
+        return answer(&access, routes, Box::new(stream), peer).await;
+    };
+    let Ok(acceptor) = blocking(move || certificate.acceptor()).await else { return };
+    if let Ok(Ok(stream)) = timeout(access.site.limits.timeout(), acceptor.accept(stream)).await {
+        answer(&access, routes, Box::new(stream), peer).await;
+    }
+}
+
+async fn answer(access: &Access, routes: Router, stream: Box<dyn Stream>, peer: Peer) {
+    let routes = TowerToHyperService::new(routes);
+    let service = service_fn(move |mut request: hyper::Request<Incoming>| {
+        request.extensions_mut().insert(peer);
+        routes.call(request)
+    });
+    let mut http = http1::Builder::new();
+    http.timer(TokioTimer::new()).header_read_timeout(access.site.limits.timeout()).max_buf_size(MAX_HEADERS);
+    let mut connection = Box::pin(http.serve_connection(TokioIo::new(stream), service));
+    tokio::select! {
+        _ = connection.as_mut() => return,
+        _ = access.stopping.run_until_cancelled(sleep(CONNECTION_LASTS)) => {}
+    }
+    connection.as_mut().graceful_shutdown();
+    let _ = timeout(CONNECTION_LASTS, connection).await;
+}

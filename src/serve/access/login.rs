@@ -1,0 +1,219 @@
+//! Logging in by link, password or provider, and logging out.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::extract::{Query, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse as _, Redirect, Response};
+use axum::routing::{get, post};
+use axum::{Extension, Form, Router};
+use serde::Deserialize;
+
+use super::oidc::{Attempt, CALLBACK, Provider};
+use super::people::{forbidden, unauthorized};
+use super::sessions::{self, Login};
+use super::state::{Access, Visitor, no_journal};
+use super::{network, page, secrets};
+use crate::serve::caller::Caller;
+use crate::serve::problem::Problem;
+use crate::serve::team::Act;
+
+/// The routes that need no caller.
+pub const PUBLIC: [&str; 4] = ["/login", "/login/link", "/login/oidc", CALLBACK];
+
+/// How long a login page may stay open.
+const FORM_LASTS: Duration = Duration::from_hours(24);
+
+/// Recorded in place of an unknown name, which may be a password in the wrong field.
+const STRANGER: &str = "unknown user";
+
+type Shared = State<Arc<Access>>;
+
+/// What forms, links and the provider send.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Fields {
+    next: String,
+    csrf: String,
+    name: String,
+    password: String,
+    code: String,
+    state: String,
+    error: String,
+    error_description: String,
+}
+
+impl Fields {
+    /// The page to return to, if it is one of ours. Browsers read `//host` and `/\host` as other sites, and skip tabs.
+    fn wanted(&self) -> &str {
+        let next = self.next.as_str();
+        let is_plain = next.len() <= 1000 && next.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
+        if is_plain && next.starts_with('/') && !next.starts_with("//") { next } else { "/" }
+    }
+}
+
+pub fn routes(access: &Arc<Access>) -> Router {
+    Router::new()
+        .route("/login", get(show).post(by_password))
+        // a link checker does not use the link up
+        .route("/login/link", get(by_link).head(|| async {}))
+        .route("/login/oidc", get(to_provider))
+        .route(CALLBACK, get(from_provider))
+        .route("/logout", post(log_out))
+        .with_state(Arc::clone(access))
+}
+
+async fn show(State(access): Shared, Extension(visitor): Extension<Visitor>, Query(fields): Query<Fields>) -> Response {
+    match access.logged_in(&visitor).await {
+        Ok(Some(_)) => Redirect::to(fields.wanted()).into_response(),
+        other => form(&access, &visitor, &fields, other.err().as_ref()),
+    }
+}
+
+fn form(access: &Access, visitor: &Visitor, fields: &Fields, problem: Option<&Problem>) -> Response {
+    let secret = browser_secret(visitor);
+    let page = page::login(&access.site, &secrets::csrf(&secret), fields.wanted(), &fields.name, problem);
+    (visitor.cookies.login.set(&secret, FORM_LASTS), page).into_response()
+}
+
+/// The secret of the login cookie. It is kept, so that several tabs can log in; a new one matches nothing.
+fn browser_secret(visitor: &Visitor) -> String {
+    visitor.cookies.login.value.clone().unwrap_or_else(secrets::random)
+}
+
+async fn by_password(
+    State(access): Shared,
+    Extension(visitor): Extension<Visitor>,
+    Form(fields): Form<Fields>,
+) -> Response {
+    if !secrets::same(&fields.csrf, &secrets::csrf(&browser_secret(&visitor))) {
+        return form(
+            &access,
+            &visitor,
+            &fields,
+            Some(&forbidden("this form has expired, or cookies are off; try again")),
+        );
+    }
+    let (people, name) = (&access.site.people, fields.name.trim());
+    let claimed = if people.users.contains_key(name) { name } else { STRANGER };
+    log_in(&access, &visitor, &fields, claimed, people.check_password(name, fields.password.clone())).await
+}
+
+async fn by_link(
+    State(access): Shared,
+    Extension(visitor): Extension<Visitor>,
+    Query(fields): Query<Fields>,
+) -> Response {
+    let login = sessions::use_link(&access.journal, &fields.code);
+    let login =
+        async { login.await.map_err(no_journal)?.ok_or_else(|| unauthorized("this link is used or has expired")) };
+    if let Ok(Some(_)) = access.logged_in(&visitor).await {
+        // the browser's history has the link now, so it must not work again
+        let _: Result<Login, Problem> = login.await;
+        return Redirect::to("/").into_response();
+    }
+    log_in(&access, &visitor, &fields, STRANGER, login).await
+}
+
+fn provider(access: &Access) -> Result<&Provider, Problem> {
+    access.site.provider.as_ref().ok_or_else(|| Problem::not_found("this server has no single sign-on"))
+}
+
+async fn to_provider(
+    State(access): Shared,
+    Extension(visitor): Extension<Visitor>,
+    Query(fields): Query<Fields>,
+) -> Response {
+    let secret = browser_secret(&visitor);
+    let attempt = Attempt::new(&secret, fields.wanted());
+    let url = async { provider(&access)?.login_url(&access.site.url(), &attempt).await.map_err(provider_failed) };
+    match url.await {
+        Ok(url) => (visitor.cookies.login.set(&secret, FORM_LASTS), Redirect::to(url.as_str())).into_response(),
+        Err(problem) => form(&access, &visitor, &fields, Some(&problem)),
+    }
+}
+
+async fn from_provider(
+    State(access): Shared,
+    Extension(visitor): Extension<Visitor>,
+    Query(mut fields): Query<Fields>,
+) -> Response {
+    let Some(attempt) = Attempt::resume(&browser_secret(&visitor), &fields.state) else {
+        return form(
+            &access,
+            &visitor,
+            &fields,
+            Some(&forbidden("this login did not start in this browser; try again")),
+        );
+    };
+    fields.next.clone_from(&attempt.next);
+    let login = async {
+        if !fields.error.is_empty() {
+            let why = format!("{} {}", fields.error, fields.error_description).replace(char::is_control, " ");
+            return Err(unauthorized(format!("the provider refused the login: {}", why.trim())));
+        }
+        provider(&access)?.redeem(&access.site.url(), &attempt, &fields.code).await.map_err(provider_failed)
+    };
+    log_in(&access, &visitor, &fields, STRANGER, login).await
+}
+
+fn provider_failed(why: impl std::fmt::Display) -> Problem {
+    Problem::new(StatusCode::BAD_GATEWAY, format!("single sign-on failed: {why}"))
+}
+
+/// What all logins share: the limit on failures, the record, and the session.
+async fn log_in(
+    access: &Access,
+    visitor: &Visitor,
+    fields: &Fields,
+    claimed: &str,
+    login: impl Future<Output = Result<Login, Problem>>,
+) -> Response {
+    let address = network::subscriber(visitor.address);
+    // counted as failed until it has succeeded, or parallel attempts would all get through
+    let session = if access.failed_logins.take(address) {
+        begin_session(access, visitor, claimed, login.await).await
+    } else {
+        Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, "too many failed logins; try again in a minute"))
+    };
+    match session {
+        Ok(secret) => {
+            access.failed_logins.give_back(&address);
+            let cookie = visitor.cookies.session.set(&secret, access.site.limits.session());
+            (cookie, Redirect::to(fields.wanted())).into_response()
+        }
+        Err(problem) => form(access, visitor, fields, Some(&problem)),
+    }
+}
+
+async fn begin_session(
+    access: &Access,
+    visitor: &Visitor,
+    claimed: &str,
+    login: Result<Login, Problem>,
+) -> Result<String, Problem> {
+    let Access { journal, site, .. } = access;
+    let mut act = Act::new(login.as_ref().map_or(claimed, |login| login.name.as_str()), "log in", &[]);
+    let login = login.and_then(|login| site.people.by_login(&login).map(|_| login));
+    // set beforehand, so that a failure is never on record as a success
+    act.error = login.as_ref().err().map(|problem| format!("{:.400} (from {})", problem.message, visitor.address));
+    act.perform(journal, async { Ok(()) }).await.map_err(no_journal)?;
+    sessions::begin(journal, login?, site.limits.session()).await.map_err(no_journal)
+}
+
+async fn log_out(
+    State(access): Shared,
+    Extension(visitor): Extension<Visitor>,
+    Extension(caller): Extension<Caller>,
+) -> Response {
+    let cookie = &visitor.cookies.session;
+    let end = async {
+        let secret = cookie.value.as_ref().ok_or_else(|| Problem::conflict("a token has no session to end"))?;
+        sessions::end(&access.journal, secret).await.map_err(Problem::from)
+    };
+    match Act::new(&caller.name, "log out", &[]).perform(&access.journal, end).await {
+        Ok(()) => (cookie.set("", Duration::ZERO), Redirect::to("/login")).into_response(),
+        Err(problem) => page::refusal(&problem),
+    }
+}

@@ -1,0 +1,242 @@
+//! Single sign-on: the authorization code flow of OIDC, with PKCE.
+//!
+//! The provider is asked only when somebody logs in, so the server starts and local users get in while it is down.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use ring::digest::{SHA256, digest};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use url::{Url, form_urlencoded};
+
+use super::id_token::{self, Expected, Keys};
+use super::sessions::{Login, Method};
+use super::settings::{NAME_RULE, Oidc, is_name};
+use super::{network, secrets};
+use crate::action::reach::{Request, fetch};
+use crate::base::clock::{Clock as _, SystemClock};
+use crate::base::digest::Digest;
+use crate::notify::Context;
+
+/// Where the provider sends the browser back to.
+pub const CALLBACK: &str = "/login/oidc/callback";
+
+const TIMEOUT: Duration = Duration::from_secs(20);
+const DISCOVERY_LASTS: Duration = Duration::from_mins(5);
+
+/// One visit to the provider. All of it derives from a secret of the browser, so any controller can finish it, and
+/// strangers make the server store nothing.
+pub struct Attempt {
+    pub next: String,
+    state: String,
+    nonce: String,
+    verifier: String,
+}
+
+impl Attempt {
+    pub fn new(browser: &str, next: &str) -> Self {
+        Self::derive(browser, &secrets::random(), next)
+    }
+
+    /// None if the state is not this browser's.
+    pub fn resume(browser: &str, state: &str) -> Option<Self> {
+        let mut parts = state.split('.');
+        let (salt, next) = (parts.next()?, URL_SAFE_NO_PAD.decode(parts.next()?).ok()?);
+        let attempt = Self::derive(browser, salt, &String::from_utf8(next).ok()?);
+        secrets::same(&attempt.state, state).then_some(attempt)
+    }
+
+    fn derive(browser: &str, salt: &str, next: &str) -> Self {
+        let public = format!("{salt}.{}", URL_SAFE_NO_PAD.encode(next));
+        let derive = |purpose: &str| secrets::derive(browser, &format!("{purpose} {public}"));
+        let state = format!("{public}.{}", derive("state"));
+        Self { next: next.to_owned(), state, nonce: derive("nonce"), verifier: derive("verifier") }
+    }
+}
+
+#[derive(Deserialize)]
+struct Discovery {
+    issuer: String,
+    authorization_endpoint: String,
+    token_endpoint: String,
+    jwks_uri: String,
+    userinfo_endpoint: Option<String>,
+    token_endpoint_auth_methods_supported: Option<Vec<String>>,
+}
+
+#[derive(Deserialize)]
+struct Tokens {
+    id_token: String,
+    access_token: String,
+}
+
+pub struct Provider {
+    settings: Oidc,
+    context: Context,
+    discovered: Mutex<Option<(SystemClock, Arc<Discovery>)>>,
+}
+
+/// Changes when the names and groups of earlier logins no longer mean the same.
+pub fn stamp(settings: &Oidc) -> Digest {
+    let (name, groups) = claim_names(settings);
+    Digest::of_parts([settings.issuer.value.as_str(), settings.client_id.as_str(), name, groups])
+}
+
+fn claim_names(settings: &Oidc) -> (&str, &str) {
+    (settings.name_claim.as_deref().unwrap_or("email"), settings.groups_claim.as_deref().unwrap_or("groups"))
+}
+
+impl Provider {
+    /// Fails if the secret cannot be read.
+    pub fn new(settings: Oidc, context: Context) -> Result<Self, String> {
+        let provider = Self { settings, context, discovered: Mutex::default() };
+        provider.secret().map(|_| provider)
+    }
+
+    /// Where the browser logs in.
+    pub async fn login_url(&self, own_url: &str, attempt: &Attempt) -> Result<Url, String> {
+        let mut url = endpoint(&self.discover().await?.authorization_endpoint)?;
+        let scopes = self.settings.scopes.as_ref().map_or_else(|| "profile email".to_owned(), |all| all.join(" "));
+        url.query_pairs_mut()
+            .append_pair("response_type", "code")
+            .append_pair("client_id", &self.settings.client_id)
+            .append_pair("redirect_uri", &format!("{own_url}{CALLBACK}"))
+            .append_pair("scope", format!("openid {scopes}").trim_end())
+            .append_pair("state", &attempt.state)
+            .append_pair("nonce", &attempt.nonce)
+            .append_pair("code_challenge", &URL_SAFE_NO_PAD.encode(digest(&SHA256, attempt.verifier.as_bytes())))
+            .append_pair("code_challenge_method", "S256");
+        Ok(url)
+    }
+
+    /// Who has logged in, by the code that the browser brought back.
+    pub async fn redeem(&self, own_url: &str, attempt: &Attempt, code: &str) -> Result<Login, String> {
+        let discovery = self.discover().await?;
+        let (authorization, form) = self.token_request(&discovery, own_url, attempt, code)?;
+        let tokens: Tokens = self.ask(&discovery.token_endpoint, authorization, Some(form)).await?;
+        // read each time, since providers rotate them
+        let keys: Keys = self.ask(&discovery.jwks_uri, None, None).await?;
+        let now = SystemClock::default().now().seconds();
+        let expected =
+            Expected { issuer: &discovery.issuer, client: &self.settings.client_id, nonce: &attempt.nonce, now };
+        let claims =
+            id_token::verify(&tokens.id_token, &keys, &expected).map_err(|why| format!("the ID token {why}"))?;
+        let (name_claim, groups_claim) = claim_names(&self.settings);
+        let (mut name, mut groups) = (name_in(&claims, name_claim), groups_in(&claims, groups_claim));
+        if let Some(url) = discovery.userinfo_endpoint.as_ref().filter(|_| name.is_err() || groups.is_none()) {
+            let more: Value = self.ask(url, Some(format!("Bearer {}", tokens.access_token)), None).await?;
+            if more["sub"] != claims["sub"] {
+                return Err(format!("{url} describes another person than the ID token"));
+            }
+            name = name.or_else(|_| name_in(&more, name_claim));
+            groups = groups.or_else(|| groups_in(&more, groups_claim));
+        }
+        Ok(Login {
+            name: name?,
+            method: Method::Oidc { stamp: stamp(&self.settings), groups: groups.unwrap_or_default() },
+        })
+    }
+
+    /// The header `Authorization`, and the body.
+    fn token_request(
+        &self,
+        discovery: &Discovery,
+        own_url: &str,
+        attempt: &Attempt,
+        code: &str,
+    ) -> Result<(Option<String>, String), String> {
+        let mut form = form_urlencoded::Serializer::new(String::new());
+        form.append_pair("grant_type", "authorization_code")
+            .append_pair("code", code)
+            .append_pair("redirect_uri", &format!("{own_url}{CALLBACK}"))
+            .append_pair("code_verifier", &attempt.verifier);
+        let (client, methods) = (&self.settings.client_id, discovery.token_endpoint_auth_methods_supported.as_ref());
+        match self.secret()? {
+            Some(secret) if methods.is_none_or(|all| all.iter().any(|method| method == "client_secret_basic")) => {
+                let encode = |text: &str| form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>();
+                let basic = STANDARD.encode(format!("{}:{}", encode(client), encode(&secret)));
+                Ok((Some(format!("Basic {basic}")), form.finish()))
+            }
+            secret => {
+                form.append_pair("client_id", client).extend_pairs(secret.map(|secret| ("client_secret", secret)));
+                Ok((None, form.finish()))
+            }
+        }
+    }
+
+    fn secret(&self) -> Result<Option<String>, String> {
+        let secret = self.settings.client_secret.as_ref().map(|source| self.context.read(&source.value));
+        secret.transpose().map_err(|why| format!("`oidc.client_secret`: {why}"))
+    }
+
+    async fn discover(&self) -> Result<Arc<Discovery>, String> {
+        let known = self
+            .discovered
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .as_ref()
+            .filter(|(since, _)| since.elapsed() < DISCOVERY_LASTS)
+            .map(|(_, discovery)| Arc::clone(discovery));
+        if let Some(discovery) = known {
+            return Ok(discovery);
+        }
+        let issuer = &self.settings.issuer.value;
+        let url = format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/'));
+        let discovery: Arc<Discovery> = Arc::new(self.ask(&url, None, None).await?);
+        if discovery.issuer != *issuer {
+            return Err(format!("the provider calls itself {}, but `oidc.issuer` is {issuer}", discovery.issuer));
+        }
+        *self.discovered.lock().unwrap_or_else(PoisonError::into_inner) =
+            Some((SystemClock::default(), Arc::clone(&discovery)));
+        Ok(discovery)
+    }
+
+    /// Reads JSON; with a form, by POST.
+    async fn ask<T: DeserializeOwned>(
+        &self,
+        url: &str,
+        authorization: Option<String>,
+        form: Option<String>,
+    ) -> Result<T, String> {
+        let url = endpoint(url)?;
+        let mut headers = Vec::new();
+        headers.extend(authorization.map(|value| ("authorization".to_owned(), value)));
+        headers
+            .extend(form.as_ref().map(|_| ("content-type".to_owned(), "application/x-www-form-urlencoded".to_owned())));
+        let method = if form.is_some() { "POST" } else { "GET" };
+        let ca = self.settings.ca.as_ref().map(|file| self.context.path(file));
+        let request = Request { method, url: url.as_str(), headers, body: form, ca: ca.as_deref(), timeout: TIMEOUT };
+        let answer = fetch(request, self.context.variables).await?;
+        let json: Value = serde_json::from_str(&answer.body).unwrap_or_default();
+        if answer.status != 200 {
+            // only the code: a description may repeat the secret
+            let code = json["error"].as_str().unwrap_or("without a reason");
+            return Err(format!("{url} answered {} {code:.60}", answer.status));
+        }
+        serde_json::from_value(json).map_err(|_| format!("{url} did not answer as OpenID Connect requires"))
+    }
+}
+
+fn endpoint(url: &str) -> Result<Url, String> {
+    network::secure_url(url).ok_or_else(|| format!("the provider names {url}, which is no https URL"))
+}
+
+fn name_in(claims: &Value, claim: &str) -> Result<String, String> {
+    let missing = || format!("the provider sent no claim `{claim}`; check `oidc.scopes` and `oidc.name_claim`");
+    let name = claims[claim].as_str().ok_or_else(missing)?;
+    if !is_name(name) {
+        return Err(format!("the claim `{claim}` is no valid name: {NAME_RULE}"));
+    }
+    if claim == "email" && claims["email_verified"] != true && claims["email_verified"] != "true" {
+        return Err(format!("the provider has not verified {name}; verify it there, or set `oidc.name_claim`"));
+    }
+    Ok(name.to_owned())
+}
+
+fn groups_in(claims: &Value, claim: &str) -> Option<Vec<String>> {
+    Some(id_token::strings(claims.get(claim)?).into_iter().map(str::to_owned).collect())
+}

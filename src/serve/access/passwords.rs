@@ -1,0 +1,35 @@
+//! Argon2 hashes of passwords.
+
+use argon2::{Algorithm, Argon2, Params, PasswordHash, PasswordHasher as _, PasswordVerifier as _};
+use tokio::sync::Semaphore;
+
+use crate::serve::folder::blocking;
+use crate::serve::problem::Problem;
+
+/// Each hash takes a core and 19 MiB.
+static HASHING: Semaphore = Semaphore::const_new(2);
+
+/// A salted hash in the PHC format.
+pub fn hash(password: &str) -> Result<String, String> {
+    if !(8..=1000).contains(&password.chars().count()) || password.contains(char::is_control) {
+        return Err("a password is one line of 8 to 1000 characters".to_owned());
+    }
+    let hash: PasswordHash = Argon2::default().hash_password(password.as_bytes()).map_err(|error| error.to_string())?;
+    Ok(hash.to_string())
+}
+
+pub(super) fn is_hash(text: &str) -> bool {
+    PasswordHash::new(text).is_ok_and(|hash| {
+        hash.hash.is_some() && hash.algorithm.as_str().parse::<Algorithm>().is_ok() && Params::try_from(&hash).is_ok()
+    })
+}
+
+pub(super) async fn verify(password: String, hash: String) -> Result<bool, Problem> {
+    let turn = HASHING.acquire().await;
+    blocking(move || {
+        // held by the thread, which outlives a cancelled request
+        let _turn = turn;
+        Argon2::default().verify_password(password.as_bytes(), hash.as_str()).is_ok()
+    })
+    .await
+}

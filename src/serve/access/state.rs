@@ -1,0 +1,61 @@
+//! What the guard and the logins share.
+
+use std::net::IpAddr;
+
+use tokio_util::sync::CancellationToken;
+
+use super::cookies::Cookies;
+use super::rate::Rate;
+use super::site::Site;
+use super::{secrets, sessions};
+use crate::journal::Journal;
+use crate::serve::caller::Caller;
+use crate::serve::problem::Problem;
+
+pub struct Access {
+    pub site: Site,
+    pub journal: Journal,
+    pub stopping: CancellationToken,
+    pub requests: Rate<String>,
+    /// Counted apart, so that strangers cannot crowd out those who are logged in.
+    pub anonymous_requests: Rate<IpAddr>,
+    pub failed_logins: Rate<IpAddr>,
+}
+
+/// The other end of a connection.
+#[derive(Clone, Copy)]
+pub struct Peer(pub IpAddr);
+
+/// The sender of a request, logged in or not.
+#[derive(Clone)]
+pub struct Visitor {
+    pub address: IpAddr,
+    pub cookies: Cookies,
+}
+
+impl Access {
+    pub fn new(site: Site, journal: Journal, stopping: CancellationToken) -> Self {
+        Self {
+            requests: Rate::new(site.limits.requests_per_minute()),
+            anonymous_requests: Rate::new(site.limits.requests_per_minute()),
+            failed_logins: Rate::new(site.limits.failed_logins_per_minute()),
+            site,
+            journal,
+            stopping,
+        }
+    }
+
+    /// Whose valid session a visitor has.
+    pub async fn logged_in(&self, visitor: &Visitor) -> Result<Option<Caller>, Problem> {
+        let Some(secret) = &visitor.cookies.session.value else { return Ok(None) };
+        let login = sessions::find(&self.journal, secret, self.site.limits.session()).await.map_err(no_journal)?;
+        let caller = login.and_then(|login| self.site.people.by_login(&login).ok());
+        Ok(caller.map(|caller| Caller { csrf: secrets::csrf(secret), ..caller }))
+    }
+}
+
+/// Strangers do not learn where the journal is.
+pub fn no_journal(error: impl std::fmt::Display) -> Problem {
+    tracing::warn!("cannot check a login: {error}");
+    Problem::unavailable("the journal is unavailable, so logins cannot be checked; see the server's log")
+}

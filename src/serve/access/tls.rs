@@ -1,0 +1,66 @@
+//! The server's certificate. Its files are read for each connection, so a renewal needs no restart.
+
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use tokio_rustls::TlsAcceptor;
+use tokio_rustls::rustls::crypto::ring;
+use tokio_rustls::rustls::pki_types::pem::PemObject as _;
+use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use tokio_rustls::rustls::{Error, ServerConfig};
+
+use crate::text;
+
+/// The texts of the certificate and of the key.
+type Texts = Result<(String, String), String>;
+
+pub struct Certificate {
+    cert: PathBuf,
+    key: PathBuf,
+    /// What was read last, and the last pair that was valid.
+    last: Mutex<(Texts, TlsAcceptor)>,
+}
+
+impl Certificate {
+    pub fn load(cert: PathBuf, key: PathBuf) -> Result<Self, String> {
+        let texts = read(&cert, &key);
+        let acceptor = parse(&texts)?;
+        Ok(Self { cert, key, last: Mutex::new((texts, acceptor)) })
+    }
+
+    /// Blocks. In the middle of a renewal the files do not match, and the previous pair stays in use.
+    pub fn acceptor(&self) -> TlsAcceptor {
+        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let texts = read(&self.cert, &self.key);
+        if texts != last.0 {
+            match parse(&texts) {
+                Ok(acceptor) => last.1 = acceptor,
+                Err(why) => tracing::warn!("{why}; the previous certificate stays in use"),
+            }
+            last.0 = texts;
+        }
+        last.1.clone()
+    }
+}
+
+fn read(cert: &Path, key: &Path) -> Texts {
+    let read =
+        |file: &Path| text::read(file).map_err(|error| format!("`tls`: cannot read {}: {error}", file.display()));
+    Ok((read(cert)?, read(key)?))
+}
+
+fn parse(texts: &Texts) -> Result<TlsAcceptor, String> {
+    let (cert, key) = texts.as_ref().map_err(String::clone)?;
+    let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(cert.as_bytes()).collect();
+    let chain = chain.ok().filter(|chain| !chain.is_empty()).ok_or("`tls.cert` has no certificate in PEM format")?;
+    let key =
+        PrivateKeyDer::from_pem_slice(key.as_bytes()).map_err(|_| "`tls.key` has no unencrypted key in PEM format")?;
+    let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        .with_safe_default_protocol_versions()
+        .and_then(|config| config.with_no_client_auth().with_single_cert(chain, key));
+    match config {
+        Ok(config) => Ok(TlsAcceptor::from(Arc::new(config))),
+        Err(Error::InconsistentKeys(_)) => Err("`tls.key` is not the key of `tls.cert`".to_owned()),
+        Err(error) => Err(format!("`tls`: {error}")),
+    }
+}

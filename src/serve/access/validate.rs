@@ -1,0 +1,193 @@
+//! The mistakes in addresses, logins, roles and limits that decoding does not find. Reads no secret.
+
+use std::collections::{BTreeSet, HashMap};
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use super::network::{self, Network};
+use super::passwords;
+use super::settings::{Limits, NAME_RULE, Rule, each, is_name};
+use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::digest::Digest;
+use crate::base::nearest::nearest;
+use crate::base::span::Span;
+use crate::notify;
+use crate::serve::settings::Settings;
+use crate::text::Sp;
+
+pub fn validate(settings: &Settings, diags: &Diagnostics) {
+    addresses(settings, diags);
+    logins(settings, diags);
+    roles(settings, diags);
+    limits(&settings.limits.unwrap_or_default(), diags);
+    if let Some(listen) = &settings.listen
+        && !diags.has_errors()
+        && let Ok(address) = listen.value.parse()
+        && let Err(why) = exposure(settings, address)
+    {
+        diags.push(Diagnostic::error("missing-key", listen.span, why));
+    }
+}
+
+/// Whether only this machine can reach the server.
+pub(super) fn is_private(settings: &Settings, address: SocketAddr) -> bool {
+    let url = settings.url.as_ref().and_then(|url| network::secure_url(&url.value));
+    address.ip().to_canonical().is_loopback()
+        && each(settings.proxy.as_ref()).is_empty()
+        && url.is_none_or(|url| network::is_loopback(&url))
+}
+
+pub(super) fn has_logins(settings: &Settings) -> bool {
+    settings.oidc.is_some() || settings.users.as_ref().is_some_and(|users| !users.is_empty())
+}
+
+/// Refuses a server that other machines could reach without TLS or logins.
+pub(super) fn exposure(settings: &Settings, address: SocketAddr) -> Result<(), String> {
+    let has_tokens = settings.tokens.as_ref().is_some_and(|tokens| !tokens.is_empty());
+    let is_encrypted = settings.tls.is_some() || !each(settings.proxy.as_ref()).is_empty();
+    let needs = [
+        (has_logins(settings) || has_tokens, "logins (`users`, `oidc` or `tokens`)"),
+        (is_encrypted || address.ip().is_loopback(), "TLS (`tls` or `proxy`)"),
+        (has_https_url(settings), "an https `url`"),
+    ];
+    let missing: Vec<&str> = needs.iter().filter(|(has, _)| !has).map(|(_, what)| *what).collect();
+    if missing.is_empty() || is_private(settings, address) {
+        return Ok(());
+    }
+    Err(format!("other machines can reach this server, so serve.yaml needs {}", missing.join(" and ")))
+}
+
+fn has_https_url(settings: &Settings) -> bool {
+    settings.url.as_ref().and_then(|url| network::secure_url(&url.value)).is_some_and(|url| url.scheme() == "https")
+}
+
+/// Reports a value, unless the decoder has.
+fn wrong(span: Span, message: &str, help: &str, diags: &Diagnostics) {
+    if !span.is_nowhere() && !diags.has_errors_within(span) {
+        diags.push(Diagnostic::error("wrong-value", span, message).help(help));
+    }
+}
+
+fn addresses(settings: &Settings, diags: &Diagnostics) {
+    if let Some(listen) = settings.listen.as_ref().filter(|listen| listen.value.parse::<SocketAddr>().is_err()) {
+        wrong(listen.span, "expected an IP address and a port", "write `127.0.0.1:7380` or `'[::]:443'`", diags);
+    }
+    if let Some(url) = &settings.url {
+        let is_origin = network::secure_url(&url.value)
+            .is_some_and(|url| url.as_str() == format!("{}/", url.origin().ascii_serialization()));
+        let needs_https = settings.tls.is_some() || settings.proxy.is_some();
+        if !is_origin || (needs_https && !has_https_url(settings)) {
+            wrong(
+                url.span,
+                "expected an https URL without a path",
+                "write `https://HOST` or `https://HOST:PORT`",
+                diags,
+            );
+        }
+    }
+    for proxy in each(settings.proxy.as_ref()) {
+        if Network::parse(&proxy.value).is_none() {
+            wrong(proxy.span, "expected an IP address or a network", "write `127.0.0.1` or `10.0.4.0/24`", diags);
+        } else if settings.url.is_none() {
+            wrong(proxy.span, "`proxy` needs `url`", "add the https address that people open", diags);
+        }
+    }
+}
+
+fn logins(settings: &Settings, diags: &Diagnostics) {
+    let check_name = |name: &str, span: Span| {
+        if !is_name(name) {
+            wrong(span, &format!("invalid name `{}`", name.escape_debug()), NAME_RULE, diags);
+        }
+    };
+    let users: BTreeSet<&str> = settings.users.iter().flatten().map(|(name, _)| name.as_str()).collect();
+    for (name, user) in settings.users.iter().flatten() {
+        if !passwords::is_hash(&user.password.value) {
+            let help = "run `refloat serve password`, and put what it prints in quotes";
+            wrong(user.password.span, "expected an Argon2 hash", help, diags);
+        }
+        check_name(name, user.password.span);
+    }
+    let mut seen = HashMap::new();
+    for (name, token) in settings.tokens.iter().flatten() {
+        let (span, help) = (token.sha256.span, "make a token with `refloat serve token NAME`");
+        match token.sha256.value.parse::<Digest>().map(|digest| (digest, seen.insert(digest, name))) {
+            Err(_) => wrong(span, "expected 64 hexadecimal digits", help, diags),
+            Ok((_, Some(other))) => wrong(span, &format!("`{other}` has the same token"), help, diags),
+            Ok((digest, None)) if digest == Digest::of("") => wrong(span, "the token is empty", help, diags),
+            Ok(_) => check_name(name, span),
+        }
+        match &token.user {
+            Some(user) if settings.oidc.is_none() && !users.is_empty() => known("user", user, &users, diags),
+            Some(user) => check_name(&user.value, user.span),
+            None => {}
+        }
+    }
+    if let Some(oidc) = &settings.oidc {
+        if network::secure_url(&oidc.issuer.value).is_none() {
+            wrong(oidc.issuer.span, "expected an https URL", "copy `issuer` from the provider's settings", diags);
+        }
+        oidc.client_secret.as_ref().inspect(|secret| notify::validate_secret(secret, diags));
+    }
+}
+
+fn roles(settings: &Settings, diags: &Diagnostics) {
+    let local = || settings.users.iter().flatten();
+    let of_tokens = settings.tokens.iter().flatten().map(|(name, token)| token.acts_as(name));
+    let all_users: BTreeSet<&str> = local().map(|(name, _)| name.as_str()).chain(of_tokens).collect();
+    let all_groups: BTreeSet<&str> =
+        local().flat_map(|(_, user)| each(user.groups.as_ref())).map(String::as_str).collect();
+    // the names of a provider are known only when somebody logs in
+    let all_are_known = settings.oidc.is_none();
+    for rule in settings.roles.iter().flatten() {
+        let Rule { users, groups, may, areas } = &rule.value;
+        let (users, groups) = (each(users.as_ref()), each(groups.as_ref()));
+        if users.is_empty() && groups.is_empty() {
+            wrong(rule.span, "this rule names nobody", "add `users` or `groups`", diags);
+        } else if may.is_empty() {
+            wrong(rule.span, "this rule gives no role", "add `view`, `check`, `approve` or `run` to `may`", diags);
+        }
+        for user in users.iter().filter(|user| !all_users.contains(user.value.as_str())) {
+            if let Some(token) = settings.tokens.as_ref().and_then(|tokens| tokens.get(&user.value)) {
+                let message = format!("this token acts as `{}`", token.acts_as(&user.value));
+                wrong(user.span, &message, "give the role to that person", diags);
+            } else if all_are_known {
+                known("user", user, &all_users, diags);
+            }
+        }
+        for group in groups.iter().filter(|_| all_are_known) {
+            known("group", group, &all_groups, diags);
+        }
+        let Some(areas) = areas else { continue };
+        let help = "an area is the part of a runbook's name before the slash; leave `areas` out for all";
+        if areas.value.is_empty() {
+            wrong(areas.span, "this rule has no area", help, diags);
+        }
+        for area in areas.value.iter().filter(|area| !crate::text::is_kebab(&area.value)) {
+            wrong(area.span, "invalid area", help, diags);
+        }
+    }
+}
+
+fn known(what: &str, name: &Sp<String>, all: &BTreeSet<&str>, diags: &Diagnostics) {
+    if !all.contains(name.value.as_str()) {
+        let help = nearest(&name.value, all.iter().copied()).map_or_else(
+            || "add it under `users`, or remove it here".to_owned(),
+            |near| format!("did you mean `{near}`?"),
+        );
+        diags.push(Diagnostic::error("unknown-name", name.span, format!("unknown {what} `{}`", name.value)).help(help));
+    }
+}
+
+fn limits(limits: &Limits, diags: &Diagnostics) {
+    let help = "leave the key out for the default";
+    let counts = [limits.requests_per_minute, limits.failed_logins_per_minute, limits.connections];
+    for count in counts.into_iter().flatten().filter(|count| count.value == 0) {
+        wrong(count.span, "expected at least 1", help, diags);
+    }
+    for time in [limits.timeout, limits.session, limits.stream].into_iter().flatten() {
+        if !(Duration::from_secs(1)..=Duration::from_hours(365 * 24)).contains(&time.value.0) {
+            wrong(time.span, "expected 1s to 365d", help, diags);
+        }
+    }
+}
