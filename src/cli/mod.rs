@@ -23,6 +23,8 @@ mod files;
 mod help_text;
 mod hidden_input;
 mod hosts;
+mod job;
+mod job_labs;
 mod lab;
 mod last_runs;
 mod limits;
@@ -50,6 +52,7 @@ mod runtime;
 mod schema;
 mod secrets;
 mod serve;
+mod serve_jobs;
 mod serve_logins;
 mod session;
 mod show;
@@ -75,6 +78,7 @@ use verbs::Cli;
 /// Runs the command line of this process.
 #[must_use]
 pub fn main() -> ExitCode {
+    job::follow_server();
     let cli = match Cli::try_parse() {
         Ok(cli) => cli,
         Err(error) => {

@@ -4,7 +4,7 @@ use super::args::{Common, Output, PlanArgs};
 use super::dynamic_inventory::Refresh;
 use super::plan_text::text;
 use super::planned::{self, Planned};
-use super::{plan_file, print, secrets};
+use super::{env, plan_file, print, secrets};
 use crate::base::exit::Exit;
 use crate::plan;
 use crate::project::Inputs;
@@ -16,7 +16,9 @@ pub fn run(args: &PlanArgs, common: &Common) -> Result<Exit, Exit> {
         SecretFrom::Command(_) => Ok(None),
         _ => secrets::read(from),
     };
-    let inputs = Inputs { read: &Refresh::Never, secrets: &unasked, ..planned::inputs(&args.subject) };
+    // a server may have no cache, and its run must have the same hosts
+    let refresh = if env::served_for().is_some() { Refresh::Now } else { Refresh::Never };
+    let inputs = Inputs { read: &refresh, secrets: &unasked, ..planned::inputs(&args.subject) };
     let plan = Planned::new(&args.subject, inputs, common)?.plan;
     let steps = plan::preview(&plan);
     if let Some(file) = &args.out {

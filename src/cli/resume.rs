@@ -12,7 +12,7 @@ use super::execute::{self, Answers, Execution};
 use super::passwords::PasswordArgs;
 use super::runtime::{self, OrExit as _, Stop};
 use super::signals::CancelHandle;
-use super::{drift, env, help_text, operator, print, session};
+use super::{drift, env, help_text, job, operator, print, session};
 use crate::base::clock::{Clock, SystemClock};
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
@@ -89,6 +89,7 @@ async fn resume_run(args: &ResumeArgs, common: &Common, state: &Path) -> Result<
     let journal = Journal::open(state, Arc::clone(&clock), redactor.clone())?;
     let (run, changed) = choose::run(&journal, args.run.as_deref(), common).await?;
     let now = RunState::fold(&journal.events(&run).await?)?;
+    job::check_sessions(&now).or_exit(Exit::Refused)?;
     let again = Again { changed, ..again(&now, args).or_exit(Exit::Usage)? };
     let marks = marks(&now, &args.mark, &redactor).or_exit(Exit::Usage)?;
     let Some(stored) = journal.blob(&run, &now.header().stored).await? else {

@@ -12,7 +12,7 @@ use super::planned::{self, Planned};
 use super::runtime::{self, OrExit as _, Stop};
 use super::session::{self, Purpose};
 use super::signals::CancelHandle;
-use super::{help_text, operator, plan_file, print};
+use super::{help_text, job, operator, plan_file, print};
 use crate::base::clock::{Clock, SystemClock};
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
@@ -83,6 +83,7 @@ pub fn run(args: &RunArgs, common: &Common) -> Result<Exit, Exit> {
     };
     planned.check_owners().or_exit(Exit::Refused)?;
     let Planned { plan, origin, .. } = planned;
+    job::check_plan(&plan).or_exit(Exit::Refused)?;
     let digest = plan.digest.to_string();
     if let Some((_, wanted)) = args.confirm.iter().find(|(_, wanted)| !digest.starts_with(wanted.as_str())) {
         print::error(format!(
@@ -119,7 +120,7 @@ async fn execute_run(args: &RunArgs, common: &Common, plan: Arc<Plan>, origin: O
     plan.teach(&redactor);
     // before anything else uses the state folder: checks that it is safe and the journal intact
     let journal = Journal::open(&state, Arc::clone(&clock), redactor.clone())?;
-    let run = journal.new_run().await?;
+    let run = job::new_run(&journal).await?;
     // before the first event, so that a run that is refused here leaves none
     let _lock = session::lock(&plan, &state, &run)?;
     let purpose =

@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 use super::args::Common;
 use super::runtime::{self, OrExit as _};
 use super::serve_logins::{self, LoginCommand};
-use super::{dynamic_inventory, env, notify, print};
+use super::{dynamic_inventory, env, notify, print, serve_jobs};
 use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
 use crate::base::secret::Redactor;
@@ -20,7 +20,6 @@ use crate::notify::{Context, Notifier};
 use crate::project;
 use crate::serve::access::{Listener, Site};
 use crate::serve::folder::Folder;
-use crate::serve::jobs::Jobs;
 use crate::serve::settings::Settings;
 use crate::serve::team::reminders;
 use crate::serve::{self, App};
@@ -81,13 +80,15 @@ async fn serve(
     let stopping = on_signal().or_exit(Exit::Unreachable)?;
     let journal = notify::journal(common).or_exit(Exit::Unreachable)?;
 
-    let jobs = Jobs;
+    let project = serve_jobs::project(args.config.as_deref(), &args.inventory);
+    let jobs = serve_jobs::open(project, settings, &folder, &journal, notifier.as_ref(), &stopping, common).await?;
 
     let app = Arc::new(App { journal, folder, jobs, stopping });
 
     let url = listener.site.url();
     serve_logins::announce(&listener.site, &app.journal).await?;
 
+    app.jobs.start();
     if let Some(notifier) = notifier {
         let (app, url) = (Arc::clone(&app), url.clone());
         tokio::spawn(async move { reminders::send(&app, &notifier, &url).await });
@@ -95,6 +96,7 @@ async fn serve(
 
     listener.serve(serve::routes(&app), app.journal.clone(), app.stopping.clone()).await;
 
+    serve_jobs::stop(&app.jobs).await;
     Ok(Exit::Ok)
 }
 

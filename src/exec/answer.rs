@@ -11,6 +11,9 @@ use super::cancel::{Canceller, Grade};
 use super::operator::Ballot;
 use super::remote::Remote;
 
+/// How the note begins that records a request to cancel.
+pub const ASKED_TO_CANCEL: &str = "another process asked to cancel";
+
 /// Answers requests until the run is `done` or its journal is broken. A request that ends the run still gets its answer.
 /// Where none can be heard nobody is answered, which is no reason not to run.
 pub async fn answer(log: RunLog, canceller: Canceller, remote: Arc<Remote>, done: CancellationToken) {
@@ -49,7 +52,7 @@ async fn one(log: &RunLog, canceller: &Canceller, remote: &Remote, request: &Req
                 _ => "running steps are stopped on the hosts; no new step starts",
             };
             // the end itself does not wait for the disk
-            let note = noted(log, request, format!("another process asked to cancel: {words}")).await;
+            let note = noted(log, request, format!("{ASKED_TO_CANCEL}: {words}")).await;
             note.map_or_else(|error| refused(&error), |()| Answer::Accepted(words.to_owned()))
         }
         Want::Note { text } => {

@@ -55,7 +55,7 @@ mod walk;
 mod watching;
 mod wording;
 
-pub use answer::answer;
+pub use answer::{ASKED_TO_CANCEL, answer};
 pub use cancel::{Cancel, Canceller, Grade};
 pub use duty::{Served, close_duties, serve_duties};
 pub use execute::{Broken, execute};

@@ -42,6 +42,9 @@ pub struct DrillResult {
     pub recovery_seconds: Option<f64>,
     /// The version of refloat.
     pub version: String,
+    /// The job of a server that ran it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub job: Option<String>,
 }
 
 impl Journal {

@@ -33,6 +33,14 @@ pub struct Entry {
     pub owner: Option<String>,
 }
 
+impl Entry {
+    /// The drill beside it, if there is one.
+    #[must_use]
+    pub fn drill_file(&self) -> Option<PathBuf> {
+        Some(self.file.with_extension("drill.yaml")).filter(|file| crate::text::is_file(file))
+    }
+}
+
 impl Folder {
     #[must_use]
     pub fn new(inventories: IndexMap<String, Vec<String>>, named: Vec<PathBuf>) -> Self {

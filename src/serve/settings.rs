@@ -8,6 +8,9 @@ use serde::Deserialize;
 
 use super::access::settings::{Limits, Names, Oidc, Rule, Tls, Token, User};
 use super::access::validate::validate;
+use super::folder;
+use super::jobs::JobSettings;
+use super::jobs::schedule::ScheduleSettings;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::Sources;
 use crate::text::{self, OneOrMany, Sp, schema};
@@ -39,6 +42,10 @@ pub struct Settings {
     pub inventories: Option<IndexMap<String, OneOrMany<String>>>,
     /// Runbook files, folders, and names of built-in ones; by default the folder `runbooks`.
     pub runbooks: Option<Vec<Sp<String>>>,
+    /// Checks and drills at fixed times, by name.
+    pub schedules: Option<IndexMap<String, ScheduleSettings>>,
+    /// How checks, drills and runs are carried out.
+    pub jobs: Option<JobSettings>,
     /// Who is notified; by default the channels of `refloat.yaml`.
     pub notify: Option<notify::Settings>,
 }
@@ -59,7 +66,19 @@ impl Settings {
                 diags.push(error.help("list them with `refloat runbooks`"));
             }
         }
+        settings.validate_jobs(diags);
         Some(settings)
+    }
+
+    fn validate_jobs(&self, diags: &Diagnostics) {
+        self.jobs.as_ref().inspect(|jobs| jobs.validate(diags));
+        let Some(schedules) = &self.schedules else { return };
+        let runbooks = folder::entries(&self.runbook_paths());
+        let named = self.inventories.as_ref().map(|all| all.keys().map(String::as_str).collect());
+        let inventories: Vec<&str> = named.unwrap_or_else(|| vec!["default"]);
+        for schedule in schedules.values() {
+            schedule.validate(&runbooks, &inventories, diags);
+        }
     }
 
     /// What `runbooks` names.

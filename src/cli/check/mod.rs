@@ -30,7 +30,7 @@ use super::planned::{self, Planned};
 use super::runtime::{self, OrExit as _};
 use super::session::{self, Purpose};
 use super::signals::CancelHandle;
-use super::{env, help_text, plan_file, print};
+use super::{env, help_text, job, plan_file, print};
 use crate::base::clock::{Clock, SystemClock};
 use crate::base::diag::{Diagnostics, Severity};
 use crate::base::exit::Exit;
@@ -126,7 +126,8 @@ fn make_plans(args: &CheckArgs, common: &Common, table: &mut Table) -> Result<Pl
     });
     let mut left_out = Vec::new();
     files.retain(|file| {
-        let in_folder = Some(file).filter(|file| !args.runbooks.contains(file));
+        // a server names all runbooks of its folder
+        let in_folder = Some(file).filter(|file| !args.runbooks.contains(file) || (shared && job::label().is_some()));
         let Some((book, why)) = in_folder.and_then(|file| project::left_out(file, &args.param, || inventory.as_ref()))
         else {
             return true;
@@ -195,6 +196,8 @@ struct Checker<'a> {
     /// Earlier checks, if this one is compared with them.
     earlier: Option<Earlier>,
     invalid: InvalidRunbooks,
+    /// The checks that an interrupted process of the same job has finished.
+    finished: Vec<RunState>,
 }
 
 async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, plans: Plans) -> Exit {
@@ -209,7 +212,13 @@ async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, plans: P
     let transport = Arc::new(Shared::new(options, Some(observer)));
     let journal = journal(common);
     let invalid = InvalidRunbooks::read(args.since_last || args.notify.is_set(), common);
-    let mut checker = Checker { args, common, handle, transport, passwords, commands, journal, earlier: None, invalid };
+    let finished = match &journal {
+        Some(journal) => job::finished_checks(journal).await,
+        None => Ok(Vec::new()),
+    };
+    let Ok(finished) = finished.or_exit(Exit::Unreachable) else { return Exit::Unreachable };
+    let mut checker =
+        Checker { args, common, handle, transport, passwords, commands, journal, earlier: None, invalid, finished };
     let mut checked: Vec<Checked> = Vec::new();
     for (runbook, planned) in plans {
         let broken = checked.last().is_some_and(|last| last.exit == Exit::Bug || last.is_left());
@@ -333,13 +342,16 @@ impl Checker<'_> {
     async fn dry_run(&self, planned: Planned) -> Option<(Exit, RunState)> {
         let mut refused: Vec<String> = planned.check_owners().err().into_iter().collect();
         let Planned { plan, origin, rehearsed, .. } = planned;
+        if let Some(state) = self.finished.iter().find(|state| state.header().plan == plan.digest) {
+            return Some((exit(state.closed()?.1.verdict), state.clone()));
+        }
         let (args, common) = (self.args, self.common);
         let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());
         let redactor = Redactor::default();
         plan.teach(&redactor);
         let journal = self.journal.as_ref()?.with(redactor.clone());
         refused.extend(exec::locked(&plan, journal.path()));
-        let purpose = Purpose { mode: Mode::Check, reason: None, origin: Some(origin), from: None };
+        let purpose = Purpose { mode: Mode::Check, reason: job::label(), origin: Some(origin), from: None };
         let begun = async {
             let run = journal.new_run().await?;
             session::begin(purpose, &plan, &run, journal, &clock, &redactor).await

@@ -41,6 +41,11 @@ impl Interrupt {
         self.shared.set.load(Ordering::SeqCst)
     }
 
+    /// Ends the drills as a signal would.
+    pub fn set(&self) {
+        self.shared.set.store(true, Ordering::SeqCst);
+    }
+
     /// Sets the process inside.
     pub fn set_child(&self, child: Option<u32>) {
         self.shared.child.store(child.unwrap_or(0), Ordering::SeqCst);

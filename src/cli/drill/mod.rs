@@ -16,12 +16,13 @@ use clap::Args;
 
 use super::args::{Common, Format, Output};
 use super::runtime::{self, OrExit as _};
-use super::{env, help_text, lab, print, session, trust};
+use super::{env, help_text, job, job_labs, lab, print, session, trust};
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::exit::Exit;
 use crate::base::process;
 use crate::base::span::Sources;
+use crate::journal::DrillResult;
 use crate::lab::drill::{Case, Drill, Outcome, load_drill};
 use crate::lab::{Lab, LabError, Mode};
 use crate::project::{self, FileKind};
@@ -61,6 +62,9 @@ pub struct DrillArgs {
 
 pub fn run(args: &DrillArgs, common: &Common) -> Result<Exit, Exit> {
     if let Some(dir) = &args.inside {
+        if env::served_for().is_some() {
+            let _ = rustix::process::set_parent_process_death_signal(Some(rustix::process::Signal::TERM));
+        }
         let file = args.files.first().ok_or(Exit::Usage)?;
         return inside::run(file, args.variant.as_deref(), args.quiet, common, dir);
     }
@@ -114,6 +118,7 @@ fn choose(args: &DrillArgs, common: &Common) -> Result<Vec<Selected>, Exit> {
             return Err(Exit::Usage);
         }
     }
+    selected.retain(|one| !job::finished().contains(&one.case.name.value));
     Ok(selected)
 }
 
@@ -164,8 +169,8 @@ impl Runner<'_> {
 
     fn run_one(&self, selected: &Selected) -> Result<Outcome, LabError> {
         let Selected { drill, case, .. } = selected;
-        let folder = tempfile::Builder::new().prefix("refloat-drill-").tempdir();
-        let folder = folder.map_err(|source| LabError::File { path: std::env::temp_dir(), source })?;
+        let (_lock, folder) =
+            job_labs::folder().map_err(|source| LabError::File { path: std::env::temp_dir(), source })?;
         let clock = SystemClock::default();
         let mut outcome = Outcome::new(drill, case);
         let Some(lab) = self.start_lab(folder.path(), case)? else {
@@ -195,7 +200,12 @@ impl Runner<'_> {
             }
         }
         outcome.as_expected = outcome.unmet.is_empty() && !outcome.interrupted;
-        let history = (!outcome.interrupted).then(|| history::add(&self.state, &outcome.result(clock.now().rfc3339())));
+        let result = DrillResult { job: job::label().map(str::to_owned), ..outcome.result(clock.now().rfc3339()) };
+        let history = (!outcome.interrupted).then(|| history::add(&self.state, &result));
+        // the server repeats a drill whose result is lost
+        if result.job.is_some() && matches!(history, Some(Err(_))) {
+            self.interrupt.set();
+        }
         let times = history.and_then(|history| history.ok()?.of(&outcome.drill, &outcome.variant));
         progress::finish(self.common, &outcome, times.as_ref());
         Ok(outcome)

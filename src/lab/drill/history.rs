@@ -35,6 +35,7 @@ impl Outcome {
     pub fn result(&self, at: String) -> DrillResult {
         DrillResult {
             at,
+            job: None,
             drill: self.drill.clone(),
             variant: self.variant.clone(),
             runbook: Some(self.runbook.clone()),

@@ -5,6 +5,9 @@ use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::base::clock::{Clock as _, SystemClock};
+use crate::base::ids::RunId;
+
 /// What a job does. Runbooks and inventories have the names that the server gives them. It holds no secret.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "snake_case")]
@@ -20,6 +23,14 @@ pub enum Work {
 }
 
 impl Work {
+    pub(super) fn lane(&self) -> Lane {
+        match self {
+            Self::Check { .. } => Lane::Checks,
+            Self::Drill { .. } => Lane::Drills,
+            Self::Run { .. } | Self::Resume { .. } => Lane::Runs,
+        }
+    }
+
     #[must_use]
     pub fn runbooks(&self) -> &[String] {
         match self {
@@ -49,6 +60,18 @@ pub struct Job {
     pub error: Option<String>,
 }
 
+impl Job {
+    pub(super) fn new(work: Work, by: &str) -> Self {
+        let (id, by) = (RunId::generate().to_string(), by.to_owned());
+        Self { id, work, by, queued: now(), state: JobState::Queued, runs: Vec::new(), exit: None, error: None }
+    }
+
+    /// The reason of the checks and resumed sessions that it starts, by which it finds them in the journal.
+    pub(super) fn label(&self) -> String {
+        format!("job {}", self.id)
+    }
+}
+
 /// How far a job is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
@@ -56,4 +79,28 @@ pub enum JobState {
     Queued,
     Running,
     Ended,
+}
+
+/// A job waits only for others of its lane.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Lane {
+    Runs,
+    Checks,
+    Drills,
+}
+
+impl Lane {
+    pub const ALL: [Self; 3] = [Self::Runs, Self::Checks, Self::Drills];
+
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Runs => "runs",
+            Self::Checks => "checks",
+            Self::Drills => "drills",
+        }
+    }
+}
+
+pub(super) fn now() -> Timestamp {
+    SystemClock::default().now().into()
 }

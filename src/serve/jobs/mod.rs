@@ -1,34 +1,194 @@
 //! Checks, drills and runs, each in a process of its own.
+//!
+//! ```text
+//! request or schedule → records → local or postgres (which server?) → worker: progress → decide → child
+//! ```
+//!
+//! A queue delivers a job at least once. The worker makes its effect happen once.
 
+mod child;
+mod decide;
 mod job;
+mod local;
+mod postgres;
+mod progress;
+mod records;
+pub mod schedule;
+mod settings;
+mod worker;
 
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::http::StatusCode;
 use jiff::Timestamp;
+use sqlx::postgres::PgConnectOptions;
+use tokio::sync::Notify;
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
 
 use super::problem::Problem;
+use crate::base::ids::RunId;
+use crate::journal::Journal;
+use job::Lane;
+use local::LocalQueue;
+use postgres::SharedQueue;
+use progress::Progress;
+use records::{Record, Records};
+use schedule::Schedule;
+use worker::Worker;
 
+pub use child::{Assignment, Launcher};
 pub use job::{Job, JobState, Work};
+pub use settings::JobSettings;
 
-/// The queue.
-pub struct Jobs;
+/// How often schedules and open jobs are looked at.
+const TICK: Duration = Duration::from_secs(1);
+
+/// How long that may take, and how long a server that stops waits for its processes.
+const PATIENCE: Duration = Duration::from_secs(30);
+
+type Error = Box<dyn std::error::Error + Send + Sync>;
+
+/// What jobs need of their server.
+pub struct Setup {
+    pub journal: Journal,
+    /// The database of the journal, unless it is local.
+    pub database: Option<PgConnectOptions>,
+    /// Servers with the same project share their jobs and schedules.
+    pub project: String,
+    pub launcher: Launcher,
+    pub schedules: Vec<Schedule>,
+    pub stopping: CancellationToken,
+}
+
+/// The jobs and schedules of a server. Cheap to clone.
+#[derive(Clone)]
+pub struct Jobs {
+    worker: Arc<Worker>,
+    queue: Arc<Queue>,
+    schedules: Arc<[Schedule]>,
+    submitted: Arc<Notify>,
+}
+
+enum Queue {
+    Local(LocalQueue),
+    Shared(SharedQueue),
+}
 
 impl Jobs {
-    /// Queues a job. It is durable when this returns.
-    pub async fn submit(&self, _work: Work, _by: &str) -> Result<Job, Problem> {
-        todo!()
+    /// Opens the queue. Nothing runs before [`Self::start`].
+    pub async fn new(setup: Setup) -> Result<Self, Error> {
+        let Setup { journal, database, project, launcher, schedules, stopping } = setup;
+        let worker = Arc::new(Worker::new(Records { journal, project }, launcher, stopping));
+        let queue = match database {
+            Some(database) => Queue::Shared(SharedQueue::open(database, Arc::clone(&worker)).await?),
+            None => Queue::Local(LocalQueue::open(Arc::clone(&worker))?),
+        };
+        Ok(Self { worker, queue: Arc::new(queue), schedules: schedules.into(), submitted: Arc::default() })
     }
 
-    pub async fn get(&self, _id: &str) -> Result<Option<Job>, Problem> {
-        todo!()
+    /// Carries out jobs until the server stops, beginning with those that are open.
+    pub fn start(&self) {
+        let stopping = || self.worker.stopping.clone();
+        tokio::spawn(stopping().run_until_cancelled_owned(self.clone().feed()));
+        tokio::spawn(stopping().run_until_cancelled_owned(self.clone().prune()));
+        if let Queue::Shared(queue) = &*self.queue {
+            for lane in Lane::ALL {
+                tokio::spawn(stopping().run_until_cancelled_owned(queue.clone().consume(lane)));
+            }
+        }
+    }
+
+    /// Waits until the processes of a server that stops have detached. Their jobs stay open.
+    pub async fn detached(&self) {
+        self.worker.tasks.close();
+        let _ = timeout(PATIENCE, self.worker.tasks.wait()).await;
+    }
+
+    async fn feed(self) {
+        let mut failing = false;
+        loop {
+            let fed = timeout(PATIENCE, self.tick()).await.unwrap_or_else(|late| Err(late.into()));
+            match (&fed, failing) {
+                (Err(error), false) => tracing::warn!("jobs and schedules wait: {error}"),
+                (Ok(()), true) => tracing::warn!("jobs and schedules continue"),
+                _ => {}
+            }
+            failing = fed.is_err();
+            let _ = timeout(TICK, self.submitted.notified()).await;
+        }
+    }
+
+    async fn tick(&self) -> Result<(), Error> {
+        for schedule in self.schedules.iter() {
+            schedule.tick(&self.worker.records, &self.worker.launcher.folder).await?;
+        }
+        match &*self.queue {
+            Queue::Local(queue) => queue.fill().await,
+            Queue::Shared(queue) => queue.fill().await,
+        }
+    }
+
+    async fn prune(self) {
+        loop {
+            if let Err(error) = self.worker.records.prune(self.worker.launcher.settings.keep()).await {
+                tracing::debug!("cannot remove old jobs: {error}");
+            }
+            sleep(Duration::from_hours(1)).await;
+        }
+    }
+
+    /// Queues a job. It is durable when this returns.
+    pub async fn submit(&self, work: Work, by: &str) -> Result<Job, Problem> {
+        let (records, lane, most) = (&self.worker.records, work.lane(), self.worker.launcher.settings.max_open());
+        if self.unended().await?.iter().filter(|record| record.job.work.lane() == lane).count() >= most {
+            let kind = lane.word();
+            let message = format!("the limit of {most} open {kind} is reached; wait for one, or raise `jobs.max_open`");
+            return Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, message));
+        }
+        let mut record = Record::new(Job::new(work, by));
+        if let Work::Resume { run, .. } = &record.job.work {
+            let run = records.journal.find(run).await?;
+            record.sessions = records.journal.summary(&run).await?.state.sessions().len();
+            record.run = Some(run);
+        }
+        records.add(&record).await?;
+        self.submitted.notify_one();
+        Ok(record.job)
+    }
+
+    pub async fn get(&self, id: &str) -> Result<Option<Job>, Problem> {
+        let Some(id) = RunId::parse(id) else { return Ok(None) };
+        let Some(record) = self.worker.records.get(id.as_str()).await? else { return Ok(None) };
+        self.with_runs(record).await.map(Some)
     }
 
     /// The jobs that have not ended, oldest first.
     pub async fn open(&self) -> Result<Vec<Job>, Problem> {
-        Ok(Vec::new())
+        let mut all = Vec::new();
+        for record in self.unended().await? {
+            all.push(self.with_runs(record).await?);
+        }
+        Ok(all)
+    }
+
+    async fn unended(&self) -> Result<Vec<Record>, Problem> {
+        let mut all = self.worker.records.open().await?;
+        all.retain(|record| record.job.state != JobState::Ended);
+        Ok(all)
+    }
+
+    async fn with_runs(&self, mut record: Record) -> Result<Job, Problem> {
+        if record.job.state == JobState::Running {
+            record.job.runs = Progress::read(&self.worker.records.journal, &record).await?.runs;
+        }
+        Ok(record.job)
     }
 
     /// When a schedule next checks a runbook on an inventory.
     #[must_use]
-    pub fn next_check(&self, _runbook: &str, _inventory: &str, _now: Timestamp) -> Option<Timestamp> {
-        None
+    pub fn next_check(&self, runbook: &str, inventory: &str, now: Timestamp) -> Option<Timestamp> {
+        self.schedules.iter().filter_map(|schedule| schedule.next_check(runbook, inventory, now)).min()
     }
 }

@@ -65,6 +65,7 @@ impl App {
         let (_, sources) = self.folder.inventory(subject.inventory.as_deref())?;
         self.check_params(caller, std::slice::from_ref(&subject.runbook), &subject.params).await?;
         let mut command = process::piped(process::THIS_PROGRAM);
+        command.env("REFLOAT_SERVED_FOR", &caller.name);
         command.args(["plan", "--output=json"]).args(sources.iter().map(|source| format!("--inventory={source}")));
         command.args(subject.params.iter().map(|(name, value)| format!("--param={name}={value}"))).arg("--").arg(file);
         let _turn = PLANNERS.acquire().await;

@@ -1,0 +1,84 @@
+//! What is different in a process that a server has started for a job.
+
+use std::sync::LazyLock;
+use std::time::Duration;
+
+use rustix::process::{Signal, getpid, kill_process, setsid};
+
+use super::env;
+use crate::base::ids::RunId;
+use crate::base::process::SecretVariable;
+use crate::event::RunState;
+use crate::journal::{Journal, JournalError};
+use crate::plan::Plan;
+use crate::serve::jobs::Assignment;
+
+/// How long a process may take to detach.
+const GRACE: Duration = Duration::from_secs(20);
+
+static ASSIGNMENT: LazyLock<Option<Assignment>> = LazyLock::new(|| {
+    let json = env::var(Assignment::VARIABLE)?;
+    // the job is not that of the programs that this process starts
+    drop(SecretVariable::from(Assignment::VARIABLE.to_owned()));
+    serde_json::from_str(&json).ok()
+});
+
+/// Detaches as on SIGTERM when the server closes standard input, or dies.
+pub fn follow_server() {
+    if ASSIGNMENT.is_none() {
+        return;
+    }
+    // Ctrl-C at the server's terminal must not cancel a run
+    let _ = setsid();
+    std::thread::spawn(|| {
+        let _ = rustix::io::retry_on_intr(|| rustix::io::read(std::io::stdin(), &mut [0_u8; 1][..]));
+        let _ = kill_process(getpid(), Signal::TERM);
+        std::thread::sleep(GRACE);
+        let _ = kill_process(getpid(), Signal::KILL);
+    });
+}
+
+/// The name of the job in the journal.
+pub fn label() -> Option<&'static str> {
+    Some(&ASSIGNMENT.as_ref()?.label)
+}
+
+/// The checks or drills that earlier processes of the job have finished.
+pub fn finished() -> &'static [String] {
+    ASSIGNMENT.as_ref().map(|job| job.finished.as_slice()).unwrap_or_default()
+}
+
+/// The same checks, from the journal.
+pub async fn finished_checks(journal: &Journal) -> Result<Vec<RunState>, JournalError> {
+    let mut all = Vec::new();
+    for run in finished().iter().filter_map(|run| RunId::parse(run)) {
+        all.push(journal.summary(&run).await?.state);
+    }
+    Ok(all)
+}
+
+/// The ID of a new run.
+pub async fn new_run(journal: &Journal) -> Result<RunId, JournalError> {
+    match ASSIGNMENT.as_ref().and_then(|job| job.run.clone()) {
+        Some(run) => Ok(run),
+        None => journal.new_run().await,
+    }
+}
+
+/// Refuses a plan other than the one that the person has read.
+pub fn check_plan(plan: &Plan) -> Result<(), &'static str> {
+    match ASSIGNMENT.as_ref().and_then(|job| job.plan.as_ref()) {
+        Some(read) if *read != plan.digest.to_string() => {
+            Err("the plan has changed since it was shown; review it again")
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Refuses a run that another process has resumed since the server looked at it.
+pub fn check_sessions(state: &RunState) -> Result<(), &'static str> {
+    match ASSIGNMENT.as_ref() {
+        Some(job) if job.sessions != state.sessions().len() => Err("another process has resumed this run meanwhile"),
+        _ => Ok(()),
+    }
+}

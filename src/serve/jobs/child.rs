@@ -1,0 +1,149 @@
+//! The process of a job. Its standard input is a pipe from the server, and it detaches when that closes.
+
+use std::ffi::OsString;
+use std::io;
+use std::path::PathBuf;
+use std::process::Stdio;
+use std::sync::Arc;
+use std::time::Duration;
+
+use indexmap::IndexMap;
+use serde::{Deserialize, Serialize};
+use tokio::io::{AsyncBufReadExt as _, BufReader};
+
+use super::decide::End;
+use super::job::Work;
+use super::progress::{Progress, Stage};
+use super::records::Record;
+use super::settings::JobSettings;
+use crate::base::ids::RunId;
+use crate::base::process;
+use crate::serve::folder::Folder;
+use crate::serve::problem::Problem;
+
+/// The most errors of a process that its job keeps.
+const ERRORS: usize = 10;
+
+/// What a process must know of its job, beside its command line.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Assignment {
+    /// The name of the job in the journal.
+    pub label: String,
+    /// The ID of a new run.
+    pub run: Option<RunId>,
+    /// The digest that the plan of a new run must have.
+    pub plan: Option<String>,
+    /// A run is resumed only if it was resumed exactly so often before.
+    pub sessions: usize,
+    /// What is not repeated: checks by their run IDs, drills by their variants.
+    pub finished: Vec<String>,
+}
+
+impl Assignment {
+    /// The environment variable that holds it, as JSON.
+    pub const VARIABLE: &str = "REFLOAT_JOB";
+}
+
+/// What the processes of all jobs share.
+pub struct Launcher {
+    pub folder: Arc<Folder>,
+    pub settings: JobSettings,
+    /// The variables that lead to the journal. Other users can read a command line.
+    pub variables: Vec<(&'static str, OsString)>,
+    /// The file with the channels that checks notify.
+    pub channels: Option<PathBuf>,
+}
+
+impl Launcher {
+    /// The command line. A value is joined to its option, and a file follows `--`, so no text becomes an option.
+    pub(super) async fn arguments(&self, record: &Record, stage: &Stage) -> Result<Vec<OsString>, Problem> {
+        let mut options: Vec<String> = Vec::new();
+        let (job, label) = (&record.job, record.job.label());
+        let (verb, operands): (&str, Vec<PathBuf>) = match &job.work {
+            _ if *stage == Stage::Interrupted => {
+                options.push(format!("--reason=the server resumed {label} after an interruption"));
+                ("resume", record.run.iter().map(|run| PathBuf::from(run.as_str())).collect())
+            }
+            Work::Resume { run, retry_failed, .. } => {
+                options.push(format!("--reason={label}"));
+                options.extend(retry_failed.then(|| "--retry-failed".to_owned()));
+                ("resume", vec![run.into()])
+            }
+            Work::Run { runbook, inventory, params, reason, .. } => {
+                options.extend(self.subject(inventory, params)?);
+                options.extend(reason.iter().map(|reason| format!("--reason={reason}")));
+                ("run", vec![self.folder.runbook(runbook).await?.file])
+            }
+            Work::Check { runbooks, inventory, params } => {
+                options.extend(self.subject(inventory, params)?);
+                let channels = self.channels.as_ref().map(|file| format!("--config={}", file.display()));
+                options.push(channels.unwrap_or_else(|| "--no-notify".to_owned()));
+                let all = self.folder.runbooks().await?;
+                let wanted = all.iter().filter(|entry| runbooks.contains(&entry.name));
+                ("check", wanted.map(|entry| entry.file.clone()).collect())
+            }
+            Work::Drill { runbook } => {
+                let none = || Problem::not_found(format!("`{runbook}` has no drill: a file NAME.drill.yaml beside it"));
+                ("drill", vec![self.folder.runbook(runbook).await?.drill_file().ok_or_else(none)?])
+            }
+        };
+        if operands.is_empty() {
+            return Err(Problem::not_found("this server no longer has these runbooks"));
+        }
+        if let Some(file) = self.settings.become_pass_file.as_ref().filter(|_| verb != "drill") {
+            options.push(format!("--become-pass-file={file}"));
+        }
+        let words = [verb.to_owned()].into_iter().chain(options).chain(["--".to_owned()]);
+        Ok(words.map(OsString::from).chain(operands.into_iter().map(OsString::from)).collect())
+    }
+
+    fn subject(&self, inventory: &str, params: &IndexMap<String, String>) -> Result<Vec<String>, Problem> {
+        let sources = self.folder.inventory(Some(inventory))?.1.iter().map(|source| format!("--inventory={source}"));
+        Ok(sources.chain(params.iter().map(|(name, value)| format!("--param={name}={value}"))).collect())
+    }
+
+    /// Runs a process to its end. When `detach` is ready, the process is told to leave.
+    pub(super) async fn run(
+        &self,
+        arguments: Vec<OsString>,
+        record: &Record,
+        progress: Progress,
+        detach: impl Future<Output = ()>,
+    ) -> io::Result<End> {
+        let (job, Progress { sessions, finished, .. }) = (&record.job, progress);
+        let plan = if let Work::Run { plan, .. } = &job.work { Some(plan.clone()) } else { None };
+        let assignment = Assignment { label: job.label(), run: record.run.clone(), plan, sessions, finished };
+        let mut command = process::piped(process::THIS_PROGRAM);
+        command.arg0("refloat").args(arguments).envs(self.variables.clone()).env("REFLOAT_SERVED_FOR", &job.by);
+        command.env(Assignment::VARIABLE, serde_json::to_string(&assignment)?).env("NO_COLOR", "1");
+        let mut child = command.stdout(Stdio::null()).kill_on_drop(false).spawn()?;
+        let (lifeline, stderr) = (child.stdin.take(), child.stderr.take());
+        let errors = tokio::spawn(errors(stderr, job.label()));
+        tokio::select! {
+            _ = child.wait() => {}
+            () = detach => drop(lifeline),
+        }
+        let status = child.wait().await?;
+        let Some(exit) = status.code() else { return Ok(End::error(format!("its process was killed ({status})"))) };
+        // a program that it started may keep the pipe open
+        let errors = tokio::time::timeout(Duration::from_secs(5), errors).await.ok().and_then(Result::ok);
+        Ok(End { exit: exit.try_into().ok(), error: errors.filter(|errors| exit != 0 && !errors.is_empty()) })
+    }
+}
+
+/// Logs the errors of a process, and returns them. The lines of files that they quote are not for everyone who sees a job.
+async fn errors(stderr: Option<tokio::process::ChildStderr>, label: String) -> String {
+    let Some(stderr) = stderr else { return String::new() };
+    let (mut lines, mut errors) = (BufReader::new(stderr).split(b'\n'), Vec::new());
+    while let Ok(Some(line)) = lines.next_segment().await {
+        let line = String::from_utf8_lossy(&line);
+        if let Some(message) = line.strip_prefix("error: ").or_else(|| line.strip_prefix("  × ")) {
+            tracing::warn!("{label}: {message}");
+            errors.push(message.to_owned());
+            errors.truncate(ERRORS);
+        } else {
+            tracing::debug!("{label}: {line}");
+        }
+    }
+    errors.join("\n")
+}

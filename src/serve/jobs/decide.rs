@@ -1,0 +1,100 @@
+//! What to do next for a job. Pure.
+
+use std::time::Duration;
+
+use super::job::Lane;
+use super::progress::{Progress, Stage};
+use crate::base::exit::Exit;
+use crate::text::Dur;
+
+/// How many processes in a row one server starts for a job.
+const ATTEMPTS: usize = 5;
+
+/// How long a new run may wait for a server, at least.
+const START_WITHIN: Duration = Duration::from_mins(15);
+
+/// How a process or a job ended.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct End {
+    /// None if it was killed, or never started.
+    pub exit: Option<u8>,
+    pub error: Option<String>,
+}
+
+impl End {
+    pub fn error(why: impl Into<String>) -> Self {
+        Self { exit: None, error: Some(why.into()) }
+    }
+
+    /// Whether a signal or a missing journal stopped the process.
+    fn is_interrupted(&self) -> bool {
+        self.exit
+            .is_none_or(|exit| [Exit::Cancelled, Exit::Detached, Exit::Unreachable].map(Exit::code).contains(&exit))
+    }
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Next {
+    /// Starts a process.
+    Start,
+    /// Another process is at work.
+    Wait,
+    End(End),
+}
+
+/// `tried`: the processes of this delivery. `idle`: the time since the job was last seen in progress.
+pub(super) fn next(lane: Lane, progress: &Progress, tried: &[End], idle: Duration, resume_within: Duration) -> Next {
+    let leave = |why: &str| Next::End(End::error(format!("the server does not resume this run: {why}")));
+    match (&progress.stage, tried.last()) {
+        (Stage::Alive, _) => Next::Wait,
+        (Stage::Ended(verdict), _) => Next::End(End { exit: Some(verdict.exit().code()), error: None }),
+        (Stage::TakenOver(by), _) => Next::End(End::error(format!("{by} has taken over this run"))),
+        (Stage::Cancelling, _) => {
+            leave("it was being cancelled when it was interrupted; check the steps that were running")
+        }
+        (Stage::Interrupted, _) if idle >= resume_within => {
+            leave(&format!("it was interrupted more than {} ago; check the hosts, then resume it", Dur(resume_within)))
+        }
+        (Stage::Interrupted, Some(last)) if tried.len() >= ATTEMPTS || last.exit == Some(Exit::Bug.code()) => {
+            leave(last.error.as_deref().unwrap_or("its process stops again and again"))
+        }
+        (Stage::Idle, Some(last)) if tried.len() >= ATTEMPTS || !last.is_interrupted() => {
+            Next::End(End { exit: last.exit.map(|exit| exit.max(progress.failed.into())), error: last.error.clone() })
+        }
+        (Stage::Idle, _) if lane == Lane::Runs && idle >= resume_within.max(START_WITHIN) => {
+            Next::End(End::error("no server was there to start this run in time; start it again if it is still needed"))
+        }
+        (Stage::Idle | Stage::Interrupted, _) => Next::Start,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::event::Verdict;
+
+    #[test]
+    fn the_next_step_follows_from_the_journal_and_the_processes_so_far() {
+        type Case<'a> = (Lane, Stage, &'a [Option<u8>], u64, &'a str);
+        let cases: &[Case<'_>] = &[
+            (Lane::Runs, Stage::Idle, &[], 14, "Start"),
+            (Lane::Runs, Stage::Idle, &[], 16, "start it again"),
+            (Lane::Runs, Stage::Idle, &[Some(4)], 0, "Some(4)"),
+            (Lane::Runs, Stage::Alive, &[Some(2)], 99, "Wait"),
+            (Lane::Runs, Stage::Interrupted, &[Some(5)], 9, "Start"),
+            (Lane::Runs, Stage::Interrupted, &[], 11, "more than 10m ago"),
+            (Lane::Runs, Stage::Interrupted, &[None; 5], 0, "again and again"),
+            (Lane::Runs, Stage::Interrupted, &[Some(70)], 0, "does not resume"),
+            (Lane::Runs, Stage::Ended(Verdict::NeedsAttention), &[], 0, "Some(5)"),
+            (Lane::Checks, Stage::Idle, &[Some(6), Some(130)], 99, "Start"),
+            (Lane::Checks, Stage::Idle, &[Some(6); 5], 0, "Some(6)"),
+            (Lane::Drills, Stage::Idle, &[None, Some(0)], 0, "Some(1)"),
+        ];
+        for (lane, stage, exits, idle, wanted) in cases {
+            let progress = Progress { stage: stage.clone(), failed: *lane == Lane::Drills, ..Progress::default() };
+            let tried: Vec<End> = exits.iter().map(|exit| End { exit: *exit, error: None }).collect();
+            let next = next(*lane, &progress, &tried, Duration::from_mins(*idle), Duration::from_mins(10));
+            assert!(format!("{next:?}").contains(wanted), "{stage:?} {exits:?} {idle}: {next:?}");
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! What the journal has of a job's work.
+
+use super::job::{Lane, Work};
+use super::records::Record;
+use crate::base::clock::Timestamp;
+use crate::event::{Event, EventKind, Mode, Verdict};
+use crate::exec::ASKED_TO_CANCEL;
+use crate::journal::{Filter, Journal, JournalError, Listed};
+
+/// How far the clocks of two controllers may differ, in milliseconds.
+const SKEW: i64 = 3_600_000;
+
+#[derive(Debug, Default)]
+pub(super) struct Progress {
+    pub stage: Stage,
+    /// Its runs, without checks and drills that were interrupted.
+    pub runs: Vec<String>,
+    /// What is not repeated: checks by their run IDs, drills by their variants.
+    pub finished: Vec<String>,
+    /// Whether a finished drill was not as expected.
+    pub failed: bool,
+    /// How often its run was resumed.
+    pub sessions: usize,
+}
+
+/// Where the run of a job stands. Checks and drills have only the first three.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) enum Stage {
+    /// Nothing runs, and nothing has to be resumed.
+    #[default]
+    Idle,
+    Alive,
+    Ended(Verdict),
+    Interrupted,
+    /// Interrupted after somebody asked to cancel it.
+    Cancelling,
+    /// This person has resumed or undone it, outside of the job.
+    TakenOver(String),
+}
+
+impl Progress {
+    pub async fn read(journal: &Journal, record: &Record) -> Result<Self, JournalError> {
+        match record.job.work.lane() {
+            Lane::Runs => Self::of_run(journal, record).await,
+            Lane::Checks => Self::of_checks(journal, record).await,
+            Lane::Drills => Self::of_drills(journal, record).await,
+        }
+    }
+
+    async fn of_run(journal: &Journal, record: &Record) -> Result<Self, JournalError> {
+        let Some(run) = &record.run else { return Ok(Self::default()) };
+        let runs = vec![run.to_string()];
+        // before the events are read, so that they are all that the last process wrote
+        if journal.is_alive(run) {
+            return match journal.find(run.as_str()).await {
+                Err(JournalError::NoSuchRun { .. }) => Ok(Self { stage: Stage::Alive, ..Self::default() }),
+                found => found.map(|_| Self { stage: Stage::Alive, runs, ..Self::default() }),
+            };
+        }
+        let (stage, sessions) = match journal.history(run).await {
+            Err(JournalError::NoSuchRun { .. }) => return Ok(Self::default()),
+            history => stage(&history?.events, record),
+        };
+        Ok(Self { stage, runs, sessions, ..Self::default() })
+    }
+
+    async fn of_checks(journal: &Journal, record: &Record) -> Result<Self, JournalError> {
+        let since = Some(Timestamp(record.job.queued.as_millisecond() - SKEW));
+        let filter = Filter { mode: Some(Mode::Check), text: Some(record.job.label()), since, ..Filter::default() };
+        let mut progress = Self::default();
+        for check in journal.list(&filter).await?.into_iter().rev() {
+            match check.verdict {
+                None if check.state == Listed::RUNNING => progress.stage = Stage::Alive,
+                None | Some(Verdict::Detached) => continue,
+                Some(Verdict::Cancelled) => progress.stage = Stage::Ended(Verdict::Cancelled),
+                Some(_) => progress.finished.push(check.run.to_string()),
+            }
+            progress.runs.push(check.run.to_string());
+        }
+        Ok(progress)
+    }
+
+    async fn of_drills(journal: &Journal, record: &Record) -> Result<Self, JournalError> {
+        let (mut progress, label) = (Self::default(), Some(record.job.label()));
+        for drill in journal.drills().await?.into_iter().filter(|drill| drill.job == label) {
+            progress.runs.extend(drill.run);
+            progress.finished.push(drill.variant);
+            progress.failed |= !drill.as_expected;
+        }
+        Ok(progress)
+    }
+}
+
+/// The stage of a run that no process executes, and how often it was resumed.
+fn stage(events: &[Event], record: &Record) -> (Stage, usize) {
+    let (mut stage, mut sessions, label) = (Stage::Idle, 0, record.job.label());
+    for event in events {
+        sessions += usize::from(matches!(event.kind, EventKind::RunResumed(_)));
+        stage = match (&event.kind, stage) {
+            (_, last @ (Stage::Ended(_) | Stage::TakenOver(_))) => last,
+            (EventKind::RunOpened(_), _) if matches!(record.job.work, Work::Run { .. }) => Stage::Interrupted,
+            (EventKind::RunResumed(resumed), _) if sessions > record.sessions => match &resumed.reason {
+                Some(reason) if reason.as_str().contains(&label) => Stage::Interrupted,
+                _ => Stage::TakenOver(resumed.operator.clone()),
+            },
+            // what happened before the job
+            (_, Stage::Idle) => Stage::Idle,
+            (EventKind::RunClosed(closed), _) if closed.verdict != Verdict::Detached => Stage::Ended(closed.verdict),
+            (EventKind::Noted { text, .. }, _) if text.as_str().starts_with(ASKED_TO_CANCEL) => Stage::Cancelling,
+            (_, same) => same,
+        };
+    }
+    (stage, sessions)
+}

@@ -1,0 +1,101 @@
+//! Jobs as documents of the journal. These say what is to be done; a queue only says by which server.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::job::{Job, JobState, now};
+use crate::base::ids::RunId;
+use crate::journal::{Journal, JournalError};
+
+/// A job, and what a server needs to take it over.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Record {
+    pub job: Job,
+    /// The run that it starts or resumes.
+    pub run: Option<RunId>,
+    /// How often that run had been resumed before this job.
+    pub sessions: usize,
+    /// The latest delivery, which alone may change the record.
+    pub holder: String,
+    /// When a server last saw it in progress.
+    pub seen: Timestamp,
+}
+
+impl Record {
+    pub fn new(job: Job) -> Self {
+        Self { seen: job.queued, job, run: None, sessions: 0, holder: String::new() }
+    }
+
+    /// The time since it was last seen in progress.
+    pub fn idle(&self, now: Timestamp) -> Duration {
+        now.duration_since(self.seen).try_into().unwrap_or_default()
+    }
+}
+
+/// The jobs of one project. Open and ended ones are of two kinds, so that listing the open ones stays cheap.
+pub(super) struct Records {
+    pub journal: Journal,
+    pub project: String,
+}
+
+impl Records {
+    pub fn kind(&self, what: &str) -> String {
+        format!("{what} {}", self.project)
+    }
+
+    /// Stores a job, unless it is open already.
+    pub async fn add(&self, record: &Record) -> Result<(), JournalError> {
+        self.journal.swap(&self.kind(OPEN), &record.job.id, None, Some(&json!(record))).await.map(drop)
+    }
+
+    pub async fn get(&self, id: &str) -> Result<Option<Record>, JournalError> {
+        // in the order in which a job moves
+        let open = self.journal.get(&self.kind(OPEN), id).await?;
+        Ok(self.journal.get(&self.kind(ENDED), id).await?.or(open).and_then(decode))
+    }
+
+    /// Those that are not archived, oldest first.
+    pub async fn open(&self) -> Result<Vec<Record>, JournalError> {
+        self.all(OPEN).await
+    }
+
+    async fn all(&self, what: &str) -> Result<Vec<Record>, JournalError> {
+        Ok(self.journal.documents(&self.kind(what)).await?.into_iter().filter_map(|(_, json)| decode(json)).collect())
+    }
+
+    /// Changes a job, and says whether it did: not if the job has ended, or has another holder than `record`.
+    pub async fn replace(&self, record: &Record, next: &Record) -> Result<bool, JournalError> {
+        let (kind, id) = (self.kind(OPEN), &record.job.id);
+        let stored = self.journal.get(&kind, id).await?;
+        let is_same = |stored: Record| stored.holder == record.holder && stored.job.state != JobState::Ended;
+        if !stored.clone().and_then(decode).is_some_and(is_same) {
+            return Ok(false);
+        }
+        self.journal.swap(&kind, id, stored.as_ref(), Some(&json!(next))).await
+    }
+
+    /// Moves a job that has ended.
+    pub async fn archive(&self, record: &Record) -> Result<(), JournalError> {
+        self.journal.put(&self.kind(ENDED), &record.job.id, &json!(record)).await?;
+        self.journal.remove(&self.kind(OPEN), &record.job.id).await
+    }
+
+    pub async fn prune(&self, keep: Duration) -> Result<(), JournalError> {
+        for record in self.all(ENDED).await? {
+            if record.idle(now()) > keep {
+                self.journal.remove(&self.kind(ENDED), &record.job.id).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+const OPEN: &str = "open job";
+const ENDED: &str = "ended job";
+
+fn decode(json: Value) -> Option<Record> {
+    serde_json::from_value(json).ok()
+}

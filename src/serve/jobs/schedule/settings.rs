@@ -1,0 +1,103 @@
+//! An entry of `schedules` in `serve.yaml`
+
+use jiff::tz::TimeZone;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::times::Times;
+use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::serve::caller::area;
+use crate::serve::folder::Entry;
+use crate::serve::jobs::job::now;
+use crate::text::{Dur, OneOrMany, Sp};
+
+type Names = Option<Sp<OneOrMany<String>>>;
+
+/// Checks and drills at fixed times.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct ScheduleSettings {
+    /// Minute, hour, day, month and weekday, such as `30 5 * * mon-fri`.
+    cron: Sp<String>,
+    /// The time zone of `cron`, such as `Europe/Berlin`; by default UTC.
+    timezone: Option<Sp<String>>,
+    /// Starts later by up to this time.
+    pub(super) jitter: Option<Dur>,
+    /// What to check: runbooks, areas, or `all`.
+    check: Names,
+    /// What to drill: runbooks, areas, or `all`.
+    drill: Names,
+    /// The inventories to check; by default all.
+    inventories: Names,
+    #[schemars(skip)]
+    run: Names,
+}
+
+impl ScheduleSettings {
+    pub fn validate(&self, runbooks: &[Entry], inventories: &[&str], diags: &Diagnostics) {
+        if let Err(error) = self.times() {
+            diags.push(error);
+        }
+        if let Some(run) = &self.run {
+            let error = Diagnostic::error("unknown-key", run.span, "a schedule cannot start a run");
+            diags.push(error.help("only a person starts a run; schedule a `check` or a `drill`"));
+        } else if names(self.check.as_ref()).chain(names(self.drill.as_ref())).next().is_none() {
+            let error = Diagnostic::error("missing-key", self.cron.span, "this schedule does nothing");
+            diags.push(error.help("add `check: all` or `drill: all`"));
+        }
+        for (list, code, what) in [(&self.check, "no-runbook", "runbook"), (&self.drill, "no-drill", "drill")] {
+            let Some(list) = list else { continue };
+            let usable = |entry: &&Entry| what == "runbook" || entry.drill_file().is_some();
+            for name in &list.value.0 {
+                if !runbooks.iter().filter(usable).any(|entry| selects(name, &entry.name)) {
+                    let error =
+                        Diagnostic::error(code, list.span, format!("`{name}` matches no {what} of this server"));
+                    diags.push(error.help("write the name of a runbook, an area, or `all`"));
+                }
+            }
+        }
+        if let (Some(list), Some(name)) = (&self.inventories, self.unknown_inventory(inventories)) {
+            let error = Diagnostic::error("unknown-name", list.span, format!("no inventory `{name}`"));
+            diags.push(error.help(format!("this server has: {}", inventories.join(", "))));
+        }
+    }
+
+    pub(super) fn unknown_inventory(&self, known: &[&str]) -> Option<&str> {
+        names(self.inventories.as_ref()).find(|name| !known.contains(name))
+    }
+
+    pub(super) fn times(&self) -> Result<Times, Diagnostic> {
+        let zone = match &self.timezone {
+            None => TimeZone::UTC,
+            Some(name) => TimeZone::get(&name.value).map_err(|_| {
+                Diagnostic::error("invalid-value", name.span, format!("unknown time zone `{}`", name.value))
+                    .help("write a name such as `Europe/Berlin`; the package tzdata must be installed")
+            })?,
+        };
+        let invalid = |message: String| {
+            Diagnostic::error("invalid-value", self.cron.span, message)
+                .help("write minute, hour, day, month and weekday, such as `30 5 * * mon-fri`")
+        };
+        let times =
+            Times::new(&self.cron.value, zone).map_err(|why| invalid(format!("invalid cron expression: {why}")))?;
+        times.next(now()).ok_or_else(|| invalid("this time never comes".to_owned()))?;
+        Ok(times)
+    }
+
+    pub(super) fn checks(&self, runbook: &str, inventory: &str) -> bool {
+        names(self.check.as_ref()).any(|name| selects(name, runbook))
+            && (self.inventories.is_none() || names(self.inventories.as_ref()).any(|name| name == inventory))
+    }
+
+    pub(super) fn drills(&self, entry: &Entry) -> bool {
+        names(self.drill.as_ref()).any(|name| selects(name, &entry.name)) && entry.drill_file().is_some()
+    }
+}
+
+fn names(list: Option<&Sp<OneOrMany<String>>>) -> impl Iterator<Item = &str> {
+    list.into_iter().flat_map(|list| &list.value.0).map(String::as_str)
+}
+
+fn selects(name: &str, runbook: &str) -> bool {
+    ["all", runbook, area(runbook)].contains(&name)
+}

@@ -1,0 +1,134 @@
+//! When a schedule is due. Pure.
+
+use std::cmp::Ordering;
+use std::time::Duration;
+
+use croner::parser::{CronParser, FixedTimeRule};
+use croner::{CivilDate, CivilDateTime, CivilTime, Cron, CronDateTime, CronError, Resolution, Weekday};
+use jiff::civil::DateTime;
+use jiff::tz::TimeZone;
+use jiff::{SignedDuration, Timestamp, Zoned};
+
+use crate::base::digest::Digest;
+
+/// The slots of a schedule.
+pub(super) struct Times {
+    cron: Cron,
+    zone: TimeZone,
+    /// The seconds by which each slot is later than the expression says.
+    delay: i64,
+}
+
+impl Times {
+    pub fn new(cron: &str, zone: TimeZone) -> Result<Self, CronError> {
+        // as in cron, `30 2,14 * * *` is due twice also on a day when the clocks change
+        let cron = CronParser::builder().fixed_time_rule(FixedTimeRule::NoWildcard).build().parse(cron)?;
+        Ok(Self { cron, zone, delay: 0 })
+    }
+
+    /// Delays all slots by up to `jitter`. The delay follows from `seed`, so all controllers agree on it.
+    pub fn with_jitter(self, jitter: Duration, seed: &str) -> Self {
+        let number = u64::from_str_radix(&Digest::of(seed).to_string()[..8], 16).unwrap_or_default();
+        Self { delay: (number % jitter.as_secs().saturating_add(1)).cast_signed(), ..self }
+    }
+
+    /// The first slot after a moment.
+    pub fn next(&self, after: Timestamp) -> Option<Timestamp> {
+        let after = Moment(Timestamp::from_second(after.as_second() - self.delay).ok()?.to_zoned(self.zone.clone()));
+        let slot = self.cron.find_next_occurrence(&after, false).ok()?;
+        Some(slot.checked_add_seconds(self.delay)?.0.timestamp())
+    }
+
+    /// Whether any slot has come since `handled`. A clock that was far ahead does not stop the schedule.
+    pub fn is_due(&self, handled: Timestamp, now: Timestamp) -> bool {
+        self.next(handled).is_some_and(|slot| slot <= now)
+            || handled.duration_since(now) > SignedDuration::from_hours(1)
+    }
+}
+
+/// croner knows only another version of jiff.
+#[derive(Clone)]
+struct Moment(Zoned);
+
+impl CronDateTime for Moment {
+    fn to_civil(&self) -> CivilDateTime {
+        let at = &self.0;
+        let [month, day, hour, minute, second] =
+            [at.month(), at.day(), at.hour(), at.minute(), at.second()].map(|part| u32::from(part.unsigned_abs()));
+        let date = CivilDate::from_parts_unchecked(at.year().into(), month, day);
+        CivilDateTime::new(date, CivilTime::from_parts_unchecked(hour, minute, second))
+    }
+
+    fn civil_weekday(&self) -> Weekday {
+        Weekday::from_days_from_sunday(self.0.weekday().to_sunday_zero_offset().unsigned_abs().into())
+    }
+
+    fn resolve_civil(&self, civil: CivilDateTime) -> Result<Resolution<Self>, CronError> {
+        let wall: DateTime =
+            format!("{}T{}", civil.date(), civil.time()).parse().map_err(|_| CronError::InvalidDate)?;
+        let candidates = || self.0.time_zone().to_ambiguous_zoned(wall);
+        match (candidates().earlier(), candidates().later()) {
+            (Ok(first), _) if first.datetime() != wall => Ok(Resolution::Gap),
+            (Ok(first), Ok(last)) if first == last => Ok(Resolution::Single(Self(first))),
+            (Ok(first), Ok(last)) => Ok(Resolution::Ambiguous(Self(first), Self(last))),
+            _ => Err(CronError::InvalidTime),
+        }
+    }
+
+    fn checked_add_seconds(&self, seconds: i64) -> Option<Self> {
+        self.0.checked_add(SignedDuration::from_secs(seconds)).ok().map(Self)
+    }
+
+    fn cmp_instant(&self, other: &Self) -> Ordering {
+        self.0.cmp(&other.0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn berlin(cron: &str) -> Times {
+        Times::new(cron, TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").expect("a zone")).expect("valid")
+    }
+
+    fn at(time: &str) -> Timestamp {
+        format!("2026-{time}Z").parse().expect("a time")
+    }
+
+    #[test]
+    fn a_fixed_time_comes_once_on_the_days_when_the_clocks_change() {
+        for (cron, slots) in [
+            ("30 2 * * *", ["03-28T01:30", "03-29T01:00", "03-30T00:30"]),
+            ("30 2 * * *", ["10-24T00:30", "10-25T00:30", "10-26T01:30"]),
+            ("30 2,14 * * *", ["10-24T12:30", "10-25T00:30", "10-25T13:30"]),
+            ("30 * * * *", ["10-25T00:30", "10-25T01:30", "10-25T02:30"]),
+            ("0 6 * * mon", ["03-20T00:00:00.5", "03-23T05:00", "03-30T04:00"]),
+        ] {
+            for pair in slots.windows(2) {
+                assert_eq!(berlin(cron).next(at(pair[0])), Some(at(pair[1])), "{cron}");
+            }
+        }
+    }
+
+    #[test]
+    fn jitter_moves_each_slot_alike_and_loses_none() {
+        let first = |seed: &str| {
+            let times = berlin("0 * * * *").with_jitter(Duration::from_mins(10), seed);
+            let first = times.next(at("01-01T00:30")).expect("a slot");
+            assert!((at("01-01T01:00")..=at("01-01T01:10")).contains(&first), "{first}");
+            assert_eq!(times.next(first - Duration::from_secs(1)), Some(first));
+            assert_eq!(times.next(first), Some(first + Duration::from_hours(1)));
+            first
+        };
+        assert!(first("one") == first("one") && first("one") != first("other"));
+    }
+
+    #[test]
+    fn missed_slots_are_due_once() {
+        let is_due = |handled, now| berlin("0 3 * * *").is_due(at(handled), at(now));
+        assert!(!is_due("01-01T02:00", "01-02T01:59") && is_due("01-01T02:00", "01-02T02:00"));
+        assert!(is_due("01-01T02:00", "01-09T12:00") && !is_due("01-09T12:00", "01-09T12:01"));
+        assert!(!is_due("01-01T02:00", "01-01T01:59") && is_due("12-01T02:00", "01-01T12:00"));
+    }
+}

@@ -1,0 +1,172 @@
+//! Carries out jobs. A job may be delivered any number of times, also to two servers at once: each step is decided from
+//! what the journal has, and the latest delivery takes the record from earlier ones.
+
+use std::collections::HashMap;
+use std::ffi::OsString;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use tokio::sync::Semaphore;
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+use super::child::Launcher;
+use super::decide::{self, End, Next};
+use super::job::{Job, JobState, Lane, now};
+use super::progress::{Progress, Stage};
+use super::records::{Record, Records};
+use crate::base::exit::Exit;
+use crate::base::ids;
+use crate::journal::JournalError;
+
+/// The time before another look, or another attempt.
+const PAUSE: Duration = Duration::from_secs(1);
+
+/// How often a record says that its job is in progress.
+const SEEN_EVERY: Duration = Duration::from_secs(10);
+
+/// After a process that lived so long, attempts are counted from the start.
+const STABLE: jiff::SignedDuration = jiff::SignedDuration::from_mins(10);
+
+pub(super) struct Worker {
+    pub records: Records,
+    pub launcher: Launcher,
+    pub stopping: CancellationToken,
+    pub tasks: TaskTracker,
+    lanes: [Semaphore; 3],
+    /// The jobs of this server, each with a token that its end cancels.
+    taken: Mutex<HashMap<String, CancellationToken>>,
+}
+
+/// One delivery of a job.
+struct Delivery {
+    id: String,
+    holder: String,
+    has_taken: bool,
+    tried: Vec<End>,
+}
+
+impl Worker {
+    pub fn new(records: Records, launcher: Launcher, stopping: CancellationToken) -> Self {
+        let lanes = Lane::ALL.map(|lane| Semaphore::new(launcher.settings.at_once(lane)));
+        Self { records, launcher, stopping, tasks: TaskTracker::new(), lanes, taken: Mutex::default() }
+    }
+
+    /// Takes a job, unless this server has it. The token is cancelled when the server is done with it.
+    pub fn deliver(self: &Arc<Self>, lane: Lane, id: &str) -> CancellationToken {
+        let mut taken = self.taken.lock().unwrap_or_else(PoisonError::into_inner);
+        taken.retain(|_, done| !done.is_cancelled());
+        let start = || {
+            let (worker, id, done) = (Arc::clone(self), id.to_owned(), CancellationToken::new());
+            let guard = done.clone().drop_guard();
+            self.tasks.spawn(async move {
+                let _turn = worker.lanes[lane as usize].acquire().await;
+                worker.carry_out(id).await;
+                drop(guard);
+            });
+            done
+        };
+        taken.entry(id.to_owned()).or_insert_with(start).clone()
+    }
+
+    async fn carry_out(&self, id: String) {
+        let mut delivery = Delivery { id, holder: ids::nonce(), has_taken: false, tried: Vec::new() };
+        while !self.stopping.is_cancelled() {
+            match self.step(&mut delivery).await {
+                Ok(true) => {}
+                Ok(false) => return,
+                Err(error) => {
+                    tracing::debug!("job {} waits for the journal: {error}", delivery.id);
+                    sleep(PAUSE).await;
+                }
+            }
+        }
+    }
+
+    /// Does one thing, and says whether there is more to do.
+    async fn step(&self, delivery: &mut Delivery) -> Result<bool, JournalError> {
+        let Some(record) = self.records.get(&delivery.id).await? else { return Ok(false) };
+        if record.job.state == JobState::Ended {
+            return self.records.archive(&record).await.map(|()| false);
+        }
+        if record.holder != delivery.holder {
+            return if delivery.has_taken {
+                Ok(false)
+            } else {
+                self.take(&record, &delivery.holder).await.map(|()| true)
+            };
+        }
+        delivery.has_taken = true;
+        let progress = Progress::read(&self.records.journal, &record).await?;
+        let (idle, resume_within) = (record.idle(now()), self.launcher.settings.resume_within());
+        match decide::next(record.job.work.lane(), &progress, &delivery.tried, idle, resume_within) {
+            Next::End(end) => self.end(&record, progress, end).await?,
+            Next::Wait => {
+                self.renew(&record).await?;
+                sleep(PAUSE).await;
+            }
+            Next::Start => match self.launcher.arguments(&record, &progress.stage).await {
+                Ok(arguments) => self.attempt(arguments, &record, progress, &mut delivery.tried).await,
+                Err(problem) => self.end(&record, progress, End::error(problem.message)).await?,
+            },
+        }
+        Ok(true)
+    }
+
+    /// The ID of a run is durable before any process starts it, so a job never has two.
+    async fn take(&self, record: &Record, holder: &str) -> Result<(), JournalError> {
+        let mut next = Record { holder: holder.to_owned(), ..record.clone() };
+        next.job.state = JobState::Running;
+        if next.run.is_none() && next.job.work.lane() == Lane::Runs {
+            next.run = Some(self.records.journal.new_run().await?);
+        }
+        self.records.replace(record, &next).await.map(drop)
+    }
+
+    async fn attempt(&self, arguments: Vec<OsString>, record: &Record, progress: Progress, tried: &mut Vec<End>) {
+        let detach = async {
+            self.stopping.run_until_cancelled(self.hold(record)).await;
+        };
+        let started = now();
+        let ended = self.launcher.run(arguments, record, progress, detach).await;
+        let ended = ended.unwrap_or_else(|error| End::error(format!("cannot start its process: {error}")));
+        if ended.exit.is_none_or(|exit| exit > Exit::Failed.code()) {
+            self.stopping.run_until_cancelled(sleep(PAUSE)).await;
+        }
+        if now().duration_since(started) > STABLE {
+            tried.clear();
+        }
+        tried.push(ended);
+    }
+
+    /// Keeps the record fresh. Returns when another server repeats the check or drill; for a live run, that server waits.
+    async fn hold(&self, record: &Record) {
+        loop {
+            sleep(PAUSE).await;
+            let Ok(Some(stored)) = self.records.get(&record.job.id).await else { continue };
+            if stored.holder == record.holder {
+                let _ = self.renew(&stored).await;
+            } else if record.job.work.lane() != Lane::Runs {
+                return;
+            }
+        }
+    }
+
+    async fn renew(&self, record: &Record) -> Result<(), JournalError> {
+        if record.idle(now()) >= SEEN_EVERY {
+            self.records.replace(record, &Record { seen: now(), ..record.clone() }).await?;
+        }
+        Ok(())
+    }
+
+    async fn end(&self, record: &Record, progress: Progress, End { exit, error }: End) -> Result<(), JournalError> {
+        // people watch the run, not its job
+        if let (Stage::Interrupted | Stage::Cancelling, Some(run), Some(why)) = (&progress.stage, &record.run, &error) {
+            tracing::warn!("run {run}: {why}");
+            let _ = self.records.journal.note(run, "refloat serve", why).await;
+        }
+        let job = Job { state: JobState::Ended, runs: progress.runs, exit, error, ..record.job.clone() };
+        self.records.replace(record, &Record { job, seen: now(), ..record.clone() }).await.map(drop)
+    }
+}
