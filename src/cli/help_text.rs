@@ -127,6 +127,7 @@ pub const SCHEMA: &str = "\
 Examples:
   refloat schema > runbook.schema.json
   refloat schema inventory > inventory.schema.json
+  refloat schema openapi    # the API of `refloat serve`
 
 Editors with the YAML language server find the schema by the first line of a file:
   # yaml-language-server: $schema=runbook.schema.json";

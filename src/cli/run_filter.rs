@@ -22,7 +22,7 @@ pub struct RunFilter {
     #[arg(long, value_enum)]
     kind: Option<Kind>,
     /// Only with this status, such as `failed,not-ready`.
-    #[arg(long, value_delimiter = ',', value_parser = status)]
+    #[arg(long, value_delimiter = ',', value_parser = Listed::parse_state)]
     status: Vec<String>,
     /// Only runs that this user started.
     #[arg(long, value_name = "USER")]
@@ -72,11 +72,6 @@ impl RunFilter {
             ..Filter::default()
         })
     }
-}
-
-fn status(text: &str) -> Result<String, String> {
-    let known = Some(text.replace(['-', '_'], " ")).filter(|words| Listed::STATES.contains(&words.as_str()));
-    known.ok_or_else(|| format!("expected one of {}", Listed::STATES.map(|state| state.replace(' ', "-")).join(", ")))
 }
 
 /// Parses a length of time.

@@ -27,6 +27,7 @@ pub enum SchemaOf {
     Inventory,
     Config,
     Serve,
+    Openapi,
 }
 
 pub fn run(args: &SchemaArgs) -> Exit {
@@ -35,6 +36,7 @@ pub fn run(args: &SchemaArgs) -> Exit {
         SchemaOf::Inventory => inventory::schema(),
         SchemaOf::Config => Config::schema(),
         SchemaOf::Serve => crate::serve::settings::Settings::schema(),
+        SchemaOf::Openapi => crate::serve::api::document().clone(),
         SchemaOf::Drill => lab::drill::schema(),
         SchemaOf::Test => lab::test::schema(),
     };

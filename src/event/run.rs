@@ -1,5 +1,6 @@
 //! How a run begins, is taken over, and ends.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::blob::BlobRef;
@@ -121,7 +122,7 @@ pub struct Closed {
 }
 
 /// Run or dry run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Mode {
     /// Changes hosts.
@@ -142,7 +143,7 @@ impl Mode {
 }
 
 /// How a run ended, in one word.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Verdict {
     /// Every step is done.

@@ -1,5 +1,6 @@
 //! A run as one small row, and the filters on such rows.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::base::clock::Timestamp;
@@ -7,9 +8,10 @@ use crate::base::ids::RunId;
 use crate::event::{HostStatus, Mode, RunState, Symptom, Verdict};
 
 /// A run in a list. Everything in it follows from the events of the run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Listed {
     /// Its ID.
+    #[schemars(with = "String")]
     pub run: RunId,
     /// The number of the last event that this row reflects.
     pub seq: u64,
@@ -27,13 +29,16 @@ pub struct Listed {
     pub operator: String,
     /// What `--reason` said.
     pub reason: Option<String>,
-    /// When it began.
+    /// When it began, in milliseconds since the Unix epoch.
+    #[schemars(with = "i64")]
     pub opened: Timestamp,
     /// The time of its last event.
+    #[schemars(with = "i64")]
     pub updated: Timestamp,
     /// How long it took, without duties that were finished later; none if it has not ended.
     pub millis: Option<u64>,
     /// One of [`Listed::STATES`].
+    #[schemars(description = "Its state.", extend("enum" = Listed::STATES))]
     pub state: String,
     /// How it ended.
     pub verdict: Option<Verdict>,
@@ -48,7 +53,7 @@ pub struct Listed {
 }
 
 /// Work that is left for a host.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OpenDuty {
     /// The step.
     pub step: String,
@@ -59,7 +64,7 @@ pub struct OpenDuty {
 }
 
 /// What a check found.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CheckResult {
     /// The main reason why a run could not start; none if it could.
     pub blocked: Option<String>,
@@ -120,6 +125,12 @@ impl Listed {
         "undone",
         "a bug in refloat",
     ];
+
+    /// Parses a state, which may have `-` or `_` for spaces.
+    pub fn parse_state(text: &str) -> Result<String, String> {
+        let known = Some(text.replace(['-', '_'], " ")).filter(|words| Self::STATES.contains(&words.as_str()));
+        known.ok_or_else(|| format!("expected one of {}", Self::STATES.map(|state| state.replace(' ', "-")).join(", ")))
+    }
 
     /// The row of a run that no process executes.
     #[must_use]

@@ -56,7 +56,7 @@ pub use lines::{JsonLines, Plain};
 pub use live::{CLEAR, Live};
 pub use load::{Recorded, load_view};
 pub use markdown::markdown;
-pub use metrics::prometheus;
+pub use metrics::{Gauges, prometheus};
 pub use progress::progress;
 pub use readiness_text::readiness_text;
 pub use reporter::Reporter;

@@ -104,7 +104,7 @@ impl Readiness {
 }
 
 /// The last drill of a runbook. A variant that failed on the same day stands in for it until that variant passes.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct LastDrill {
     /// When it ended.
     #[schemars(with = "String")]

@@ -1,10 +1,10 @@
 //! How long recoveries took, month by month.
 
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// The recovery times of one runbook.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RecoveryTimes {
     /// Its name.
     pub runbook: String,
@@ -13,7 +13,7 @@ pub struct RecoveryTimes {
 }
 
 /// The recoveries of one month.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RecoveryMonth {
     /// The month in UTC, such as `2026-11`.
     pub month: String,
@@ -24,7 +24,7 @@ pub struct RecoveryMonth {
 }
 
 /// Several durations in short.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Durations {
     /// How many.
     pub count: usize,

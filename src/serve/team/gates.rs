@@ -16,7 +16,7 @@ use crate::serve::problem::Problem;
 use crate::view::PendingApproval;
 
 /// A question to the operator of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OpenQuestion {
     /// Its number in the run, which an answer names.
     pub question: usize,

@@ -6,7 +6,7 @@ use super::acts::Act;
 use super::start::check_text;
 use crate::base::ids::RunId;
 use crate::event::{Mode, Verdict};
-use crate::journal::{Answer, Filter, Listed, Reply, Want};
+use crate::journal::{Answer, Filter, Listed, Reply, RunSummary, Want};
 use crate::report::recovery_times;
 use crate::serve::app::App;
 use crate::serve::caller::{Caller, Role};
@@ -21,6 +21,12 @@ impl App {
     /// The runs that pass a filter, newest first.
     pub async fn runs(&self, caller: &Caller, filter: Filter) -> Result<Vec<Listed>, Problem> {
         Ok(self.journal.list(&visible(caller, filter)).await?)
+    }
+
+    /// All runs with open duties that pass a filter, newest first.
+    pub async fn owing(&self, caller: &Caller, filter: Filter) -> Result<Vec<Listed>, Problem> {
+        let (filter, owing) = (visible(caller, filter), self.journal.owing(usize::MAX).await?);
+        Ok(owing.iter().map(RunSummary::listed).filter(|run| filter.matches(run)).collect())
     }
 
     pub async fn recovery_times(&self, caller: &Caller, filter: Filter) -> Result<Vec<RecoveryTimes>, Problem> {

@@ -1,0 +1,54 @@
+//! `/metrics` and `/healthz`.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Extension;
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::http::header::CONTENT_TYPE;
+use axum::response::{IntoResponse as _, Response};
+
+use super::route::refusal;
+use crate::journal::{Filter, Listed};
+use crate::report::Gauges;
+use crate::serve::app::App;
+use crate::serve::caller::Caller;
+use crate::serve::jobs::JobState;
+use crate::serve::problem::Problem;
+
+const HEALTH_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Anybody may ask, so the answer has no details.
+pub async fn health(State(app): State<Arc<App>>) -> (StatusCode, &'static str) {
+    match tokio::time::timeout(HEALTH_TIMEOUT, app.journal.ids(1)).await {
+        Ok(Ok(_)) if !app.stopping.is_cancelled() => (StatusCode::OK, "ok\n"),
+        _ => (StatusCode::SERVICE_UNAVAILABLE, "unavailable\n"),
+    }
+}
+
+pub async fn metrics(State(app): State<Arc<App>>, Extension(caller): Extension<Caller>) -> Response {
+    match gauges(&app, &caller).await {
+        Ok(gauges) => ([(CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], gauges.text()).into_response(),
+        Err(problem) => refusal(problem),
+    }
+}
+
+async fn gauges(app: &App, caller: &Caller) -> Result<Gauges, Problem> {
+    let board = app.board(caller).await?;
+    let jobs = app.open_jobs(caller).await?;
+    let running = app.runs(caller, Filter { states: vec![Listed::RUNNING.to_owned()], ..Filter::default() }).await?;
+    let mut gauges = Gauges::default();
+    for row in &board.rows {
+        gauges.readiness(&row.runbook, &row.inventory, row.last.as_ref(), board.at);
+    }
+    for (word, state) in [("queued", JobState::Queued), ("running", JobState::Running)] {
+        let count = jobs.iter().filter(|job| job.state == state).count();
+        gauges.set(("refloat_jobs", "Jobs that have not ended."), &[("state", word)], &count);
+    }
+    for kind in ["run", "check", "drill"] {
+        let count = running.iter().filter(|run| run.kind() == kind).count();
+        gauges.set(("refloat_runs_running", "Runs in progress, whoever started them."), &[("kind", kind)], &count);
+    }
+    Ok(gauges)
+}

@@ -1,0 +1,187 @@
+//! Lists of runs, one run, and requests to it.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::paging::Limit;
+use super::route::{Call, Nothing};
+use crate::base::clock::Timestamp;
+use crate::base::ids::RunId;
+use crate::event::Mode;
+use crate::journal::{Filter, Listed};
+use crate::report::load_view;
+use crate::serve::jobs::Job;
+use crate::serve::problem::Problem;
+use crate::serve::team::{Approvals, NewAnswer, NewVote, OpenQuestion};
+use crate::view::{PendingApproval, RecoveryTimes, RunView};
+
+#[derive(Clone, Copy, PartialEq, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+enum Kind {
+    Run,
+    Check,
+    Drill,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RunFilter {
+    /// Only runs of the runbook with this name.
+    runbook: Option<String>,
+    /// Only this kind.
+    kind: Option<Kind>,
+    /// Only in these states, such as `failed,not-ready`.
+    status: Option<String>,
+    /// Only runs that this user started.
+    by: Option<String>,
+    /// Only from this time on, such as `2026-11-22T03:15:00Z`.
+    #[schemars(with = "Option<String>")]
+    since: Option<jiff::Timestamp>,
+    /// Only before this time.
+    #[schemars(with = "Option<String>")]
+    until: Option<jiff::Timestamp>,
+    /// Search runbook, inventory, user, reason and failure.
+    search: Option<String>,
+    /// Only runs older than the one with this ID.
+    before: Option<String>,
+}
+
+impl RunFilter {
+    fn resolve(self) -> Result<Filter, Problem> {
+        let states: Result<Vec<String>, String> =
+            self.status.iter().flat_map(|list| list.split(',')).map(Listed::parse_state).collect();
+        let before = |id: String| RunId::parse(&id).ok_or_else(|| Problem::invalid("before: expected the ID of a run"));
+        Ok(Filter {
+            runbook: self.runbook,
+            mode: self.kind.map(|kind| if kind == Kind::Check { Mode::Check } else { Mode::Run }),
+            drill: self.kind.map(|kind| kind == Kind::Drill),
+            states: states.map_err(|why| Problem::invalid(format!("status: {why}")))?,
+            who: self.by,
+            since: self.since.map(|at| Timestamp(at.as_millisecond())),
+            until: self.until.map(|at| Timestamp(at.as_millisecond())),
+            text: self.search,
+            before: self.before.map(before).transpose()?,
+            ..Filter::default()
+        })
+    }
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RunQuery {
+    #[serde(flatten)]
+    filter: RunFilter,
+    /// Only runs with open duties.
+    #[serde(default)]
+    duties: bool,
+    #[serde(default)]
+    limit: Limit,
+}
+
+/// Runs, newest first.
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct RunPage {
+    pub runs: Vec<Listed>,
+    /// The `before` of the next page; null on the last one.
+    pub next: Option<String>,
+}
+
+pub async fn list(call: Call, query: RunQuery) -> Result<RunPage, Problem> {
+    let (Call { app, caller, .. }, limit) = (call, query.limit.get()?);
+    let filter = Filter { limit: Some(limit + 1), ..query.filter.resolve()? };
+    let mut runs = if query.duties { app.owing(&caller, filter).await? } else { app.runs(&caller, filter).await? };
+    let next = (runs.len() > limit).then(|| runs[limit - 1].run.to_string());
+    runs.truncate(limit);
+    Ok(RunPage { runs, next })
+}
+
+/// Recovery times by runbook and month.
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct RecoveryList {
+    pub runbooks: Vec<RecoveryTimes>,
+}
+
+pub async fn recovery_times(call: Call, filter: RunFilter) -> Result<RecoveryList, Problem> {
+    Ok(RecoveryList { runbooks: call.app.recovery_times(&call.caller, filter.resolve()?).await? })
+}
+
+/// A run, and what it asks its operator.
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct RunDetails {
+    pub summary: Listed,
+    pub question: Option<OpenQuestion>,
+}
+
+pub async fn details(call: Call, _: Nothing) -> Result<RunDetails, Problem> {
+    let summary = call.app.run(&call.caller, &call.id).await?;
+    if summary.state != Listed::RUNNING {
+        return Ok(RunDetails { summary, question: None });
+    }
+    let state = call.app.journal.summary(&summary.run).await?.state;
+    Ok(RunDetails { summary, question: OpenQuestion::of(&state) })
+}
+
+pub async fn report(call: Call, _: Nothing) -> Result<RunView, Problem> {
+    let run = call.app.run(&call.caller, &call.id).await?.run;
+    Ok(load_view(&call.app.journal, &run).await?)
+}
+
+pub async fn approvals(call: Call, _: Nothing) -> Result<Approvals, Problem> {
+    call.app.approvals(&call.caller).await
+}
+
+pub async fn approval(call: Call, _: Nothing) -> Result<PendingApproval, Problem> {
+    call.app.approval(&call.caller, &call.id).await
+}
+
+pub async fn vote(call: Call, vote: NewVote) -> Result<PendingApproval, Problem> {
+    call.app.vote(&call.caller, &call.id, vote).await
+}
+
+/// A request that the run has accepted.
+#[derive(Serialize, JsonSchema)]
+pub struct Accepted {
+    /// For people; the wording may change.
+    message: String,
+}
+
+pub async fn answer(call: Call, answer: NewAnswer) -> Result<Accepted, Problem> {
+    call.app.answer(&call.caller, &call.id, answer).await?;
+    Ok(Accepted { message: "answered".to_owned() })
+}
+
+/// A note for the report.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewNote {
+    text: String,
+}
+
+pub async fn note(call: Call, note: NewNote) -> Result<Accepted, Problem> {
+    call.app.note(&call.caller, &call.id, &note.text).await?;
+    Ok(Accepted { message: "noted".to_owned() })
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Cancel {
+    /// Also stop running steps on the hosts.
+    #[serde(default)]
+    now: bool,
+}
+
+pub async fn cancel(call: Call, cancel: Cancel) -> Result<Accepted, Problem> {
+    Ok(Accepted { message: call.app.cancel(&call.caller, &call.id, cancel.now).await? })
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Resume {
+    /// Retry failed steps.
+    #[serde(default)]
+    retry_failed: bool,
+}
+
+pub async fn resume(call: Call, resume: Resume) -> Result<Job, Problem> {
+    call.app.resume(&call.caller, &call.id, resume.retry_failed).await
+}
