@@ -17,6 +17,9 @@ pub struct Common {
     /// Folder of the journal [default: ~/.local/state/refloat].
     #[arg(long, global = true, value_name = "FOLDER", env = "REFLOAT_STATE")]
     pub state: Option<PathBuf>,
+    /// Keep the journal in this PostgreSQL database instead.
+    #[arg(long, global = true, value_name = "URL", env = "REFLOAT_STORE", hide_env_values = true)]
+    pub store: Option<String>,
     /// Log more to standard error; -vv logs everything.
     #[arg(short, long, global = true, action = clap::ArgAction::Count)]
     pub verbose: u8,

@@ -1,7 +1,5 @@
 //! `refloat attach`: shows the progress of a run in another process.
 
-use std::path::Path;
-
 use clap::Args;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
@@ -12,7 +10,7 @@ use super::{env, help_text, live_output, print, usual_time};
 use crate::base::clock::SystemClock;
 use crate::base::exit::Exit;
 use crate::event::{EventKind, RunState};
-use crate::journal::Journal;
+use crate::journal::{Journal, Location};
 use crate::report;
 
 /// `refloat attach`
@@ -28,18 +26,18 @@ pub struct AttachArgs {
 }
 
 pub fn run(args: &AttachArgs, common: &Common) -> Result<Exit, Exit> {
-    runtime::with_journal(common, async |state| watch_run(args, common, state).await)
+    runtime::with_journal(common, async |location| watch_run(args, common, location).await)
 }
 
-async fn watch_run(args: &AttachArgs, common: &Common, state: &Path) -> Result<Exit, Stop> {
-    let journal = Journal::read(state)?;
+async fn watch_run(args: &AttachArgs, common: &Common, location: &Location) -> Result<Exit, Stop> {
+    let journal = Journal::read_at(location)?;
     let run = runtime::find_run(&journal, args.run.as_deref()).await?;
     let known = if args.from_now { Some(RunState::fold(&journal.events(&run).await?)?) } else { None };
     let events = journal.follow(&run, known.as_ref().map_or(1, |state| state.last_seq() + 1));
     let activity = watch::Sender::default();
     let mut reporter = report::for_stdout(common.output == Output::Json, env::steerable(), &activity);
     let summary = if activity.is_closed() { None } else { journal.summary(&run).await.ok() };
-    let _usual = summary.map(|run| usual_time::look_up(state, &run.state.header().runbook, &activity));
+    let _usual = summary.map(|run| usual_time::look_up(location, &run.state.header().runbook, &activity));
     let (questions, _) = watch::channel(0);
     let interrupted = signal(SignalKind::interrupt());
     let clock = SystemClock::default();

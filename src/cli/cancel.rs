@@ -1,6 +1,5 @@
 //! `refloat cancel` and `refloat note`: requests to the process that executes a run.
 
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,7 +11,7 @@ use crate::base::clock::SystemClock;
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
 use crate::base::secret::Redactor;
-use crate::journal::{Answer, Journal, JournalError, Reply, RunStatus, Want};
+use crate::journal::{Answer, Journal, JournalError, Location, Reply, RunStatus, Want};
 
 /// `refloat cancel`: the same as Ctrl-C in the terminal of the run.
 #[derive(Args, Debug)]
@@ -42,8 +41,8 @@ pub struct NoteArgs {
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub fn cancel(args: &CancelArgs, common: &Common) -> Result<Exit, Exit> {
-    runtime::with_journal(common, async |state| {
-        let (journal, run) = find(state, &args.run).await?;
+    runtime::with_journal(common, async |location| {
+        let (journal, run) = find(location, &args.run).await?;
         let reply = journal.ask(&run, &sender(), &Want::Cancel { now: args.now }, ANSWER_TIMEOUT).await?;
         match reply {
             Reply::Answered(Answer::Accepted(words)) => {
@@ -62,8 +61,8 @@ pub fn cancel(args: &CancelArgs, common: &Common) -> Result<Exit, Exit> {
 }
 
 pub fn note(args: &NoteArgs, common: &Common) -> Result<Exit, Exit> {
-    runtime::with_journal(common, async |state| {
-        let (journal, run) = find(state, &args.run).await?;
+    runtime::with_journal(common, async |location| {
+        let (journal, run) = find(location, &args.run).await?;
         let want = Want::Note { text: args.text.join(" ") };
         // its process may end, or another one resume the run, between two attempts
         for _ in 0..3 {
@@ -72,7 +71,7 @@ pub fn note(args: &NoteArgs, common: &Common) -> Result<Exit, Exit> {
                 Reply::Silent => return Ok(silent(&journal, &run)),
                 Reply::Gone | Reply::Answered(Answer::Refused(_)) => {}
             }
-            let open = Journal::open(state, Arc::new(SystemClock::default()), Redactor::default())?;
+            let open = Journal::open_at(location, Arc::new(SystemClock::default()), Redactor::default())?;
             match open.note(&run, &sender(), &args.text.join(" ")).await {
                 Ok(()) => return Ok(noted(&run)),
                 Err(JournalError::Alive { .. }) => {}
@@ -121,8 +120,8 @@ fn sender() -> String {
 }
 
 /// Finds a run without reading its history, so that it can be cancelled in a damaged journal too.
-async fn find(state: &Path, run: &str) -> Result<(Journal, RunId), JournalError> {
-    let journal = Journal::read(state)?;
+async fn find(location: &Location, run: &str) -> Result<(Journal, RunId), JournalError> {
+    let journal = Journal::read_at(location)?;
     let run = journal.find(run).await?;
     Ok((journal, run))
 }

@@ -107,6 +107,10 @@ fn agent() -> Finding {
 }
 
 fn state(common: &Common) -> Finding {
+    if let Some(location) = env::location(common).ok().filter(|location| location.store.is_some()) {
+        let opened = crate::journal::Journal::read_at(&location).map_err(|error| error.to_string());
+        return Finding::new("store", opened.map(|_| location.to_string()));
+    }
     let found = env::state(common).and_then(|folder| {
         if !folder.exists() {
             return Ok(format!("{} (the first run creates it)", folder.display()));

@@ -1,6 +1,5 @@
 //! `refloat duty`: lists, finishes or closes the work that a run left for unreachable hosts.
 
-use std::path::Path;
 use std::sync::Arc;
 
 use clap::Args;
@@ -18,7 +17,7 @@ use crate::base::ids::RunId;
 use crate::base::secret::Redactor;
 use crate::event::{Duty, RunState, Verdict};
 use crate::exec::{Served, close_duties, serve_duties};
-use crate::journal::Journal;
+use crate::journal::{Journal, Location};
 
 /// `refloat duty`
 #[derive(Args, Debug)]
@@ -44,9 +43,9 @@ pub struct DutyArgs {
 }
 
 pub fn run(args: &DutyArgs, common: &Common) -> Result<Exit, Exit> {
-    let state = session::state(&args.param, common)?;
+    let location = session::location(&args.param, common)?;
     let Some(run) = &args.run else { return runs::duties(common) };
-    runtime::block_on_hosts(finish_duties(args, run, common, &state))?.map_err(|stop| {
+    runtime::block_on_hosts(finish_duties(args, run, common, &location))?.map_err(|stop| {
         stop.exit(|error| {
             print::error(error);
             Exit::Unreachable
@@ -54,10 +53,10 @@ pub fn run(args: &DutyArgs, common: &Common) -> Result<Exit, Exit> {
     })
 }
 
-async fn finish_duties(args: &DutyArgs, run: &str, common: &Common, state: &Path) -> Result<Exit, Stop> {
+async fn finish_duties(args: &DutyArgs, run: &str, common: &Common, location: &Location) -> Result<Exit, Stop> {
     let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());
     let redactor = Redactor::default();
-    let journal = Journal::open(state, Arc::clone(&clock), redactor.clone())?;
+    let journal = Journal::open_at(location, Arc::clone(&clock), redactor.clone())?;
     let run = journal.find(run).await?;
     let events = journal.events(&run).await?;
     let now = RunState::fold(&events)?;
@@ -82,7 +81,7 @@ async fn finish_duties(args: &DutyArgs, run: &str, common: &Common, state: &Path
     plan.teach(&redactor);
     let handle = CancelHandle::new();
     let passwords = args.password.read(&handle).await?;
-    let _lock = session::lock(&plan, state, &run)?;
+    let _lock = session::lock(&plan, &journal, &run).await?;
     let log = journal.resume(&run, resumed).await?;
     let facts = session::facts(&run, &now);
     let execution = Execution {

@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use super::args::Common;
 use crate::base::crash;
 use crate::base::ids::RunId;
+use crate::base::process::SecretVariable;
+use crate::journal::{Location, Patience};
 use crate::lab::{Lab, Machine};
 use crate::transport::HostAddr;
 use crate::transport::ssh::Options;
@@ -26,6 +28,21 @@ pub fn state(common: &Common) -> Result<PathBuf, String> {
         .clone()
         .or_else(user_state)
         .ok_or_else(|| "this user has no home; name a folder for the journal with --state or REFLOAT_STATE".to_owned())
+}
+
+/// The variable for `--store`.
+pub const STORE: &str = "REFLOAT_STORE";
+
+/// An empty store is none. Its URL may hold a password, so steps and inventory programs do not inherit it.
+pub fn settle_store(common: &mut Common) {
+    common.store.take_if(|url| url.trim().is_empty());
+    drop(SecretVariable::from(STORE.to_owned()));
+}
+
+/// Where the journal is: in `--store`, else in the state folder.
+pub fn location(common: &Common) -> Result<Location, String> {
+    let patience = if served_for().is_some() { Patience::Always } else { Patience::OnceOpen };
+    Ok(Location { folder: state(common)?, store: common.store.clone(), patience })
 }
 
 /// The state folder of the user.

@@ -100,7 +100,8 @@ where
     let (shown, asked) = watch::channel(0);
     let reporter =
         reporter.unwrap_or_else(|| report::for_stdout(common.output == Output::Json, env::steerable(), log.activity()));
-    let _usual = env::state(common).map(|state| usual_time::look_up(&state, &plan.runbook.name.value, log.activity()));
+    let _usual =
+        env::location(common).map(|location| usual_time::look_up(&location, &plan.runbook.name.value, log.activity()));
     let (activity, cancelled) = (log.activity().clone(), cancel.clone());
     let _cancelling = AbortOnDropHandle::new(tokio::spawn(async move {
         cancelled.reached(Grade::NoNewWork).await;

@@ -240,6 +240,7 @@ Examples:
   refloat runs --export @1 run.refloat    # move a run to another machine,
   refloat runs --import run.refloat       # and import it there
   refloat runs --repair                   # save what is left of a damaged journal
+  refloat runs --migrate --store postgres://db/refloat
 
 An exported run contains no secrets. It can be resumed on one machine only: to resume it here again, import it back.
 

@@ -14,7 +14,7 @@ pub struct LastRuns {
 impl LastRuns {
     /// Empty when the journal cannot be read.
     pub fn read(common: &Common) -> Self {
-        let journal = env::state(common).ok().and_then(|state| Journal::read(&state).ok());
+        let journal = env::location(common).ok().and_then(|location| Journal::read_at(&location).ok());
         let drills = journal.as_ref().and_then(|journal| runtime::block_on(journal.drills()).ok()?.ok());
         Self { journal, drills: drills.unwrap_or_default() }
     }

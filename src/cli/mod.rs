@@ -32,6 +32,7 @@ mod live_output;
 mod load;
 mod login;
 mod manual;
+mod migrate;
 mod new;
 mod notify;
 mod operator;
@@ -79,7 +80,7 @@ use verbs::Cli;
 #[must_use]
 pub fn main() -> ExitCode {
     job::follow_server();
-    let cli = match Cli::try_parse() {
+    let mut cli = match Cli::try_parse() {
         Ok(cli) => cli,
         Err(error) => {
             // a closed pipe is no reason for another error
@@ -87,6 +88,7 @@ pub fn main() -> ExitCode {
             return ExitCode::from(if error.use_stderr() { Exit::Usage } else { Exit::Ok }.code());
         }
     };
+    env::settle_store(&mut cli.common);
     env::tracing(cli.common.verbose);
     env::crash_points();
     let Some(verb) = &cli.verb else {

@@ -97,7 +97,7 @@ pub fn run(args: &NotifyArgs, common: &Common) -> Result<Exit, Exit> {
 
 /// The journal, which has the outboxes.
 pub fn journal(common: &Common) -> Result<Journal, String> {
-    let opened = Journal::open(&env::state(common)?, Arc::new(SystemClock::default()), Redactor::default());
+    let opened = Journal::open_at(&env::location(common)?, Arc::new(SystemClock::default()), Redactor::default());
     opened.map_err(|error| error.to_string())
 }
 

@@ -30,19 +30,19 @@ pub struct ReadinessArgs {
 }
 
 pub fn run(args: &ReadinessArgs, common: &Common) -> Result<Exit, Exit> {
-    runtime::with_journal(common, async |state| {
+    runtime::with_journal(common, async |location| {
         let now = SystemClock::default().now().into();
-        let mut rows = match Journal::read(state) {
+        let mut rows = match Journal::read_at(location) {
             Err(JournalError::NoJournal { .. }) => Vec::new(),
             journal => readiness::load(&journal?, now, args.max_age.unwrap_or(readiness::MAX_AGE)).await?.runbooks,
         };
         if let Some(name) = args.runbooks.iter().find(|name| !rows.iter().any(|row| is_named(row, name))) {
-            print::error(format!("no check of `{name}` in {}; list all with `refloat readiness`", state.display()));
+            print::error(format!("no check of `{name}` in {location}; list all with `refloat readiness`"));
             return Ok(Exit::Failed);
         }
         rows.retain(|row| args.runbooks.is_empty() || args.runbooks.iter().any(|name| is_named(row, name)));
         if args.forget {
-            let journal = Journal::open(state, Arc::new(SystemClock::default()), Redactor::default())?;
+            let journal = Journal::open_at(location, Arc::new(SystemClock::default()), Redactor::default())?;
             for row in &rows {
                 readiness::forget(&journal, &row.runbook, now).await?;
                 errln!("{} is hidden until it is checked again.", escape(&row.runbook));
@@ -53,10 +53,7 @@ pub fn run(args: &ReadinessArgs, common: &Common) -> Result<Exit, Exit> {
         match common.output {
             Output::Json => print::json(&serde_json::json!(view)),
             Output::Text if view.runbooks.is_empty() => {
-                outln!(
-                    "No checks yet in {}. Make one: refloat check -i INVENTORY",
-                    escape(&state.display().to_string())
-                );
+                outln!("No checks yet in {}. Make one: refloat check -i INVENTORY", escape(&location.to_string()));
             }
             Output::Text => out!("{}", readiness_text(&view, print::look())),
         }

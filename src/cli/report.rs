@@ -6,7 +6,7 @@ use super::args::{Common, Output};
 use super::runtime::{self, OrExit as _, Stop};
 use super::{help_text, print, test_from_run};
 use crate::base::exit::Exit;
-use crate::journal::{Damage, Journal, JournalError};
+use crate::journal::{Damage, Journal, JournalError, Location};
 use crate::report::{Recorded, html, markdown, run_junit};
 
 /// The formats of the report of a run.
@@ -45,11 +45,11 @@ pub fn run(args: &ReportArgs, common: &Common) -> Result<Exit, Exit> {
         out!("{}", test_from_run::read(args.run.as_deref(), common)?.text);
         return Ok(Exit::Ok);
     }
-    runtime::with_journal(common, async |state| show_run(args, common, state).await)
+    runtime::with_journal(common, async |location| show_run(args, common, location).await)
 }
 
-async fn show_run(args: &ReportArgs, common: &Common, state: &std::path::Path) -> Result<Exit, Stop> {
-    let journal = Journal::read(state)?;
+async fn show_run(args: &ReportArgs, common: &Common, location: &Location) -> Result<Exit, Stop> {
+    let journal = Journal::read_at(location)?;
     let run = runtime::find_run(&journal, args.run.as_deref()).await?;
     if args.verify {
         let head = args.head.as_deref().map(str::parse).transpose();

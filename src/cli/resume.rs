@@ -2,7 +2,6 @@
 
 mod choose;
 
-use std::path::Path;
 use std::sync::Arc;
 
 use clap::Args;
@@ -19,7 +18,7 @@ use crate::base::ids::RunId;
 use crate::base::secret::Redactor;
 use crate::event::{EventKind, Outcome, Phase, Resumed, RunState, UnitState};
 use crate::exec::{self, Again, SKIPPED_BY};
-use crate::journal::Journal;
+use crate::journal::{Journal, Location};
 
 /// `refloat resume`
 #[derive(Args, Debug)]
@@ -78,15 +77,15 @@ fn unit_and_outcome(text: &str) -> Result<(String, Mark), String> {
 
 pub fn run(args: &ResumeArgs, common: &Common) -> Result<Exit, Exit> {
     operator::can_ask(args.step)?;
-    let state = session::state(&args.param, common)?;
-    runtime::block_on_hosts(resume_run(args, common, &state))?.map_err(|stop| stop.exit(session::failed))
+    let location = session::location(&args.param, common)?;
+    runtime::block_on_hosts(resume_run(args, common, &location))?.map_err(|stop| stop.exit(session::failed))
 }
 
-async fn resume_run(args: &ResumeArgs, common: &Common, state: &Path) -> Result<Exit, Stop> {
+async fn resume_run(args: &ResumeArgs, common: &Common, location: &Location) -> Result<Exit, Stop> {
     let handle = CancelHandle::new();
     let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());
     let redactor = Redactor::default();
-    let journal = Journal::open(state, Arc::clone(&clock), redactor.clone())?;
+    let journal = Journal::open_at(location, Arc::clone(&clock), redactor.clone())?;
     let (run, changed) = choose::run(&journal, args.run.as_deref(), common).await?;
     let now = RunState::fold(&journal.events(&run).await?)?;
     job::check_sessions(&now).or_exit(Exit::Refused)?;
@@ -111,7 +110,7 @@ async fn resume_run(args: &ResumeArgs, common: &Common, state: &Path) -> Result<
     execute::check_confirm(&plan, &args.confirm).or_exit(Exit::Refused)?;
     drift::tell(&plan, now.header(), &redactor, common);
     let passwords = args.password.read(&handle).await?;
-    let _lock = session::lock(&plan, state, &run)?;
+    let _lock = session::lock(&plan, &journal, &run).await?;
     let resumed = session::resumed(Resumed::RESUME, args.reason.as_deref(), &redactor);
     let log = journal.resume(&run, Resumed { retry_failed: args.retry_failed, ..resumed }).await?;
     if !marks.is_empty() {

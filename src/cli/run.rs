@@ -114,15 +114,15 @@ fn begin_at(plan: &Arc<Plan>, step: &str) -> Result<(), Exit> {
 async fn execute_run(args: &RunArgs, common: &Common, plan: Arc<Plan>, origin: Origin) -> Result<Exit, Stop> {
     let handle = CancelHandle::new();
     let passwords = args.password.read(&handle).await?;
-    let state = runtime::state(common)?;
+    let location = runtime::location(common)?;
     let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());
     let redactor = Redactor::default();
     plan.teach(&redactor);
     // before anything else uses the state folder: checks that it is safe and the journal intact
-    let journal = Journal::open(&state, Arc::clone(&clock), redactor.clone())?;
+    let journal = Journal::open_at(&location, Arc::clone(&clock), redactor.clone())?;
     let run = job::new_run(&journal).await?;
     // before the first event, so that a run that is refused here leaves none
-    let _lock = session::lock(&plan, &state, &run)?;
+    let _lock = session::lock(&plan, &journal, &run).await?;
     let purpose =
         Purpose { mode: Mode::Run, reason: args.reason.as_deref(), origin: Some(origin), from: args.from.clone() };
     let (log, facts) = session::begin(purpose, &plan, &run, journal, &clock, &redactor).await?;

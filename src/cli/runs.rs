@@ -9,18 +9,19 @@ use clap::Args;
 
 use super::args::{Common, Output};
 use super::run_filter::RunFilter;
-use super::{env, help_text, print, runtime};
+use super::{env, help_text, migrate, print, runtime};
 use crate::base::clock::SystemClock;
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
 use crate::base::secret::Redactor;
 use crate::event::{Mode, Verdict};
-use crate::journal::{Filter, Journal, JournalError, Listed, Repaired, RunStatus, RunSummary, Saved};
+use crate::journal::{Filter, Journal, JournalError, Listed, Location, Repaired, RunSummary, Saved};
 use crate::report::{escape, recovery_times, run_list};
 
 /// `refloat runs`
 #[derive(Args, Debug)]
 #[command(after_help = help_text::RUNS)]
+#[expect(clippy::struct_excessive_bools, reason = "flags of the command line")]
 pub struct RunsArgs {
     #[command(flatten)]
     pub filter: RunFilter,
@@ -42,9 +43,19 @@ pub struct RunsArgs {
     /// Repair a damaged journal, and keep the damaged file.
     #[arg(long, conflicts_with_all = ["export", "import", "duties"])]
     pub repair: bool,
+    /// Copy the journal of the state folder into --store.
+    #[arg(long, conflicts_with_all = ["export", "import", "duties", "repair", "chart", "limit"])]
+    pub migrate: bool,
 }
 
 pub fn run(args: &RunsArgs, common: &Common) -> Result<Exit, Exit> {
+    if args.migrate {
+        return migrate::run(args.filter.is_set(), common);
+    }
+    if args.repair && common.store.is_some() {
+        print::error("--repair is for the journal of the state folder; to repair that, add --store ''");
+        return Err(Exit::Usage);
+    }
     if args.repair {
         return repair(&runtime::state(common)?, common);
     }
@@ -54,7 +65,7 @@ pub fn run(args: &RunsArgs, common: &Common) -> Result<Exit, Exit> {
     if args.export.is_none() && args.import.is_none() {
         return list(&args.filter, args.limit, args.duties, common);
     }
-    let moved = runtime::block_on(export_or_import(args, &runtime::state(common)?))?;
+    let moved = runtime::block_on(export_or_import(args, &runtime::location(common)?))?;
     moved.map(|()| Exit::Ok).map_err(|error| {
         print::failure(&error);
         Exit::Refused
@@ -108,14 +119,14 @@ fn repaired_json(repaired: Option<&Repaired>) -> serde_json::Value {
 }
 
 /// Exports or imports a run.
-async fn export_or_import(args: &RunsArgs, state: &Path) -> Result<(), MoveError> {
+async fn export_or_import(args: &RunsArgs, location: &Location) -> Result<(), MoveError> {
     if let Some([run, file]) = args.export.as_deref() {
-        let journal = Journal::read(state)?;
+        let journal = Journal::read_at(location)?;
         let run = journal.find(run).await?;
         let mut options = std::fs::OpenOptions::new();
         let mut made = options.write(true).create_new(true).mode(0o600).open(file).map_err(MoveError::file(file))?;
-        let (ours, goes_on) = (journal.is_ours(&run).is_ok(), open(&journal.summary(&run).await?));
-        let exported = export(&journal, &run, goes_on, file, &mut made, state).await;
+        let (ours, goes_on) = (journal.is_ours(&run).is_ok(), journal.summary(&run).await?.can_continue());
+        let exported = export(&journal, &run, goes_on, file, &mut made, location).await;
         if exported.is_err() {
             // an incomplete file is useless
             std::fs::remove_file(file).map_err(MoveError::file(file))?;
@@ -133,7 +144,7 @@ async fn export_or_import(args: &RunsArgs, state: &Path) -> Result<(), MoveError
     }
     if let Some(file) = &args.import {
         let bytes = std::fs::read(file).map_err(MoveError::file(&file.display().to_string()))?;
-        let journal = Journal::open(state, Arc::new(SystemClock::default()), Redactor::default())?;
+        let journal = Journal::open_at(location, Arc::new(SystemClock::default()), Redactor::default())?;
         let run = journal.import(bytes).await?;
         let summary = journal.summary(&run).await?;
         outln!("Imported run {run}: {}, {}.", escape(&summary.state.header().runbook), summary.listed().state);
@@ -150,20 +161,14 @@ async fn export(
     goes_on: bool,
     file: &str,
     made: &mut std::fs::File,
-    state: &Path,
+    location: &Location,
 ) -> Result<(), MoveError> {
     if goes_on {
-        let journal = Journal::open(state, Arc::new(SystemClock::default()), Redactor::default())?;
+        let journal = Journal::open_at(location, Arc::new(SystemClock::default()), Redactor::default())?;
         journal.give_away(run, &format!("{file} by {}", env::operator())).await?;
     }
     let bytes = journal.export(run).await?;
     made.write_all(&bytes).and_then(|()| made.sync_all()).map_err(MoveError::file(file))
-}
-
-/// Whether a run can still be resumed.
-fn open(run: &RunSummary) -> bool {
-    let done = matches!(run.status, RunStatus::Closed(Verdict::Recovered | Verdict::Ready | Verdict::NotReady));
-    !done || run.state.open_duties().next().is_some()
 }
 
 /// Why a run was not exported or imported.
@@ -187,8 +192,8 @@ impl MoveError {
 }
 
 fn chart(chosen: &RunFilter, common: &Common) -> Result<Exit, Exit> {
-    runtime::with_journal(common, async |state| {
-        let journal = Journal::read(state)?;
+    runtime::with_journal(common, async |location| {
+        let journal = Journal::read_at(location)?;
         let all = recovery_times::load(&journal, &chosen.resolve(&journal).await?).await?;
         let charts = all.iter().map(|times| recovery_times::chart(times, print::look()));
         match common.output {
@@ -209,8 +214,8 @@ pub fn duties(common: &Common) -> Result<Exit, Exit> {
 fn list(chosen: &RunFilter, limit: usize, duties: bool, common: &Common) -> Result<Exit, Exit> {
     /// Older runs are shown by their ID only.
     const NUMBERED: usize = 99;
-    runtime::with_journal(common, async |state| {
-        let journal = Journal::read(state)?;
+    runtime::with_journal(common, async |location| {
+        let journal = Journal::read_at(location)?;
         let filter = Filter { limit: Some(limit), ..chosen.resolve(&journal).await? };
         let runs: Vec<Listed> = if duties {
             let owing = journal.owing(usize::MAX).await?;

@@ -1,7 +1,7 @@
 //! Runs the asynchronous part of a verb, and turns errors into exit codes.
 
 use std::fmt::Display;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use tokio::runtime::Builder;
@@ -10,7 +10,7 @@ use super::args::Common;
 use super::{env, print};
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
-use crate::journal::{Journal, JournalError};
+use crate::journal::{Journal, JournalError, Location};
 use crate::transport::local::LocalTransport;
 use crate::transport::{Connect, HostAddr, Link, Transport as _, Via};
 
@@ -58,7 +58,12 @@ impl<T, E: Display> OrExit<T> for Result<T, E> {
     }
 }
 
-/// The folder of the journal.
+/// Where the journal is.
+pub fn location(common: &Common) -> Result<Location, Exit> {
+    env::location(common).or_exit(Exit::Unreachable)
+}
+
+/// The state folder.
 pub fn state(common: &Common) -> Result<PathBuf, Exit> {
     env::state(common).or_exit(Exit::Unreachable)
 }
@@ -70,9 +75,9 @@ pub fn no_journal(error: &JournalError) -> Exit {
 }
 
 /// Runs a verb that needs the journal and no host.
-pub fn with_journal(common: &Common, work: impl AsyncFnOnce(&Path) -> Result<Exit, Stop>) -> Result<Exit, Exit> {
-    let state = state(common)?;
-    block_on(work(&state))?.map_err(|stop| stop.exit(no_journal))
+pub fn with_journal(common: &Common, work: impl AsyncFnOnce(&Location) -> Result<Exit, Stop>) -> Result<Exit, Exit> {
+    let location = location(common)?;
+    block_on(work(&location))?.map_err(|stop| stop.exit(no_journal))
 }
 
 /// The run that the user names, else the latest.

@@ -12,10 +12,13 @@ use super::args::Common;
 use super::runtime::{self, OrExit as _};
 use super::serve_logins::{self, LoginCommand};
 use super::{dynamic_inventory, env, notify, print, serve_jobs};
+use crate::base::clock::SystemClock;
 use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
 use crate::base::secret::Redactor;
+use crate::base::secret::Redactor;
 use crate::base::span::Sources;
+use crate::journal::{Journal, Location, Patience};
 use crate::notify::{Context, Notifier};
 use crate::project;
 use crate::serve::access::{Listener, Site};
@@ -78,7 +81,9 @@ async fn serve(
 ) -> Result<Exit, Exit> {
     let listener = Listener::bind(site(args, settings).or_exit(Exit::Text)?).await.or_exit(Exit::Unreachable)?;
     let stopping = on_signal().or_exit(Exit::Unreachable)?;
-    let journal = notify::journal(common).or_exit(Exit::Unreachable)?;
+    let location = Location { patience: Patience::Never, ..runtime::location(common)? };
+    let journal = Journal::open_at(&location, Arc::new(SystemClock::default()), Redactor::default())
+        .or_exit(Exit::Unreachable)?;
 
     let project = serve_jobs::project(args.config.as_deref(), &args.inventory);
     let jobs = serve_jobs::open(project, settings, &folder, &journal, notifier.as_ref(), &stopping, common).await?;

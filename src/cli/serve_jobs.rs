@@ -38,14 +38,14 @@ pub async fn open(
     let schedules = settings.schedules.iter().flatten().map(|(name, one)| Schedule::new(name, one, folder));
     let schedules = schedules.collect::<Result<Vec<_>, _>>().or_exit(Exit::Usage)?;
     let state = common.state.iter().map(|state| ("REFLOAT_STATE", OsString::from(state)));
-    let store: Option<&str> = None;
+    let store = common.store.as_deref();
     let launcher = Launcher {
         folder: Arc::clone(folder),
         settings: settings.jobs.clone().unwrap_or_default(),
         variables: state.chain(store.map(|url| ("REFLOAT_STORE", OsString::from(url)))).collect(),
         channels: notifier.map(|notifier| notifier.context.file.clone()),
     };
-    let database = None;
+    let database = store.map(crate::journal::connect_options).transpose().or_exit(Exit::Unreachable)?;
     let setup = Setup { journal: journal.clone(), database, project, launcher, schedules, stopping: stopping.clone() };
     std::thread::spawn(job_labs::sweep);
     Jobs::new(setup).await.map_err(|why| format!("cannot open the queue of jobs: {why}")).or_exit(Exit::Unreachable)

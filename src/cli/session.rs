@@ -1,6 +1,5 @@
 //! Sessions of a run in the journal: a process begins a run, or continues one.
 
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::args::Common;
@@ -17,7 +16,7 @@ use crate::event::{
     BlobRef, Closed, Duty, Event, EventKind, Mode, Opened, Origin, PlannedStep, Resumed, RunState, WORDING,
 };
 use crate::exec::{self, RunbookLock};
-use crate::journal::{Journal, JournalError, RunLog};
+use crate::journal::{Journal, JournalError, Location, RunLog};
 use crate::plan::{self, Given, Plan, RunFacts, World};
 use crate::project;
 
@@ -78,11 +77,11 @@ pub async fn begin(
     Ok((log, facts))
 }
 
-/// The state folder for a verb that continues a run, after a check of its params.
-pub fn state(params: &[(String, String)], common: &Common) -> Result<PathBuf, Exit> {
-    let state = runtime::state(common)?;
+/// Where the journal is for a verb that continues a run, after a check of its params.
+pub fn location(params: &[(String, String)], common: &Common) -> Result<Location, Exit> {
+    let location = runtime::location(common)?;
     project::given_once(params).or_exit(Exit::Usage)?;
-    Ok(state)
+    Ok(location)
 }
 
 /// Restores a stored plan, and prints the findings.
@@ -95,8 +94,8 @@ pub fn restore(stored: &[u8], digest: Digest, params: &[(String, String)], commo
 }
 
 /// Locks the runbook for these hosts.
-pub fn lock(plan: &Arc<Plan>, state: &Path, run: &RunId) -> Result<RunbookLock, Exit> {
-    exec::lock(plan, state, run).or_exit(Exit::Refused)
+pub async fn lock(plan: &Arc<Plan>, journal: &Journal, run: &RunId) -> Result<RunbookLock, Exit> {
+    exec::lock(plan, journal, run).await.or_exit(Exit::Refused)
 }
 
 /// The event that this process continues the run.
@@ -133,9 +132,9 @@ pub fn own_end(events: &[Event]) -> Option<Closed> {
 }
 
 /// Closes all duties of a run whose hosts are gone.
-pub async fn close_duties(state: &Path, run: &str, reason: &str) -> Result<(), JournalError> {
+pub async fn close_duties(location: &Location, run: &str, reason: &str) -> Result<(), JournalError> {
     let redactor = Redactor::default();
-    let journal = Journal::open(state, Arc::new(SystemClock::default()), redactor.clone())?;
+    let journal = Journal::open_at(location, Arc::new(SystemClock::default()), redactor.clone())?;
     let run = journal.find(run).await?;
     let events = journal.events(&run).await?;
     let now = RunState::fold(&events)?;

@@ -1,13 +1,13 @@
 //! Tests made from runs: `report --as-test` prints one, and `test --from RUN` runs one.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use super::args::Common;
 use super::runtime::{self, OrExit as _, Stop};
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
 use crate::event::RunState;
-use crate::journal::Journal;
+use crate::journal::{Journal, Location};
 use crate::lab::test::{self, Recorded};
 use crate::plan;
 
@@ -22,12 +22,12 @@ pub struct TestFromRun {
 
 /// Makes a test from a run.
 pub fn read(run: Option<&str>, common: &Common) -> Result<TestFromRun, Exit> {
-    let state = runtime::state(common)?;
-    runtime::block_on(make(&state, run))?.map_err(|stop| stop.exit(runtime::no_journal))
+    let location = runtime::location(common)?;
+    runtime::block_on(make(&location, run))?.map_err(|stop| stop.exit(runtime::no_journal))
 }
 
-async fn make(state: &Path, run: Option<&str>) -> Result<TestFromRun, Stop> {
-    let journal = Journal::read(state)?;
+async fn make(location: &Location, run: Option<&str>) -> Result<TestFromRun, Stop> {
+    let journal = Journal::read_at(location)?;
     let run = runtime::find_run(&journal, run).await?;
     let events = journal.events(&run).await?;
     let events = test::own(&events);

@@ -1,6 +1,5 @@
 //! `refloat undo`: undoes the changes of a run that has ended or was interrupted.
 
-use std::path::Path;
 use std::sync::Arc;
 
 use clap::Args;
@@ -17,7 +16,7 @@ use crate::base::ids::RunId;
 use crate::base::secret::Redactor;
 use crate::event::{Mode, Resumed, RunState};
 use crate::exec::{self, Again, Undone};
-use crate::journal::{Journal, RunStatus};
+use crate::journal::{Journal, Location, RunStatus};
 use crate::report::escape;
 
 /// `refloat undo`
@@ -47,15 +46,15 @@ pub struct UndoArgs {
 }
 
 pub fn run(args: &UndoArgs, common: &Common) -> Result<Exit, Exit> {
-    let state = session::state(&args.param, common)?;
-    runtime::block_on_hosts(undo_run(args, common, &state))?.map_err(|stop| stop.exit(session::failed))
+    let location = session::location(&args.param, common)?;
+    runtime::block_on_hosts(undo_run(args, common, &location))?.map_err(|stop| stop.exit(session::failed))
 }
 
-async fn undo_run(args: &UndoArgs, common: &Common, state: &Path) -> Result<Exit, Stop> {
+async fn undo_run(args: &UndoArgs, common: &Common, location: &Location) -> Result<Exit, Stop> {
     let handle = CancelHandle::new();
     let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());
     let redactor = Redactor::default();
-    let journal = Journal::open(state, Arc::clone(&clock), redactor.clone())?;
+    let journal = Journal::open_at(location, Arc::clone(&clock), redactor.clone())?;
     let run = journal.find(&args.run).await?;
     journal.is_ours(&run)?;
     if journal.summary(&run).await?.status == RunStatus::Alive {
@@ -77,7 +76,7 @@ async fn undo_run(args: &UndoArgs, common: &Common, state: &Path) -> Result<Exit
     }
     execute::check_confirm(&plan, &args.confirm).or_exit(Exit::Refused)?;
     let passwords = args.password.read(&handle).await?;
-    let _lock = session::lock(&plan, state, &run)?;
+    let _lock = session::lock(&plan, &journal, &run).await?;
     let log = journal.resume(&run, session::resumed(Resumed::UNDO, args.reason.as_deref(), &redactor)).await?;
     let facts = session::facts(&run, &now);
     let answers = Answers::new(&plan, &args.confirm, args.yes);

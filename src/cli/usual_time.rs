@@ -1,23 +1,21 @@
 //! How long a runbook usually takes, from its latest successful runs and drills in the journal.
 
-use std::path::Path;
-
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::event::{Activity, Mode};
-use crate::journal::{Filter, Journal};
+use crate::journal::{Filter, Journal, Location};
 
 /// How many runs count, and how many drills.
 const LATEST: usize = 10;
 
 /// Gives a live display the usual times. The run does not wait for them, and without a display nothing is read.
-pub fn look_up(state: &Path, runbook: &str, activity: &watch::Sender<Activity>) -> AbortOnDropHandle<()> {
-    let (state, runbook, activity) = (state.to_owned(), runbook.to_owned(), activity.clone());
+pub fn look_up(location: &Location, runbook: &str, activity: &watch::Sender<Activity>) -> AbortOnDropHandle<()> {
+    let (location, runbook, activity) = (location.clone(), runbook.to_owned(), activity.clone());
     AbortOnDropHandle::new(tokio::spawn(async move {
         // a connection of its own: the run's writes must not queue behind it
         if !activity.is_closed()
-            && let Ok(journal) = Journal::read(&state)
+            && let Ok(Ok(journal)) = tokio::task::spawn_blocking(move || Journal::read_at(&location)).await
         {
             let times = (median(&journal, &runbook, false).await, median(&journal, &runbook, true).await);
             activity.send_modify(|activity| (activity.usual_millis, activity.drill_millis) = times);

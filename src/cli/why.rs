@@ -1,7 +1,5 @@
 //! `refloat why`: explains a decision of a run.
 
-use std::path::Path;
-
 use clap::Args;
 
 use super::args::{Common, Output};
@@ -9,7 +7,7 @@ use super::runtime::{self, OrExit as _, Stop};
 use super::{help_text, print};
 use crate::base::exit::Exit;
 use crate::event::RunState;
-use crate::journal::Journal;
+use crate::journal::{Journal, Location};
 use crate::report::{why, why_json, why_text};
 
 /// `refloat why`
@@ -29,11 +27,11 @@ pub fn run(args: &WhyArgs, common: &Common) -> Result<Exit, Exit> {
         [unit] => (None, unit.as_str()),
         _ => return Err(Exit::Usage),
     };
-    runtime::with_journal(common, async |state| explain(run, unit, common, state).await)
+    runtime::with_journal(common, async |location| explain(run, unit, common, location).await)
 }
 
-async fn explain(run: Option<&str>, unit: &str, common: &Common, state: &Path) -> Result<Exit, Stop> {
-    let journal = Journal::read(state)?;
+async fn explain(run: Option<&str>, unit: &str, common: &Common, location: &Location) -> Result<Exit, Stop> {
+    let journal = Journal::read_at(location)?;
     let run = runtime::find_run(&journal, run).await?;
     let events = journal.events(&run).await?;
     let state = RunState::fold(&events)?;

@@ -43,11 +43,12 @@ pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
     let hosts = plan::touched(&plan);
     run.connect(&at, &hosts).await.map_err(|error| Broken { error, changed: false })?;
     run.progress().looked_at = Some(std::collections::HashSet::new());
-    let cancel = run.cancel.clone();
+    let (cancel, lost) = (run.cancel.clone(), run.log.lost());
     let ended = tokio::select! {
         // first: who leaves stops nothing on the hosts any more
         biased;
         () = cancel.reached(Grade::Leave) => None,
+        error = lost => Some(Err(error)),
         ended = run.everything(&at) => Some(ended),
     };
     let ended = ended.unwrap_or_else(|| {

@@ -75,6 +75,8 @@ impl Run {
 
     /// Ends the connections, and with them the locks, unless something of the run may still happen on a host.
     pub(super) async fn leave(&self, claims: Claims) -> Result<(), JournalError> {
+        // once the run is lost, the locks and claims are those of its successor
+        self.log.confirm().await?;
         let open: Vec<_> = self.hosts.links.values().filter_map(|link| link.as_ref().ok()).collect();
         // a process before this one may have locked it, and nothing was left to be changed
         for link in &open {

@@ -1,58 +1,56 @@
-//! `lock:` at most one run of this machine holds each name. A file lock, so that it ends with its process, whatever
-//! happens to it. Locks on the hosts themselves come with takeover and fencing.
+//! `lock:` at most one run of a journal holds each name, until its process ends. Locks on the hosts themselves come with
+//! takeover and fencing.
 
-use std::fs::{DirBuilder, File, OpenOptions, TryLockError};
-use std::io::{Read as _, Seek as _, Write as _};
-use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
-use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
 
 use indexmap::IndexSet;
-use tokio::time::Instant;
 
-use crate::base::digest::Digest;
 use crate::base::ids::RunId;
+use crate::journal::{Journal, JournalError, Lock, LockName};
 use crate::plan::{Plan, View, World};
 
 /// The locks of a run. Dropped, they are free.
-#[derive(Debug)]
 pub struct RunbookLock {
-    _files: Vec<File>,
+    _locks: Vec<Lock>,
 }
 
-/// How long a lock may be in use before somebody has it: a dry run looks who has it.
-const GLANCE: Duration = Duration::from_millis(200);
-
 /// Takes every lock that the runbook names, or says who has one.
-pub fn lock(plan: &Arc<Plan>, state: &Path, run: &RunId) -> Result<RunbookLock, String> {
-    let folder = state.join("locks");
-    if !folder.exists() {
-        let made = DirBuilder::new().mode(0o700).recursive(true).create(&folder);
-        made.map_err(|error| format!("cannot make {}: {error}", folder.display()))?;
+pub async fn lock(plan: &Arc<Plan>, journal: &Journal, run: &RunId) -> Result<RunbookLock, String> {
+    let mut locks = Vec::new();
+    for name in names(plan)? {
+        match journal.try_lock(LockName::Runbook(&name), run.as_str()).await {
+            Ok(Some(lock)) => locks.push(lock),
+            Ok(None) => {
+                return Err(held(journal, &name).await.unwrap_or_else(|| format!("`{name}` was locked; try again")));
+            }
+            Err(error) => return Err(failed(&name, &error)),
+        }
     }
-    let files = names(plan)?.iter().map(|name| take(&folder, name, run)).collect::<Result<_, _>>()?;
-    Ok(RunbookLock { _files: files })
+    Ok(RunbookLock { _locks: locks })
 }
 
 /// Says which of its locks another run has, and takes none.
-#[must_use]
-pub fn locked(plan: &Arc<Plan>, state: &Path) -> Vec<String> {
+pub async fn locked(plan: &Arc<Plan>, journal: &Journal) -> Vec<String> {
     let names = match names(plan) {
         Ok(names) => names,
         Err(why) => return vec![why],
     };
-    let held = |name: &String| {
-        let mut file = File::open(state.join("locks").join(Digest::of(name).to_string())).ok()?;
-        matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)).then(|| holder(name, &mut file))
-    };
-    names.iter().filter_map(held).collect()
+    let mut all = Vec::new();
+    for name in names {
+        all.extend(held(journal, &name).await);
+    }
+    all
 }
 
-fn holder(name: &str, file: &mut File) -> String {
-    let mut holder = String::new();
-    let _ = file.read_to_string(&mut holder);
-    format!("`{name}` is locked by run {}; wait for it, or cancel it there", holder.trim())
+async fn held(journal: &Journal, name: &str) -> Option<String> {
+    match journal.holder(LockName::Runbook(name)).await {
+        Ok(run) => run.map(|run| format!("`{name}` is locked by run {run}; wait for it, or cancel it there")),
+        Err(error) => Some(failed(name, &error)),
+    }
+}
+
+fn failed(name: &str, error: &JournalError) -> String {
+    format!("lock `{name}`: {error}")
 }
 
 fn names(plan: &Arc<Plan>) -> Result<IndexSet<String>, String> {
@@ -67,29 +65,4 @@ fn names(plan: &Arc<Plan>) -> Result<IndexSet<String>, String> {
         }
     }
     Ok(names)
-}
-
-fn take(folder: &Path, name: &str, run: &RunId) -> Result<File, String> {
-    // a lock's name may be anything; its file's name may not
-    let path = folder.join(Digest::of(name).to_string());
-    let failed = |error: std::io::Error| format!("lock `{name}`: {error}");
-    let mut file = OpenOptions::new()
-        .create(true)
-        .read(true)
-        .write(true)
-        .truncate(false)
-        .mode(0o600)
-        .open(&path)
-        .map_err(failed)?;
-    let began = Instant::now();
-    loop {
-        match file.try_lock() {
-            Ok(()) => break,
-            Err(TryLockError::WouldBlock) if began.elapsed() < GLANCE => std::thread::sleep(GLANCE / 20),
-            Err(TryLockError::WouldBlock) => return Err(holder(name, &mut file)),
-            Err(TryLockError::Error(error)) => return Err(failed(error)),
-        }
-    }
-    file.set_len(0).and_then(|()| file.rewind()).and_then(|()| writeln!(file, "{run}")).map_err(failed)?;
-    Ok(file)
 }

@@ -83,7 +83,7 @@ impl BlobFile {
 
 /// Keeps a file of its own in the folder of a run, whole or not at all. Blocking.
 pub(super) fn keep(folder: &Path, name: &str, bytes: &[u8]) -> Result<BlobRef, JournalError> {
-    let file = format!("artifact.{name}");
+    let file = name.to_owned();
     let path = folder.join(&file);
     let write = || {
         crash::point("before a blob write");
@@ -123,8 +123,8 @@ mod tests {
     fn an_artifact_is_kept_exactly_and_replaced_as_a_whole() {
         use std::os::unix::fs::PermissionsExt as _;
         let temp = tempfile::tempdir().expect("a folder");
-        keep(temp.path(), "before.snap", b"first, and longer").expect("kept");
-        let kept = keep(temp.path(), "before.snap", b"\0second").expect("kept");
+        keep(temp.path(), "artifact.before.snap", b"first, and longer").expect("kept");
+        let kept = keep(temp.path(), "artifact.before.snap", b"\0second").expect("kept");
         let path = temp.path().join("artifact.before.snap");
         assert_eq!(std::fs::read(&path).expect("there"), b"\0second");
         assert_eq!(path.metadata().expect("there").permissions().mode() & 0o777, 0o600);

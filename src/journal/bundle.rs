@@ -12,101 +12,106 @@
 //! was rewritten as a whole.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::Write as _;
-use std::path::Path;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use super::error::JournalError;
-use super::folder::RunLock;
+use super::files::AWAY;
 use super::history::History;
-use super::store::{Batch, Head, Row};
-use super::{Journal, blocking, transcript};
+use super::listed::Listed;
+use super::locks::HeldRun;
+use super::store::{Batch, Head, Row, blocking, wait};
+use super::{Journal, transcript};
 use crate::base::digest::Digest;
 use crate::base::ids::RunId;
 use crate::event::BlobRef;
 
-/// The file in the folder of a run that says to whom it was given.
-const AWAY: &str = "away";
-
 impl Journal {
     /// A run as one file, for another machine. Refused while a process executes it, and when it is damaged.
     pub async fn export(&self, run: &RunId) -> Result<Vec<u8>, JournalError> {
-        if self.is_alive(run) {
-            return Err(JournalError::Alive { run: run.clone(), owner: self.folder.lock_owner(run) });
+        if self.alive(run).await? {
+            return Err(JournalError::Alive { run: run.clone(), owner: self.owner(run) });
         }
         self.verify(run, None).await?;
+        Ok(write(&self.bundle(run).await?))
+    }
+
+    /// All of a run that was verified.
+    pub(super) async fn bundle(&self, run: &RunId) -> Result<Bundle, JournalError> {
         let rows = self.store.rows(run, 1).await?;
-        let (history, folder, run) = (History::of(run, &rows), self.folder.run(run), run.clone());
-        blocking(move || write(&run, &rows, &history, &folder)).await
+        let mut names: BTreeSet<String> = blobs(&History::of(run, &rows)).map(|(_, blob)| blob.file.clone()).collect();
+        // no event names it: runs of older versions have none
+        names.insert(transcript::NAME.to_owned());
+        let mut files = BTreeMap::new();
+        for name in names {
+            if let Some(content) = self.files.read(run, &name).await? {
+                files.insert(name, content);
+            }
+        }
+        Ok(Bundle { run: run.clone(), rows, files })
     }
 
     /// Whoever has the file goes on with the run: here it stands still until it comes back by an import.
     pub async fn give_away(&self, run: &RunId, to: &str) -> Result<(), JournalError> {
-        let _lock = self.lock(run).await?;
-        let (folder, text) = (self.folder.run(run), to.as_bytes().to_vec());
-        blocking(move || unpack(&folder, &BTreeMap::from([(AWAY.to_owned(), text)]))).await
+        let held = self.lock(run).await?;
+        held.store_file(AWAY.to_owned(), to.as_bytes().to_vec()).await.map(drop)
     }
 
     /// The lock of a run that is written on here.
-    pub(super) async fn own(&self, run: &RunId) -> Result<RunLock, JournalError> {
+    pub(super) async fn own(&self, run: &RunId) -> Result<Arc<dyn HeldRun>, JournalError> {
         let lock = self.lock(run).await?;
-        self.is_ours(run)?;
+        not_away(run, self.files.read(run, AWAY).await?)?;
         Ok(lock)
     }
 
-    /// An error when the run was given away, and did not come back.
+    /// An error when the run was given away, and did not come back. Blocking.
     pub fn is_ours(&self, run: &RunId) -> Result<(), JournalError> {
-        match std::fs::read_to_string(self.folder.run(run).join(AWAY)) {
-            Ok(to) => Err(JournalError::Away { run: run.clone(), to }),
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
-            Err(source) => Err(JournalError::file("reading", &self.folder.run(run).join(AWAY), source)),
-        }
+        not_away(run, wait(self.files.read(run, AWAY))?)
     }
 
-    /// It goes on here again, if it was given away.
+    /// It goes on here again, if it was given away. Blocking.
     pub fn take_back(&self, run: &RunId) -> Result<(), JournalError> {
-        let away = self.folder.run(run).join(AWAY);
-        match std::fs::remove_file(&away) {
-            Err(source) if source.kind() != std::io::ErrorKind::NotFound => {
-                Err(JournalError::file("removing", &away, source))
-            }
-            _ => Ok(()),
-        }
+        wait(self.files.remove(run, AWAY))
     }
 
     /// Takes in a run that was exported, whole or not at all. One that is here already must be the same as far as it
     /// goes; then what is new is added.
     pub async fn import(&self, bytes: Vec<u8>) -> Result<RunId, JournalError> {
         let bundle = blocking(move || read(&bytes)).await?;
-        let run = bundle.run;
-        let _lock = self.lock(&run).await?;
+        let (run, events) = (bundle.run.clone(), bundle.rows.len());
+        let held = self.lock(&run).await?;
         let here = self.store.rows(&run, 1).await?;
-        let common = here.len().min(bundle.rows.len());
-        if here[..common] != bundle.rows[..common] {
-            return Err(JournalError::Diverged { run });
+        add(bundle, &here, &*held).await?;
+        // an older one than that which was given away brings nothing back
+        if events >= here.len() {
+            self.files.remove(&run, AWAY).await?;
         }
-        let new = bundle.rows[common..].to_vec();
-        if new.is_empty() {
-            // an older one than that which was given away brings nothing back
-            return if here.len() == bundle.rows.len() { self.take_back(&run).map(|()| run) } else { Ok(run) };
-        }
-        let (folder, files) = (self.folder.run(&run), bundle.files);
-        blocking(move || unpack(&folder, &files)).await?;
-        let (answer, durable) = tokio::sync::oneshot::channel();
-        let done = Box::new(move |result| drop(answer.send(result)));
-        self.store.append(Batch {
-            run: run.clone(),
-            rows: new,
-            sync: Some(Box::new(|| Ok(()))),
-            reserve: None,
-            listed: None,
-            done,
-        });
-        durable.await.unwrap_or(Err(JournalError::Stopped))?;
-        self.take_back(&run)?;
         Ok(run)
     }
+}
+
+fn not_away(run: &RunId, to: Option<Vec<u8>>) -> Result<(), JournalError> {
+    to.map_or(Ok(()), |to| Err(JournalError::Away { run: run.clone(), to: String::from_utf8_lossy(&to).into_owned() }))
+}
+
+/// Adds what a bundle has beyond the rows that are here.
+pub(super) async fn add(bundle: Bundle, here: &[Row], held: &dyn HeldRun) -> Result<(), JournalError> {
+    let Bundle { run, mut rows, files } = bundle;
+    let common = here.len().min(rows.len());
+    if here[..common] != rows[..common] {
+        return Err(JournalError::Diverged { run });
+    }
+    if common == rows.len() {
+        return Ok(());
+    }
+    for (name, content) in files {
+        held.store_file(name, content).await?;
+    }
+    let listed = History::of(&run, &rows).state.as_ref().map(Listed::of);
+    let (batch, durable) = Batch::durable(run, rows.split_off(common), listed);
+    held.append(batch);
+    durable.await
 }
 
 /// The form that is written and read.
@@ -132,7 +137,7 @@ struct File {
     len: usize,
 }
 
-/// A run, read back from a file and found to be whole.
+/// A whole run.
 pub(super) struct Bundle {
     pub(super) run: RunId,
     pub(super) rows: Vec<Row>,
@@ -144,21 +149,17 @@ fn not_one(reason: impl Into<String>) -> JournalError {
     JournalError::NoBundle { reason: reason.into() }
 }
 
-/// The file of a run whose history is sound. `folder` is the run's.
-fn write(run: &RunId, rows: &[Row], history: &History, folder: &Path) -> Result<Vec<u8>, JournalError> {
+/// The file of a run.
+fn write(Bundle { run, rows, files }: &Bundle) -> Vec<u8> {
     let mut beside = Vec::new();
-    let mut files: BTreeSet<&str> = blobs(history).map(|(_, blob)| blob.file.as_str()).collect();
-    // no event names it: runs of older versions have none
-    files.extend(folder.join(transcript::NAME).exists().then_some(transcript::NAME));
-    for name in files {
-        let path = folder.join(name);
-        let content = std::fs::read(&path).map_err(|source| JournalError::file("reading", &path, source))?;
-        let file = File { file: name.to_owned(), len: content.len() };
+    for (name, content) in files {
+        let file = File { file: name.clone(), len: content.len() };
         line(&mut beside, &serde_json::to_string(&file).expect("texts and numbers are JSON"));
-        beside.extend_from_slice(&content);
+        beside.extend_from_slice(content);
         beside.push(b'\n');
     }
-    let (refloat, head, files) = ("run".to_owned(), history.head.digest, Some(Digest::of(&beside)));
+    let end = rows.last().map_or_else(|| Head::start(run), |row| row.head);
+    let (refloat, head, files) = ("run".to_owned(), end.digest, Some(Digest::of(&beside)));
     let title = Title { refloat, form: FORM, run: run.clone(), events: rows.len(), head, files };
     let mut bytes = Vec::new();
     line(&mut bytes, &serde_json::to_string(&title).expect("texts and numbers are JSON"));
@@ -166,7 +167,7 @@ fn write(run: &RunId, rows: &[Row], history: &History, folder: &Path) -> Result<
         line(&mut bytes, &row.json);
     }
     bytes.append(&mut beside);
-    Ok(bytes)
+    bytes
 }
 
 fn line(bytes: &mut Vec<u8>, text: &str) {
@@ -233,21 +234,4 @@ fn next<'a>(rest: &mut &'a [u8]) -> Result<&'a str, JournalError> {
     let (line, after) = rest.split_at(end);
     *rest = &after[1..];
     std::str::from_utf8(line).map_err(|why| not_one(why.to_string()))
-}
-
-/// Puts the files of a run in its folder, private, and on the disk. Blocking.
-fn unpack(folder: &Path, files: &BTreeMap<String, Vec<u8>>) -> Result<(), JournalError> {
-    for (name, content) in files {
-        let path = folder.join(name);
-        let write = || {
-            // mode 0600 from the start; the rename makes it whole or absent
-            let mut temporary = tempfile::Builder::new().prefix(".import").tempfile_in(folder)?;
-            temporary.write_all(content)?;
-            temporary.as_file().sync_all()?;
-            temporary.persist(&path).map_err(|error| error.error)?;
-            std::fs::File::open(folder)?.sync_all()
-        };
-        write().map_err(|source| JournalError::file("writing", &path, source))?;
-    }
-    Ok(())
 }

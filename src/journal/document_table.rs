@@ -55,7 +55,16 @@ pub(super) fn select(
     select.query_map(params_from_iter([kind].into_iter().chain(key)), |row| Ok((row.get(0)?, row.get(1)?)))?.collect()
 }
 
-/// The kinds, keys and documents of a damaged file, up to the damage.
+/// All kinds, keys and documents.
+pub(super) fn all(connection: &Connection) -> rusqlite::Result<Vec<[String; 3]>> {
+    if !has_table(connection, "documents")? {
+        return Ok(Vec::new());
+    }
+    let mut select = connection.prepare("SELECT kind, key, json FROM documents")?;
+    select.query_map([], |row| Ok([row.get(0)?, row.get(1)?, row.get(2)?]))?.collect()
+}
+
+/// Those of a damaged file, up to the damage.
 pub(super) fn readable(connection: &Connection) -> rusqlite::Result<Vec<[String; 3]>> {
     let mut select = connection.prepare("SELECT kind, key, json FROM documents")?;
     Ok(select.query_map([], |row| Ok([row.get(0)?, row.get(1)?, row.get(2)?]))?.map_while(Result::ok).collect())

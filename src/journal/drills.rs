@@ -5,13 +5,14 @@ use std::io::ErrorKind;
 
 use serde::{Deserialize, Serialize};
 
+use super::Journal;
 use super::error::JournalError;
 use super::listed::Filter;
-use super::{Journal, blocking};
+use super::store::blocking;
 use crate::base::ids::RunId;
 use crate::event::{Mode, Verdict};
 
-const KIND: &str = "drill";
+pub(super) const KIND: &str = "drill";
 
 /// The file of earlier versions in the state folder, with one line of JSON for each drill.
 const FILE: &str = "drills.jsonl";
@@ -55,7 +56,7 @@ impl Journal {
 
     /// All drills, in the order in which they ended. Results that cannot be read are left out.
     pub async fn drills(&self) -> Result<Vec<DrillResult>, JournalError> {
-        let mut all = self.drills_of_file().await?;
+        let mut all = if self.location.store.is_none() { self.drills_of_file().await? } else { Vec::new() };
         let stored = self.store.documents(KIND, None).await?;
         all.extend(stored.iter().filter_map(|(_, json)| serde_json::from_str(json).ok()));
         all.sort_by(|one, other| one.at.cmp(&other.at));
@@ -63,7 +64,7 @@ impl Journal {
     }
 
     /// The file has neither the runbook nor whether it recovered; the run has.
-    async fn drills_of_file(&self) -> Result<Vec<DrillResult>, JournalError> {
+    pub(super) async fn drills_of_file(&self) -> Result<Vec<DrillResult>, JournalError> {
         let path = self.path().join(FILE);
         let read = move || match std::fs::read(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),

@@ -96,6 +96,27 @@ pub enum JournalError {
         /// What SQLite says.
         why: Arc<rusqlite::Error>,
     },
+    /// PostgreSQL cannot be reached, or refuses.
+    #[error(
+        "the journal in {store} cannot be used: {why}\n  To work without it, with a journal on this machine, add --store ''"
+    )]
+    Postgres {
+        /// Its address, without user and password.
+        store: String,
+        /// The cause.
+        why: String,
+    },
+    /// Not the URL of a store.
+    #[error("invalid --store or REFLOAT_STORE: {why}")]
+    InvalidStore {
+        /// What is expected.
+        why: String,
+    },
+    /// The session of this process in PostgreSQL has ended.
+    #[error(
+        "this process has lost its locks: another one took over while it was suspended or disconnected, or the database lost recent writes"
+    )]
+    Fenced,
     /// The thread that writes is gone.
     #[error("the journal's writer has stopped; nothing more was started")]
     Stopped,
@@ -158,10 +179,10 @@ pub enum JournalError {
         path: PathBuf,
     },
     /// There is no run at all.
-    #[error("there are no runs in {} yet", path.display())]
+    #[error("there are no runs in {location} yet")]
     NoRuns {
-        /// The state folder.
-        path: PathBuf,
+        /// The state folder or the store.
+        location: String,
     },
     /// A unit that may not be taken up again.
     #[error("unit {0} was not open when this process took the run over")]

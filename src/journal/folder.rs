@@ -98,47 +98,45 @@ impl Folder {
     }
 
     /// Takes the lock of a run, making the run's folder when there is none. None: somebody holds it.
-    pub(super) fn lock(&self, run: &RunId) -> Result<Option<RunLock>, JournalError> {
-        let folder = self.run(run);
-        make(&folder)?;
-        let path = folder.join("lock");
-        let mut file = open_private(&path)?;
-        match file.try_lock() {
-            Ok(()) => {}
-            Err(TryLockError::WouldBlock) => return Ok(None),
-            Err(TryLockError::Error(source)) => return Err(JournalError::file("locking", &path, source)),
-        }
-        // For the message that somebody else gets; nothing is decided by it.
-        let note = |file: &mut File| {
-            file.set_len(0)?;
-            writeln!(file, "process {}", std::process::id())
-        };
-        note(&mut file).map_err(|source| JournalError::file("writing", &path, source))?;
-        Ok(Some(RunLock { _file: file }))
+    pub(super) fn lock(&self, run: &RunId) -> Result<Option<FileLock>, JournalError> {
+        lock(&self.run(run).join("lock"), &format!("process {}", std::process::id()))
     }
 
-    /// Who holds the lock, in words.
-    pub(super) fn lock_owner(&self, run: &RunId) -> String {
-        let mut text = String::new();
-        let read = File::open(self.run(run).join("lock")).and_then(|file| file.take(64).read_to_string(&mut text));
-        match read {
-            Ok(_) if !text.trim().is_empty() => text.trim().to_owned(),
-            Ok(_) | Err(_) => "unknown process".to_owned(),
-        }
-    }
-
-    /// Whether some process holds the lock of a run. Looking takes the lock for a moment, shared; who takes it for good
-    /// tries again (`Journal::resume`).
-    pub(super) fn is_alive(&self, run: &RunId) -> bool {
-        let Ok(file) = File::open(self.run(run).join("lock")) else { return false };
-        matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock))
+    /// Who holds the lock of a run, in words.
+    pub(super) fn owner(&self, run: &RunId) -> Option<String> {
+        holder(&self.run(run).join("lock"))
     }
 }
 
-/// The lock of a run, held until this is dropped or the process ends.
+/// Held until this is dropped or the process ends.
 #[derive(Debug)]
-pub(super) struct RunLock {
+pub(super) struct FileLock {
     _file: File,
+}
+
+/// Locks a file, making it and its folder. None: somebody holds it.
+pub(super) fn lock(path: &Path, holder: &str) -> Result<Option<FileLock>, JournalError> {
+    path.parent().map_or(Ok(()), make)?;
+    let mut file = open_private(path)?;
+    match file.try_lock() {
+        Ok(()) => {}
+        Err(TryLockError::WouldBlock) => return Ok(None),
+        Err(TryLockError::Error(source)) => return Err(JournalError::file("locking", path, source)),
+    }
+    // For the message that somebody else gets; nothing is decided by it.
+    if !holder.is_empty() {
+        let noted = file.set_len(0).and_then(|()| writeln!(file, "{holder}"));
+        noted.map_err(|source| JournalError::file("writing", path, source))?;
+    }
+    Ok(Some(FileLock { _file: file }))
+}
+
+/// Who has locked a file. Looking takes the lock for a moment, shared; who takes it for good tries again.
+pub(super) fn holder(path: &Path) -> Option<String> {
+    let file = File::open(path).ok().filter(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))?;
+    let mut text = String::new();
+    let _ = file.take(64).read_to_string(&mut text);
+    Some(text.trim().to_owned())
 }
 
 /// Opens or makes a file that only we can read, for reading and appending.
@@ -240,13 +238,12 @@ mod tests {
         let temp = tempfile::tempdir().expect("a folder");
         let folder = Folder::open(&temp.path().join("state")).expect("a new folder");
         let run = RunId::parse("r1").expect("an id");
-        assert!(!folder.is_alive(&run));
+        assert!(folder.owner(&run).is_none());
         let lock = folder.lock(&run).expect("can lock").expect("free");
-        assert!(folder.is_alive(&run));
         assert!(folder.lock(&run).expect("can lock").is_none());
-        assert_eq!(folder.lock_owner(&run), format!("process {}", std::process::id()));
+        assert_eq!(folder.owner(&run).expect("held"), format!("process {}", std::process::id()));
         drop(lock);
-        assert!(!folder.is_alive(&run));
+        assert!(folder.owner(&run).is_none());
         assert!(folder.lock(&run).expect("can lock").is_some());
     }
 

@@ -9,7 +9,7 @@ use tokio::time::{Interval, interval};
 
 use super::error::JournalError;
 use super::history::decode;
-use super::store::Store;
+use super::store::{Pending, Row, Store, ready};
 use crate::base::ids::RunId;
 use crate::event::Event;
 
@@ -24,6 +24,8 @@ pub struct Follower {
     read: VecDeque<Event>,
     /// Whether the store may hold events that are not in `read` and will not come through `source`.
     behind: bool,
+    /// Whether more can come, and the new rows. It goes on when `next` is cancelled, so that a slow store is read too.
+    reading: Option<Pending<(bool, Vec<Row>)>>,
     source: Source,
 }
 
@@ -31,24 +33,32 @@ enum Source {
     /// This process executes the run.
     Live(Receiver<Arc<Event>>),
     /// Another one does, as long as this says so. The interval goes on when `next` is cancelled.
-    Poll(Box<dyn Fn() -> bool + Send + Sync>, Option<Interval>),
+    Poll(Box<dyn Fn() -> Pending<bool> + Send + Sync>, Option<Interval>),
     /// Nobody does.
     Ended,
 }
 
 impl Follower {
     pub(super) fn live(store: Arc<dyn Store>, run: RunId, from: u64, events: Receiver<Arc<Event>>) -> Self {
-        Self { store, run, next: from.max(1), read: VecDeque::new(), behind: true, source: Source::Live(events) }
+        Self {
+            store,
+            run,
+            next: from.max(1),
+            read: VecDeque::new(),
+            behind: true,
+            reading: None,
+            source: Source::Live(events),
+        }
     }
 
     pub(super) fn poll(
         store: Arc<dyn Store>,
         run: RunId,
         from: u64,
-        alive: impl Fn() -> bool + Send + Sync + 'static,
+        alive: impl Fn() -> Pending<bool> + Send + Sync + 'static,
     ) -> Self {
         let source = Source::Poll(Box::new(alive), None);
-        Self { store, run, next: from.max(1), read: VecDeque::new(), behind: true, source }
+        Self { store, run, next: from.max(1), read: VecDeque::new(), behind: true, reading: None, source }
     }
 
     /// The next event; None when no more can come: the process that executes the run let go of it. Cancel safe.
@@ -75,13 +85,8 @@ impl Follower {
                         self.behind = true;
                     }
                 },
-                Source::Poll(alive, every) => {
-                    // Asked before the store is read: what was written before it let go is read then.
-                    if alive() {
-                        every.get_or_insert_with(|| interval(POLL)).tick().await;
-                    } else {
-                        self.source = Source::Ended;
-                    }
+                Source::Poll(_, every) => {
+                    every.get_or_insert_with(|| interval(POLL)).tick().await;
                     self.behind = true;
                 }
                 Source::Ended => return Ok(None),
@@ -89,8 +94,21 @@ impl Follower {
         }
     }
 
+    fn begin_reading(&self) -> Pending<(bool, Vec<Row>)> {
+        let alive = if let Source::Poll(alive, _) = &self.source { alive() } else { ready(Ok(true)) };
+        let (store, run, next) = (Arc::clone(&self.store), self.run.clone(), self.next);
+        // in this order: what was written before the process let go is read then
+        Box::pin(async move { Ok((alive.await?, store.rows(&run, next).await?)) })
+    }
+
     async fn read_store(&mut self) -> Result<(), JournalError> {
-        let rows = self.store.rows(&self.run, self.next).await?;
+        let reading = self.reading.take().unwrap_or_else(|| self.begin_reading());
+        let read = self.reading.insert(reading).await;
+        self.reading = None;
+        let (alive, rows) = read?;
+        if !alive {
+            self.source = Source::Ended;
+        }
         for row in rows {
             let event = decode(&row).map_err(|damage| JournalError::Damaged { run: self.run.clone(), damage })?;
             self.read.push_back(event);

@@ -49,6 +49,14 @@ impl RunSummary {
         if self.status == RunStatus::Alive { Listed { state: Listed::RUNNING.to_owned(), ..row } } else { row }
     }
 
+    /// Whether it can be resumed, or has open duties.
+    #[must_use]
+    pub fn can_continue(&self) -> bool {
+        let verdict = self.state.closed().map(|(_, closed)| closed.verdict);
+        let done = matches!(verdict, Some(Verdict::Recovered | Verdict::Ready | Verdict::NotReady));
+        !done || self.state.open_duties().next().is_some()
+    }
+
     pub(super) fn new(state: RunState, alive: bool) -> Self {
         let status = match state.closed() {
             _ if alive => RunStatus::Alive,

@@ -8,7 +8,6 @@ use rusqlite::{Connection, params, params_from_iter};
 
 use super::listed::{Filter, Indexed, Listed};
 use super::queries::{self, BEHIND, has_table, number};
-use crate::base::digest::Digest;
 use crate::base::ids::RunId;
 use crate::event::Mode;
 
@@ -68,7 +67,6 @@ pub(super) fn save<'a>(connection: &Connection, rows: impl IntoIterator<Item = &
         if later.exists(params![run, number(row.seq)])? {
             continue;
         }
-        let subject = Digest::of_parts([&row.runbook].into_iter().chain(&row.inventory).map(String::as_str));
         replace.execute(params![
             run,
             row.runbook,
@@ -77,7 +75,7 @@ pub(super) fn save<'a>(connection: &Connection, rows: impl IntoIterator<Item = &
             row.state,
             row.operator,
             row.opened.0,
-            subject.to_string(),
+            row.subject(),
             row.answer(),
             row.searched(),
             serde_json::to_string(row).expect("texts and numbers are JSON"),

@@ -6,6 +6,7 @@ use super::Journal;
 use super::error::JournalError;
 use super::history::History;
 use super::listed::{Filter, Indexed, Listed};
+use crate::base::ids::RunId;
 
 /// A list that had to fold so many runs adds them to the index.
 const WORTH_SAVING: usize = 25;
@@ -17,7 +18,16 @@ impl Journal {
     /// The runs that pass a filter, newest first. Runs that cannot be read are left out; `verify` names the damage.
     pub async fn list(&self, filter: &Filter) -> Result<Vec<Listed>, JournalError> {
         let Indexed { rows, stale } = self.store.indexed(&for_store(filter)).await?;
-        let passing = |row: Listed| Some(self.with_liveness(row)).filter(|row| filter.matches(row));
+        let now = self.clock.now();
+        let may_live = |row: &Listed| row.verdict.is_none() || now.since(row.updated) < CLOSING;
+        let candidates: Vec<RunId> = rows.iter().filter(|row| may_live(row)).map(|row| row.run.clone()).collect();
+        let alive = self.locks.owners([candidates, stale.clone()].concat()).await?;
+        let passing = |mut row: Listed| {
+            if may_live(&row) && alive.contains_key(&row.run) {
+                Listed::RUNNING.clone_into(&mut row.state);
+            }
+            filter.matches(&row).then_some(row)
+        };
         let limit = filter.limit.unwrap_or(usize::MAX);
         let mut rows = rows.into_iter().filter_map(passing).collect::<Vec<_>>().into_iter().peekable();
         let (mut found, mut folded) = (Vec::new(), Vec::new());
@@ -39,14 +49,6 @@ impl Journal {
             tracing::debug!("the index of runs was not updated: {error}");
         }
         Ok(found)
-    }
-
-    fn with_liveness(&self, mut row: Listed) -> Listed {
-        let may_live = row.verdict.is_none() || self.clock.now().since(row.updated) < CLOSING;
-        if may_live && self.is_alive(&row.run) {
-            Listed::RUNNING.clone_into(&mut row.state);
-        }
-        row
     }
 }
 

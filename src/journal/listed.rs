@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::base::clock::Timestamp;
+use crate::base::digest::Digest;
 use crate::base::ids::RunId;
 use crate::event::{HostStatus, Mode, RunState, Symptom, Verdict};
 
@@ -175,6 +176,11 @@ impl Listed {
     pub fn answer(&self) -> Option<String> {
         let check = self.check.as_ref().filter(|_| !self.partial)?;
         Some(format!("{} {}", check.blocked.is_none(), check.symptom.map_or("", Symptom::word)))
+    }
+
+    /// Stands for its runbook and inventory.
+    pub(super) fn subject(&self) -> String {
+        Digest::of_parts([&self.runbook].into_iter().chain(&self.inventory).map(String::as_str)).to_string()
     }
 
     /// What [`Filter::text`] searches, in lower case.

@@ -1,20 +1,18 @@
 //! The open journal of one run: the only way to add to its history, and the only place that grants permits.
 
 use std::collections::HashSet;
-use std::path::PathBuf;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use tokio::sync::{broadcast, oneshot, watch};
+use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
-use super::blobs::{self, BlobFile};
 use super::error::JournalError;
-use super::folder::RunLock;
+use super::files;
 use super::follow::Follower;
 use super::listed::Listed;
+use super::locks::{HeldRun, OpenFiles};
 use super::requests::Requests;
-use super::reserve::Reserve;
-use super::store::{Batch, Head, Row, Store, Synced};
-use super::transcript::Transcript;
+use super::store::{Batch, Head, Row, Store};
 use crate::base::clock::Clock;
 use crate::base::ids::{RunId, UnitKey};
 use crate::base::permit::Permit;
@@ -33,7 +31,7 @@ pub struct Concealed(RunLog);
 
 impl Drop for Concealed {
     fn drop(&mut self) {
-        self.0.0.transcript.reveal();
+        self.0.0.concealed.fetch_sub(1, Ordering::AcqRel);
     }
 }
 
@@ -42,14 +40,13 @@ struct Inner {
     store: Arc<dyn Store>,
     clock: Arc<dyn Clock>,
     redactor: Redactor,
-    folder: PathBuf,
-    output: Arc<BlobFile>,
-    transcript: Transcript,
-    reserve: Arc<Reserve>,
+    files: Arc<dyn OpenFiles>,
+    /// How many steps run whose output is a secret.
+    concealed: AtomicUsize,
     front: Mutex<Front>,
     committed: broadcast::Sender<Arc<Event>>,
     activity: watch::Sender<Activity>,
-    _lock: RunLock,
+    held: Arc<dyn HeldRun>,
 }
 
 /// The end of the history, batches on their way to the disk included.
@@ -67,10 +64,8 @@ pub(super) struct Parts {
     pub(super) store: Arc<dyn Store>,
     pub(super) clock: Arc<dyn Clock>,
     pub(super) redactor: Redactor,
-    pub(super) folder: PathBuf,
-    pub(super) output: Arc<BlobFile>,
-    pub(super) reserve: Reserve,
-    pub(super) lock: RunLock,
+    pub(super) files: Arc<dyn OpenFiles>,
+    pub(super) held: Arc<dyn HeldRun>,
     pub(super) state: RunState,
     pub(super) head: Head,
 }
@@ -82,17 +77,15 @@ impl RunLog {
         let front = Front { state: parts.state, head: parts.head, reclaimable, broken: None };
         Self(Arc::new(Inner {
             run,
-            transcript: Transcript::open(&parts.folder),
             store: parts.store,
             clock: parts.clock,
             redactor: parts.redactor,
-            folder: parts.folder,
-            output: parts.output,
-            reserve: Arc::new(parts.reserve),
+            files: parts.files,
+            concealed: AtomicUsize::new(0),
             front: Mutex::new(front),
             committed: broadcast::Sender::new(LAG),
             activity: watch::Sender::default(),
-            _lock: parts.lock,
+            held: parts.held,
         }))
     }
 
@@ -134,7 +127,8 @@ impl RunLog {
     pub async fn start(&self, units: Vec<UnitStart>) -> Result<Vec<Permit>, JournalError> {
         let keys: Vec<UnitKey> = units.iter().map(|unit| unit.key).collect();
         if keys.is_empty() {
-            return Ok(Vec::new());
+            // for the units that are reclaimed instead
+            return self.confirm().await.map(|()| Vec::new());
         }
         self.record(vec![EventKind::UnitsStarted { units }]).await?;
         Ok(keys.into_iter().map(Permit::grant).collect())
@@ -150,6 +144,16 @@ impl RunLog {
         } else {
             Err(JournalError::NotReclaimable(*key))
         }
+    }
+
+    /// An error unless this process still holds the run.
+    pub async fn confirm(&self) -> Result<(), JournalError> {
+        self.0.held.confirm().await
+    }
+
+    /// Waits until this process no longer holds the run, and says why. With a local journal that never happens.
+    pub fn lost(&self) -> impl Future<Output = JournalError> + Send + use<> {
+        self.0.held.lost()
     }
 
     /// Writes down how a unit ended.
@@ -170,30 +174,28 @@ impl RunLog {
     /// full disk it is left out, and the number says how much.
     pub async fn blob(&self, bytes: Vec<u8>) -> Result<(BlobRef, u64), JournalError> {
         let inner = Arc::clone(&self.0);
-        let append = move || inner.output.append_if_it_fits(&inner.redactor.redact_bytes(&bytes));
+        let append = move || inner.files.add_output(&inner.redactor.redact_bytes(&bytes));
         tokio::task::spawn_blocking(append).await.unwrap_or(Err(JournalError::Stopped))
     }
 
     /// Keeps a file of a host beside the journal, exactly as it is: redacting would break it. It is private like
     /// everything there, and on the disk when this returns.
     pub async fn artifact(&self, name: String, bytes: Vec<u8>) -> Result<BlobRef, JournalError> {
-        let folder = self.0.folder.clone();
-        let keep = move || blobs::keep(&folder, &name, &bytes);
-        tokio::task::spawn_blocking(keep).await.unwrap_or(Err(JournalError::Stopped))
+        self.0.held.store_file(files::artifact(&name), bytes).await
     }
 
     /// Keeps what a host answered, as far as it is no secret: see [`super::Journal::transcript`].
     ///
     /// `line` is told the number of the event before, and whether what was said is a secret.
     pub fn transcribe(&self, line: impl FnOnce(u64, bool) -> serde_json::Value) {
-        let line = line(self.with_state(RunState::last_seq), self.0.transcript.is_secret());
-        self.0.transcript.add(&self.0.redactor.redact_json(line).as_value().to_string());
+        let line = line(self.with_state(RunState::last_seq), self.0.concealed.load(Ordering::Acquire) > 0);
+        self.0.files.transcribe(&self.0.redactor.redact_json(line).as_value().to_string());
     }
 
     /// Until this is dropped, what hosts say is a secret.
     #[must_use]
     pub fn conceal(&self) -> Concealed {
-        self.0.transcript.conceal();
+        self.0.concealed.fetch_add(1, Ordering::AcqRel);
         Concealed(self.clone())
     }
 
@@ -224,7 +226,9 @@ impl RunLog {
 
     /// What other processes ask of the one that executes this run, from now on.
     pub fn requests(&self) -> Result<Requests, JournalError> {
-        Requests::of(Arc::clone(&self.0.store), &self.0.run)
+        let (sender, heard) = mpsc::unbounded_channel();
+        self.0.held.listen(sender)?;
+        Ok(Requests::new(Arc::clone(&self.0.store), heard))
     }
 
     fn front(&self) -> MutexGuard<'_, Front> {
@@ -239,13 +243,11 @@ impl RunLog {
         let at = self.0.clock.now();
         let (answer, durable) = oneshot::channel();
         let begins = kinds.iter().any(|kind| matches!(kind, EventKind::UnitsStarted { .. }));
-        let reserve = (!begins).then(|| Arc::clone(&self.0.reserve));
+        let relied_on = kinds.iter().any(EventKind::is_relied_on);
         let mut front = self.front();
         if let Some(broken) = &front.broken {
             return Err(broken.clone());
         }
-        let output = Arc::clone(&self.0.output);
-        let sync = kinds.iter().any(EventKind::is_relied_on).then(|| -> Synced { Box::new(move || output.sync()) });
         let mut events = Vec::with_capacity(kinds.len());
         let mut rows = Vec::with_capacity(kinds.len());
         for kind in kinds {
@@ -274,8 +276,10 @@ impl RunLog {
             let _ = answer.send(result);
         });
         let listed = front.state.closed().map(|_| Listed::of(&front.state));
+        let mut batch = Batch { run: self.0.run.clone(), rows, sync: None, reserve: None, listed, done };
+        self.0.files.prepare(&mut batch, relied_on, begins);
         // Under the lock, so that the order in the store is the order of the numbers.
-        self.0.store.append(Batch { run: self.0.run.clone(), rows, sync, reserve, listed, done });
+        self.0.held.append(batch);
         drop(front);
         Ok((events, durable))
     }

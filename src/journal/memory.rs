@@ -10,8 +10,7 @@ use tokio::sync::mpsc;
 use super::error::JournalError;
 use super::listed::{Filter, Indexed, Listed};
 use super::requests::{Answer, Request, Want};
-use super::store::{Batch, Row, Store};
-use crate::base::BoxFuture;
+use super::store::{Batch, LocalStore, Pending, Row, Store, ready};
 use crate::base::ids::RunId;
 
 /// Rows by run, and documents by kind and key.
@@ -27,58 +26,51 @@ impl MemoryStore {
     }
 }
 
-fn ready<T: Send + 'static>(result: Result<T, JournalError>) -> BoxFuture<'static, Result<T, JournalError>> {
-    Box::pin(std::future::ready(result))
-}
-
-impl Store for MemoryStore {
+impl LocalStore for MemoryStore {
     fn append(&self, batch: Batch) {
         self.all().entry(batch.run).or_default().extend(batch.rows);
         (batch.done)(Ok(()));
     }
 
-    fn rows(&self, run: &RunId, from: u64) -> BoxFuture<'static, Result<Vec<Row>, JournalError>> {
+    fn listen(&self, _run: &RunId, _heard: mpsc::UnboundedSender<Request>) -> Result<(), JournalError> {
+        Ok(())
+    }
+}
+
+impl Store for MemoryStore {
+    fn rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>> {
         let all = self.all();
         let rows = all.get(run).into_iter().flatten().filter(|row| row.head.seq >= from).cloned().collect();
         ready(Ok(rows))
     }
 
-    fn runs(&self, beginning: &str, most: usize) -> BoxFuture<'static, Result<Vec<RunId>, JournalError>> {
+    fn runs(&self, beginning: &str, most: usize) -> Pending<Vec<RunId>> {
         let all = self.all();
         let runs = all.keys().rev().filter(|run| run.as_str().starts_with(beginning));
         ready(Ok(runs.take(most).cloned().collect()))
     }
 
-    fn openings(
-        &self,
-        before: Option<&RunId>,
-        most: usize,
-    ) -> BoxFuture<'static, Result<Vec<(RunId, Row)>, JournalError>> {
+    fn openings(&self, before: Option<&RunId>, most: usize) -> Pending<Vec<(RunId, Row)>> {
         let all = self.all();
         let runs = all.iter().rev().skip_while(|(run, _)| before.is_some_and(|before| *run >= before));
         ready(Ok(runs.filter_map(|(run, rows)| Some((run.clone(), rows.first()?.clone()))).take(most).collect()))
     }
 
-    fn holding(&self, words: &'static str) -> BoxFuture<'static, Result<Vec<RunId>, JournalError>> {
+    fn holding(&self, words: &'static str) -> Pending<Vec<RunId>> {
         let all = self.all();
         let holds = |rows: &[Row]| rows.iter().any(|row| row.json.contains(words));
         ready(Ok(all.iter().rev().filter(|(_, rows)| holds(rows)).map(|(run, _)| run.clone()).collect()))
     }
 
-    fn indexed(&self, _filter: &Filter) -> BoxFuture<'static, Result<Indexed, JournalError>> {
+    fn indexed(&self, _filter: &Filter) -> Pending<Indexed> {
         ready(Ok(Indexed { rows: Vec::new(), stale: self.all().keys().rev().cloned().collect() }))
     }
 
-    fn index(&self, _rows: Vec<Listed>) -> BoxFuture<'static, Result<(), JournalError>> {
+    fn index(&self, _rows: Vec<Listed>) -> Pending<()> {
         ready(Ok(()))
     }
 
-    fn set_document(
-        &self,
-        kind: &str,
-        key: &str,
-        json: Option<String>,
-    ) -> BoxFuture<'static, Result<(), JournalError>> {
+    fn set_document(&self, kind: &str, key: &str, json: Option<String>) -> Pending<()> {
         let mut documents = self.documents.lock().unwrap_or_else(PoisonError::into_inner);
         let name = (kind.to_owned(), key.to_owned());
         match json {
@@ -88,13 +80,7 @@ impl Store for MemoryStore {
         ready(Ok(()))
     }
 
-    fn swap_document(
-        &self,
-        kind: &str,
-        key: &str,
-        before: Option<String>,
-        after: Option<String>,
-    ) -> BoxFuture<'static, Result<bool, JournalError>> {
+    fn swap_document(&self, kind: &str, key: &str, before: Option<String>, after: Option<String>) -> Pending<bool> {
         let mut documents = self.documents.lock().unwrap_or_else(PoisonError::into_inner);
         let name = (kind.to_owned(), key.to_owned());
         let same = documents.get(&name) == before.as_ref();
@@ -105,30 +91,22 @@ impl Store for MemoryStore {
         ready(Ok(same))
     }
 
-    fn documents(
-        &self,
-        kind: &str,
-        key: Option<&str>,
-    ) -> BoxFuture<'static, Result<Vec<(String, String)>, JournalError>> {
+    fn documents(&self, kind: &str, key: Option<&str>) -> Pending<Vec<(String, String)>> {
         let documents = self.documents.lock().unwrap_or_else(PoisonError::into_inner);
         let wanted = documents.iter().filter(|((of, name), _)| of == kind && key.is_none_or(|key| key == name));
         ready(Ok(wanted.map(|((_, key), json)| (key.clone(), json.clone())).collect()))
     }
 
     // no other process knows of such a run
-    fn ask(&self, _run: &RunId, _by: &str, _want: &Want) -> BoxFuture<'static, Result<i64, JournalError>> {
+    fn ask(&self, _run: &RunId, _by: &str, _want: &Want) -> Pending<i64> {
         ready(Err(JournalError::Stopped))
     }
 
-    fn listen(&self, _run: &RunId, _heard: mpsc::UnboundedSender<Request>) -> Result<(), JournalError> {
-        Ok(())
-    }
-
-    fn answer(&self, _id: i64, _answer: &Answer) -> BoxFuture<'static, Result<(), JournalError>> {
+    fn answer(&self, _id: i64, _answer: &Answer) -> Pending<()> {
         ready(Ok(()))
     }
 
-    fn answered(&self, _id: i64, _withdraw: bool) -> BoxFuture<'static, Result<Option<Answer>, JournalError>> {
+    fn answered(&self, _id: i64, _withdraw: bool) -> Pending<Option<Answer>> {
         ready(Ok(None))
     }
 }

@@ -8,7 +8,7 @@
 //! - After the first failed write everything fails with that error: no journal, no new work. Only on a full disk what
 //!   became of units that run is still written down, in room that was set aside when the run began.
 //! - A changed, missing or moved row, and changed output, are found by [`Journal::verify`] and refuse a resume.
-//! - One process executes a run, held by a file lock; whether it lives is never stored.
+//! - One process executes a run, and writes it through its lock. One that has lost the lock writes nothing more.
 //! - A request of another process is answered once, or withdrawn: never both.
 //! - No run begins in a journal that could not keep it ([`sound`] says what is checked).
 //! - The newest run is the one that began last, also when the clock was set back in between ([`Journal::new_run`]).
@@ -22,6 +22,7 @@ mod document_table;
 mod documents;
 mod drills;
 mod error;
+mod files;
 mod folder;
 mod follow;
 mod history;
@@ -29,8 +30,13 @@ mod index_table;
 mod integrity;
 mod list;
 mod listed;
+mod local;
+mod location;
+mod locks;
 mod log;
 mod memory;
+pub mod migrate;
+mod postgres;
 mod queries;
 mod repair;
 mod request_table;
@@ -52,15 +58,19 @@ pub use folder::file_system;
 pub use follow::Follower;
 pub use history::{History, RunStatus, RunSummary};
 pub use listed::{CheckResult, Filter, Indexed, Listed, OpenDuty};
+pub use location::Location;
+pub use locks::{Lock, LockName};
 pub use log::RunLog;
+pub use postgres::{Patience, Relay, connect_options};
 pub use repair::{Repaired, Saved};
 pub use requests::{Answer, Reply, Request, Requests, Want};
 pub use store::{Batch, Done, Head, Row, Store, Synced};
 
-use blobs::BlobFile;
-use folder::{Folder, RunLock};
+use files::Files;
+use folder::Folder;
+use locks::{HeldRun, Locks, OpenFiles};
 use log::Parts;
-use reserve::Reserve;
+use store::{LocalStore, Pending, wait};
 
 use crate::base::clock::{Clock, SystemClock};
 use crate::base::digest::Digest;
@@ -68,11 +78,13 @@ use crate::base::ids::RunId;
 use crate::base::secret::Redactor;
 use crate::event::{BlobRef, Event, EventKind, Opened, Resumed, RunState};
 
-/// The journal of this machine. Cheap to clone.
+/// A journal. Cheap to clone.
 #[derive(Clone)]
 pub struct Journal {
-    folder: Folder,
+    location: Location,
     store: Arc<dyn Store>,
+    files: Arc<dyn Files>,
+    locks: Arc<dyn Locks>,
     clock: Arc<dyn Clock>,
     redactor: Redactor,
 }
@@ -82,12 +94,12 @@ impl Journal {
     pub fn open(state: &Path, clock: Arc<dyn Clock>, redactor: Redactor) -> Result<Self, JournalError> {
         let folder = Folder::open(state)?;
         let store = Arc::new(sqlite::SqliteStore::open(&folder.database())?);
-        Ok(Self { folder, store, clock, redactor })
+        Ok(Self::local(folder, store, clock, redactor))
     }
 
     /// The journal of runs on simulated hosts: events live in memory, what stands beside them in a folder that goes again.
     pub fn simulated(folder: &Path, clock: Arc<dyn Clock>, redactor: Redactor) -> Result<Self, JournalError> {
-        Ok(Self { folder: Folder::open(folder)?, store: Arc::new(memory::MemoryStore::default()), clock, redactor })
+        Ok(Self::local(Folder::open(folder)?, Arc::new(memory::MemoryStore::default()), clock, redactor))
     }
 
     /// Opens a journal that is there, to look at it: the folder may be a read-only one. Nothing is written, except that
@@ -95,7 +107,30 @@ impl Journal {
     pub fn read(state: &Path) -> Result<Self, JournalError> {
         let folder = Folder::look(state)?;
         let store = Arc::new(sqlite::SqliteStore::read(&folder.database())?);
-        Ok(Self { folder, store, clock: Arc::new(SystemClock::default()), redactor: Redactor::default() })
+        Ok(Self::local(folder, store, Arc::new(SystemClock::default()), Redactor::default()))
+    }
+
+    /// [`Journal::open`] wherever the journal is. One in PostgreSQL leaves the state folder alone.
+    pub fn open_at(location: &Location, clock: Arc<dyn Clock>, redactor: Redactor) -> Result<Self, JournalError> {
+        let Some(url) = &location.store else { return Self::open(&location.folder, clock, redactor) };
+        let database = postgres::Database::open(url, location.patience)?;
+        let locks = Arc::new(postgres::SessionLocks::new(database.clone()));
+        let (store, files) = (Arc::new(database.clone()), Arc::new(database));
+        Ok(Self { location: location.clone(), store, files, locks, clock, redactor })
+    }
+
+    /// [`Journal::read`] wherever the journal is.
+    pub fn read_at(location: &Location) -> Result<Self, JournalError> {
+        match location.store {
+            None => Self::read(&location.folder),
+            Some(_) => Self::open_at(location, Arc::new(SystemClock::default()), Redactor::default()),
+        }
+    }
+
+    fn local(folder: Folder, store: Arc<dyn LocalStore>, clock: Arc<dyn Clock>, redactor: Redactor) -> Self {
+        let location = Location::local(folder.path());
+        let local = Arc::new(local::Local { folder, store: Arc::clone(&store) });
+        Self { location, store, files: local.clone(), locks: local, clock, redactor }
     }
 
     /// The same journal for another run, with the secrets of that one.
@@ -117,30 +152,15 @@ impl Journal {
             return Err(JournalError::Exists { run });
         }
         let at = self.clock.now();
-        let (folder, plan) = (self.folder.run(&run), self.redactor.redact_bytes(plan));
-        let (stored, files) = blocking(move || {
-            let file = BlobFile::open(&folder, "plan")?;
-            let stored = file.append(&plan)?;
-            file.sync()?;
-            Ok((stored, Files::open(&folder)?))
-        })
-        .await?;
-        opened.stored = stored;
+        opened.stored = lock.store_plan(self.redactor.redact_bytes(plan)).await?;
+        let files = lock.open().await?;
         let event = Event { seq: 1, at, kind: EventKind::RunOpened(Box::new(opened)) };
         let state = RunState::open(&event)?;
         let row = log::row(Head::start(&run), &event);
         let head = row.head;
-        let (answer, durable) = tokio::sync::oneshot::channel();
-        let done = Box::new(move |result| drop(answer.send(result)));
-        self.store.append(Batch {
-            run,
-            rows: vec![row],
-            sync: Some(Box::new(|| Ok(()))),
-            reserve: None,
-            listed: None,
-            done,
-        });
-        durable.await.unwrap_or(Err(JournalError::Stopped))?;
+        let (batch, durable) = Batch::durable(run, vec![row], None);
+        lock.append(batch);
+        durable.await?;
         Ok(self.log(state, head, lock, files))
     }
 
@@ -150,8 +170,7 @@ impl Journal {
         let lock = self.own(run).await?;
         let history = self.history(run).await?;
         let (state, head) = sound(run, history)?;
-        let folder = self.folder.run(run);
-        let files = blocking(move || Files::open(&folder)).await?;
+        let files = lock.open().await?;
         let log = self.log(state, head, lock, files);
         log.record(vec![EventKind::RunResumed(resumed)]).await?;
         Ok(log)
@@ -161,8 +180,7 @@ impl Journal {
     pub async fn note(&self, run: &RunId, by: &str, text: &str) -> Result<(), JournalError> {
         let lock = self.own(run).await?;
         let (state, head) = sound(run, self.history(run).await?)?;
-        let folder = self.folder.run(run);
-        let files = blocking(move || Files::open(&folder)).await?;
+        let files = lock.open().await?;
         let text = self.redactor.redact(text);
         let note = EventKind::Noted { step: None, by: Some(by.to_owned()), text };
         self.log(state, head, lock, files).record(vec![note]).await.map(|_| ())
@@ -170,26 +188,29 @@ impl Journal {
 
     /// Asks the process that executes a run for something, and waits at most so long for its answer.
     pub async fn ask(&self, run: &RunId, by: &str, want: &Want, within: Duration) -> Result<Reply, JournalError> {
-        requests::ask(&*self.store, || self.is_alive(run), (run, by, want), within).await
+        requests::ask(&*self.store, || self.alive(run), (run, by, want), within).await
     }
 
-    fn log(&self, state: RunState, head: Head, lock: RunLock, files: Files) -> RunLog {
+    fn log(&self, state: RunState, head: Head, held: Arc<dyn HeldRun>, files: Arc<dyn OpenFiles>) -> RunLog {
         let (store, clock, redactor) = (Arc::clone(&self.store), Arc::clone(&self.clock), self.redactor.clone());
-        let folder = self.folder.run(&state.header().run);
-        let Files { output, reserve } = files;
-        let output = Arc::new(output);
-        RunLog::new(Parts { store, clock, redactor, folder, output, reserve, lock, state, head })
+        RunLog::new(Parts { store, clock, redactor, files, held, state, head })
     }
 
-    /// Somebody who only looks whether the run lives holds the lock for an instant, hence more than one try.
-    async fn lock(&self, run: &RunId) -> Result<RunLock, JournalError> {
-        for _ in 0..10 {
-            if let Some(lock) = self.folder.lock(run)? {
-                return Ok(lock);
-            }
-            tokio::time::sleep(Duration::from_millis(20)).await;
+    async fn lock(&self, run: &RunId) -> Result<Arc<dyn HeldRun>, JournalError> {
+        if let Some(held) = insist(|| self.locks.take_run(run)).await? {
+            return Ok(held);
         }
-        Err(JournalError::Alive { run: run.clone(), owner: self.folder.lock_owner(run) })
+        Err(JournalError::Alive { run: run.clone(), owner: self.owner(run) })
+    }
+
+    /// Takes a lock for all who share the journal, unless somebody holds it. `holder` is what others are told.
+    pub async fn try_lock(&self, name: LockName<'_>, holder: &str) -> Result<Option<Lock>, JournalError> {
+        insist(|| self.locks.take(name, holder)).await
+    }
+
+    /// Who holds a lock.
+    pub async fn holder(&self, name: LockName<'_>) -> Result<Option<String>, JournalError> {
+        self.locks.holder(name).await
     }
 }
 
@@ -198,19 +219,27 @@ impl Journal {
     /// The state folder.
     #[must_use]
     pub fn path(&self) -> &Path {
-        self.folder.path()
+        &self.location.folder
     }
 
     /// Whether a process executes the run.
     #[must_use]
+    pub fn alive(&self, run: &RunId) -> Pending<bool> {
+        let owners = self.locks.owners(vec![run.clone()]);
+        Box::pin(async move { Ok(!owners.await?.is_empty()) })
+    }
+
+    /// The same, blocking. While the store does not answer, a run counts as alive.
+    #[must_use]
     pub fn is_alive(&self, run: &RunId) -> bool {
-        self.folder.is_alive(run)
+        wait(self.alive(run)).unwrap_or(true)
     }
 
     /// Who executes the run, in words.
     #[must_use]
     pub fn owner(&self, run: &RunId) -> String {
-        self.folder.lock_owner(run)
+        let owner = wait(self.locks.owners(vec![run.clone()])).ok().and_then(|mut owners| owners.remove(run));
+        owner.filter(|owner| !owner.is_empty()).unwrap_or_else(|| "unknown process".to_owned())
     }
 
     /// The events of a run; an error when any of them is damaged.
@@ -234,20 +263,19 @@ impl Journal {
     /// Follows a run that any process executes, from event `from` on, until that process lets go of it.
     #[must_use]
     pub fn follow(&self, run: &RunId, from: u64) -> Follower {
-        let (folder, watched) = (self.folder.clone(), run.clone());
-        Follower::poll(Arc::clone(&self.store), run.clone(), from, move || folder.is_alive(&watched))
+        let (journal, watched) = (self.clone(), run.clone());
+        Follower::poll(Arc::clone(&self.store), run.clone(), from, move || journal.alive(&watched))
     }
 
     /// Bytes beside the journal; None when they are missing or changed.
     pub async fn blob(&self, run: &RunId, blob: &BlobRef) -> Result<Option<Vec<u8>>, JournalError> {
-        let (folder, blob) = (self.folder.run(run), blob.clone());
-        blocking(move || Ok(blobs::read(&folder, &blob))).await
+        self.files.blob(run, blob).await
     }
 
     /// What the hosts of a run answered, in order; each line has the number of the event before it. None: it was not kept.
     pub async fn transcript(&self, run: &RunId) -> Result<Option<Vec<serde_json::Value>>, JournalError> {
-        let path = self.folder.run(run).join(transcript::NAME);
-        let text = blocking(move || Ok(std::fs::read_to_string(path).ok())).await?;
+        let text =
+            self.files.read(run, transcript::NAME).await?.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
         // a line that a kill has cut off is none
         Ok(text.map(|text| text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect()))
     }
@@ -272,18 +300,6 @@ impl Journal {
     }
 }
 
-/// What a log has open beside the store.
-struct Files {
-    output: BlobFile,
-    reserve: Reserve,
-}
-
-impl Files {
-    fn open(folder: &Path) -> Result<Self, JournalError> {
-        Ok(Self { output: BlobFile::open(folder, "output")?, reserve: Reserve::set_aside(folder)? })
-    }
-}
-
 fn sound(run: &RunId, history: History) -> Result<(RunState, Head), JournalError> {
     match (history.state, history.damage) {
         (_, Some(damage)) => Err(JournalError::Damaged { run: run.clone(), damage }),
@@ -292,10 +308,15 @@ fn sound(run: &RunId, history: History) -> Result<(RunState, Head), JournalError
     }
 }
 
-async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, JournalError> + Send + 'static,
-) -> Result<T, JournalError> {
-    tokio::task::spawn_blocking(work).await.unwrap_or(Err(JournalError::Stopped))
+/// Somebody who only looks at a lock, or was just killed, holds it for an instant, hence more than one try.
+async fn insist<T>(take: impl Fn() -> Pending<Option<T>>) -> Result<Option<T>, JournalError> {
+    for _ in 0..10 {
+        if let Some(lock) = take().await? {
+            return Ok(Some(lock));
+        }
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+    Ok(None)
 }
 
 #[cfg(test)]

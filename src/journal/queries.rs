@@ -8,8 +8,7 @@ use std::time::Duration;
 use rusqlite::{Connection, ErrorCode, OpenFlags, params};
 
 use super::error::JournalError;
-use super::store::{Head, Row};
-use crate::base::digest::Digest;
+use super::store::Row;
 use crate::base::ids::RunId;
 
 /// How long another process may hold the file.
@@ -107,11 +106,7 @@ pub(super) fn rows(connection: &Connection, run: &RunId, from: u64) -> rusqlite:
 }
 
 fn read_row(row: &rusqlite::Row<'_>) -> rusqlite::Result<Row> {
-    // What is not a digest cannot fit the chain either: it is told apart there, not here.
-    let digest = row.get::<_, String>(2)?.parse().unwrap_or_else(|_| Digest::of("damaged"));
-    // A negative number fits no place in the sequence: 0 is found there too.
-    let seq = u64::try_from(row.get::<_, i64>(0)?).unwrap_or(0);
-    Ok(Row { head: Head { seq, digest }, json: row.get(1)? })
+    Ok(Row::stored(row.get(0)?, row.get(1)?, &row.get::<_, String>(2)?))
 }
 
 /// Whether the file has a table.

@@ -52,8 +52,8 @@ impl Journal {
             return Err(JournalError::NoJournal { path: state.to_owned() });
         }
         let folder = Folder::make(state)?;
-        if let Some(run) = folder.runs().into_iter().find(|run| folder.is_alive(run)) {
-            return Err(JournalError::Alive { owner: folder.lock_owner(&run), run });
+        if let Some((owner, run)) = folder.runs().into_iter().find_map(|run| Some((folder.owner(&run)?, run))) {
+            return Err(JournalError::Alive { run, owner });
         }
         let database = folder.database();
         let sound = || {

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
 use super::error::JournalError;
-use super::store::Store;
+use super::store::{Pending, Store};
 use crate::base::ids::RunId;
 
 /// How often the answer is looked for.
@@ -83,10 +83,8 @@ pub struct Requests {
 }
 
 impl Requests {
-    pub(super) fn of(store: Arc<dyn Store>, run: &RunId) -> Result<Self, JournalError> {
-        let (sender, heard) = mpsc::unbounded_channel();
-        store.listen(run, sender)?;
-        Ok(Self { store, heard })
+    pub(super) fn new(store: Arc<dyn Store>, heard: mpsc::UnboundedReceiver<Request>) -> Self {
+        Self { store, heard }
     }
 
     /// The next one; None: nothing can be heard any more. Cancel safe.
@@ -103,18 +101,18 @@ impl Requests {
 /// Asks, and waits for the answer as long as somebody is there to give it.
 pub(super) async fn ask(
     store: &dyn Store,
-    alive: impl Fn() -> bool,
+    alive: impl Fn() -> Pending<bool>,
     (run, by, want): (&RunId, &str, &Want),
     within: Duration,
 ) -> Result<Reply, JournalError> {
-    if !alive() {
+    if !alive().await? {
         return Ok(Reply::Gone);
     }
     let id = store.ask(run, by, want).await?;
     let answered = async {
         loop {
             // before the answer is looked for: what was answered before it let go is seen then
-            let gone = !alive();
+            let gone = !alive().await?;
             match store.answered(id, gone).await? {
                 Some(answer) => return Ok(Reply::Answered(answer)),
                 None if gone => return Ok(Reply::Gone),

@@ -29,7 +29,10 @@ impl Journal {
             if found.len() == limit {
                 break;
             }
-            found.extend(self.summary(&run).await.ok().filter(&holds));
+            match self.summary(&run).await {
+                Err(error @ JournalError::Postgres { .. }) => return Err(error),
+                summary => found.extend(summary.ok().filter(&holds)),
+            }
         }
         Ok(found)
     }
@@ -60,7 +63,7 @@ impl Journal {
     /// The newest run.
     pub async fn latest(&self) -> Result<RunId, JournalError> {
         let newest = self.store.runs("", 1).await?.pop();
-        newest.ok_or_else(|| JournalError::NoRuns { path: self.path().to_owned() })
+        newest.ok_or_else(|| JournalError::NoRuns { location: self.location.to_string() })
     }
 
     /// The ids of the runs, newest first, at most `limit`: the first is `@1`.
@@ -91,7 +94,7 @@ impl Journal {
 
     /// One run in short.
     pub async fn summary(&self, run: &RunId) -> Result<RunSummary, JournalError> {
-        let alive = self.is_alive(run);
+        let alive = self.alive(run).await?;
         let history = self.history(run).await?;
         match (history.state, history.damage) {
             (Some(state), _) => Ok(RunSummary::new(state, alive)),

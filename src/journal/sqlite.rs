@@ -21,10 +21,10 @@ use super::queries::{self, BUSY, number, read};
 use super::request_table::{self, Listener};
 use super::requests::{Answer, Request, Want};
 use super::salvage::Salvage;
-use super::store::{Batch, Row, Store};
+use super::store::{Batch, LocalStore, Pending, Row, Store, blocking};
 use super::{document_table, index_table, integrity};
+use crate::base::crash;
 use crate::base::ids::RunId;
-use crate::base::{BoxFuture, crash};
 
 /// One text per version; a text that was released never changes.
 const MIGRATIONS: [&str; 2] = [
@@ -95,7 +95,7 @@ impl SqliteStore {
         &self,
         query: impl Fn(&Connection) -> rusqlite::Result<T> + Send + 'static,
         left: impl FnOnce(&Salvage) -> T + Send + 'static,
-    ) -> BoxFuture<'static, Result<T, JournalError>> {
+    ) -> Pending<T> {
         let (path, salvage) = (self.path.clone(), self.salvage.clone());
         blocking(move || match (read(&path, query), salvage) {
             (Err(damaged @ JournalError::Corrupt { .. }), Some(salvage)) => {
@@ -123,7 +123,7 @@ impl Drop for SqliteStore {
     }
 }
 
-impl Store for SqliteStore {
+impl LocalStore for SqliteStore {
     fn append(&self, batch: Batch) {
         let refused = match &self.queue {
             Some(queue) => queue.send(batch).err().map(|unsent| unsent.0),
@@ -134,12 +134,20 @@ impl Store for SqliteStore {
         }
     }
 
-    fn rows(&self, run: &RunId, from: u64) -> BoxFuture<'static, Result<Vec<Row>, JournalError>> {
+    fn listen(&self, run: &RunId, heard: mpsc::UnboundedSender<Request>) -> Result<(), JournalError> {
+        let listener = Listener::start(&self.path, run.to_string(), heard)?;
+        self.listeners.lock().unwrap_or_else(PoisonError::into_inner).push(listener);
+        Ok(())
+    }
+}
+
+impl Store for SqliteStore {
+    fn rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>> {
         let (asked, left) = (run.clone(), run.clone());
         self.look(move |connection| queries::rows(connection, &asked, from), move |salvage| salvage.rows(&left, from))
     }
 
-    fn runs(&self, beginning: &str, most: usize) -> BoxFuture<'static, Result<Vec<RunId>, JournalError>> {
+    fn runs(&self, beginning: &str, most: usize) -> Pending<Vec<RunId>> {
         let (asked, left) = (beginning.to_owned(), beginning.to_owned());
         self.look(
             move |connection| queries::runs(connection, &asked, most),
@@ -147,11 +155,7 @@ impl Store for SqliteStore {
         )
     }
 
-    fn openings(
-        &self,
-        before: Option<&RunId>,
-        most: usize,
-    ) -> BoxFuture<'static, Result<Vec<(RunId, Row)>, JournalError>> {
+    fn openings(&self, before: Option<&RunId>, most: usize) -> Pending<Vec<(RunId, Row)>> {
         let (asked, left) = (before.cloned(), before.cloned());
         self.look(
             move |connection| queries::openings(connection, asked.as_ref(), most),
@@ -163,7 +167,7 @@ impl Store for SqliteStore {
         )
     }
 
-    fn holding(&self, words: &'static str) -> BoxFuture<'static, Result<Vec<RunId>, JournalError>> {
+    fn holding(&self, words: &'static str) -> Pending<Vec<RunId>> {
         self.look(
             move |connection| queries::holding(connection, words),
             move |salvage| {
@@ -173,7 +177,7 @@ impl Store for SqliteStore {
         )
     }
 
-    fn indexed(&self, filter: &Filter) -> BoxFuture<'static, Result<Indexed, JournalError>> {
+    fn indexed(&self, filter: &Filter) -> Pending<Indexed> {
         let filter = filter.clone();
         self.look(
             move |connection| index_table::select(connection, &filter),
@@ -181,7 +185,7 @@ impl Store for SqliteStore {
         )
     }
 
-    fn index(&self, rows: Vec<Listed>) -> BoxFuture<'static, Result<(), JournalError>> {
+    fn index(&self, rows: Vec<Listed>) -> Pending<()> {
         let path = self.path.clone();
         blocking(move || {
             let mut connection = connect_checked(&path)?;
@@ -192,12 +196,7 @@ impl Store for SqliteStore {
         })
     }
 
-    fn set_document(
-        &self,
-        kind: &str,
-        key: &str,
-        json: Option<String>,
-    ) -> BoxFuture<'static, Result<(), JournalError>> {
+    fn set_document(&self, kind: &str, key: &str, json: Option<String>) -> Pending<()> {
         let (path, kind, key, writable) = (self.path.clone(), kind.to_owned(), key.to_owned(), self.queue.is_some());
         blocking(move || {
             if !writable {
@@ -208,13 +207,7 @@ impl Store for SqliteStore {
         })
     }
 
-    fn swap_document(
-        &self,
-        kind: &str,
-        key: &str,
-        before: Option<String>,
-        after: Option<String>,
-    ) -> BoxFuture<'static, Result<bool, JournalError>> {
+    fn swap_document(&self, kind: &str, key: &str, before: Option<String>, after: Option<String>) -> Pending<bool> {
         let (path, kind, key, writable) = (self.path.clone(), kind.to_owned(), key.to_owned(), self.queue.is_some());
         blocking(move || {
             if !writable {
@@ -225,41 +218,25 @@ impl Store for SqliteStore {
         })
     }
 
-    fn documents(
-        &self,
-        kind: &str,
-        key: Option<&str>,
-    ) -> BoxFuture<'static, Result<Vec<(String, String)>, JournalError>> {
+    fn documents(&self, kind: &str, key: Option<&str>) -> Pending<Vec<(String, String)>> {
         let (kind, key) = (kind.to_owned(), key.map(str::to_owned));
         self.look(move |connection| document_table::select(connection, &kind, key.as_deref()), |_| Vec::new())
     }
 
-    fn ask(&self, run: &RunId, by: &str, want: &Want) -> BoxFuture<'static, Result<i64, JournalError>> {
+    fn ask(&self, run: &RunId, by: &str, want: &Want) -> Pending<i64> {
         let (path, run, by, want) = (self.path.clone(), run.to_string(), by.to_owned(), want.clone());
         blocking(move || request_table::ask(&path, &run, &by, &want))
     }
 
-    fn listen(&self, run: &RunId, heard: mpsc::UnboundedSender<Request>) -> Result<(), JournalError> {
-        let listener = Listener::start(&self.path, run.to_string(), heard)?;
-        self.listeners.lock().unwrap_or_else(PoisonError::into_inner).push(listener);
-        Ok(())
-    }
-
-    fn answer(&self, id: i64, answer: &Answer) -> BoxFuture<'static, Result<(), JournalError>> {
+    fn answer(&self, id: i64, answer: &Answer) -> Pending<()> {
         let (path, answer) = (self.path.clone(), answer.clone());
         blocking(move || request_table::answer(&path, id, &answer))
     }
 
-    fn answered(&self, id: i64, withdraw: bool) -> BoxFuture<'static, Result<Option<Answer>, JournalError>> {
+    fn answered(&self, id: i64, withdraw: bool) -> Pending<Option<Answer>> {
         let path = self.path.clone();
         blocking(move || request_table::answered(&path, id, withdraw))
     }
-}
-
-fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, JournalError> + Send + 'static,
-) -> BoxFuture<'static, Result<T, JournalError>> {
-    Box::pin(async move { tokio::task::spawn_blocking(work).await.unwrap_or(Err(JournalError::Stopped)) })
 }
 
 /// The connection that writes, with the present format.

@@ -5,6 +5,7 @@
 //! write a whole chain, unless a head is kept elsewhere.
 
 use std::sync::Arc;
+use std::task::{Context, Poll, Wake, Waker};
 
 use tokio::sync::mpsc;
 
@@ -49,6 +50,14 @@ pub struct Row {
     pub json: String,
 }
 
+impl Row {
+    /// A row from its columns. A number or digest that is none fits no chain, and is found there.
+    pub(super) fn stored(seq: i64, json: String, head: &str) -> Self {
+        let digest = head.parse().unwrap_or_else(|_| Digest::of("damaged"));
+        Self { head: Head { seq: u64::try_from(seq).unwrap_or(0), digest }, json }
+    }
+}
+
 /// What is called when a batch is written as it must be, or never will be. Called in the order of the batches.
 pub type Done = Box<dyn FnOnce(Result<(), JournalError>) + Send>;
 
@@ -73,65 +82,94 @@ pub struct Batch {
     pub done: Done,
 }
 
-/// Keeps events, and what processes ask of each other. A seam: `SQLite` here, a database server later.
+impl Batch {
+    /// A batch whose files are durable already, and the wait until it is too.
+    pub(super) fn durable(run: RunId, rows: Vec<Row>, listed: Option<Listed>) -> (Self, Pending<()>) {
+        let (answer, durable) = tokio::sync::oneshot::channel::<Result<(), JournalError>>();
+        let done: Done = Box::new(move |result| drop(answer.send(result)));
+        let batch = Self { run, rows, sync: Some(Box::new(|| Ok(()))), reserve: None, listed, done };
+        (batch, Box::pin(async move { durable.await.unwrap_or(Err(JournalError::Stopped)) }))
+    }
+}
+
+/// Keeps events, and what processes ask of each other. A seam: SQLite, PostgreSQL, or memory.
 pub trait Store: Send + Sync {
+    /// The rows of a run with numbers from `from` on.
+    fn rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>>;
+
+    /// The runs whose ids begin so, newest first, at most so many.
+    fn runs(&self, beginning: &str, most: usize) -> Pending<Vec<RunId>>;
+
+    /// The first row of each run, which says what it is: of those before one, newest first, at most so many.
+    fn openings(&self, before: Option<&RunId>, most: usize) -> Pending<Vec<(RunId, Row)>>;
+
+    /// The runs in whose events these words stand, newest first.
+    fn holding(&self, words: &'static str) -> Pending<Vec<RunId>>;
+
+    /// What the index has for a filter. Every new event makes the row of its run stale.
+    fn indexed(&self, filter: &Filter) -> Pending<Indexed>;
+
+    /// Adds rows to the index, except those whose runs have later events.
+    fn index(&self, rows: Vec<Listed>) -> Pending<()>;
+
+    /// Replaces a document, or removes it, durably.
+    fn set_document(&self, kind: &str, key: &str, json: Option<String>) -> Pending<()>;
+
+    /// The same if the document is `before`, in one step; whether it was.
+    fn swap_document(&self, kind: &str, key: &str, before: Option<String>, after: Option<String>) -> Pending<bool>;
+
+    /// The keys and documents of a kind in the order of the keys, or only that of one key.
+    fn documents(&self, kind: &str, key: Option<&str>) -> Pending<Vec<(String, String)>>;
+
+    /// Puts a request to whoever executes a run; the number under which it is answered.
+    fn ask(&self, run: &RunId, by: &str, want: &Want) -> Pending<i64>;
+
+    /// Answers a request; one that was withdrawn is not there any more.
+    fn answer(&self, id: i64, answer: &Answer) -> Pending<()>;
+
+    /// The answer to a request, with which it ends. `withdraw`: it ends also without.
+    fn answered(&self, id: i64, withdraw: bool) -> Pending<Option<Answer>>;
+}
+
+/// A store of this machine, which relies on the file lock of a run.
+pub(super) trait LocalStore: Store {
     /// Takes a batch. Batches are kept in the order of these calls. After the first error every later batch fails with the
     /// same error; a full disk is none before the reserve of the batch is used up. `done` is called from any thread and must
     /// not block.
     fn append(&self, batch: Batch);
 
-    /// The rows of a run with numbers from `from` on.
-    fn rows(&self, run: &RunId, from: u64) -> BoxFuture<'static, Result<Vec<Row>, JournalError>>;
-
-    /// The runs whose ids begin so, newest first, at most so many.
-    fn runs(&self, beginning: &str, most: usize) -> BoxFuture<'static, Result<Vec<RunId>, JournalError>>;
-
-    /// The first row of each run, which says what it is: of those before one, newest first, at most so many.
-    fn openings(
-        &self,
-        before: Option<&RunId>,
-        most: usize,
-    ) -> BoxFuture<'static, Result<Vec<(RunId, Row)>, JournalError>>;
-
-    /// The runs in whose events these words stand, newest first.
-    fn holding(&self, words: &'static str) -> BoxFuture<'static, Result<Vec<RunId>, JournalError>>;
-
-    /// What the index has for a filter. Every new event makes the row of its run stale.
-    fn indexed(&self, filter: &Filter) -> BoxFuture<'static, Result<Indexed, JournalError>>;
-
-    /// Adds rows to the index, except those whose runs have later events.
-    fn index(&self, rows: Vec<Listed>) -> BoxFuture<'static, Result<(), JournalError>>;
-
-    /// Replaces a document, or removes it, durably.
-    fn set_document(&self, kind: &str, key: &str, json: Option<String>)
-    -> BoxFuture<'static, Result<(), JournalError>>;
-
-    /// The same if the document is `before`, in one step; whether it was.
-    fn swap_document(
-        &self,
-        kind: &str,
-        key: &str,
-        before: Option<String>,
-        after: Option<String>,
-    ) -> BoxFuture<'static, Result<bool, JournalError>>;
-
-    /// The keys and documents of a kind in the order of the keys, or only that of one key.
-    fn documents(
-        &self,
-        kind: &str,
-        key: Option<&str>,
-    ) -> BoxFuture<'static, Result<Vec<(String, String)>, JournalError>>;
-
-    /// Puts a request to whoever executes a run; the number under which it is answered.
-    fn ask(&self, run: &RunId, by: &str, want: &Want) -> BoxFuture<'static, Result<i64, JournalError>>;
-
     /// Looks for requests of a run that are not answered, one after the other, until the receiver is gone. `heard` is
     /// called once for each.
     fn listen(&self, run: &RunId, heard: mpsc::UnboundedSender<Request>) -> Result<(), JournalError>;
+}
 
-    /// Answers a request; one that was withdrawn is not there any more.
-    fn answer(&self, id: i64, answer: &Answer) -> BoxFuture<'static, Result<(), JournalError>>;
+/// The answer of a store.
+pub type Pending<T> = BoxFuture<'static, Result<T, JournalError>>;
 
-    /// The answer to a request, with which it ends. `withdraw`: it ends also without.
-    fn answered(&self, id: i64, withdraw: bool) -> BoxFuture<'static, Result<Option<Answer>, JournalError>>;
+pub(super) fn ready<T: Send + 'static>(result: Result<T, JournalError>) -> Pending<T> {
+    Box::pin(std::future::ready(result))
+}
+
+pub(super) fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, JournalError> + Send + 'static,
+) -> Pending<T> {
+    Box::pin(async move { tokio::task::spawn_blocking(work).await.unwrap_or(Err(JournalError::Stopped)) })
+}
+
+/// Blocks until a store has answered, inside a runtime or not. Stores do their work on other threads.
+pub(super) fn wait<T>(answer: Pending<T>) -> Result<T, JournalError> {
+    struct Unpark(std::thread::Thread);
+    impl Wake for Unpark {
+        fn wake(self: Arc<Self>) {
+            self.0.unpark();
+        }
+    }
+    let waker = Waker::from(Arc::new(Unpark(std::thread::current())));
+    let mut answer = std::pin::pin!(tokio::task::coop::unconstrained(answer));
+    loop {
+        match answer.as_mut().poll(&mut Context::from_waker(&waker)) {
+            Poll::Ready(result) => return result,
+            Poll::Pending => std::thread::park(),
+        }
+    }
 }

@@ -4,7 +4,7 @@
 use std::fs::File;
 use std::io::Write as _;
 use std::path::Path;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::folder::open_private;
 
@@ -12,7 +12,7 @@ use super::folder::open_private;
 pub(super) const NAME: &str = "heard";
 
 /// The most that is kept of a run, in bytes.
-const MOST: u64 = 32 << 20;
+pub(super) const MOST: u64 = 32 << 20;
 
 /// The number of the last event behind which a host answered, as far as that was kept. Blocking.
 pub(super) fn last(folder: &Path) -> Option<u64> {
@@ -26,15 +26,13 @@ pub(super) fn last(folder: &Path) -> Option<u64> {
 pub(super) struct Transcript {
     file: Option<File>,
     room: AtomicU64,
-    /// How many steps go on of which nothing is to be kept.
-    secret: AtomicUsize,
 }
 
 impl Transcript {
     pub(super) fn open(folder: &Path) -> Self {
         let file = open_private(&folder.join(NAME)).ok();
         let used = file.as_ref().and_then(|file| file.metadata().ok()).map_or(0, |metadata| metadata.len());
-        Self { file, room: AtomicU64::new(MOST.saturating_sub(used)), secret: AtomicUsize::new(0) }
+        Self { file, room: AtomicU64::new(MOST.saturating_sub(used)) }
     }
 
     /// Adds a line, at once: it is there when this process is killed.
@@ -44,19 +42,5 @@ impl Transcript {
         if let (Some(mut file), Ok(_)) = (self.file.as_ref(), has_room) {
             let _ = file.write_all(format!("{line}\n").as_bytes());
         }
-    }
-
-    /// A step begins of which nothing is kept.
-    pub(super) fn conceal(&self) {
-        self.secret.fetch_add(1, Ordering::AcqRel);
-    }
-
-    /// It has ended.
-    pub(super) fn reveal(&self) {
-        self.secret.fetch_sub(1, Ordering::AcqRel);
-    }
-
-    pub(super) fn is_secret(&self) -> bool {
-        self.secret.load(Ordering::Acquire) > 0
     }
 }

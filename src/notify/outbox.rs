@@ -1,7 +1,5 @@
 //! Messages that wait for a channel, in the journal.
 
-use std::fs::{File, OpenOptions, TryLockError};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
@@ -10,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::failure::Failure;
 use crate::base::clock::{Clock as _, SystemClock, Timestamp};
 use crate::base::digest::Digest;
-use crate::journal::{Journal, JournalError};
+use crate::journal::{Journal, JournalError, Lock, LockName};
 
 const KIND: &str = "outbox";
 /// The most messages that wait for a channel; older ones are dropped.
@@ -38,12 +36,12 @@ struct Stored<T> {
     waiting: Vec<(String, T)>,
 }
 
-/// The outbox of one channel. Other processes of this machine wait until it is dropped.
+/// The outbox of one channel. Other processes wait until it is dropped.
 pub struct Outbox<'a, T> {
     journal: &'a Journal,
     key: String,
     stored: Stored<T>,
-    _lock: File,
+    _lock: Lock,
 }
 
 impl<'a, T: Clone + Serialize + DeserializeOwned> Outbox<'a, T> {
@@ -131,15 +129,13 @@ pub(super) async fn load<T: DeserializeOwned>(
 }
 
 /// Waits until no other process works on a document. Polls, so that the wait can be cancelled.
-pub(super) async fn lock(journal: &Journal, key: &str) -> Result<File, JournalError> {
-    let path = journal.path().join(format!("notify-{key:.16}.lock"));
-    let failed = |why: std::io::Error| JournalError::File { doing: "locking", path: path.clone(), why: why.into() };
-    let file = OpenOptions::new().create(true).append(true).mode(0o600).open(&path).map_err(failed)?;
+pub(super) async fn lock(journal: &Journal, key: &str) -> Result<Lock, JournalError> {
     loop {
-        match file.try_lock() {
-            Ok(()) => return Ok(file),
-            Err(TryLockError::WouldBlock) => tokio::time::sleep(Duration::from_millis(50)).await,
-            Err(TryLockError::Error(why)) => return Err(failed(why)),
+        if let Some(lock) = journal.try_lock(LockName::Notify(key), "").await? {
+            return Ok(lock);
+        }
+        while journal.holder(LockName::Notify(key)).await?.is_some() {
+            tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }
 }

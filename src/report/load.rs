@@ -39,7 +39,7 @@ impl Recorded {
     /// Reads and folds them.
     pub async fn read(journal: &Journal, run: &RunId) -> Result<Self, JournalError> {
         // asked first: a run that ends in between was not cut off
-        let alive = journal.is_alive(run);
+        let alive = journal.alive(run).await?;
         let History { events, state, head, damage, .. } = journal.history(run).await?;
         match (state, damage) {
             (Some(state), damage) => {

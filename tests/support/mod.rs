@@ -1,6 +1,7 @@
 //! What the integration tests share.
 
 pub mod lab;
+pub mod postgres;
 pub mod proxy;
 pub mod sshd;
 pub mod terminal;

@@ -257,8 +257,8 @@ async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, plans: P
 }
 
 fn journal(common: &Common) -> Option<Journal> {
-    let state = runtime::state(common).ok()?;
-    let opened = Journal::open(&state, Arc::new(SystemClock::default()), Redactor::default());
+    let location = runtime::location(common).ok()?;
+    let opened = Journal::open_at(&location, Arc::new(SystemClock::default()), Redactor::default());
     opened.map_err(|error| print::failure(&error)).ok()
 }
 
@@ -350,7 +350,7 @@ impl Checker<'_> {
         let redactor = Redactor::default();
         plan.teach(&redactor);
         let journal = self.journal.as_ref()?.with(redactor.clone());
-        refused.extend(exec::locked(&plan, journal.path()));
+        refused.extend(exec::locked(&plan, &journal).await);
         let purpose = Purpose { mode: Mode::Check, reason: job::label(), origin: Some(origin), from: None };
         let begun = async {
             let run = journal.new_run().await?;

@@ -1,12 +1,12 @@
 //! `refloat drill --history`, and the table after several drills.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use crate::base::clock::SystemClock;
 use crate::base::exit::Exit;
 use crate::base::secret::Redactor;
-use crate::journal::{DrillResult, Journal, JournalError};
+use crate::journal::{DrillResult, Journal, JournalError, Location};
 use crate::lab::drill::{Case, Drill, History, Times};
 use crate::report::escape;
 
@@ -15,17 +15,17 @@ use super::super::print;
 use super::super::runtime::{self, OrExit as _};
 use super::progress::name;
 
-fn load(state: &Path) -> Result<History, Exit> {
-    match runtime::block_on(async { Journal::read(state)?.drills().await })? {
+fn load(location: &Location) -> Result<History, Exit> {
+    match runtime::block_on(async { Journal::read_at(location)?.drills().await })? {
         Err(JournalError::NoJournal { .. }) => Ok(History::default()),
         drills => drills.map(History).map_err(|error| runtime::no_journal(&error)),
     }
 }
 
 /// Records a drill, and returns the history with it.
-pub fn add(state: &Path, result: &DrillResult) -> Result<History, Exit> {
+pub fn add(location: &Location, result: &DrillResult) -> Result<History, Exit> {
     let drills = runtime::block_on(async {
-        let journal = Journal::open(state, Arc::new(SystemClock::default()), Redactor::default())?;
+        let journal = Journal::open_at(location, Arc::new(SystemClock::default()), Redactor::default())?;
         journal.add_drill(result).await?;
         journal.drills().await
     })?;
@@ -33,8 +33,8 @@ pub fn add(state: &Path, result: &DrillResult) -> Result<History, Exit> {
 }
 
 /// Shows how long past drills took.
-pub fn run(files: &[PathBuf], format: Format, state: &Path) -> Result<Exit, Exit> {
-    let history = load(state)?;
+pub fn run(files: &[PathBuf], format: Format, location: &Location) -> Result<Exit, Exit> {
+    let history = load(location)?;
     let wanted = |times: &Times| {
         let named = |path: &PathBuf| path.display().to_string().contains(times.drill.as_str());
         files.is_empty() || files.iter().any(named)
@@ -50,8 +50,8 @@ pub fn run(files: &[PathBuf], format: Format, state: &Path) -> Result<Exit, Exit
 }
 
 /// The same for the drills of this call.
-pub fn print<'a>(state: &Path, drills: impl Iterator<Item = (&'a Drill, &'a Case)>) {
-    let Ok(history) = load(state) else { return };
+pub fn print<'a>(location: &Location, drills: impl Iterator<Item = (&'a Drill, &'a Case)>) {
+    let Ok(history) = load(location) else { return };
     let times = drills.filter_map(|(drill, case)| history.of(&drill.name.value, &case.name.value));
     let times: Vec<Times> = times.collect();
     if !times.is_empty() {

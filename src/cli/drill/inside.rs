@@ -21,7 +21,7 @@ use crate::base::secret::Redactor;
 use crate::base::span::Sources;
 use crate::event::Mode;
 use crate::exec::{Cancel, Canceller};
-use crate::journal::{Journal, JournalError};
+use crate::journal::{Journal, JournalError, Location};
 use crate::lab::Lab;
 use crate::lab::drill::{Begin, DrillObserver, Outcome, Part, Phase, carry_out, load_drill};
 use crate::plan::Plan;
@@ -44,7 +44,7 @@ pub fn run(file: &Path, variant: Option<&str>, quiet: bool, common: &Common, dir
     let (drill, case, ready) = made.ok_or(Exit::Text)?;
     let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());
     let observer = Arc::new(Observer {
-        state: runtime::state(common)?,
+        location: runtime::location(common)?,
         journal: lab.dir().join("journal"),
         clock: Arc::clone(&clock),
         reason: format!("drill {}", progress::name(&drill.name.value, &case.name.value)),
@@ -92,7 +92,7 @@ async fn obey(canceller: Arc<Canceller>) {
 
 /// Setup and verify use a journal in the lab's folder, which is removed with it; the run uses the user's journal.
 struct Observer {
-    state: PathBuf,
+    location: Location,
     journal: PathBuf,
     clock: Arc<dyn Clock>,
     reason: String,
@@ -104,7 +104,7 @@ impl Observer {
     async fn note_unmet(&self, outcome: &Outcome, secrets: Redactor) -> Result<(), JournalError> {
         let Some(run) = outcome.run.as_ref().filter(|_| !outcome.unmet.is_empty()) else { return Ok(()) };
         let text = format!("the drill was not as expected: {}", outcome.unmet.join("; "));
-        let journal = Journal::open(&self.state, Arc::clone(&self.clock), secrets)?;
+        let journal = Journal::open_at(&self.location, Arc::clone(&self.clock), secrets)?;
         journal.note(&journal.find(run).await?, report::DRILL, &text).await
     }
 }
@@ -116,11 +116,13 @@ impl DrillObserver for Observer {
             plan.teach(&redactor);
             // the locks are in the lab: a drill and a real run do not block each other
             let real = (part, mode) == (Part::Recover, Mode::Run);
-            let state = if real { &self.state } else { &self.journal };
-            let journal =
-                Journal::open(state, Arc::clone(&self.clock), redactor.clone()).map_err(|error| error.to_string())?;
+            let open = |location: &Location| {
+                Journal::open_at(location, Arc::clone(&self.clock), redactor.clone()).map_err(|error| error.to_string())
+            };
+            let in_lab = open(&Location::local(&self.journal))?;
+            let journal = if real { open(&self.location)? } else { in_lab.clone() };
             let id = journal.new_run().await.map_err(|error| error.to_string())?;
-            let held = Some(crate::exec::lock(plan, &self.journal, &id)?);
+            let held = Some(crate::exec::lock(plan, &in_lab, &id).await?);
             let purpose = Purpose { mode, reason: Some(&self.reason), origin: None, from: None };
             let begun = session::begin(purpose, plan, &id, journal, &self.clock, &redactor).await;
             let (log, facts) = begun.map_err(|error| error.to_string())?;
@@ -128,7 +130,7 @@ impl DrillObserver for Observer {
             let shown = (real && !self.quiet).then(|| {
                 let (questions, _) = watch::channel(0);
                 let reporter = report::for_stdout(false, env::steerable(), log.activity());
-                let usual = usual_time::look_up(state, &plan.runbook.name.value, log.activity());
+                let usual = usual_time::look_up(&self.location, &plan.runbook.name.value, log.activity());
                 let show = live_output::show(log.clone(), None, Arc::clone(&self.clock), reporter, questions);
                 tokio::spawn(async move {
                     show.await;

@@ -22,7 +22,7 @@ use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::exit::Exit;
 use crate::base::process;
 use crate::base::span::Sources;
-use crate::journal::DrillResult;
+use crate::journal::{DrillResult, Location, Relay};
 use crate::lab::drill::{Case, Drill, Outcome, load_drill};
 use crate::lab::{Lab, LabError, Mode};
 use crate::project::{self, FileKind};
@@ -68,14 +68,14 @@ pub fn run(args: &DrillArgs, common: &Common) -> Result<Exit, Exit> {
         let file = args.files.first().ok_or(Exit::Usage)?;
         return inside::run(file, args.variant.as_deref(), args.quiet, common, dir);
     }
-    let state = runtime::state(common)?;
+    let location = runtime::location(common)?;
     if args.history {
         let format = if common.output == Output::Json { Format::Json } else { args.format };
-        return history::run(&args.files, format, &state);
+        return history::run(&args.files, format, &location);
     }
     let selected = choose(args, common)?;
     let interrupt = Interrupt::listen().map_err(|error| runtime::no_runtime(&error))?;
-    Ok(Runner { args, common, state, interrupt: &interrupt }.run_all(&selected))
+    Ok(Runner { args, common, location, interrupt: &interrupt }.run_all(&selected))
 }
 
 /// A drill to run.
@@ -125,7 +125,7 @@ fn choose(args: &DrillArgs, common: &Common) -> Result<Vec<Selected>, Exit> {
 struct Runner<'a> {
     args: &'a DrillArgs,
     common: &'a Common,
-    state: PathBuf,
+    location: Location,
     interrupt: &'a Interrupt,
 }
 
@@ -157,7 +157,7 @@ impl Runner<'_> {
         if self.common.output == Output::Json {
             print::json(&progress::document(&outcomes, all));
         } else if all > 1 {
-            history::print(&self.state, selected.iter().map(|one| (&*one.drill, &one.case)));
+            history::print(&self.location, selected.iter().map(|one| (&*one.drill, &one.case)));
         }
         if self.interrupt.is_set() { Exit::Cancelled } else { worst }
     }
@@ -201,7 +201,7 @@ impl Runner<'_> {
         }
         outcome.as_expected = outcome.unmet.is_empty() && !outcome.interrupted;
         let result = DrillResult { job: job::label().map(str::to_owned), ..outcome.result(clock.now().rfc3339()) };
-        let history = (!outcome.interrupted).then(|| history::add(&self.state, &result));
+        let history = (!outcome.interrupted).then(|| history::add(&self.location, &result));
         // the server repeats a drill whose result is lost
         if result.job.is_some() && matches!(history, Some(Err(_))) {
             self.interrupt.set();
@@ -214,7 +214,7 @@ impl Runner<'_> {
     /// Closes the duties of the run: its hosts are gone.
     fn close_duties(&self, outcome: &Outcome) {
         let Some(run) = &outcome.run else { return };
-        let closed = runtime::block_on(session::close_duties(&self.state, run, "its lab was removed"));
+        let closed = runtime::block_on(session::close_duties(&self.location, run, "its lab was removed"));
         if let Ok(Err(error)) = closed {
             print::error(error);
         }
@@ -246,7 +246,7 @@ impl Runner<'_> {
         let text = |path: &Path| path.display().to_string();
         let outside = Some(&selected.file).filter(|file| !built_in::is_below(file));
         let file = outside.and_then(|file| std::path::absolute(file).ok()).unwrap_or_else(|| selected.file.clone());
-        let state = std::path::absolute(&self.state).unwrap_or_else(|_| self.state.clone());
+        let state = std::path::absolute(&self.location.folder).unwrap_or_else(|_| self.location.folder.clone());
         words.extend([text(&own), "drill".to_owned(), text(&file), "--inside".to_owned(), text(lab.dir())]);
         words.extend(["--variant".to_owned(), selected.case.name.value.clone(), "--state".to_owned(), text(&state)]);
         if self.quiet() {
@@ -254,6 +254,9 @@ impl Runner<'_> {
         }
         let mut command = process::blocking(&words[0]);
         command.args(&words[1..]).stdout(Stdio::inherit()).stderr(Stdio::inherit());
+        // the lab's network has no route to the store
+        let relay = self.location.store.as_deref().map(Relay::start).transpose().map_err(|error| error.to_string())?;
+        command.envs(relay.iter().map(|relay| (env::STORE, &relay.url)));
         // Ctrl-C is for this process, which passes it on
         command.process_group(0);
         let mut child = command.spawn().map_err(|error| format!("{}: {error}", words[0]))?;

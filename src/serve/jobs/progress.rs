@@ -51,7 +51,7 @@ impl Progress {
         let Some(run) = &record.run else { return Ok(Self::default()) };
         let runs = vec![run.to_string()];
         // before the events are read, so that they are all that the last process wrote
-        if journal.is_alive(run) {
+        if journal.alive(run).await? {
             return match journal.find(run.as_str()).await {
                 Err(JournalError::NoSuchRun { .. }) => Ok(Self { stage: Stage::Alive, ..Self::default() }),
                 found => found.map(|_| Self { stage: Stage::Alive, runs, ..Self::default() }),

@@ -423,7 +423,7 @@ RF_END
 rf_forget() { [ -z "$_K" ] || rf_remove "$_K"; _K=; echo clear >&8; }
 rf_reap() {
   { [ ! -L "$_root" ] && [ -d "$_root" ] && [ -O "$_root" ] && [ ! -L "$_r" ]; } || return
-  _x=; ! rf_mine || _x=$_root/lock
+  _x=; if rf_mine; then _x=$_root/lock; elif rf_resumed; then return; fi
   # as long as other runs have something here, so does the reserve
   _y=$_root/reserve; set +f
   for _f in "$_root"/*; do case $_f in "$_r"|"$_root/reserve"|"$_x") ;; *) _y=;; esac; done
@@ -441,6 +441,7 @@ rf_reap() {
 rf_leave() {
   set +f; set -- "$_r"/*; set -f
   if [ -L "$_root" ] || [ -L "$_r" ] || [ ! -O "$_r" ] || [ ! -e "$1" ]; then rf_reap; return; fi
+  rf_mine || ! rf_resumed || return
   set +f
   for _f in "$_root"/*/over; do [ ! -e "$_f" ] || [ "$_f" = "$_r/over" ] || rm -rf -- "${_f%/over}"; done
   set -- "$_r"/*.kept; set -f
@@ -510,6 +511,8 @@ rf_mine() { # taken in this session of the run _key, or in one before it that wa
   [ "$_seen" = "$_key $_root/lock" ] && [ "$_root/lock" -ef /proc/self/fd/9 ] && return
   rf_holder && [ "${_h%.*}" = "${_key%.*}" ] && [ "${_h##*.}" -le "${_key##*.}" ]
 }
+# where it is not mine: a later session of the run has it, and needs the records
+rf_resumed() { [ -n "$_key" ] && rf_holder && [ "${_h%.*}" = "${_key%.*}" ]; }
 rf_free() { ! rf_mine || rm -f -- "$_root/lock"; }
 # how many steps of another run still run here, into _n
 rf_begun() {

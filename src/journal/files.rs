@@ -1,0 +1,27 @@
+//! The seam to the files of runs: the plan, output, downloads and the transcript.
+
+use super::store::Pending;
+use crate::base::ids::RunId;
+use crate::event::BlobRef;
+
+pub(super) const PLAN: &str = "plan";
+pub(super) const OUTPUT: &str = "output";
+/// Says to whom the run was given.
+pub(super) const AWAY: &str = "away";
+
+/// The name under which a download is kept.
+pub(super) fn artifact(name: &str) -> String {
+    format!("artifact.{name}")
+}
+
+/// What needs no lock. Only the holder of a run adds to its files.
+pub(super) trait Files: Send + Sync {
+    /// The bytes that a reference names; none if they are missing or changed.
+    fn blob(&self, run: &RunId, blob: &BlobRef) -> Pending<Option<Vec<u8>>>;
+
+    /// A whole file, if it exists.
+    fn read(&self, run: &RunId, name: &str) -> Pending<Option<Vec<u8>>>;
+
+    /// Removes a file, if it exists.
+    fn remove(&self, run: &RunId, name: &str) -> Pending<()>;
+}

@@ -1,0 +1,159 @@
+//! Files and locks in the state folder. The kernel frees a lock when its process ends, and never before.
+
+use std::collections::HashMap;
+use std::io::ErrorKind;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use tokio::sync::mpsc::UnboundedSender;
+
+use super::blobs::{self, BlobFile};
+use super::error::JournalError;
+use super::files::{Files, OUTPUT, PLAN};
+use super::folder::{self, FileLock, Folder};
+use super::locks::{HeldRun, Lock, LockName, Locks, OpenFiles};
+use super::requests::Request;
+use super::reserve::Reserve;
+use super::store::{Batch, LocalStore, Pending, blocking, ready};
+use super::transcript::Transcript;
+use crate::base::BoxFuture;
+use crate::base::digest::Digest;
+use crate::base::ids::RunId;
+use crate::event::BlobRef;
+
+pub(super) struct Local {
+    pub(super) folder: Folder,
+    pub(super) store: Arc<dyn LocalStore>,
+}
+
+impl Local {
+    fn lock_file(&self, name: LockName<'_>) -> PathBuf {
+        self.folder.path().join(match name {
+            // a lock's name may be anything; its file's name may not
+            LockName::Runbook(name) => format!("locks/{}", Digest::of(name)),
+            LockName::Notify(key) => format!("notify-{key:.16}.lock"),
+        })
+    }
+}
+
+impl Files for Local {
+    fn blob(&self, run: &RunId, blob: &BlobRef) -> Pending<Option<Vec<u8>>> {
+        let (folder, blob) = (self.folder.run(run), blob.clone());
+        blocking(move || Ok(blobs::read(&folder, &blob)))
+    }
+
+    fn read(&self, run: &RunId, name: &str) -> Pending<Option<Vec<u8>>> {
+        let path = self.folder.run(run).join(name);
+        ready(match std::fs::read(&path) {
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+            read => read.map(Some).map_err(|source| JournalError::file("reading", &path, source)),
+        })
+    }
+
+    fn remove(&self, run: &RunId, name: &str) -> Pending<()> {
+        let path = self.folder.run(run).join(name);
+        ready(match std::fs::remove_file(&path) {
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+            removed => removed.map_err(|source| JournalError::file("removing", &path, source)),
+        })
+    }
+}
+
+impl Locks for Local {
+    fn take(&self, name: LockName<'_>, holder: &str) -> Pending<Option<Lock>> {
+        ready(folder::lock(&self.lock_file(name), holder).map(|lock| lock.map(|lock| Lock { _held: Box::new(lock) })))
+    }
+
+    fn holder(&self, name: LockName<'_>) -> Pending<Option<String>> {
+        ready(Ok(folder::holder(&self.lock_file(name))))
+    }
+
+    fn take_run(&self, run: &RunId) -> Pending<Option<Arc<dyn HeldRun>>> {
+        let held = |lock| -> Arc<dyn HeldRun> {
+            Arc::new(Held {
+                run: run.clone(),
+                folder: self.folder.run(run),
+                store: Arc::clone(&self.store),
+                _lock: lock,
+            })
+        };
+        ready(self.folder.lock(run).map(|lock| lock.map(held)))
+    }
+
+    fn owners(&self, runs: Vec<RunId>) -> Pending<HashMap<RunId, String>> {
+        ready(Ok(runs.into_iter().filter_map(|run| self.folder.owner(&run).map(|owner| (run, owner))).collect()))
+    }
+}
+
+struct Held {
+    run: RunId,
+    folder: PathBuf,
+    store: Arc<dyn LocalStore>,
+    _lock: FileLock,
+}
+
+impl HeldRun for Held {
+    fn append(&self, batch: Batch) {
+        self.store.append(batch);
+    }
+
+    fn listen(&self, heard: UnboundedSender<Request>) -> Result<(), JournalError> {
+        self.store.listen(&self.run, heard)
+    }
+
+    fn store_plan(&self, plan: Vec<u8>) -> Pending<BlobRef> {
+        let folder = self.folder.clone();
+        blocking(move || {
+            let file = BlobFile::open(&folder, PLAN)?;
+            let stored = file.append(&plan)?;
+            file.sync().map(|()| stored)
+        })
+    }
+
+    fn store_file(&self, name: String, bytes: Vec<u8>) -> Pending<BlobRef> {
+        let folder = self.folder.clone();
+        blocking(move || blobs::keep(&folder, &name, &bytes))
+    }
+
+    fn open(&self) -> Pending<Arc<dyn OpenFiles>> {
+        let folder = self.folder.clone();
+        blocking(move || {
+            let output = Arc::new(BlobFile::open(&folder, OUTPUT)?);
+            let reserve = Arc::new(Reserve::set_aside(&folder)?);
+            let open: Arc<dyn OpenFiles> = Arc::new(Open { output, reserve, transcript: Transcript::open(&folder) });
+            Ok(open)
+        })
+    }
+
+    fn confirm(&self) -> Pending<()> {
+        ready(Ok(()))
+    }
+
+    fn lost(&self) -> BoxFuture<'static, JournalError> {
+        Box::pin(std::future::pending())
+    }
+}
+
+struct Open {
+    output: Arc<BlobFile>,
+    reserve: Arc<Reserve>,
+    transcript: Transcript,
+}
+
+impl OpenFiles for Open {
+    fn add_output(&self, bytes: &[u8]) -> Result<(BlobRef, u64), JournalError> {
+        self.output.append_if_it_fits(bytes)
+    }
+
+    fn transcribe(&self, line: &str) {
+        self.transcript.add(line);
+    }
+
+    fn prepare(&self, batch: &mut Batch, relied_on: bool, begins: bool) {
+        batch.reserve = (!begins).then(|| Arc::clone(&self.reserve));
+        if relied_on {
+            let output = Arc::clone(&self.output);
+            batch.sync = Some(Box::new(move || output.sync()));
+        }
+    }
+}

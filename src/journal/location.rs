@@ -1,0 +1,34 @@
+//! Where a journal is: in the state folder, or in PostgreSQL.
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+
+use super::postgres::{self, Patience};
+
+/// Where a journal is. It is displayed without a password.
+#[derive(Clone)]
+pub struct Location {
+    /// The state folder.
+    pub folder: PathBuf,
+    /// The URL of the database that has the journal instead.
+    pub store: Option<String>,
+    pub patience: Patience,
+}
+
+impl Location {
+    /// The journal in a state folder.
+    #[must_use]
+    pub fn local(folder: &Path) -> Self {
+        Self { folder: folder.to_owned(), store: None, patience: Patience::Never }
+    }
+}
+
+impl fmt::Display for Location {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.store.as_deref().map(postgres::connect_options) {
+            None => write!(f, "{}", self.folder.display()),
+            Some(Ok(options)) => f.write_str(&postgres::name(&options)),
+            Some(Err(_)) => f.write_str("the store"),
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! The seam to locks, which end with their process. A run is written only through its lock.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use tokio::sync::mpsc::UnboundedSender;
+
+use super::error::JournalError;
+use super::requests::Request;
+use super::store::{Batch, Pending};
+use crate::base::BoxFuture;
+use crate::base::ids::RunId;
+use crate::event::BlobRef;
+
+/// What can be locked besides a run.
+#[derive(Clone, Copy, Debug)]
+pub enum LockName<'a> {
+    /// A name under `lock:` in a runbook.
+    Runbook(&'a str),
+    /// The notifications with this digest.
+    Notify(&'a str),
+}
+
+/// A lock that is held until this is dropped.
+pub struct Lock {
+    pub(super) _held: Box<dyn Send + Sync>,
+}
+
+pub(super) trait Locks: Send + Sync {
+    /// Takes a lock unless somebody holds it.
+    fn take(&self, name: LockName<'_>, holder: &str) -> Pending<Option<Lock>>;
+
+    /// Who holds a lock.
+    fn holder(&self, name: LockName<'_>) -> Pending<Option<String>>;
+
+    /// Takes a run unless somebody holds it.
+    fn take_run(&self, run: &RunId) -> Pending<Option<Arc<dyn HeldRun>>>;
+
+    /// Those of the runs that are held, each with its process in words.
+    fn owners(&self, runs: Vec<RunId>) -> Pending<HashMap<RunId, String>>;
+}
+
+/// The lock of a run, and the right to write it.
+pub(super) trait HeldRun: Send + Sync {
+    /// See [`super::store::LocalStore::append`].
+    fn append(&self, batch: Batch);
+
+    /// Hands on each request for the run once, until the receiver is gone.
+    fn listen(&self, heard: UnboundedSender<Request>) -> Result<(), JournalError>;
+
+    /// Stores the plan, durably.
+    fn store_plan(&self, plan: Vec<u8>) -> Pending<BlobRef>;
+
+    /// Stores a whole file in place of any with its name, durably.
+    fn store_file(&self, name: String, bytes: Vec<u8>) -> Pending<BlobRef>;
+
+    /// Opens the files that grow while the run executes.
+    fn open(&self) -> Pending<Arc<dyn OpenFiles>>;
+
+    /// An error unless the lock is still held.
+    fn confirm(&self) -> Pending<()>;
+
+    /// Waits until the lock is lost, and says why.
+    fn lost(&self) -> BoxFuture<'static, JournalError>;
+}
+
+/// The files that grow while a run executes.
+pub(super) trait OpenFiles: Send + Sync {
+    /// Adds output, and says how many bytes did not fit. Blocking.
+    fn add_output(&self, bytes: &[u8]) -> Result<(BlobRef, u64), JournalError>;
+
+    /// Adds a line to the transcript, if there is room.
+    fn transcribe(&self, line: &str);
+
+    /// Adds to a batch what the store needs of these files. `relied_on`: it must be durable. `begins`: it starts units.
+    fn prepare(&self, _batch: &mut Batch, _relied_on: bool, _begins: bool) {}
+}

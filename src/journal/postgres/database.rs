@@ -1,0 +1,216 @@
+//! Connections to the database, time limits, and waiting out an outage.
+//!
+//! All traffic runs on a thread of its own: heartbeats go on while the caller is busy, and connections outlive the
+//! caller's runtime. sqlx's pool is not used, because it reports a refused connection late and only as a timeout.
+
+use std::io;
+use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use sqlx::postgres::PgConnectOptions;
+use sqlx::{Connection as _, PgConnection};
+use tokio::runtime::{Builder, Handle, Runtime};
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::statement::{Columns, Statement, sql};
+use super::{address, schema};
+use crate::journal::error::JournalError;
+use crate::journal::store::{Pending, wait};
+
+/// The most connections, besides that of a session.
+const CONNECTIONS: usize = 4;
+const PING: Duration = Duration::from_secs(2);
+const CONNECT: Duration = Duration::from_secs(5);
+const STATEMENT: Duration = Duration::from_secs(30);
+/// The longest outage that is waited out, and the pause between tries.
+const OUTAGE: Duration = Duration::from_secs(30);
+const PAUSE: Duration = Duration::from_millis(250);
+
+/// When a process waits for a database that is away. One that holds a lock always does, to keep it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Patience {
+    /// For a server, whose callers can try again.
+    Never,
+    /// For a user, who must hear at once that the database is down.
+    OnceOpen,
+    /// For a job that nobody watches.
+    Always,
+}
+
+#[derive(Clone)]
+pub struct Database {
+    shared: Arc<Shared>,
+    pub runtime: Handle,
+    pub patient: bool,
+}
+
+struct Shared {
+    options: PgConnectOptions,
+    turns: Semaphore,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    idle: Vec<PgConnection>,
+    /// The first failure since the last success.
+    away_since: Option<Instant>,
+    /// When connecting last timed out.
+    silent_at: Option<Instant>,
+}
+
+pub fn runtime() -> Result<Handle, JournalError> {
+    static RUNTIME: LazyLock<io::Result<Runtime>> =
+        LazyLock::new(|| Builder::new_multi_thread().worker_threads(1).thread_name("store").enable_all().build());
+    RUNTIME.as_ref().map(|runtime| runtime.handle().clone()).map_err(|_| JournalError::Stopped)
+}
+
+impl Database {
+    /// Connects, and brings the schema to the present format. Blocking.
+    pub fn open(url: &str, patience: Patience) -> Result<Self, JournalError> {
+        let options = address::connect_options(url)?;
+        let shared = Arc::new(Shared { options, turns: Semaphore::new(CONNECTIONS), state: Mutex::default() });
+        let database = Self { shared, runtime: runtime()?, patient: patience == Patience::Always };
+        wait(database.execute(sql("SELECT")))?;
+        Ok(Self { patient: patience != Patience::Never, ..database })
+    }
+
+    /// Sends a statement that may be repeated.
+    pub fn execute(&self, statement: Statement) -> Pending<()> {
+        self.query(statement, |_: Vec<()>| ())
+    }
+
+    /// The same, and reads its rows.
+    pub fn query<R: Columns, T: 'static>(
+        &self,
+        statement: Statement,
+        read: impl FnOnce(Vec<R>) -> T + Send + 'static,
+    ) -> Pending<T> {
+        let rows = self.send::<R>(statement, true);
+        Box::pin(async move { rows.await.map(read) })
+    }
+
+    /// Sends a statement at most once, and returns its only row.
+    pub fn once<R: Columns>(&self, statement: Statement) -> Pending<Option<R>> {
+        let rows = self.send::<R>(statement, false);
+        Box::pin(async move { Ok(rows.await?.pop()) })
+    }
+
+    fn send<R: Columns>(&self, statement: Statement, repeatable: bool) -> Pending<Vec<R>> {
+        let (database, runtime) = (self.clone(), self.runtime.clone());
+        let work = async move {
+            let began = Instant::now();
+            loop {
+                let mut sent = false;
+                match within(STATEMENT, database.attempt::<R>(statement.clone(), &mut sent)).await {
+                    Ok(rows) => return Ok::<_, JournalError>(rows),
+                    Err(error) => {
+                        let again = database.patient && (repeatable || !sent) && began.elapsed() < 2 * OUTAGE;
+                        database.pause(error, again).await?;
+                    }
+                }
+            }
+        };
+        Box::pin(async move { runtime.spawn(work).await.unwrap_or(Err(JournalError::Stopped)) })
+    }
+
+    async fn attempt<R: Columns>(&self, statement: Statement, sent: &mut bool) -> sqlx::Result<Vec<R>> {
+        let queued = Instant::now();
+        let _turn = self.shared.turns.acquire().await;
+        // those in the queue do not each wait for a timeout of their own
+        let silent_at = self.state().silent_at;
+        if silent_at > Some(queued) {
+            return Err(no_answer(CONNECT));
+        }
+        let mut connection = self.connection().await?;
+        *sent = true;
+        let rows = statement.fetch::<R>(&mut connection).await?;
+        self.answered();
+        self.give_back(connection);
+        Ok(rows)
+    }
+
+    /// A connection that has just answered.
+    pub async fn connection(&self) -> sqlx::Result<PgConnection> {
+        let idle = self.state().idle.pop();
+        if let Some(mut connection) = idle {
+            if within(PING, connection.ping()).await.is_ok() {
+                return Ok(connection);
+            }
+            self.state().idle.clear();
+        }
+        let Ok(connection) = timeout(CONNECT, PgConnection::connect_with(&self.shared.options)).await else {
+            self.state().silent_at = Some(Instant::now());
+            return Err(no_answer(CONNECT));
+        };
+        let mut connection = connection?;
+        schema::prepare(&mut connection).await?;
+        Ok(connection)
+    }
+
+    pub fn give_back(&self, connection: PgConnection) {
+        let mut state = self.state();
+        state.idle.push(connection);
+        state.idle.truncate(CONNECTIONS);
+    }
+
+    /// Ends an outage.
+    pub fn answered(&self) {
+        self.state().away_since = None;
+    }
+
+    pub fn is_away(&self) -> bool {
+        self.state().away_since.is_some()
+    }
+
+    /// Waits before the next try, or returns the error if there is to be none.
+    pub async fn pause(&self, error: sqlx::Error, again: bool) -> Result<(), JournalError> {
+        let (store, why) = (address::name(&self.shared.options), reason(&error));
+        if again && may_pass(&error) {
+            let since = *self.state().away_since.get_or_insert_with(|| {
+                tracing::warn!("waiting up to {} s for {store}: {why}", OUTAGE.as_secs());
+                Instant::now()
+            });
+            if since.elapsed() < OUTAGE {
+                sleep(PAUSE).await;
+                return Ok(());
+            }
+        }
+        Err(JournalError::Postgres { store, why })
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.shared.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Limits the time of work. After an error its connection must be dropped.
+pub async fn within<T>(limit: Duration, work: impl Future<Output = sqlx::Result<T>>) -> sqlx::Result<T> {
+    timeout(limit, work).await.unwrap_or_else(|_| Err(no_answer(limit)))
+}
+
+fn no_answer(limit: Duration) -> sqlx::Error {
+    io::Error::new(io::ErrorKind::TimedOut, format!("no answer within {} s", limit.as_secs())).into()
+}
+
+/// Whether another try may succeed.
+fn may_pass(error: &sqlx::Error) -> bool {
+    /// Connection, standby, idle too long, deadlock, too many clients, lock timeout, shutdown or start.
+    const CODES: [&str; 7] = ["08", "25006", "25P03", "40", "53300", "55P03", "57"];
+    match error {
+        sqlx::Error::Database(error) => error.code().is_some_and(|code| CODES.iter().any(|one| code.starts_with(*one))),
+        other => matches!(other, sqlx::Error::Io(_) | sqlx::Error::Protocol(_)),
+    }
+}
+
+fn reason(error: &sqlx::Error) -> String {
+    match error {
+        sqlx::Error::Database(error) => error.message().to_owned(),
+        sqlx::Error::Io(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
+            "the connection was closed".to_owned()
+        }
+        sqlx::Error::Io(error) => error.to_string(),
+        other => other.to_string(),
+    }
+}

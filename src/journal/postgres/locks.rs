@@ -1,0 +1,173 @@
+//! Locks as rows that belong to a session. The lock of a run has the run's ID as its name.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::Duration;
+
+use tokio::sync::mpsc::UnboundedSender;
+
+use super::database::Database;
+use super::files;
+use super::session::Session;
+use super::statement::{Statement, sql, text};
+use super::writes::Write;
+use crate::base::BoxFuture;
+use crate::base::digest::Digest;
+use crate::base::ids::RunId;
+use crate::event::BlobRef;
+use crate::journal::error::JournalError;
+use crate::journal::files::PLAN;
+use crate::journal::locks::{HeldRun, Lock, LockName, Locks, OpenFiles};
+use crate::journal::requests::{Request, Want};
+use crate::journal::store::{Batch, Pending, ready};
+
+/// How often requests are looked for.
+const LISTEN: Duration = Duration::from_millis(200);
+
+const EVICT: &str =
+    "DELETE FROM sessions WHERE id = (SELECT session FROM locks WHERE name = $1) AND NOT lives(sessions)";
+
+/// The second half answers a repeated commit.
+const TAKE: &str = "
+    WITH taken AS (INSERT INTO locks VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING RETURNING 1)
+    SELECT FROM taken UNION ALL SELECT FROM locks WHERE name = $1 AND token = $2";
+
+const HOLDERS: &str =
+    "SELECT name, holder FROM locks JOIN sessions ON id = session WHERE name = ANY($1) AND lives(sessions)";
+
+const REQUESTS: &str =
+    "SELECT id, asker, want FROM requests WHERE run = $1 AND session = $2 AND answer IS NULL ORDER BY id";
+
+/// All locks of a journal share one session: a process that loses one has lost all.
+pub struct SessionLocks {
+    database: Database,
+    session: Mutex<Weak<Session>>,
+}
+
+impl SessionLocks {
+    pub fn new(database: Database) -> Self {
+        Self { database, session: Mutex::new(Weak::new()) }
+    }
+
+    fn session(&self) -> Arc<Session> {
+        let mut current = self.session.lock().unwrap_or_else(PoisonError::into_inner);
+        let session = current.upgrade().filter(|session| !session.has_failed());
+        let session = session.unwrap_or_else(|| Arc::new(Session::start(&self.database)));
+        *current = Arc::downgrade(&session);
+        session
+    }
+
+    fn take_row(&self, name: String, holder: &str) -> Pending<Option<RowLock>> {
+        // made first, so that a caller who stops waiting frees it
+        let lock = RowLock { name, token: RunId::generate().to_string(), session: self.session() };
+        lock.session.write(Write::Statement(sql(EVICT).bind(lock.name.as_str())));
+        let taken = lock.session.ask(lock.statement(TAKE).bind(text(holder)).bind(lock.session.id.as_str()));
+        Box::pin(async move { Ok(taken.await?.then_some(lock)) })
+    }
+}
+
+fn key(name: LockName<'_>) -> String {
+    match name {
+        LockName::Runbook(name) => format!("runbook {}", Digest::of(name)),
+        LockName::Notify(key) => format!("notify {key}"),
+    }
+}
+
+impl Locks for SessionLocks {
+    fn take(&self, name: LockName<'_>, holder: &str) -> Pending<Option<Lock>> {
+        let taken = self.take_row(key(name), holder);
+        Box::pin(async move { Ok(taken.await?.map(|lock| Lock { _held: Box::new(lock) })) })
+    }
+
+    fn holder(&self, name: LockName<'_>) -> Pending<Option<String>> {
+        let holder = |mut rows: Vec<(String, String)>| rows.pop().map(|(_, holder)| holder);
+        self.database.query(sql(HOLDERS).bind(vec![key(name)]), holder)
+    }
+
+    fn take_run(&self, run: &RunId) -> Pending<Option<Arc<dyn HeldRun>>> {
+        let holder =
+            format!("process {} on {}", std::process::id(), rustix::system::uname().nodename().to_string_lossy());
+        let (taken, run) = (self.take_row(run.to_string(), &holder), run.clone());
+        Box::pin(async move { Ok(taken.await?.map(|lock| -> Arc<dyn HeldRun> { Arc::new(Held { run, lock }) })) })
+    }
+
+    fn owners(&self, runs: Vec<RunId>) -> Pending<HashMap<RunId, String>> {
+        if runs.is_empty() {
+            return ready(Ok(HashMap::new()));
+        }
+        self.database.query(sql(HOLDERS).column(&runs, RunId::as_str), |rows: Vec<(String, String)>| {
+            rows.into_iter().filter_map(|(run, holder)| Some((RunId::parse(&run)?, holder))).collect()
+        })
+    }
+}
+
+struct RowLock {
+    name: String,
+    token: String,
+    session: Arc<Session>,
+}
+
+impl RowLock {
+    fn statement(&self, statement: &'static str) -> Statement {
+        sql(statement).bind(self.name.as_str()).bind(self.token.as_str())
+    }
+}
+
+impl Drop for RowLock {
+    fn drop(&mut self) {
+        self.session.farewell(self.statement("DELETE FROM locks WHERE name = $1 AND token = $2"));
+    }
+}
+
+struct Held {
+    run: RunId,
+    lock: RowLock,
+}
+
+impl HeldRun for Held {
+    fn append(&self, batch: Batch) {
+        self.lock.session.write(Write::Events(Box::new(batch)));
+    }
+
+    fn listen(&self, heard: UnboundedSender<Request>) -> Result<(), JournalError> {
+        let session = &self.lock.session;
+        let pending = sql(REQUESTS).bind(self.run.as_str()).bind(session.id.as_str());
+        session.database.runtime.spawn(listen(session.database.clone(), pending, heard));
+        Ok(())
+    }
+
+    fn store_plan(&self, plan: Vec<u8>) -> Pending<BlobRef> {
+        self.store_file(PLAN.to_owned(), plan)
+    }
+
+    fn store_file(&self, name: String, bytes: Vec<u8>) -> Pending<BlobRef> {
+        Box::pin(files::store(Arc::clone(&self.lock.session), self.run.clone(), name, bytes))
+    }
+
+    fn open(&self) -> Pending<Arc<dyn OpenFiles>> {
+        Box::pin(files::open(Arc::clone(&self.lock.session), self.run.clone()))
+    }
+
+    fn confirm(&self) -> Pending<()> {
+        self.lock.session.commit()
+    }
+
+    fn lost(&self) -> BoxFuture<'static, JournalError> {
+        self.lock.session.failed()
+    }
+}
+
+async fn listen(database: Database, pending: Statement, heard: UnboundedSender<Request>) {
+    // requests may be committed in another order than that of their numbers
+    let mut seen = HashSet::new();
+    while !heard.is_closed() {
+        let rows = database.query(pending.clone(), |rows: Vec<(i64, String, String)>| rows);
+        // an outage shows where the run is written
+        for (id, by, want) in rows.await.unwrap_or_default() {
+            if seen.insert(id) {
+                let _ = heard.send(Request { id, by, want: serde_json::from_str(&want).unwrap_or(Want::Unknown) });
+            }
+        }
+        tokio::time::sleep(LISTEN).await;
+    }
+}

@@ -1,0 +1,23 @@
+//! The journal in PostgreSQL, shared by any number of machines.
+//!
+//! A process that holds locks has a `session`: a row with a heartbeat, and the one connection on which it writes runs.
+//! Everything else is a single `statement` on a connection of the `database`.
+
+mod address;
+mod database;
+mod files;
+mod index;
+mod locks;
+mod relay;
+mod schema;
+mod session;
+mod statement;
+mod store;
+mod writes;
+
+pub use address::connect_options;
+pub(super) use address::name;
+pub(super) use database::Database;
+pub use database::Patience;
+pub(super) use locks::SessionLocks;
+pub use relay::Relay;
