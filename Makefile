@@ -1,4 +1,4 @@
-.PHONY: help demo drills worlds test test-all install-test campaign kills bench picture build static deb image
+.PHONY: help demo drills worlds test test-all install-test campaign kills controllers bench picture build static deb image
 
 help: ## shows this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile
@@ -28,6 +28,10 @@ campaign: ## kills a run at every single point; takes an hour, REFLOAT_POINTS=N 
 kills: ## only the campaign's kills on real sshds, in pieces: REFLOAT_POINTS=N kills from REFLOAT_SEED=S on
 	@sh tests/packages.sh test
 	cargo test --release --locked --test all -- --ignored --nocapture campaign_kills_at_any_time
+
+controllers: ## kills three servers on one PostgreSQL 200 times, and counts the effects; REFLOAT_SEED=S
+	@sh tests/packages.sh test
+	cargo test --locked --test all -- --ignored --nocapture controllers::two_hundred_kills
 
 bench: ## beside an unguarded floor and its peers, on 100 real sshds; ROUNDS=N, ONLY=w2-50,...
 	@sh tests/bench.sh

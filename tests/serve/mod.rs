@@ -3,6 +3,7 @@
 mod access;
 mod api;
 mod gates;
-mod jobs;
+pub mod jobs;
 mod pages;
+pub mod processes;
 pub mod server;

@@ -242,12 +242,14 @@ impl Runner<'_> {
     /// Runs this program inside the lab's network, and reads its result.
     fn run_inside(&self, selected: &Selected, lab: &Lab) -> Result<Outcome, String> {
         let own = std::env::current_exe().map_err(|error| error.to_string())?;
+        // an upgrade may have replaced the file while a server runs
+        let own = own.to_string_lossy().trim_end_matches(" (deleted)").to_owned();
         let mut words = lab.enter();
         let text = |path: &Path| path.display().to_string();
         let outside = Some(&selected.file).filter(|file| !built_in::is_below(file));
         let file = outside.and_then(|file| std::path::absolute(file).ok()).unwrap_or_else(|| selected.file.clone());
         let state = std::path::absolute(&self.location.folder).unwrap_or_else(|_| self.location.folder.clone());
-        words.extend([text(&own), "drill".to_owned(), text(&file), "--inside".to_owned(), text(lab.dir())]);
+        words.extend([own, "drill".to_owned(), text(&file), "--inside".to_owned(), text(lab.dir())]);
         words.extend(["--variant".to_owned(), selected.case.name.value.clone(), "--state".to_owned(), text(&state)]);
         if self.quiet() {
             words.push("--quiet".to_owned());

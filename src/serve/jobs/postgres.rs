@@ -38,7 +38,11 @@ pub(super) struct SharedQueue {
 impl SharedQueue {
     /// Creates the tables of apalis, if they are missing.
     pub async fn open(options: PgConnectOptions, worker: Arc<Worker>) -> Result<Self, BoxDynError> {
-        let pool = PgPoolOptions::new().max_connections(4).acquire_timeout(TIMEOUT).connect_lazy_with(options);
+        let pool = PgPoolOptions::new()
+            .max_connections(4)
+            .acquire_timeout(TIMEOUT)
+            .acquire_slow_threshold(TIMEOUT)
+            .connect_lazy_with(options);
         PostgresStorage::<()>::setup(&pool).await?;
         Ok(Self { pool, worker })
     }

@@ -116,6 +116,9 @@ impl Worker {
 
     /// The ID of a run is durable before any process starts it, so a job never has two.
     async fn take(&self, record: &Record, holder: &str) -> Result<(), JournalError> {
+        if record.job.state == JobState::Running {
+            tracing::warn!("taking over {} ({})", record.job.label(), record.job.work.runbooks().join(", "));
+        }
         let mut next = Record { holder: holder.to_owned(), ..record.clone() };
         next.job.state = JobState::Running;
         if next.run.is_none() && next.job.work.lane() == Lane::Runs {

@@ -62,7 +62,7 @@ impl Schedule {
                     State { handled, pending: Vec::new() }
                 }
                 Some(state) if self.times.is_due(state.handled, now) => {
-                    State { handled: now, pending: self.jobs(&records.open().await?, folder).await? }
+                    State { handled: now, pending: self.jobs(&records.open().await?, folder, now).await? }
                 }
                 Some(_) => return Ok(()),
             };
@@ -73,7 +73,7 @@ impl Schedule {
     }
 
     /// The jobs of a slot, without those that are still open from an earlier one.
-    async fn jobs(&self, open: &[Record], folder: &Folder) -> Result<Vec<Job>, Problem> {
+    async fn jobs(&self, open: &[Record], folder: &Folder, queued: Timestamp) -> Result<Vec<Job>, Problem> {
         let entries = folder.runbooks().await?;
         let checks = folder.inventories.keys().map(|inventory| {
             let names = entries.iter().map(|entry| entry.name.clone());
@@ -89,6 +89,6 @@ impl Schedule {
         } else if due.is_empty() {
             tracing::warn!("{} no longer matches a runbook", self.name);
         }
-        Ok(due.into_iter().map(|work| Job::new(work, &self.name)).collect())
+        Ok(due.into_iter().map(|work| Job { queued, ..Job::new(work, &self.name) }).collect())
     }
 }
