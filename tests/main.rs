@@ -8,6 +8,7 @@ mod author;
 mod browser;
 mod check;
 mod conformance;
+mod controllers;
 mod corpus;
 mod counts;
 mod crash;

@@ -69,7 +69,8 @@ impl Fleet {
 
     fn serve(&self, n: usize) -> Server {
         let (store, state) = (self.database.url(), format!("state-{n}"));
-        let mut command = self.team.command(&["serve", "--listen", "127.0.0.1:0", "--store", &store, "--state", &state]);
+        let mut command =
+            self.team.command(&["serve", "--listen", "127.0.0.1:0", "--store", &store, "--state", &state]);
         Server::start(command.env("TMPDIR", self.tmp.path()))
     }
 
@@ -135,7 +136,7 @@ impl Fleet {
         self.submit(0, "run");
         until("a job is in flight", || !self.busy().is_empty() || self.open().is_empty());
         self.database.stop();
-        until("the processes have ended", || self.busy().is_empty());
+        until("all servers miss it", || self.servers.iter().all(|server| server.output().contains("schedules wait")));
         self.database.start_again();
         for server in &self.servers {
             server.wait_for("/jobs", |_| true);
@@ -174,7 +175,8 @@ fn text(value: &Value) -> &str {
 }
 
 fn campaign(kills: usize) {
-    let Some(mut fleet) = namespaces().then(|| Fleet::start("limits: { requests_per_minute: 100000 }")).flatten() else {
+    let Some(mut fleet) = namespaces().then(|| Fleet::start("limits: { requests_per_minute: 100000 }")).flatten()
+    else {
         return;
     };
     let seed = std::env::var("REFLOAT_SEED").unwrap_or_else(|_| "1".to_owned());
@@ -231,7 +233,9 @@ fn two_hundred_kills() {
 
 #[test]
 fn the_run_of_a_frozen_controller_is_waited_for_and_each_slot_is_taken_once() {
-    let Some(mut fleet) = Fleet::start("schedules: { often: { cron: '*/4 * * * * *', check: db/look } }") else { return };
+    let Some(mut fleet) = Fleet::start("schedules: { often: { cron: '*/4 * * * * *', check: db/look } }") else {
+        return;
+    };
     let run = format!("/runs/{}", fleet.servers[0].start_run("ruth", "web/restart"));
     fleet.servers[0].wait_for(&run, |run| run["question"].is_object());
     let job = fleet.open().into_iter().find(|job| job["by"] == "ruth").expect("open");

@@ -3,6 +3,7 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
@@ -49,6 +50,7 @@ pub fn run(file: &Path, variant: Option<&str>, quiet: bool, common: &Common, dir
         clock: Arc::clone(&clock),
         reason: format!("drill {}", progress::name(&drill.name.value, &case.name.value)),
         quiet,
+        recovering: AtomicBool::new(false),
     });
     let outcome = runtime::block_on_hosts(async {
         let (canceller, cancel) = Cancel::pair();
@@ -58,7 +60,10 @@ pub fn run(file: &Path, variant: Option<&str>, quiet: bool, common: &Common, dir
         for plan in [&ready.setup, &ready.recover, &ready.verify] {
             plan.teach(&secrets);
         }
-        let outcome = carry_out(observer.clone(), (&drill, &case), ready, &lab, clock, (canceller, cancel)).await;
+        let mut outcome = carry_out(observer.clone(), (&drill, &case), ready, &lab, clock, (canceller, cancel)).await;
+        // a run that lost the journal says nothing about the runbook, so a server repeats the drill
+        let lost = observer.recovering.load(Ordering::SeqCst) && outcome.run.is_none();
+        outcome.interrupted |= lost && env::served_for().is_some();
         if let Err(error) = observer.note_unmet(&outcome, secrets).await {
             print::failure(&error);
         }
@@ -97,6 +102,8 @@ struct Observer {
     clock: Arc<dyn Clock>,
     reason: String,
     quiet: bool,
+    /// Whether the drill has come to its run.
+    recovering: AtomicBool,
 }
 
 impl Observer {
@@ -116,6 +123,7 @@ impl DrillObserver for Observer {
             plan.teach(&redactor);
             // the locks are in the lab: a drill and a real run do not block each other
             let real = (part, mode) == (Part::Recover, Mode::Run);
+            self.recovering.fetch_or(real, Ordering::SeqCst);
             let open = |location: &Location| {
                 Journal::open_at(location, Arc::clone(&self.clock), redactor.clone()).map_err(|error| error.to_string())
             };

@@ -203,7 +203,7 @@ impl Runner<'_> {
         let result = DrillResult { job: job::label().map(str::to_owned), ..outcome.result(clock.now().rfc3339()) };
         let history = (!outcome.interrupted).then(|| history::add(&self.location, &result));
         // the server repeats a drill whose result is lost
-        if result.job.is_some() && matches!(history, Some(Err(_))) {
+        if result.job.is_some() && !matches!(history, Some(Ok(_))) {
             self.interrupt.set();
         }
         let times = history.and_then(|history| history.ok()?.of(&outcome.drill, &outcome.variant));

@@ -140,7 +140,11 @@ impl Worker {
         if now().duration_since(started) > STABLE {
             tried.clear();
         }
-        tried.push(ended);
+        // a process of this job on a dead machine holds its locks for some more seconds
+        let own_lock = record.run.as_ref().map(|run| format!("is locked by run {run}"));
+        if !ended.error.as_ref().zip(own_lock).is_some_and(|(error, own)| error.contains(&own)) {
+            tried.push(ended);
+        }
     }
 
     /// Keeps the record fresh. Returns when another server repeats the check or drill; for a live run, that server waits.
