@@ -16,6 +16,9 @@ use crate::exec::Ballot;
 use crate::report::{escape, escape_lines};
 use crate::view::ApprovalView;
 
+/// How a command for this machine starts.
+const LOCAL: &str = "refloat";
+
 /// `refloat approve`
 #[derive(Args, Debug)]
 #[command(after_help = help_text::APPROVE)]
@@ -46,31 +49,40 @@ pub fn run(args: &ApproveArgs, common: &Common) -> Result<Exit, Exit> {
 
 async fn list(sockets: &[Socket], common: &Common) -> Exit {
     let replies = join_all(sockets.iter().map(|socket| socket.call(None))).await;
-    let gates: Vec<_> =
-        sockets.iter().zip(replies).filter(|(_, reply)| !matches!(reply, Err(CallError::Gone))).collect();
+    let gates = sockets.iter().zip(replies).filter(|(_, reply)| !matches!(reply, Err(CallError::Gone)));
+    let gates =
+        gates.map(|(socket, reply)| reply.map(|it| it.view).map_err(|why| (socket.run.to_string(), why.to_string())));
+    print_gates(gates.collect(), &env::controller(), LOCAL, common);
+    Exit::Ok
+}
+
+/// A gate, or its run and why it cannot be read.
+pub type Gate = Result<ApprovalView, (String, String)>;
+
+/// Lists the gates of a machine or a server. Hints start with `command`.
+pub fn print_gates(gates: Vec<Gate>, place: &str, command: &str, common: &Common) {
     if common.output == Output::Json {
-        let rows = gates.iter().map(|(socket, reply)| match reply {
-            Ok(waiting) => json!(waiting.view),
-            Err(why) => json!({ "run": socket.run, "cannot_approve": why.to_string() }),
+        let rows = gates.iter().map(|gate| match gate {
+            Ok(view) => json!(view),
+            Err((run, why)) => json!({ "run": run, "cannot_approve": why }),
         });
         print::json(&rows.collect());
-        return Exit::Ok;
+        return;
     }
     if gates.is_empty() {
-        outln!("No run waits for approval on {}.", env::controller());
+        outln!("No run waits for approval on {place}.");
     }
-    for (Socket { run, .. }, reply) in gates {
-        let lines = match reply {
-            Ok(Waiting { view, .. }) => vec![
+    for gate in gates {
+        let lines = match gate {
+            Ok(view) => vec![
                 heading(&view),
                 view.message.lines().next().unwrap_or_default().to_owned(),
-                view.cannot_approve.unwrap_or_else(|| format!("to review it: refloat approve {run}")),
+                view.cannot_approve.unwrap_or_else(|| format!("to review it: {command} approve {}", view.run)),
             ],
-            Err(why) => vec![format!("Run {run} waits for approval"), why.to_string()],
+            Err((run, why)) => vec![format!("Run {run} waits for approval"), why],
         };
         outln!("{}", lines.iter().map(|line| escape(line)).collect::<Vec<_>>().join("\n  "));
     }
-    Exit::Ok
 }
 
 /// The gates of the one run whose ID starts so.
@@ -93,41 +105,54 @@ async fn approve(sockets: &[Socket], args: &ApproveArgs, common: &Common) -> Res
     // the run checks this too, unless /proc hides other users' processes from it
     login::check_own_login("self", rustix::process::geteuid().as_raw()).or_exit(Exit::Refused)?;
     let (socket, waiting) = choose(sockets, args).await?;
-    let (run, text) = (&socket.run, common.output == Output::Text);
-    if text {
-        show(&waiting);
-    }
-    let ballot = if args.refuse || args.confirm.is_some() {
-        Ballot { approved: !args.refuse, reason: args.reason.clone().unwrap_or_default() }
-    } else if text && std::io::stdin().is_terminal() && waiting.view.cannot_approve.is_none() {
-        ask(args.reason.as_deref()).await.ok_or("no decision was recorded").or_exit(Exit::Cancelled)?
-    } else {
-        if !text {
-            print::json(&json!(waiting));
-        }
-        let ApprovalView { question, cannot_approve, .. } = waiting.view;
-        let how =
-            format!("no terminal to ask at; to approve: refloat approve {run} --confirm {question} --reason TEXT");
-        return Err(cannot_approve.unwrap_or(how)).or_exit(Exit::Refused);
-    };
+    let ballot = decide(&waiting, args, LOCAL, common).await?;
     let after = socket.call(Some(&ballot)).await.map_err(|error| failed(socket, &error))?;
-    match (text, ballot.approved, after.view.missing) {
+    print_vote(&after, ballot.approved, common);
+    Ok(Exit::Ok)
+}
+
+/// Shows a gate, and takes the decision from the options or the terminal.
+pub async fn decide(waiting: &Waiting, args: &ApproveArgs, command: &str, common: &Common) -> Result<Ballot, Exit> {
+    let text = common.output == Output::Text;
+    if text {
+        show(waiting);
+    }
+    if args.refuse || args.confirm.is_some() {
+        return Ok(Ballot { approved: !args.refuse, reason: args.reason.clone().unwrap_or_default() });
+    }
+    if text && std::io::stdin().is_terminal() && waiting.view.cannot_approve.is_none() {
+        return ask(args.reason.as_deref()).await.ok_or("no decision was recorded").or_exit(Exit::Cancelled);
+    }
+    if !text {
+        print::json(&json!(waiting));
+    }
+    let ApprovalView { run, question, cannot_approve, .. } = &waiting.view;
+    let how = format!("no terminal to ask at; to approve: {command} approve {run} --confirm {question} --reason TEXT");
+    Err(cannot_approve.as_ref().unwrap_or(&how)).or_exit(Exit::Refused)
+}
+
+/// Prints how a gate stands after a vote.
+pub fn print_vote(after: &Waiting, approved: bool, common: &Common) {
+    let run = escape(&after.view.run);
+    match (common.output == Output::Text, approved, after.view.missing) {
         (false, ..) => print::json(&json!(after)),
         (_, false, _) => outln!("Refused. Run {run} does not pass this gate."),
         (_, true, 0) => outln!("Approved. Run {run} continues."),
         (_, true, missing) => outln!("Approved. Run {run} waits for {missing} more."),
     }
-    Ok(Exit::Ok)
+}
+
+/// Why `--confirm` does not fit a gate.
+pub fn other_question(view: &ApprovalView, args: &ApproveArgs, command: &str) -> Option<String> {
+    let wanted = args.confirm.as_ref().filter(|wanted| **wanted != view.question)?;
+    Some(format!("it asks another question than {wanted}; review it: {command} approve {}", view.run))
 }
 
 /// The question of `--confirm`, else the first one that the user can approve.
 async fn choose<'a>(sockets: &'a [Socket], args: &ApproveArgs) -> Result<(&'a Socket, Waiting), Exit> {
-    let meant = |waiting: Waiting| match &args.confirm {
-        Some(wanted) if *wanted != waiting.view.question => Err(CallError::Refused(format!(
-            "it asks another question than {wanted}; review it: refloat approve {}",
-            waiting.view.run
-        ))),
-        _ => Ok(waiting),
+    let meant = |waiting: Waiting| match other_question(&waiting.view, args, LOCAL) {
+        Some(why) => Err(CallError::Refused(why)),
+        None => Ok(waiting),
     };
     let replies = join_all(sockets.iter().map(|socket| socket.call(None))).await;
     let gates = sockets.iter().zip(replies.into_iter().map(|reply| reply.and_then(meant)));

@@ -20,6 +20,9 @@ pub struct Common {
     /// Keep the journal in this PostgreSQL database instead.
     #[arg(long, global = true, value_name = "URL", env = "REFLOAT_STORE", hide_env_values = true)]
     pub store: Option<String>,
+    /// Use this server for runs, attach, approve and check.
+    #[arg(long, global = true, value_name = "URL", env = "REFLOAT_SERVER", hide_env_values = true)]
+    pub server: Option<String>,
     /// Log more to standard error; -vv logs everything.
     #[arg(short, long, global = true, action = clap::ArgAction::Count)]
     pub verbose: u8,

@@ -3,11 +3,11 @@
 use std::io::{IsTerminal as _, Write as _};
 use std::sync::Arc;
 
-use tokio::sync::{Notify, RwLock, RwLockWriteGuard, watch};
+use tokio::sync::{Notify, RwLock, RwLockWriteGuard, mpsc, watch};
 
 use super::env;
 use crate::base::clock::Clock;
-use crate::event::{EventKind, RunState};
+use crate::event::{Event, EventKind, RunState};
 use crate::journal::{Follower, RunLog};
 use crate::report::{CLEAR, Reporter};
 
@@ -52,9 +52,27 @@ pub async fn show(
     }
 }
 
+/// The events of a run, in order.
+pub trait Events {
+    /// `None` after the last one that can be read. Cancel safe.
+    fn next_event(&mut self) -> impl Future<Output = Option<Event>> + Send;
+}
+
+impl Events for Follower {
+    async fn next_event(&mut self) -> Option<Event> {
+        self.next().await.ok().flatten()
+    }
+}
+
+impl Events for mpsc::Receiver<Event> {
+    async fn next_event(&mut self) -> Option<Event> {
+        self.recv().await
+    }
+}
+
 /// Shows events until there are no more or, with `to_the_end`, until the run has ended. Returns the last state.
 pub async fn follow(
-    mut events: Follower,
+    mut events: impl Events,
     known: Option<RunState>,
     clock: &dyn Clock,
     reporter: &mut dyn Reporter,
@@ -74,7 +92,7 @@ pub async fn follow(
                 screen = SCREEN.read().await;
                 continue;
             }
-            event = events.next() => event,
+            event = events.next_event() => event,
             _ = tick.tick() => {
                 if let Some(state) = &state {
                     reporter.tick(clock.now(), state);
@@ -82,7 +100,7 @@ pub async fn follow(
                 continue;
             }
         };
-        let Ok(Some(event)) = event else { break };
+        let Some(event) = event else { break };
         let known = match &mut state {
             Some(state) => state.apply(&event).is_ok(),
             None => RunState::open(&event).map(|opened| state = Some(opened)).is_ok(),

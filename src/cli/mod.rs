@@ -43,6 +43,7 @@ mod plan_text;
 mod planned;
 mod program;
 mod readiness;
+mod remote;
 mod report;
 mod resume;
 mod run;
@@ -70,18 +71,20 @@ mod why;
 
 use std::process::ExitCode;
 
-use clap::Parser as _;
+use clap::{CommandFactory as _, FromArgMatches as _};
 
 use crate::base::exit::Exit;
 pub use limits::limits;
+use runtime::OrExit as _;
 use verbs::Cli;
 
 /// Runs the command line of this process.
 #[must_use]
 pub fn main() -> ExitCode {
     job::follow_server();
-    let mut cli = match Cli::try_parse() {
-        Ok(cli) => cli,
+    let parsed = Cli::command().try_get_matches().and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches)));
+    let (mut cli, matches) = match parsed {
+        Ok(parsed) => parsed,
         Err(error) => {
             // a closed pipe is no reason for another error
             let _ = error.print();
@@ -96,6 +99,10 @@ pub fn main() -> ExitCode {
         print::tell(&welcome::text());
         return ExitCode::from(Exit::Usage.code());
     };
-    let (Ok(exit) | Err(exit)) = verb.run(&cli.common);
+    let server = remote::server(&matches, &cli.common).or_exit(Exit::Usage);
+    let (Ok(exit) | Err(exit)) = server.and_then(|server| match server {
+        Some(url) => remote::run(url, verb, &cli.common),
+        None => verb.run(&cli.common),
+    });
     ExitCode::from(if exit == Exit::Ok && print::lost() { Exit::Failed } else { exit }.code())
 }

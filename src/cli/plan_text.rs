@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use crate::plan::Plan;
 use crate::report::escape;
-use crate::view::{HostView, StepView};
+use crate::view::{HostView, PlanHost, PlanView, StepView};
 
 pub fn text(plan: &Plan, steps: &[StepView]) -> String {
     let mut out = String::new();
@@ -32,10 +32,30 @@ pub fn text(plan: &Plan, steps: &[StepView]) -> String {
             let _ = writeln!(out, "{indent}  on {later}");
         }
         for HostView { host, user, what, .. } in &step.hosts {
-            let user = user.as_ref().map(|user| format!(" as {}", escape(user))).unwrap_or_default();
-            let place = host.as_ref().map(|name| format!("{name}{user}: ")).unwrap_or_default();
-            let _ = writeln!(out, "{indent}  {place}{}", escape(what));
+            let _ = writeln!(out, "{indent}  {}", escape(&on_host(host.as_deref(), user.as_deref(), what)));
         }
     }
     out
+}
+
+/// A plan as a server has it.
+pub fn outline(plan: &PlanView) -> String {
+    let mut lines = vec![plan.runbook.clone(), format!("risk {} · plan {:.8}", plan.risk, plan.plan)];
+    for (name, hosts) in &plan.targets {
+        lines.push(format!("  {name}: {}", if hosts.is_empty() { "none".to_owned() } else { hosts.join(", ") }));
+    }
+    for step in &plan.steps {
+        lines.extend([String::new(), format!("{} [{}] {}", step.step, step.action, step.title)]);
+        lines.extend((!step.how.is_empty()).then(|| format!("  {}", step.how.join(", "))));
+        lines.extend(step.on.iter().map(|later| format!("  on {later}")));
+        for PlanHost { host, user, what } in &step.hosts {
+            lines.push(format!("  {}", on_host(host.as_deref(), user.as_deref(), what)));
+        }
+    }
+    lines.iter().map(|line| escape(line) + "\n").collect()
+}
+
+fn on_host(host: Option<&str>, user: Option<&str>, what: &str) -> String {
+    let user = user.map(|user| format!(" as {user}")).unwrap_or_default();
+    host.map(|name| format!("{name}{user}: ")).unwrap_or_default() + what
 }

@@ -38,7 +38,7 @@ pub struct RunFilter {
     search: Option<String>,
     /// Only runs older than this one.
     #[arg(long, value_name = "RUN")]
-    before: Option<String>,
+    pub before: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, ValueEnum)]
@@ -52,6 +52,20 @@ impl RunFilter {
     /// Whether any option is set.
     pub fn is_set(&self) -> bool {
         *self != Self::default()
+    }
+
+    /// The options as a query for a server, except `before`.
+    pub fn query(&self) -> Vec<(&'static str, String)> {
+        let all = [
+            ("runbook", self.runbook.clone()),
+            ("kind", self.kind.and_then(|kind| kind.to_possible_value()).map(|kind| kind.get_name().to_owned())),
+            ("status", (!self.status.is_empty()).then(|| self.status.join(","))),
+            ("by", self.by.clone()),
+            ("since", self.since.map(Timestamp::rfc3339)),
+            ("until", self.until.map(Timestamp::rfc3339)),
+            ("search", self.search.clone()),
+        ];
+        all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
     }
 
     /// The filter for a journal.

@@ -17,6 +17,7 @@ use crate::base::secret::Redactor;
 use crate::event::{Mode, Verdict};
 use crate::journal::{Filter, Journal, JournalError, Listed, Location, Repaired, RunSummary, Saved};
 use crate::report::{escape, recovery_times, run_list};
+use crate::view::RecoveryTimes;
 
 /// `refloat runs`
 #[derive(Args, Debug)]
@@ -195,14 +196,18 @@ fn chart(chosen: &RunFilter, common: &Common) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |location| {
         let journal = Journal::read_at(location)?;
         let all = recovery_times::load(&journal, &chosen.resolve(&journal).await?).await?;
-        let charts = all.iter().map(|times| recovery_times::chart(times, print::look()));
-        match common.output {
-            Output::Json => print::json(&serde_json::json!(all)),
-            Output::Text if all.is_empty() => outln!("No successful runs or drills to show."),
-            Output::Text => out!("{}", charts.collect::<Vec<_>>().join("\n")),
-        }
+        print_chart(&all, common);
         Ok(Exit::Ok)
     })
+}
+
+pub fn print_chart(all: &[RecoveryTimes], common: &Common) {
+    let charts = all.iter().map(|times| recovery_times::chart(times, print::look()));
+    match common.output {
+        Output::Json => print::json(&serde_json::json!(all)),
+        Output::Text if all.is_empty() => outln!("No successful runs or drills to show."),
+        Output::Text => out!("{}", charts.collect::<Vec<_>>().join("\n")),
+    }
 }
 
 /// Lists all open duties.
@@ -223,20 +228,26 @@ fn list(chosen: &RunFilter, limit: usize, duties: bool, common: &Common) -> Resu
         } else {
             journal.list(&filter).await?
         };
-        match common.output {
-            Output::Json => print::json(&runs.iter().map(run_list::json).collect()),
-            Output::Text if runs.is_empty() && chosen.is_set() => outln!("No runs match."),
-            Output::Text if runs.is_empty() => outln!("{}", if duties { "No open duties." } else { "No runs yet." }),
-            Output::Text => {
-                let numbered = if duties || chosen.is_set() { NUMBERED } else { limit.min(NUMBERED) };
-                print(&runs, &journal.ids(numbered).await?, duties);
-            }
+        let newest = journal.ids(if duties || chosen.is_set() { NUMBERED } else { limit.min(NUMBERED) }).await?;
+        print_list(&runs, &newest, chosen, duties, common);
+        if common.output == Output::Text && !runs.is_empty() {
+            print_hints(&runs, &newest, duties);
         }
         Ok(Exit::Ok)
     })
 }
 
-fn print(runs: &[Listed], newest: &[RunId], duties: bool) {
+/// Prints runs. Those among `newest` get a number.
+pub fn print_list(runs: &[Listed], newest: &[RunId], chosen: &RunFilter, duties: bool, common: &Common) {
+    match common.output {
+        Output::Json => print::json(&runs.iter().map(run_list::json).collect()),
+        Output::Text if runs.is_empty() && chosen.is_set() => outln!("No runs match."),
+        Output::Text if runs.is_empty() => outln!("{}", if duties { "No open duties." } else { "No runs yet." }),
+        Output::Text => print_rows(runs, newest, duties),
+    }
+}
+
+fn print_rows(runs: &[Listed], newest: &[RunId], duties: bool) {
     let width = Some(print::look().width).filter(|width| *width < usize::MAX);
     let mut lines = Vec::new();
     for (run, line) in runs.iter().zip(run_list::lines(runs, newest, width)) {
@@ -245,10 +256,14 @@ fn print(runs: &[Listed], newest: &[RunId], duties: bool) {
         lines.extend(shown.map(|duty| escape(&format!("  {}/{}  {}", duty.host, duty.step, duty.reason))));
     }
     outln!("{}", lines.join("\n"));
-    let left = |run: &&Listed| {
-        run.mode == Mode::Run && run.state != Listed::RUNNING && matches!(run.verdict, None | Some(Verdict::Detached))
-    };
-    if let (false, Some(run)) = (duties, runs.iter().find(left)) {
+}
+
+pub fn is_interrupted(run: &Listed) -> bool {
+    run.mode == Mode::Run && run.state != Listed::RUNNING && matches!(run.verdict, None | Some(Verdict::Detached))
+}
+
+fn print_hints(runs: &[Listed], newest: &[RunId], duties: bool) {
+    if let (false, Some(run)) = (duties, runs.iter().find(|run| is_interrupted(run))) {
         let verb = if run.undone { "undo" } else { "resume" };
         let name = run_list::number(&run.run, newest).unwrap_or_else(|| run.run.to_string());
         outln!("\nContinue the interrupted run: refloat {verb} {name}");

@@ -46,7 +46,7 @@ pub fn chart(times: &RecoveryTimes, look: Look) -> String {
             let Some(Durations { count, median_millis, slowest_millis }) = durations else { continue };
             let length = usize::try_from(median_millis.saturating_mul(room).div_ceil(longest)).unwrap_or(0);
             let from = format!("{count} {kind}{}", if count == 1 { "" } else { "s" });
-            rows.push([month.month.clone(), from, took(median_millis), took(slowest_millis), block.repeat(length)]);
+            rows.push([escape(&month.month), from, took(median_millis), took(slowest_millis), block.repeat(length)]);
         }
     }
     let mut lines = columns(&rows);

@@ -31,10 +31,10 @@ pub fn lines(runs: &[Listed], newest: &[RunId], width: Option<usize>) -> Vec<Str
             run.reason.as_ref().map(|reason| format!("  \"{}\"", cut(&escape(reason), 200))).unwrap_or_default();
         [
             number(&run.run, newest).unwrap_or_default(),
-            run.run.as_str().chars().take(width.map_or(usize::MAX, |_| SHORT_ID)).collect(),
+            escape(run.run.as_str()).chars().take(width.map_or(usize::MAX, |_| SHORT_ID)).collect(),
             jiff::Timestamp::from(run.opened).strftime("%Y-%m-%dT%H:%MZ").to_string(),
             run.kind().to_owned(),
-            run.state.clone(),
+            escape(&run.state),
             run.millis.map_or_else(|| "-".to_owned(), took),
             if width.is_some_and(|width| width < 100) { String::new() } else { escape(&run.operator) },
             format!("{}{reason}{duties}", escape(&run.runbook)),

@@ -34,14 +34,19 @@ pub type Variables = fn(&str) -> Option<String>;
 /// Sends a request and reads the answer, whatever its status. Heeds `HTTPS_PROXY`, `NO_PROXY` and `SSL_CERT_FILE`.
 /// The error names host and port only: the rest of a URL may be a secret.
 pub async fn fetch(request: Request<'_>, variables: Variables) -> Result<Exchange, String> {
+    fetch_up_to(exchange::MAX_ANSWER, request, variables).await
+}
+
+/// As [`fetch`], for an answer of at most so many bytes.
+pub async fn fetch_up_to(most: usize, request: Request<'_>, variables: Variables) -> Result<Exchange, String> {
     let target = Target::parse(request.url).ok_or("invalid URL: expected https://HOST/PATH")?;
     let timeout = request.timeout;
-    let answer = tokio::time::timeout(timeout, send(request, &target, variables)).await;
+    let answer = tokio::time::timeout(timeout, send(request, &target, variables, most)).await;
     let answer = answer.unwrap_or_else(|_| Err(format!("no answer within {}", seconds(timeout))));
     answer.map_err(|why| format!("{}: {why}", target.address()))
 }
 
-async fn send(request: Request<'_>, target: &Target, variables: Variables) -> Result<Exchange, String> {
+async fn send(request: Request<'_>, target: &Target, variables: Variables, most: usize) -> Result<Exchange, String> {
     let Request { method, url, headers, body, ca, .. } = request;
     let sending = Sending { method, to: To::Url(url.to_owned()), headers, body, files: Files::default() };
     let request = exchange::request(&sending, target, &[]).map_err(|error| error.to_string())?;
@@ -52,7 +57,7 @@ async fn send(request: Request<'_>, target: &Target, variables: Variables) -> Re
     if target.tls {
         stream = trust(ca, variables)?.wrap(stream, &target.name).await?;
     }
-    let answer = exchange::exchange(stream, request, &AtomicBool::new(false)).await;
+    let answer = exchange::exchange(stream, request, &AtomicBool::new(false), most).await;
     let (status, headers, body) = answer.map_err(|error| tls_words::plain(&*error))?;
     Ok(Exchange { url: url.to_owned(), status, headers, body, there: None })
 }

@@ -56,6 +56,7 @@ pub(super) async fn exchange(
     stream: Box<dyn Stream>,
     request: Request,
     sent: &AtomicBool,
+    most: usize,
 ) -> Result<(u16, Vec<(String, String)>, String), Error> {
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
     sent.store(true, Ordering::Relaxed);
@@ -67,7 +68,7 @@ pub(super) async fn exchange(
             .iter()
             .map(|(k, v)| (k.to_string(), String::from_utf8_lossy(v.as_bytes()).into_owned()))
             .collect();
-        let body = Limited::new(response.into_body(), MAX_ANSWER).collect().await?.to_bytes();
+        let body = Limited::new(response.into_body(), most).collect().await?.to_bytes();
         Ok::<_, Error>((status, headers, String::from_utf8_lossy(&body).into_owned()))
     };
     tokio::pin!(work, connection);

@@ -18,7 +18,7 @@ mod tls_words;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-pub use client::{Request, Variables, fetch};
+pub use client::{Request, Variables, fetch, fetch_up_to};
 pub(in crate::action) use error::{Unanswered, Why};
 pub use exchange::{Exchange, MAX_ANSWER};
 pub use request::Asked;
@@ -128,7 +128,7 @@ impl Opened {
             }
         };
         let sent = AtomicBool::new(false);
-        let answer = tokio::time::timeout(timeout, exchange::exchange(stream, request, &sent)).await;
+        let answer = tokio::time::timeout(timeout, exchange::exchange(stream, request, &sent, MAX_ANSWER)).await;
         let why = match answer {
             Ok(Ok((status, headers, body))) => {
                 look.page(&url, status, &body);
@@ -160,7 +160,8 @@ impl Opened {
             }
             Err(error) => return Err(failed(error.to_string())),
         };
-        let answer = exchange::exchange(Box::new(Fetched::new(bytes)), request, &AtomicBool::new(true)).await;
+        let answer =
+            exchange::exchange(Box::new(Fetched::new(bytes)), request, &AtomicBool::new(true), MAX_ANSWER).await;
         let (status, headers, body) = answer.map_err(|error| failed(error.to_string()))?;
         look.page(&url, status, &body);
         Ok(Exchange { url, status, headers, body, there: Some(why) })

@@ -56,7 +56,7 @@ pub struct CheckArgs {
     #[arg(value_name = "RUNBOOK")]
     pub runbooks: Vec<PathBuf>,
     /// Inventory file, folder, program or list of hosts; repeatable.
-    #[arg(short, long, value_name = "FILE", required_unless_present = "plan")]
+    #[arg(short, long, value_name = "FILE")]
     pub inventory: Vec<PathBuf>,
     /// Set a param, such as `lost=web-[1:3]`; repeatable.
     #[arg(short, long, value_name = "NAME=VALUE", value_parser = name_and_value)]
@@ -95,6 +95,10 @@ pub struct Shown {
 }
 
 pub fn run(args: &CheckArgs, common: &Common) -> Result<Exit, Exit> {
+    // clap cannot require it: it does not see a `--server` before the verb
+    if args.inventory.is_empty() && args.plan.is_none() {
+        return Err("no inventory; name one with --inventory <FILE>").or_exit(Exit::Usage);
+    }
     args.notify.can_sign().or_exit(Exit::Usage)?;
     let mut table = Table::new(&args.inventory);
     let plans = match &args.plan {
@@ -170,16 +174,16 @@ fn unknown_param<'a>(given: &'a [(String, String)], plans: &Plans, left_out: &[R
 }
 
 /// The result of one runbook.
-struct Checked {
-    runbook: PathBuf,
+pub struct Checked {
+    pub runbook: PathBuf,
     /// Its name, or its file if the name cannot be read.
-    name: String,
-    exit: Exit,
+    pub name: String,
+    pub exit: Exit,
     /// The dry run, as recorded in the journal.
-    state: Result<RunState, Unchecked>,
-    rehearsed: Vec<String>,
+    pub state: Result<RunState, Unchecked>,
+    pub rehearsed: Vec<String>,
     /// What changed since the last check, as JSON.
-    since: Option<Value>,
+    pub since: Option<Value>,
 }
 
 /// What all runbooks of one call share: the journal, the connections and the earlier checks.
@@ -276,7 +280,7 @@ fn unique_names(checked: &[Checked]) -> Vec<String> {
 }
 
 /// The exit code of several checks is the worst one. Having checked nothing is no success.
-fn worst(checked: &[Checked]) -> Exit {
+pub fn worst(checked: &[Checked]) -> Exit {
     const ORDER: [Exit; 8] = [
         Exit::Bug,
         Exit::Attention,
@@ -409,7 +413,7 @@ impl Checker<'_> {
 }
 
 /// With unreachable hosts the answer is "not ready". A check cannot be resumed, so a detached one is cancelled.
-fn exit(verdict: Verdict) -> Exit {
+pub fn exit(verdict: Verdict) -> Exit {
     match verdict {
         Verdict::Unreachable | Verdict::Failed => Exit::Failed,
         Verdict::Detached => Exit::Cancelled,
@@ -417,7 +421,7 @@ fn exit(verdict: Verdict) -> Exit {
     }
 }
 
-fn document(checked: &[Checked], table: &ReadinessView) -> serde_json::Value {
+pub fn document(checked: &[Checked], table: &ReadinessView) -> serde_json::Value {
     let each = checked.iter().map(|one| {
         let result = one.state.as_ref().ok().map(report::check_json);
         serde_json::json!({
