@@ -58,7 +58,7 @@ if [ "$what" = install ]; then
     needs runc runc
 fi
 case $what in
-    picture | bench)
+    test | picture | bench)
         needs python3 python3
         python3 -c 'import ensurepip' 2>/dev/null || missing="$missing python3-venv"
         ;;

@@ -2,8 +2,10 @@
 
 mod access;
 mod api;
+mod api_routes;
 mod gates;
 pub mod jobs;
 mod pages;
 pub mod processes;
+mod remote;
 pub mod server;
