@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 
 use refloat::base::exit::Exit;
 
+use crate::support::terminal::Terminal;
 use crate::support::until;
 use fleet::{CANARY, Fleet, PASSWORD, printed};
 
@@ -131,6 +132,20 @@ fn a_wrong_password_is_tried_on_two_hosts_at_most() {
     fleet.prepare(&["become_password: { env: WRONG }"; 4], USERS);
     has(&fleet.refloat(RUN, REFUSED), "the password was not tried, because node-");
     assert_eq!((1..=4).map(|n| fleet.failures(n)).sum::<usize>(), 2);
+}
+
+/// The step lasts long enough for the display to want its output.
+#[test]
+fn the_live_display_sends_no_password() {
+    let Some(fleet) = Fleet::up(1) else { return };
+    let run = "echo ops:another-one | chpasswd -c SHA512; sleep 4";
+    fleet.prepare(
+        &[RIGHT[0]],
+        &format!(" [ {{ id: rotate, hosts: all, sudo: true, run: '{run}', undo: none, why: a test }} ]"),
+    );
+    let (exit, screen) = Terminal::start(&mut fleet.command("setsid --ctty env TERM=xterm", RUN)).end();
+    has(&screen, "Step 1");
+    assert_eq!((exit, fleet.failures(1)), (Some(0), 0), "{screen}");
 }
 
 #[test]

@@ -23,6 +23,11 @@ pub(super) trait Opener: Send + Sync {
     /// Starts a command line of the login shell.
     fn open(&self, command: String) -> BoxFuture<'_, Result<Channel, LinkError>>;
 
+    /// What opens channels without logging in again, if this opener may log in again.
+    fn without_login(&self) -> Option<&dyn Opener> {
+        None
+    }
+
     /// A TCP connection from the host.
     fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>>;
 

@@ -60,6 +60,10 @@ impl Opener for Connections {
         })
     }
 
+    fn without_login(&self) -> Option<&dyn Opener> {
+        Some(&self.first)
+    }
+
     fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
         self.first.dial(address, timeout)
     }

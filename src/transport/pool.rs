@@ -100,6 +100,18 @@ impl Pool {
         Ok(Lease { session, _permit: None, _freed: Freed(self.place(user).1) })
     }
 
+    /// A runner for what a run can do without. It costs no login and no password: either may need a person, and a
+    /// password that is rejected once is not tried again.
+    pub(super) async fn spare(&self, opener: &dyn Opener, user: &User) -> Result<Lease, LinkError> {
+        if let Some(name) = user
+            && self.shells.prompts(name).await
+            && !self.has_idle(user)
+        {
+            return Err(LinkError::Channel { reason: "another shell needs a password".to_owned() });
+        }
+        self.extra(opener.without_login().unwrap_or(opener), user).await
+    }
+
     /// Gives a runner back for the next request. One that is not where we think it is ends here.
     pub(super) fn put(&self, user: &User, lease: Lease) {
         // The permit is released after the runner is there, so that whoever waits for it finds it.

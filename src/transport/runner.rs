@@ -54,6 +54,8 @@ pub(super) struct RunnerLink {
     workers: Mutex<BTreeSet<Option<String>>>,
     /// The running commands of authors, by key: the user, and the path of the record.
     running: Mutex<HashMap<String, (Option<String>, String)>>,
+    /// Their output is read in turn, so that they share a runner.
+    tailing: tokio::sync::Mutex<()>,
     finished: AtomicBool,
     forbidden: Forbidden,
     /// There is no sudo: what is for root is done as the login user.
@@ -85,6 +87,7 @@ impl RunnerLink {
             bulks: Arc::new(Semaphore::new(BULKS)),
             workers: Mutex::new(BTreeSet::from([None])),
             running: Mutex::default(),
+            tailing: tokio::sync::Mutex::default(),
             finished: AtomicBool::new(false),
             forbidden: Forbidden::default(),
             no_sudo: false,
@@ -187,8 +190,13 @@ impl RunnerLink {
             tail -c {bytes} <"$f.$s""#,
             quote::word(&record)
         );
-        let ask = Command { script, user, timeout: Duration::from_secs(10), ..Command::default() };
-        Ok(self.do_ask(&ask).await?.stdout)
+        let (text, stdin) = (Command { script, ..Command::default() }.text("")?, quote::stdin(&[])?);
+        let _turn = self.tailing.lock().await;
+        self.open_for_requests()?;
+        let mut lease = self.pool.spare(&*self.opener, &user).await?;
+        let answer = lease.session.ask(&text, &stdin, Duration::from_secs(10)).await?;
+        self.pool.put(&user, lease);
+        Ok(answer.stdout)
     }
 
     /// What the runner of this user is to find in the host's lock, if this run has one.

@@ -99,6 +99,11 @@ impl Shells {
         }
     }
 
+    /// Whether a shell as this user has needed a password.
+    pub(super) async fn prompts(&self, user: &str) -> bool {
+        self.access.passwords.history(&self.account(user)).await.prompts.contains(user)
+    }
+
     fn account(&self, user: &str) -> Account {
         let method = self.method();
         let owner = if method == Method::Su { user } else { &self.login };

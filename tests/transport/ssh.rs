@@ -302,6 +302,29 @@ async fn a_server_that_allows_one_session_and_no_second_login_is_used_in_turn() 
     link.finish(Claims::Remove).await;
 }
 
+#[tokio::test]
+async fn running_output_is_read_only_without_another_login() {
+    if !tier("sshd", available()) {
+        return;
+    }
+    for (sessions, wanted) in [(1, None), (2, Some(b"working\n".to_vec()))] {
+        let sshd = Sshd::start(&format!("MaxSessions {sessions}"));
+        let (transport, _) = transport(&sshd);
+        let link = transport.connect(&sshd.host()).await.expect("a link");
+        let (busy, permit) = (sshd.path("busy"), permit("busy"));
+        let work =
+            Work::script(format!("echo working; touch {0}; while [ -e {0} ]; do sleep 0.1; done", busy.display()));
+        let (done, tail) = tokio::join!(link.claim(&permit, &work, None), async {
+            until("it runs", || busy.exists()).await;
+            let tail = link.tail(permit.key(), 100).await;
+            std::fs::remove_file(&busy).expect("removed");
+            tail
+        });
+        assert_eq!((done.expect("an end").exit, tail.ok()), (0, wanted));
+        link.finish(Claims::Remove).await;
+    }
+}
+
 /// A process that ends by SIGKILL, also when a test ends before its time.
 struct Killed(Child);
 
