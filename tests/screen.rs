@@ -170,6 +170,23 @@ fn no_color_keeps_the_progress_and_secrets_stay_hidden() {
 }
 
 #[test]
+fn the_end_of_a_long_wrapped_secret_stays_hidden() {
+    let steps = "  - id: print
+    hosts: all
+    env: { TOKEN: '{{params.token}}' }
+    run: printenv TOKEN | base64; flock -s DIR/busy true
+    undo: [ { run: echo back } ]
+params: { token: { type: secret, env: SECRET } }
+";
+    let Some(tmux) = Tmux::start(WIDE, 1, steps) else { return };
+    let busy = tmux.hold("busy");
+    tmux.types(&format!("SECRET=$(seq -s- 1000 1700) {RUN}"));
+    tmux.shows(&["web-1: [secret]"]);
+    drop(busy);
+    tmux.ends(0, "✓ done in");
+}
+
+#[test]
 fn a_sensitive_step_shows_no_output() {
     let both = "  - id: both
     parallel_steps: true

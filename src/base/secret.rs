@@ -217,6 +217,20 @@ impl Redactor {
         out
     }
 
+    /// Whether a line has a stretch from anywhere in a secret. For lines that are read without what surrounds them.
+    #[must_use]
+    pub fn finds_piece_in(&self, line: &str) -> bool {
+        let line = line.trim().trim_end_matches('=').as_bytes();
+        let length = (line.len() / 2).clamp(PIECE, 2 * PART);
+        let pieces: HashSet<&[u8]> = line.windows(length).collect();
+        let known = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        known
+            .forms
+            .iter()
+            .flat_map(|form| form.expose_secret().as_bytes().windows(length))
+            .any(|piece| pieces.contains(piece))
+    }
+
     /// None: there are no secrets.
     fn finder(&self) -> Option<Arc<Finder>> {
         {

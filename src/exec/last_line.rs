@@ -4,7 +4,7 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use crate::base::ids::UnitKey;
-use crate::base::secret::{Redacted, Redactor};
+use crate::base::secret::{MASK, Redacted, Redactor};
 use crate::runbook::Step;
 
 use super::run::Run;
@@ -39,13 +39,14 @@ fn last_line(tail: &[u8], redactor: &Redactor) -> Option<Redacted> {
     let complete = redactor.redact(format!("{}…", text.rsplit_once(ENDS)?.0.trim_end()));
     let lines = complete.as_str().strip_suffix('…')?.split(ENDS);
     let line = lines.skip(usize::from(tail.len() >= BYTES)).last()?;
+    // a wrapped secret may start before the tail, or end after it
+    let line = if redactor.finds_piece_in(line) { MASK } else { line };
     (!line.is_empty()).then(|| redactor.redact(line))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::secret::MASK;
 
     #[test]
     fn no_part_of_a_secret_is_shown() {
