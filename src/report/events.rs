@@ -29,7 +29,7 @@ impl Words {
 }
 
 /// The lines of a text, with spaces for tabs.
-fn lines(text: &str) -> impl Iterator<Item = String> {
+pub(super) fn lines(text: &str) -> impl Iterator<Item = String> {
     text.lines().map(|line| line.replace('\t', "    "))
 }
 

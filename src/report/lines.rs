@@ -1,17 +1,16 @@
 //! One line an event, for pipes, logs and continuous integration: in words with the time, or as the journal holds it.
 
-use std::collections::HashSet;
 use std::io::Write;
 
 use super::escape::inert;
 use super::events::event_views;
+use super::leftovers::with_leftovers;
 use super::reporter::Reporter;
 use super::run::{event_words, when};
 use super::style::Look;
 use super::summary::Summary;
-use crate::event::{Event, EventKind, Phase, RunState};
+use crate::event::{Event, EventKind, RunState};
 use crate::journal::Head;
-use crate::view::{EventView, Mark};
 
 /// Writes plain lines. A pipe that nobody reads any more does not stop a run.
 pub struct Plain<W> {
@@ -51,28 +50,6 @@ impl<W: Write + Send> Reporter for Plain<W> {
             let _ = writeln!(self.out, "{line}");
         }
         let _ = self.out.flush();
-    }
-}
-
-/// A step or a run that leaves failed hosts or duties behind may end well, but gets no tick.
-fn with_leftovers(view: EventView, event: &Event, state: &RunState) -> EventView {
-    let ends_well = matches!(&event.kind, EventKind::RunClosed(closed) if closed.verdict.is_good());
-    if ends_well && (state.open_duties().next().is_some() || !state.left().is_empty()) {
-        return EventView { mark: Mark::Doubt, ..view };
-    }
-    let EventKind::StepClosed { step, phase: Phase::Apply, .. } = &event.kind else { return view };
-    let opening = state.step(step, Phase::Apply).and_then(|step| step.openings.get(step.current));
-    let Some(opening) = opening.filter(|_| view.mark == Mark::Good) else { return view };
-    let inside = format!("{step}/");
-    let left = state.left().iter().filter(|left| left.step == *step || left.step.starts_with(&inside));
-    let left: HashSet<&String> =
-        left.filter(|left| left.pass.starts_with(&opening.pass)).map(|left| &left.host).collect();
-    let failed: Vec<&str> = opening.hosts.iter().filter(|host| left.contains(host)).map(String::as_str).collect();
-    let hosts = failed.join(", ");
-    match failed.len() {
-        0 => view,
-        all if all == opening.hosts.len() => EventView { mark: Mark::Bad, what: format!("failed on {hosts}"), ..view },
-        _ => EventView { mark: Mark::Doubt, what: format!("{}, but failed on {hosts}", view.what), ..view },
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use indexmap::{IndexMap, IndexSet};
 
-use super::events::event_views;
+use super::leftovers::past_views;
 use crate::event::{Event, EventKind, GuardVerdict, Mode, RunState, StepOutcome};
 use crate::view::{EventView, Mark, host_names};
 
@@ -78,12 +78,10 @@ pub(super) fn milestones(events: &[Event], state: &RunState) -> Vec<EventView> {
 fn told(events: &[Event], state: &RunState, wanted: impl Fn(Weight) -> bool) -> Vec<EventView> {
     let mut lines: IndexMap<_, (EventView, IndexSet<String>)> = IndexMap::new();
     let mut stretch = 0;
-    for event in events.iter().filter(|event| wanted(weight(&event.kind, state.header().mode))) {
-        for view in event_views(event, state) {
-            stretch += usize::from(view.host.is_empty());
-            let (key, host) = ((stretch, view.step.clone(), view.what.clone(), view.more.clone()), view.host.clone());
-            lines.entry(key).or_insert((view, IndexSet::new())).1.insert(host);
-        }
+    for view in past_views(events, state, |event| wanted(weight(&event.kind, state.header().mode))) {
+        stretch += usize::from(view.host.is_empty());
+        let (key, host) = ((stretch, view.step.clone(), view.what.clone(), view.more.clone()), view.host.clone());
+        lines.entry(key).or_insert((view, IndexSet::new())).1.insert(host);
     }
     lines.into_values().map(|(view, hosts)| EventView { host: host_names(&Vec::from_iter(hosts), 5), ..view }).collect()
 }

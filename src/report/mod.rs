@@ -20,6 +20,7 @@ mod fold;
 mod hosts;
 pub mod html;
 mod junit;
+mod leftovers;
 mod lines;
 mod live;
 mod load;

@@ -5,9 +5,10 @@ use std::fmt::Write as _;
 use serde_json::{Value, json};
 
 use super::escape::{escape, escape_lines};
-use super::events::{end_exit, end_words, event_views};
+use super::events::{end_exit, end_words};
 use super::evidence::Evidence;
 use super::hosts::{CONTROLLER, hosts};
+use super::leftovers::past_views;
 use super::milestones::{milestones, people};
 use super::run_view::{kept, kept_on_at_most, kind, run_view, status};
 use super::steps::{Printed, matrix, steps};
@@ -67,7 +68,7 @@ impl<'a> Report<'a> {
         let mut evidence = Evidence::default();
         self.events.iter().for_each(|event| evidence.event(event));
         let mut view = run_view(self.state, self.status, &evidence);
-        view.events = self.events.iter().flat_map(|event| event_views(event, self.state)).collect();
+        view.events = past_views(self.events, self.state, |_| true);
         view.recovery_millis = self.recovery_millis();
         view.facts.extend(view.recovery_millis.map(|millis| Named::new("recovery", took(millis))));
         view.journal = self.head.map(|head| format!("{} after {} events", head.digest, head.seq));

@@ -6,6 +6,7 @@ use serde_json::Value;
 use super::events::{end_exit, end_mark, end_words, forecast_words, unit_step};
 use super::evidence::Evidence;
 use super::hosts::hosts;
+use super::leftovers::end_reason;
 use super::style::{between, time_of_day};
 use crate::base::ids::RunId;
 use crate::event::{Closed, Forecast, Foreseen, Mode, Opened, RunState, Symptom, Verdict};
@@ -27,7 +28,7 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
         millis: ended.map(|(at, _)| u64::try_from(at.since(state.opened()).as_millis()).unwrap_or(u64::MAX)),
         step: closed.and_then(|closed| closed.step.clone()),
         exit: closed.map(|closed| end_exit(state, closed.verdict)),
-        why: closed.map(|closed| closed.reason.to_string()).unwrap_or_default(),
+        why: closed.map(|closed| end_reason(closed, state)).unwrap_or_default(),
         answers: closed.filter(|_| header.mode == Mode::Check).map(|closed| answers(state, closed)).unwrap_or_default(),
         kept: Vec::new(),
         outputs: Vec::new(),

@@ -189,3 +189,16 @@ fn a_later_duty_is_no_part_of_the_recovery_time() {
     assert!(!report(&desk, "html").contains("<dt>open duties<"));
     assert_eq!(json()["recovery_millis"], before["recovery_millis"].as_u64().expect("a time"));
 }
+
+#[test]
+fn a_batch_whose_host_failed_gets_no_tick_even_after_a_retry() {
+    let desk = queue(3, FAILS);
+    let replay = "{ id: replay, run: sh ~/replay, undo: none, why: it is a test }";
+    let roll = format!("{{ id: roll, hosts: all, rolling: {{ batches: [ 1 ] }}, steps: [ {replay} ] }}");
+    desk.write("r.yaml", &format!("runbook: test/roll\nrisk: reversible\nsteps: [ {roll} ]\n"));
+    by(&desk, "ada", 1, RUN);
+    desk.write("queue-2/replay", REPLAYS);
+    by(&desk, "ada", 0, "resume --retry-failed --yes");
+    let text = report(&desk, "text");
+    assert_eq!(text.matches("✗ roll/replay  failed on queue-2").count(), 1, "{text}");
+}

@@ -113,3 +113,17 @@ fn what_a_host_is_owed_can_be_refused_after_it_failed() {
     fs::remove_file(desk.path("out/ready")).expect("there");
     desk.refloat(&["duty", &desk.id()]).is(4, "b/fence: still open: refused");
 }
+
+#[test]
+fn a_closed_duty_is_not_called_done() {
+    let desk = away_and_back(OWED);
+    whole(&desk).is(0, "b/fence");
+    let closed = desk.refloat(&["duty", &desk.id(), "--close", "b/fence", "--reason", "scrapped"]);
+    assert!(closed.code == Some(0) && !closed.out.contains("every step is done"), "{closed:?}");
+    for format in ["text", "html", "markdown"] {
+        let said = desk.refloat(&["report", "--format", format]);
+        said.is(0, "every other step is done; closed without being done: b/fence");
+        assert!(!said.out.contains("every step is done"), "{said:?}");
+    }
+    assert_eq!(desk.report()["reason"], "every step is done");
+}

@@ -1,0 +1,61 @@
+//! What a good end does not say itself: that hosts failed, or that duties were not done.
+
+use std::collections::HashSet;
+
+use super::events::{event_views, lines};
+use crate::event::{Closed, Duty, Event, EventKind, Phase, RunState, Verdict};
+use crate::view::{EventView, Mark};
+
+/// The wanted events in words, each with what was left over at its time. `state` is the fold over all events.
+pub(super) fn past_views(events: &[Event], state: &RunState, wanted: impl Fn(&Event) -> bool) -> Vec<EventView> {
+    // most runs leave nothing, and need no second fold
+    let leaves = |event: &Event| matches!(event.kind, EventKind::HostLeft { .. } | EventKind::DutyOpened { .. });
+    let mut then = events.first().filter(|_| events.iter().any(leaves)).and_then(|first| RunState::open(first).ok());
+    let mut views = Vec::new();
+    for (index, event) in events.iter().enumerate() {
+        then.take_if(|then| index > 0 && then.apply(event).is_err());
+        if wanted(event) {
+            views.extend(event_views(event, state).map(|view| match &then {
+                Some(then) => with_leftovers(view, event, then),
+                None => view,
+            }));
+        }
+    }
+    views
+}
+
+/// A step or a run that leaves failed hosts or duties behind may end well, but gets no tick.
+pub(super) fn with_leftovers(view: EventView, event: &Event, state: &RunState) -> EventView {
+    if let EventKind::RunClosed(closed) = &event.kind
+        && closed.verdict.is_good()
+    {
+        let mark =
+            if state.open_duties().next().is_some() || !state.left().is_empty() { Mark::Doubt } else { view.mark };
+        return EventView { mark, more: lines(&end_reason(closed, state)).collect(), ..view };
+    }
+    let EventKind::StepClosed { step, phase: Phase::Apply, .. } = &event.kind else { return view };
+    let opening = state.step(step, Phase::Apply).and_then(|step| step.openings.get(step.current));
+    let Some(opening) = opening.filter(|_| view.mark == Mark::Good) else { return view };
+    let inside = format!("{step}/");
+    let left = state.left().iter().filter(|left| left.step == *step || left.step.starts_with(&inside));
+    let left: HashSet<&String> =
+        left.filter(|left| left.pass.starts_with(&opening.pass)).map(|left| &left.host).collect();
+    let failed: Vec<&str> = opening.hosts.iter().filter(|host| left.contains(host)).map(String::as_str).collect();
+    let hosts = failed.join(", ");
+    match failed.len() {
+        0 => view,
+        all if all == opening.hosts.len() => EventView { mark: Mark::Bad, what: format!("failed on {hosts}"), ..view },
+        _ => EventView { mark: Mark::Doubt, what: format!("{}, but failed on {hosts}", view.what), ..view },
+    }
+}
+
+/// Why a run ended. The stored reason, which programs read, counts a duty that was only closed as done.
+pub(super) fn end_reason(closed: &Closed, state: &RunState) -> String {
+    let dropped = state.duties().iter().filter(|duty| duty.end.as_ref().is_some_and(|end| !end.done));
+    let dropped: Vec<String> = dropped.map(Duty::name).collect();
+    if closed.verdict != Verdict::Recovered || dropped.is_empty() {
+        return closed.reason.to_string();
+    }
+    let reason = closed.reason.as_str().replacen("every step ", "every other step ", 1);
+    format!("{reason}; closed without being done: {}", dropped.join(", "))
+}
