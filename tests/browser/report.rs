@@ -202,3 +202,18 @@ fn a_batch_whose_host_failed_gets_no_tick_even_after_a_retry() {
     let text = report(&desk, "text");
     assert_eq!(text.matches("✗ roll/replay  failed on queue-2").count(), 1, "{text}");
 }
+
+#[test]
+fn output_past_four_mebibytes_is_left_out_but_not_that_of_the_failure() {
+    let desk = queue(1, "");
+    let step = |n| {
+        let run = format!("seq -f 'step {n} line %g.' 3000; seq 9000 >&2; test {n} != 70");
+        json!({ "id": format!("s{n}"), "hosts": "all", "run": run, "undo": "none", "why": "it is a test" })
+    };
+    let steps: Vec<Value> = (1..=70).map(step).collect();
+    desk.write("r.yaml", &json!({ "runbook": "test/long", "risk": "reversible", "steps": steps }).to_string());
+    by(&desk, "ada", 1, RUN);
+    let html = report(&desk, "html");
+    assert_eq!([1, 60, 69, 70].map(|n| html.contains(&format!("step {n} line 1."))), [true, true, false, true]);
+    assert!(html.contains("the report is at its size limit"));
+}
