@@ -1,9 +1,10 @@
 //! A run as Markdown, short enough for a ticket: one row for each step, and details only of what went wrong.
 
 use super::escape::{escape_lines, in_markdown};
+use super::fold::LIST;
 use super::run::{event_words, when};
 use super::style::took;
-use crate::view::{HostState, Mark, Named, ResultView, RunView, StepRun, host_names};
+use crate::view::{HostState, Mark, Named, ResultView, RunView, StepRun, host_list};
 
 /// The most entries of a list, and the most lines of an output.
 const MOST: usize = 20;
@@ -57,10 +58,9 @@ fn few(all: &[String]) -> Vec<String> {
 }
 
 fn row(step: &StepRun) -> String {
-    let hosts: indexmap::IndexSet<String> = step.results.iter().flat_map(|result| result.hosts.clone()).collect();
     let cells = [
         if step.title.is_empty() { step.step.clone() } else { format!("{}: {}", step.step, step.title) },
-        host_names(&Vec::from_iter(hosts), 3),
+        host_list(step.results.iter().flat_map(|result| &result.hosts), LIST),
         if step.mark == Mark::Fact { step.outcome.clone() } else { format!("{} {}", step.mark.symbol(), step.outcome) },
         step.millis().map(took).unwrap_or_default(),
     ];
@@ -69,7 +69,8 @@ fn row(step: &StepRun) -> String {
 
 /// What failed, and the end of its output. The block is indented, since output could close a fence.
 fn failure(result: &ResultView) -> String {
-    let on = if result.hosts.is_empty() { String::new() } else { format!(" on {}", host_names(&result.hosts, MOST)) };
+    let on =
+        if result.hosts.is_empty() { String::new() } else { format!(" on {}", host_list(&result.hosts, 10 * LIST)) };
     let mut lines = escape_lines(&result.what);
     for output in &result.outputs {
         let all = escape_lines(&output.text);

@@ -4,9 +4,10 @@ use std::collections::HashSet;
 
 use indexmap::{IndexMap, IndexSet};
 
+use super::fold::LIST;
 use super::leftovers::past_views;
 use crate::event::{Event, EventKind, GuardVerdict, Mode, RunState, StepOutcome};
-use crate::view::{EventView, Mark, host_names};
+use crate::view::{EventView, Mark, host_list};
 
 #[derive(PartialEq)]
 enum Weight {
@@ -83,5 +84,5 @@ fn told(events: &[Event], state: &RunState, wanted: impl Fn(Weight) -> bool) -> 
         let (key, host) = ((stretch, view.step.clone(), view.what.clone(), view.more.clone()), view.host.clone());
         lines.entry(key).or_insert((view, IndexSet::new())).1.insert(host);
     }
-    lines.into_values().map(|(view, hosts)| EventView { host: host_names(&Vec::from_iter(hosts), 5), ..view }).collect()
+    lines.into_values().map(|(view, hosts)| EventView { host: host_list(hosts, 2 * LIST), ..view }).collect()
 }

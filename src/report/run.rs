@@ -7,16 +7,17 @@ use serde_json::{Value, json};
 use super::escape::{escape, escape_lines};
 use super::events::{end_exit, end_words};
 use super::evidence::Evidence;
+use super::fold::LIST;
 use super::hosts::{CONTROLLER, hosts};
 use super::leftovers::past_views;
 use super::milestones::{milestones, people};
-use super::run_view::{kept, kept_on_at_most, kind, run_view, status};
+use super::run_view::{kept, kept_on, kind, run_view, status};
 use super::steps::{Printed, matrix, steps};
 use super::style::{between, pad, time_of_day, took};
 use crate::base::clock::Timestamp;
 use crate::event::{Event, EventKind, HostStatus, Mode, Resumed, RunState, Verdict};
 use crate::journal::{Head, RunStatus};
-use crate::view::{EventView, HostState, HostView, Named, RunKind, RunView, only};
+use crate::view::{EventView, HostState, HostView, Named, RunKind, RunView, host_list, only};
 
 /// A run, read back.
 #[derive(Clone, Copy, Debug)]
@@ -55,7 +56,7 @@ impl<'a> Report<'a> {
         view.steps = steps;
         view.step_evidence = evidence.by_step();
         if !view.kept.is_empty() {
-            view.kept = kept_on_at_most(self.state, 6);
+            view.kept = kept_on(self.state, |hosts| host_list(hosts, 2 * LIST));
         }
         view.timeline = milestones(self.events, self.state);
         view.people = people(self.events, self.state);

@@ -11,7 +11,7 @@ use super::style::{between, time_of_day};
 use crate::base::ids::RunId;
 use crate::event::{Closed, Forecast, Foreseen, Mode, Opened, RunState, Symptom, Verdict};
 use crate::journal::RunStatus;
-use crate::view::{Answer, HostView, Mark, Named, RunKind, RunView, TextKind, host_names};
+use crate::view::{Answer, HostView, Mark, Named, RunKind, RunView, TextKind};
 
 /// What people see of a run, but for what happened event by event.
 pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence) -> RunView {
@@ -191,11 +191,11 @@ fn way_on(run: &RunId, closed: &Closed) -> Option<String> {
 
 /// What was changed and not undone since, in order: one line for the hosts of a step.
 pub(super) fn kept(state: &RunState) -> Vec<String> {
-    kept_on_at_most(state, usize::MAX)
+    kept_on(state, |hosts| hosts.join(", "))
 }
 
-/// The same, naming at most so many hosts in a line.
-pub(super) fn kept_on_at_most(state: &RunState, most: usize) -> Vec<String> {
+/// The same, with the hosts as `list` names them.
+pub(super) fn kept_on(state: &RunState, list: impl Fn(&[String]) -> String) -> Vec<String> {
     let mut lines: IndexMap<(String, &str, bool), Vec<String>> = IndexMap::new();
     for unit in state.standing() {
         let part = state.is_half_undone(&unit.start.unit);
@@ -204,7 +204,7 @@ pub(super) fn kept_on_at_most(state: &RunState, most: usize) -> Vec<String> {
     }
     let line = |((step, what, part), hosts): ((String, &str, bool), Vec<String>)| {
         let part = if part { "; its undo did not finish" } else { "" };
-        format!("{what} on {} ({step}{part})", host_names(&hosts, most))
+        format!("{what} on {} ({step}{part})", list(&hosts))
     };
     lines.into_iter().map(line).collect()
 }

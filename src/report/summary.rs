@@ -8,14 +8,14 @@ use indexmap::{IndexMap, IndexSet};
 
 use super::escape::{escape, escape_lines};
 use super::evidence::Evidence;
-use super::fold::{FEW, LIST, about, causes, host_list, similar};
+use super::fold::{FEW, LIST, about, causes, similar};
 use super::progress::is_group;
 use super::run_view::{run_view, status};
 use super::sections::{Keep, LABEL, Section, fit};
 use super::style::{BOLD, DIM, Look, cut, style, took};
 use crate::event::{Event, EventKind, Phase, RunState, Stream, UnitState};
 use crate::journal::Head;
-use crate::view::{HostState, HostView, Mark, RunView};
+use crate::view::{HostState, HostView, Mark, RunView, host_list};
 
 /// The most lines of evidence; the report has them all.
 const EVIDENCE: usize = 8;

@@ -5,6 +5,7 @@
 
 mod approval;
 mod chain;
+mod hosts;
 mod mark;
 mod plan;
 mod progress;
@@ -21,6 +22,7 @@ use crate::base::span::Span;
 
 pub use approval::{ApprovalView, PendingApproval};
 pub use chain::Because;
+pub use hosts::host_list;
 pub use mark::Mark;
 pub use plan::{PlanHost, PlanStep, PlanView};
 pub use progress::{HostGroup, HostLine, Progress, RunningStep};
@@ -28,7 +30,7 @@ pub use readiness::{LastDrill, Readiness, ReadinessRow, ReadinessView};
 pub use recovery_times::{Durations, RecoveryMonth, RecoveryTimes};
 pub use run::{
     Answer, Cell, EventView, HostColumn, InventoryHost, OutputView, Period, ResultView, RunKind, RunView, StepEvidence,
-    StepRun, host_names,
+    StepRun,
 };
 
 /// The parts of a view that a document has, in this order.

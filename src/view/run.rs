@@ -5,6 +5,7 @@ use serde::Serialize;
 
 use crate::base::clock::Timestamp;
 
+use super::hosts::host_list;
 use super::mark::Mark;
 use super::{HostState, HostView, Named, TextKind};
 
@@ -215,15 +216,6 @@ pub struct InventoryHost {
     pub vars: Vec<Named>,
 }
 
-/// At most `most` names, and how many more there are.
-#[must_use]
-pub fn host_names(hosts: &[String], most: usize) -> String {
-    match hosts.split_at_checked(most) {
-        Some((first, more)) if !more.is_empty() => format!("{} and {} more", first.join(", "), more.len()),
-        _ => hosts.join(", "),
-    }
-}
-
 impl RunView {
     /// Its title, or else its runbook.
     #[must_use]
@@ -243,7 +235,7 @@ impl RunView {
         let of = |state| {
             let results = self.steps.iter().flat_map(|step| &step.results);
             let open = results.filter(|result| result.state == state && result.mark == Mark::Doubt && !result.retried);
-            open.map(|result| format!("{} on {}: {}", result.step, host_names(&result.hosts, 20), result.what))
+            open.map(|result| format!("{} on {}: {}", result.step, host_list(&result.hosts, 400), result.what))
                 .collect()
         };
         let answers = self

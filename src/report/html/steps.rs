@@ -4,7 +4,7 @@ use maud::{Markup, html};
 
 use super::parts::{badge, folded, section, text, tone};
 use crate::report::style::took;
-use crate::view::{HostColumn, HostState, Mark, OutputView, ResultView, RunView, StepRun, TextKind, host_names};
+use crate::view::{HostColumn, HostState, Mark, OutputView, ResultView, RunView, StepRun, TextKind, host_list};
 
 /// The width of the time axis, in its own units.
 const AXIS: u64 = 1000;
@@ -75,9 +75,11 @@ fn result(step: &StepRun, result: &ResultView) -> Markup {
 
 /// Many hosts are folded, and can still be searched for.
 pub(crate) fn names(hosts: &[String], most: usize) -> Markup {
+    /// The columns of a usual name.
+    const NAME: usize = 12;
     html! {
         @if hosts.len() > most {
-            details.names { summary { (text(&host_names(hosts, most))) } (text(&hosts[most..].join(", "))) }
+            details.names { summary { (text(&host_list(hosts, most * NAME))) } (text(&hosts.join(", "))) }
         } @else {
             span { (text(&hosts.join(", "))) }
         }

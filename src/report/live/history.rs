@@ -7,10 +7,10 @@ use crate::base::ids::UnitKey;
 use crate::event::{Event, EventKind, Outcome, Phase, RunState, Vote};
 use crate::report::escape::{escape, escape_lines};
 use crate::report::events::event_views;
-use crate::report::fold::{FEW, LIST, about, causes, host_list, with_ranges, without_host};
+use crate::report::fold::{FEW, LIST, about, causes, with_ranges, without_host};
 use crate::report::style::{BOLD, DIM, Look, columns, cut, outcome_words, time_of_day, took, wrap};
 use crate::report::summary::output_lines;
-use crate::view::{EventView, Mark};
+use crate::view::{EventView, Mark, host_list};
 
 /// What is not written yet.
 #[derive(Default)]

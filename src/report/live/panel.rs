@@ -1,9 +1,8 @@
 //! Lays out the progress of a run for the last lines of a terminal.
 
 use crate::report::escape::escape;
-use crate::report::fold::host_list;
 use crate::report::style::{BOLD, DIM, Look, columns, cut, took};
-use crate::view::{HostGroup, Progress};
+use crate::view::{HostGroup, Progress, host_list};
 
 /// How many lines the panel may have: half of the screen is for the history.
 pub(super) fn room(look: Look) -> usize {
