@@ -36,6 +36,8 @@ fn all_mistakes_are_found_at_once_with_their_lines_and_without_secrets() {
         assert!(!said.err.contains("hunter2"), "{}", said.err);
         assert_eq!(said.out.contains("test/note"), line.starts_with("check"), "the check runs all the same");
     }
+    let json: Value = serde_json::from_str(&desk.ends(3, "check r.yaml -i i.yaml --output json").out).expect("JSON");
+    assert_eq!([&json["exit"], &json["checks"][0]["exit"]], [3, 0]);
 }
 
 #[test]

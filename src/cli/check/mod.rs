@@ -242,8 +242,10 @@ async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, plans: P
         one.add_to(&mut table);
     }
     let table = table.finish(checker.journal.as_ref(), args.plan.is_none() && args.limit.is_none()).await;
+    let channels = args.notify.channels(common);
+    let exit = worst(&checked, channels.as_ref().err().copied());
     match common.output {
-        Output::Json => print::json(&document(&checked, &table)),
+        Output::Json => print::json(&document(&checked, &table, exit)),
         // the report of one named runbook needs no summary
         Output::Text if args.plan.is_some() || matches!(&args.runbooks[..], [one] if !one.is_dir()) => {}
         Output::Text => out!("\n{}", report::readiness_text(&table, print::look())),
@@ -256,8 +258,10 @@ async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, plans: P
     let books: Vec<_> = names.iter().zip(states).map(|(name, state)| CheckedBook { name, state }).collect();
     let written = args.exports.write(&books, &table.runbooks);
     let each = checked.iter().map(|one| (one.name.as_str(), one.runbook.as_path(), one.state.as_ref().ok()));
-    let told = args.notify.send(&notify::round(each, &table), &checker.handle.cancel, common).await;
-    written.and(told).map_or_else(|exit| exit, |()| worst(&checked))
+    args.notify
+        .send(channels.ok().flatten().as_ref(), &notify::round(each, &table), &checker.handle.cancel, common)
+        .await;
+    written.err().unwrap_or(exit)
 }
 
 fn journal(common: &Common) -> Option<Journal> {
@@ -279,8 +283,8 @@ fn unique_names(checked: &[Checked]) -> Vec<String> {
     checked.iter().map(name).collect()
 }
 
-/// The exit code of several checks is the worst one. Having checked nothing is no success.
-pub fn worst(checked: &[Checked]) -> Exit {
+/// The exit code of several checks, and of invalid settings, is the worst one. Having checked nothing is no success.
+pub fn worst(checked: &[Checked], settings: Option<Exit>) -> Exit {
     const ORDER: [Exit; 8] = [
         Exit::Bug,
         Exit::Attention,
@@ -291,7 +295,8 @@ pub fn worst(checked: &[Checked]) -> Exit {
         Exit::Refused,
         Exit::Failed,
     ];
-    let mut worst = ORDER.into_iter().filter(|exit| checked.iter().any(|one| one.exit == *exit));
+    let mut worst =
+        ORDER.into_iter().filter(|exit| settings == Some(*exit) || checked.iter().any(|one| one.exit == *exit));
     worst.next().unwrap_or(if checked.is_empty() { Exit::Text } else { Exit::Ok })
 }
 
@@ -421,7 +426,7 @@ pub fn exit(verdict: Verdict) -> Exit {
     }
 }
 
-pub fn document(checked: &[Checked], table: &ReadinessView) -> serde_json::Value {
+pub fn document(checked: &[Checked], table: &ReadinessView, exit: Exit) -> serde_json::Value {
     let each = checked.iter().map(|one| {
         let result = one.state.as_ref().ok().map(report::check_json);
         serde_json::json!({
@@ -434,7 +439,7 @@ pub fn document(checked: &[Checked], table: &ReadinessView) -> serde_json::Value
     });
     serde_json::json!({
         "ready": !checked.is_empty() && checked.iter().all(|one| one.exit == Exit::Ok),
-        "exit": worst(checked).code(),
+        "exit": exit.code(),
         "checks": each.collect::<Vec<_>>(),
         "runbooks": table.runbooks,
     })

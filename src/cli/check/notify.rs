@@ -81,13 +81,17 @@ impl Notify {
         }
     }
 
-    /// Sends what is new, and what failed before. Failures are printed; only invalid settings affect the exit code.
-    pub async fn send(&self, round: &Round<'_>, cancel: &Cancel, common: &Common) -> Result<(), Exit> {
+    /// Reads the channels, and prints the mistakes of their file.
+    pub fn channels(&self, common: &Common) -> Result<Option<Notifier>, Exit> {
         // the one JSON document is that of the check
         let for_people = Common { output: Output::Text, ..common.clone() };
-        let notifier = if self.silent { Ok(None) } else { self.config.notifier(&for_people) };
+        if self.silent { Ok(None) } else { self.config.notifier(&for_people) }
+    }
+
+    /// Sends what is new, and what failed before. Failures are printed, and do not affect the exit code.
+    pub async fn send(&self, channels: Option<&Notifier>, round: &Round<'_>, cancel: &Cancel, common: &Common) {
         let work = async {
-            if let Ok(Some(notifier)) = &notifier
+            if let Some(notifier) = channels
                 && let Err(why) = tell(notifier, round, common).await
             {
                 tell_of_no_journal(notifier, &why.to_string()).await;
@@ -103,7 +107,6 @@ impl Notify {
             () = work => {}
             () = cancelled(cancel) => errln!("Cancelled: the remaining notifications will be sent next time"),
         }
-        notifier.map(drop)
     }
 }
 

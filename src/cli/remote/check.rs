@@ -69,7 +69,7 @@ pub async fn run(client: &Client, args: &CheckArgs, common: &Common) -> Result<E
     };
     let (checked, table) = results(&job, states, client.poll("/board").await?);
     match common.output {
-        Output::Json => print::json(&document(&checked, &table)),
+        Output::Json => print::json(&document(&checked, &table, worst(&checked, None))),
         Output::Text if args.runbooks.len() == 1 && job.runs.len() == 1 => {}
         Output::Text => out!("\n{}", report::readiness_text(&table, print::look())),
     }
@@ -78,7 +78,7 @@ pub async fn run(client: &Client, args: &CheckArgs, common: &Common) -> Result<E
     }
     let books =
         checked.iter().map(|one| CheckedBook { name: &one.name, state: one.state.as_ref().map_err(|why| *why) });
-    Ok(args.exports.write(&books.collect::<Vec<_>>(), &table.runbooks).err().unwrap_or_else(|| worst(&checked)))
+    Ok(args.exports.write(&books.collect::<Vec<_>>(), &table.runbooks).err().unwrap_or_else(|| worst(&checked, None)))
 }
 
 /// Returns the job once it has ended, and its checks by runbook.
