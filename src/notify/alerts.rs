@@ -142,7 +142,13 @@ impl<'a> Proof<'a> {
         let looked = state.is_some_and(|state| unreachable(state, host).is_none());
         match finding.topic {
             Topic::Invalid => self.files.contains(&*finding.file) || self.left_out.contains(&*finding.runbook),
-            Topic::Outage => state.is_some_and(|state| state.symptom() != Some(Symptom::Unknown)),
+            Topic::Outage => state.is_some_and(|state| match state.symptom() {
+                Some(symptom) => symptom != Symptom::Unknown,
+                // a group that is blocked, or has lost its hosts, does not come to its symptom
+                None => {
+                    state.obstacles().is_empty() && state.hosts().keys().all(|host| unreachable(state, host).is_none())
+                }
+            }),
             Topic::Approval => false,
             Topic::Unreachable => looked || self.reached.contains(host),
             Topic::Blocked => looked && !self.partial.contains(&finding.check),

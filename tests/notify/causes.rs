@@ -130,6 +130,15 @@ fn an_outage_pages_and_stays_open_while_nobody_can_tell() {
 }
 
 #[test]
+fn an_outage_stays_open_when_the_group_of_its_symptom_loses_its_host() {
+    let Some(team) = Team::new() else { return };
+    team.runbook("a", "{ id: group, hosts: web-3, steps: [{ id: a, symptom: { path: $HERE } }] }");
+    assert_eq!(team.night(0, ""), ["Outage: the symptom of web/a is present"]);
+    team.dead(&[3]);
+    assert_eq!(team.night(1, ""), ["web-3 is unreachable: web/a is not ready"]);
+}
+
+#[test]
 fn an_outage_that_comes_with_a_dead_host_is_in_its_message_and_pages() {
     let Some(team) = Team::new() else { return };
     team.settings(&ALL.replace("{ pagerduty:", "{ only: outage, pagerduty:"));
