@@ -184,7 +184,8 @@ fn a_later_duty_is_no_part_of_the_recovery_time() {
     by(&desk, "ada", 0, &format!("{RUN} -i gone.yaml"));
     let json = || serde_json::from_str::<Value>(&report(&desk, "json")).expect("JSON");
     let before = json();
-    assert!(report(&desk, "html").contains("<dt>open duties<"));
+    let html = report(&desk, "html");
+    assert!(html.contains("<dt>open duties<") && html.contains("recovered, but duties are open"));
     by(&desk, "bob", 0, "duty @1 --close gone/fence --reason scrapped");
     assert!(!report(&desk, "html").contains("<dt>open duties<"));
     assert_eq!(json()["recovery_millis"], before["recovery_millis"].as_u64().expect("a time"));

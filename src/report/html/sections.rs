@@ -4,7 +4,7 @@ use maud::{Markup, html};
 
 use super::parts::{badge, folded, pairs, section, text, tone};
 use crate::base::clock::Timestamp;
-use crate::view::{EventView, Named, RunKind, RunView};
+use crate::view::{EventView, HostState, Mark, Named, RunKind, RunView};
 
 /// What was run, and when.
 #[must_use]
@@ -26,11 +26,16 @@ pub fn heading(view: &RunView) -> Markup {
 #[must_use]
 pub fn summary(view: &RunView) -> Markup {
     let aftermath = view.aftermath();
+    let owes = view.hosts.iter().any(|row| row.state == HostState::Duty && row.outcome == "open");
+    let (mark, ending) = match view.mark {
+        Mark::Good if owes => (Mark::Doubt, format!("{}, but duties are open", view.ending())),
+        mark => (mark, view.ending()),
+    };
     html! {
         section.card #summary {
             @for warning in &view.warnings { p.banner.doubt { b { "Warning: " } (text(warning)) } }
-            div.banner.(tone(view.mark)) {
-                h2 { (badge(view.mark, &view.ending())) }
+            div.banner.(tone(mark)) {
+                h2 { (badge(mark, &ending)) }
                 @if !view.why.is_empty() { p.lines { (text(&view.why)) } }
             }
             dl.figures { @for one in &view.figures { div { dt { (one.name) } dd { (text(&one.words)) } } } }
