@@ -43,8 +43,9 @@ def copies(originals: list[tuple[str, list[str]]], count: int) -> Iterator[tuple
             yield run, seq, text, head
 
 
-def measure(program: Path, folder: Path, count: int) -> dict[str, float]:
-    steps = [{"id": f"step-{n}", "hosts": "here", "require": {"path": "/"}} for n in range(10)]
+def fill(program: Path, folder: Path, count: int, length: int = 10) -> float:
+    """Makes a journal of runs with `length` steps, and returns the milliseconds of indexing it."""
+    steps = [{"id": f"step-{n}", "hosts": "here", "require": {"path": "/"}} for n in range(length)]
     (folder / "r.yaml").write_text(f"runbook: bench/history\nrisk: read-only\nsteps: {json.dumps(steps)}\n")
     (folder / "i.yaml").write_text("inventory: bench\nhosts: { here: { connect: { via: local } } }\n")
     for verb in ["check", "run"]:
@@ -55,8 +56,13 @@ def measure(program: Path, folder: Path, count: int) -> dict[str, float]:
             originals.setdefault(run, []).append(event)
         db.executemany("INSERT INTO events VALUES (?, ?, ?, ?)", copies(list(originals.items()), count - 2))
         db.commit()
-        times = {"indexing an older journal, once": refloat(program, folder, ALL)}
+        millis = refloat(program, folder, ALL)
         assert db.execute("SELECT count(*) FROM runs").fetchone() == (count,), "not all runs were listed"
+    return millis
+
+
+def measure(program: Path, folder: Path, count: int) -> dict[str, float]:
+    times = {"indexing an older journal, once": fill(program, folder, count)}
     return times | {words: statistics.median(refloat(program, folder, words) for _ in range(5)) for words in COMMANDS}
 
 
@@ -72,4 +78,5 @@ def main() -> None:
             print(f"  {millis:8.0f} ms  {millis / first[words]:5.1f}x  {words}")
 
 
-main()
+if __name__ == "__main__":
+    main()

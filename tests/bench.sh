@@ -18,4 +18,5 @@ cargo bench --locked --bench side_by_side --no-run
 [ -n "${ONLY-}" ] || python3 benches/report.py "${CARGO_TARGET_DIR:-target}/release/refloat"
 cargo bench --locked --bench side_by_side -- --rounds "${ROUNDS:-5}" ${ONLY:+--only "$ONLY"}
 python3 benches/history.py "${CARGO_TARGET_DIR:-target}/release/refloat"
+python3 -B benches/serve.py "${CARGO_TARGET_DIR:-target}/release/refloat"
 exec sh benches/instructions.sh "${CARGO_TARGET_DIR:-target}/release/refloat"
