@@ -13,6 +13,7 @@ mod bundle;
 mod cancel;
 mod check;
 mod doctor;
+mod downloads;
 mod drift;
 mod drill;
 mod duty;

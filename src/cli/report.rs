@@ -38,6 +38,9 @@ pub struct ReportArgs {
     /// With `--verify`: expect this digest, which the run printed at its end.
     #[arg(long, value_name = "DIGEST", requires = "verify")]
     pub head: Option<String>,
+    /// Save the files that the run downloaded in this folder.
+    #[arg(long, value_name = "FOLDER", conflicts_with_all = ["verify", "format", "as_test"])]
+    pub downloads: Option<std::path::PathBuf>,
 }
 
 pub fn run(args: &ReportArgs, common: &Common) -> Result<Exit, Exit> {
@@ -51,6 +54,9 @@ pub fn run(args: &ReportArgs, common: &Common) -> Result<Exit, Exit> {
 async fn show_run(args: &ReportArgs, common: &Common, location: &Location) -> Result<Exit, Stop> {
     let journal = Journal::read_at(location)?;
     let run = runtime::find_run(&journal, args.run.as_deref()).await?;
+    if let Some(folder) = &args.downloads {
+        return super::downloads::save(&journal, &run, folder, common).await;
+    }
     if args.verify {
         let head = args.head.as_deref().map(str::parse).transpose();
         let head = head.map_err(|error| format!("--head: {error}")).or_exit(Exit::Usage)?;

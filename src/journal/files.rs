@@ -9,10 +9,8 @@ pub(super) const OUTPUT: &str = "output";
 /// Says to whom the run was given.
 pub(super) const AWAY: &str = "away";
 
-/// The name under which a download is kept.
-pub(super) fn artifact(name: &str) -> String {
-    format!("artifact.{name}")
-}
+/// How the name of a download begins.
+pub const ARTIFACT: &str = "artifact.";
 
 /// What needs no lock. Only the holder of a run adds to its files.
 pub(super) trait Files: Send + Sync {

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use super::error::JournalError;
-use super::files;
+use super::files::ARTIFACT;
 use super::follow::Follower;
 use super::listed::Listed;
 use super::locks::{HeldRun, OpenFiles};
@@ -181,7 +181,7 @@ impl RunLog {
     /// Keeps a file of a host beside the journal, exactly as it is: redacting would break it. It is private like
     /// everything there, and on the disk when this returns.
     pub async fn artifact(&self, name: String, bytes: Vec<u8>) -> Result<BlobRef, JournalError> {
-        self.0.held.store_file(files::artifact(&name), bytes).await
+        self.0.held.store_file(format!("{ARTIFACT}{name}"), bytes).await
     }
 
     /// Keeps what a host answered, as far as it is no secret: see [`super::Journal::transcript`].

@@ -54,6 +54,7 @@ use std::time::Duration;
 
 pub use drills::DrillResult;
 pub use error::{Damage, JournalError};
+pub use files::ARTIFACT;
 pub use folder::file_system;
 pub use follow::Follower;
 pub use history::{History, RunStatus, RunSummary};
