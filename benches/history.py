@@ -1,4 +1,4 @@
-"""Times the history of runs in journals of growing size. Usage: history.py REFLOAT [RUNS...]
+"""Times the history of runs in journals of growing size. Usage: history.py REFLOAT [sqlite|postgresql] [RUNS...]
 
 Each journal has copies of a real check and a real run of ten steps, under twenty names; every tenth is a run.
 """
@@ -6,6 +6,7 @@ Each journal has copies of a real check and a real run of ten steps, under twent
 import hashlib
 import json
 import os
+import shutil
 import sqlite3
 import statistics
 import subprocess
@@ -18,11 +19,26 @@ from pathlib import Path
 
 ALL = "runs -n 100000000"
 COMMANDS = ["runs", ALL, f"{ALL} --output json", "runs --search absent", "runs --chart", "readiness"]
+COMMANDS += ["runs --status failed", "runs --duties"]
+
+# So many runs are migrated. PostgreSQL multiplies them; lists do not read the chains that this breaks.
+SEED = 200
+MULTIPLY = """
+    SET search_path = refloat;
+    CREATE TEMP TABLE copies AS
+        SELECT lpad((n % {seed})::text, 26, '0') AS run, lpad(n::text, 26, '0') AS copy
+        FROM generate_series({seed}, {count} - 3) AS n;
+    INSERT INTO events SELECT copy, seq, json, head FROM copies JOIN events USING (run);
+    INSERT INTO runs SELECT copy, seq, runbook, mode, drill, state, operator, opened, subject, answer, searched,
+        replace(json, run, copy) FROM copies JOIN runs USING (run);
+    ANALYZE;
+    SELECT count(*) FROM runs WHERE json IS NOT NULL
+"""
 
 
-def refloat(program: Path, folder: Path, words: str) -> float:
+def refloat(program: Path, folder: Path, words: str, store: str = "") -> float:
     """Runs a command, and returns its milliseconds."""
-    env = {**os.environ, "HOME": str(folder), "REFLOAT_STATE": str(folder / "state")}
+    env = {**os.environ, "HOME": str(folder), "REFLOAT_STATE": str(folder / "state"), "REFLOAT_STORE": store}
     start = time.perf_counter()
     subprocess.run([program, *words.split()], cwd=folder, env=env, stdout=subprocess.DEVNULL, check=True)
     return (time.perf_counter() - start) * 1000
@@ -61,21 +77,52 @@ def fill(program: Path, folder: Path, count: int, length: int = 10) -> float:
     return millis
 
 
-def measure(program: Path, folder: Path, count: int) -> dict[str, float]:
-    times = {"indexing an older journal, once": fill(program, folder, count)}
-    return times | {words: statistics.median(refloat(program, folder, words) for _ in range(5)) for words in COMMANDS}
+def medians(program: Path, folder: Path, store: str = "") -> dict[str, float]:
+    return {words: statistics.median(refloat(program, folder, words, store) for _ in range(5)) for words in COMMANDS}
+
+
+def sqlite(program: Path, folder: Path, count: int) -> dict[str, float]:
+    return {"indexing an older journal, once": fill(program, folder, count)} | medians(program, folder)
+
+
+def postgresql(program: Path, folder: Path, count: int) -> dict[str, float]:
+    fill(program, folder, SEED + 2)
+    blobs = folder / "state/blobs"
+    originals = sorted(blobs.iterdir())
+    for n in range(SEED):
+        shutil.copytree(originals[n % 10 == 0], blobs / f"{n:026}")
+    programs = max(Path("/usr/lib/postgresql").glob("*/bin/initdb")).parent
+    user = "nobody" if os.geteuid() == 0 else None
+    with tempfile.TemporaryDirectory() as data:
+
+        def server(name: str, *words: str) -> str:
+            return subprocess.check_output([programs / name, *words], cwd=data, env={"PGDATA": data}, user=user, text=True)
+
+        if user:
+            shutil.chown(data, user)
+        server("initdb", "--auth=trust", "--username=bench", "--encoding=UTF8")
+        server("pg_ctl", "start", "-l", "log", "-o", f"-h '' -k {data}")
+        try:
+            store = f"postgres:///postgres?host={data}&user=bench"
+            times = {f"migrating {SEED} runs": refloat(program, folder, "runs --migrate", store)}
+            assert int(server("psql", "-XqAtc", MULTIPLY.format(seed=SEED, count=count), store)) == count
+            return times | medians(program, folder, store)
+        finally:
+            server("pg_ctl", "stop", "-m", "immediate")
 
 
 def main() -> None:
-    program, counts = Path(sys.argv[1]).resolve(), [int(count) for count in sys.argv[2:]] or [10_000, 100_000]
-    first: dict[str, float] = {}
-    for count in counts:
-        print(f"\n{count} runs in the journal, and the ratio to {counts[0]}", flush=True)
-        with tempfile.TemporaryDirectory() as folder:
-            times = measure(program, Path(folder), count)
-        first = first or times
-        for words, millis in times.items():
-            print(f"  {millis:8.0f} ms  {millis / first[words]:5.1f}x  {words}")
+    program, stores = Path(sys.argv[1]).resolve(), [sqlite, postgresql]
+    counts = [int(word) for word in sys.argv[2:] if word.isdigit()] or [10_000, 100_000]
+    for measure in [store for store in stores if store.__name__ in sys.argv] or stores:
+        first: dict[str, float] = {}
+        for count in counts:
+            print(f"\n{count} runs in {measure.__name__}, and the ratio to {counts[0]}", flush=True)
+            with tempfile.TemporaryDirectory() as folder:
+                times = measure(program, Path(folder), count)
+            first = first or times
+            for words, millis in times.items():
+                print(f"  {millis:8.0f} ms  {millis / first[words]:5.1f}x  {words}")
 
 
 if __name__ == "__main__":

@@ -20,7 +20,7 @@ cores=$(nproc)
 [ "$cores" -le 4 ] || cores=4
 RUST_TEST_THREADS=${RUST_TEST_THREADS-$cores}
 export RUST_TEST_THREADS
-waiting='recovery drill lab watch talk'
+waiting='postgres recovery drill lab watch talk'
 # The modules of `make test`: no hosts, seconds each.
 language='architecture corpus language schema template words'
 

@@ -18,6 +18,7 @@ mod language;
 mod limits;
 mod morning;
 mod notify;
+mod postgres;
 mod privilege;
 mod recovery;
 mod scale;

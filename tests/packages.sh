@@ -64,6 +64,7 @@ case $what in
         ;;
 esac
 if [ "$what" = bench ]; then needs valgrind valgrind; fi
+case $what in test | bench) needs postgresql /usr/lib/postgresql/*/bin/initdb ;; esac
 if [ "$what" = picture ]; then needs tmux tmux; fi
 if [ "$what" = test ]; then
     needs busybox-static busybox

@@ -18,7 +18,7 @@ const FILE: &str = "/tmp/refloat-stored/conf";
 /// A copy of what a version has stored.
 struct Stored(TempDir);
 
-fn copy(from: &Path, to: &Path) {
+pub fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).expect("a folder");
     // as they were; git keeps no modes
     fs::set_permissions(to, fs::Permissions::from_mode(0o700)).expect("ours");

@@ -53,7 +53,8 @@ impl Postgres {
                 "UTF8",
                 "-U",
                 "admin",
-                "--auth-host=scram-sha-256",
+                // SCRAM takes a debug build seconds on a busy machine
+                "--auth-host=password",
                 "--auth-local=trust",
             ],
         );
@@ -65,11 +66,7 @@ impl Postgres {
         );
         fs::write(server.path().join("data/postgresql.conf"), settings).expect("written");
         server.start_again();
-        // few rounds: a debug build hashes slowly
-        server.sql(&format!(
-            "SELECT set_config(name, '16', false) FROM pg_settings WHERE name = 'scram_iterations';
-             CREATE USER team PASSWORD '{PASSWORD}'; ALTER DATABASE postgres OWNER TO team"
-        ));
+        server.sql(&format!("CREATE USER team PASSWORD '{PASSWORD}'; ALTER DATABASE postgres OWNER TO team"));
         Some(server)
     }
 

@@ -113,6 +113,16 @@ async fn locks(shell: &str) {
     // a later session of the run has it at once, an earlier one not
     assert_eq!(two.lock(&ticket("two.3", None)).await.expect("an answer"), Locked::Taken);
     assert!(matches!(two.lock(&ticket("two.2", None)).await, Ok(Locked::Held(_))));
+    // nor does the end of an earlier one remove what the later one needs
+    for claims in [Claims::Remove, Claims::Leave] {
+        let (earlier, records) =
+            (open("two").await, ["step", "step.kept"].map(|name| home.path().join(".refloat/two").join(name)));
+        for record in &records {
+            std::fs::write(record, "").expect("a file");
+        }
+        earlier.holds("two.2");
+        assert!(earlier.finish(claims).await && lock.exists() && records.iter().all(|record| record.exists()));
+    }
     // of another boot
     let text = std::fs::read_to_string(&lock).expect("a lock");
     let mut words: Vec<&str> = text.split(' ').collect();

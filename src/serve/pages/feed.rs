@@ -111,7 +111,7 @@ async fn look(app: Arc<App>, run: RunId, last: Option<Arc<Frame>>) -> Look {
 
 async fn has_changed(app: &App, run: &RunId, known: &Recorded) -> Result<bool, Problem> {
     let report = known.report();
-    Ok(app.journal.is_alive(run) != (report.status == RunStatus::Alive)
+    Ok(app.journal.alive(run).await? != (report.status == RunStatus::Alive)
         || app.journal.has_events_after(run, report.state.last_seq()).await?)
 }
 

@@ -1,0 +1,8 @@
+//! The journal in a real PostgreSQL.
+
+mod conformance;
+mod events;
+mod machines;
+mod outages;
+mod setup;
+mod team;
