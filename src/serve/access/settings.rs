@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 
 use crate::notify::Source;
 use crate::serve::caller::Role;
@@ -80,7 +80,13 @@ pub struct Rule {
     /// The roles.
     pub may: OneOrMany<Role>,
     /// The parts of runbook names before the slash; by default all.
+    #[serde(default, deserialize_with = "not_null")]
     pub areas: Option<Sp<Names>>,
+}
+
+/// Deleting the last line under `areas:` must not open all areas.
+fn not_null<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Sp<Names>>, D::Error> {
+    Sp::deserialize(deserializer).map(Some)
 }
 
 /// What one server accepts.

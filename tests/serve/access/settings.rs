@@ -32,7 +32,7 @@ fn mistakes_are_reported_at_their_line_without_secrets() {
         ("  - { users: ana, may: [] }", "gives no role"),
         ("  - { users: ana, may: run, area: db }", "`areas`"),
         ("  - { users: ana, may: run, areas: [] }", "has no area"),
-        ("  - { users: ana, may: run, areas: null }", "area"),
+        ("  - { users: ana, may: run, areas: null }", "expected"),
         ("  - { users: ana, may: run, areas: db/health }", "invalid area"),
         (format!("  - {{ users: ci, may: run }}\n{}", token(", user: ana")).as_str(), "acts as `ana`"),
         (token(", user: bob").as_str(), "unknown user `bob`"),
