@@ -20,6 +20,9 @@ const SKIPPED: &str = "skipped-check";
 /// The kind of the time at which a runbook was forgotten, by its name.
 const FORGOTTEN: &str = "forgotten-runbook";
 
+/// The kind of the inventories that have met the `applies_to` of a runbook, by its name.
+const APPLIED: &str = "applied-runbook";
+
 /// A runbook that was invalid or left out.
 #[derive(Serialize, Deserialize)]
 struct Skipped {
@@ -72,7 +75,21 @@ pub async fn record(journal: &Journal, rows: &[(String, &ReadinessRow)]) -> Resu
 
 /// Hides a runbook until it is checked again.
 pub async fn forget(journal: &Journal, runbook: &str, now: Timestamp) -> Result<(), JournalError> {
+    journal.remove(APPLIED, runbook).await?;
     journal.put(FORGOTTEN, runbook, &json!(now)).await
+}
+
+/// Records the runbooks whose `applies_to` an inventory meets. Returns all whose it has ever met, unless they were forgotten.
+pub async fn applied(journal: &Journal, inventory: &[String], met: &[&str]) -> Result<HashSet<String>, JournalError> {
+    let mut known = documents::<HashSet<Vec<String>>>(journal, APPLIED).await?;
+    for runbook in met {
+        let inventories = known.entry((*runbook).to_owned()).or_default();
+        if inventories.insert(inventory.to_vec()) {
+            journal.put(APPLIED, runbook, &json!(inventories)).await?;
+        }
+    }
+    known.retain(|_, inventories| inventories.contains(inventory));
+    Ok(known.into_keys().collect())
 }
 
 /// The row of one check, without what came before it.

@@ -117,6 +117,20 @@ fn applies_to_leaves_out_only_what_a_folder_brings() {
 }
 
 #[test]
+fn a_group_that_shrinks_fails_the_check_until_somebody_accepts_it() {
+    let desk = desk();
+    book(&desk, "both", "applies_to: { group: pair, at_least: 2 }");
+    desk.ends(0, CHECK);
+    let inventory = fs::read_to_string(desk.path().join("i.yaml")).expect("an inventory");
+    desk.write("i.yaml", &inventory.replace("[ a-1, a-2 ]", "[ a-1 ]"));
+    for _night in 0..2 {
+        has(&desk.ends(3, CHECK).out, "no longer applies: needs at least 2 of pair, found 1");
+    }
+    desk.ends(0, "readiness --forget t/both");
+    has(&desk.ends(0, CHECK).out, "1 left out");
+}
+
+#[test]
 fn every_shipped_runbook_says_what_it_needs() {
     let desk = desk();
     let said = desk.refloat(&["check", "-i", "i.yaml", "runbooks", concat!(env!("CARGO_MANIFEST_DIR"), "/runbooks")]);

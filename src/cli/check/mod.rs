@@ -204,7 +204,7 @@ struct Checker<'a> {
     finished: Vec<RunState>,
 }
 
-async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, plans: Plans) -> Exit {
+async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, mut plans: Plans) -> Exit {
     let handle = CancelHandle::new();
     let passwords = match args.password.read(&handle).await {
         Ok(passwords) => passwords,
@@ -221,6 +221,13 @@ async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, plans: P
         None => Ok(Vec::new()),
     };
     let Ok(finished) = finished.or_exit(Exit::Unreachable) else { return Exit::Unreachable };
+    if let Some(journal) = &journal {
+        let made: Vec<_> = plans.iter().filter_map(|(_, planned)| Some(&*planned.as_ref().ok()?.plan)).collect();
+        match table.no_longer_applying(journal, &made).await {
+            Ok(files) => plans.extend(files.into_iter().map(|file| (file, Err(Exit::Text)))),
+            Err(error) => print::failure(&error),
+        }
+    }
     let mut checker =
         Checker { args, common, handle, transport, passwords, commands, journal, earlier: None, invalid, finished };
     let mut checked: Vec<Checked> = Vec::new();

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use super::super::{dynamic_inventory, print};
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::journal::{Journal, JournalError};
+use crate::plan::Plan;
 use crate::project;
 use crate::report::readiness;
 use crate::text;
@@ -35,6 +36,31 @@ impl Table {
     pub fn add_unchecked(&mut self, runbook: &Path, name: &str, state: Readiness, reason: &str) {
         let now = SystemClock::default().now().into();
         self.add(runbook, readiness::without_check(name, &self.inventory, state, reason, now));
+    }
+
+    /// Marks the runbooks as invalid that are left out but once applied, and returns their files. A dynamic inventory that
+    /// loses its dead hosts must not make the check pass.
+    pub async fn no_longer_applying(
+        &mut self,
+        journal: &Journal,
+        plans: &[&Plan],
+    ) -> Result<Vec<PathBuf>, JournalError> {
+        let meets = |plan: &&&Plan| {
+            let needs = &plan.runbook.applies_to;
+            !needs.is_empty() && needs.iter().all(|needed| needed.unmet(&plan.inventory).is_none())
+        };
+        let met: Vec<&str> = plans.iter().filter(meets).map(|plan| plan.runbook.name.value.as_str()).collect();
+        let applied = readiness::applied(journal, &self.inventory, &met).await?;
+        let mut files = Vec::new();
+        for (file, row) in &mut self.rows {
+            if row.state == Readiness::LeftOut && applied.contains(&row.runbook) {
+                let why = format!("no longer applies: {}", row.reason.take().unwrap_or_default());
+                print::error(format!("{0} {why}; if that is intended: refloat readiness --forget {0}", row.runbook));
+                (row.state, row.reason) = (Readiness::Invalid, Some(why));
+                files.push(file.clone());
+            }
+        }
+        Ok(files)
     }
 
     /// Completes the rows from the journal. With `record`, it learns which runbooks were invalid or left out.
