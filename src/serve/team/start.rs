@@ -186,8 +186,13 @@ fn errors(printed: &[u8]) -> String {
         .into_iter()
         .flatten()
         .filter(|one| one["severity"] == "error");
-    let line =
-        |one: &Value| ["message", "help"].iter().filter_map(|key| one[key].as_str()).collect::<Vec<_>>().join("; ");
+    let line = |one: &Value| {
+        let words = ["message", "help"].iter().filter_map(|key| one[key].as_str()).collect::<Vec<_>>().join("; ");
+        match one["place"]["file"].as_str().and_then(|file| file.strip_prefix("-p ")) {
+            Some(param) => format!("{param}: {words}"),
+            None => words,
+        }
+    };
     let lines: Vec<String> = errors.map(line).collect();
     if lines.is_empty() {
         "cannot make the plan; for details, run `refloat plan` on the server".to_owned()
