@@ -55,7 +55,8 @@ demos() { # NAME [COMMAND THAT BECOMES THE USER...]
         # the dead ones wait for this machine's init only
         left=$(ps -o pid=,stat=,args= -u "$uid" | awk '$2 !~ /^Z/') || true
         [ -z "$left" ] || gone "processes" "$left"
-        left=$(find / -xdev -path "$work" -prune -o -path /proc -prune -o -uid "$uid" -print 2>/dev/null)
+        # files of a build beside this test may vanish meanwhile
+        left=$(find / -xdev -path "$work" -prune -o -path /proc -prune -o -uid "$uid" -print 2>/dev/null) || true
         [ -z "$left" ] || gone "files" "$left"
     fi
     [ "$(ls /sys/class/net)" = "$interfaces" ] || gone "interfaces" "$(ls /sys/class/net)"

@@ -3,6 +3,7 @@
 # lists the runbooks in an empty folder, then checks and runs one.
 #
 # Usage: install.sh [deb|static|bundle|image|git|package]...    all of them, unless some are named
+# STAGE=build only builds them, and STAGE=try uses what that has built.
 #
 # Debian's root has what the package depends on and recommends, and nothing else. It stays in the build folder. The static
 # program has a root with busybox alone, without a C library. That stands for Alpine, whose own root is not fetched. No root
@@ -135,25 +136,34 @@ own_build() {
     cargo clean --quiet --release --package refloat
 }
 
+build_git() {
+    own_build
+    cargo install --force --locked --git "file://$PWD" --rev "$(git rev-parse HEAD)" --root "$dist/git" refloat
+    own_build
+}
+
+build_package() {
+    cargo package --locked --no-verify --allow-dirty
+    own_build
+    tar -xzf "$CARGO_TARGET_DIR/package/refloat-$version.crate" -C "$dir"
+    cargo install --force --locked --path "$dir/refloat-$version" --root "$dist/package"
+    own_build
+}
+
 try_git() {
     debian git
-    own_build
-    cargo install --locked --git "file://$PWD" --rev "$(git rev-parse HEAD)" --root "$dir/git/usr/local" refloat
+    cp "$dist/git/bin/refloat" "$dir/git/usr/local/bin/"
     try git "$version ($commit)"
 }
 
 try_package() {
     debian package
-    cargo package --locked --no-verify --allow-dirty
-    own_build
-    tar -xzf "$CARGO_TARGET_DIR/package/refloat-$version.crate" -C "$dir"
-    cargo install --locked --path "$dir/refloat-$version" --root "$dir/package/usr/local"
+    cp "$dist/package/bin/refloat" "$dir/package/usr/local/bin/"
     try package "$version (${commit% *})"
 }
 
 try_deb() {
     debian deb
-    sh packaging/build.sh deb
     cp "$dist/refloat.deb" "$dir/deb/root/"
     inside "$dir/deb" dpkg --install /root/refloat.deb
     try deb "$version ($commit)"
@@ -183,7 +193,6 @@ try_deb() {
 
 try_static() {
     bare static
-    sh packaging/build.sh static
     cp "$dist/refloat-static" "$dir/static/usr/local/bin/refloat"
     try static "$version ($commit)"
     # the C library is in the program: it finds names without one
@@ -205,7 +214,6 @@ hosts: { here: { connect: { via: local } } }" >here.yaml
 # shellcheck disable=SC2016  # another shell's
 try_bundle() {
     bare bundle
-    sh packaging/build.sh static
     (cd "$dir/new" && "$dist/refloat-static" bundle "$dir/bundle/root/refloat.tar.gz" -i here.yaml)
     inside "$dir/bundle" sh -ec '
         cd /tmp
@@ -249,7 +257,16 @@ try_image() {
     [ "$(cat "$dir/greeting")" = hello ]
 }
 
-[ $# -gt 0 ] || set -- deb static bundle image git package
+[ $# -gt 0 ] || set -- git package deb static bundle image
+[ "${STAGE-}" = try ] || for way in "$@"; do
+    say "build: $way"
+    case $way in
+        git | package) "build_$way" ;;
+        deb) sh packaging/build.sh deb ;;
+        *) sh packaging/build.sh static ;;
+    esac
+done
+[ "${STAGE-}" != build ] || exit 0
 times=''
 for way in "$@"; do
     say "$way"
