@@ -13,8 +13,9 @@ use super::jobs::JobSettings;
 use super::jobs::schedule::ScheduleSettings;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::Sources;
+use crate::notify;
+use crate::project;
 use crate::text::{self, OneOrMany, Sp, schema};
-use crate::{notify, project};
 
 /// The settings of `refloat serve`. Runbooks and inventories are looked for in the working folder.
 #[derive(Debug, Default, Deserialize, JsonSchema)]

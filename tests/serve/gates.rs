@@ -47,7 +47,7 @@ fn a_run_needs_the_typed_word_and_a_second_person() {
     assert_eq!(team.read("web-1/restarts"), "");
 
     assert_eq!(vote(&server, "april", &run, true).json()["gate"]["missing"], 0);
-    assert_eq!(ends(&server, &run, "done")["summary"]["operator"], "ruth");
+    assert_eq!(ends(&server, &run, "recovered")["summary"]["operator"], "ruth");
     assert_eq!([team.read("web-1/restarts"), team.read("web-2/restarts")], ["restarted\n"; 2]);
     let acts = server.get("vera", "/acts").json();
     let done = acts["acts"].as_array().expect("acts").iter().filter(|act| act["error"].is_null());
