@@ -68,7 +68,7 @@ async fn finish_duties(args: &DutyArgs, run: &str, common: &Common, location: &L
     let before = session::own_end(&events);
     let resumed = session::resumed(DUTY, args.reason.as_deref(), &redactor);
     if args.close {
-        let log = journal.resume(&run, resumed).await?;
+        let log = journal.resume_from(&now, resumed).await?;
         let reason = args.reason.as_deref().unwrap_or_default();
         close_duties(&log, &duties, &env::operator(), reason, before).await?;
         for duty in &duties {
@@ -82,7 +82,7 @@ async fn finish_duties(args: &DutyArgs, run: &str, common: &Common, location: &L
     let handle = CancelHandle::new();
     let passwords = args.password.read(&handle).await?;
     let _lock = session::lock(&plan, &journal, &run).await?;
-    let log = journal.resume(&run, resumed).await?;
+    let log = journal.resume_from(&now, resumed).await?;
     let facts = session::facts(&run, &now);
     let execution = Execution {
         plan,

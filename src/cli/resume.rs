@@ -112,7 +112,7 @@ async fn resume_run(args: &ResumeArgs, common: &Common, location: &Location) -> 
     let passwords = args.password.read(&handle).await?;
     let _lock = session::lock(&plan, &journal, &run).await?;
     let resumed = session::resumed(Resumed::RESUME, args.reason.as_deref(), &redactor);
-    let log = journal.resume(&run, Resumed { retry_failed: args.retry_failed, ..resumed }).await?;
+    let log = journal.resume_from(&now, Resumed { retry_failed: args.retry_failed, ..resumed }).await?;
     if !marks.is_empty() {
         log.record(marks).await?;
     }

@@ -143,14 +143,14 @@ pub async fn close_duties(location: &Location, run: &str, reason: &str) -> Resul
         return Ok(());
     }
     let resumed = resumed(DUTY, Some(reason), &redactor);
-    let log = journal.resume(&run, resumed).await?;
+    let log = journal.resume_from(&now, resumed).await?;
     exec::close_duties(&log, &open, &env::operator(), reason, own_end(&events)).await
 }
 
 /// Prints why a run cannot be continued, or its journal not read.
 pub fn failed(error: &JournalError) -> Exit {
     print::failure(error);
-    if matches!(error, JournalError::Away { .. } | JournalError::Alive { .. }) {
+    if matches!(error, JournalError::Away { .. } | JournalError::Alive { .. } | JournalError::ResumedMeanwhile { .. }) {
         Exit::Refused
     } else {
         Exit::Unreachable

@@ -77,7 +77,7 @@ async fn undo_run(args: &UndoArgs, common: &Common, location: &Location) -> Resu
     execute::check_confirm(&plan, &args.confirm).or_exit(Exit::Refused)?;
     let passwords = args.password.read(&handle).await?;
     let _lock = session::lock(&plan, &journal, &run).await?;
-    let log = journal.resume(&run, session::resumed(Resumed::UNDO, args.reason.as_deref(), &redactor)).await?;
+    let log = journal.resume_from(&now, session::resumed(Resumed::UNDO, args.reason.as_deref(), &redactor)).await?;
     let facts = session::facts(&run, &now);
     let answers = Answers::new(&plan, &args.confirm, args.yes);
     let before = session::own_end(&events);

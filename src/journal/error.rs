@@ -128,6 +128,12 @@ pub enum JournalError {
         /// Who holds it.
         owner: String,
     },
+    /// What the caller has read is out of date.
+    #[error("another process has continued run {run} meanwhile; see what it did: refloat report {run}")]
+    ResumedMeanwhile {
+        /// The run.
+        run: RunId,
+    },
     /// It was exported.
     #[error(
         "run {run} was exported to {to} and belongs to the machine that imported it; to take it back: refloat runs --import FILE"

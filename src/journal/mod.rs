@@ -168,9 +168,20 @@ impl Journal {
     /// Takes a run over: its lock, its verified history, and the right to go on. Refused while another process executes
     /// it, and when its history is damaged.
     pub async fn resume(&self, run: &RunId, resumed: Resumed) -> Result<RunLog, JournalError> {
+        self.take_over(run, None, resumed).await
+    }
+
+    /// The same for a caller that acts on what it has read before. Refused if another process has resumed the run since.
+    pub async fn resume_from(&self, read: &RunState, resumed: Resumed) -> Result<RunLog, JournalError> {
+        self.take_over(&read.header().run, Some(read), resumed).await
+    }
+
+    async fn take_over(&self, run: &RunId, read: Option<&RunState>, resumed: Resumed) -> Result<RunLog, JournalError> {
         let lock = self.own(run).await?;
-        let history = self.history(run).await?;
-        let (state, head) = sound(run, history)?;
+        let (state, head) = sound(run, self.history(run).await?)?;
+        if read.is_some_and(|read| read.sessions().len() != state.sessions().len()) {
+            return Err(JournalError::ResumedMeanwhile { run: run.clone() });
+        }
         let files = lock.open().await?;
         let log = self.log(state, head, lock, files);
         log.record(vec![EventKind::RunResumed(resumed)]).await?;

@@ -159,7 +159,9 @@ async fn lists(one: &Journal, other: &Journal) -> Outcome {
     ] {
         assert_eq!(listed(other, &filter).await, expected, "{filter:?}");
     }
-    one.resume(&id("b"), resumed()).await?;
+    let read = one.summary(&id("b")).await?.state;
+    one.resume_from(&read, resumed()).await?;
+    assert!(matches!(one.resume_from(&read, resumed()).await, Err(JournalError::ResumedMeanwhile { .. })));
     assert_eq!(listed(other, &state("interrupted")).await, "db");
     Ok(())
 }
