@@ -169,10 +169,10 @@ impl Poll<'_> {
         }
         // through a server, others than the operator can answer
         let asked = state.questions().iter().rfind(|asked| asked.step == self.request.step.path);
-        if asked.and_then(|asked| asked.answer.as_ref()).is_some_and(|(by, ..)| by == name) {
+        if asked.and_then(|asked| asked.answer.as_ref()).is_some_and(|(by, ..)| is_same_person(by, name)) {
             return Some(format!("{name} answered this gate; another person must approve it"));
         }
-        let twice = self.approvals(state).iter().any(|vote| vote.by == *name);
+        let twice = self.approvals(state).iter().any(|vote| is_same_person(&vote.by, name));
         twice.then(|| format!("{name} has approved this already; another person must approve it too"))
     }
 
@@ -240,5 +240,12 @@ fn is_operator(state: &RunState, name: &str, uid: Option<u32>) -> bool {
     let later = state.sessions().iter().map(|(_, session)| (&session.controller, &session.uids));
     let sessions = std::iter::once((&header.controller, &header.uids)).chain(later);
     let mut uids = sessions.filter(|(machine, _)| *machine == controller(state)).flat_map(|(_, uids)| uids);
-    uids.any(|known| Some(*known) == uid) || operators(state).contains(name)
+    uids.any(|known| Some(*known) == uid) || operators(state).iter().any(|one| is_same_person(one, name))
+}
+
+/// Single sign-on knows `ada` as `ada@example.com`.
+fn is_same_person(one: &str, other: &str) -> bool {
+    let is_address_of =
+        |address: &str, name: &str| address.split('@').next().is_some_and(|own| own.eq_ignore_ascii_case(name));
+    one.eq_ignore_ascii_case(other) || is_address_of(one, other) || is_address_of(other, one)
 }

@@ -64,11 +64,12 @@ fn a_run_from_a_terminal_is_refused_by_one_of_its_approvers() {
     let plan = server.post("ruth", "/plans", &json!({ "runbook": "web/restart" })).json();
     let confirm = format!("web@{}", plan["plan"].as_str().expect("a digest"));
     let mut command = team.command(&["run", "web/restart", "-i", "inventory.yaml", "--confirm", &confirm]);
-    let terminal = command.stdout(Stdio::piped()).spawn().expect("it starts");
+    let terminal = command.env("USER", "April@example.com").stdout(Stdio::piped()).spawn().expect("it starts");
     let waiting = &server.wait_for("/approvals", |all| all["waiting"][0].is_object())["waiting"][0];
     assert_eq!(waiting["plan"], plan);
     let run = waiting["gate"]["run"].as_str().expect("an ID");
     vote(&server, "ada", run, false).refused(409, "ada is not among the approvers");
+    vote(&server, "april", run, true).refused(409, "april started or resumed this run");
     vote(&server, "april", run, false).json();
     let ended = terminal.wait_with_output().expect("it ends");
     assert_eq!(ended.status.code(), Some(4));
