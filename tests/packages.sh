@@ -84,6 +84,7 @@ if [ "$what" = test ]; then
     needs nginx-light nginx
     needs haproxy haproxy
     needs socat socat
+    needs openssl openssl
     needs curl curl
     needs tmux tmux
     if am_root; then

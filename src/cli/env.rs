@@ -33,10 +33,16 @@ pub fn state(common: &Common) -> Result<PathBuf, String> {
 /// The variable for `--store`.
 pub const STORE: &str = "REFLOAT_STORE";
 
-/// An empty store is none. Its URL may hold a password, so steps and inventory programs do not inherit it.
+/// The variable of [`served_for`].
+pub const SERVED_FOR: &str = "REFLOAT_SERVED_FOR";
+
+/// An empty store is none. Its URL may hold a password, so steps and inventory programs do not inherit it,
+/// nor the other variables that say who this process is.
 pub fn settle_store(common: &mut Common) {
     common.store.take_if(|url| url.trim().is_empty());
-    drop(SecretVariable::from(STORE.to_owned()));
+    for name in [STORE, "REFLOAT_TOKEN", SERVED_FOR] {
+        drop(SecretVariable::from(name.to_owned()));
+    }
 }
 
 /// Where the journal is: in `--store`, else in the state folder.
@@ -99,7 +105,7 @@ fn control() -> PathBuf {
 
 /// The person for whom a server has started this process.
 pub fn served_for() -> Option<String> {
-    var("REFLOAT_SERVED_FOR")
+    var(SERVED_FOR)
 }
 
 /// The user who runs refloat.

@@ -165,6 +165,12 @@ impl Listed {
         }
     }
 
+    /// Whether it is a run on real hosts whose process left before its end.
+    #[must_use]
+    pub fn is_cut_off(&self) -> bool {
+        self.kind() == "run" && self.state != Self::RUNNING && matches!(self.verdict, None | Some(Verdict::Detached))
+    }
+
     /// `run`, `check` or `drill`.
     #[must_use]
     pub fn kind(&self) -> &'static str {

@@ -12,7 +12,7 @@ use super::problem::Problem;
 pub enum Role {
     /// Read the board, runbooks and runs.
     View,
-    /// Start and cancel checks and drills.
+    /// Start checks and drills, and cancel checks.
     Check,
     /// Approve or refuse gates.
     Approve,

@@ -121,3 +121,21 @@ fn two_servers_tell_once_that_a_gate_waits_and_once_that_it_is_over() {
     vote(&server, "april", &run, true).json();
     assert!(next_message().contains("web/restart no longer waits"));
 }
+
+#[test]
+fn another_server_can_cancel_an_interrupted_run_but_cannot_continue_it() {
+    let team = Team::new("");
+    team.write("staging.yaml", &team.read("inventory.yaml"));
+    let (server, staging) = (team.serve(&[]), team.serve(&["-i", "staging.yaml"]));
+    let run = server.start_run("ruth", "web/restart");
+    answer(&staging, "ruth", &run, 1, "web").refused(409, "continue it where it was started");
+    drop(server);
+    ends(&staging, &run, "detached");
+    let post = |what: &str, body: Value| staging.post("ruth", &format!("/runs/{run}/{what}"), &body);
+    post("resume", json!({ "retry_failed": true })).refused(409, "continue it where it was started");
+    post("notes", json!({ "text": " another process asked to cancel" })).refused(422, "cannot start with");
+    post("cancel", json!({ "now": false })).json();
+    let server = team.serve(&[]);
+    server.wait_for("/jobs", |open| open["jobs"] == json!([]));
+    assert!(server.get("vera", &format!("/runs/{run}/report")).body.contains("was being cancelled"));
+}

@@ -259,6 +259,7 @@ impl Runner<'_> {
         // the lab's network has no route to the store
         let relay = self.location.store.as_deref().map(Relay::start).transpose().map_err(|error| error.to_string())?;
         command.envs(relay.iter().map(|relay| (env::STORE, &relay.url)));
+        command.envs(env::served_for().map(|by| (env::SERVED_FOR, by)));
         // Ctrl-C is for this process, which passes it on
         command.process_group(0);
         let mut child = command.spawn().map_err(|error| format!("{}: {error}", words[0]))?;

@@ -89,7 +89,7 @@ impl Status {
         let is_real = self.listed.kind() == "run";
         let may = caller.may(if is_real { Role::Run } else { Role::Check }, runbook);
         let body = html! {
-            @if may && state == Listed::RUNNING {
+            @if may && !self.listed.drill && (state == Listed::RUNNING || self.listed.is_cut_off()) {
                 details.menu #cancel {
                     summary.button { "Cancel…" }
                     (post(caller, &format!("/runs/{run}/cancel"), &html! {
@@ -98,7 +98,8 @@ impl Status {
                         button.danger { "Cancel the " (self.listed.kind()) }
                     }))
                 }
-            } @else if may && is_real && !*undone && !verdict.is_some_and(Verdict::is_good) {
+            }
+            @if may && is_real && state != Listed::RUNNING && !*undone && !verdict.is_some_and(Verdict::is_good) {
                 details.menu #resume {
                     summary.button { "Resume…" }
                     (post(caller, &format!("/runs/{run}/resume"), &html! {

@@ -66,10 +66,12 @@ pub struct Approvals {
 impl App {
     /// Answers a question of a run that a server executes. After a wrong answer the question stays open.
     pub async fn answer(&self, caller: &Caller, id: &str, answer: NewAnswer) -> Result<(), Problem> {
-        let Listed { run, runbook, .. } = self.run(caller, id).await?;
+        let found = self.run(caller, id).await?;
+        let Listed { run, runbook, .. } = found.clone();
         let NewAnswer { question, text } = answer;
         let work = async {
             caller.require(Role::Run, &runbook)?;
+            self.offers(&found).await?;
             check_text("the answer", &text)?;
             self.ask(&caller.name, &run, &Want::Answer { question, text }).await.map(drop)
         };

@@ -5,7 +5,8 @@ use std::time::Duration;
 use super::acts::Act;
 use super::start::check_text;
 use crate::base::ids::RunId;
-use crate::event::{Mode, Verdict};
+use crate::event::Verdict;
+use crate::exec::ASKED_TO_CANCEL;
 use crate::journal::{Answer, Filter, Listed, Reply, RunSummary, Want};
 use crate::report::recovery_times;
 use crate::serve::app::App;
@@ -44,16 +45,30 @@ impl App {
 
     /// As `refloat cancel`. Returns what the run says to it.
     pub async fn cancel(&self, caller: &Caller, id: &str, now: bool) -> Result<String, Problem> {
-        let Listed { run, runbook, mode, drill, .. } = self.run(caller, id).await?;
+        let found = self.run(caller, id).await?;
+        let Listed { run, runbook, .. } = &found;
         let work = async {
-            caller.require(if mode == Mode::Check || drill { Role::Check } else { Role::Run }, &runbook)?;
-            self.ask(&caller.name, &run, &Want::Cancel { now }).await
+            let role = if found.kind() == "run" { Role::Run } else { Role::Check };
+            caller.require(role, runbook)?;
+            takes_requests(&found)?;
+            // it ends the other checks of its job too
+            let job = self.jobs.open().await?.into_iter().find(|job| job.runs.iter().any(|id| id == run.as_str()));
+            job.iter().flat_map(|job| job.work.runbooks()).try_for_each(|name| caller.require(role, name))?;
+            match self.ask(&caller.name, run, &Want::Cancel { now }).await {
+                Err(problem) if problem.status.is_client_error() && found.is_cut_off() => {
+                    let words = "the run is interrupted, and no server will resume it on its own";
+                    self.journal.note(run, &caller.name, &format!("{ASKED_TO_CANCEL}: {words}")).await?;
+                    Ok(words.to_owned())
+                }
+                asked => asked,
+            }
         };
-        Act::on_run(caller, "cancel", &runbook, &run).perform(&self.journal, work).await
+        Act::on_run(caller, "cancel", runbook, run).perform(&self.journal, work).await
     }
 
     pub async fn note(&self, caller: &Caller, id: &str, text: &str) -> Result<(), Problem> {
-        let Listed { run, runbook, .. } = self.run(caller, id).await?;
+        let found = self.run(caller, id).await?;
+        let Listed { run, runbook, .. } = found.clone();
         let work = async {
             if !caller.may_note(&runbook) {
                 caller.require(Role::Check, &runbook)?;
@@ -63,6 +78,10 @@ impl App {
             if text.is_empty() {
                 return Err(Problem::invalid("the note is empty"));
             }
+            if text.starts_with(ASKED_TO_CANCEL) {
+                return Err(Problem::invalid(format!("a note cannot start with `{ASKED_TO_CANCEL}`")));
+            }
+            takes_requests(&found)?;
             match self.ask(&caller.name, &run, &Want::Note { text: text.clone() }).await {
                 // no process executes it
                 Err(problem) if problem.status.is_client_error() => {
@@ -83,10 +102,22 @@ impl App {
             if found.kind() != "run" || state == Listed::RUNNING || found.verdict.is_some_and(Verdict::is_good) {
                 return Err(Problem::conflict(format!("this {} cannot be resumed; its state: {state}", found.kind())));
             }
+            self.offers(&found).await?;
             let work = Work::Resume { runbook: runbook.clone(), run: run.to_string(), retry_failed };
             self.jobs.submit(work, &caller.name).await
         };
         Act::on_run(caller, "resume", runbook, run).perform(&self.journal, work).await
+    }
+
+    /// Refuses a run that this server could not have started. Others may share its journal.
+    pub(super) async fn offers(&self, run: &Listed) -> Result<(), Problem> {
+        let has_runbook = self.folder.runbooks().await?.iter().any(|entry| entry.name == run.runbook);
+        if has_runbook && self.folder.inventory_name(&run.inventory).is_some() {
+            return Ok(());
+        }
+        Err(Problem::conflict(
+            "this server lacks the runbook or the inventory of this run; continue it where it was started",
+        ))
     }
 
     /// Asks the process that executes a run. A conflict if it refuses, or if there is none.
@@ -101,6 +132,13 @@ impl App {
             ))),
         }
     }
+}
+
+fn takes_requests(run: &Listed) -> Result<(), Problem> {
+    if run.drill && run.state == Listed::RUNNING {
+        return Err(Problem::conflict("a drill takes no requests while it runs; wait for its end"));
+    }
+    Ok(())
 }
 
 fn visible(caller: &Caller, filter: Filter) -> Filter {

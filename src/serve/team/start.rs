@@ -102,7 +102,9 @@ impl App {
         }
         runbooks.sort();
         runbooks.dedup();
-        let act = Act::new(&caller.name, "check", &runbooks);
+        // an act has no more names than there are runbooks, whatever a request sends
+        let most = runbooks.len().min(self.folder.runbooks().await?.len());
+        let act = Act::new(&caller.name, "check", &runbooks[..most]);
         let work = async {
             runbooks.first().ok_or_else(|| Problem::not_found("there is no runbook that you may check"))?;
             for name in &runbooks {
