@@ -137,7 +137,13 @@ pub fn tracing(verbose: u8) {
         _ => "refloat=trace",
     };
     let filter = EnvFilter::try_from_env("REFLOAT_LOG").unwrap_or_else(|_| EnvFilter::new(level));
-    tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr).without_time().init();
+    let color = anstream::AutoStream::choice(&std::io::stderr()) != anstream::ColorChoice::Never;
+    tracing_subscriber::fmt()
+        .with_ansi(color)
+        .with_env_filter(filter)
+        .with_writer(std::io::stderr)
+        .without_time()
+        .init();
 }
 
 /// `REFLOAT_KILL_AT=N` kills the process at the N-th journal write or request (see `base::crash`); for tests of what a

@@ -152,6 +152,9 @@ pub enum EventKind {
         from: String,
         except: Vec<String>,
         controller: String,
+        /// Whether they can answer only through a server.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        served: bool,
     },
     /// An approver approved or refused.
     Voted(Vote),

@@ -56,11 +56,11 @@ impl Run {
             return Ok(());
         }
         let mut calls = self.prompts.operator.approvers(&request.step.path, request.approvers);
-        let mut announced = 0;
+        let (mut announced, served) = (0, self.prompts.operator.is_served());
         while missing() > 0 {
             if announced != missing() {
                 announced = missing();
-                self.record([self.log.with_state(|state| poll.announcement(state))]).await?;
+                self.record([self.log.with_state(|state| poll.announcement(state, served))]).await?;
             }
             let call = tokio::select! {
                 biased;
@@ -182,7 +182,7 @@ impl Poll<'_> {
         Ballot::check_reason(&ballot.reason).err().or_else(barred)
     }
 
-    fn announcement(&self, state: &RunState) -> EventKind {
+    fn announcement(&self, state: &RunState, served: bool) -> EventKind {
         let approved = self.approvals(state).into_iter().map(|vote| vote.by.as_str());
         EventKind::ApprovalAsked {
             step: self.request.step.path.clone(),
@@ -192,6 +192,7 @@ impl Poll<'_> {
             from: self.request.approvers.who(),
             except: operators(state).into_iter().chain(approved).map(str::to_owned).collect(),
             controller: controller(state).to_owned(),
+            served,
         }
     }
 

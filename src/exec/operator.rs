@@ -147,6 +147,11 @@ pub trait Operator: Send + Sync {
     /// Lets the approvers of a gate call about one question, until the stream is dropped. It must establish who they are,
     /// and pass on no ballot of anybody else.
     fn approvers<'a>(&'a self, step: &'a str, approvers: &'a Approvers) -> Calls<'a>;
+
+    /// Whether people can reach it only through a server.
+    fn is_served(&self) -> bool {
+        false
+    }
 }
 
 /// The calls of approvers. An error says why no more can come.

@@ -81,6 +81,10 @@ impl Remote {
 }
 
 impl Operator for Remote {
+    fn is_served(&self) -> bool {
+        self.served
+    }
+
     fn ask<'a>(&'a self, question: &'a Question) -> BoxFuture<'a, Reply> {
         if !self.served {
             return self.local.ask(question);

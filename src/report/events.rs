@@ -156,8 +156,12 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
             };
             Words::new(mark, step, "", format!("{said} by {by}")).with(text)
         }
-        EventKind::ApprovalAsked { step, missing, from, except, controller, .. } => {
-            let send = format!("ask them to log in to {controller} and run: refloat approve {}", state.header().run);
+        EventKind::ApprovalAsked { step, missing, from, except, controller, served, .. } => {
+            let send = if *served {
+                "ask them to open Approvals on the server".to_owned()
+            } else {
+                format!("ask them to log in to {controller} and run: refloat approve {}", state.header().run)
+            };
             Words::new(Mark::Ask, step, "", awaited(*missing, from, except)).with_text(&send)
         }
         EventKind::Voted(vote) => {
