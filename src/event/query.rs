@@ -88,6 +88,12 @@ impl RunState {
         &self.questions
     }
 
+    /// The number of the last question. One that is asked again after a resume may differ, so it has a new number.
+    #[must_use]
+    pub fn asked(&self) -> usize {
+        self.asked
+    }
+
     /// The votes of approvers, in order.
     #[must_use]
     pub fn votes(&self) -> &[(Timestamp, Vote)] {

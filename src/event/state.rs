@@ -61,6 +61,7 @@ pub struct RunState {
     pub(super) hosts: IndexMap<String, HostStatus>,
     pub(super) targets: IndexMap<String, (Vec<String>, Redacted)>,
     pub(super) questions: Vec<Question>,
+    pub(super) asked: usize,
     pub(super) votes: Vec<(Timestamp, Vote)>,
     pub(super) duties: Vec<Duty>,
     /// The places of the open ones, by step and host.
@@ -101,6 +102,7 @@ impl RunState {
             hosts: IndexMap::new(),
             targets: IndexMap::new(),
             questions: Vec::new(),
+            asked: 0,
             votes: Vec::new(),
             duties: Vec::new(),
             owed: HashMap::new(),
@@ -438,6 +440,7 @@ impl RunState {
         }
         let (step, message, expects) = (step.to_owned(), message.clone(), expects.clone());
         self.questions.push(Question { step, message, expects, answer: None });
+        self.asked += 1;
         Ok(())
     }
 

@@ -7,7 +7,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::operator::{Ballot, Call, Calls, Expects, Operator, Person, Question, Reply};
 use crate::base::BoxFuture;
-use crate::event::EventKind;
+use crate::event::{EventKind, RunState};
 use crate::journal::RunLog;
 use crate::plan::{self, Plan};
 use crate::runbook::Approvers;
@@ -37,7 +37,7 @@ impl Remote {
         let mut events = log.subscribe(log.head().seq + 1);
         {
             let mut asked = lock(&self.asked);
-            let is_last = log.with_state(|state| state.questions().len()) == question;
+            let is_last = log.with_state(RunState::asked) == question;
             let (expects, _) = asked.as_ref().filter(|_| is_last).ok_or(CLOSED)?;
             let text = expects.typed(text).map_err(|why| log.redactor().redact(why).to_string())?;
             let (_, reply) = asked.take().ok_or(CLOSED)?;

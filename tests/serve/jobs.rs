@@ -117,11 +117,14 @@ fn a_gate_still_waits_after_its_process_was_killed() {
     let team = team("");
     let server = team.serve(&[]);
     let run = format!("/runs/{}", server.start_run("ruth", "web/restart"));
-    let before = server.wait_for(&run, |run| run["question"].is_object());
+    server.wait_for(&run, |run| run["question"].is_object());
     kill_process(processes::of(&server)[0].pid, Signal::KILL).expect("sent");
     until("it is resumed", || output(&team, &["report", "--output=json"]).contains("after an interruption"));
-    server.wait_for(&run, |run| run["question"] == before["question"]);
-    server.post("ruth", &format!("{run}/answer"), &json!({ "question": 1, "text": "web" })).json();
+    server.wait_for(&run, |run| run["question"]["question"] == 2);
+    let answer =
+        |number: usize| server.post("ruth", &format!("{run}/answer"), &json!({ "question": number, "text": "web" }));
+    answer(1).refused(409, "look at it again");
+    answer(2).json();
     server.wait_for(&format!("{run}/approval"), |_| true);
     assert_eq!(team.read("web-1/restarts"), "");
 }

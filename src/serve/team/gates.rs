@@ -32,7 +32,7 @@ impl OpenQuestion {
     pub fn of(state: &RunState) -> Option<Self> {
         let last = state.questions().last().filter(|last| last.answer.is_none() && state.closed().is_none())?;
         let (message, expects) = (last.message.to_string(), last.expects.to_string());
-        Some(Self { question: state.questions().len(), step: last.step.clone(), message, expects })
+        Some(Self { question: state.asked(), step: last.step.clone(), message, expects })
     }
 }
 
