@@ -16,7 +16,6 @@ use crate::base::clock::SystemClock;
 use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
 use crate::base::secret::Redactor;
-use crate::base::secret::Redactor;
 use crate::base::span::Sources;
 use crate::journal::{Journal, Location, Patience};
 use crate::notify::{Context, Notifier};
