@@ -300,7 +300,8 @@ fn sent_by_the_sources() -> BTreeSet<String> {
     let mut folders = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src")];
     while let Some(folder) = folders.pop() {
         for path in fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("an entry").path()) {
-            if path.is_dir() && !path.ends_with("lab") {
+            // `report` cannot reach a host, and its labels with a style look like calls
+            if path.is_dir() && !path.ends_with("lab") && !path.ends_with("report") {
                 folders.push(path);
             } else if path.extension().is_some_and(|ending| ending == "rs") {
                 let text = fs::read_to_string(path).expect("a source");
