@@ -83,9 +83,9 @@ run_book() { # LOG RUNBOOK INVENTORY PARAM...
     there run "$subject" -i "$inventory" "$@" --confirm "dc1@$plan" >>"$log" 2>&1 </dev/null
 }
 
-# Why a run ended: the line below its last word.
+# Why a run ended: what its last event says, or the error that kept it from starting.
 reason() { # LOG
-    sed -n '/^✗ \|^! \|^error/,$p' "$logs/$1.log" | sed -n '/^error/p;2p' | head -n 1 | sed 's/^ *//'
+    sed -n '/^error/p; s/^[0-9:.]*Z .* run ended: [^|]*| //p' "$logs/$1.log" | head -n 1
 }
 
 found() { # RUNBOOK AS-EXPECTED(ok|WRONG) WHAT
