@@ -29,6 +29,12 @@ impl Timestamp {
     }
 }
 
+/// A duration in milliseconds, for the log.
+#[must_use]
+pub fn millis(duration: Duration) -> u64 {
+    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
+}
+
 impl From<Timestamp> for jiff::Timestamp {
     fn from(at: Timestamp) -> Self {
         Self::from_millisecond(at.0).unwrap_or_default()
@@ -43,7 +49,6 @@ pub trait Clock: Send + Sync {
     fn elapsed(&self) -> Duration;
 }
 
-/// The machine's clock.
 #[derive(Debug)]
 pub struct SystemClock(Instant);
 

@@ -1,5 +1,5 @@
 //! Every diagnostic code: one line each. A code that is not here cannot be used (debug builds stop at it), and
-//! `tests/corpus.rs` fails for one without an invalid file that shows it.
+//! `tests/language/corpus.rs` fails for one without an invalid file that shows it.
 
 use super::diag::Severity;
 
@@ -14,13 +14,11 @@ pub struct Code {
     pub meaning: &'static str,
 }
 
-/// The code of a name.
 #[must_use]
 pub fn find(name: &str) -> Option<&'static Code> {
     CODES.binary_search_by(|code| code.name.cmp(name)).ok().map(|at| &CODES[at])
 }
 
-/// The names of all warnings.
 pub fn warnings() -> impl Iterator<Item = &'static str> {
     CODES.iter().filter(|code| code.severity == Severity::Warning).map(|code| code.name)
 }
@@ -33,9 +31,9 @@ const fn warning(name: &'static str, meaning: &'static str) -> Code {
     Code { name, severity: Severity::Warning, meaning }
 }
 
-/// All of them, by name.
 pub const CODES: &[Code] = &[
     error("allow-without-reason", "a warning is allowed without a reason"),
+    warning("always-holds", "a guard with `optional` has no condition"),
     error("ambiguous-name", "a name is both a host and a group"),
     error("approvers", "the approvers of a gate are invalid"),
     error("around-nothing", "`done_when`, `still` or `verify` is set on a step that changes nothing"),
@@ -48,18 +46,22 @@ pub const CODES: &[Code] = &[
     error("bad-range", "a range of names or positions is invalid"),
     error("bad-regex", "a regular expression is invalid"),
     error("bad-selector", "a selector is invalid"),
+    error("bash-syntax", "a command for sh has syntax of bash"),
     error("block-in-shell", "a shell command has a block such as `#if`"),
     error("body-unquoted", "a value in the body of a request is not escaped"),
     error("braces-in-expression", "an expression has braces"),
     error("branches-differ", "the branches of a block end in different places, such as inside a quote"),
     error("case", "an id is not kebab-case, or a name is not snake_case"),
     warning("copy-is-old", "the built-in runbook has changed since it was copied"),
+    error("cut-by-comment", "a `#` cuts a value short"),
     warning("destructive-unguarded", "a destructive runbook changes hosts without a confirmation"),
     error("done-and-outputs", "`outputs` and `done_when` are used together"),
     error("duplicate-host", "a host is defined twice"),
     error("duplicate-key", "a key is defined twice"),
     error("empty-text", "the file is empty"),
+    error("empty-value", "a key that limits or checks a step has no value"),
     error("env-name", "the name of an environment variable is invalid"),
+    warning("final-newline", "output is inserted with its final newline"),
     error("for-each-inside", "a `for_each` is inside another one"),
     error("from", "`from` does not say where a secret comes from"),
     error("group-circle", "a group contains itself"),
@@ -72,17 +74,21 @@ pub const CODES: &[Code] = &[
     warning("inventory-ignored", "a part of an inventory has no effect"),
     error("inventory-unreadable", "the inventory cannot be read"),
     error("inventory-unsupported", "a runbook needs a part of an inventory that refloat cannot use"),
+    error("joined-lines", "YAML joins two commands into one line"),
     error("kinds-differ", "values of two types are compared"),
     error("lab", "the definition of a lab is invalid"),
+    warning("late-unguarded", "a duty of a destructive runbook changes a host without looking first"),
     error("later-step", "a step is used before it has run"),
     error("limit", "the runbook cannot run with this --limit"),
     error("list-field", "a field of one host is read from a list of hosts"),
+    warning("maybe-joined", "YAML joins lines that may be two commands"),
     warning("maybe-null", "a value may be null where a string is needed"),
     error("missing-key", "a required key is missing"),
     error("missing-param", "a param or var has no value"),
     error("name", "the name of a runbook or drill is invalid"),
     error("needs-host", "a value of a host is read without a host"),
     error("nested-interpreter", "a value is inserted into code of another interpreter"),
+    error("never-equal", "a value is compared with a string that it never has"),
     error("no-action", "a step has no action"),
     error("no-amount", "`count` has no amount"),
     error("no-case", "a test has no cases"),
@@ -152,6 +158,7 @@ pub const CODES: &[Code] = &[
     error("since-beside-action", "`since` is used with an action"),
     error("still-no-guard", "`still` names a step without guards"),
     warning("still-old-outputs", "`still` names a step that does not check the hosts again"),
+    warning("stops-early", "a script that `-e` ends halfway would count as done"),
     error("stored-plan", "this version cannot read the stored plan"),
     warning("sudo-in-run", "a command uses `sudo`"),
     error("sudo-method", "`method` is not `sudo`"),

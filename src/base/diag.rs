@@ -1,12 +1,13 @@
 //! Diagnostics: the errors and warnings of a file, collected as values, never thrown one by one.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexSet;
 
 use super::codes;
-use super::span::{SourceId, Span};
+use super::reason::{Code, Reason};
+use super::span::{SourceId, Sources, Span};
 
 /// Whether the file can be used in spite of the finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -29,11 +30,11 @@ impl Severity {
 }
 
 /// One finding. Messages and labels are lower-case fragments that name the thing; help says what to write instead.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, thiserror::Error)]
+#[error("{message}")]
 pub struct Diagnostic {
     /// Kebab-case, stable, unique: what a suppression or a search names.
     pub code: &'static str,
-    /// Error or warning.
     pub severity: Severity,
     /// One phrase.
     pub message: String,
@@ -41,14 +42,20 @@ pub struct Diagnostic {
     pub span: Option<Span>,
     /// The label under the caret; may be empty.
     pub label: String,
-    /// Further places.
     pub others: Vec<(Span, String)>,
     /// The help line: what to write instead.
     pub help: Option<String>,
 }
 
 impl Diagnostic {
-    /// An error at a place.
+    /// The finding as a reason, about its code and its file.
+    #[must_use]
+    pub fn reason(&self, sources: &Sources) -> Reason<String> {
+        let file =
+            self.span.filter(|span| !span.is_nowhere()).map(|span| format!(" in {}", sources.get(span.source).name));
+        Reason::new(Code::Invalid, &self.message).about(format!("{}{}", self.code, file.unwrap_or_default()))
+    }
+
     #[must_use]
     pub fn error(code: &'static str, span: Span, message: impl Into<String>) -> Self {
         Self {
@@ -62,13 +69,11 @@ impl Diagnostic {
         }
     }
 
-    /// A warning at a place.
     #[must_use]
     pub fn warning(code: &'static str, span: Span, message: impl Into<String>) -> Self {
         Self { severity: Severity::Warning, ..Self::error(code, span, message) }
     }
 
-    /// An error without a place in a file.
     #[must_use]
     pub fn placeless(code: &'static str, message: impl Into<String>) -> Self {
         Self { span: None, ..Self::error(code, Span::default(), message) }
@@ -81,7 +86,6 @@ impl Diagnostic {
         self
     }
 
-    /// A second place.
     #[must_use]
     pub fn and(mut self, span: Span, label: impl Into<String>) -> Self {
         self.others.push((span, label.into()));
@@ -103,6 +107,39 @@ impl Diagnostic {
     }
 }
 
+/// A [`Diagnostic`] that is recorded when it is dropped.
+pub struct Draft<'a>(&'a Diagnostics, Option<Diagnostic>);
+
+#[expect(clippy::return_self_not_must_use, reason = "dropping it records it")]
+impl Draft<'_> {
+    pub fn label(self, label: impl Into<String>) -> Self {
+        self.map(|it| it.label(label))
+    }
+
+    pub fn and(self, span: Span, label: impl Into<String>) -> Self {
+        self.map(|it| it.and(span, label))
+    }
+
+    pub fn help(self, help: impl Into<String>) -> Self {
+        self.map(|it| it.help(help))
+    }
+
+    pub fn maybe_help(self, help: Option<impl Into<String>>) -> Self {
+        self.map(|it| it.maybe_help(help))
+    }
+
+    fn map(mut self, change: impl FnOnce(Diagnostic) -> Diagnostic) -> Self {
+        self.1 = self.1.take().map(change);
+        self
+    }
+}
+
+impl Drop for Draft<'_> {
+    fn drop(&mut self) {
+        self.1.take().into_iter().for_each(|diagnostic| self.0.push(diagnostic));
+    }
+}
+
 /// The sink that parsing, decoding and checking write to. Shared by reference, so that no stage has to hand it around
 /// mutably. Places are looked up in sorted sets, so a file with thousands of errors is still reported quickly.
 #[derive(Debug, Default)]
@@ -113,6 +150,8 @@ pub struct Diagnostics {
     settled: RefCell<Settled>,
     /// Warnings that the author allowed, with where.
     allowed: RefCell<Vec<(&'static str, Span)>>,
+    /// Whether slips are only warnings.
+    lenient: Cell<bool>,
 }
 
 /// Places that need no more findings: the end of each by its start. None is inside another, so both grow together.
@@ -141,7 +180,6 @@ impl Settled {
 }
 
 impl Diagnostics {
-    /// An empty sink.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
@@ -157,6 +195,34 @@ impl Diagnostics {
             "the code `{}` is not in the table base::codes",
             diagnostic.code
         );
+        self.record(diagnostic);
+    }
+
+    /// Reports an error. It is recorded at the end of the statement, after `.help(…)` and the like.
+    pub fn error(&self, code: &'static str, span: Span, message: impl Into<String>) -> Draft<'_> {
+        Draft(self, Some(Diagnostic::error(code, span, message)))
+    }
+
+    /// Reports a warning in the same way.
+    pub fn warning(&self, code: &'static str, span: Span, message: impl Into<String>) -> Draft<'_> {
+        Draft(self, Some(Diagnostic::warning(code, span, message)))
+    }
+
+    /// Records an error about a text that can be read, and does not mean what it seems to say.
+    pub fn push_slip(&self, slip: Diagnostic) {
+        if self.lenient.get() {
+            self.record(Diagnostic { severity: Severity::Warning, ..slip });
+        } else {
+            self.push(slip);
+        }
+    }
+
+    /// From now on slips are warnings. For texts that nobody can correct: a stored plan, the output of a program.
+    pub fn tolerate_slips(&self) {
+        self.lenient.set(true);
+    }
+
+    fn record(&self, diagnostic: Diagnostic) {
         if diagnostic.severity == Severity::Warning && self.allows(diagnostic.code, diagnostic.span) {
             return;
         }
@@ -189,7 +255,6 @@ impl Diagnostics {
         place.is_nowhere() || self.settled.borrow().contains(place)
     }
 
-    /// Whether any error was recorded.
     #[must_use]
     pub fn has_errors(&self) -> bool {
         self.all.borrow().iter().any(|d| d.severity == Severity::Error)

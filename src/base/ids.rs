@@ -12,7 +12,6 @@ use super::digest::Digest;
 pub struct RunId(String);
 
 impl RunId {
-    /// A new id.
     #[must_use]
     pub fn generate() -> Self {
         Self::after(None)
@@ -34,7 +33,6 @@ impl RunId {
         ok.then(|| Self(text.to_owned()))
     }
 
-    /// As text.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0

@@ -2,7 +2,6 @@
 //! and the only place that starts processes.
 
 pub mod address;
-pub mod base64;
 pub mod clock;
 pub mod codes;
 pub mod crash;
@@ -10,15 +9,27 @@ pub mod diag;
 pub mod diff;
 pub mod digest;
 pub mod exit;
+pub mod health;
 pub mod ids;
 pub mod nearest;
 pub mod permit;
 pub mod privilege;
 pub mod process;
+pub mod reason;
 pub mod secret;
 pub mod span;
 mod spelling;
+pub mod sync;
+pub mod task;
 pub mod unmet;
+pub mod words;
 
-/// A boxed future, the form in which the seams of the engine (`Transport`, `Link`, `Look`, `Store`) are asynchronous.
+use tokio::io::{AsyncRead, AsyncWrite};
+
+/// A boxed future, the form in which the seams of the engine (`Transport`, `Link`, `HostReader`, `Store`) are asynchronous.
 pub type BoxFuture<'a, T> = std::pin::Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+
+/// Bytes both ways.
+pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}

@@ -43,6 +43,12 @@ fn slips(length: usize) -> usize {
     if length < 2 { 0 } else { 1 + length / 5 }
 }
 
+/// The help line that names the [`nearest`].
+#[must_use]
+pub fn suggest<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Option<String> {
+    nearest(wrong, known).map(|near| format!("did you mean `{near}`?"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::{nearest, nearest_host};

@@ -1,8 +1,8 @@
 //! The right to change one host once.
 //!
-//! A [`Permit`] says that the intent of one unit is durable in the journal. What can change a host (`transport::Hands`)
+//! A [`Permit`] says that the intent of one unit is durable in the journal. What can change a host (`transport::HostWriter`)
 //! is made from a link and a permit, so work that was not written down first does not compile. Only the journal grants
-//! permits: `tests/architecture.rs` refuses a call of [`Permit::grant`] anywhere else.
+//! permits: `tests/project/architecture` refuses a call of [`Permit::grant`] anywhere else.
 
 use super::ids::UnitKey;
 

@@ -16,14 +16,12 @@ pub struct Privilege {
     pub by_default: bool,
     /// `become_user`; none: root.
     pub user: Option<String>,
-    /// `become_method`.
     pub method: Method,
     /// `become_password`; none: asked for, if the host wants one.
     pub password: Option<Password>,
 }
 
 impl Privilege {
-    /// Whether the inventory sets nothing.
     #[must_use]
     pub fn is_default(&self) -> bool {
         *self == Self::default()
@@ -68,7 +66,6 @@ impl Method {
         }
     }
 
-    /// The method of this name.
     #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
         [Self::Sudo, Self::Doas, Self::Su].into_iter().find(|method| method.name() == name)

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
-use std::process::Stdio;
+use std::process::{ExitStatus, Stdio};
 use std::sync::{Mutex, PoisonError};
 
 use serde::{Deserialize, Serialize};
@@ -17,7 +17,6 @@ static WITHHELD: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 pub struct SecretVariable(String);
 
 impl SecretVariable {
-    /// The name.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.0
@@ -29,6 +28,19 @@ impl From<String> for SecretVariable {
         WITHHELD.lock().unwrap_or_else(PoisonError::into_inner).insert(name.clone());
         Self(name)
     }
+}
+
+/// Why a program gave no output.
+#[derive(Debug, thiserror::Error)]
+pub enum ProgramError {
+    #[error("the command is empty")]
+    Empty,
+    #[error("{0}: {1}")]
+    Io(String, std::io::Error),
+    #[error("{program} timed out after {seconds} s")]
+    Timeout { program: String, seconds: u64 },
+    #[error("{program} failed ({status}): {last_line}")]
+    Failed { program: String, status: ExitStatus, last_line: String },
 }
 
 /// The program of this process, even if an upgrade has replaced its file.

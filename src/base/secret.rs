@@ -3,13 +3,16 @@
 
 use std::collections::HashSet;
 use std::fmt;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::io;
+use std::path::PathBuf;
+use std::sync::{Arc, LazyLock, PoisonError, RwLock};
 
 use secrecy::{ExposeSecret, SecretString};
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::digest::Digest;
+use super::process::ProgramError;
 use super::spelling::{Finder, Spelling, forms_of, plain};
 
 /// What stands in the place of a secret.
@@ -24,13 +27,41 @@ const PIECE: usize = 4;
 /// The fewest characters at which a part of a secret is one by itself: "5432", "db" and "true" stand everywhere.
 const PART: usize = 6;
 
+/// Why a secret or a password cannot be read. It never holds any of it.
+#[derive(Debug, thiserror::Error)]
+pub enum SecretError {
+    #[error("{0} is not set")]
+    Unset(String),
+    #[error("this user has no home")]
+    NoHome,
+    #[error("{path}: {error}")]
+    File { path: PathBuf, error: io::Error },
+    #[error(transparent)]
+    Program(#[from] ProgramError),
+    /// It is no text, or the thread that read it has died.
+    #[error(transparent)]
+    Io(#[from] io::Error),
+    #[error("it is encrypted in the inventory, or was not stored with the run")]
+    Withheld,
+    /// A "drill" or a "test" does not use the user's secrets.
+    #[error("set it below `params:` in the {0}")]
+    NotGiven(&'static str),
+    #[error("it is empty")]
+    Empty,
+    #[error("it has more than one line")]
+    ManyLines,
+    #[error("it has a control character")]
+    ControlCharacter,
+    #[error("it is longer than {limit} bytes")]
+    TooLong { limit: usize },
+}
+
 /// Text that has been through the redactor. The only text that the journal takes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Redacted(String);
 
 impl Redacted {
-    /// The text.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -55,7 +86,6 @@ impl fmt::Display for Redacted {
 pub struct RedactedJson(Arc<serde_json::Value>);
 
 impl RedactedJson {
-    /// The value.
     #[must_use]
     pub fn as_value(&self) -> &serde_json::Value {
         &self.0
@@ -104,18 +134,28 @@ impl fmt::Debug for Redactor {
 }
 
 impl Redactor {
+    /// Knows what any redactor of this process has learned. For the log, whose lines may belong to any run.
+    #[must_use]
+    pub fn of_process() -> &'static Self {
+        static ALL: LazyLock<Redactor> = LazyLock::new(Redactor::default);
+        &ALL
+    }
+
     /// Learns a secret. Secrets of fewer than four bytes are refused by the parameter check: they would mask ordinary
     /// words.
     pub fn learn(&self, secret: &SecretString) {
-        self.change(|known| known.learn(secret.expose_secret()));
+        for redactor in [self, Self::of_process()] {
+            redactor.change(|known| known.learn(secret.expose_secret()));
+        }
     }
 
-    /// Learns what is a part of a secret or was made of one.
+    /// Learns what is a part of a secret or was made of one. Not for [`Self::of_process`], which it locks too.
     pub fn learn_part(&self, part: &str) {
         self.change(|known| {
             let is_new = part.chars().count() >= PART && known.parts.insert(Digest::of(part));
             if is_new && !contains(&known.open, part.as_bytes()) {
                 known.learn(part);
+                Self::of_process().learn(&part.into());
             }
         });
     }

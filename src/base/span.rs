@@ -23,7 +23,6 @@ impl Span {
     /// The place of what is in no text: a required value that is missing, whose absence was reported already.
     pub const NOWHERE: Self = Self { source: SourceId(u32::MAX), start: 0, end: 0 };
 
-    /// Whether it is [`Span::NOWHERE`].
     #[must_use]
     pub fn is_nowhere(self) -> bool {
         self == Self::NOWHERE
@@ -41,7 +40,6 @@ impl Span {
         self.start as usize..self.end as usize
     }
 
-    /// Whether `other` lies inside this span.
     #[must_use]
     pub fn contains(self, other: Self) -> bool {
         self.source == other.source && self.start <= other.start && other.end <= self.end
@@ -57,7 +55,6 @@ fn clamp(n: usize) -> u32 {
 pub struct Source {
     /// As the user would type it: a relative path, `-p lost`, ….
     pub name: Arc<str>,
-    /// The whole text.
     pub text: Arc<str>,
     /// The start of each line, found once, not for each finding.
     lines: Arc<[usize]>,

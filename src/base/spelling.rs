@@ -9,8 +9,7 @@
 use std::ops::Range;
 
 use aho_corasick::AhoCorasick;
-
-use super::base64;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 
 /// The shortest text that anybody wraps.
 const WRAPPED: usize = 8;
@@ -202,7 +201,7 @@ fn forms_of_one(secret: &str) -> Vec<String> {
 /// The characters that bytes have in base64 whatever stands around them, so many bytes after the beginning of a group.
 fn inside_base64(bytes: &[u8], before: usize) -> String {
     let group = [&[0; 2][..before], bytes].concat();
-    base64::encode(&group)[(8 * before).div_ceil(6)..8 * group.len() / 6].to_owned()
+    BASE64_STANDARD.encode(&group)[(8 * before).div_ceil(6)..8 * group.len() / 6].to_owned()
 }
 
 #[cfg(test)]
@@ -238,7 +237,7 @@ mod tests {
         let secret = "tok_0123456789abcdefghijABCDEFGHIJklmnop?>~qrstuvwxyzKLMNOPQRSTUVWXYZ42";
         for before in ["", "a", "ab", "abc", "password: "] {
             for columns in [usize::MAX, 64, 76] {
-                let text = base64::encode(format!("{before}{secret}\nmore").as_bytes());
+                let text = BASE64_STANDARD.encode(format!("{before}{secret}\nmore"));
                 let lines: Vec<String> = text
                     .as_bytes()
                     .chunks(columns.min(text.len()))

@@ -3,7 +3,6 @@
 
 const FOUND: &str = ", found ";
 
-/// The sentence.
 #[must_use]
 pub fn unmet(expected: &str, found: &str) -> String {
     format!("expected {expected}{FOUND}{found}")

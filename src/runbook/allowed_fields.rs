@@ -2,7 +2,7 @@
 //! author who wrote it relies on it.
 
 use crate::action::Effect;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::span::Span;
 use crate::text::{self, Tree};
 
@@ -14,29 +14,25 @@ pub(super) fn check(step: &Step, tree: &Tree, each: Option<Span>, tolerate: Opti
     let at = |key: &str| text::key_span(tree, key);
     let group = matches!(step.body, Body::Group(_));
     if let (true, Some(span)) = (group, at("parallel")) {
-        diags.push(
-            Diagnostic::error("not-on-group", span, "`parallel` cannot be used on a group")
-                .help("set `parallel` on the steps, or `rolling` on the group"),
-        );
+        diags
+            .error("not-on-group", span, "`parallel` cannot be used on a group")
+            .help("set `parallel` on the steps, or `rolling` on the group");
     }
     if let (false, Some(span)) = (group, at("always")) {
-        diags.push(
-            Diagnostic::error("only-on-group", span, "`always` can only be used on a group")
-                .help("put this step below `steps:`, and `always:` beside `steps:`"),
-        );
+        diags
+            .error("only-on-group", span, "`always` can only be used on a group")
+            .help("put this step below `steps:`, and `always:` beside `steps:`");
     }
     if let (false, Some(span)) = (group, at("parallel_steps")) {
-        diags.push(
-            Diagnostic::error("only-on-group", span, "`parallel_steps` can only be used on a group")
-                .help("put the steps below `steps:`, and `parallel_steps: true` beside `steps:`"),
-        );
+        diags
+            .error("only-on-group", span, "`parallel_steps` can only be used on a group")
+            .help("put the steps below `steps:`, and `parallel_steps: true` beside `steps:`");
     }
     if let (Some(outer), Some(span)) = (each, at("for_each")) {
-        diags.push(
-            Diagnostic::error("for-each-inside", span, "nested `for_each`")
-                .and(outer, "the outer loop")
-                .help("build one list with a `set` step, and loop over it"),
-        );
+        diags
+            .error("for-each-inside", span, "nested `for_each`")
+            .and(outer, "the outer loop")
+            .help("build one list with a `set` step, and loop over it");
     }
     let touches =
         matches!(step.body, Body::Action(_) | Body::Gather(_) | Body::Judge(..) | Body::Wait(_) | Body::Group(_));
@@ -44,18 +40,18 @@ pub(super) fn check(step: &Step, tree: &Tree, each: Option<Span>, tolerate: Opti
     for (key, span) in of_hosts {
         if touches && step.hosts.is_none() {
             let message = format!("`{key}` needs `hosts`");
-            diags.push(Diagnostic::error("no-hosts", span, message).help("add `hosts:` to the step"));
+            diags.error("no-hosts", span, message).help("add `hosts:` to the step");
         }
     }
     if let (Body::Use(_), Some(outer)) = (&step.body, each) {
         let message = "`use` cannot be inside a `for_each`";
         let help = "pass the list as a param of type `list`, and loop in the used runbook";
-        diags.push(Diagnostic::error("not-on-this", step.id.span, message).and(outer, "the loop").help(help));
+        diags.error("not-on-this", step.id.span, message).and(outer, "the loop").help(help);
     }
     if let (Body::Action(_), Some(watch), Some(span)) = (&step.body, &step.watch, tolerate) {
         let message = "`watch` cannot be used with `tolerate`";
         let help = format!("move `watch` to a step of its own after this one, with `since: {}`", step.id.value);
-        diags.push(Diagnostic::error("not-on-this", watch.span, message).and(span, "hosts may fail here").help(help));
+        diags.error("not-on-this", watch.span, message).and(span, "hosts may fail here").help(help);
     }
     without_effect(step, tree, diags);
     if let Some(span) = at("retry") {
@@ -70,7 +66,7 @@ fn retry(step: &Step, span: Span, diags: &Diagnostics) {
         Body::Gather(_) => true,
         _ => {
             let message = format!("`retry` cannot be used with `{}`", step.body.key());
-            diags.push(Diagnostic::error("not-on-this", span, message).help("use `wait` for guards that hold later"));
+            diags.error("not-on-this", span, message).help("use `wait` for guards that hold later");
             return;
         }
     };
@@ -80,7 +76,7 @@ fn retry(step: &Step, span: Span, diags: &Diagnostics) {
             "run" => "add `done_when:`, or set `idempotent: true` in `run` if the command can safely run twice",
             _ => "add `done_when:` with a guard that holds once it is done",
         };
-        diags.push(Diagnostic::error("retry-once", span, message).help(help));
+        diags.error("retry-once", span, message).help(help);
     }
 }
 
@@ -98,16 +94,15 @@ fn without_effect(step: &Step, tree: &Tree, diags: &Diagnostics) {
     if let Some(part) = part_in(step) {
         for key in ["sudo", "env", "cwd", "timeout", "idle_timeout", "run_on"] {
             if let Some(span) = text::key_span(tree, key) {
-                diags.push(
-                    Diagnostic::warning(
+                diags
+                    .warning(
                         "not-passed-on",
                         span,
                         format!("`{key}` does not apply to the steps of `{}`", part.id.value),
                     )
                     .label("applies to the other steps of the group")
                     .and(part.id.span, "this runbook has its own settings")
-                    .help("set it in the used runbook; `defaults` applies to all of its steps"),
-                );
+                    .help("set it in the used runbook; `defaults` applies to all of its steps");
             }
         }
     }
@@ -126,7 +121,7 @@ fn refuse(step: &Step, key: &str, span: Span, help: Option<&str>, diags: &Diagno
         _ => "remove it",
     };
     let message = format!("`{key}` cannot be used with `{}`", step.body.key());
-    diags.push(Diagnostic::error("not-on-this", span, message).help(help.unwrap_or(instead)));
+    diags.error("not-on-this", span, message).help(help.unwrap_or(instead));
 }
 
 /// Each field, whether it means something here, and what to write instead where there is more to say.

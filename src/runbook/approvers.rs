@@ -4,17 +4,14 @@ use indexmap::IndexSet;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::text::{self, Node, Sp, Tree};
 
 /// Who must approve a gate. Without users and groups, any person may.
 #[derive(Clone, Debug)]
 pub struct Approvers {
-    /// How many.
     pub at_least: usize,
-    /// These users may.
     pub users: IndexSet<String>,
-    /// The members of these groups may.
     pub groups: IndexSet<String>,
 }
 
@@ -30,23 +27,17 @@ struct Fields {
     groups: Option<Sp<Vec<Sp<String>>>>,
 }
 
-/// The schema of both forms: a number, or a map.
-pub(super) struct Form;
-
-impl JsonSchema for Form {
-    fn schema_name() -> std::borrow::Cow<'static, str> {
-        "number-or-approvers".into()
-    }
-
-    fn json_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        schemars::json_schema!({ "anyOf": [{ "type": "integer", "minimum": 1 }, generator.subschema_for::<Fields>()] })
-    }
+text::schema::forms! {
+    /// The schema of both forms: a number, or a map.
+    Form, "number-or-approvers" => |g| {
+        schemars::json_schema!({ "anyOf": [{ "type": "integer", "minimum": 1 }, g.subschema_for::<Fields>()] })
+    };
 }
 
 impl Approvers {
     pub(super) fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         let wrong = |span, message: &str, help: &str| {
-            diags.push(Diagnostic::error("approvers", span, message.to_owned()).help(help.to_owned()));
+            diags.error("approvers", span, message.to_owned()).help(help.to_owned());
         };
         let fields = match &tree.value {
             Node::Map(_) => text::decode(tree, diags)?,
@@ -80,7 +71,6 @@ impl Approvers {
         Some(Self { at_least, users, groups })
     }
 
-    /// Whether any person may approve.
     #[must_use]
     pub fn is_anyone(&self) -> bool {
         self.users.is_empty() && self.groups.is_empty()

@@ -4,7 +4,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::inventory::Selector;
 use crate::template::Expr;
 use crate::text::{self, Amount, Node, Sp, Tree};
@@ -46,9 +46,9 @@ impl Flow {
         let keys: Vec<&str> = KEYS.iter().copied().filter(|key| *key != "always").collect();
         let (own, _) = text::split(tree, &keys);
         if let Some(list) = tree.get("for_each").filter(|list| matches!(list.value, Node::List(_))) {
-            diags.push(Diagnostic::error("wrong-type", list.span, "expected an expression, found a list").help(
+            diags.error("wrong-type", list.span, "expected an expression, found a list").help(
                 "declare the list as a param: `params: { names: { type: list, default: [ a, b ] } }`, and `for_each: params.names`",
-            ));
+            );
             return Self { broken: true, ..Self::default() };
         }
         let Some(fields) = text::decode::<Fields>(&own, diags) else {

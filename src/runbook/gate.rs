@@ -15,9 +15,7 @@ use super::params::{Limits, ValueType};
 /// A gate that the user opens.
 #[derive(Debug)]
 pub struct Gate {
-    /// The message for the user.
     pub message: Text<Plain>,
-    /// What opens it.
     pub wants: Wants,
     /// The time limit for an answer; after it, the gate is refused.
     pub deadline: Option<Duration>,
@@ -32,7 +30,6 @@ pub enum Wants {
     Consent(Option<Text<Plain>>),
     /// `ask`: any value that fits. It becomes the output `answer`.
     Answer {
-        /// What it may be.
         limits: Box<Limits>,
         /// The answer when nobody can be asked, or nothing is typed.
         default: Option<Value>,
@@ -95,7 +92,6 @@ impl Gate {
     /// The keys under which an author writes one.
     pub(super) const KEYS: &[&str] = &["confirm", "ask", "manual"];
 
-    /// The key of this one.
     #[must_use]
     pub fn key(&self) -> &'static str {
         match self.wants {
@@ -105,7 +101,6 @@ impl Gate {
         }
     }
 
-    /// Decodes the gate of a key.
     pub(super) fn decode(key: &str, tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         let (message, wants, deadline, approvers) = match key {
             "ask" => {
@@ -152,13 +147,15 @@ fn answer(
     let kind = kind.unwrap_or_else(|| Sp::new(ValueType::String, text::head(tree)));
     let help = match kind.value {
         ValueType::Host | ValueType::Hosts => Some("use a param, or choose hosts with `pick`"),
-        ValueType::Secret => Some("answers are stored in the journal; use a param with `env` or `from`"),
+        ValueType::Secret => {
+            Some("remove `type`, and set `sensitive: true` on the step: the answer is then neither shown nor stored")
+        }
         ValueType::Log => Some("declare logs under `vars`"),
         _ => None,
     };
     if let Some(help) = help {
         let message = format!("`ask` does not support the type `{}`", kind.value.word());
-        diags.push(Diagnostic::error("ask-type", kind.span, message).help(help));
+        diags.error("ask-type", kind.span, message).help(help);
     }
     let mut limits = Limits { kind, values: None, min: None, max: None, pattern: None, optional: false };
     if let Some(values) = values {

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::span::{SourceId, Sources};
 use crate::inventory::Selector;
 use crate::text::Sp;
@@ -55,16 +55,14 @@ impl Linker<'_, '_> {
         if chain.contains(&name.value) {
             let whole: Vec<&str> = chain.iter().chain([&name.value]).map(String::as_str).collect();
             let message = format!("a runbook cannot use itself: {}", whole.join(" → "));
-            self.diags.push(
-                Diagnostic::error("use-circle", name.span, message).help("move the shared steps to a third runbook"),
-            );
+            self.diags.error("use-circle", name.span, message).help("move the shared steps to a third runbook");
             return None;
         }
         let source = (self.find)(name, self.sources, self.diags)?;
         let mut book = parse::part(source, path, self.sources, self.diags)?;
         if book.name.value != name.value && !book.name.span.is_nowhere() {
             let message = format!("expected the runbook `{}`, found `{}`", name.value, book.name.value);
-            self.diags.push(Diagnostic::error("name", name.span, message).and(book.name.span, "its name"));
+            self.diags.error("name", name.span, message).and(book.name.span, "its name");
         }
         chain.push(name.value.clone());
         self.steps(&mut book.steps, chain);

@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use crate::transport::{LogCommand, LogSource};
+use crate::transport::{LogCommand, LogCommandError, LogSource};
 
 /// A log, as an author names it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,18 +15,29 @@ pub enum LogName {
     Container,
 }
 
-impl FromStr for LogName {
-    type Err = String;
+/// Why a name leads to no log.
+#[derive(Debug, thiserror::Error)]
+pub enum LogError {
+    #[error("expected a path, `journal:UNIT` or `container:`, found `{0}`")]
+    Invalid(String),
+    #[error("`container:` takes no name: it is the log of the host's own container")]
+    NamedContainer,
+    #[error("`container:` needs a host with `via: exec`")]
+    NoContainer,
+    #[error("cannot derive the log command from `{enter}`: {why}")]
+    Command { enter: String, why: LogCommandError },
+}
 
-    fn from_str(text: &str) -> Result<Self, String> {
+impl FromStr for LogName {
+    type Err = LogError;
+
+    fn from_str(text: &str) -> Result<Self, LogError> {
         match text.split_once(':') {
             Some(("journal", unit)) if is_unit(unit) => Ok(Self::Journal(unit.to_owned())),
             Some(("container", "")) => Ok(Self::Container),
-            Some(("container", _)) => {
-                Err("`container:` takes no name: it is the log of the host's own container".to_owned())
-            }
+            Some(("container", _)) => Err(LogError::NamedContainer),
             _ if text.starts_with('/') => Ok(Self::File(text.to_owned())),
-            _ => Err(format!("expected a path, `journal:UNIT` or `container:`, found `{text}`")),
+            _ => Err(LogError::Invalid(text.to_owned())),
         }
     }
 }
@@ -36,15 +47,15 @@ impl LogName {
     pub const CONTAINER: &str = "container:";
 
     /// Where it is read. `enter` is the command that enters the host; none is needed for what is not a container.
-    pub fn source(self, enter: &[String]) -> Result<LogSource, String> {
-        Ok(match self {
-            Self::File(path) => LogSource::File(path),
-            Self::Journal(unit) => LogSource::Journal(unit),
-            Self::Container if enter.is_empty() => {
-                return Err("`container:` needs a host with `via: exec`".to_owned());
-            }
-            Self::Container => LogSource::Container(LogCommand::beside(enter)?),
-        })
+    pub fn source(self, enter: &[String]) -> Result<LogSource, LogError> {
+        match self {
+            Self::File(path) => Ok(LogSource::File(path)),
+            Self::Journal(unit) => Ok(LogSource::Journal(unit)),
+            Self::Container if enter.is_empty() => Err(LogError::NoContainer),
+            Self::Container => LogCommand::beside(enter)
+                .map(LogSource::Container)
+                .map_err(|why| LogError::Command { enter: enter.join(" "), why }),
+        }
     }
 
     /// As an author writes it.

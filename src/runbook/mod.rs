@@ -6,8 +6,10 @@
 mod allowed_fields;
 mod applies_to;
 mod approvers;
+mod diagnose;
 mod flow;
 mod gate;
+mod late;
 mod link;
 mod log;
 mod model;
@@ -19,6 +21,7 @@ mod rolling;
 mod schema;
 mod secret;
 mod short_form;
+mod slips;
 mod step;
 mod surroundings;
 mod tree;
@@ -30,13 +33,12 @@ mod watch;
 
 pub use applies_to::AppliesTo;
 pub use approvers::Approvers;
+pub use diagnose::{Proposal, ProposalError, Proposed, Rank};
 pub use gate::{ANSWER, Gate, Wants};
-pub use link::{Find, link};
-pub use log::LogName;
-pub use model::{
-    Argument, Body, Broken, Flow, Judge, OnFailure, Reach, Risk, Runbook, Step, Target, Undo, UndoEntry, Use,
-};
-pub use params::{Limits, Param, ValueType, Var, VarValue, as_typed};
+pub use link::link;
+pub use log::{LogError, LogName};
+pub use model::{Argument, Body, Broken, Judge, OnFailure, Reach, Risk, Runbook, Step, Target, Undo, UndoEntry, Use};
+pub use params::{Limits, Param, ValueError, ValueType, Var, VarValue, as_typed};
 pub use parse::{parse, schema};
 pub use pick::{Pick, Ranking};
 pub use retry::Retry;
@@ -45,6 +47,6 @@ pub use schema::{About, StepForm, all as bodies};
 pub use secret::SecretFrom;
 pub use surroundings::{Sudo, Surroundings};
 pub use uses::HOSTS;
-pub use validate::{Templates, outputs_of_hosts, validate};
+pub use validate::{Templates, outputs_of_hosts, validate, validate_survey};
 pub use wait::Wait;
 pub use watch::{Entry, Pattern, Watch};

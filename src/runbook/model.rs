@@ -17,20 +17,16 @@ use crate::template::{Data, Expr, Plain, Text};
 use crate::text::{Amount, Sp, Tree};
 
 use super::applies_to::AppliesTo;
+use super::diagnose::Proposal;
 use super::{Gate, Param, Pick, Retry, Rolling, Surroundings, Var, Wait, Watch};
 
-/// A runbook.
 #[derive(Debug)]
 pub struct Runbook {
     /// `area/name`.
     pub name: Sp<String>,
-    /// One line for people.
     pub title: Option<String>,
-    /// More lines for people.
     pub description: Option<String>,
-    /// Whose it is, for people.
     pub owner: Option<String>,
-    /// What it may do.
     pub risk: Sp<Risk>,
     /// At most one run holds each of these.
     pub lock: Vec<Text<Plain>>,
@@ -44,6 +40,8 @@ pub struct Runbook {
     pub applies_to: Vec<AppliesTo>,
     /// Values of params for a dry run to which nobody gives any.
     pub rehearse: IndexMap<Sp<String>, Tree>,
+    /// When a diagnosis recommends it. A run never reads this.
+    pub diagnose: Vec<Proposal>,
     /// The steps, in order.
     pub steps: Vec<Step>,
     /// What a failure does to the whole run.
@@ -71,9 +69,7 @@ impl Runbook {
 pub struct Broken {
     /// Sections of which nothing could be understood: `params`, `vars`, `targets`.
     pub sections: HashSet<&'static str>,
-    /// Params.
     pub params: HashSet<String>,
-    /// Vars.
     pub vars: HashSet<String>,
     /// Targets and picks.
     pub targets: HashSet<String>,
@@ -83,12 +79,9 @@ pub struct Broken {
     pub outputs: HashMap<String, HashSet<String>>,
 }
 
-/// A named host set.
 #[derive(Debug)]
 pub struct Target {
-    /// Its name.
     pub name: Sp<String>,
-    /// Its hosts.
     pub selector: Selector,
 }
 
@@ -144,22 +137,17 @@ pub enum Reach {
     Later,
 }
 
-/// One step.
 #[derive(Debug)]
 pub struct Step {
-    /// Where it stands.
     pub span: Span,
     /// Its id, unique in the runbook.
     pub id: Sp<String>,
     /// Its path through groups, `recover/stop`.
     pub path: String,
-    /// One line for people.
     pub title: Option<String>,
-    /// Why it is there.
     pub why: Option<String>,
     /// Whom it is about.
     pub hosts: Option<Selector>,
-    /// How it goes over its hosts and items.
     pub flow: Flow,
     /// Conditions without which it is skipped.
     pub when: Vec<Expr>,
@@ -167,7 +155,6 @@ pub struct Step {
     pub done_when: Vec<Guard>,
     /// `symptom` and `require` steps that are asked again immediately before the action.
     pub still: Vec<Sp<String>>,
-    /// Who does it, in which surroundings.
     pub surroundings: Surroundings,
     /// How the output of `run` is understood.
     pub parse: Option<Parse>,
@@ -181,11 +168,8 @@ pub struct Step {
     pub no_return: Vec<Guard>,
     /// What is checked and never carried out: what one step cannot do besides its body.
     pub besides: Vec<Body>,
-    /// How it is undone.
     pub undo: Undo,
-    /// What its failure does.
     pub on_failure: Option<Sp<OnFailure>>,
-    /// What an unreachable host means.
     pub reach: Reach,
     /// Whether its output is neither shown nor kept.
     pub sensitive: bool,
@@ -208,7 +192,6 @@ pub struct Flow {
     pub parallel_steps: bool,
     /// So many of its hosts may fail.
     pub tolerate: Option<Amount>,
-    /// How to retry the step when it fails.
     pub retry: Option<Retry>,
     /// Of a group: steps that run whatever happened.
     pub always: Vec<Step>,
@@ -291,7 +274,6 @@ pub enum Body {
 /// Run another runbook as a step of this one.
 #[derive(Debug)]
 pub struct Use {
-    /// The runbook's name.
     pub runbook: Sp<String>,
     /// Values for its params.
     pub params: IndexMap<String, Argument>,
@@ -315,7 +297,6 @@ pub struct Argument {
 }
 
 impl Use {
-    /// The steps of the part.
     #[must_use]
     pub fn steps(&self) -> &[Step] {
         self.book.as_ref().map_or(&[], |book| &book.steps)
@@ -355,13 +336,7 @@ impl Step {
     /// Whether it is a gate with `approvers`, or contains one.
     #[must_use]
     pub fn needs_approval(&self) -> bool {
-        let inside = match &self.body {
-            Body::Gate(gate) => gate.approvers.is_some(),
-            Body::Group(members) => members.iter().any(Self::needs_approval),
-            Body::Use(uses) => uses.steps().iter().any(Self::needs_approval),
-            _ => false,
-        };
-        inside || self.flow.always.iter().any(Self::needs_approval)
+        self.and_inside().iter().any(|step| matches!(&step.body, Body::Gate(gate) if gate.approvers.is_some()))
     }
 
     /// The steps inside of it: of a group, or of the runbook that it uses.

@@ -6,12 +6,36 @@ use regex::Regex;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use super::log::{LogError, LogName};
 use super::secret::SecretFrom;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::Span;
 use crate::inventory::Selector;
 use crate::template::{AnyText, Data, Value};
-use crate::text::{self, Dur, Node, Size, Sp, Tree};
+use crate::text::{self, Dur, Node, ScalarError, Size, Sp, Tree};
+
+/// Why a value does not fit its param or var.
+#[derive(Debug, thiserror::Error)]
+pub enum ValueError {
+    #[error("expected {expected}, found {}", shown(found))]
+    Type { expected: &'static str, found: Value },
+    #[error("expected one of {}, found {}", allowed.iter().map(shown).collect::<Vec<_>>().join(", "), shown(found))]
+    NotListed { allowed: Vec<Value>, found: Value },
+    #[error("expected {min} or more, found {found}")]
+    TooSmall { min: f64, found: f64 },
+    #[error("expected {max} or less, found {found}")]
+    TooLarge { max: f64, found: f64 },
+    #[error("`{found}` does not match /{pattern}/")]
+    NoMatch { pattern: String, found: String },
+    #[error("a secret needs at least 4 characters; a shorter one cannot be masked")]
+    ShortSecret,
+    #[error("expected a string")]
+    SecretType,
+    #[error(transparent)]
+    Scalar(#[from] ScalarError),
+    #[error(transparent)]
+    Log(#[from] LogError),
+}
 
 /// The type of a param or var.
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, JsonSchema)]
@@ -45,7 +69,6 @@ pub enum ValueType {
 }
 
 impl ValueType {
-    /// All of them.
     pub const ALL: &[Self] = &[
         Self::String,
         Self::Int,
@@ -90,7 +113,6 @@ impl ValueType {
 /// What a value of either may be.
 #[derive(Clone, Debug)]
 pub struct Limits {
-    /// The type.
     pub kind: Sp<ValueType>,
     /// The closed list of values.
     pub values: Option<Vec<Value>>,
@@ -98,7 +120,6 @@ pub struct Limits {
     pub min: Option<f64>,
     /// The largest number, or the most hosts.
     pub max: Option<f64>,
-    /// What a string must match.
     pub pattern: Option<Regex>,
     /// Whether it may be missing; it is null then.
     pub optional: bool,
@@ -107,9 +128,7 @@ pub struct Limits {
 /// A value for the whole run.
 #[derive(Debug)]
 pub struct Param {
-    /// Its name.
     pub name: Sp<String>,
-    /// What it may be.
     pub limits: Limits,
     /// When nobody gives one. For targets, a selector's text.
     pub default: Option<Tree>,
@@ -119,18 +138,14 @@ pub struct Param {
     pub env: Option<String>,
     /// Where a secret comes from then.
     pub from: Option<SecretFrom>,
-    /// A description.
     pub description: Option<String>,
-    /// An example value.
     pub example: Option<String>,
 }
 
 /// A value of each host.
 #[derive(Debug)]
 pub struct Var {
-    /// Its name.
     pub name: Sp<String>,
-    /// What it may be.
     pub limits: Limits,
     /// When the inventory gives none; a text may use `host`, other vars and what steps found.
     pub default: Option<Sp<VarValue>>,
@@ -138,8 +153,6 @@ pub struct Var {
     pub env: Option<String>,
     /// Where a secret comes from then.
     pub from: Option<SecretFrom>,
-    /// A description.
-    pub description: Option<String>,
 }
 
 /// What a runbook or an inventory says of a var.
@@ -207,31 +220,21 @@ pub(super) struct Fields {
 }
 
 fn limits(fields: &Fields, diags: &Diagnostics) -> Limits {
-    let pattern = match &fields.pattern {
-        None => None,
-        Some(text) => match Regex::new(&format!("^(?:{})$", text.value)) {
-            Ok(regex) => Some(regex),
-            Err(error) => {
-                diags.push(Diagnostic::error("bad-regex", text.span, crate::template::regex_words(&error)));
-                None
-            }
-        },
-    };
+    let pattern = fields.pattern.as_ref().and_then(|text| {
+        let regex = Regex::new(&format!("^(?:{})$", text.value));
+        regex.map_err(|error| diags.error("bad-regex", text.span, crate::template::regex_words(&error))).ok()
+    });
     let optional = fields.optional.is_some_and(|optional| optional.value);
     if let (Some(at), true) = (fields.optional, fields.r#type.value.is_target()) {
-        diags.push(
-            Diagnostic::error("optional", at.span, "`optional` cannot be used with hosts")
-                .help("set a selector as `default`"),
-        );
+        diags.error("optional", at.span, "`optional` cannot be used with hosts").help("set a selector as `default`");
     } else if let (Some(at), Some(default), true) = (fields.optional, &fields.default, optional)
         // an expression may come to null
         && !matches!(&default.value, Node::Str(text) if text.contains("{{"))
     {
-        diags.push(
-            Diagnostic::error("optional", at.span, "`optional` has no effect beside `default`")
-                .and(default.span, "the default")
-                .help("remove one of them"),
-        );
+        diags
+            .error("optional", at.span, "`optional` has no effect beside `default`")
+            .and(default.span, "the default")
+            .help("remove one of them");
     }
     bounds(fields, diags);
     let number = |bound: &Option<Sp<f64>>| bound.as_ref().map(|bound| bound.value);
@@ -252,7 +255,7 @@ fn bounds(fields: &Fields, diags: &Diagnostics) {
     }
     let refuse = |key: &str, at: Span, help: &str| {
         let message = format!("`{key}` cannot be used with the type `{}`", kind.value.word());
-        diags.push(Diagnostic::error("not-on-this", at, message).and(kind.span, "declared here").help(help));
+        diags.error("not-on-this", at, message).and(kind.span, "declared here").help(help);
     };
     let counted = matches!(kind.value, ValueType::Int | ValueType::Float | ValueType::Size | ValueType::Hosts);
     for (key, bound) in [("min", &fields.min), ("max", &fields.max)] {
@@ -273,11 +276,10 @@ fn bounds(fields: &Fields, diags: &Diagnostics) {
     if let (Some(min), Some(max)) = (&fields.min, &fields.max)
         && min.value > max.value
     {
-        diags.push(
-            Diagnostic::error("out-of-range", max.span, format!("`max` is {}, less than `min`", max.value))
-                .and(min.span, "`min` is here")
-                .help("swap them"),
-        );
+        diags
+            .error("out-of-range", max.span, format!("`max` is {}, less than `min`", max.value))
+            .and(min.span, "`min` is here")
+            .help("swap them");
     }
 }
 
@@ -293,7 +295,7 @@ fn is_map(name: &Sp<String>, tree: &Tree, diags: &Diagnostics) -> bool {
         _ => format!("write `{}: {{ type: string, default: … }}`", name.value),
     };
     let message = format!("expected `{{ type: … }}`, found {}", tree.value.kind());
-    diags.push(Diagnostic::error("wrong-type", tree.span, message).help(help));
+    diags.error("wrong-type", tree.span, message).help(help);
     false
 }
 
@@ -302,7 +304,7 @@ fn no_template(default: &Tree, diags: &Diagnostics) {
     if has_braces(default) {
         let message = "the default of a param cannot have templates";
         let help = "build the value where it is used, or with a `set` step";
-        diags.push(Diagnostic::error("wrong-value", default.span, message).help(help));
+        diags.error("wrong-value", default.span, message).help(help);
     }
 }
 
@@ -313,7 +315,7 @@ fn no_secret_default(fields: &Fields, limits: &Limits, help: &str, diags: &Diagn
         && !text.contains("{{")
     {
         let message = "a secret cannot be written in the runbook";
-        diags.push(Diagnostic::error("secret-default", *span, message).help(help));
+        diags.error("secret-default", *span, message).help(help);
     }
 }
 
@@ -325,10 +327,9 @@ impl Param {
         let fields: Fields = text::decode(tree, diags)?;
         let limits = limits(&fields, diags);
         if limits.kind.value == ValueType::Log {
-            diags.push(
-                Diagnostic::error("param-type", limits.kind.span, "a param cannot have the type `log`")
-                    .help("declare it under `vars`"),
-            );
+            diags
+                .error("param-type", limits.kind.span, "a param cannot have the type `log`")
+                .help("declare it under `vars`");
         }
         let from = fields.from.as_ref().and_then(|from| SecretFrom::decode(from, &limits.kind, diags));
         no_secret_default(&fields, &limits, "read it with `env` or `from`", diags);
@@ -345,10 +346,9 @@ impl Param {
         let of = match &fields.of {
             Some(tree) if limits.kind.is_target() => Some(Selector::decode_anyway(tree, diags)),
             Some(tree) => {
-                diags.push(
-                    Diagnostic::error("param-of", tree.span, "`of` can only be used with the type `host` or `hosts`")
-                        .help("set `type: hosts`, or list the allowed values as `values:`"),
-                );
+                diags
+                    .error("param-of", tree.span, "`of` can only be used with the type `host` or `hosts`")
+                    .help("set `type: hosts`, or list the allowed values as `values:`");
                 None
             }
             None => None,
@@ -356,6 +356,12 @@ impl Param {
         let example = example(&fields, &limits, diags);
         let Fields { default, env, description, .. } = fields;
         Some(Self { name, limits, default, of, env, from, description, example })
+    }
+
+    /// Whether something besides its default and whoever runs it may give a value.
+    #[must_use]
+    pub fn is_given_elsewhere(&self) -> bool {
+        self.env.is_some() || self.from.is_some()
     }
 }
 
@@ -365,7 +371,7 @@ fn example(fields: &Fields, limits: &Limits, diags: &Diagnostics) -> Option<Stri
     match (&tree.value, limits.kind.is_target()) {
         (Node::Str(text), true) => Some(text.clone()),
         (_, true) => {
-            diags.push(Diagnostic::error("wrong-value", tree.span, "expected a selector such as `web`"));
+            diags.error("wrong-value", tree.span, "expected a selector such as `web`");
             None
         }
         (_, false) => match limits.typed_or_say(tree, diags)? {
@@ -373,14 +379,6 @@ fn example(fields: &Fields, limits: &Limits, diags: &Diagnostics) -> Option<Stri
             Value::Secret(_) => None,
             other => Some(other.to_json().to_string()),
         },
-    }
-}
-
-impl Param {
-    /// Whether something besides its default and whoever runs it may give a value.
-    #[must_use]
-    pub fn is_given_elsewhere(&self) -> bool {
-        self.env.is_some() || self.from.is_some()
     }
 }
 
@@ -392,28 +390,25 @@ impl Var {
         let fields: Fields = text::decode(tree, diags)?;
         let limits = limits(&fields, diags);
         if limits.kind.is_target() {
-            diags.push(
-                Diagnostic::error("var-type", limits.kind.span, "a var cannot have the type `host` or `hosts`")
-                    .help("declare it under `params` or `targets`"),
-            );
+            diags
+                .error("var-type", limits.kind.span, "a var cannot have the type `host` or `hosts`")
+                .help("declare it under `params` or `targets`");
         }
         // of a var it is for those who read the runbook only, and is checked all the same
         let _ = example(&fields, &limits, diags);
         let from = fields.from.as_ref().and_then(|from| SecretFrom::decode(from, &limits.kind, diags));
         no_secret_default(&fields, &limits, "read it with `env` or `from`, or set it in the inventory", diags);
         if let Some(of) = &fields.of {
-            diags.push(
-                Diagnostic::error("param-of", of.span, "`of` cannot be used on a var")
-                    .help("list the allowed values as `values:`"),
-            );
+            diags
+                .error("param-of", of.span, "`of` cannot be used on a var")
+                .help("list the allowed values as `values:`");
         }
         let default = match &fields.default {
             None => None,
             Some(tree) if has_braces(tree) => Some(Sp::new(VarValue::new(tree), tree.span)),
             Some(tree) => limits.typed_or_say(tree, diags).map(|value| Sp::new(VarValue::Value(value), tree.span)),
         };
-        let Fields { env, description, .. } = fields;
-        Some(Self { name, limits, default, env, from, description })
+        Some(Self { name, limits, default, env: fields.env, from })
     }
 
     /// The default's text, for the reference check.
@@ -437,7 +432,8 @@ impl Limits {
             Err(why) => {
                 let null = tree.value == Node::Null && tree.span.start < tree.span.end;
                 let help = null.then_some("YAML reads this word as null; quote it to make it a string");
-                let wrong = Diagnostic::error("wrong-value", tree.span, why).and(self.kind.span, "declared here");
+                let wrong =
+                    Diagnostic::error("wrong-value", tree.span, why.to_string()).and(self.kind.span, "declared here");
                 diags.push(wrong.maybe_help(help));
                 None
             }
@@ -445,8 +441,8 @@ impl Limits {
     }
 
     /// A value, of this type and within the limits. Text is understood where it has a form of its own, since the
-    /// command line and the inventory have nothing else. The error says what is wrong.
-    pub fn typed(&self, value: &Value) -> Result<Value, String> {
+    /// command line and the inventory have nothing else.
+    pub fn typed(&self, value: &Value) -> Result<Value, ValueError> {
         if self.optional && value.is_null() {
             return Ok(Value::Null);
         }
@@ -455,11 +451,11 @@ impl Limits {
             Value::Str(_) | Value::Int(_) | Value::Float(_) | Value::Bool(_) => value.to_text(),
             _ => None,
         };
-        let wrong = || format!("expected {}, found {}", self.wanted(), shown(value));
+        let wrong = || ValueError::Type { expected: self.wanted(), found: value.clone() };
         let typed = match self.kind.value {
             ValueType::Log => {
                 let text = text.ok_or_else(wrong)?;
-                text.parse::<super::LogName>()?;
+                text.parse::<LogName>()?;
                 Value::from(text)
             }
             ValueType::String | ValueType::Host | ValueType::Hosts => Value::from(text.ok_or_else(wrong)?),
@@ -486,7 +482,7 @@ impl Limits {
             },
             ValueType::Duration => {
                 let text = text.ok_or_else(wrong)?;
-                Dur::from_str(&text).map_err(|error| error.to_string())?;
+                Dur::from_str(&text)?;
                 Value::from(text)
             }
             ValueType::Size => match (value, &text) {
@@ -494,7 +490,7 @@ impl Limits {
                 (_, Some(text)) => match (Size::from_str(text), text::whole(text)) {
                     (Ok(Size(bytes)), _) => Value::Int(bytes.into()),
                     (_, Some(bytes)) => Value::Int(bytes),
-                    (Err(error), _) => return Err(error.to_string()),
+                    (Err(error), _) => return Err(error.into()),
                 },
                 _ => return Err(wrong()),
             },
@@ -508,10 +504,8 @@ impl Limits {
             ValueType::Secret => match (value, text) {
                 (Value::Secret(_), _) => value.clone(),
                 (_, Some(text)) if text.len() >= 4 => Value::secret(text),
-                (_, Some(_)) => {
-                    return Err("a secret needs at least 4 characters; a shorter one cannot be masked".to_owned());
-                }
-                _ => return Err("expected a string".to_owned()),
+                (_, Some(_)) => return Err(ValueError::ShortSecret),
+                _ => return Err(ValueError::SecretType),
             },
         };
         self.within(&typed)?;
@@ -542,12 +536,11 @@ impl Limits {
         }
     }
 
-    fn within(&self, value: &Value) -> Result<(), String> {
+    fn within(&self, value: &Value) -> Result<(), ValueError> {
         if let Some(values) = &self.values
             && !values.contains(value)
         {
-            let all: Vec<String> = values.iter().map(shown).collect();
-            return Err(format!("expected one of {}, found {}", all.join(", "), shown(value)));
+            return Err(ValueError::NotListed { allowed: values.clone(), found: value.clone() });
         }
         let number = match value {
             #[expect(clippy::cast_precision_loss, reason = "limits are small numbers")]
@@ -558,17 +551,17 @@ impl Limits {
         if let (Some(n), Some(min)) = (number, self.min)
             && n < min
         {
-            return Err(format!("expected {min} or more, found {n}"));
+            return Err(ValueError::TooSmall { min, found: n });
         }
         if let (Some(n), Some(max)) = (number, self.max)
             && n > max
         {
-            return Err(format!("expected {max} or less, found {n}"));
+            return Err(ValueError::TooLarge { max, found: n });
         }
         if let (Some(pattern), Some(text)) = (&self.pattern, value.as_str())
             && !pattern.is_match(text)
         {
-            return Err(format!("`{text}` does not match /{pattern}/"));
+            return Err(ValueError::NoMatch { pattern: pattern.to_string(), found: text.to_owned() });
         }
         Ok(())
     }

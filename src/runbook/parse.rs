@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::nearest::suggest;
 use crate::base::span::{SourceId, Sources, Span};
 use crate::inventory::Selector;
 use crate::template::{Expr, Plain, Text};
@@ -14,7 +15,7 @@ use crate::text::{self, Dur, Node, OneOrMany, Sp, Tree};
 
 use super::model::{Broken, OnFailure, Risk, Runbook, Target};
 use super::step::{self, Outer};
-use super::{AppliesTo, Param, Surroundings, Var};
+use super::{AppliesTo, Param, Proposal, Surroundings, Var};
 
 /// The steps to recover a cluster.
 #[derive(Deserialize, JsonSchema)]
@@ -50,6 +51,8 @@ struct Fields {
     applies_to: Option<OneOrMany<AppliesTo>>,
     /// Values for `refloat check` when none are given.
     rehearse: Option<Rehearse>,
+    /// When `refloat diagnose` recommends this runbook, and with which params.
+    diagnose: Option<OneOrMany<Proposal>>,
     /// The steps, in order.
     #[schemars(with = "Vec<super::schema::StepForm>")]
     steps: Vec<Tree>,
@@ -105,14 +108,13 @@ pub(super) fn part(source: SourceId, path: &str, sources: &Sources, diags: &Diag
     }
     let fields: Fields = text::decode(&tree, diags)?;
     if !fields.runbook.span.is_nowhere() && !fields.runbook.value.split('/').all(text::is_kebab) {
-        diags.push(
-            Diagnostic::error(
+        diags
+            .error(
                 "name",
                 fields.runbook.span,
                 format!("expected a name such as `consul/quorum-loss`, found `{}`", fields.runbook.value),
             )
-            .help("use lower-case letters, digits and dashes, with slashes between the parts"),
-        );
+            .help("use lower-case letters, digits and dashes, with slashes between the parts");
     }
     let mut broken = Broken::default();
     for section in ["params", "vars", "targets"] {
@@ -141,11 +143,10 @@ pub(super) fn part(source: SourceId, path: &str, sources: &Sources, diags: &Diag
                 }
                 None if broken.params.contains(&name.value) || broken.sections.contains("params") => {}
                 None => {
-                    let near = crate::base::nearest::nearest(&name.value, params.keys().map(String::as_str));
-                    diags.push(
-                        Diagnostic::error("unknown-param", name.span, format!("there is no param `{}`", name.value))
-                            .maybe_help(near.map(|near| format!("did you mean `{near}`?"))),
-                    );
+                    let near = suggest(&name.value, params.keys().map(String::as_str));
+                    diags
+                        .error("unknown-param", name.span, format!("there is no param `{}`", name.value))
+                        .maybe_help(near);
                 }
             }
         }
@@ -153,6 +154,7 @@ pub(super) fn part(source: SourceId, path: &str, sources: &Sources, diags: &Diag
     let defaults = fields.defaults.map(|d| Surroundings::from_fields(d.sudo.as_ref(), d.env, d.cwd, d.timeout, diags));
     let outer = Outer { surroundings: defaults.unwrap_or_default(), path: path.to_owned(), ..Outer::default() };
     let steps = step::decode_all(&fields.steps, &outer, diags, &mut broken);
+    super::slips::check(&fields.steps, &sources.get(source).text, diags);
     Some(Runbook {
         name: fields.runbook,
         title: fields.title,
@@ -165,6 +167,7 @@ pub(super) fn part(source: SourceId, path: &str, sources: &Sources, diags: &Diag
         targets,
         applies_to: fields.applies_to.map(|many| many.0).unwrap_or_default(),
         rehearse: fields.rehearse.map(|rehearse| rehearse.params).unwrap_or_default(),
+        diagnose: fields.diagnose.map(|many| many.0).unwrap_or_default(),
         steps,
         on_failure: fields.on_failure.map(|f| f.value).unwrap_or_default(),
         outputs: fields.outputs,

@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::action::guard::Amount;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::inventory::Selector;
 use crate::template::{AnyText, Expr};
 use crate::text::{self, Amount as Quantity, Node, OneOrMany, Sp, Tree};
@@ -13,9 +13,7 @@ use crate::text::{self, Amount as Quantity, Node, OneOrMany, Sp, Tree};
 /// One entry of a `pick`.
 #[derive(Debug)]
 pub struct Pick {
-    /// The target's name.
     pub name: Sp<String>,
-    /// Of whom.
     pub from: Selector,
     /// Only those that answered at the run's start (`true`), or only those that did not.
     pub reachable: Option<bool>,
@@ -37,7 +35,6 @@ pub enum Ranking {
 }
 
 impl Ranking {
-    /// The expressions.
     #[must_use]
     pub fn expressions(&self) -> &[Expr] {
         match self {
@@ -77,10 +74,7 @@ impl Pick {
 
     /// The names that a `pick` gives, understood or not.
     pub(super) fn names(tree: &Tree) -> Vec<String> {
-        match &tree.value {
-            Node::Map(entries) => entries.iter().map(|(name, _)| name.value.clone()).collect(),
-            _ => Vec::new(),
-        }
+        tree.entries().iter().map(|(name, _)| name.value.clone()).collect()
     }
 
     fn decode(name: Sp<String>, tree: &Tree, diags: &Diagnostics) -> Option<Self> {
@@ -88,10 +82,9 @@ impl Pick {
             diags.push(text::not_snake(&name));
         }
         if !matches!(tree.value, Node::Map(_)) {
-            diags.push(
-                Diagnostic::error("wrong-type", tree.span, format!("expected a map, found {}", tree.value.kind()))
-                    .help("write for example `{ from: servers, reachable: true }`"),
-            );
+            diags
+                .error("wrong-type", tree.span, format!("expected a map, found {}", tree.value.kind()))
+                .help("write for example `{ from: servers, reachable: true }`");
             return None;
         }
         let fields: Fields = text::decode(tree, diags)?;
@@ -101,7 +94,7 @@ impl Pick {
             (None, None) => None,
             (Some(mut list), Some(more)) => {
                 let at = text::key_span(tree, "lowest").unwrap_or(tree.span);
-                diags.push(Diagnostic::error("two-rankings", at, "expected one of `highest` and `lowest`, found both"));
+                diags.error("two-rankings", at, "expected one of `highest` and `lowest`, found both");
                 list.0.extend(more);
                 Some(Ranking::Highest(list.0))
             }
@@ -117,7 +110,7 @@ impl Pick {
         if ranking.is_some() && !one {
             let at = ["exactly", "at_least"].iter().find_map(|key| text::key_span(tree, key)).unwrap_or(tree.span);
             let message = "`highest` and `lowest` choose exactly one host";
-            diags.push(Diagnostic::error("wrong-value", at, message).help("remove the amount or the ranking"));
+            diags.error("wrong-value", at, message).help("remove the amount or the ranking");
         }
         Some(Self {
             name,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::text::{self, Amount, Dur, Sp};
 
 /// The first pause between two attempts when `delay` is not written.
@@ -14,13 +14,11 @@ const DEFAULT_DELAY: Duration = Duration::from_secs(1);
 /// Attempts at something that is harmless a second time.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Retry {
-    /// How many in all.
     pub attempts: u32,
     /// The pause before the second.
     pub delay: Duration,
     /// By which each further pause is longer than the one before it.
     pub backoff: f64,
-    /// The longest pause.
     pub max_delay: Option<Duration>,
     /// The share of a pause by which it may be longer, at random, so that hosts do not come back together.
     pub jitter: u8,
@@ -68,7 +66,7 @@ impl Retry {
     pub(super) fn of(fields: Fields, diags: &Diagnostics) -> Self {
         let Fields { attempts, delay, backoff, max_delay, jitter, exit_codes } = fields;
         let wrong = |span, what: &str, help: &str| {
-            diags.push(Diagnostic::error("wrong-value", span, what).help(help));
+            diags.error("wrong-value", span, what).help(help);
         };
         if attempts.value < 2 {
             wrong(

@@ -5,10 +5,9 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::text::{self, Amount, Dur, Node, Sp, Tree};
 
-/// Batches.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Rolling {
     /// The sizes of the batches; the last one repeats.
@@ -67,17 +66,13 @@ impl Rolling {
 fn sizes(tree: &Tree, diags: &Diagnostics) -> Option<Vec<Amount>> {
     let sizes: text::OneOrMany<Sp<Amount>> = text::decode(tree, diags)?;
     if sizes.0.is_empty() {
-        diags.push(
-            Diagnostic::error("wrong-value", tree.span, "expected a batch size, found an empty list")
-                .help("write for example `rolling: [1, 5, \"25%\"]`; the last size repeats"),
-        );
+        diags
+            .error("wrong-value", tree.span, "expected a batch size, found an empty list")
+            .help("write for example `rolling: [1, 5, \"25%\"]`; the last size repeats");
         return None;
     }
     for size in sizes.0.iter().filter(|size| matches!(size.value, Amount::Number(0) | Amount::Percent(0))) {
-        diags.push(
-            Diagnostic::error("wrong-value", size.span, "expected at least 1 host in a batch, found 0")
-                .help("write 1 or more"),
-        );
+        diags.error("wrong-value", size.span, "expected at least 1 host in a batch, found 0").help("write 1 or more");
     }
     Some(sizes.0.into_iter().map(|size| size.value).collect())
 }
@@ -85,7 +80,7 @@ fn sizes(tree: &Tree, diags: &Diagnostics) -> Option<Vec<Amount>> {
 /// A number of something, at least 1.
 pub(super) fn at_least_one(n: &Sp<u32>, what: &str, diags: &Diagnostics) -> Option<usize> {
     if n.value == 0 {
-        diags.push(Diagnostic::error("wrong-value", n.span, format!("expected at least 1 {what}, found 0")));
+        diags.error("wrong-value", n.span, format!("expected at least 1 {what}, found 0"));
         return None;
     }
     usize::try_from(n.value).ok()

@@ -18,9 +18,7 @@ pub struct About {
     pub about: &'static str,
     /// What it means to do it again.
     pub effect: &'static str,
-    /// A step with it.
     pub example: &'static str,
-    /// The schema of its value.
     pub schema: fn(&mut SchemaGenerator) -> Schema,
 }
 

@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::text::{self, Node, OneOrMany, Sp, Tree};
 
 use super::params::ValueType;
@@ -30,7 +30,7 @@ impl SecretFrom {
         if kind.value != ValueType::Secret {
             let message = "`from` can only be used with the type `secret`";
             let help = "set `type: secret`, or use `env` or `default`";
-            diags.push(Diagnostic::error("from", tree.span, message).and(kind.span, "declared here").help(help));
+            diags.error("from", tree.span, message).and(kind.span, "declared here").help(help);
             return None;
         }
         let fields: Fields = text::decode(tree, diags)?;
@@ -49,9 +49,7 @@ impl SecretFrom {
         let one = all.next();
         if (one.is_none() || all.next().is_some()) && !diags.has_errors_within(tree.span) {
             let message = "expected one of `env`, `file` and `command`";
-            diags.push(
-                Diagnostic::error("from", tree.span, message).help("write for example `from: { file: /run/key }`"),
-            );
+            diags.error("from", tree.span, message).help("write for example `from: { file: /run/key }`");
             return None;
         }
         if let (Some(Self::File(path)), Some(file)) = (&one, &fields.file)
@@ -59,7 +57,7 @@ impl SecretFrom {
             && !path.starts_with("~/")
         {
             let message = format!("expected an absolute path, found `{path}`");
-            diags.push(Diagnostic::error("from", file.span, message).help("start it with `/` or `~/`"));
+            diags.error("from", file.span, message).help("start it with `/` or `~/`");
         }
         one
     }

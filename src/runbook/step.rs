@@ -7,7 +7,7 @@ use serde::Deserialize;
 use crate::action::guard::Guard;
 use crate::action::probe::{Parse, Probe};
 use crate::action::registry::{self, Leaf};
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::span::Span;
 use crate::inventory::Selector;
 use crate::template::{Expr, Plain, Text};
@@ -114,10 +114,9 @@ impl Decoder<'_> {
     fn step(&mut self, n: usize, tree: &Tree, outer: &Outer) -> Option<Step> {
         let diags = self.diags;
         if !matches!(tree.value, Node::Map(_)) {
-            diags.push(
-                Diagnostic::error("wrong-type", tree.span, format!("expected a step, found {}", tree.value.kind()))
-                    .help("write for example `- { id: restart, hosts: web, run: web restart }`"),
-            );
+            diags
+                .error("wrong-type", tree.span, format!("expected a step, found {}", tree.value.kind()))
+                .help("write for example `- { id: restart, hosts: web, run: web restart }`");
             return None;
         }
         let vocabulary: Vec<&str> = registry::keys().chain(OWN.iter().copied()).collect();
@@ -210,12 +209,11 @@ impl Decoder<'_> {
                 for (other, _) in more.iter().filter(|(other, _)| other.value != first.value) {
                     let message =
                         format!("expected one action in a step, found `{}` and `{}`", first.value, other.value);
-                    self.diags.push(
-                        Diagnostic::error("two-actions", other.span, message)
-                            .label("second action")
-                            .and(first.span, "first action")
-                            .help("split them into two steps"),
-                    );
+                    self.diags
+                        .error("two-actions", other.span, message)
+                        .label("second action")
+                        .and(first.span, "first action")
+                        .help("split them into two steps");
                 }
             }
         }
@@ -228,10 +226,9 @@ impl Decoder<'_> {
         // an unknown key is reported with its own suggestion, and it may be what the step does
         let unknown = |key: &Sp<String>| self.diags.has_errors_within(key.span);
         if !entries.iter().any(|(key, _)| unknown(key)) {
-            self.diags.push(
-                Diagnostic::error("no-action", text::head(tree), "this step does nothing")
-                    .help(format!("add one of {}", all.join(", "))),
-            );
+            self.diags
+                .error("no-action", text::head(tree), "this step does nothing")
+                .help(format!("add one of {}", all.join(", ")));
         }
     }
 
@@ -242,7 +239,7 @@ impl Decoder<'_> {
             return None;
         }
         if tree.value.says_nothing() && matches!(key.value.as_str(), "gather" | "pick" | "steps") {
-            diags.push(Diagnostic::error("nothing-here", tree.span, format!("`{}` is empty", key.value)));
+            diags.error("nothing-here", tree.span, format!("`{}` is empty", key.value));
         }
         Some(match key.value.as_str() {
             "gather" => {
@@ -286,9 +283,7 @@ impl Decoder<'_> {
 
 /// Whether a step's `watch` is all that it does.
 fn alone(tree: &Tree) -> bool {
-    let Node::Map(entries) = &tree.value else { return false };
-    let has = |wanted: &dyn Fn(&str) -> bool| entries.iter().any(|(key, _)| wanted(&key.value));
-    has(&|key| key == "watch") && !has(&is_body)
+    tree.get("watch").is_some() && !tree.entries().iter().any(|(key, _)| is_body(key))
 }
 
 pub(super) fn is_body(key: &str) -> bool {

@@ -5,11 +5,10 @@ use std::time::Duration;
 use indexmap::IndexMap;
 use serde::Deserialize;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::template::{AnyText, Plain, Text};
 use crate::text::{self, Dur, Node, Scalar, Sp, Tree};
 
-/// The default time limit of an action.
 const DEFAULT_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// Who does something, in which surroundings.
@@ -17,11 +16,8 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_mins(5);
 pub struct Surroundings {
     /// Another user.
     pub sudo: Option<Sudo>,
-    /// Variables of the environment.
     pub env: IndexMap<String, Text<Plain>>,
-    /// The working folder.
     pub cwd: Option<Text<Plain>>,
-    /// How long an action may take.
     pub timeout: Option<Duration>,
     /// How long a command may print nothing.
     pub idle_timeout: Option<Duration>,
@@ -48,7 +44,6 @@ fn is_boolean(word: &str) -> bool {
 }
 
 impl Sudo {
-    /// Decodes it.
     pub fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         match &tree.value {
             Node::Literal(literal) if literal.scalar() == Scalar::Bool(false) => Some(Self::No),
@@ -57,14 +52,9 @@ impl Sudo {
             }
             // YAML 1.1 took these for booleans, and nobody means a user of that name
             Node::Str(word) if is_boolean(word) => {
-                diags.push(
-                    Diagnostic::error(
-                        "wrong-type",
-                        tree.span,
-                        format!("expected a boolean or a user, found the string `{word}`"),
-                    )
-                    .help("write `sudo: true` for root, or `sudo: false`"),
-                );
+                diags
+                    .error("wrong-type", tree.span, format!("expected a boolean or a user, found the string `{word}`"))
+                    .help("write `sudo: true` for root, or `sudo: false`");
                 None
             }
             Node::Str(_) => text::decode(tree, diags).map(|user| Self::of(user, diags)),
@@ -72,34 +62,25 @@ impl Sudo {
                 let fields: Fields = text::decode(tree, diags)?;
                 if let Some(method) = fields.method.filter(|method| method.value != "sudo") {
                     let message = format!("expected `sudo`, found `{}`", method.value);
-                    diags.push(
-                        Diagnostic::error("sudo-method", method.span, message).help(
-                            "the method depends on the host: set `connect: { become_method: … }` in the inventory",
-                        ),
-                    );
+                    diags
+                        .error("sudo-method", method.span, message)
+                        .help("the method depends on the host: set `connect: { become_method: … }` in the inventory");
                 }
                 Some(Self::of(fields.user, diags))
             }
             other => {
-                diags.push(
-                    Diagnostic::error(
-                        "wrong-type",
-                        tree.span,
-                        format!("expected a boolean or a user, found {}", other.kind()),
-                    )
-                    .help("write `sudo: true` for root, or `sudo: postgres`"),
-                );
+                diags
+                    .error("wrong-type", tree.span, format!("expected a boolean or a user, found {}", other.kind()))
+                    .help("write `sudo: true` for root, or `sudo: postgres`");
                 None
             }
         }
     }
-}
 
-impl Sudo {
     fn of(user: Text<Plain>, diags: &Diagnostics) -> Self {
         let Sp { value, span } = user.source();
         if user.is_literal() && !crate::base::privilege::is_user(value) {
-            diags.push(Diagnostic::error("wrong-value", *span, format!("expected a user name, found `{value}`")));
+            diags.error("wrong-value", *span, format!("expected a user name, found `{value}`"));
         }
         Self::User(user)
     }
@@ -120,7 +101,6 @@ impl Surroundings {
         }
     }
 
-    /// How long an action may take.
     #[must_use]
     pub fn timeout(&self) -> Duration {
         self.timeout.unwrap_or(DEFAULT_TIMEOUT)
@@ -146,20 +126,19 @@ impl Surroundings {
         for name in env.keys() {
             let plain = |b: u8| b.is_ascii_alphanumeric() || b == b'_';
             if name.is_empty() || name.as_bytes()[0].is_ascii_digit() || !name.bytes().all(plain) {
-                diags.push(
-                    Diagnostic::error(
+                diags
+                    .error(
                         "env-name",
                         name.span,
                         format!("expected the name of an environment variable, found `{}`", name.value),
                     )
-                    .help("use letters, digits and `_`, and no digit first"),
-                );
+                    .help("use letters, digits and `_`, and no digit first");
             }
         }
         crate::action::absolute(&cwd, diags);
         if let Some(zero) = timeout.as_ref().filter(|timeout| timeout.value.0.is_zero()) {
             let message = "expected a timeout greater than 0";
-            diags.push(Diagnostic::error("wrong-value", zero.span, message).help("write for example `timeout: 30s`"));
+            diags.error("wrong-value", zero.span, message).help("write for example `timeout: 30s`");
         }
         Self {
             sudo: sudo.and_then(|tree| Sudo::decode(tree, diags)),

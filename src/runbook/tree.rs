@@ -2,11 +2,31 @@
 
 use std::sync::Arc;
 
-use super::{Body, Runbook, Step, Use};
+use super::{Body, Pick, Runbook, Step, Use};
 use crate::action::guard::Guard;
 use crate::action::probe::Probe;
 
 impl Step {
+    /// Itself and all steps inside of it, in the order in which they run.
+    #[must_use]
+    pub fn and_inside(&self) -> Vec<&Self> {
+        let mut all = Vec::new();
+        self.walk(true, &mut all);
+        all
+    }
+
+    /// Adds itself and the steps inside of it. `parts`: those of the runbooks that it uses too.
+    pub(crate) fn walk<'a>(&'a self, parts: bool, all: &mut Vec<&'a Self>) {
+        all.push(self);
+        let members = if parts || matches!(self.body, Body::Group(_)) { self.members() } else { &[] };
+        members.iter().chain(&self.flow.always).for_each(|step| step.walk(parts, all));
+    }
+
+    #[must_use]
+    pub fn picks(&self) -> &[Pick] {
+        if let Body::Pick(picks) = &self.body { picks } else { &[] }
+    }
+
     /// The probes that it asks by itself, those of its guards too.
     #[must_use]
     pub fn probes(&self) -> Vec<&Probe> {
@@ -40,20 +60,21 @@ impl Runbook {
     }
 
     fn walk(&self, parts: bool) -> Vec<&Step> {
-        fn walk<'a>(steps: &'a [Step], parts: bool, all: &mut Vec<&'a Step>) {
-            for step in steps {
-                all.push(step);
-                match &step.body {
-                    Body::Group(members) => walk(members, parts, all),
-                    Body::Use(uses) if parts => walk(uses.steps(), parts, all),
-                    _ => {}
-                }
-                walk(&step.flow.always, parts, all);
-            }
-        }
         let mut all = Vec::new();
-        walk(&self.steps, parts, &mut all);
+        for step in &self.steps {
+            step.walk(parts, &mut all);
+        }
         all
+    }
+
+    /// What its own steps pick, each with its step.
+    pub fn picks(&self) -> impl Iterator<Item = (&Step, &Pick)> {
+        self.own_steps().into_iter().flat_map(|step| step.picks().iter().map(move |pick| (step, pick)))
+    }
+
+    /// The `ask` steps whose answers are neither shown nor stored, those of parts too.
+    pub fn sensitive_asks(&self) -> impl Iterator<Item = &Step> {
+        self.all_steps().into_iter().filter(|step| step.sensitive && step.body.key() == "ask")
     }
 
     /// The own step of an id.

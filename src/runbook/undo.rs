@@ -3,8 +3,8 @@
 use indexmap::IndexMap;
 
 use crate::action::Effect;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::nearest::nearest;
+use crate::base::diag::Diagnostics;
+use crate::base::nearest::suggest;
 use crate::text::{Node, Sp, Tree};
 
 use super::model::{Body, Flow, Step, Undo, UndoEntry};
@@ -22,7 +22,7 @@ pub(super) fn alone(step: &Step, undo: Option<&Tree>, diags: &Diagnostics) {
     {
         let message = format!("`{}` cannot be undone automatically", action.key());
         let help = "list the actions that undo it, or write `none` and add a `why`";
-        diags.push(Diagnostic::error("no-undo", auto.span, message).help(help));
+        diags.error("no-undo", auto.span, message).help(help);
     }
 }
 
@@ -38,22 +38,19 @@ impl Decoder<'_> {
             Node::List(entries) => {
                 for again in entries.iter().filter(|entry| is_auto(entry)).skip(1) {
                     let message = "duplicate `auto`";
-                    self.diags.push(Diagnostic::error("wrong-value", again.span, message).help("remove one of them"));
+                    self.diags.error("wrong-value", again.span, message).help("remove one of them");
                 }
                 Undo::List(entries.iter().filter_map(|entry| self.undo_entry(entry, id, inner)).collect())
             }
             Node::Str(word) => {
-                let near = nearest(word, ["auto", "none"]).map(|near| format!("did you mean `{near}`?"));
+                let near = suggest(word, ["auto", "none"]);
                 let message = format!("expected `auto`, `none` or a list of actions, found `{word}`");
-                self.diags.push(Diagnostic::error("unknown-value", tree.span, message).maybe_help(near));
+                self.diags.error("unknown-value", tree.span, message).maybe_help(near);
                 Undo::default()
             }
             other => {
                 let message = format!("expected `auto`, `none` or a list of actions, found {}", other.kind());
-                self.diags.push(
-                    Diagnostic::error("wrong-type", tree.span, message)
-                        .help("write a list: one `- ` line for each action"),
-                );
+                self.diags.error("wrong-type", tree.span, message).help("write a list: one `- ` line for each action");
                 Undo::default()
             }
         }
@@ -66,10 +63,9 @@ impl Decoder<'_> {
         }
         let Node::Map(entries) = &tree.value else {
             let message = format!("expected an action or `auto`, found {}", tree.value.kind());
-            self.diags.push(
-                Diagnostic::error("wrong-type", tree.span, message)
-                    .help("`auto` undoes what the step did; for no undo at all, write `undo: none`"),
-            );
+            self.diags
+                .error("wrong-type", tree.span, message)
+                .help("`auto` undoes what the step did; for no undo at all, write `undo: none`");
             return None;
         };
         for (key, _) in entries.iter().filter(|(key, _)| !is_body(&key.value)) {
@@ -78,15 +74,13 @@ impl Decoder<'_> {
                 "auto" => "write `auto` without a colon",
                 _ => "an entry is one action; `hosts`, `sudo` and the like come from its step",
             };
-            self.diags.push(Diagnostic::error("unknown-key", key.span, message).help(help));
+            self.diags.error("unknown-key", key.span, message).help(help);
         }
         let mut bodies = self.bodies(tree, "", inner).into_iter();
         let body = bodies.next()?;
         if !matches!(body, Body::Action(_) | Body::Wait(_)) {
             let message = format!("`{}` cannot undo anything", body.key());
-            self.diags.push(
-                Diagnostic::error("wrong-undo", tree.span, message).help("use actions and `wait` in an `undo` list"),
-            );
+            self.diags.error("wrong-undo", tree.span, message).help("use actions and `wait` in an `undo` list");
         }
         Some(UndoEntry::Step(Box::new(Step {
             span: tree.span,

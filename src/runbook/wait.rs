@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::action::guard::Guard;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::text::{self, Dur, Sp, Tree};
 
 /// How often it is asked when `every` is not written.
@@ -52,11 +52,10 @@ impl Wait {
             text::key_span(tree, "within").is_some() || text::is_slip(tree, "within", &["until", "every", "hold"]);
         if !given {
             let at = text::head(tree);
-            diags.push(
-                Diagnostic::error("missing-key", at, "missing key `within`")
-                    .label("needs `within`")
-                    .help("add for example `within: 30s`; after that time, the step fails"),
-            );
+            diags
+                .error("missing-key", at, "missing key `within`")
+                .label("needs `within`")
+                .help("add for example `within: 30s`; after that time, the step fails");
         }
         if let (Some(within), Some(hold)) = (&fields.within, &fields.hold) {
             never_in_time(("hold", hold), within, diags);
@@ -74,6 +73,6 @@ impl Wait {
 pub(super) fn never_in_time((key, lasts): (&str, &Sp<Dur>), within: &Sp<Dur>, diags: &Diagnostics) {
     if lasts.value.0 > within.value.0 {
         let message = format!("`{key}` is longer than `within`");
-        diags.push(Diagnostic::error("wrong-value", lasts.span, message).and(within.span, "the time limit"));
+        diags.error("wrong-value", lasts.span, message).and(within.span, "the time limit");
     }
 }

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::action::guard::{Amount, Guard};
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::span::Span;
 use crate::inventory::Selector;
 use crate::template::{AnyText, Plain, Regex, Text};
@@ -18,10 +18,8 @@ use super::wait::{self, Wait};
 /// How long lines are waited for when `within` is not written.
 const DEFAULT_WITHIN: Duration = Duration::from_mins(1);
 
-/// A log watch.
 #[derive(Debug)]
 pub struct Watch {
-    /// Where it stands.
     pub span: Span,
     /// A path, `journal:UNIT` or `container:`.
     pub log: Text<Plain>,
@@ -44,9 +42,7 @@ pub struct Watch {
 /// One line that is waited for.
 #[derive(Debug)]
 pub struct Entry {
-    /// Where it stands.
     pub span: Span,
-    /// The line.
     pub pattern: Pattern,
     /// On how many hosts; on every one when not written.
     pub amount: Option<Amount>,
@@ -115,21 +111,12 @@ pub(super) struct EntryFields {
     no_return: bool,
 }
 
-/// A log that is written out is one.
-fn check_log(log: &Text<Plain>, diags: &Diagnostics) {
-    let source = log.source();
-    if !log.is_literal() {
-        return;
-    }
-    if let Err(why) = source.value.parse::<LogName>() {
-        diags.push(Diagnostic::error("wrong-value", source.span, why));
-    }
-}
-
 impl Watch {
     pub(super) fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         let fields: Fields = text::decode(tree, diags)?;
-        check_log(&fields.log, diags);
+        if let (true, Err(why)) = (fields.log.is_literal(), fields.log.source().parse::<LogName>()) {
+            diags.error("wrong-value", fields.log.source().span, why.to_string());
+        }
         let expect: Vec<Entry> = fields.expect.iter().filter_map(|tree| Entry::decode(tree, diags)).collect();
         let never: Vec<Entry> = fields.never.iter().filter_map(|tree| Entry::decode(tree, diags)).collect();
         if let (Some(within), Some(settle)) = (&fields.within, &fields.settle) {
@@ -142,20 +129,13 @@ impl Watch {
                     (Some(Amount::Exactly(_)), None) => "`exactly`",
                     _ => continue,
                 };
-                diags.push(
-                    Diagnostic::error(
-                        "no-settle",
-                        entry.span,
-                        format!("{why} needs `settle`: a later line can change it"),
-                    )
-                    .help("add for example `settle: 3s` to the watch"),
-                );
+                diags
+                    .error("no-settle", entry.span, format!("{why} needs `settle`: a later line can change it"))
+                    .help("add for example `settle: 3s` to the watch");
             }
         }
         if expect.is_empty() && never.is_empty() && !diags.has_errors_within(tree.span) {
-            diags.push(
-                Diagnostic::error("no-entry", tree.span, "this `watch` has no lines").help("add `expect` or `never`"),
-            );
+            diags.error("no-entry", tree.span, "this `watch` has no lines").help("add `expect` or `never`");
         }
         let hosts = fields.hosts.as_ref().map(|tree| Selector::decode_anyway(tree, diags));
         let within = fields.within.map_or(DEFAULT_WITHIN, |d| d.value.0);
@@ -206,10 +186,9 @@ impl Entry {
             (None, Some(matches)) => Pattern::Matches(matches),
             (line, matches) => {
                 if !diags.has_errors_within(tree.span) {
-                    diags.push(
-                        Diagnostic::error("no-line", tree.span, "expected either `line` or `matches`")
-                            .help("write for example `{ line: ready }`"),
-                    );
+                    diags
+                        .error("no-line", tree.span, "expected either `line` or `matches`")
+                        .help("write for example `{ line: ready }`");
                 }
                 let nothing = || Pattern::Line(Text::new(Sp::new(String::new(), Span::NOWHERE)));
                 matches.map(Pattern::Matches).or_else(|| line.map(Pattern::Line)).unwrap_or_else(nothing)

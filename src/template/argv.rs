@@ -8,14 +8,8 @@ use super::context::word::{HOLE, Word};
 use super::problem::Problem;
 use super::text::Text;
 
-/// What is wrong with a command given as a list of words: values that another interpreter would parse. The places are
-/// bytes of the word; [`check_words`] says which.
-#[must_use]
-pub fn check_argv(words: &[&Text<Plain>]) -> Vec<Problem> {
-    check_words(words).into_iter().map(|(_, problem)| problem).collect()
-}
-
-/// As [`check_argv`], each with the index of its word.
+/// What is wrong with a command given as a list of words: values that another interpreter would parse. Each problem
+/// comes with the index of its word, and its place is bytes of that word.
 #[must_use]
 pub fn check_words(words: &[&Text<Plain>]) -> Vec<(usize, Problem)> {
     let mut owners: Vec<(usize, Range<usize>)> = Vec::new();

@@ -6,7 +6,6 @@ use super::context::Escape;
 use super::helpers::Helper;
 use super::value::Value;
 
-/// An expression.
 #[derive(Debug)]
 pub(super) struct Ex {
     pub kind: ExKind,
@@ -15,10 +14,32 @@ pub(super) struct Ex {
 }
 
 impl Ex {
-    /// The outermost helper.
     pub(super) fn helper(&self) -> Option<&'static str> {
         if let ExKind::Call(call) = &self.kind { Some(call.helper.name) } else { None }
     }
+
+    /// Where its value comes from; of several origins, the farthest.
+    pub(super) fn origin(&self) -> Origin {
+        match &self.kind {
+            ExKind::Literal(_) => Origin::Literal,
+            ExKind::Path(PathEx { base: PathBase::Frame(0), segments })
+                if segments.first().is_some_and(|root| root == "params" || root == "vars") =>
+            {
+                Origin::Given
+            }
+            ExKind::Path(_) => Origin::Output,
+            ExKind::Call(call) => call.args.iter().map(Self::origin).max().unwrap_or(Origin::Literal),
+        }
+    }
+}
+
+/// Where a value comes from, by how far that is from the author of the expression.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Origin {
+    Literal,
+    /// A param or a var, which may hand on an output.
+    Given,
+    Output,
 }
 
 #[derive(Debug)]
@@ -28,7 +49,6 @@ pub(super) enum ExKind {
     Call(Call),
 }
 
-/// A call of a helper.
 #[derive(Debug)]
 pub(super) struct Call {
     pub helper: &'static Helper,
@@ -85,7 +105,6 @@ pub(super) enum Node {
     Block(Box<Block>),
 }
 
-/// A block with its branches.
 #[derive(Debug)]
 pub(super) struct Block {
     pub kind: BlockKind,

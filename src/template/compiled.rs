@@ -4,15 +4,13 @@ use std::ops::Range;
 
 use super::ast::{Ex, ExKind, Node};
 use super::context::{Context, inner_outputs, settle};
-use super::describe::describe;
 use super::error::{EvalError, EvalErrorKind};
 use super::eval::Evaluator;
-use super::finding::Look;
 use super::lower::{Lowered, lower};
 use super::parse::Parser;
 use super::problem::Problem;
 use super::reference::Reference;
-use super::rendered::{Evaluated, Rendered};
+use super::rendered::Rendered;
 use super::scope::Scope;
 use super::token::tokenize;
 use super::value::Value;
@@ -40,7 +38,6 @@ impl Compiled {
         Self { source: source.to_owned(), context, nodes, problems, references }
     }
 
-    /// As it is written.
     #[must_use]
     pub fn source(&self) -> &str {
         &self.source
@@ -52,13 +49,11 @@ impl Compiled {
         self.context
     }
 
-    /// What is wrong with it.
     #[must_use]
     pub fn problems(&self) -> &[Problem] {
         &self.problems
     }
 
-    /// What it reads.
     #[must_use]
     pub fn references(&self) -> &[Reference] {
         &self.references
@@ -99,10 +94,10 @@ impl Compiled {
 /// An expression, ready to be evaluated.
 #[derive(Debug)]
 pub(super) struct CompiledExpr {
-    source: String,
-    ex: Option<Ex>,
-    problems: Vec<Problem>,
-    references: Vec<Reference>,
+    /// `None` if it was not understood.
+    pub ex: Option<Ex>,
+    pub problems: Vec<Problem>,
+    pub references: Vec<Reference>,
 }
 
 impl CompiledExpr {
@@ -125,36 +120,7 @@ impl CompiledExpr {
         if let Some(ex) = &ex {
             inner_outputs(ex, false, &mut parser.problems);
         }
-        Self { source: source.to_owned(), ex, problems: parser.problems, references: parser.references }
-    }
-
-    /// As people write it elsewhere; as it is written, where it was not understood.
-    pub(super) fn words(&self) -> String {
-        self.ex.as_ref().map_or_else(|| self.source.clone(), |ex| describe(ex, &self.source))
-    }
-
-    /// What its values are, for people; nothing, where it was not understood.
-    pub(super) fn look<'a>(&'a self, scope: &'a dyn Scope) -> Option<Look<'a>> {
-        self.ex.as_ref().map(|ex| Look::new(ex, &self.source, scope))
-    }
-
-    pub(super) fn problems(&self) -> &[Problem] {
-        &self.problems
-    }
-
-    pub(super) fn references(&self) -> &[Reference] {
-        &self.references
-    }
-
-    pub(super) fn eval(&self, scope: &dyn Scope) -> Result<Evaluated, EvalError> {
-        refuse_invalid(&self.problems)?;
-        let mut evaluator = Evaluator::new(scope, &self.source);
-        let value = match &self.ex {
-            Some(ex) => evaluator.eval(ex, false)?,
-            // Without problems there is an expression.
-            None => Value::Null,
-        };
-        Ok(Evaluated { value, reads: evaluator.reads() })
+        Self { ex, problems: parser.problems, references: parser.references }
     }
 }
 
@@ -201,7 +167,7 @@ fn concat(source: &str) -> Option<String> {
     Some(format!("concat {}", words.collect::<Vec<_>>().join(" ")))
 }
 
-fn refuse_invalid(problems: &[Problem]) -> Result<(), EvalError> {
+pub(super) fn refuse_invalid(problems: &[Problem]) -> Result<(), EvalError> {
     match problems.iter().find(|p| p.is_error()) {
         None => Ok(()),
         Some(p) => Err(EvalError::new(p.range.clone(), EvalErrorKind::Invalid { message: p.message.clone() })),

@@ -57,7 +57,6 @@ impl Data {
         }
     }
 
-    /// Every text in it.
     pub fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
         match self {
             Self::Literal(_) => {}

@@ -1,16 +1,14 @@
 //! Decoding: texts, expressions and values as fields of model structs. They take their place from the spanned string.
 
-use std::fmt;
-
 use serde::Deserialize;
-use serde::de::{Deserializer, Error, Unexpected, Visitor};
+use serde::de::{Deserializer, Error as _, Unexpected};
 
 use super::context::InContext;
+use super::dur_text::DurText;
 use super::expr::Expr;
 use super::text::Text;
-use super::val::{FromText, Val};
 use super::value::Value;
-use crate::text::Sp;
+use crate::text::{Sp, Tree};
 
 impl<'de, C: InContext> Deserialize<'de> for Text<C> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
@@ -20,78 +18,28 @@ impl<'de, C: InContext> Deserialize<'de> for Text<C> {
 
 impl<'de> Deserialize<'de> for Expr {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let Sp { value: Scalar { written, .. }, span } = Sp::deserialize(deserializer)?;
-        Ok(Self::new(Sp::new(written, span)))
+        scalar(deserializer).map(|(written, _)| Self::new(written))
     }
 }
 
-impl<'de, T: FromText> Deserialize<'de> for Val<T> {
+impl<'de> Deserialize<'de> for DurText {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let Sp { value: Scalar { written, value }, span } = Sp::deserialize(deserializer)?;
-        Ok(Self::from_literal(Sp::new(written, span), &value))
+        scalar(deserializer).map(|(written, value)| Self::new(written, &value))
     }
 }
 
-/// A literal of the file that is neither list nor map.
-struct Scalar {
-    written: String,
-    value: Value,
-}
-
-impl Scalar {
-    fn new<T: ToString + Into<Value>>(literal: T) -> Self {
-        Self { written: literal.to_string(), value: literal.into() }
-    }
-}
-
-impl<'de> Deserialize<'de> for Scalar {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(ScalarVisitor)
-    }
-}
-
-struct ScalarVisitor;
-
-impl Visitor<'_> for ScalarVisitor {
-    type Value = Scalar;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a string, a number or a boolean")
-    }
-
-    fn visit_bool<E: Error>(self, b: bool) -> Result<Scalar, E> {
-        Ok(Scalar::new(b))
-    }
-
-    fn visit_i64<E: Error>(self, n: i64) -> Result<Scalar, E> {
-        Ok(Scalar::new(n))
-    }
-
-    fn visit_u64<E: Error>(self, n: u64) -> Result<Scalar, E> {
-        Ok(Scalar::new(n))
-    }
-
-    fn visit_i128<E: Error>(self, n: i128) -> Result<Scalar, E> {
-        Ok(Scalar::new(n))
-    }
-
-    fn visit_u128<E: Error>(self, n: u128) -> Result<Scalar, E> {
-        i128::try_from(n)
-            .map(Scalar::new)
-            .map_err(|_| E::invalid_value(Unexpected::Other("a number beyond 127 bits"), &self))
-    }
-
-    fn visit_f64<E: Error>(self, f: f64) -> Result<Scalar, E> {
-        Ok(Scalar::new(f))
-    }
-
-    fn visit_str<E: Error>(self, s: &str) -> Result<Scalar, E> {
-        Ok(Scalar::new(s))
-    }
-
-    fn visit_unit<E: Error>(self) -> Result<Scalar, E> {
-        Ok(Scalar { written: "null".to_owned(), value: Value::Null })
-    }
+/// A value that is neither list nor map, and its text.
+fn scalar<'de, D: Deserializer<'de>>(deserializer: D) -> Result<(Sp<String>, Value), D::Error> {
+    let tree = Tree::deserialize(deserializer)?;
+    let refuse = |found| D::Error::invalid_type(found, &"a string, a number or a boolean");
+    let value = Value::from_tree(&tree);
+    let written = match &value {
+        Value::List(_) => return Err(refuse(Unexpected::Seq)),
+        Value::Map(_) => return Err(refuse(Unexpected::Map)),
+        Value::Float(f) => f.to_string(),
+        other => other.to_text().unwrap_or_else(|| "null".to_owned()),
+    };
+    Ok((Sp::new(written, tree.span), value))
 }
 
 #[cfg(test)]
@@ -107,16 +55,15 @@ mod tests {
     struct Model {
         run: Text<Shell>,
         that: Expr,
-        parallel: Val<u64>,
-        sudo: Val<bool>,
-        within: Val<Dur>,
-        timeout: Val<Dur>,
-        mode: Val<crate::text::Mode>,
+        pause: DurText,
+        hold: DurText,
+        within: DurText,
+        timeout: DurText,
     }
 
     #[test]
     fn fields_keep_their_places_and_their_problems() {
-        let text = "run: echo {{eqq x}}\nthat: true\nparallel: \"{{params.n}}\"\nsudo: yes\nwithin: 90s\ntimeout: 5\nmode: 640\n";
+        let text = "run: echo {{eqq x}}\nthat: true\npause: \"{{params.n}}\"\nhold: true\nwithin: 90s\ntimeout: 5\n";
         let diags = Diagnostics::new();
         let tree = parse(SourceId(0), text, &diags).expect("YAML");
         let model: Model = decode(&tree, &diags).expect("a model");
@@ -126,11 +73,10 @@ mod tests {
         assert_eq!(&model.run.source()[model.run.problems()[0].range.clone()], "eqq");
         assert_eq!(model.that.source().value, "true");
         assert_eq!(model.that.problems(), []);
-        assert_eq!(model.parallel.references()[0].dotted(), "params.n");
-        assert_eq!(model.parallel.literal(), None);
-        assert_eq!(model.sudo.problems()[0].message, "expected a boolean, found a string");
-        assert_eq!(model.within.literal(), Some(&Dur::secs(90)));
+        assert_eq!(model.pause.references()[0].dotted(), "params.n");
+        assert_eq!(model.pause.literal(), None);
+        assert_eq!(model.hold.problems()[0].message, "expected a duration, found a boolean");
+        assert_eq!(model.within.literal(), Some(&Dur(std::time::Duration::from_secs(90))));
         assert!(model.timeout.problems()[0].message.contains("missing unit"));
-        assert_eq!(model.mode.problems()[0].message, "expected a file mode between quotes, found a whole number");
     }
 }

@@ -66,9 +66,7 @@ fn call_words(call: &Call, source: &str) -> (String, Tie) {
             (format!("{} is not empty", within(&inner.args[0], Tie::Compare)), Tie::Compare)
         }
         ("not", [of]) => (format!("not {}", within(of, Tie::Product)), Tie::Compare),
-        (name, [left, right]) if BETWEEN.iter().any(|(helper, ..)| *helper == name) => {
-            let found = BETWEEN.iter().find(|(helper, ..)| *helper == name);
-            let (word, tie) = found.map_or(("", Tie::Tight), |(_, word, tie)| (*word, *tie));
+        (name, [left, right]) if let Some(&(_, word, tie)) = BETWEEN.iter().find(|(helper, ..)| *helper == name) => {
             (format!("{} {word} {}", within(left, tie), within(right, tie)), tie)
         }
         (name, args) => {

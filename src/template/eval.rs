@@ -2,24 +2,20 @@
 
 use std::ops::Range;
 
-use indexmap::IndexSet;
-
-use super::ast::{Block, BlockKind, Call, Ex, ExKind, Local, Node, PathBase, PathEx};
+use super::ast::{Block, BlockKind, Call, Ex, ExKind, Local, Node, Origin, PathBase, PathEx};
 use super::context::{Escape, apply};
 use super::error::{EvalError, EvalErrorKind as Kind};
-use super::gap::Gap;
-use super::helpers::{Cx, Fault, Lazy, Run, Truth, Unknown, is_empty};
+use super::helpers::{Cx, Evaluation, Fault, Lazy, Unknown, is_empty};
 use super::limits::MAX_RENDERED;
 use super::rendered::{Hole, Rendered};
 use super::scope::{Base, Read, ReadError, Scope};
+use super::unknown_reason::UnknownReason;
 use super::value::{Value, hole};
 
-/// One evaluation.
 pub(super) struct Evaluator<'a> {
     scope: &'a dyn Scope,
     source: &'a str,
     frames: Vec<Element>,
-    reads: IndexSet<String>,
     out: Rendered,
 }
 
@@ -36,16 +32,11 @@ type Evaluated = Result<Value, EvalError>;
 impl<'a> Evaluator<'a> {
     pub(super) fn new(scope: &'a dyn Scope, source: &'a str) -> Self {
         let root = Element { value: Value::Null, index: 0, last: true, key: None };
-        Self { scope, source, frames: vec![root], reads: IndexSet::new(), out: Rendered::default() }
-    }
-
-    pub(super) fn reads(self) -> Vec<String> {
-        self.reads.into_iter().collect()
+        Self { scope, source, frames: vec![root], out: Rendered::default() }
     }
 
     pub(super) fn render(mut self, nodes: &[Node]) -> Result<Rendered, EvalError> {
         self.nodes(nodes)?;
-        self.out.reads = self.reads.into_iter().collect();
         Ok(self.out)
     }
 
@@ -101,23 +92,19 @@ impl<'a> Evaluator<'a> {
                 if holds == (block.kind == BlockKind::If) { self.nodes(&block.body) } else { self.inverse(block) }
             }
             BlockKind::With if is_empty(&value) => self.inverse(block),
-            BlockKind::With => self.element(block, value, 0, true, None),
+            BlockKind::With => self.element(block, Element { value, index: 0, last: true, key: None }),
             BlockKind::Each => match &value {
                 Value::Null => self.inverse(block),
                 Value::List(list) if list.is_empty() => self.inverse(block),
                 Value::Map(map) if map.is_empty() => self.inverse(block),
-                Value::List(list) => {
-                    for (i, element) in list.iter().enumerate() {
-                        self.element(block, element.clone(), i, i + 1 == list.len(), None)?;
-                    }
-                    Ok(())
-                }
-                Value::Map(map) => {
-                    for (i, (key, element)) in map.iter().enumerate() {
-                        self.element(block, element.clone(), i, i + 1 == map.len(), Some(key.clone()))?;
-                    }
-                    Ok(())
-                }
+                Value::List(list) => list.iter().enumerate().try_for_each(|(index, value)| {
+                    let last = index + 1 == list.len();
+                    self.element(block, Element { value: value.clone(), index, last, key: None })
+                }),
+                Value::Map(map) => map.iter().enumerate().try_for_each(|(index, (key, value))| {
+                    let (value, key) = (value.clone(), Some(key.clone()));
+                    self.element(block, Element { value, index, last: index + 1 == map.len(), key })
+                }),
                 _ => Err(self.refuse(block, &value, "a list or a map")),
             },
         }
@@ -131,15 +118,8 @@ impl<'a> Evaluator<'a> {
         )
     }
 
-    fn element(
-        &mut self,
-        block: &Block,
-        value: Value,
-        index: usize,
-        last: bool,
-        key: Option<String>,
-    ) -> Result<(), EvalError> {
-        self.frames.push(Element { value, index, last, key });
+    fn element(&mut self, block: &Block, element: Element) -> Result<(), EvalError> {
+        self.frames.push(element);
         let rendered = self.nodes(&block.body);
         self.frames.pop();
         rendered
@@ -150,7 +130,7 @@ impl<'a> Evaluator<'a> {
     }
 
     /// Both branches of a condition are shown; of a list nothing can be.
-    fn unknown_block(&mut self, block: &Block, gap: &Gap, conditional: bool) -> Result<(), EvalError> {
+    fn unknown_block(&mut self, block: &Block, gap: &UnknownReason, conditional: bool) -> Result<(), EvalError> {
         let start = self.out.text.len();
         if conditional {
             self.out.text.push('⟨');
@@ -172,7 +152,7 @@ impl<'a> Evaluator<'a> {
     // ---- expressions
 
     /// Evaluates an expression. `lenient`: a path that leads through null is null.
-    pub(super) fn eval(&mut self, ex: &Ex, lenient: bool) -> Evaluated {
+    pub(super) fn eval(&self, ex: &Ex, lenient: bool) -> Evaluated {
         match &ex.kind {
             ExKind::Literal(value) => Ok(value.clone()),
             ExKind::Path(path) => self.path(path, &ex.range, lenient),
@@ -180,19 +160,18 @@ impl<'a> Evaluator<'a> {
         }
     }
 
-    fn path(&mut self, path: &PathEx, range: &Range<usize>, lenient: bool) -> Evaluated {
-        let walk = Walk { scope: self.scope, range, lenient, missing_is_null: false };
+    fn path(&self, path: &PathEx, range: &Range<usize>, lenient: bool) -> Evaluated {
+        let walk = Walk { scope: self.scope, range, lenient };
         match path.base {
             PathBase::Frame(0) => {
                 let segments: Vec<&str> = path.segments.iter().map(String::as_str).collect();
-                self.reads.insert(segments.join("."));
                 let read =
                     self.scope.read(Base::Root, &segments).map_err(|e| EvalError::new(range.clone(), e.into()))?;
                 walk.rest(read, &segments, "")
             }
             PathBase::Frame(frame) | PathBase::Param { frame, second: false } => {
                 let value = self.frames[frame].value.clone();
-                self.follow(&walk, &value, &path.segments.iter().map(String::as_str).collect::<Vec<_>>())
+                walk.on(value, &path.segments.iter().map(String::as_str).collect::<Vec<_>>(), "this".to_owned())
             }
             PathBase::Param { frame, .. } => {
                 let element = &self.frames[frame];
@@ -210,18 +189,11 @@ impl<'a> Evaluator<'a> {
         }
     }
 
-    fn follow(&mut self, walk: &Walk<'_>, value: &Value, segments: &[&str]) -> Evaluated {
-        if let (Value::Host(name), false) = (value, segments.is_empty()) {
-            self.reads.insert(format!("{name}:{}", segments.join(".")));
-        }
-        walk.on(value.clone(), segments, "this".to_owned())
-    }
-
-    fn call(&mut self, call: &Call, range: &Range<usize>) -> Evaluated {
+    fn call(&self, call: &Call, range: &Range<usize>) -> Evaluated {
         let helper = call.helper;
         match helper.run {
-            Run::Lazy(lazy) => self.lazy(lazy, call),
-            Run::Values(run) => {
+            Evaluation::Lazy(lazy) => self.lazy(lazy, call),
+            Evaluation::Values(run) => {
                 let mut args = Vec::with_capacity(call.args.len());
                 for (i, arg) in call.args.iter().enumerate() {
                     args.push(self.eval(arg, i == 0 && helper.name == "get")?);
@@ -239,15 +211,13 @@ impl<'a> Evaluator<'a> {
                 if secret {
                     args = args.iter().map(Value::exposed).collect();
                 }
-                if super::helpers::takes_path(helper.name) {
-                    self.note_elements(&args);
-                }
                 let scope = self.scope;
-                let follow = |value: &Value, path: &str, missing_is_null: bool| {
-                    let walk = Walk { scope, range, lenient: missing_is_null, missing_is_null };
+                let follow = |value: &Value, path: &str| {
+                    let walk = Walk { scope, range, lenient: false };
                     walk.on(value.clone(), &path.split('.').collect::<Vec<_>>(), "element".to_owned())
                 };
-                let cx = Cx { scope, walk: &follow, regex: call.regex.as_ref() };
+                let origin = |position: usize| call.args[position].origin();
+                let cx = Cx { scope, walk: &follow, regex: call.regex.as_ref(), origin: &origin };
                 let result = run(&cx, &args).map_err(|fault| self.fault(fault, call, &args, secret, range))?;
                 if !secret {
                     return Ok(result);
@@ -258,34 +228,16 @@ impl<'a> Evaluator<'a> {
         }
     }
 
-    /// What `pluck` and its kin read of hosts.
-    fn note_elements(&mut self, args: &[Value]) {
-        let Some(path) = args.get(1).and_then(Value::as_str) else { return };
-        for host in args[0].as_list().unwrap_or(std::slice::from_ref(&args[0])) {
-            if let Value::Host(name) = host {
-                self.reads.insert(format!("{name}:{path}"));
-            }
-        }
-    }
-
-    fn lazy(&mut self, lazy: Lazy, call: &Call) -> Evaluated {
+    fn lazy(&self, lazy: Lazy, call: &Call) -> Evaluated {
         match lazy {
-            Lazy::And | Lazy::Or => {
-                let truths = call.args.iter().enumerate().map(|(i, arg)| {
-                    let value = self.eval(arg, false)?;
-                    Truth::of(&value).ok_or_else(|| self.not_boolean(call, i, &value))
-                });
-                lazy.fold(truths)
-            }
-            Lazy::Not => match self.eval(&call.args[0], false)? {
+            Lazy::And | Lazy::Or => lazy.fold((0..call.args.len()).map(|position| self.boolean(call, position))),
+            Lazy::Not => match self.boolean(call, 0)? {
                 Value::Bool(b) => Ok(Value::Bool(!b)),
-                unknown @ Value::Unknown(_) => Ok(unknown),
-                other => Err(self.not_boolean(call, 0, &other)),
+                unknown => Ok(unknown),
             },
-            Lazy::Cond => match self.eval(&call.args[0], false)? {
+            Lazy::Cond => match self.boolean(call, 0)? {
                 Value::Bool(b) => self.eval(&call.args[if b { 1 } else { 2 }], false),
-                unknown @ Value::Unknown(_) => Ok(unknown),
-                other => Err(self.not_boolean(call, 0, &other)),
+                unknown => Ok(unknown),
             },
             Lazy::Default => match self.eval(&call.args[0], true)? {
                 Value::Null => self.eval(&call.args[1], false),
@@ -296,13 +248,18 @@ impl<'a> Evaluator<'a> {
                 if matches!(value, Value::Unknown(_)) {
                     return Ok(value);
                 }
-                Ok(is_empty(&value.exposed()).into())
+                let value = value.exposed();
+                Ok(is_empty(&if call.args[0].origin() == Origin::Literal { value } else { value.as_line() }).into())
             }
         }
     }
 
-    fn not_boolean(&self, call: &Call, position: usize, value: &Value) -> EvalError {
-        self.argument(call, position, "a boolean", value.kind())
+    /// An argument that must be a boolean, or unknown.
+    fn boolean(&self, call: &Call, position: usize) -> Evaluated {
+        match self.eval(&call.args[position], false)? {
+            value @ (Value::Bool(_) | Value::Unknown(_)) => Ok(value),
+            other => Err(self.argument(call, position, "a boolean", other.kind())),
+        }
     }
 
     fn argument(&self, call: &Call, position: usize, needed: &'static str, found: &'static str) -> EvalError {
@@ -333,8 +290,6 @@ struct Walk<'a> {
     range: &'a Range<usize>,
     /// Null has every field, and each is null.
     lenient: bool,
-    /// So has a map that lacks a key.
-    missing_is_null: bool,
 }
 
 impl Walk<'_> {
@@ -356,26 +311,20 @@ impl Walk<'_> {
                 Value::Unknown(_) => return Ok(value),
                 Value::Null if self.lenient => return Ok(Value::Null),
                 Value::Host(name) => {
-                    let read = self.scope.read(Base::Host(name), &segments[i..]);
-                    let read = match read {
-                        Err(ReadError::Missing { .. }) if self.missing_is_null => return Ok(Value::Null),
-                        read => read.map_err(|e| self.error(e.into()))?,
-                    };
+                    let read = self.scope.read(Base::Host(name), &segments[i..]).map_err(|e| self.error(e.into()))?;
                     return self.rest(read, &segments[i..], &walked);
                 }
-                Value::Map(map) => match map.get(*segment) {
-                    Some(value) => value.clone(),
-                    None if self.missing_is_null => return Ok(Value::Null),
-                    None => {
+                Value::Map(map) => {
+                    let Some(value) = map.get(*segment) else {
                         let path = format!("{walked}.{segment}");
                         let known = map.keys().cloned().collect();
                         return Err(self.error(Kind::Key(ReadError::Missing { path, known })));
-                    }
-                },
+                    };
+                    value.clone()
+                }
                 Value::List(list) => match segment.parse::<usize>() {
                     Ok(index) => match list.get(index) {
                         Some(value) => value.clone(),
-                        None if self.missing_is_null => return Ok(Value::Null),
                         None => return Err(self.error(Kind::NoElement { path: walked, len: list.len(), index })),
                     },
                     Err(_) => return Err(self.no_fields(&value, walked, segment)),

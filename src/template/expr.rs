@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use super::compiled::CompiledExpr;
+use super::compiled::{CompiledExpr, refuse_invalid};
 use super::context::Context;
+use super::describe::describe;
 use super::error::EvalError;
-use super::finding::Finding;
+use super::eval::Evaluator;
+use super::finding::{Finding, Inspection};
 use super::problem::Problem;
 use super::reference::Reference;
-use super::rendered::Evaluated;
 use super::scope::Scope;
 use super::text::AnyText;
 use super::value::Value;
@@ -38,47 +39,44 @@ impl Expr {
     /// As people write it elsewhere: `a > 3`. For reading only.
     #[must_use]
     pub fn words(&self) -> String {
-        self.compiled.words()
+        self.compiled.ex.as_ref().map_or_else(|| self.source.value.clone(), |ex| describe(ex, &self.source))
+    }
+
+    fn look<'a>(&'a self, scope: &'a dyn Scope) -> Option<Inspection<'a>> {
+        self.compiled.ex.as_ref().map(|ex| Inspection { ex, source: &self.source.value, scope })
     }
 
     /// Where it is false: what was expected, and what was found.
     #[must_use]
     pub fn against(&self, scope: &dyn Scope) -> Finding {
-        self.compiled.look(scope).map(|look| look.against()).unwrap_or_default()
+        self.look(scope).map(|look| look.against()).unwrap_or_default()
     }
 
     /// Where it is true: the values that make it so.
     #[must_use]
     pub fn values(&self, scope: &dyn Scope) -> String {
-        self.compiled.look(scope).map(|look| look.values()).unwrap_or_default()
+        self.look(scope).map(|look| look.values()).unwrap_or_default()
     }
 
     /// What people call its value: `leader` for `outputs.see.leader`.
     #[must_use]
     pub fn name(&self, scope: &dyn Scope) -> String {
-        self.compiled.look(scope).map(|look| look.called()).unwrap_or_default()
+        self.look(scope).map(|look| look.called()).unwrap_or_default()
     }
 
-    /// What is wrong with it.
     #[must_use]
     pub fn problems(&self) -> &[Problem] {
-        self.compiled.problems()
+        &self.compiled.problems
     }
 
-    /// What it reads.
     #[must_use]
     pub fn references(&self) -> &[Reference] {
-        self.compiled.references()
+        &self.compiled.references
     }
 
-    /// Evaluates it.
     pub fn eval(&self, scope: &dyn Scope) -> Result<Value, EvalError> {
-        self.compiled.eval(scope).map(|e| e.value)
-    }
-
-    /// Evaluates it and says what was read.
-    pub fn eval_with_reads(&self, scope: &dyn Scope) -> Result<Evaluated, EvalError> {
-        self.compiled.eval(scope)
+        refuse_invalid(self.problems())?;
+        self.compiled.ex.as_ref().map_or(Ok(Value::Null), |ex| Evaluator::new(scope, &self.source).eval(ex, false))
     }
 }
 

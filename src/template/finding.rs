@@ -9,6 +9,7 @@ use super::helpers::is_empty;
 use super::scope::Scope;
 use super::value::Value;
 use crate::base::secret::MASK;
+use crate::base::words::shorten;
 
 /// The longest value that is shown, in characters.
 const LONGEST: usize = 80;
@@ -27,7 +28,6 @@ pub struct Finding {
     name: String,
 }
 
-/// A value in a few words.
 fn shown(value: &Value) -> String {
     let one = |value: &Value| value.to_text().unwrap_or_else(|| value.to_json().to_string());
     let text = match value {
@@ -36,15 +36,7 @@ fn shown(value: &Value) -> String {
         Value::List(list) => list.iter().take(LONGEST).map(one).collect::<Vec<_>>().join(", "),
         value => one(value),
     };
-    cut(&text.split_whitespace().take(LONGEST).collect::<Vec<_>>().join(" "))
-}
-
-fn cut(line: &str) -> String {
-    if line.chars().count() <= LONGEST {
-        return line.to_owned();
-    }
-    let cut: String = line.chars().take(LONGEST - 1).collect();
-    format!("{cut}…")
+    shorten(&text.split_whitespace().take(LONGEST).collect::<Vec<_>>().join(" "), LONGEST)
 }
 
 /// The same of a value that is not what was expected. What both look like is not enough then: `"ok\n" (not "ok")`.
@@ -58,8 +50,8 @@ fn shown_beside(found: &Value, expected: &Value) -> String {
     let common = both[0].chars().zip(both[1].chars()).take_while(|(a, b)| a == b).count();
     let is_long = both.iter().any(|json| json.chars().count() > LONGEST);
     let [found, expected] = both.map(|json| match common.saturating_sub(COMMON) {
-        from if is_long && from > 0 => cut(&format!("…{}", json.chars().skip(from).collect::<String>())),
-        _ => cut(&json),
+        from if is_long && from > 0 => shorten(&format!("…{}", json.chars().skip(from).collect::<String>()), LONGEST),
+        _ => shorten(&json, LONGEST),
     });
     format!("{found} (not {expected})")
 }
@@ -77,23 +69,13 @@ struct Comparison {
     words: &'static str,
 }
 
-const fn comparison(
-    helper: &'static str,
-    opposite: &'static str,
-    mirrored: &'static str,
-    sign: &'static str,
-    words: &'static str,
-) -> Comparison {
-    Comparison { helper, opposite, mirrored, sign, words }
-}
-
 const COMPARISONS: &[Comparison] = &[
-    comparison("eq", "ne", "eq", "", ""),
-    comparison("ne", "eq", "ne", "other than ", "anything but "),
-    comparison("gt", "lte", "lt", "> ", "more than "),
-    comparison("gte", "lt", "lte", ">= ", "at least "),
-    comparison("lt", "gte", "gt", "< ", "less than "),
-    comparison("lte", "gt", "gte", "<= ", "at most "),
+    Comparison { helper: "eq", opposite: "ne", mirrored: "eq", sign: "", words: "" },
+    Comparison { helper: "ne", opposite: "eq", mirrored: "ne", sign: "other than ", words: "anything but " },
+    Comparison { helper: "gt", opposite: "lte", mirrored: "lt", sign: "> ", words: "more than " },
+    Comparison { helper: "gte", opposite: "lt", mirrored: "lte", sign: ">= ", words: "at least " },
+    Comparison { helper: "lt", opposite: "gte", mirrored: "gt", sign: "< ", words: "less than " },
+    Comparison { helper: "lte", opposite: "gt", mirrored: "gte", sign: "<= ", words: "at most " },
 ];
 
 impl Comparison {
@@ -152,17 +134,13 @@ impl Name {
 }
 
 /// An expression, and where its names lead.
-pub(super) struct Look<'a> {
-    ex: &'a Ex,
-    source: &'a str,
-    scope: &'a dyn Scope,
+pub(super) struct Inspection<'a> {
+    pub ex: &'a Ex,
+    pub source: &'a str,
+    pub scope: &'a dyn Scope,
 }
 
-impl<'a> Look<'a> {
-    pub(super) fn new(ex: &'a Ex, source: &'a str, scope: &'a dyn Scope) -> Self {
-        Self { ex, source, scope }
-    }
-
+impl Inspection<'_> {
     /// Why it is false.
     pub(super) fn against(&self) -> Finding {
         joined(&self.at(self.ex, true), " and ")

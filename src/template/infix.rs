@@ -104,7 +104,8 @@ fn rightmost(tokens: &[Token], level: &[(&str, &'static str)]) -> Option<(usize,
     found
 }
 
-fn closing(tokens: &[Token]) -> Option<usize> {
+/// The index of the `)` that closes the `(` at the start.
+pub(super) fn closing(tokens: &[Token]) -> Option<usize> {
     let mut depth = 0_usize;
     for (i, token) in tokens.iter().enumerate() {
         match token.kind {

@@ -104,9 +104,7 @@ fn pieces(source: &str, tags: &[Tag], length: usize) -> Vec<Range<usize>> {
 
 /// Reads a tag outside of its blocks: only what is wrong with its words is of interest.
 fn check_alone(parser: &mut Parser<'_>, tag: &Tag) {
-    let mut problems = Vec::new();
-    let tokens = tokenize(parser.source, tag.inner.clone(), &mut problems);
-    parser.problems.append(&mut problems);
+    let tokens = tokenize(parser.source, tag.inner.clone(), &mut parser.problems);
     let outside = |t: &Token| match &t.kind {
         TokenKind::Name(name) => name.starts_with("../") || name.starts_with('@') || name.starts_with("this"),
         TokenKind::Pipe => true,
@@ -144,14 +142,6 @@ impl Lowering<'_, '_> {
         self.next += 1;
         self.end = tag.range.end;
         Some(tag)
-    }
-
-    fn upcoming(&self, wanted: TagKind) -> Option<&Tag> {
-        self.tags.get(self.next).filter(|t| t.kind == wanted)
-    }
-
-    fn template(&mut self, template: &Template) -> Option<Vec<Node>> {
-        self.templates(std::slice::from_ref(template))
     }
 
     /// Pieces that follow each other.
@@ -211,35 +201,25 @@ impl Lowering<'_, '_> {
             };
             self.parser.frames.push(frame);
         }
-        let body = self.branch(helper.template.as_ref());
+        let body = self.templates(helper.template.as_slice());
         if framed {
             self.parser.frames.pop();
         }
         let body = body?;
         let inverse = match &helper.inverse {
-            None => {
-                // `{{else}}` with nothing behind it leaves no tree.
-                let empty = self.upcoming(TagKind::Else).map(|t| t.range.clone());
-                if empty.is_some() {
-                    self.tag(|k| k == TagKind::Else)?;
-                }
-                empty.map(|range| (range, Vec::new()))
-            }
+            // `{{else}}` with nothing behind it leaves no tree.
+            None => self.tag(|k| k == TagKind::Else).map(|tag| (tag.range, Vec::new())),
             Some(inverse) => Some(self.inverse(inverse)?),
         };
         let node = |arg| Node::Block(Box::new(Block { kind, arg, range: tag.range.clone(), body, inverse }));
         Some(arg.map(node).into_iter().collect())
     }
 
-    fn branch(&mut self, template: Option<&Template>) -> Option<Vec<Node>> {
-        template.map_or(Some(Vec::new()), |t| self.template(t))
-    }
-
     fn inverse(&mut self, inverse: &Template) -> Option<(Range<usize>, Vec<Node>)> {
         let tag = self.tag(|k| k == TagKind::Else)?;
         let (name, rest) = super::scan::word(self.parser.source, tag.inner.clone());
         if name.is_empty() {
-            return Some((tag.range, self.template(inverse)?));
+            return Some((tag.range, self.templates(std::slice::from_ref(inverse))?));
         }
         // `{{else if x}}`: a block of its own, without a closing tag of its own.
         let [TemplateElement::HelperBlock(helper)] = inverse.elements.as_slice() else { return None };
@@ -255,11 +235,9 @@ impl Lowering<'_, '_> {
     }
 
     fn words(&mut self, tag: &Tag, words: Range<usize>) -> Option<super::ast::Ex> {
-        let mut problems = Vec::new();
-        let tokens = tokenize(self.parser.source, words.clone(), &mut problems);
-        let sound = problems.is_empty();
-        self.parser.problems.append(&mut problems);
-        if !sound {
+        let before = self.parser.problems.len();
+        let tokens = tokenize(self.parser.source, words, &mut self.parser.problems);
+        if self.parser.problems.len() > before {
             return None;
         }
         let whole = match (tokens.first(), tokens.last()) {

@@ -3,15 +3,19 @@
 use std::cmp::Ordering;
 
 use super::value::Value;
+use super::version::Version;
 
 /// Two values of kinds that cannot be compared.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{left} cannot be compared with {right}{}", cure(left, right))]
 pub struct TypeMismatch {
-    /// Kind of the first.
     pub left: &'static str,
-    /// Kind of the second.
     pub right: &'static str,
+}
+
+impl TypeMismatch {
+    /// Strings of digits whose order as strings is not their order as numbers or versions.
+    pub const DIGITS: Self = Self { left: "a number in a string", right: "another one" };
 }
 
 /// How a string and a number can be compared: what a command or a file says is a string.
@@ -19,6 +23,9 @@ fn cure(left: &str, right: &str) -> &'static str {
     match (left, right) {
         ("a string", "a whole number") | ("a whole number", "a string") => "; write `(int …)` around the string",
         ("a string", "a number") | ("a number", "a string") => "; write `(float …)` around the string",
+        ("a number in a string", _) => {
+            ", since \"10\" sorts before \"9\"; write `(int …)`, `(float …)` or `(version …)` around both"
+        }
         _ => "",
     }
 }
@@ -50,12 +57,25 @@ impl Value {
     pub fn compare(&self, other: &Self) -> Result<Option<Ordering>, TypeMismatch> {
         let order = match (self, other) {
             (Self::Unknown(_), _) | (_, Self::Unknown(_)) => return Ok(None),
+            (Self::Str(a), Self::Str(b)) if is_misleading(a, b) => return Err(TypeMismatch::DIGITS),
             (Self::Str(a), Self::Str(b)) => Some(a.cmp(b)),
             (Self::Version(a), Self::Version(b)) => Some(a.cmp(b)),
             _ => numbers(self, other),
         };
         order.map(Some).ok_or(TypeMismatch { left: self.kind(), right: other.kind() })
     }
+}
+
+/// Whether two strings are numbers or versions, and have another order as such. Addresses have more dots.
+fn is_misleading(a: &str, b: &str) -> bool {
+    let is_number = |text: &str| {
+        let digits = text.trim().trim_start_matches(['-', 'v']);
+        digits.bytes().all(|b| b.is_ascii_digit() || b == b'.') && digits.matches('.').count() < 3
+    };
+    let as_numbers = || a.trim().parse::<f64>().ok()?.partial_cmp(&b.trim().parse().ok()?);
+    let as_versions = || Some(Version::parse(a)?.cmp(&Version::parse(b)?));
+    let differs = |order: Option<Ordering>| order.is_some_and(|order| order.is_ne() && order != a.cmp(b));
+    is_number(a) && is_number(b) && (differs(as_numbers()) || differs(as_versions()))
 }
 
 fn comparable(a: &Value, b: &Value) -> bool {

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use super::ast::{Call, Ex, ExKind, PathEx};
 use super::helpers::{self, Helper, plain_regex_error};
-use super::infix::prefix_form;
+use super::infix::{closing, prefix_form};
 use super::limits::MAX_DEPTH;
 use super::paths::{Frame, Meaning};
 use super::problem::Problem;
@@ -46,9 +46,9 @@ impl<'a> Parser<'a> {
         }
         let mut cursor = Cursor { tokens, at: 0 };
         let ex = if tokens.len() > 1 && matches!(tokens[0].kind, TokenKind::Name(_)) {
-            self.call(&mut cursor, whole.clone(), 0)?
+            self.call(&mut cursor, whole.clone())?
         } else {
-            self.atom(&mut cursor, 0, lenient)?
+            self.atom(&mut cursor, lenient)?
         };
         if let Some(extra) = cursor.peek() {
             let range = extra.range.start..tokens[tokens.len() - 1].range.end;
@@ -121,8 +121,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// A helper and its arguments.
-    fn call(&mut self, cursor: &mut Cursor<'_>, range: Range<usize>, depth: usize) -> Option<Ex> {
+    fn call(&mut self, cursor: &mut Cursor<'_>, range: Range<usize>) -> Option<Ex> {
         let name_token = cursor.next()?;
         let TokenKind::Name(name) = &name_token.kind else {
             return self.fail(
@@ -146,10 +145,9 @@ impl<'a> Parser<'a> {
         let mut whole = true;
         while cursor.peek().is_some_and(|t| t.kind != TokenKind::Close) {
             let lenient = helper.is_some_and(|h| deals_with_null(h.name, args.len()));
-            match self.atom(cursor, depth + 1, lenient) {
+            match self.atom(cursor, lenient) {
                 Some(arg) => args.push(arg),
                 // The problem is known; the other arguments are still read, for theirs.
-                None if cursor.failed() => return None,
                 None => whole = false,
             }
         }
@@ -198,6 +196,7 @@ impl<'a> Parser<'a> {
                     Value::Null => reference.allows_null |= matches!(helper.name, "eq" | "ne"),
                     other => reference.compared = Some(other.kind()),
                 }
+                reference.equals = literal.as_str().filter(|_| matches!(helper.name, "eq" | "ne")).map(str::to_owned);
             }
         }
     }
@@ -214,6 +213,7 @@ impl<'a> Parser<'a> {
             );
             return;
         };
+        let (path, is_optional) = helpers::optional(path);
         let path: Vec<String> = path.split('.').map(str::to_owned).collect();
         let single = helper.name == "get";
         let base = match self.hosts_in(&args[0]) {
@@ -222,8 +222,8 @@ impl<'a> Parser<'a> {
         };
         // Its place is what is between the quotes.
         let range = args[1].range.start + 1..args[1].range.end - 1;
-        let allows_null = helper.name != "pluck";
-        self.references.push(Reference { path, base, range, allows_null, compared: None });
+        let allows_null = helper.name != "pluck" || is_optional;
+        self.references.push(Reference { path, base, range, allows_null, compared: None, equals: None });
     }
 
     /// Literal patterns are compiled.
@@ -237,7 +237,7 @@ impl<'a> Parser<'a> {
     }
 
     /// A literal, a path, or something in parentheses.
-    fn atom(&mut self, cursor: &mut Cursor<'_>, depth: usize, lenient: bool) -> Option<Ex> {
+    fn atom(&mut self, cursor: &mut Cursor<'_>, lenient: bool) -> Option<Ex> {
         let token = cursor.next()?;
         let range = token.range.clone();
         let literal = |value: Value| Some(Ex { kind: ExKind::Literal(value), range: range.clone() });
@@ -252,9 +252,11 @@ impl<'a> Parser<'a> {
                 _ => self.path(name, range, lenient),
             },
             TokenKind::Open => {
-                let start = token.range.start;
-                let inner = self.parenthesized(cursor, start, depth, lenient);
-                cursor.leave(depth_of(cursor.tokens, start));
+                // `well_formed` has counted the parentheses.
+                let open = cursor.at - 1;
+                let end = open + closing(&cursor.tokens[open..])?;
+                let inner = self.parenthesized(cursor, range.start, end, lenient);
+                cursor.at = end + 1;
                 inner
             }
             TokenKind::Pipe => self.fail(
@@ -263,21 +265,20 @@ impl<'a> Parser<'a> {
             ),
             // `well_formed` has seen to these.
             TokenKind::Close | TokenKind::Operator(_) => {
-                cursor.fail();
                 self.fail(Problem::error("template-syntax", range, "missing expression"))
             }
         }
     }
 
-    fn parenthesized(&mut self, cursor: &mut Cursor<'_>, start: usize, depth: usize, lenient: bool) -> Option<Ex> {
-        let end = depth_of(cursor.tokens, start);
+    /// `start` is the byte of `(`, and `end` the token of its `)`.
+    fn parenthesized(&mut self, cursor: &mut Cursor<'_>, start: usize, end: usize, lenient: bool) -> Option<Ex> {
         let close = cursor.tokens[end].range.end;
         let range = start..close;
         match end - cursor.at {
             0 => self.fail(Problem::error("template-syntax", range, "empty parentheses")),
-            1 => self.atom(cursor, depth + 1, lenient),
+            1 => self.atom(cursor, lenient),
             _ if cursor.peek().is_some_and(|t| t.kind == TokenKind::Open) => {
-                let inner = self.atom(cursor, depth + 1, lenient);
+                let inner = self.atom(cursor, lenient);
                 if cursor.at < end {
                     let extra = cursor.tokens[cursor.at].range.start..close - 1;
                     return self.fail(
@@ -289,7 +290,7 @@ impl<'a> Parser<'a> {
             }
             _ => {
                 let mut within = Cursor { tokens: &cursor.tokens[..end], at: cursor.at };
-                self.call(&mut within, range, depth + 1)
+                self.call(&mut within, range)
             }
         }
     }
@@ -332,24 +333,6 @@ fn deals_with_null(helper: &str, position: usize) -> bool {
     matches!((helper, position), ("default" | "empty" | "get", 0))
 }
 
-/// Where the parenthesis that opens at byte `start` is closed.
-fn depth_of(tokens: &[Token], start: usize) -> usize {
-    let mut depth = 0_usize;
-    let from = tokens.iter().position(|t| t.range.start == start).unwrap_or(0);
-    for (i, token) in tokens.iter().enumerate().skip(from) {
-        match token.kind {
-            TokenKind::Open => depth += 1,
-            TokenKind::Close => depth = depth.saturating_sub(1),
-            _ => {}
-        }
-        if depth == 0 {
-            return i;
-        }
-    }
-    // `well_formed` counted them.
-    tokens.len() - 1
-}
-
 struct Cursor<'t> {
     tokens: &'t [Token],
     at: usize,
@@ -364,18 +347,5 @@ impl<'t> Cursor<'t> {
         let token = self.tokens.get(self.at);
         self.at += 1;
         token
-    }
-
-    /// Goes on behind a closing parenthesis.
-    fn leave(&mut self, close: usize) {
-        self.at = close + 1;
-    }
-
-    fn fail(&mut self) {
-        self.at = usize::MAX;
-    }
-
-    fn failed(&self) -> bool {
-        self.at == usize::MAX
     }
 }

@@ -89,7 +89,8 @@ impl Parser<'_> {
             Meaning::Element => RefBase::Local,
         };
         if !path.is_empty() {
-            self.references.push(Reference { path, base, range: range.clone(), allows_null, compared: None });
+            let range = range.clone();
+            self.references.push(Reference { path, base, range, allows_null, compared: None, equals: None });
         }
     }
 

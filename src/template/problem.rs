@@ -6,7 +6,6 @@ use std::ops::Range;
 use crate::base::diag::{Diagnostic, Severity};
 use crate::base::span::Span;
 
-/// One finding.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
     /// Kebab-case, stable.
@@ -19,14 +18,11 @@ pub struct Problem {
     pub message: String,
     /// What stands under the caret; may be empty.
     pub label: String,
-    /// Further places.
     pub others: Vec<(Range<usize>, String)>,
-    /// What to write instead.
     pub help: Option<String>,
 }
 
 impl Problem {
-    /// An error.
     #[must_use]
     pub fn error(code: &'static str, range: Range<usize>, message: impl Into<String>) -> Self {
         Self {
@@ -40,7 +36,6 @@ impl Problem {
         }
     }
 
-    /// A warning.
     #[must_use]
     pub fn warning(code: &'static str, range: Range<usize>, message: impl Into<String>) -> Self {
         Self { severity: Severity::Warning, ..Self::error(code, range, message) }
@@ -53,24 +48,15 @@ impl Problem {
         self
     }
 
-    /// A second place.
     #[must_use]
     pub fn and(mut self, range: Range<usize>, label: impl Into<String>) -> Self {
         self.others.push((range, label.into()));
         self
     }
 
-    /// What to write instead.
     #[must_use]
     pub fn help(mut self, help: impl Into<String>) -> Self {
         self.help = Some(help.into());
-        self
-    }
-
-    /// What to write instead, when there is something to say.
-    #[must_use]
-    pub fn maybe_help(mut self, help: Option<String>) -> Self {
-        self.help = help.or(self.help);
         self
     }
 

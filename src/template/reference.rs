@@ -26,6 +26,8 @@ pub struct Reference {
     pub allows_null: bool,
     /// The kind of the literal that it is compared with, in words.
     pub compared: Option<&'static str>,
+    /// The string that `eq` or `ne` compares it with.
+    pub equals: Option<String>,
 }
 
 impl Reference {

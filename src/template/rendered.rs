@@ -1,38 +1,23 @@
-//! What texts and expressions come to.
+//! What texts come to.
 
 use std::ops::Range;
 
-use super::gap::Gap;
-use super::value::Value;
+use super::unknown_reason::UnknownReason;
 use crate::base::secret::MASK;
-
-/// What an expression came to.
-#[derive(Clone, Debug)]
-pub struct Evaluated {
-    /// The value.
-    pub value: Value,
-    /// The paths that were read, in order, each once.
-    pub reads: Vec<String>,
-}
 
 /// A place in a rendered text whose value is not known.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hole {
-    /// Why.
-    pub gap: Gap,
+    pub gap: UnknownReason,
     /// Bytes in the rendered text.
     pub range: Range<usize>,
 }
 
-/// A rendered text.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Rendered {
     /// The text. With holes in it, it is for showing, never for use.
     pub text: String,
-    /// The holes.
     pub unknown: Vec<Hole>,
-    /// The paths that were read, in order, each once: `params.x`, or `consul-1:vars.x` for another host's.
-    pub reads: Vec<String>,
     /// Whether a secret is in the text: then it may go to env, stdin or a file, never to a command line.
     pub secret: bool,
 }

@@ -18,7 +18,6 @@ pub enum Base<'a> {
 /// What a [`Scope`] found.
 #[derive(Clone, Debug)]
 pub struct Read {
-    /// The value.
     pub value: Value,
     /// How many segments of the path led to it. The evaluator walks the rest itself, through maps, lists and hosts.
     pub used: usize,
@@ -55,7 +54,7 @@ pub trait Scope: Sync {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
     /// No such name.
-    #[error("`{path}` does not exist{}", known_names(path, known))]
+    #[error("`{path}` does not exist{}", instead_of(path, known))]
     Missing {
         /// The path as far as it was followed, the missing name last.
         path: String,
@@ -64,26 +63,19 @@ pub enum ReadError {
     },
     /// `.one` of a target that has another number of hosts.
     #[error("expected one host in `{target}`, found {hosts}")]
-    NotOne {
-        /// The target, `targets.seed`.
-        target: String,
-        /// How many hosts it has.
-        hosts: usize,
-    },
+    NotOne { target: String, hosts: usize },
     /// A value of each host, read where no host is meant.
     #[error("`{path}` needs a host, and this step has none")]
-    NeedsHost {
-        /// The path.
-        path: String,
-    },
+    NeedsHost { path: String },
 }
 
-fn known_names(path: &str, known: &[String]) -> String {
+/// The end of a sentence about a missing name: what was meant, or what there is.
+pub(super) fn instead_of(path: &str, known: &[String]) -> String {
     let name = path.rsplit('.').next().unwrap_or(path);
+    let names = || known.iter().map(String::as_str);
     // Of one or two letters everything is near.
-    if name.len() > 2
-        && let Some(near) = nearest(name, known.iter().map(String::as_str))
-    {
+    let near = || nearest(name, names()).filter(|_| name.len() > 2);
+    if let Some(near) = names().find(|known| known.eq_ignore_ascii_case(name)).or_else(near) {
         return format!("; did you mean `{near}`?");
     }
     match known.len() {

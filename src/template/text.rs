@@ -19,9 +19,7 @@ use crate::text::Sp;
 pub trait AnyText {
     /// As it is written.
     fn source(&self) -> &Sp<String>;
-    /// What is wrong with it.
     fn problems(&self) -> &[Problem];
-    /// What it reads.
     fn references(&self) -> &[Reference];
     /// What its values are escaped for; `None` for an expression.
     fn context(&self) -> Option<Context>;
@@ -51,13 +49,11 @@ impl<C: InContext> Text<C> {
         &self.source
     }
 
-    /// What is wrong with it.
     #[must_use]
     pub fn problems(&self) -> &[Problem] {
         self.compiled.as_ref().map_or(&[], |c| c.problems())
     }
 
-    /// What it reads.
     #[must_use]
     pub fn references(&self) -> &[Reference] {
         self.compiled.as_ref().map_or(&[], |c| c.references())

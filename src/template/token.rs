@@ -4,7 +4,6 @@ use std::ops::Range;
 
 use super::problem::Problem;
 
-/// One word.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Token {
     pub kind: TokenKind,
@@ -12,7 +11,6 @@ pub(super) struct Token {
     pub range: Range<usize>,
 }
 
-/// What a word is.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum TokenKind {
     /// A path or a helper's name, as written.

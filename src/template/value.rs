@@ -5,7 +5,7 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 use secrecy::{ExposeSecret as _, SecretString};
 
-use super::gap::Gap;
+use super::unknown_reason::UnknownReason;
 use super::version::Version;
 use crate::base::secret::MASK;
 use crate::text::{Literal, Node, Scalar, Tree};
@@ -32,7 +32,7 @@ pub enum Value {
     /// What `version` made of a text; ordered as versions are.
     Version(Arc<Version>),
     /// Not known, and why.
-    Unknown(Gap),
+    Unknown(UnknownReason),
     /// May go to env, stdin and files, never to a command line.
     Secret(Arc<SecretString>),
 }
@@ -51,19 +51,17 @@ impl Value {
             Self::Map(_) => "a map",
             Self::Host(_) => "a host",
             Self::Version(_) => "a version",
-            Self::Unknown(Gap::Until(_)) => "not known yet",
+            Self::Unknown(UnknownReason::Until(_)) => "not known yet",
             Self::Unknown(_) => "unknown",
             Self::Secret(_) => "a secret",
         }
     }
 
-    /// A text.
     #[must_use]
     pub fn str(text: impl Into<Arc<str>>) -> Self {
         Self::Str(text.into())
     }
 
-    /// A host by its name.
     #[must_use]
     pub fn host(name: impl Into<Arc<str>>) -> Self {
         Self::Host(name.into())
@@ -72,52 +70,45 @@ impl Value {
     /// Something that is not known before a step has run.
     #[must_use]
     pub fn unknown(step: impl Into<Arc<str>>) -> Self {
-        Self::Unknown(Gap::Until(step.into()))
+        Self::Unknown(UnknownReason::Until(step.into()))
     }
 
     /// Something that could not be asked.
     #[must_use]
     pub fn unasked(reason: impl Into<Arc<str>>) -> Self {
-        Self::Unknown(Gap::Unasked(reason.into()))
+        Self::Unknown(UnknownReason::Unasked(reason.into()))
     }
 
-    /// A secret.
     #[must_use]
     pub fn secret(text: impl Into<String>) -> Self {
         Self::Secret(Arc::new(SecretString::from(text.into())))
     }
 
-    /// A map.
     #[must_use]
     pub fn map<K: Into<String>>(entries: impl IntoIterator<Item = (K, Self)>) -> Self {
         Self::Map(Arc::new(entries.into_iter().map(|(k, v)| (k.into(), v)).collect()))
     }
 
-    /// Whether it is null.
     #[must_use]
     pub fn is_null(&self) -> bool {
         matches!(self, Self::Null)
     }
 
-    /// The boolean, if it is one.
     #[must_use]
     pub fn as_bool(&self) -> Option<bool> {
         if let Self::Bool(b) = self { Some(*b) } else { None }
     }
 
-    /// The text, if it is one.
     #[must_use]
     pub fn as_str(&self) -> Option<&str> {
         if let Self::Str(s) = self { Some(s) } else { None }
     }
 
-    /// The whole number, if it is one.
     #[must_use]
     pub fn as_int(&self) -> Option<i128> {
         if let Self::Int(n) = self { Some(*n) } else { None }
     }
 
-    /// The list, if it is one.
     #[must_use]
     pub fn as_list(&self) -> Option<&[Self]> {
         if let Self::List(l) = self { Some(l) } else { None }
@@ -125,7 +116,7 @@ impl Value {
 
     /// Why the first thing in here is unknown that is: the value itself, or anything in its lists and maps.
     #[must_use]
-    pub fn gap(&self) -> Option<&Gap> {
+    pub fn gap(&self) -> Option<&UnknownReason> {
         match self {
             Self::Unknown(gap) => Some(gap),
             Self::List(list) => list.iter().find_map(Self::gap),
@@ -161,9 +152,20 @@ impl Value {
     pub fn concealed(self) -> Self {
         match self {
             Self::Str(s) => Self::secret(s.as_ref()),
+            Self::Unknown(UnknownReason::Cut { reason, .. }) => Self::unasked(reason),
             Self::List(list) => list.iter().cloned().map(Self::concealed).collect(),
             Self::Map(map) => Self::map(map.iter().map(|(k, v)| (k.clone(), v.clone().concealed()))),
             other => other,
+        }
+    }
+
+    /// An output as it is compared: a string, or each string of a list, without its final newline and byte-order mark.
+    #[must_use]
+    pub(super) fn as_line(&self) -> Self {
+        match self {
+            Self::Str(text) => Self::str(without_newline(text.strip_prefix('\u{feff}').unwrap_or(text))),
+            Self::List(list) => list.iter().map(Self::as_line).collect(),
+            other => other.clone(),
         }
     }
 
@@ -253,9 +255,15 @@ impl Value {
     }
 }
 
+/// A text without its final `\n` or `\r\n`.
+#[must_use]
+pub fn without_newline(text: &str) -> &str {
+    text.strip_suffix('\n').map_or(text, |line| line.strip_suffix('\r').unwrap_or(line))
+}
+
 /// What stands in a text for a value that is not known.
 #[must_use]
-pub fn hole(gap: &Gap) -> String {
+pub fn hole(gap: &UnknownReason) -> String {
     format!("⟨{gap}⟩")
 }
 

@@ -3,7 +3,7 @@
 
 use crate::base::codes;
 use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::nearest::nearest;
+use crate::base::nearest::suggest;
 use crate::base::span::{SourceId, Span};
 
 const WORDS: &str = "refloat: allow(";
@@ -25,10 +25,9 @@ pub fn allowances(source: SourceId, text: &str, diags: &Diagnostics) {
         let (names, reason, names_at) = parts(&text[at..starts[n] + line(n).len()]);
         let whole = Span::new(source, at..starts[n] + line(n).trim_end().len());
         if reason.is_empty() {
-            diags.push(
-                Diagnostic::error("allow-without-reason", whole, "missing reason for an allowed warning")
-                    .help("add it at the end: `# refloat: allow(NAME) reason`"),
-            );
+            diags
+                .error("allow-without-reason", whole, "missing reason for an allowed warning")
+                .help("add it at the end: `# refloat: allow(NAME) reason`");
         }
         let alone = is_comment(line(n));
         let first = if alone { (n + 1..starts.len()).find(|n| !is_comment(line(*n))) } else { Some(n) };
@@ -56,10 +55,8 @@ fn unknown(name: &str, at: Span) -> Diagnostic {
     if codes::find(name).is_some() {
         return Diagnostic::error("unknown-warning", at, format!("`{name}` is an error; only warnings can be allowed"));
     }
-    let help = nearest(name, codes::warnings()).map_or_else(
-        || format!("known warnings: {}", codes::warnings().collect::<Vec<_>>().join(", ")),
-        |near| format!("did you mean `{near}`?"),
-    );
+    let help = suggest(name, codes::warnings())
+        .unwrap_or_else(|| format!("known warnings: {}", codes::warnings().collect::<Vec<_>>().join(", ")));
     Diagnostic::error("unknown-warning", at, format!("there is no warning `{name}`")).help(help)
 }
 
@@ -98,7 +95,7 @@ mod tests {
         let said = diags.sorted().iter().map(|d| d.code).collect();
         let at = text.find("HERE").expect("a place");
         let before = diags.sorted().len();
-        diags.push(Diagnostic::warning("sudo-in-run", Span::new(SourceId(0), at..at + 4), "x"));
+        diags.warning("sudo-in-run", Span::new(SourceId(0), at..at + 4), "x");
         (said, diags.sorted().len() == before)
     }
 

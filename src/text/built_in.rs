@@ -18,7 +18,6 @@ pub fn is_below(path: &Path) -> bool {
     path.starts_with(ROOT)
 }
 
-/// The content of a built-in file.
 #[must_use]
 pub fn get(path: &Path) -> Option<&'static [u8]> {
     let path = path.strip_prefix(ROOT).ok()?;

@@ -17,16 +17,10 @@ const MARK: &[u8] = b"\xef\xbb\xbf";
 pub enum NotText {
     /// Another encoding, such as Latin-1 or Windows-1252.
     #[error("line {line} is not UTF-8; save the file as UTF-8, or convert it: `iconv -f WINDOWS-1252 -t UTF-8 FILE`")]
-    Encoding {
-        /// The first such line.
-        line: usize,
-    },
+    Encoding { line: usize },
     /// UTF-16 without its mark, or no text at all.
     #[error("line {line} has a NUL byte: the file is binary, or UTF-16 without a byte-order mark; save it as UTF-8")]
-    Zero {
-        /// The first such line.
-        line: usize,
-    },
+    Zero { line: usize },
     /// UTF-16 that is damaged.
     #[error("invalid UTF-16; save the file as UTF-8")]
     Utf16,

@@ -43,7 +43,6 @@ impl Literal {
         }
     }
 
-    /// As it is written.
     #[must_use]
     pub fn written(&self) -> &str {
         &self.written

@@ -68,7 +68,7 @@ const ANSWERS: &[(&[&str], Answer)] = &[
     // results and failures
     (
         &["register"],
-        write("outputs", "write `outputs: { answer: result.stdout }`; later steps read `outputs.STEP.answer`"),
+        write("outputs", "write `outputs: { answer: result.value }`; later steps read `outputs.STEP.answer`"),
     ),
     (&["ignore_errors", "continue-on-error"], write("on_failure", "write `on_failure: continue`")),
     (&["rescue"], write("on_failure", "write `on_failure: undo`: what the steps changed is undone")),

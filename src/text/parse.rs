@@ -1,12 +1,13 @@
 //! The YAML of refloat's own files to tree.
 //!
 //! One document of at most [`MAX_BYTES`](super::MAX_BYTES). Booleans are `true` and `false` only, numbers with a leading
-//! zero or underscores are texts, other numbers keep their text ([`Literal`]), tags are refused, duplicate keys are kept,
-//! and what an alias repeats has the place of its definition.
+//! zero or underscores are texts, other numbers keep their text ([`Literal`]), tags other than YAML's own (`!!str`) are refused,
+//! duplicate keys are kept, and what an alias repeats has the place of its definition.
 
 use std::cell::RefCell;
 use std::{fmt, io, thread};
 
+use serde::de::value::SeqAccessDeserializer;
 use serde::de::{self, Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde_yaml::Spanned;
 use serde_yaml::options::DuplicateKeyPolicy;
@@ -28,10 +29,7 @@ const STACK: usize = 16 * 1024 * 1024;
 pub fn parse(source: SourceId, text: &str, diags: &Diagnostics) -> Option<Tree> {
     if text.len() > MAX_BYTES {
         let at = Span::new(source, text.floor_char_boundary(MAX_BYTES)..text.floor_char_boundary(MAX_BYTES));
-        diags.push(
-            Diagnostic::error("text-too-large", at, format!("the file is larger than {MAX_MIB} MiB"))
-                .label("the limit is here"),
-        );
+        diags.error("text-too-large", at, format!("the file is larger than {MAX_MIB} MiB")).label("the limit is here");
         return None;
     }
     if let Some(found) = syntax::before(source, text) {
@@ -47,13 +45,13 @@ pub fn parse(source: SourceId, text: &str, diags: &Diagnostics) -> Option<Tree> 
                     let placer = Placer { source, text: &tried, found: RefCell::default() };
                     let tree = placer.tree(raw);
                     let found = placer.found.into_inner();
-                    return (Some(tree), covered, found);
+                    return (Some(tree), covered, found, syntax::dropped(source, &tried));
                 }
                 Err(error) => {
-                    let (finding, cover) = syntax::diagnose(source, &tried, &error);
-                    let cover = cover.filter(|_| covered.len() < MAX_COVERED);
+                    let finding = syntax::finding(source, &tried, &error);
+                    let cover = syntax::cover(&tried, &finding).filter(|_| covered.len() < MAX_COVERED);
                     let Some(range) = cover.filter(|range| tried[range.clone()].bytes().any(|b| b != b'x')) else {
-                        return (None, covered, vec![finding]);
+                        return (None, covered, vec![finding], Vec::new());
                     };
                     tried.replace_range(range.clone(), &"x".repeat(range.len()));
                     covered.push((finding, Span::new(source, range)));
@@ -65,10 +63,9 @@ pub fn parse(source: SourceId, text: &str, diags: &Diagnostics) -> Option<Tree> 
         Ok(outcome) => report(outcome, diags),
         Err(error) => {
             let message = format!("cannot start a thread to parse the file: {error}");
-            diags.push(
-                Diagnostic::error("unreadable", Span::new(source, 0..0), message)
-                    .help("end other programs, or raise the limit of processes (`ulimit -u`)"),
-            );
+            diags
+                .error("unreadable", Span::new(source, 0..0), message)
+                .help("end other programs, or raise the limit of processes (`ulimit -u`)");
             None
         }
     }
@@ -77,16 +74,19 @@ pub fn parse(source: SourceId, text: &str, diags: &Diagnostics) -> Option<Tree> 
 /// Mistakes of syntax that are covered in one text.
 const MAX_COVERED: usize = 20;
 
-/// A tree, if there is one; what was covered to get it, each with its finding; and further findings.
-type Outcome = (Option<Tree>, Vec<(Diagnostic, Span)>, Vec<Diagnostic>);
+/// A tree, if there is one; what was covered to get it, each with its finding; further findings; and what YAML drops.
+type Outcome = (Option<Tree>, Vec<(Diagnostic, Span)>, Vec<Diagnostic>, Vec<Diagnostic>);
 
-fn report((tree, covered, found): Outcome, diags: &Diagnostics) -> Option<Tree> {
+fn report((tree, covered, found, dropped): Outcome, diags: &Diagnostics) -> Option<Tree> {
     for (finding, place) in covered {
         diags.push(finding);
         diags.settle(place);
     }
     for finding in found {
         diags.push(finding);
+    }
+    for slip in dropped {
+        diags.push_slip(slip);
     }
     tree
 }
@@ -131,16 +131,7 @@ enum Raw {
     Float(f64),
     Str(String),
     List(Vec<Spanned<Self>>),
-    Map(Vec<(Spanned<Key>, Spanned<Self>)>),
-}
-
-/// A key: any scalar but null, by its text.
-struct Key(String);
-
-impl<'de> Deserialize<'de> for Key {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        String::deserialize(deserializer).map(Self)
-    }
+    Map(Vec<(Spanned<String>, Spanned<Self>)>),
 }
 
 impl<'de> Deserialize<'de> for Raw {
@@ -182,16 +173,8 @@ impl<'de> Visitor<'de> for RawVisitor {
         Ok(Raw::Str(v.to_owned()))
     }
 
-    fn visit_string<E: de::Error>(self, v: String) -> Result<Raw, E> {
-        Ok(Raw::Str(v))
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Raw, A::Error> {
-        let mut items = Vec::new();
-        while let Some(item) = seq.next_element()? {
-            items.push(item);
-        }
-        Ok(Raw::List(items))
+    fn visit_seq<A: SeqAccess<'de>>(self, seq: A) -> Result<Raw, A::Error> {
+        Vec::deserialize(SeqAccessDeserializer::new(seq)).map(Raw::List)
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Raw, A::Error> {
@@ -243,7 +226,7 @@ impl Placer<'_> {
         }
     }
 
-    fn entry(&self, key: Spanned<Key>, value: Spanned<Raw>) -> (Sp<String>, Tree) {
+    fn entry(&self, key: Spanned<String>, value: Spanned<Raw>) -> (Sp<String>, Tree) {
         let at = self.span(&key);
         let mut value = self.tree(value);
         if value.value == Node::Null && value.span.start == value.span.end && value.span.start >= at.end {
@@ -252,7 +235,7 @@ impl Placer<'_> {
             let place = if rest.starts_with(':') { self.text.len() - rest.len() + 1 } else { at.end as usize };
             value.span = Span::new(self.source, place..place);
         }
-        (Sp::new(key.value.0, at), value)
+        (Sp::new(key.value, at), value)
     }
 
     fn span<T>(&self, spanned: &Spanned<T>) -> Span {

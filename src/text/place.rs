@@ -18,6 +18,30 @@ pub fn place(source_text: &str, span: Span, value: &str, range: Range<usize>) ->
     found.map_or(span, |found| Span::new(span.source, begin + found.start..begin + found.end))
 }
 
+/// Where YAML has joined the lines of a scalar with a space: the bytes of `value` at which such lines begin.
+#[must_use]
+pub fn folds(source_text: &str, span: Span, value: &str) -> Vec<usize> {
+    let raw = source_text.get(span.range()).unwrap_or_default();
+    let raw = match raw.chars().next() {
+        Some(quote @ ('"' | '\'')) if !value.starts_with(raw.lines().next().unwrap_or_default()) => {
+            raw[1..].strip_suffix(quote).unwrap_or(raw)
+        }
+        _ => raw,
+    };
+    let (mut folds, mut rest) = (Vec::new(), value);
+    for line in raw.lines().map(str::trim).filter(|line| !line.is_empty()) {
+        let next = rest.trim_start();
+        let gap = &rest[..rest.len() - next.len()];
+        if rest.len() < value.len() && !gap.contains('\n') {
+            folds.push(value.len() - next.len());
+        }
+        // behind an escape the lines cannot be followed
+        let Some(behind) = next.strip_prefix(line) else { break };
+        rest = behind;
+    }
+    folds
+}
+
 /// Single or double quotes on one line.
 fn quoted(raw: &str, value: &str, range: &Range<usize>) -> Option<Range<usize>> {
     let quote = raw.chars().next().filter(|c| matches!(c, '"' | '\''))?;

@@ -14,19 +14,14 @@ use crate::base::diag::Diagnostic;
 /// Why a word is not what was expected; complete enough to be a diagnostic's message.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ScalarError {
-    /// A number without unit.
     #[error("missing unit: write `{0}s` for seconds, `{0}m` for minutes")]
     NoUnit(String),
-    /// Not a duration.
     #[error("expected a duration such as `30s`, `5m` or `1h30m`, found `{0}`")]
     Duration(String),
-    /// Not a size.
     #[error("expected a size such as `512`, `10MiB` or `1G`, found `{0}`")]
     Size(String),
-    /// Not a mode.
     #[error("expected a file mode such as \"0640\", found `{0}`")]
     Mode(String),
-    /// Not an amount.
     #[error("expected a number of hosts or a percentage such as \"25%\", found `{0}`")]
     Amount(String),
 }
@@ -34,14 +29,6 @@ pub enum ScalarError {
 /// A span of time, written `30s`, `5m`, `1h30m`, `500ms`, `2d` (a day is 24 hours).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Dur(pub Duration);
-
-impl Dur {
-    /// So many seconds.
-    #[must_use]
-    pub const fn secs(n: u64) -> Self {
-        Self(Duration::from_secs(n))
-    }
-}
 
 impl From<Dur> for Duration {
     fn from(dur: Dur) -> Self {
@@ -135,9 +122,9 @@ impl fmt::Display for Size {
 
 /// The permission bits of a file in octal digits: `"0640"`, `0640`, `640` or `0o640`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Mode(pub u32);
+pub struct FileMode(pub u32);
 
-impl FromStr for Mode {
+impl FromStr for FileMode {
     type Err = ScalarError;
 
     fn from_str(text: &str) -> Result<Self, ScalarError> {
@@ -151,7 +138,7 @@ impl FromStr for Mode {
     }
 }
 
-impl fmt::Display for Mode {
+impl fmt::Display for FileMode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:04o}", self.0)
     }
@@ -237,7 +224,7 @@ macro_rules! word {
 word!(Dur, "a duration such as `30s`");
 word!(Size, "a size such as `10MiB`");
 word!(Amount, "a number or a percentage such as \"25%\"");
-word!(Mode, "a file mode such as \"0640\"");
+word!(FileMode, "a file mode such as \"0640\"");
 
 /// Whether a word is a `kebab-case` id: lower-case letters, digits and single dashes, a letter first.
 #[must_use]
@@ -322,7 +309,7 @@ mod tests {
         for text in ["30s", "5m", "1h30m", "500ms", "48h", "1m500ms"] {
             assert_eq!(text.parse::<Dur>().unwrap().to_string(), text);
         }
-        assert_eq!(Dur::secs(0).to_string(), "0s");
+        assert_eq!(Dur::default().to_string(), "0s");
     }
 
     #[test]
@@ -334,11 +321,11 @@ mod tests {
         assert!("99999999999T".parse::<Size>().is_err());
         assert!("é".parse::<Size>().is_err());
         assert_eq!(Size(10 << 20).to_string(), "10MiB");
-        assert_eq!("0640".parse(), Ok(Mode(0o640)));
-        assert_eq!("04755".parse(), Ok(Mode(0o4755)));
-        assert_eq!(Mode(0o640).to_string(), "0640");
-        assert!("0888".parse::<Mode>().is_err());
-        assert!("64".parse::<Mode>().is_err());
+        assert_eq!("0640".parse(), Ok(FileMode(0o640)));
+        assert_eq!("04755".parse(), Ok(FileMode(0o4755)));
+        assert_eq!(FileMode(0o640).to_string(), "0640");
+        assert!("0888".parse::<FileMode>().is_err());
+        assert!("64".parse::<FileMode>().is_err());
         assert_eq!("25%".parse(), Ok(Amount::Percent(25)));
         assert_eq!("3".parse(), Ok(Amount::Number(3)));
         assert!("101%".parse::<Amount>().is_err());

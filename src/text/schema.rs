@@ -7,7 +7,7 @@ use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::Value;
 
-use super::scalar::{Amount, Dur, Mode};
+use super::scalar::{Amount, Dur, FileMode};
 use super::shape::OneOrMany;
 use super::tree::{Sp, Tree};
 
@@ -55,7 +55,6 @@ pub fn add(schema: &mut Schema, other: &Schema) {
     }
 }
 
-/// Adds a key.
 pub fn property(schema: &mut Schema, key: &str, value: Value) {
     let object = schema.ensure_object();
     object.entry("type").or_insert_with(|| "object".into());
@@ -71,7 +70,6 @@ pub fn exactly_one<'a>(schema: &mut Schema, keys: impl IntoIterator<Item = &'a s
     schema.insert("oneOf".to_owned(), one.chain(also).collect());
 }
 
-/// A schema with a description beside it.
 #[must_use]
 pub fn described(schema: Schema, words: &str) -> Value {
     let mut schema = schema;
@@ -117,28 +115,29 @@ impl<T: JsonSchema> JsonSchema for OneOrMany<T> {
     }
 }
 
-macro_rules! inline {
-    ($($type:ty, $name:literal => $schema:tt;)*) => {$(
-        impl JsonSchema for $type {
+macro_rules! inline_schemas {
+    ($($type:ty $(where $param:ident $(: $bound:ident)?)?, $name:literal => $schema:tt;)*) => {$(
+        impl$(<$param $(: $bound)?>)? schemars::JsonSchema for $type {
             fn inline_schema() -> bool {
                 true
             }
 
-            fn schema_name() -> Cow<'static, str> {
+            fn schema_name() -> std::borrow::Cow<'static, str> {
                 $name.into()
             }
 
-            fn json_schema(_: &mut SchemaGenerator) -> Schema {
-                json_schema!($schema)
+            fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
+                schemars::json_schema!($schema)
             }
         }
     )*};
 }
+pub(crate) use inline_schemas;
 
-inline! {
+inline_schemas! {
     Tree, "value" => {};
     Dur, "duration" => { "type": "string", "pattern": "^(0|([0-9]+(d|h|ms|m|s))+)$", "examples": ["30s", "5m", "1h30m"] };
-    Mode, "mode" => { "type": "string", "pattern": "^[0-7]{3,5}$", "examples": ["0640"] };
+    FileMode, "mode" => { "type": "string", "pattern": "^[0-7]{3,5}$", "examples": ["0640"] };
     Amount, "amount" => { "anyOf": [
         { "type": "integer", "minimum": 0 },
         { "type": "string", "pattern": "^[0-9]+%?$", "examples": ["25%"] },

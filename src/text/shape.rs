@@ -4,82 +4,24 @@
 use std::fmt;
 use std::marker::PhantomData;
 
-use serde::de::{self, Deserialize, DeserializeSeed, Deserializer, SeqAccess, Visitor};
+use serde::Deserialize;
+use serde::de::{self, DeserializeSeed, Deserializer, SeqAccess, Visitor};
 
 /// The name by which our deserializer recognises the request for a shape.
 pub(super) const SHAPE_NAME: &str = "$refloat::text::Shape";
 
-/// What a node is, without its content.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum NodeKind {
-    /// Nothing.
-    Null,
-    /// `true` or `false`.
-    Bool,
-    /// A whole number.
-    Int,
-    /// A number with a point or exponent.
-    Float,
-    /// Text.
-    Text,
-    /// A list.
-    List,
-    /// A map.
-    Map,
-}
-
-impl NodeKind {
-    pub(super) const fn number(self) -> u8 {
-        self as u8
-    }
-
-    const fn from_number(n: u8) -> Option<Self> {
-        Some(match n {
-            0 => Self::Null,
-            1 => Self::Bool,
-            2 => Self::Int,
-            3 => Self::Float,
-            4 => Self::Text,
-            5 => Self::List,
-            6 => Self::Map,
-            _ => return None,
-        })
-    }
-}
-
 /// What is seen of a node before it is decoded.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Shape {
-    /// What it is.
-    pub kind: NodeKind,
-    /// The keys, when it is a map.
-    pub keys: Vec<String>,
-}
-
-impl Shape {
-    /// Whether it is a map with this key.
-    #[must_use]
-    pub fn has(&self, key: &str) -> bool {
-        self.keys.iter().any(|k| k == key)
-    }
-
-    /// Whether it is a list.
-    #[must_use]
-    pub fn is_list(&self) -> bool {
-        self.kind == NodeKind::List
-    }
-
-    /// Whether it is a map.
-    #[must_use]
-    pub fn is_map(&self) -> bool {
-        self.kind == NodeKind::Map
-    }
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+pub enum Shape {
+    Scalar,
+    List,
+    Map,
 }
 
 /// A type with several forms. Implement this, and `Deserialize` by a call of [`shaped`].
 pub trait Shaped: Sized {
     /// Decodes the form that the shape tells. Types that a form does not fit say so themselves.
-    fn from_shape<'de, D: Deserializer<'de>>(shape: &Shape, form: D) -> Result<Self, D::Error>;
+    fn from_shape<'de, D: Deserializer<'de>>(shape: Shape, form: D) -> Result<Self, D::Error>;
 }
 
 /// The body of `Deserialize::deserialize` of a [`Shaped`] type.
@@ -98,16 +40,14 @@ impl<'de, T: Shaped> Visitor<'de> for ShapedVisitor<T> {
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<T, A::Error> {
         let unfit = || de::Error::custom("a value with several forms can only be read from a YAML file");
-        let number = seq.next_element::<u8>()?.ok_or_else(unfit)?;
-        let keys = seq.next_element::<Vec<String>>()?.ok_or_else(unfit)?;
-        let shape = Shape { kind: NodeKind::from_number(number).ok_or_else(unfit)?, keys };
-        seq.next_element_seed(FormSeed(&shape, PhantomData))?.ok_or_else(unfit)
+        let shape = seq.next_element()?.ok_or_else(unfit)?;
+        seq.next_element_seed(FormSeed(shape, PhantomData))?.ok_or_else(unfit)
     }
 }
 
-struct FormSeed<'a, T>(&'a Shape, PhantomData<T>);
+struct FormSeed<T>(Shape, PhantomData<T>);
 
-impl<'de, T: Shaped> DeserializeSeed<'de> for FormSeed<'_, T> {
+impl<'de, T: Shaped> DeserializeSeed<'de> for FormSeed<T> {
     type Value = T;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<T, D::Error> {
@@ -115,7 +55,6 @@ impl<'de, T: Shaped> DeserializeSeed<'de> for FormSeed<'_, T> {
     }
 }
 
-/// One value, or a list of them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OneOrMany<T>(pub Vec<T>);
 
@@ -152,8 +91,12 @@ impl<'a, T> IntoIterator for &'a OneOrMany<T> {
 }
 
 impl<T: de::DeserializeOwned> Shaped for OneOrMany<T> {
-    fn from_shape<'de, D: Deserializer<'de>>(shape: &Shape, form: D) -> Result<Self, D::Error> {
-        if shape.is_list() { Vec::deserialize(form).map(Self) } else { T::deserialize(form).map(|one| Self(vec![one])) }
+    fn from_shape<'de, D: Deserializer<'de>>(shape: Shape, form: D) -> Result<Self, D::Error> {
+        if shape == Shape::List {
+            Vec::deserialize(form).map(Self)
+        } else {
+            T::deserialize(form).map(|one| Self(vec![one]))
+        }
     }
 }
 

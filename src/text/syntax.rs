@@ -3,9 +3,10 @@
 use std::ops::Range;
 
 use serde_yaml::budget::BudgetBreach;
+use serde_yaml::granit_parser::{self as yaml, Event, Parser};
 use serde_yaml::{Error, Location};
 
-use super::limits::{MAX_ALIASES, MAX_DEPTH, MAX_NODES};
+use super::limits::{MAX_ALIASES, MAX_DEPTH, MAX_FINDINGS, MAX_NODES};
 use crate::base::diag::Diagnostic;
 use crate::base::span::{SourceId, Span};
 
@@ -33,6 +34,62 @@ pub(super) fn lost_anchor(source: SourceId, text: &str, at: Span) -> Option<Diag
     Some(quote(Span::new(source, end - word.len()..end), '&', word))
 }
 
+/// The events of a text, with anchors and without comments.
+pub(super) fn events(text: &str) -> impl Iterator<Item = Result<(Event<'_>, yaml::Span), yaml::ScanError>> {
+    let mut options = yaml::Options::default();
+    options.strict_indentation = false;
+    options.emit_comments = false;
+    options.emit_anchor_events = true;
+    options.block_scalar_eof_without_line_feed = true;
+    Parser::new_from_str_with_options(text, options)
+}
+
+/// What YAML takes off the front of a value without a word: the `!` of `! test -e x`, the `&>` of `&>log true`.
+pub(super) fn dropped(source: SourceId, text: &str) -> Vec<Diagnostic> {
+    if !text.contains(['!', '&']) {
+        return Vec::new();
+    }
+    let dropped = |(event, at): (Event<'_>, yaml::Span)| match event {
+        Event::Anchor(_, name) if name.starts_with(['&', '>']) => {
+            let start = at.start.byte_offset()?;
+            Some(quote(Span::new(source, at.byte_range()?), '&', Line::around(text, start).from(start)))
+        }
+        _ => at.tag_span()?.slice(text).filter(|tag| !tag.starts_with("!!")).and_then(|_| tag(source, text, &at)),
+    };
+    let mut found: Vec<_> = events(text).map_while(Result::ok).filter_map(dropped).take(MAX_FINDINGS).collect();
+    // a value that is only an anchor is reported as null
+    found.retain(|slip| slip.span.is_some_and(|at| text[at.range()].starts_with('!') || !ends_line(text, at)));
+    found
+}
+
+fn ends_line(text: &str, at: Span) -> bool {
+    Line::around(text, at.end as usize).from(at.end as usize).is_empty()
+}
+
+/// The error for the tag of a node.
+fn tag(source: SourceId, text: &str, node: &yaml::Span) -> Option<Diagnostic> {
+    let tag = node.tag_span()?.byte_range()?;
+    let end = node.end.byte_offset()?.max(tag.end);
+    let value = text.get(tag.start..end)?.lines().next()?.trim_end();
+    Some(negation(text, Span::new(source, tag), value))
+}
+
+/// A value that starts with `!`. Its author means "not".
+fn negation(text: &str, at: Span, value: &str) -> Diagnostic {
+    let before = text[..at.start as usize].trim_end_matches([' ', '[', '-', '\n']);
+    let finding = quote(at, '!', value);
+    if !["when:", "that:", "where:"].iter().any(|key| before.ends_with(key)) {
+        return finding;
+    }
+    let help = match value.trim_start_matches(['!', ' ']).trim_start_matches(['|', '>']) {
+        "" => "write `not (…)`".to_owned(),
+        rest if rest.starts_with(['"', '\'']) => "write `not (…)`".to_owned(),
+        rest if rest.contains(' ') && !rest.starts_with('(') => format!("write `not ({rest})`"),
+        rest => format!("write `not {rest}`"),
+    };
+    finding.label("does not negate").help(help)
+}
+
 /// The library's place as a span.
 pub(super) fn span_of(source: SourceId, text: &str, location: Location) -> Option<Span> {
     let range = if let (Some(start), Some(len)) = (location.span().byte_offset(), location.span().byte_len()) {
@@ -56,15 +113,8 @@ fn offset(text: &str, line: u64, column: u64) -> Option<usize> {
     Some(start + line.char_indices().nth(skip).map_or(line.len(), |(n, _)| n))
 }
 
-/// The diagnostic for an error of the library, and what may be covered to go on.
-pub(super) fn diagnose(source: SourceId, text: &str, error: &Error) -> (Diagnostic, Option<Range<usize>>) {
-    let finding = finding(source, text, error);
-    let cover = cover(text, &finding);
-    (finding, cover)
-}
-
 /// The part of the text that can be taken for a word, so that what follows is understood.
-fn cover(text: &str, finding: &Diagnostic) -> Option<Range<usize>> {
+pub(super) fn cover(text: &str, finding: &Diagnostic) -> Option<Range<usize>> {
     let at = finding.span?;
     match finding.code {
         "unquoted-template" | "yaml-sign" => (at.start < at.end).then(|| at.range()),
@@ -82,7 +132,8 @@ fn cover(text: &str, finding: &Diagnostic) -> Option<Range<usize>> {
     }
 }
 
-fn finding(source: SourceId, text: &str, error: &Error) -> Diagnostic {
+/// The diagnostic for an error of the library.
+pub(super) fn finding(source: SourceId, text: &str, error: &Error) -> Diagnostic {
     let error = innermost(error);
     let at = error.location().and_then(|l| span_of(source, text, l));
     let at = at.unwrap_or_else(|| Span::new(source, text.len()..text.len()));
@@ -94,7 +145,7 @@ fn finding(source: SourceId, text: &str, error: &Error) -> Diagnostic {
         }
         Error::UnsupportedTag { tag, .. } => {
             let start = text[..at.start as usize].rfind('!').map_or(at.start as usize, |n| bang(text, n));
-            quote(Span::new(source, start..start + word_len(&text[start..])), '!', tag)
+            negation(text, Span::new(source, start..start + word_len(&text[start..])), tag)
         }
         Error::NullIntoString { .. } => Diagnostic::error("yaml-syntax", at, "a key cannot be null").help("quote it"),
         Error::Unexpected { .. } if line.is_template(at) => template(source, text, at),
@@ -174,41 +225,26 @@ fn scanner(source: SourceId, text: &str, at: Span, message: &str) -> Diagnostic 
         let at = Span::new(source, at.start as usize..at.start as usize + word.len());
         return quote(at, word.chars().next().unwrap_or(' '), word);
     }
-    if message.contains("unknown escape") {
-        return finding.help("use single quotes, where a backslash is a backslash: '\\d+'");
-    }
-    if message.contains("unclosed quote") {
-        return finding.help("close the quote; inside single quotes, write a quote twice");
-    }
-    if message.contains("trailing content") {
-        return finding.help("quote the whole value, not only its start");
-    }
-    if message.contains("unclosed bracket") || message.contains("',' or") {
-        return finding.help("inside [ ] and { }, quote a string that contains a comma, a bracket or `: `");
-    }
-    if first == '[' {
-        return finding.help(format!("YAML reads a value that starts with `[` as a list; quote it: {}", quoted(value)));
-    }
-    if message.contains("mapping values are not allowed") {
-        return finding.help(if value.contains(": ") || value.ends_with(':') {
-            format!("quote a value that contains `: `: {}", quoted(value))
-        } else {
-            "indent this line like the lines around it".to_owned()
-        });
-    }
-    if message.contains("block sequence entries") {
-        return finding.help("put the list on lines of its own, below the key");
-    }
-    if message.contains("simple key expected") {
-        return finding.help("write `key: value`, or indent the line to continue the value above");
-    }
-    if message.contains("did not find expected") {
-        return finding.help("indent this line like one of the lines above");
-    }
-    if message.contains("comment intercepting") {
-        return finding.help("` #` starts a comment; quote the value, or write it with `|`");
-    }
-    finding
+    let has = |words: &str| message.contains(words);
+    let help = match first {
+        _ if has("unknown escape") => "use single quotes, where a backslash is a backslash: '\\d+'",
+        _ if has("unclosed quote") => "close the quote; inside single quotes, write a quote twice",
+        _ if has("trailing content") => "quote the whole value, not only its start",
+        _ if has("unclosed bracket") || has("',' or") => {
+            "inside [ ] and { }, quote a string that contains a comma, a bracket or `: `"
+        }
+        '[' => &format!("YAML reads a value that starts with `[` as a list; quote it: {}", quoted(value)),
+        _ if has("mapping values are not allowed") && (value.contains(": ") || value.ends_with(':')) => {
+            &format!("quote a value that contains `: `: {}", quoted(value))
+        }
+        _ if has("mapping values are not allowed") => "indent this line like the lines around it",
+        _ if has("block sequence entries") => "put the list on lines of its own, below the key",
+        _ if has("simple key expected") => "write `key: value`, or indent the line to continue the value above",
+        _ if has("did not find expected") => "indent this line like one of the lines above",
+        _ if has("comment intercepting") => "` #` starts a comment; quote the value, or write it with `|`",
+        _ => return finding,
+    };
+    finding.help(help)
 }
 
 fn template(source: SourceId, text: &str, at: Span) -> Diagnostic {
@@ -286,7 +322,12 @@ impl<'a> Line<'a> {
     }
 
     fn value(&self) -> &'a str {
-        self.text[self.value_at() - self.start..].trim_end()
+        self.from(self.value_at())
+    }
+
+    /// The rest of the line from a place on.
+    fn from(&self, at: usize) -> &'a str {
+        self.text[at - self.start..].trim_end()
     }
 
     /// Whether two braces stand at a place.

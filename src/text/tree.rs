@@ -9,14 +9,11 @@ use crate::base::span::Span;
 /// A value with its place. Model structs use it for every field that a diagnostic may point at.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Sp<T> {
-    /// The value.
     pub value: T,
-    /// Where it stands.
     pub span: Span,
 }
 
 impl<T> Sp<T> {
-    /// A value at a place.
     pub const fn new(value: T, span: Span) -> Self {
         Self { value, span }
     }
@@ -38,7 +35,6 @@ impl<T> Deref for Sp<T> {
 /// One node of a file, with its place.
 pub type Tree = Sp<Node>;
 
-/// What a node is.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Node {
     /// `null`, `~`, or nothing.
@@ -91,10 +87,13 @@ impl Tree {
     /// The value under a key of a map (the first, where there are duplicates).
     #[must_use]
     pub fn get(&self, key: &str) -> Option<&Self> {
-        match &self.value {
-            Node::Map(entries) => entries.iter().find(|(k, _)| k.value == key).map(|(_, v)| v),
-            _ => None,
-        }
+        self.entries().iter().find(|(k, _)| k.value == key).map(|(_, v)| v)
+    }
+
+    /// The entries of a map; anything else has none.
+    #[must_use]
+    pub fn entries(&self) -> &[(Sp<String>, Self)] {
+        if let Node::Map(entries) = &self.value { entries } else { &[] }
     }
 }
 
@@ -109,26 +108,18 @@ pub fn split(tree: &Tree, keys: &[&str]) -> (Tree, Tree) {
 /// Where a map begins: its first key. A caret under a whole step would be a page long.
 #[must_use]
 pub fn head(tree: &Tree) -> Span {
-    match &tree.value {
-        Node::Map(entries) => entries.first().map_or(tree.span, |(key, _)| key.span),
-        _ => tree.span,
-    }
+    tree.entries().first().map_or(tree.span, |(key, _)| key.span)
 }
 
 /// Whether a map lacks a key and has an unknown one that stands for it, which is reported as such.
 #[must_use]
 pub fn is_slip(tree: &Tree, key: &str, beside: &[&str]) -> bool {
-    let Node::Map(entries) = &tree.value else { return false };
     let known = [beside, &[key]].concat();
     let stands_for_it = |word: &str| !known.contains(&word) && meant(word, &known) == Some(key);
-    key_span(tree, key).is_none() && entries.iter().any(|(word, _)| stands_for_it(&word.value))
+    key_span(tree, key).is_none() && tree.entries().iter().any(|(word, _)| stands_for_it(&word.value))
 }
 
-/// Where a key of a map stands.
 #[must_use]
 pub fn key_span(tree: &Tree, key: &str) -> Option<Span> {
-    match &tree.value {
-        Node::Map(entries) => entries.iter().find(|(k, _)| k.value == key).map(|(k, _)| k.span),
-        _ => None,
-    }
+    tree.entries().iter().find(|(k, _)| k.value == key).map(|(k, _)| k.span)
 }

@@ -6,10 +6,11 @@ use std::sync::LazyLock;
 
 use indexmap::IndexMap;
 use regex::Regex;
-use serde_yaml::granit_parser::{self as yaml, Event, Parser, ScalarStyle, Tag};
+use serde_yaml::granit_parser::{self as yaml, Event, ScalarStyle, Tag};
 
 use super::limits::{MAX_BYTES, MAX_DEPTH};
 use super::literal::{Literal, Scalar};
+use super::syntax;
 use super::tree::{Node, Sp, Tree};
 use crate::base::diag::Diagnostic;
 use crate::base::span::{SourceId, Span};
@@ -19,19 +20,34 @@ pub const VAULT: &str = "__ansible_vault";
 /// The key of a string that is not a template.
 pub const UNSAFE: &str = "__ansible_unsafe";
 
+/// The tags of YAML and Ansible that only say of which type a value is.
+const TYPES: &[&str] = &[
+    "bool",
+    "float",
+    "int",
+    "map",
+    "merge",
+    "null",
+    "omap",
+    "pairs",
+    "python/dict",
+    "python/unicode",
+    "seq",
+    "set",
+    "str",
+    "timestamp",
+    "value",
+];
+
 /// Bytes of memory that the aliases of one file may repeat.
 const MAX_REPEATED: usize = 16 * MAX_BYTES;
 
 /// Parses one document. An empty text is null.
 pub fn parse(source: SourceId, text: &str) -> Result<Tree, Diagnostic> {
-    let mut options = yaml::Options::default();
-    options.strict_indentation = false;
-    options.emit_comments = false;
-    options.block_scalar_eof_without_line_feed = true;
     let mut reader = Reader {
         source,
         text,
-        events: &mut Parser::new_from_str_with_options(text, options),
+        events: &mut syntax::events(text),
         is_json: serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok(),
         anchors: HashMap::new(),
         repeated: 0,
@@ -81,11 +97,14 @@ impl Reader<'_, '_> {
                 _ => continue,
             };
             let tree = Tree::new(node, span);
-            let tree = match tag.as_deref().filter(|tag| tag.handle() == "!").map(Tag::suffix) {
-                Some("vault" | "vault-encrypted") => marked(VAULT, tree),
-                Some("unsafe") => marked(UNSAFE, tree),
-                None | Some("") => tree,
-                Some(_) => return Err(invalid(span, "unknown tag; quote a value that starts with `!`")),
+            let tree = match at.tag_span().and_then(|tag| tag.slice(self.text)).filter(|_| tag.is_some()) {
+                Some("!vault" | "!vault-encrypted") => marked(VAULT, tree),
+                Some("!unsafe") => marked(UNSAFE, tree),
+                Some(tag) if !tag.strip_prefix("!!").is_some_and(|name| TYPES.contains(&name)) => {
+                    // without the value, which may be a password
+                    return Err(invalid(span, "unknown tag; quote a value that starts with `!`"));
+                }
+                _ => tree,
             };
             if anchor != 0 {
                 self.repeated += size(&tree, depth).ok_or_else(|| too_large(span))?;

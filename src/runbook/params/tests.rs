@@ -15,7 +15,7 @@ fn limits(yaml: &str) -> Limits {
 
 /// The value as JSON, or why not.
 fn typed(limits: &Limits, value: &Value) -> Result<String, String> {
-    limits.typed(value).map(|value| value.to_json().to_string())
+    limits.typed(value).map(|value| value.to_json().to_string()).map_err(|error| error.to_string())
 }
 
 #[test]

@@ -2,14 +2,14 @@
 
 use crate::action::ScriptFile;
 use crate::action::guard::{Guard, GuardKind, Members};
-use crate::action::probe::Probe;
+use crate::action::probe::{Probe, ProbeKind};
 use crate::base::diag::Diagnostic;
-use crate::base::nearest::nearest;
+use crate::base::nearest::suggest;
 use crate::runbook::{Body, Gate, Runbook, Step, Wants};
 use crate::template::Expr;
 
 use super::Check;
-use super::names::{Answer, Place, Wrong};
+use super::names::{Answer, NameScope, Wrong};
 
 impl Check<'_> {
     /// Guards are asked around what changes something.
@@ -25,7 +25,7 @@ impl Check<'_> {
                 Body::Action(_) | Body::Gate(Gate { wants: Wants::Deed, .. }) | Body::Group(_) | Body::Use(_) => {}
                 _ => {
                     let message = format!("`{key}` cannot be used with `{body}`");
-                    self.diags.push(Diagnostic::error("around-nothing", step.id.span, message).help(help));
+                    self.diags.error("around-nothing", step.id.span, message).help(help);
                 }
             }
         }
@@ -45,19 +45,28 @@ impl Check<'_> {
                         .help("name an earlier step"),
                 ),
                 None => {
-                    let near = nearest(&id.value, self.known.judges());
-                    self.diags.push(
-                        Diagnostic::error("unknown-step", id.span, format!("there is no earlier step `{}`", id.value))
-                            .maybe_help(near.map(|near| format!("did you mean `{near}`?"))),
-                    );
+                    let near = suggest(&id.value, self.known.judges());
+                    self.diags
+                        .error("unknown-step", id.span, format!("there is no earlier step `{}`", id.value))
+                        .maybe_help(near);
                 }
             }
         }
     }
 
-    pub(super) fn probe(&self, probe: &Probe, place: &Place) {
+    pub(super) fn probe(&self, probe: &Probe, place: &NameScope) {
         probe.texts(&mut |text| self.texts.check(text, &self.known, place));
         probe.argv().for_each(|word| self.texts.check_word(word, &self.known));
+        match probe.invoked() {
+            Some(invoked) => self.command(invoked),
+            None => probe.texts(&mut |text| self.texts.one_word(text, &self.known)),
+        }
+        let has_text = matches!(probe.kind, ProbeKind::Command(_) | ProbeKind::Read(_) | ProbeKind::Http(_));
+        if let Some(pattern) = probe.matches.as_ref().filter(|_| !has_text && !probe.broken) {
+            let message = format!("`{}` has no text for `matches`", probe.kind.key());
+            let help = format!("check a field of `result` with `that`: {}", probe.kind.fields().join(", "));
+            self.diags.error("no-effect", pattern.source().span, message).help(help);
+        }
         if let Some(name) = probe.script()
             && let Some(content) = self.file(name)
         {
@@ -71,16 +80,26 @@ impl Check<'_> {
         }
     }
 
-    pub(super) fn guards(&self, guards: &[Guard], place: &Place) {
+    pub(super) fn guards(&self, guards: &[Guard], place: &NameScope) {
         for guard in guards {
             guard.message.iter().for_each(|text| self.texts.check(text, &self.known, place));
             let broken = if guard.broken { &place.with_result(Answer::Any) } else { place };
             guard.kinds().for_each(|kind| self.guard(kind, place, broken));
+            let that = match &guard.kind {
+                GuardKind::Here(_, that) => that,
+                GuardKind::Every(members, _) | GuardKind::Count(members, _) => &members.that,
+                _ => continue,
+            };
+            if let Some(probe) = guard.probe().filter(|probe| probe.optional && that.is_empty() && !guard.broken) {
+                let message = "with `optional` and without `that`, this guard holds for every answer";
+                let warning = Diagnostic::warning("always-holds", probe.span, message);
+                self.diags.push(warning.help("remove `optional`, or add `that`"));
+            }
         }
     }
 
     /// One statement. `broken`: the place as seen by one whose probe may not have been understood.
-    fn guard(&self, kind: &GuardKind, place: &Place, broken: &Place) {
+    fn guard(&self, kind: &GuardKind, place: &NameScope, broken: &NameScope) {
         if let Some(selectors) = &self.selectors {
             kind.selectors().into_iter().for_each(|selector| selectors.check(selector));
         }
@@ -99,7 +118,7 @@ impl Check<'_> {
             }
             GuardKind::Every(members, when) => {
                 for e in when {
-                    self.texts.truth(e, &self.known, &Place::host());
+                    self.texts.truth(e, &self.known, &NameScope::host());
                 }
                 self.members(members, None);
             }
@@ -108,7 +127,7 @@ impl Check<'_> {
                 self.members(members, Some(value));
             }
             GuardKind::Down(_) | GuardKind::Up(_) => {
-                kind.ports().iter().for_each(|port| self.texts.check(port, &self.known, &Place::host()));
+                kind.ports().iter().for_each(|port| self.texts.check(port, &self.known, &NameScope::host()));
             }
             GuardKind::Quorum(..) | GuardKind::NoQuorum(..) => {}
         }
@@ -117,10 +136,10 @@ impl Check<'_> {
     fn members(&self, members: &Members, value: Option<&Expr>) {
         let place = match &members.probe {
             Some(probe) => {
-                self.probe(probe, &Place::host());
-                Place::host().after(probe)
+                self.probe(probe, &NameScope::host());
+                NameScope::host().after(probe)
             }
-            None => Place::host(),
+            None => NameScope::host(),
         };
         members.that.iter().for_each(|e| self.texts.truth(e, &self.known, &place));
         if let Some(value) = value {

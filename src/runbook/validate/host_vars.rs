@@ -6,8 +6,7 @@ use indexmap::IndexMap;
 
 use super::Check;
 use super::ids::is_circle;
-use super::names::Place;
-use crate::base::diag::Diagnostic;
+use super::names::NameScope;
 use crate::inventory::Inventory;
 use crate::runbook::params::VarValue;
 
@@ -25,10 +24,10 @@ impl Check<'_> {
                 if !seen.insert(at) {
                     continue;
                 }
-                value.texts(&mut |text| self.texts.check(text, &self.known, &Place::host()));
+                value.texts(&mut |text| self.texts.check(text, &self.known, &NameScope::host()));
                 if is_circle(name, written) {
                     let message = format!("`{name}` of `{}` depends on itself", host.name);
-                    self.diags.push(Diagnostic::error("var-circle", at, message));
+                    self.diags.error("var-circle", at, message);
                 }
             }
         }

@@ -1,19 +1,16 @@
 //! The ids of steps: their form, and each given once.
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::span::Span;
-use crate::runbook::{Body, Runbook, VarValue};
+use crate::runbook::{Runbook, VarValue};
 use crate::text;
 
 pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
     let targets = runbook.targets.values().map(|target| &target.name);
     let params = runbook.params.values().filter(|param| param.limits.kind.is_target()).map(|param| &param.name);
-    let picks = runbook.own_steps().into_iter().flat_map(|step| match &step.body {
-        Body::Pick(picks) => picks.iter().map(|pick| &pick.name).collect(),
-        _ => Vec::new(),
-    });
+    let picks = runbook.picks().map(|(_, pick)| &pick.name);
     for name in targets.chain(params).chain(picks) {
         let meaning = match name.value.as_str() {
             "all" => "every host",
@@ -21,7 +18,7 @@ pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
             _ => continue,
         };
         let message = format!("`{}` is reserved: it means {meaning}", name.value);
-        diags.push(Diagnostic::error("reserved-name", name.span, message).help("choose another name"));
+        diags.error("reserved-name", name.span, message).help("choose another name");
     }
     var_circles(runbook, diags);
 
@@ -29,20 +26,16 @@ pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
     for step in runbook.own_steps() {
         let id = &step.id;
         if !text::is_kebab(&id.value) {
-            diags.push(
-                Diagnostic::error("case", id.span, format!("expected a kebab-case id, found `{}`", id.value))
-                    .maybe_help(
-                        Some(text::slug(&id.value)).filter(|id| !id.is_empty()).map(|id| format!("write `{id}`")),
-                    ),
-            );
+            diags
+                .error("case", id.span, format!("expected a kebab-case id, found `{}`", id.value))
+                .maybe_help(Some(text::slug(&id.value)).filter(|id| !id.is_empty()).map(|id| format!("write `{id}`")));
         }
         if let Some(earlier) = first.get(id.value.as_str()) {
-            diags.push(
-                Diagnostic::error("same-id", id.span, format!("duplicate step id `{}`", id.value))
-                    .label("again here")
-                    .and(*earlier, "first here")
-                    .help("give one of the steps another id"),
-            );
+            diags
+                .error("same-id", id.span, format!("duplicate step id `{}`", id.value))
+                .label("again here")
+                .and(*earlier, "first here")
+                .help("give one of the steps another id");
         }
         first.entry(&id.value).or_insert(id.span);
     }
@@ -63,13 +56,13 @@ pub(super) fn is_circle<'a>(name: &str, written: impl Fn(&str) -> Option<&'a Var
         }
         names
     };
-    let mut seen: Vec<String> = reads(name);
+    let mut seen: IndexSet<String> = reads(name).into_iter().collect();
     let mut at = 0;
-    while let Some(next) = seen.get(at).cloned() {
-        seen.extend(reads(&next).into_iter().filter(|name| !seen.contains(name)).collect::<Vec<_>>());
+    while let Some(next) = seen.get_index(at).cloned() {
+        seen.extend(reads(&next));
         at += 1;
     }
-    seen.iter().any(|seen| seen == name)
+    seen.contains(name)
 }
 
 /// Defaults of vars that are made of each other: none of them would ever have a value.
@@ -78,9 +71,7 @@ fn var_circles(runbook: &Runbook, diags: &Diagnostics) {
     for (name, var) in &runbook.vars {
         if is_circle(name, default) {
             let message = format!("the default of `{name}` depends on itself");
-            diags.push(
-                Diagnostic::error("var-circle", var.name.span, message).help("give one of these vars a plain value"),
-            );
+            diags.error("var-circle", var.name.span, message).help("give one of these vars a plain value");
         }
     }
 }

@@ -9,9 +9,9 @@ use crate::action::probe::{Parse, Probe, ProbeKind as Probed};
 use crate::runbook::gate::{ANSWER, Wants};
 use crate::runbook::model::{Body, Step};
 use crate::runbook::params::ValueType;
-use crate::template::{AnyText, Base, EvalError, EvalErrorKind, Read, ReadError, Scope, Value};
+use crate::template::{AnyText, Base, EvalError, EvalErrorKind, Read, ReadError, Scope, TypeMismatch, Value};
 
-use super::names::{Known, Place};
+use super::names::{Known, NameScope};
 
 /// What every value that the samples stand for is called.
 const SOME_HOST: &str = "a-host";
@@ -143,7 +143,7 @@ impl Outputs {
                 }
             }
             Body::Controller(action) => {
-                let place = Place::host();
+                let place = NameScope::host();
                 let said =
                     [Which::Some, Which::None].map(|which| action.render(&Samples { known, place: &place, which }));
                 if let [Ok(some), Ok(none)] = said {
@@ -164,7 +164,6 @@ impl Outputs {
     }
 }
 
-/// What a probe's result holds.
 pub(super) fn result_of(probe: &Probe) -> HashMap<&'static str, Sort> {
     let parse = |field: &str| match (&probe.kind, field) {
         (Probed::Command(_) | Probed::Read(_), "value") | (Probed::Http(_), "body") => probe.parse.as_ref(),
@@ -174,7 +173,6 @@ pub(super) fn result_of(probe: &Probe) -> HashMap<&'static str, Sort> {
     fields.filter_map(|field| Some((*field, Sort::of_field(field, parse(field))?))).collect()
 }
 
-/// What an action's result holds.
 pub(super) fn result_of_action(names: &'static [&'static str], parse: Option<&Parse>) -> HashMap<&'static str, Sort> {
     let parse = |name: &str| parse.filter(|_| name == "value");
     names.iter().filter_map(|name| Some((*name, Sort::of_field(name, parse(name))?))).collect()
@@ -183,7 +181,7 @@ pub(super) fn result_of_action(names: &'static [&'static str], parse: Option<&Pa
 /// Samples for every name.
 struct Samples<'a> {
     known: &'a Known<'a>,
-    place: &'a Place,
+    place: &'a NameScope,
     which: Which,
 }
 
@@ -231,7 +229,7 @@ impl Scope for Samples<'_> {
 
 /// Errors of a template that do not depend on the values, only on their types. Returns a sample of the
 /// result, when its type is known.
-pub(super) fn try_out(text: &dyn AnyText, known: &Known<'_>, place: &Place) -> Result<Option<Value>, EvalError> {
+pub(super) fn try_out(text: &dyn AnyText, known: &Known<'_>, place: &NameScope) -> Result<Option<Value>, EvalError> {
     let mut came_to = None;
     for which in [Which::Some, Which::None] {
         match text.try_out(&Samples { known, place, which }) {
@@ -244,7 +242,11 @@ pub(super) fn try_out(text: &dyn AnyText, known: &Known<'_>, place: &Place) -> R
 }
 
 /// What is null in a text where a list is empty, as it is written: `first params.names`.
-pub(super) fn null_of_nothing(text: &dyn AnyText, known: &Known<'_>, place: &Place) -> Option<(Range<usize>, String)> {
+pub(super) fn null_of_nothing(
+    text: &dyn AnyText,
+    known: &Known<'_>,
+    place: &NameScope,
+) -> Option<(Range<usize>, String)> {
     let error = text.try_out(&Samples { known, place, which: Which::None }).err()?;
     match *error.kind {
         EvalErrorKind::Null { written } => Some((error.range, written)),
@@ -257,7 +259,9 @@ fn of_the_kind(error: &EvalError, text: &dyn AnyText) -> bool {
         text.references().iter().any(|read| error.range.start <= read.range.start && read.range.end <= error.range.end)
     };
     match &*error.kind {
-        EvalErrorKind::Compare { mismatch, .. } => mismatch.left != "null" && mismatch.right != "null",
+        EvalErrorKind::Compare { mismatch, .. } => {
+            mismatch.left != "null" && mismatch.right != "null" && *mismatch != TypeMismatch::DIGITS
+        }
         EvalErrorKind::Argument { found, .. } | EvalErrorKind::Block { found, .. } => *found != "null",
         EvalErrorKind::NoFields { kind, .. } | EvalErrorKind::NotText { kind, .. } => *kind != "null",
         EvalErrorKind::BadValue { .. } => !reads(),

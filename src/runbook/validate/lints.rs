@@ -5,10 +5,10 @@ use std::collections::HashSet;
 use crate::action::Effect;
 use crate::action::guard::{Guard, GuardKind};
 use crate::action::probe::Probe;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::span::Sources;
 use crate::runbook::{Body, Risk, Runbook, Step};
-use crate::template::{AnyText, Compiled, Context, habits};
+use crate::template::{AnyText, Compiled, Context, ShellScript};
 use crate::text;
 
 /// Checks all steps. `part`: whether another runbook uses this one, and asks for a confirmation itself.
@@ -25,6 +25,7 @@ pub(super) fn check(runbook: &Runbook, part: bool, sources: &Sources, diags: &Di
     // what could not be understood may be the question
     if runbook.risk.value == Risk::Destructive && !part && !diags.has_errors() {
         lints.unguarded(runbook);
+        lints.late_unguarded(runbook);
     }
 }
 
@@ -75,7 +76,7 @@ impl Lints<'_> {
                 self.diags.push(open.locate(|range| text::place(whole, source.span, &source.value, range)));
             }
         }
-        for mut habit in habits(&source.value) {
+        for mut habit in ShellScript::of_template(source).habits() {
             if habit.code == "hidden-exit-code" && !pipes {
                 continue;
             }
@@ -89,11 +90,10 @@ impl Lints<'_> {
 
     fn argv(&self, first: Option<&crate::template::Text>) {
         let Some(first) = first.map(crate::template::Text::source).filter(|word| word.value == "sudo") else { return };
-        self.diags.push(
-            Diagnostic::warning("sudo-in-run", first.span, "`sudo` in a command")
-                .label("may wait for a password")
-                .help("set `sudo: true` or `sudo: USER` on the step, and remove `sudo` here"),
-        );
+        self.diags
+            .warning("sudo-in-run", first.span, "`sudo` in a command")
+            .label("may wait for a password")
+            .help("set `sudo: true` or `sudo: USER` on the step, and remove `sudo` here");
     }
 
     /// `still` asks again; guards that ask nobody say the same again.
@@ -105,16 +105,11 @@ impl Lints<'_> {
             if guards.is_empty() || guards.iter().flat_map(Guard::kinds).any(is_live) || !understood {
                 continue;
             }
-            self.diags.push(
-                Diagnostic::warning(
-                    "still-old-outputs",
-                    id.span,
-                    format!("`{}` does not check the hosts again", id.value),
-                )
+            self.diags
+                .warning("still-old-outputs", id.span, format!("`{}` does not check the hosts again", id.value))
                 .label("same answer as before")
                 .and(asked.id.span, "reads only the outputs of earlier steps")
-                .help("add a probe to the guard"),
-            );
+                .help("add a probe to the guard");
         }
     }
 
@@ -126,11 +121,10 @@ impl Lints<'_> {
         if action.effect() == Effect::Reads || says || !understood {
             return;
         }
-        self.diags.push(
-            Diagnostic::warning("reversible-no-undo", step.id.span, format!("`{}` has no `undo`", action.key()))
-                .and(runbook.risk.span, "every change must have an undo")
-                .help("add `undo:` with a list of actions, or `undo: none` and a `why`"),
-        );
+        self.diags
+            .warning("reversible-no-undo", step.id.span, format!("`{}` has no `undo`", action.key()))
+            .and(runbook.risk.span, "every change must have an undo")
+            .help("add `undo:` with a list of actions, or `undo: none` and a `why`");
     }
 
     /// What is undone goes newest first, so a service that is restarted by the undo of its restart reads what an earlier
@@ -151,27 +145,39 @@ impl Lints<'_> {
         let id = &changed.id.value;
         let Some(restart) = restart else {
             let message = format!("undoing `{id}` does not restart the service that reads it");
-            self.diags.push(
-                Diagnostic::warning("undo-unread", step.id.span, message)
-                    .label("undoing this does not restart the service")
-                    .and(changed.id.span, "undone automatically")
-                    .help(format!(
-                        "set `undo: [ auto, {{ service: … }} ]` on `{id}`: it undoes the change, then restarts the service"
-                    )),
-            );
+            self.diags
+                .warning("undo-unread", step.id.span, message)
+                .label("undoing this does not restart the service")
+                .and(changed.id.span, "undone automatically")
+                .help(format!(
+                    "set `undo: [ auto, {{ service: … }} ]` on `{id}`: it undoes the change, then restarts the service"
+                ));
             return;
         };
-        self.diags.push(
-            Diagnostic::warning("undo-too-early", restart.span, format!("this runs before `{id}` is undone"))
-                .label("steps are undone in reverse order")
-                .and(changed.id.span, "undone after it")
-                .help(format!("set `undo: [ auto, {{ service: … }} ]` on `{id}`, and `undo: none` with a `why` here")),
-        );
+        self.diags
+            .warning("undo-too-early", restart.span, format!("this runs before `{id}` is undone"))
+            .label("steps are undone in reverse order")
+            .and(changed.id.span, "undone after it")
+            .help(format!("set `undo: [ auto, {{ service: … }} ]` on `{id}`, and `undo: none` with a `why` here"));
     }
 
     /// Whom a step is about and who does it, as it is written.
     fn hosts(&self, step: &Step) -> [Option<&str>; 2] {
         [&step.hosts, &step.flow.run_on].map(|selector| Some(self.sources.slice(selector.as_ref()?.span())))
+    }
+
+    /// A duty runs hours or days later, when its host may be a working member again.
+    fn late_unguarded(&self, runbook: &Runbook) {
+        let is_duty = |step: &&Step| step.is_late() && !runbook.around(step).iter().any(|group| group.is_late());
+        for late in runbook.own_steps().into_iter().filter(is_duty) {
+            if runbook.unguarded_change(late).is_some() {
+                let message = format!("`{}` changes a host that comes back without looking first", late.id.value);
+                self.diags
+                    .warning("late-unguarded", late.id.span, message)
+                    .label("by then the host may have rejoined")
+                    .help("make it a group whose first step is a `require` that asks whether it is still safe");
+            }
+        }
     }
 
     /// Before its first change, a destructive runbook asks for a confirmation or checks its guards again.
@@ -191,15 +197,14 @@ impl Lints<'_> {
             if action.effect() == Effect::Reads || within {
                 continue;
             }
-            self.diags.push(
-                Diagnostic::warning(
+            self.diags
+                .warning(
                     "destructive-unguarded",
                     step.id.span,
                     format!("`{}` changes hosts without a confirmation", step.id.value),
                 )
                 .and(runbook.risk.span, "changes cannot be undone")
-                .help("add a `confirm` step before it, or `still:` with the steps that check that it is safe"),
-            );
+                .help("add a `confirm` step before it, or `still:` with the steps that check that it is safe");
             return;
         }
     }
@@ -207,12 +212,5 @@ impl Lints<'_> {
 
 /// Whether it is asked anew each time.
 fn is_live(kind: &GuardKind) -> bool {
-    match kind {
-        GuardKind::Here(..) | GuardKind::Down(_) | GuardKind::Up(_) => true,
-        GuardKind::Every(members, _)
-        | GuardKind::Count(members, _)
-        | GuardKind::Agree(members, _)
-        | GuardKind::Differ(members, _) => members.probe.is_some(),
-        GuardKind::That(_) | GuardKind::Quorum(..) | GuardKind::NoQuorum(..) => false,
-    }
+    kind.probe().is_some() || matches!(kind, GuardKind::Down(_) | GuardKind::Up(_))
 }

@@ -1,6 +1,7 @@
 //! What can only be seen in the whole runbook: ids and their order, references, selectors, and whom a step is about.
 //! Nothing is connected to and nothing is rendered.
 
+mod diagnose;
 mod guards;
 mod host_vars;
 mod ids;
@@ -9,10 +10,12 @@ mod lints;
 mod names;
 mod nulls;
 mod parallel;
+mod scripts;
 mod selectors;
 mod texts;
 mod undo;
 mod uses;
+mod values;
 
 use std::sync::Arc;
 
@@ -27,8 +30,9 @@ use crate::inventory::{HostName, Inventory, Selector};
 use super::model::{Body, Runbook, Step, Use};
 use super::uses::HOSTS;
 use crate::text::Sp;
+pub use diagnose::validate_survey;
 pub use names::outputs_of_hosts;
-use names::{Answer, Known, Place, Wrong};
+use names::{Answer, Known, NameScope, Wrong};
 use texts::Texts;
 
 /// The files beside a runbook that were found, by the names that authors write.
@@ -82,6 +86,7 @@ fn whole(
         selectors: inventory.map(|inventory| selectors::Selectors::new(runbook, inventory, diags)),
         templates,
         part,
+        hosts_have_sh: inventory.is_none_or(scripts::has_sh),
         diags,
     };
     ids::check(runbook, diags);
@@ -91,15 +96,16 @@ fn whole(
     }
     // a default may be what a step reads
     for var in runbook.vars.values() {
-        var.texts(&mut |text| check.texts.check(text, &check.known, &Place::host()));
+        var.texts(&mut |text| check.texts.check(text, &check.known, &NameScope::host()));
     }
     if let Some(inventory) = inventory {
         check.host_vars(inventory);
     }
-    let place = if of_hosts { Place::host() } else { Place::once() };
+    let place = if of_hosts { NameScope::host() } else { NameScope::once() };
     for expression in runbook.outputs.values() {
         check.texts.check(expression, &check.known, &place);
     }
+    diagnose::check(runbook, &check.texts);
     undo::check(runbook, diags);
     parallel::check(&runbook.steps, diags);
     lints::check(runbook, part.is_some(), sources, diags);
@@ -118,13 +124,15 @@ struct Check<'a> {
     templates: &'a Templates,
     /// The runbook, when it is a part of another.
     part: Option<&'a Runbook>,
+    /// Whether a command that names no shell may get a plain sh.
+    hosts_have_sh: bool,
     diags: &'a Diagnostics,
 }
 
 impl Check<'_> {
     fn head(&mut self, runbook: &Runbook) {
         for lock in &runbook.lock {
-            self.texts.check(lock, &self.known, &Place::once());
+            self.texts.check(lock, &self.known, &NameScope::once());
         }
         if let Some(selectors) = &mut self.selectors {
             selectors.head(runbook);
@@ -134,9 +142,9 @@ impl Check<'_> {
 
     fn step(&mut self, step: &Step) {
         let place = match step.hosts.as_ref().map(Selector::single_name) {
-            Some(Some(HostName::CONTROLLER)) => Place::controller(),
-            Some(_) => Place::host(),
-            None => Place::nowhere(),
+            Some(Some(HostName::CONTROLLER)) => NameScope::controller(),
+            Some(_) => NameScope::host(),
+            None => NameScope::nowhere(),
         };
         if let Some(selectors) = &self.selectors {
             step.hosts.iter().chain(&step.flow.run_on).for_each(|selector| selectors.check(selector));
@@ -149,7 +157,7 @@ impl Check<'_> {
         self.still(self.known.runbook(), step);
         // these are of each host that anything is asked of, also in a step that is about none; a part has its own
         if !matches!(step.body, Body::Use(_)) {
-            step.surroundings.texts(&mut |text| self.texts.check(text, &self.known, &Place::host()));
+            step.surroundings.texts(&mut |text| self.texts.check(text, &self.known, &NameScope::host()));
         }
         step.when.iter().for_each(|e| self.texts.truth(e, &self.known, &place));
         self.guards(&step.done_when, &place);
@@ -196,11 +204,17 @@ impl Check<'_> {
         }
     }
 
-    fn body(&mut self, body: &Body, place: &Place) {
+    fn body(&mut self, body: &Body, place: &NameScope) {
         match body {
             Body::Action(action) => {
                 action.texts(&mut |text| self.texts.check(text, &self.known, place));
                 action.argv().iter().for_each(|word| self.texts.check_word(word, &self.known));
+                match action.invoked() {
+                    Some(invoked) => self.command(invoked),
+                    // a body may have many lines
+                    None if action.key() == "http" => {}
+                    None => action.texts(&mut |text| self.texts.one_word(text, &self.known)),
+                }
                 if let Some((source, compiled)) = action.inline() {
                     self.texts.check_compiled(source, compiled, &self.known, place);
                 }
@@ -227,7 +241,7 @@ impl Check<'_> {
                     if let Some(selectors) = &mut self.selectors {
                         selectors.pick(pick);
                     }
-                    pick.texts(&mut |text| self.texts.check(text, &self.known, &Place::host()));
+                    pick.texts(&mut |text| self.texts.check(text, &self.known, &NameScope::host()));
                     self.known.add_pick(pick);
                 }
             }
@@ -236,7 +250,7 @@ impl Check<'_> {
             // with the step, as every watch
             Body::Watch => {}
             // one person is asked once, whatever hosts the step is about
-            Body::Gate(gate) => gate.texts(&mut |text| self.texts.check(text, &self.known, &Place::once())),
+            Body::Gate(gate) => gate.texts(&mut |text| self.texts.check(text, &self.known, &NameScope::once())),
             Body::Controller(action) => action.texts(&mut |text| self.texts.check(text, &self.known, place)),
             Body::Use(uses) => self.uses(uses),
             Body::Group(members) => members.iter().for_each(|member| self.step(member)),
@@ -249,7 +263,7 @@ impl Check<'_> {
         if content.is_none() {
             let message = format!("there is no file `{}`", name.value);
             let help = "use a path below the folder of the runbook, without `..`";
-            self.diags.push(Diagnostic::error("no-file", name.span, message).help(help));
+            self.diags.error("no-file", name.span, message).help(help);
         }
         content
     }
@@ -264,26 +278,23 @@ impl Check<'_> {
             Body::Pick(_) | Body::Gate(_) | Body::Controller(_) | Body::Use(_) | Body::Group(_) => false,
         } || step.guards().any(Guard::needs_host);
         if needs && step.hosts.is_none() {
-            self.diags.push(
-                Diagnostic::error("no-hosts", step.id.span, format!("step `{}` needs `hosts`", step.id.value))
-                    .help("add `hosts:` with a target, a group or a host; `hosts: controller` is this machine"),
-            );
+            self.diags
+                .error("no-hosts", step.id.span, format!("step `{}` needs `hosts`", step.id.value))
+                .help("add `hosts:` with a target, a group or a host; `hosts: controller` is this machine");
         }
         if !step.done_when.is_empty() && !step.outputs.is_empty() {
-            self.diags.push(
-                Diagnostic::error("done-and-outputs", step.id.span, "`outputs` cannot be used with `done_when`")
-                    .help("a skipped step has no outputs; read the values with a `gather` step"),
-            );
+            self.diags
+                .error("done-and-outputs", step.id.span, "`outputs` cannot be used with `done_when`")
+                .help("a skipped step has no outputs; read the values with a `gather` step");
         }
         if step.watch.is_some() && !matches!(step.body, Body::Action(_) | Body::Watch) {
-            self.diags.push(
-                Diagnostic::error(
+            self.diags
+                .error(
                     "watch-without-action",
                     step.id.span,
                     format!("`watch` cannot be used with `{}`", step.body.key()),
                 )
-                .help("make it a step of its own, with `since:` and the id of an earlier step"),
-            );
+                .help("make it a step of its own, with `since:` and the id of an earlier step");
         }
         self.since(self.known.runbook(), step);
     }

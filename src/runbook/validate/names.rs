@@ -23,7 +23,7 @@ use super::kinds::{self, Sort};
 
 /// What a place in the runbook has: a host, a result.
 #[derive(Clone, Debug)]
-pub(super) struct Place {
+pub(super) struct NameScope {
     host: bool,
     /// Whether that is this machine, which is none of those that other steps are about.
     controller: bool,
@@ -46,18 +46,16 @@ pub(super) enum Answer {
 }
 
 impl Answer {
-    /// What a probe answers.
     pub(super) fn of(probe: &Probe) -> Self {
         probe.fields().map_or(Self::Any, Self::Of)
     }
 }
 
-impl Place {
+impl NameScope {
     pub(super) fn host() -> Self {
         Self { host: true, controller: false, can_have: true, result: Answer::None, sorts: HashMap::new() }
     }
 
-    /// On this machine.
     pub(super) fn controller() -> Self {
         Self { controller: true, ..Self::host() }
     }
@@ -72,17 +70,14 @@ impl Place {
         Self { can_have: false, ..Self::nowhere() }
     }
 
-    /// With a result.
     pub(super) fn with_result(&self, result: Answer) -> Self {
         Self { result, ..self.clone() }
     }
 
-    /// With the result of a probe.
     pub(super) fn after(&self, probe: &Probe) -> Self {
         Self { result: Answer::of(probe), sorts: kinds::result_of(probe), ..self.clone() }
     }
 
-    /// With the result of an action.
     pub(super) fn after_action(&self, action: &dyn Action, parse: Option<&Parse>) -> Self {
         let names = action.outputs();
         Self { result: Answer::Of(names), sorts: kinds::result_of_action(names, parse), ..self.clone() }
@@ -98,14 +93,16 @@ pub(super) struct Wrong {
     pub(super) code: &'static str,
     pub(super) message: String,
     pub(super) help: Option<String>,
+    /// Whether the help names what was probably meant.
+    is_typo: bool,
 }
 
 impl Wrong {
-    fn new(code: &'static str, message: impl Into<String>) -> Self {
-        Self { code, message: message.into(), help: None }
+    pub(super) fn new(code: &'static str, message: impl Into<String>) -> Self {
+        Self { code, message: message.into(), help: None, is_typo: false }
     }
 
-    fn help(self, help: impl Into<String>) -> Self {
+    pub(super) fn help(self, help: impl Into<String>) -> Self {
         Self { help: Some(help.into()), ..self }
     }
 
@@ -132,7 +129,7 @@ impl Wrong {
         let known: Vec<&str> = known.into_iter().collect();
         let wrong = Self::new("unknown-name", message);
         match nearest(name, known.iter().copied()) {
-            Some(near) => wrong.help(format!("did you mean `{near}`?")),
+            Some(near) => Self { is_typo: true, ..wrong }.help(format!("did you mean `{near}`?")),
             None if known.is_empty() => wrong,
             None if known.len() > NAMED => {
                 wrong.help(format!("available: {} and {} more", known[..NAMED].join(", "), known.len() - NAMED))
@@ -198,7 +195,6 @@ impl<'a> Known<'a> {
         known
     }
 
-    /// The runbook.
     pub(super) fn runbook(&self) -> &'a Runbook {
         self.runbook
     }
@@ -317,7 +313,7 @@ impl<'a> Known<'a> {
     }
 
     /// Checks a path from the root.
-    pub(super) fn check(&self, path: &[String], place: &Place) -> Result<(), Wrong> {
+    pub(super) fn check(&self, path: &[String], place: &NameScope) -> Result<(), Wrong> {
         let parts: Vec<&str> = path.iter().map(String::as_str).collect();
         let (root, rest) = parts.split_first().ok_or_else(|| Wrong::new("unknown-name", "an empty path"))?;
         let name = rest.first().copied();
@@ -356,8 +352,11 @@ impl<'a> Known<'a> {
                     other,
                     ["params", "vars", "host", "run", "outputs", "outcomes", "targets", "result"],
                 );
-                let slip = wrong.help.as_ref().is_some_and(|help| help.starts_with("did you mean"));
-                Err(if rest.is_empty() && !slip { wrong.help(format!("quote a string: \"{other}\"")) } else { wrong })
+                Err(if rest.is_empty() && !wrong.is_typo {
+                    wrong.help(format!("quote a string: \"{other}\""))
+                } else {
+                    wrong
+                })
             }
         }
     }
@@ -411,7 +410,7 @@ impl<'a> Known<'a> {
             return Ok(());
         }
         let mut wrong = Wrong::unknown("var", name, self.runbook.vars.keys().map(String::as_str));
-        if !wrong.help.as_ref().is_some_and(|help| help.starts_with("did you mean")) {
+        if !wrong.is_typo {
             wrong = wrong.help(format!("declare it: `vars: {{ {name}: {{ type: string }} }}`"));
         }
         Err(wrong)
@@ -476,7 +475,7 @@ impl<'a> Known<'a> {
     }
 
     /// `path` begins with `outputs` or `outcomes`, and a step.
-    fn need_one(&self, place: &Place, path: &[&str]) -> Result<(), Wrong> {
+    fn need_one(&self, place: &NameScope, path: &[&str]) -> Result<(), Wrong> {
         let [root, step, rest @ ..] = path else { return Ok(()) };
         let of_part = || rest.first().is_some_and(|name| self.many.contains(&format!("{step}.{name}")));
         if place.host && !place.controller || !self.many.contains(*step) && !of_part() {
@@ -496,7 +495,7 @@ impl<'a> Known<'a> {
     }
 
     /// `path` begins with `host` or `vars`.
-    fn need_host(&self, place: &Place, path: &[&str]) -> Result<(), Wrong> {
+    fn need_host(&self, place: &NameScope, path: &[&str]) -> Result<(), Wrong> {
         if place.host {
             return Ok(());
         }
@@ -523,14 +522,13 @@ impl<'a> Known<'a> {
                 return Ok(());
             }
             let wrong = Wrong::unknown("target", name, self.targets.keys().map(String::as_str));
-            let slip = wrong.help.as_ref().is_some_and(|help| help.starts_with("did you mean"));
             let help = if self.runbook.of_drill {
                 "a drill has no `targets`; write the name of a host, which resolves in the lab".to_owned()
             } else {
                 let target = name.replace('-', "_");
                 format!("if `{name}` is a group, give it a name here: `targets: {{ {target}_hosts: {name} }}`")
             };
-            return Err(if slip { wrong } else { wrong.help(help) });
+            return Err(if wrong.is_typo { wrong } else { wrong.help(help) });
         }
         match rest.split_first() {
             None => Ok(()),
@@ -564,14 +562,12 @@ impl<'a> Known<'a> {
 pub fn outputs_of_hosts(book: &Runbook) -> Vec<&str> {
     let mut known = Known::new(book);
     for step in book.own_steps() {
-        if let Body::Pick(picks) = &step.body {
-            for pick in picks {
-                known.add_pick(pick);
-            }
+        for pick in step.picks() {
+            known.add_pick(pick);
         }
         known.add_step(step, None);
     }
-    let once = Place::once();
+    let once = NameScope::once();
     let of_host = |path: &[String]| {
         known.check(path, &once).is_err_and(|wrong| matches!(wrong.code, "needs-host" | "which-host"))
     };

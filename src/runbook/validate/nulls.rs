@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 
 use crate::action::guard::Guard;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::span::Sources;
 use crate::runbook::{Body, OnFailure, Runbook, Step, Watch};
 use crate::template::{AnyText, Context, RefBase, Reference};
@@ -122,11 +122,10 @@ impl Nulls<'_> {
             let Some((why, name)) = self.why(reference) else { continue };
             let whole = &self.sources.get(source.span.source).text;
             let at = text::place(whole, source.span, &source.value, reference.range.clone());
-            self.diags.push(
-                Diagnostic::warning("maybe-null", at, format!("`{name}` may be null"))
-                    .label(why)
-                    .help(format!("write `default {name} \"…\"`, or skip the step with `when`")),
-            );
+            self.diags
+                .warning("maybe-null", at, format!("`{name}` may be null"))
+                .label(why)
+                .help(format!("write `default {name} \"…\"`, or skip the step with `when`"));
         }
     }
 

@@ -1,6 +1,6 @@
 //! `parallel_steps`: refuses what cannot run beside other steps. References between them are refused with the names.
 
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::runbook::{Body, OnFailure, Step};
 
 /// Logs that may be followed at once. A connection has three channels for bulk data, and one must stay free for output.
@@ -19,27 +19,18 @@ pub(super) fn check(steps: &[Step], diags: &Diagnostics) {
 }
 
 fn group(group: &Step, members: &[Step], diags: &Diagnostics) {
-    for member in members {
-        branch(group, member, diags);
+    for step in members.iter().flat_map(Step::and_inside) {
+        let Some((what, help)) = obstacle(step) else { continue };
+        diags
+            .error("not-parallel", step.id.span, format!("`{what}` cannot be used inside `parallel_steps`"))
+            .and(group.id.span, "the steps of this group run at the same time")
+            .help(help);
     }
     let found: usize = members.iter().map(watches).sum();
     if found > WATCHES {
         let message = format!("expected at most {WATCHES} watches at the same time, found {found}");
         let help = format!("make each `watch` a step of its own after the group, with `since: {}`", group.id.value);
-        diags.push(Diagnostic::error("not-parallel", group.id.span, message).help(help));
-    }
-}
-
-fn branch(group: &Step, step: &Step, diags: &Diagnostics) {
-    if let Some((what, help)) = obstacle(step) {
-        diags.push(
-            Diagnostic::error("not-parallel", step.id.span, format!("`{what}` cannot be used inside `parallel_steps`"))
-                .and(group.id.span, "the steps of this group run at the same time")
-                .help(help),
-        );
-    }
-    for inner in step.members().iter().chain(&step.flow.always) {
-        branch(group, inner, diags);
+        diags.error("not-parallel", group.id.span, message).help(help);
     }
 }
 

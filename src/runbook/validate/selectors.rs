@@ -3,7 +3,7 @@
 
 use indexmap::IndexMap;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::inventory::{HostName, Inventory, Name, Names, Selector};
 use crate::runbook::model::Runbook;
 use crate::runbook::pick::Pick;
@@ -59,14 +59,9 @@ impl<'a> Selectors<'a> {
     pub(super) fn head(&mut self, runbook: &Runbook) {
         for (name, target) in &runbook.targets {
             if !self.inventory.look_up(name).is_empty() {
-                self.diags.push(
-                    Diagnostic::error(
-                        "two-meanings",
-                        target.name.span,
-                        format!("`{name}` is already a name in the inventory"),
-                    )
-                    .help("rename the target, or use the name of the inventory directly"),
-                );
+                self.diags
+                    .error("two-meanings", target.name.span, format!("`{name}` is already a name in the inventory"))
+                    .help("rename the target, or use the name of the inventory directly");
                 continue;
             }
             let hosts = self.resolve(&target.selector);
@@ -99,11 +94,7 @@ impl<'a> Selectors<'a> {
     pub(super) fn pick(&mut self, pick: &Pick) {
         let hosts = self.resolve(&pick.from);
         if self.targets.contains_key(&pick.name.value) || !self.inventory.look_up(&pick.name.value).is_empty() {
-            self.diags.push(Diagnostic::error(
-                "two-meanings",
-                pick.name.span,
-                format!("`{}` is already in use", pick.name.value),
-            ));
+            self.diags.error("two-meanings", pick.name.span, format!("`{}` is already in use", pick.name.value));
             return;
         }
         self.targets.insert(pick.name.value.clone(), hosts);

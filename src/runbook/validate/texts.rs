@@ -7,8 +7,8 @@ use crate::base::span::{SourceId, Sources, Span};
 use crate::template::{AnyText, Compiled, Context, EvalErrorKind, Expr, Problem, RefBase, Reference, Value};
 use crate::text::{self, MAX_FINDINGS, Sp};
 
-use super::kinds;
-use super::names::{Known, Place, Wrong};
+use super::names::{Known, NameScope, Wrong};
+use super::{kinds, values};
 use crate::runbook::params::ValueType;
 
 pub(super) struct Texts<'a> {
@@ -18,7 +18,7 @@ pub(super) struct Texts<'a> {
 
 impl Texts<'_> {
     /// A text or expression of the runbook.
-    pub(super) fn check(&self, text: &dyn AnyText, known: &Known<'_>, place: &Place) {
+    pub(super) fn check(&self, text: &dyn AnyText, known: &Known<'_>, place: &NameScope) {
         let source = text.source();
         if source.span.is_nowhere() {
             return;
@@ -31,34 +31,53 @@ impl Texts<'_> {
         if text.context() == Some(Context::Regex) && text.problems().is_empty() {
             self.regex(source);
         }
+        let is_path = source.starts_with('/') && !source.contains('\n');
+        if is_path || matches!(text.context(), Some(Context::Shell | Context::Url | Context::Regex)) {
+            self.one_word(text, known);
+        }
+    }
+
+    /// A text in which a final newline would become part of a word, a path or a name.
+    pub(super) fn one_word(&self, text: &dyn AnyText, known: &Known<'_>) {
+        let source = text.source();
+        for reference in text.references().iter().filter(|_| !source.span.is_nowhere()) {
+            // inside another helper, the author has dealt with it
+            let before = source.get(..reference.range.start).and_then(|before| before.rsplit_once("{{"));
+            let is_inserted =
+                before.is_some_and(|(_, head)| matches!(head.trim_matches(['~', ' ']), "" | "default" | "raw"));
+            if let Some(help) = values::without_newline(reference, known).filter(|_| is_inserted) {
+                let message = format!("`{}` is inserted with its final newline", reference.dotted());
+                let at = self.locate(source, reference.range.clone());
+                self.diags.warning("final-newline", at, message).help(help);
+            }
+        }
     }
 
     /// Errors that show when a template is evaluated with sample values.
-    fn try_out(&self, text: &dyn AnyText, known: &Known<'_>, place: &Place) {
+    fn try_out(&self, text: &dyn AnyText, known: &Known<'_>, place: &NameScope) {
         let source = text.source();
         if let Err(error) = kinds::try_out(text, known, place) {
             let secret = matches!(&*error.kind, EvalErrorKind::Secret { .. });
             let code = if secret { "secret-in-command" } else { "wrong-kind" };
             let at = self.locate(source, error.range.clone());
-            self.diags.push(Diagnostic::error(code, at, error.to_string()));
+            self.diags.error(code, at, error.to_string());
         } else if let Some((range, written)) = kinds::null_of_nothing(text, known, place) {
             let message = format!("`{written}` is null for an empty list");
-            self.diags.push(
-                Diagnostic::warning("maybe-null", self.locate(source, range), message)
-                    .help(format!("write `default ({written}) \"…\"`")),
-            );
+            self.diags
+                .warning("maybe-null", self.locate(source, range), message)
+                .help(format!("write `default ({written}) \"…\"`"));
         }
     }
 
     /// An expression that decides something: it is true or false.
-    pub(super) fn truth(&self, expression: &Expr, known: &Known<'_>, place: &Place) {
+    pub(super) fn truth(&self, expression: &Expr, known: &Known<'_>, place: &NameScope) {
         let fits = |value: &Value| matches!(value, Value::Bool(_));
         let help = "compare it: `eq a b`, `gt a 0`, `not (empty a)`";
         self.wanted(expression, known, place, fits, ("true or false", help));
     }
 
     /// An expression whose items are gone over.
-    pub(super) fn list(&self, expression: &Expr, known: &Known<'_>, place: &Place) {
+    pub(super) fn list(&self, expression: &Expr, known: &Known<'_>, place: &NameScope) {
         let fits = |value: &Value| matches!(value, Value::List(_));
         self.wanted(expression, known, place, fits, ("a list", "`split` makes a list of a string"));
     }
@@ -67,7 +86,7 @@ impl Texts<'_> {
         &self,
         expression: &Expr,
         known: &Known<'_>,
-        place: &Place,
+        place: &NameScope,
         fits: impl Fn(&Value) -> bool,
         (what, help): (&str, &str),
     ) {
@@ -80,12 +99,13 @@ impl Texts<'_> {
             && !fits(&value)
         {
             let message = format!("`{}` is {}, not {what}", source.value.trim(), value.kind());
-            self.diags.push(Diagnostic::error("wrong-kind", source.span, message).help(help));
+            self.diags.error("wrong-kind", source.span, message).help(help);
         }
     }
 
     /// A word of a command that no shell reads: everybody on the host can read it all the same.
     pub(super) fn check_word(&self, text: &dyn AnyText, known: &Known<'_>) {
+        self.one_word(text, known);
         for reference in text.references() {
             if let Err(wrong) = no_secret(reference, Some(Context::Shell), known) {
                 self.diags.push(wrong.at(self.locate(text.source(), reference.range.clone())));
@@ -104,25 +124,30 @@ impl Texts<'_> {
         }
         pattern.push_str(rest);
         if let Err(error) = regex::Regex::new(&pattern) {
-            self.diags.push(Diagnostic::error("bad-regex", source.span, crate::template::regex_words(&error)));
+            self.diags.error("bad-regex", source.span, crate::template::regex_words(&error));
         }
     }
 
     /// A template that is written in place.
-    pub(super) fn check_compiled(&self, source: &Sp<String>, compiled: &Compiled, known: &Known<'_>, place: &Place) {
+    pub(super) fn check_compiled(
+        &self,
+        source: &Sp<String>,
+        compiled: &Compiled,
+        known: &Known<'_>,
+        place: &NameScope,
+    ) {
         let context = Some(compiled.context());
         self.all(compiled.problems(), compiled.references(), context, known, place, |range| self.locate(source, range));
     }
 
-    /// A template file.
-    pub(super) fn check_file(&self, source: SourceId, context: Context, known: &Known<'_>, place: &Place) {
+    pub(super) fn check_file(&self, source: SourceId, context: Context, known: &Known<'_>, place: &NameScope) {
         text::allowances(source, &self.sources.get(source).text, self.diags);
         let compiled = Compiled::new(&self.sources.get(source).text, context);
         let locate = |range| Span::new(source, range);
         self.all(compiled.problems(), compiled.references(), Some(context), known, place, locate);
     }
 
-    fn locate(&self, source: &Sp<String>, range: Range<usize>) -> Span {
+    pub(super) fn locate(&self, source: &Sp<String>, range: Range<usize>) -> Span {
         text::place(&self.sources.get(source.span.source).text, source.span, &source.value, range)
     }
 
@@ -132,7 +157,7 @@ impl Texts<'_> {
         references: &[Reference],
         context: Option<Context>,
         known: &Known<'_>,
-        place: &Place,
+        place: &NameScope,
         locate: impl Fn(Range<usize>) -> Span,
     ) {
         let mut room = MAX_FINDINGS;
@@ -140,7 +165,7 @@ impl Texts<'_> {
             if room == 0 {
                 let message = format!("more than {MAX_FINDINGS} errors; the rest of this file was not checked");
                 let at = finding.span.unwrap_or_default();
-                self.diags.push(Diagnostic::error("too-many-mistakes", at, message));
+                self.diags.error("too-many-mistakes", at, message);
                 return false;
             }
             room -= 1;
@@ -161,7 +186,7 @@ impl Texts<'_> {
                 }
                 RefBase::HostsOf(_) | RefBase::Local => Ok(()),
             };
-            if let Err(wrong) = checked
+            if let Err(wrong) = checked.and_then(|()| values::can_be_equal(reference, known, place))
                 && !push(wrong.at(locate(reference.range.clone())))
             {
                 return;
@@ -183,28 +208,21 @@ fn same_kind(reference: &Reference, known: &Known<'_>) -> Result<(), Wrong> {
     if like.contains(&with) {
         return Ok(());
     }
-    Err(Wrong {
-        code: "kinds-differ",
-        message: format!("cannot compare `{root}.{name}`, {kind}, with {with}"),
-        help: Some(match kind {
-            "a string" => format!("quote the other value, or write `(int {root}.{name})`"),
-            "a boolean" => format!("write `{root}.{name}`, or `not {root}.{name}`"),
-            _ => "remove the quotes".to_owned(),
-        }),
-    })
+    let message = format!("cannot compare `{root}.{name}`, {kind}, with {with}");
+    Err(Wrong::new("kinds-differ", message).help(match kind {
+        "a string" => format!("quote the other value, or write `(int {root}.{name})`"),
+        "a boolean" => format!("write `{root}.{name}`, or `not {root}.{name}`"),
+        _ => "remove the quotes".to_owned(),
+    }))
 }
 
 /// A command line is visible to everybody on a host.
 fn no_secret(reference: &Reference, context: Option<Context>, known: &Known<'_>) -> Result<(), Wrong> {
     let [root, name, ..] = reference.path.as_slice() else { return Ok(()) };
     if context == Some(Context::Shell) && known.kind(root, name) == Some(ValueType::Secret) {
-        return Err(Wrong {
-            code: "secret-in-command",
-            message: format!("`{root}.{name}` is a secret, and other users of the host can read command lines"),
-            help: Some(format!(
-                "set `env: {{ NAME: \"{{{{{root}.{name}}}}}\" }}`, and write `\"$NAME\"` in the command"
-            )),
-        });
+        let message = format!("`{root}.{name}` is a secret, and other users of the host can read command lines");
+        return Err(Wrong::new("secret-in-command", message)
+            .help(format!("set `env: {{ NAME: \"{{{{{root}.{name}}}}}\" }}`, and write `\"$NAME\"` in the command")));
     }
     Ok(())
 }

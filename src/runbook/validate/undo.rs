@@ -1,7 +1,7 @@
 //! What `risk`, `undo` and `on_failure: undo` promise must be possible.
 
 use crate::action::Effect;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::span::Span;
 use crate::runbook::{Body, OnFailure, Risk, Runbook, Step, Undo, Use};
 
@@ -21,11 +21,10 @@ fn changes_nothing(runbook: &Runbook, diags: &Diagnostics) {
         if let Body::Action(action) = &step.body
             && action.effect() != Effect::Reads
         {
-            diags.push(
-                Diagnostic::error("risk", step.id.span, format!("`{}` may change a host", action.key()))
-                    .and(runbook.risk.span, "a read-only runbook")
-                    .help("write `risk: reversible` or `risk: destructive`"),
-            );
+            diags
+                .error("risk", step.id.span, format!("`{}` may change a host", action.key()))
+                .and(runbook.risk.span, "a read-only runbook")
+                .help("write `risk: reversible` or `risk: destructive`");
         }
     }
 }
@@ -44,26 +43,23 @@ fn check_step(step: &Step, scope: Option<Span>, runbook: &Runbook, diags: &Diagn
             Undo::List(_) if step.undo.has_auto() && !action.undoes_itself() => {
                 if let Some(scope) = scope.filter(|_| !diags.has_errors_within(step.span)) {
                     let message = format!("`{}` cannot be undone automatically", action.key());
-                    diags.push(
-                        Diagnostic::error("no-undo", step.id.span, message)
-                            .and(scope, "undo is requested here")
-                            .help("add `undo:` with a list of actions, or `undo: none` and a `why`"),
-                    );
+                    diags
+                        .error("no-undo", step.id.span, message)
+                        .and(scope, "undo is requested here")
+                        .help("add `undo:` with a list of actions, or `undo: none` and a `why`");
                 }
             }
             Undo::None if step.why.is_none() && runbook.risk.value == Risk::Reversible => {
                 let message = "missing key `why` beside `undo: none`";
-                diags.push(
-                    Diagnostic::error("undo-why", step.id.span, message)
-                        .and(runbook.risk.span, "a reversible runbook")
-                        .help("explain why nothing needs to be undone"),
-                );
+                diags
+                    .error("undo-why", step.id.span, message)
+                    .and(runbook.risk.span, "a reversible runbook")
+                    .help("explain why nothing needs to be undone");
             }
             Undo::List(entries) if entries.is_empty() && !diags.has_errors_within(step.span) => {
-                diags.push(
-                    Diagnostic::error("no-undo", step.id.span, "`undo` is empty")
-                        .help("write `undo: none` and a `why` if nothing needs to be undone"),
-                );
+                diags
+                    .error("no-undo", step.id.span, "`undo` is empty")
+                    .help("write `undo: none` and a `why` if nothing needs to be undone");
             }
             Undo::None | Undo::List(_) => {}
         },
@@ -73,7 +69,7 @@ fn check_step(step: &Step, scope: Option<Span>, runbook: &Runbook, diags: &Diagn
 
 impl super::Check<'_> {
     /// What an `undo` list says, in the place of its step.
-    pub(super) fn undo_list(&mut self, step: &Step, place: &super::Place) {
+    pub(super) fn undo_list(&mut self, step: &Step, place: &super::NameScope) {
         for body in step.undo.steps().flat_map(|entry| std::iter::once(&entry.body).chain(&entry.besides)) {
             self.body(body, place);
         }

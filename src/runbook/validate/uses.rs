@@ -1,17 +1,16 @@
 //! `use`: whether the part gets what it wants, and is no more than the runbook around it says.
 
-use crate::base::diag::Diagnostic;
 use crate::base::nearest::nearest;
 use crate::runbook::{HOSTS, Runbook, Use};
 use crate::template::Data;
 
 use super::Check;
-use super::names::Place;
+use super::names::NameScope;
 
 impl Check<'_> {
     pub(super) fn uses(&self, uses: &Use) {
         // values are those of the run: a part is used once, whatever hosts the step is about
-        let once = Place::once();
+        let once = NameScope::once();
         for argument in uses.params.values() {
             match &argument.hosts {
                 Some(selector) => {
@@ -19,7 +18,10 @@ impl Check<'_> {
                         selectors.check(selector);
                     }
                 }
-                None => argument.data.texts(&mut |text| self.texts.check(text, &self.known, &once)),
+                None => argument.data.texts(&mut |text| {
+                    self.texts.check(text, &self.known, &once);
+                    self.texts.one_word(text, &self.known);
+                }),
             }
         }
         let Some(book) = &uses.book else { return };
@@ -32,11 +34,10 @@ impl Check<'_> {
                 book.risk.value.word(),
                 own.risk.value.word()
             );
-            self.diags.push(
-                Diagnostic::error("risk", uses.runbook.span, message)
-                    .and(own.risk.span, "declared here")
-                    .help(format!("write `risk: {}`", book.risk.value.word())),
-            );
+            self.diags
+                .error("risk", uses.runbook.span, message)
+                .and(own.risk.span, "declared here")
+                .help(format!("write `risk: {}`", book.risk.value.word()));
         }
     }
 
@@ -53,7 +54,7 @@ impl Check<'_> {
                         None => format!("available: {}", known.join(", ")),
                     };
                     let message = format!("runbook `{}` has no param `{name}`", book.name.value);
-                    self.diags.push(Diagnostic::error("unknown-param", argument.name, message).help(help));
+                    self.diags.error("unknown-param", argument.name, message).help(help);
                 }
                 continue;
             };
@@ -66,7 +67,7 @@ impl Check<'_> {
         if let (Some(at), false) = (uses.hosts, takes_hosts) {
             let message = format!("runbook `{}` has no target `{HOSTS}`", book.name.value);
             let help = "declare `hosts` under `params` of the used runbook, or remove `hosts` here";
-            self.diags.push(Diagnostic::error("no-target", at, message).and(book.name.span, "this runbook").help(help));
+            self.diags.error("no-target", at, message).and(book.name.span, "this runbook").help(help);
         }
         for (name, param) in &book.params {
             let given = uses.params.contains_key(name) || (name == HOSTS && uses.hosts.is_some());
@@ -75,11 +76,10 @@ impl Check<'_> {
             if !given && !elsewhere {
                 let what = param.description.as_ref().map(|text| format!(": {text}")).unwrap_or_default();
                 let message = format!("param `{name}` of `{}` has no value{what}", book.name.value);
-                self.diags.push(
-                    Diagnostic::error("missing-param", uses.runbook.span, message)
-                        .and(param.name.span, "declared here")
-                        .help(format!("write `params: {{ {name}: … }}` below `use`")),
-                );
+                self.diags
+                    .error("missing-param", uses.runbook.span, message)
+                    .and(param.name.span, "declared here")
+                    .help(format!("write `params: {{ {name}: … }}` below `use`"));
             }
         }
     }

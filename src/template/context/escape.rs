@@ -93,7 +93,10 @@ pub(in crate::template) fn apply(escape: &Escape, value: &Value, written: &str) 
         Escape::ShellWord { bare } => Ok(single_quoted(&text, *bare)),
         Escape::ShellWords => Ok(single_quoted(&text, true)),
         Escape::ShellSingle => Ok(text.replace('\'', r"'\''")),
-        Escape::ShellDouble => Ok(with_backslash(&text, r#"\"$`"#)),
+        // The backslash first: the others bring new ones.
+        Escape::ShellDouble => {
+            Ok(['\\', '"', '$', '`'].iter().fold(text, |text, c| text.replace(*c, &format!("\\{c}"))))
+        }
         Escape::ShellComment => Ok(text.replace(['\n', '\r'], " ")),
         Escape::JsonString => Ok(inside_json(&text)),
         Escape::YamlDouble => Ok(edges_kept(&inside_json(&text))),
@@ -150,17 +153,6 @@ fn single_quoted(text: &str, bare: bool) -> String {
 /// Characters that no shell gives a meaning inside of a word, wherever they stand in it.
 pub(super) fn is_harmless(c: char) -> bool {
     c.is_ascii_alphanumeric() || "_./:,@%+-=".contains(c)
-}
-
-fn with_backslash(text: &str, special: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for c in text.chars() {
-        if special.contains(c) {
-            out.push('\\');
-        }
-        out.push(c);
-    }
-    out
 }
 
 /// JSON, and YAML of one line. Whole numbers beyond 64 bits stay numbers.

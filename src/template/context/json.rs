@@ -3,13 +3,13 @@
 use std::ops::Range;
 
 use super::Escape;
-use super::machine::Machine;
+use super::machine::{Machine, Refusal, refused};
 use crate::template::problem::Problem;
 
 /// Where a JSON text is.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Json {
-    mode: Mode,
+    mode: JsonState,
     /// A value would be glued to what stands before it.
     glued: bool,
     /// A value has just been inserted here.
@@ -17,7 +17,7 @@ pub(super) struct Json {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Mode {
+enum JsonState {
     #[default]
     Outside,
     String,
@@ -30,31 +30,28 @@ impl Machine for Json {
             if let Some(range) = self.inserted.take()
                 && !(c.is_whitespace() || ",]}:".contains(c))
             {
-                problems.push(glued(range));
+                problems.push(refused(range, GLUED));
             }
             self.mode = match (self.mode, c) {
-                (Mode::Outside, '"') | (Mode::Backslash, _) => Mode::String,
-                (Mode::String, '"') => Mode::Outside,
-                (Mode::String, '\\') => Mode::Backslash,
+                (JsonState::Outside, '"') | (JsonState::Backslash, _) => JsonState::String,
+                (JsonState::String, '"') => JsonState::Outside,
+                (JsonState::String, '\\') => JsonState::Backslash,
                 (mode, _) => mode,
             };
-            self.glued = self.mode == Mode::Outside && !(c.is_whitespace() || "[{,:".contains(c));
+            self.glued = self.mode == JsonState::Outside && !(c.is_whitespace() || "[{,:".contains(c));
         }
     }
 
-    fn insert(&mut self, range: &Range<usize>, _helper: Option<&'static str>) -> Result<Escape, Box<Problem>> {
+    fn insert(&mut self, range: &Range<usize>, _helper: Option<&'static str>) -> Result<Escape, Refusal> {
         match self.mode {
-            Mode::String => Ok(Escape::JsonString),
-            Mode::Outside if self.glued || self.inserted.is_some() => Err(Box::new(glued(range.clone()))),
-            Mode::Outside => {
+            JsonState::String => Ok(Escape::JsonString),
+            JsonState::Outside if self.glued || self.inserted.is_some() => Err(GLUED),
+            JsonState::Outside => {
                 self.glued = true;
                 self.inserted = Some(range.clone());
                 Ok(Escape::JsonValue)
             }
-            Mode::Backslash => Err(Box::new(
-                Problem::error("unsafe-place", range.clone(), "a value directly after a backslash")
-                    .help("write `\\\\` for a backslash"),
-            )),
+            JsonState::Backslash => Err(("a value directly after a backslash", "write `\\\\` for a backslash")),
         }
     }
 
@@ -66,14 +63,14 @@ impl Machine for Json {
 
     fn place(&self) -> &'static str {
         match self.mode {
-            Mode::Outside => "outside of strings",
-            Mode::String => "inside a string",
-            Mode::Backslash => "after a backslash",
+            JsonState::Outside => "outside of strings",
+            JsonState::String => "inside a string",
+            JsonState::Backslash => "after a backslash",
         }
     }
 }
 
-fn glued(range: Range<usize>) -> Problem {
-    Problem::error("unsafe-place", range, "a value joined to text outside a string")
-        .help("put both inside one string: `\"a{{x}}b\"`; a value alone needs no quotes")
-}
+const GLUED: Refusal = (
+    "a value joined to text outside a string",
+    "put both inside one string: `\"a{{x}}b\"`; a value alone needs no quotes",
+);

@@ -6,23 +6,26 @@ use crate::template::ast::{BlockKind, Ex, ExKind, Local, Node, PathBase, PathEx}
 use crate::template::context::Escape;
 use crate::template::problem::Problem;
 
+/// Why no value can stand at a place, and what to write instead.
+pub(super) type Refusal = (&'static str, &'static str);
+
+pub(super) fn refused(range: Range<usize>, (message, help): Refusal) -> Problem {
+    Problem::error("unsafe-place", range, message).help(help)
+}
+
 /// The lexical state of a context.
 pub(super) trait Machine: Clone {
     /// Goes on over text that the author wrote.
     fn text(&mut self, text: &str, at: usize, problems: &mut Vec<Problem>);
 
     /// Chooses the escape for a value at this place.
-    fn insert(&mut self, range: &Range<usize>, helper: Option<&'static str>) -> Result<Escape, Box<Problem>>;
+    fn insert(&mut self, range: &Range<usize>, helper: Option<&'static str>) -> Result<Escape, Refusal>;
 
     /// Joins with the state at the end of another branch: to the stricter of both. `false` when they do not agree.
     fn join(&mut self, other: &Self) -> bool;
 
     /// For messages: where the text is now.
     fn place(&self) -> &'static str;
-}
-
-pub(super) fn run<M: Machine>(mut machine: M, nodes: &mut [Node], problems: &mut Vec<Problem>) {
-    walk(&mut machine, nodes, problems);
 }
 
 /// Goes through an element that another one follows: of `#unless @last` the body, of `#if @last` what is for the others.
@@ -47,14 +50,14 @@ fn asks_for_last(ex: &Ex) -> bool {
     matches!(&ex.kind, ExKind::Path(PathEx { base: PathBase::Local { name: Local::Last, .. }, .. }))
 }
 
-fn walk<M: Machine>(machine: &mut M, nodes: &mut [Node], problems: &mut Vec<Problem>) {
+pub(super) fn walk<M: Machine>(machine: &mut M, nodes: &mut [Node], problems: &mut Vec<Problem>) {
     for node in nodes {
         match node {
             Node::Text { text, at } => machine.text(text, *at, problems),
             Node::Insert { ex, range, escape } => match machine.insert(range, ex.helper()) {
                 Ok(chosen) if !matches!(escape, Escape::Raw | Escape::RawShell) => *escape = chosen,
                 Ok(_) => {}
-                Err(problem) => problems.push(*problem),
+                Err(refusal) => problems.push(refused(range.clone(), refusal)),
             },
             Node::Block(block) => {
                 let start = machine.clone();

@@ -10,7 +10,9 @@ mod json;
 mod machine;
 mod regex;
 mod shell;
+mod shell_bash;
 mod shell_habits;
+mod shell_script;
 mod shell_words;
 mod url;
 pub(super) mod word;
@@ -21,7 +23,7 @@ use super::problem::Problem;
 
 pub use escape::percent;
 pub(super) use escape::{Escape, apply};
-pub use shell_habits::habits;
+pub use shell_script::ShellScript;
 
 /// What a text is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -57,35 +59,21 @@ impl Context {
 
 /// A context as a type: `Text<Shell>`.
 pub trait InContext: 'static {
-    /// The context.
     const CONTEXT: Context;
 }
 
 macro_rules! markers {
-    ($($(#[$doc:meta])* $name:ident),* $(,)?) => {$(
-        $(#[$doc])*
+    ($($name:ident),*) => {$(
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub struct $name;
+
         impl InContext for $name {
             const CONTEXT: Context = Context::$name;
         }
     )*};
 }
 
-markers! {
-    /// Marks plain text.
-    Plain,
-    /// Marks a shell text.
-    Shell,
-    /// Marks JSON.
-    Json,
-    /// Marks YAML.
-    Yaml,
-    /// Marks a URL.
-    Url,
-    /// Marks a regular expression.
-    Regex,
-}
+markers!(Plain, Shell, Json, Yaml, Url, Regex);
 
 /// Chooses an escape for every insertion.
 pub(super) fn settle(context: Context, source: &str, nodes: &mut [Node], problems: &mut Vec<Problem>) {
@@ -93,12 +81,12 @@ pub(super) fn settle(context: Context, source: &str, nodes: &mut [Node], problem
     match context {
         Context::Plain => {}
         Context::Shell => shell::settle(nodes, problems),
-        Context::Json => machine::run(json::Json::default(), nodes, problems),
-        Context::Yaml => machine::run(yaml::Yaml::default(), nodes, problems),
-        Context::Regex => machine::run(regex::Regex::default(), nodes, problems),
+        Context::Json => machine::walk(&mut json::Json::default(), nodes, problems),
+        Context::Yaml => machine::walk(&mut yaml::Yaml::default(), nodes, problems),
+        Context::Regex => machine::walk(&mut regex::Regex::default(), nodes, problems),
         Context::Url => {
             let alone = matches!(nodes, [Node::Insert { .. }]);
-            machine::run(url::Url::new(alone), nodes, problems);
+            machine::walk(&mut url::Url::new(alone), nodes, problems);
         }
     }
     debug_assert!(source.len() >= problems.iter().map(|p| p.range.end).max().unwrap_or(0), "problems are in the text");

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::Escape;
-use super::machine::Machine;
+use super::machine::{Machine, Refusal};
 use crate::template::problem::Problem;
 
 /// Where a regular expression is.
@@ -19,12 +19,9 @@ impl Machine for Regex {
         }
     }
 
-    fn insert(&mut self, range: &Range<usize>, _helper: Option<&'static str>) -> Result<Escape, Box<Problem>> {
+    fn insert(&mut self, _range: &Range<usize>, _helper: Option<&'static str>) -> Result<Escape, Refusal> {
         if self.backslash {
-            return Err(Box::new(
-                Problem::error("unsafe-place", range.clone(), "a value directly after a backslash")
-                    .help("write `\\\\\\\\` to match a backslash"),
-            ));
+            return Err(("a value directly after a backslash", "write `\\\\\\\\` to match a backslash"));
         }
         Ok(Escape::Regex)
     }

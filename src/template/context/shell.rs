@@ -4,7 +4,8 @@
 use std::ops::Range;
 
 use super::interpreter;
-use super::shell_words::{Command, Delimiter, Piece};
+use super::shell_script::Simple;
+use super::shell_words::{Command, Delimiter, Heredoc, Piece};
 use super::word::{HOLE, Word};
 use crate::template::ast::Node;
 use crate::template::context::Escape;
@@ -16,13 +17,6 @@ use crate::template::problem::Problem;
 pub(super) enum Item {
     Char(char),
     Hole(usize),
-}
-
-/// A here-document whose text is still to come.
-struct Heredoc {
-    pub delimiter: String,
-    pub strip_tabs: bool,
-    pub quoted: bool,
 }
 
 /// A value that is inserted.
@@ -87,7 +81,7 @@ pub(super) struct Lexer {
     pub(super) items: Vec<Item>,
     /// Where each item stands in the source.
     pub(super) places: Vec<usize>,
-    at: usize,
+    pub(super) at: usize,
     pub(super) depth: usize,
     holes: Vec<Hole>,
     problems: Vec<Problem>,
@@ -97,6 +91,11 @@ pub(super) struct Lexer {
     doubt: Option<(Range<usize>, &'static str)>,
     /// What can be read, and is better written in another way.
     pub(super) habits: Vec<Problem>,
+    /// The commands so far, each when it has ended.
+    pub(super) simple: Vec<Simple>,
+    pub(super) comments: Vec<Range<usize>>,
+    /// Operators and expansions that only bash has: where, and which.
+    pub(super) bash: Vec<(Range<usize>, String)>,
 }
 
 impl Lexer {
@@ -168,6 +167,7 @@ impl Lexer {
         let mut closed = until == Until::End;
         while let Some(item) = self.peek(0) {
             let at = self.place();
+            self.bash_operator(&command);
             match item {
                 Item::Hole(hole) => {
                     self.at += 1;
@@ -188,15 +188,11 @@ impl Lexer {
                     }
                     ';' | '&' => self.end_command(&mut command, if c == ';' { Delimiter::End } else { Delimiter::Odd }),
                     '|' => self.end_pipe(&mut command),
-                    '(' if !command.in_word() && command.at_beginning() && self.next_is(1, '(') => {
-                        self.doubt(
-                            at,
-                            "write `[ … ]` or `$(( … ))` for arithmetic, `( (` for a subshell in a subshell",
-                        );
-                        self.end_command(&mut command, Delimiter::Odd);
-                        parens += 1;
-                    }
                     '(' => {
+                        if !command.in_word() && command.at_beginning() && self.next_is(1, '(') {
+                            let help = "write `[ … ]` or `$(( … ))` for arithmetic, `( (` for a subshell in a subshell";
+                            self.doubt(at, help);
+                        }
                         self.end_command(&mut command, Delimiter::Odd);
                         parens += 1;
                     }
@@ -250,14 +246,9 @@ impl Lexer {
     fn piece(&mut self, c: char, command: &mut Command, found: &mut Vec<usize>) {
         let at = self.place();
         match c {
-            '\'' => {
-                let inside = self.single();
-                command.push(Piece::Quoted(inside.0, inside.1.clone()), at);
-                found.extend(inside.1);
-            }
-            '"' => {
+            '\'' | '"' => {
                 self.at += 1;
-                let inside = self.double(at);
+                let inside = if c == '"' { self.double(at) } else { self.single(at) };
                 command.push(Piece::Quoted(inside.0, inside.1.clone()), at);
                 found.extend(inside.1);
             }
@@ -308,20 +299,20 @@ impl Lexer {
             };
             self.hole(hole, escape);
         }
-        if let Some((delimiter, strip_tabs, quoted)) = ended.heredoc {
-            self.heredocs.push(Heredoc { delimiter, strip_tabs, quoted });
-        }
+        self.heredocs.extend(ended.heredoc);
     }
 
     fn end_command(&mut self, command: &mut Command, delimiter: Delimiter) {
         self.end_word(command, delimiter);
         self.interpreters(command);
+        self.note(command);
         command.reset(false);
     }
 
     fn end_pipe(&mut self, command: &mut Command) {
         self.end_word(command, Delimiter::Odd);
         self.interpreters(command);
+        self.note(command);
         // `||` and `|&` come as two: the second finds no words.
         let pipes = !self.next_is(1, '|') && (self.at == 0 || self.items[self.at - 1] != Item::Char('|'));
         if pipes {
@@ -349,10 +340,8 @@ impl Lexer {
 type Inside = (String, Vec<usize>);
 
 impl Lexer {
-    /// `'…'`: nothing is special.
-    fn single(&mut self) -> Inside {
-        let start = self.place();
-        self.at += 1;
+    /// `'…'`, its opening quote read already: nothing is special.
+    fn single(&mut self, start: usize) -> Inside {
         let mut text = String::new();
         let mut found = Vec::new();
         while let Some(item) = self.peek(0) {
@@ -427,6 +416,7 @@ impl Lexer {
     /// What begins with `$`. Gives back its text, and the values inside.
     fn dollar(&mut self, in_double: bool) -> Inside {
         let start = self.place();
+        self.bash_expansion(in_double);
         self.at += 1;
         match self.peek(0) {
             Some(Item::Hole(hole)) => {
@@ -479,15 +469,14 @@ impl Lexer {
                     return ("${}".to_owned(), found);
                 }
                 Item::Char('\\') => self.at += 2,
-                Item::Char('"') => {
-                    self.at += 1;
-                    found.extend(self.double(at).1);
-                }
                 Item::Char('\'') if in_double => {
                     self.doubt(at, "shells read quotes inside \"${…}\" differently; assign the value first");
                     self.at += 1;
                 }
-                Item::Char('\'') => found.extend(self.single().1),
+                Item::Char(c @ ('\'' | '"')) => {
+                    self.at += 1;
+                    found.extend(if c == '"' { self.double(at).1 } else { self.single(at).1 });
+                }
                 Item::Char('$') => found.extend(self.dollar(in_double).1),
                 Item::Char('`') => found.extend(self.backticks().1),
                 Item::Char(_) => self.at += 1,
@@ -563,14 +552,16 @@ impl Lexer {
 
 impl Lexer {
     fn comment(&mut self) {
+        let start = self.place();
         while let Some(item) = self.peek(0) {
             match item {
-                Item::Char('\n') => return,
+                Item::Char('\n') => break,
                 Item::Char(_) => {}
                 Item::Hole(hole) => self.hole(hole, Escape::ShellComment),
             }
             self.at += 1;
         }
+        self.comments.push(start..self.place());
     }
 
     fn redirection(&mut self, command: &mut Command) {

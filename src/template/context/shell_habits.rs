@@ -1,40 +1,23 @@
 //! Habits in shell texts that work at a terminal and hide something in a runbook: `sudo` in a command, and a pipe
 //! whose last command alone decides whether all went well. They are warnings, for texts without values as well.
 
-use super::shell::{Item, Lexer, Until};
+use super::shell::Lexer;
+use super::shell_script::ShellScript;
 use super::shell_words::Command;
 use super::word::Word;
-use crate::template::ast::Node;
-use crate::template::lower::lower;
 use crate::template::problem::Problem;
 
 /// Programs that write what they are given: when one of them fails there is nothing to write to either.
 const PLAIN: &[&str] = &["echo", "printf", "yes", "seq", "true", ":"];
 
-/// What is better written in another way, in a shell text.
-#[must_use]
-pub fn habits(source: &str) -> Vec<Problem> {
-    let mut lexer = Lexer::default();
-    for node in lower(source).nodes {
-        match node {
-            Node::Text { text, at } => {
-                lexer.places.extend(text.char_indices().map(|(i, _)| at + i));
-                lexer.items.extend(text.chars().map(Item::Char));
-            }
-            // a word is a word, whatever stands in it
-            Node::Insert { range, .. } => {
-                lexer.places.push(range.start);
-                lexer.items.push(Item::Char('x'));
-            }
-            Node::Block(_) => return Vec::new(),
-        }
+impl ShellScript {
+    /// What is better written in another way.
+    #[must_use]
+    pub fn habits(&self) -> Vec<Problem> {
+        // the patterns of `case` have the same sign
+        let pipes = !self.source.contains("pipefail") && !self.source.split_whitespace().any(|word| word == "case");
+        self.habits.iter().filter(|habit| pipes || habit.code != "hidden-exit-code").cloned().collect()
     }
-    lexer.commands(Until::End);
-    // the patterns of `case` have the same sign
-    if source.contains("pipefail") || source.split_whitespace().any(|word| word == "case") {
-        lexer.habits.retain(|habit| habit.code != "hidden-exit-code");
-    }
-    lexer.habits
 }
 
 impl Lexer {
@@ -73,7 +56,7 @@ mod tests {
     use super::*;
 
     fn codes(source: &str) -> Vec<(&'static str, usize)> {
-        habits(source).into_iter().map(|habit| (habit.code, habit.range.start)).collect()
+        ShellScript::of_template(source).habits().into_iter().map(|habit| (habit.code, habit.range.start)).collect()
     }
 
     #[test]

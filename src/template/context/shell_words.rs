@@ -4,7 +4,6 @@
 use super::escape::is_harmless;
 use super::word::{HOLE, Word};
 
-/// A piece of a word.
 pub(super) enum Piece {
     Char(char),
     /// A value outside of quotes.
@@ -42,8 +41,7 @@ struct Current {
     at: usize,
 }
 
-/// A word that has ended.
-pub(super) struct Ended {
+pub(super) struct FinishedWord {
     pub plain_holes: Vec<usize>,
     /// Its values may go without quotes where they are harmless.
     pub bare: bool,
@@ -51,8 +49,15 @@ pub(super) struct Ended {
     pub alone: bool,
     /// A value inside of `name[…`.
     pub subscript: bool,
-    /// It is the delimiter of a here-document: its text, `<<-`, quoted.
-    pub heredoc: Option<(String, bool, bool)>,
+    /// The here-document whose delimiter it is.
+    pub heredoc: Option<Heredoc>,
+}
+
+/// A here-document whose text is still to come.
+pub(super) struct Heredoc {
+    pub delimiter: String,
+    pub strip_tabs: bool,
+    pub quoted: bool,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -78,6 +83,11 @@ pub(super) struct Command {
 impl Command {
     pub(super) fn in_word(&self) -> bool {
         self.current.is_some()
+    }
+
+    /// The word that is being read, so far.
+    pub(super) fn word(&self) -> &str {
+        self.current.as_ref().map_or("", |word| &word.text)
     }
 
     /// Whether the next word is a command's name.
@@ -125,27 +135,21 @@ impl Command {
         self.expect = Expect::Heredoc { strip_tabs };
     }
 
-    pub(super) fn end_word(&mut self, delimiter: Delimiter) -> Option<Ended> {
+    pub(super) fn end_word(&mut self, delimiter: Delimiter) -> Option<FinishedWord> {
         let word = self.current.take()?;
         let expect = std::mem::take(&mut self.expect);
         let beginning = self.at_beginning();
         let subscript = expect == Expect::Word && beginning && opens_subscript(&word.text);
-        let ended = Ended {
-            bare: word.harmless && delimiter != Delimiter::Odd && (expect == Expect::Target || !beginning),
-            alone: word.pieces == 1,
-            subscript,
-            heredoc: None,
-            plain_holes: word.plain,
-        };
+        let bare = word.harmless && delimiter != Delimiter::Odd && (expect == Expect::Target || !beginning);
         let heredoc = match expect {
-            Expect::Heredoc { strip_tabs } => Some((word.text.clone(), strip_tabs, word.quoted)),
+            Expect::Heredoc { strip_tabs } => Some(Heredoc { delimiter: word.text, strip_tabs, quoted: word.quoted }),
             Expect::Target => None,
             Expect::Word => {
                 self.words.push(Word { text: word.text, holes: word.holes, quoted: word.quoted, at: word.at });
                 None
             }
         };
-        Some(Ended { heredoc, ..ended })
+        Some(FinishedWord { plain_holes: word.plain, bare, alone: word.pieces == 1, subscript, heredoc })
     }
 
     /// Begins the next command; behind a pipe it reads what this one wrote.
@@ -169,15 +173,13 @@ impl Command {
     /// Whether its exit code is asked by what stands before it: `if`, `while`, `!`.
     pub(super) fn is_condition(&self) -> bool {
         let conditions = ["if", "elif", "while", "until", "!"];
-        self.words.first().is_some_and(|w| !w.quoted && conditions.contains(&w.text.as_str()))
+        let mut reserved = self.words.iter().take_while(|w| !w.quoted && RESERVED.contains(&w.text.as_str()));
+        reserved.any(|w| conditions.contains(&w.text.as_str()))
     }
 
     pub(super) fn words(&self) -> Vec<Word> {
-        let mut words = self.words.clone();
         // Words that only introduce a command.
-        let first = words.iter().position(|w| w.quoted || !RESERVED.contains(&w.text.as_str())).unwrap_or(words.len());
-        words.drain(..first);
-        words
+        self.words.iter().skip_while(|w| !w.quoted && RESERVED.contains(&w.text.as_str())).cloned().collect()
     }
 }
 

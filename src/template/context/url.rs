@@ -4,7 +4,7 @@
 use std::ops::Range;
 
 use super::Escape;
-use super::machine::Machine;
+use super::machine::{Machine, Refusal, refused};
 use crate::template::problem::Problem;
 
 /// Where a URL is.
@@ -70,34 +70,31 @@ impl Machine for Url {
             self.open = if c == '%' { 2 } else { self.open.saturating_sub(1) };
             if let Err(reason) = self.step(c) {
                 let place = at + i..at + i + c.len_utf8();
-                problems.push(Problem::error("unsafe-place", place, "unexpected text after the value").help(reason));
+                problems.push(refused(place, ("unexpected text after the value", reason)));
                 self.part = Part::Path;
             }
         }
     }
 
-    fn insert(&mut self, range: &Range<usize>, helper: Option<&'static str>) -> Result<Escape, Box<Problem>> {
-        let refuse = |message: &str, help: &str| {
-            Err(Box::new(Problem::error("unsafe-place", range.clone(), message).help(help)))
-        };
+    fn insert(&mut self, _range: &Range<usize>, helper: Option<&'static str>) -> Result<Escape, Refusal> {
         // What `url` has encoded is not encoded again.
         let encoded = helper == Some("url");
         if std::mem::take(&mut self.open) > 0 {
-            return refuse("a value inside a percent-encoded character", "write only the value: it is encoded for you");
+            return Err(("a value inside a percent-encoded character", "write only the value: it is encoded for you"));
         }
         match self.part {
             Part::Scheme if self.scheme.is_empty() => {
                 self.part = Part::Base;
                 Ok(Escape::UrlBase { alone: self.alone })
             }
-            Part::Scheme => refuse("a value before `://`", "write `http://` or `https://`"),
-            Part::Base => refuse("a value directly after a URL", "put a `/` or `?` between them"),
+            Part::Scheme => Err(("a value before `://`", "write `http://` or `https://`")),
+            Part::Base => Err(("a value directly after a URL", "put a `/` or `?` between them")),
             Part::Authority => {
                 self.part = Part::AfterHost;
                 Ok(Escape::UrlHost)
             }
             Part::Host => Ok(Escape::UrlHostPart),
-            Part::AfterHost => refuse("a value directly after a host", "put a `.`, `:` or `/` between them"),
+            Part::AfterHost => Err(("a value directly after a host", "put a `.`, `:` or `/` between them")),
             Part::Port => Ok(Escape::UrlPort),
             Part::Path if encoded => Ok(Escape::UrlEncodedPath),
             Part::Query if encoded => Ok(Escape::Plain),

@@ -3,7 +3,6 @@
 /// Stands for a value in the text of a word. A private character: texts do not have it.
 pub(in crate::template) const HOLE: char = '\u{f8ff}';
 
-/// One word of a command.
 #[derive(Clone, Debug, Default)]
 pub(in crate::template) struct Word {
     /// Its text, values as [`HOLE`].

@@ -4,13 +4,13 @@
 use std::ops::Range;
 
 use super::Escape;
-use super::machine::Machine;
+use super::machine::{Machine, Refusal, refused};
 use crate::template::problem::Problem;
 
 /// Where a YAML text is.
 #[derive(Clone, Debug)]
 pub(super) struct Yaml {
-    mode: Mode,
+    mode: YamlState,
     /// Column of the next character.
     column: i64,
     /// How many `[` and `{` are open.
@@ -33,7 +33,7 @@ pub(super) struct Yaml {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Mode {
+enum YamlState {
     /// A value may begin here.
     Gap,
     /// A line begins, and a scalar of the line before may go on: only a key may begin.
@@ -63,7 +63,7 @@ enum Mode {
 impl Default for Yaml {
     fn default() -> Self {
         Self {
-            mode: Mode::Gap,
+            mode: YamlState::Gap,
             column: 0,
             flow: 0,
             parent: -1,
@@ -81,17 +81,19 @@ impl Default for Yaml {
 impl Yaml {
     fn step(&mut self, c: char) {
         self.mode = match (self.mode, c) {
-            (Mode::Header | Mode::Block, '\n') | (Mode::BlockIndent, '\n' | ' ') => Mode::BlockIndent,
-            (Mode::BlockIndent, _) if self.column > self.parent => Mode::Block,
-            (Mode::BlockIndent, _) => self.outside(Mode::Gap, c),
-            (Mode::Double, '\\') => Mode::DoubleBackslash,
-            (Mode::Double, '"') | (Mode::Single, '\'') => Mode::Ended,
+            (YamlState::Header | YamlState::Block, '\n') | (YamlState::BlockIndent, '\n' | ' ') => {
+                YamlState::BlockIndent
+            }
+            (YamlState::BlockIndent, _) if self.column > self.parent => YamlState::Block,
+            (YamlState::BlockIndent, _) => self.outside(YamlState::Gap, c),
+            (YamlState::Double, '\\') => YamlState::DoubleBackslash,
+            (YamlState::Double, '"') | (YamlState::Single, '\'') => YamlState::Ended,
             // A doubled quote: the scalar goes on.
-            (Mode::Ended, '\'') if !self.blank => Mode::Single,
-            (Mode::DoubleBackslash, _) => Mode::Double,
-            (mode @ (Mode::Double | Mode::Single | Mode::Header | Mode::Block), _) => mode,
-            (Mode::Comment, '\n') => Mode::Gap,
-            (Mode::Comment, _) => Mode::Comment,
+            (YamlState::Ended, '\'') if !self.blank => YamlState::Single,
+            (YamlState::DoubleBackslash, _) => YamlState::Double,
+            (mode @ (YamlState::Double | YamlState::Single | YamlState::Header | YamlState::Block), _) => mode,
+            (YamlState::Comment, '\n') => YamlState::Gap,
+            (YamlState::Comment, _) => YamlState::Comment,
             (mode, c) => self.outside(mode, c),
         };
         self.blank = c.is_whitespace();
@@ -105,55 +107,55 @@ impl Yaml {
     }
 
     /// Where no quote is open.
-    fn outside(&mut self, mode: Mode, c: char) -> Mode {
-        let may_begin = matches!(mode, Mode::Gap | Mode::AfterScalar);
+    fn outside(&mut self, mode: YamlState, c: char) -> YamlState {
+        let may_begin = matches!(mode, YamlState::Gap | YamlState::AfterScalar);
         match (mode, c) {
-            (Mode::Colon, ' ' | '\t' | '\n') => {
+            (YamlState::Colon, ' ' | '\t' | '\n') => {
                 self.parent = self.token;
-                Mode::Gap
+                YamlState::Gap
             }
-            (Mode::Dash, ' ' | '\t' | '\n') => {
+            (YamlState::Dash, ' ' | '\t' | '\n') => {
                 self.parent = self.column - 1;
-                Mode::Gap
+                YamlState::Gap
             }
             // An anchor or tag alone on its line, or the begin of a document: what it is about is still to come.
-            (Mode::Bare, '\n') if self.property => Mode::Gap,
-            (Mode::Bare | Mode::Rest, '\n') if self.dashes == 3 && self.column == 3 => {
+            (YamlState::Bare, '\n') if self.property => YamlState::Gap,
+            (YamlState::Bare | YamlState::Rest, '\n') if self.dashes == 3 && self.column == 3 => {
                 self.parent = -1;
-                Mode::Gap
+                YamlState::Gap
             }
-            (Mode::Bare | Mode::Rest | Mode::Ended, '\n') if self.flow == 0 => Mode::AfterScalar,
+            (YamlState::Bare | YamlState::Rest | YamlState::Ended, '\n') if self.flow == 0 => YamlState::AfterScalar,
             (_, '\n' | '\t' | ' ') => mode,
-            (_, '#') if self.blank => Mode::Comment,
+            (_, '#') if self.blank => YamlState::Comment,
             // Deeper than its key: the scalar of the line before goes on.
-            (Mode::Rest, _) => Mode::Rest,
-            (Mode::AfterScalar, _) if self.flow == 0 && self.column > self.parent => Mode::Rest,
+            (YamlState::Rest, _) => YamlState::Rest,
+            (YamlState::AfterScalar, _) if self.flow == 0 && self.column > self.parent => YamlState::Rest,
             (_, '[' | '{') if may_begin => {
                 self.flow += 1;
-                Mode::Gap
+                YamlState::Gap
             }
             (_, ']' | '}') if self.flow > 0 => {
                 self.flow -= 1;
-                Mode::Ended
+                YamlState::Ended
             }
-            (_, ',') | (Mode::Ended, ':') if self.flow > 0 => Mode::Gap,
-            (Mode::Bare | Mode::Ended, ':') => Mode::Colon,
+            (_, ',') | (YamlState::Ended, ':') if self.flow > 0 => YamlState::Gap,
+            (YamlState::Bare | YamlState::Ended, ':') => YamlState::Colon,
             (_, '-') if may_begin && self.flow == 0 => {
                 self.token = self.column;
-                Mode::Dash
+                YamlState::Dash
             }
-            (_, '|' | '>') if mode == Mode::Gap && self.flow == 0 => Mode::Header,
-            (_, '"') if may_begin => self.begin(Mode::Double),
-            (_, '\'') if may_begin => self.begin(Mode::Single),
+            (_, '|' | '>') if mode == YamlState::Gap && self.flow == 0 => YamlState::Header,
+            (_, '"') if may_begin => self.begin(YamlState::Double),
+            (_, '\'') if may_begin => self.begin(YamlState::Single),
             _ if may_begin => {
                 self.property = matches!(c, '&' | '!');
-                self.begin(Mode::Bare)
+                self.begin(YamlState::Bare)
             }
-            _ => Mode::Bare,
+            _ => YamlState::Bare,
         }
     }
 
-    fn begin(&mut self, mode: Mode) -> Mode {
+    fn begin(&mut self, mode: YamlState) -> YamlState {
         self.token = self.column;
         mode
     }
@@ -166,61 +168,57 @@ impl Machine for Yaml {
                 let as_key = c == ':';
                 let ends = c.is_whitespace() || as_key || self.flow > 0 && ",]}".contains(c);
                 if !ends {
-                    problems.push(glued(range));
+                    problems.push(refused(range, GLUED));
                 }
             }
             if let Some(range) = self.quoted.take()
-                && self.mode == Mode::Single
+                && self.mode == YamlState::Single
                 && c == '\n'
             {
-                problems.push(
-                    Problem::error("unsafe-place", range, "a value at the end of a line of '…'")
-                        .help("put it inside \"…\""),
-                );
+                problems.push(refused(range, ("a value at the end of a line of '…'", "put it inside \"…\"")));
             }
-            self.lines = if self.mode == Mode::Single { self.lines + u32::from(c == '\n') } else { 0 };
+            self.lines = if self.mode == YamlState::Single { self.lines + u32::from(c == '\n') } else { 0 };
             self.step(c);
         }
     }
 
-    fn insert(&mut self, range: &Range<usize>, _helper: Option<&'static str>) -> Result<Escape, Box<Problem>> {
-        let refuse = |message: &str, help: &str| {
-            Err(Box::new(Problem::error("unsafe-place", range.clone(), message).help(help)))
-        };
+    fn insert(&mut self, range: &Range<usize>, _helper: Option<&'static str>) -> Result<Escape, Refusal> {
         let blank = std::mem::replace(&mut self.blank, false);
         let mode = match self.mode {
             // Where the block scalar has ended a value may begin.
-            Mode::BlockIndent if self.column <= self.parent => Mode::Gap,
+            YamlState::BlockIndent if self.column <= self.parent => YamlState::Gap,
             mode => mode,
         };
         match mode {
-            Mode::Gap => {
+            YamlState::Gap => {
                 self.token = self.column;
-                self.mode = Mode::Ended;
+                self.mode = YamlState::Ended;
                 self.inserted = Some(range.clone());
                 Ok(Escape::JsonValue)
             }
-            Mode::Double => Ok(Escape::YamlDouble),
+            YamlState::Double => Ok(Escape::YamlDouble),
             // Blanks at the edges of a line inside of quotes do not count, and '…' has no escapes to keep them.
-            Mode::Single if self.lines > 0 => refuse("a value in a further line of '…'", "put it inside \"…\""),
-            Mode::Single => {
+            YamlState::Single if self.lines > 0 => Err(("a value in a further line of '…'", "put it inside \"…\"")),
+            YamlState::Single => {
                 self.quoted = Some(range.clone());
                 Ok(Escape::YamlSingle)
             }
-            Mode::BlockIndent => {
-                self.mode = Mode::Block;
+            YamlState::BlockIndent => {
+                self.mode = YamlState::Block;
                 Ok(Escape::YamlBlock { line_start: true })
             }
-            Mode::Block => Ok(Escape::YamlBlock { line_start: false }),
-            Mode::AfterScalar => refuse(
+            YamlState::Block => Ok(Escape::YamlBlock { line_start: false }),
+            YamlState::AfterScalar => Err((
                 "a value at the start of a line, after a complete value",
                 "put it after its key: `key: {{x}}`; quote it to use it as a key",
-            ),
-            Mode::Comment => refuse("a value in a comment", "remove it, or make it a key of its own"),
-            Mode::Header => refuse("a value after `|` or `>`", "put it on a line of its own"),
-            Mode::DoubleBackslash => refuse("a value directly after a backslash", "write `\\\\` for a backslash"),
-            Mode::Ended if blank => refuse("two values in one place", "put a comma between them, or both inside \"…\""),
-            Mode::Bare | Mode::Rest | Mode::Ended | Mode::Colon | Mode::Dash => Err(Box::new(glued(range.clone()))),
+            )),
+            YamlState::Comment => Err(("a value in a comment", "remove it, or make it a key of its own")),
+            YamlState::Header => Err(("a value after `|` or `>`", "put it on a line of its own")),
+            YamlState::DoubleBackslash => Err(("a value directly after a backslash", "write `\\\\` for a backslash")),
+            YamlState::Ended if blank => {
+                Err(("two values in one place", "put a comma between them, or both inside \"…\""))
+            }
+            YamlState::Bare | YamlState::Rest | YamlState::Ended | YamlState::Colon | YamlState::Dash => Err(GLUED),
         }
     }
 
@@ -232,19 +230,19 @@ impl Machine for Yaml {
         self.column = self.column.min(other.column);
         self.property &= other.property;
         self.dashes = self.dashes.max(other.dashes);
-        let value = |mode| matches!(mode, Mode::Bare | Mode::Ended);
-        let inside = |mode| value(mode) || mode == Mode::Rest;
-        let line = |mode| matches!(mode, Mode::Gap | Mode::AfterScalar);
+        let value = |mode| matches!(mode, YamlState::Bare | YamlState::Ended);
+        let inside = |mode| value(mode) || mode == YamlState::Rest;
+        let line = |mode| matches!(mode, YamlState::Gap | YamlState::AfterScalar);
         self.mode = match (self.mode, other.mode) {
             (a, b) if a == b => a,
-            (a, b) if value(a) && value(b) => Mode::Bare,
-            (a, b) if inside(a) && inside(b) => Mode::Rest,
-            (a, b) if line(a) && line(b) => Mode::AfterScalar,
+            (a, b) if value(a) && value(b) => YamlState::Bare,
+            (a, b) if inside(a) && inside(b) => YamlState::Rest,
+            (a, b) if line(a) && line(b) => YamlState::AfterScalar,
             _ => return false,
         };
         // The stricter: less text counts as a block scalar's, and more as the rest of a scalar of the line before.
         self.parent = match self.mode {
-            Mode::Header | Mode::BlockIndent | Mode::Block => self.parent.max(other.parent),
+            YamlState::Header | YamlState::BlockIndent | YamlState::Block => self.parent.max(other.parent),
             _ => self.parent.min(other.parent),
         };
         self.flow == other.flow
@@ -252,18 +250,16 @@ impl Machine for Yaml {
 
     fn place(&self) -> &'static str {
         match self.mode {
-            Mode::Double | Mode::DoubleBackslash => "inside \"…\"",
-            Mode::Single => "inside '…'",
-            Mode::Header | Mode::BlockIndent | Mode::Block => "inside a block scalar",
-            Mode::Comment => "in a comment",
-            Mode::Gap | Mode::AfterScalar if self.flow > 0 => "inside [ ] or { }",
-            Mode::Gap | Mode::AfterScalar => "where a key or value starts",
+            YamlState::Double | YamlState::DoubleBackslash => "inside \"…\"",
+            YamlState::Single => "inside '…'",
+            YamlState::Header | YamlState::BlockIndent | YamlState::Block => "inside a block scalar",
+            YamlState::Comment => "in a comment",
+            YamlState::Gap | YamlState::AfterScalar if self.flow > 0 => "inside [ ] or { }",
+            YamlState::Gap | YamlState::AfterScalar => "where a key or value starts",
             _ => "inside or after a value",
         }
     }
 }
 
-fn glued(range: Range<usize>) -> Problem {
-    Problem::error("unsafe-place", range, "a value joined to unquoted text")
-        .help("put both inside \"…\": `\"a{{x}}b\"`; a value alone needs no quotes")
-}
+const GLUED: Refusal =
+    ("a value joined to unquoted text", "put both inside \"…\": `\"a{{x}}b\"`; a value alone needs no quotes");

@@ -8,37 +8,24 @@ use crate::template::value::Value;
 use crate::template::version::Version;
 
 /// The answer, or why there is none.
-fn answer(known: Option<bool>, args: &[Value]) -> Value {
+pub(super) fn answer(known: Option<bool>, args: &[Value]) -> Value {
     let unknown = || args.iter().find_map(Value::gap).map_or(Value::Null, |gap| Value::Unknown(gap.clone()));
     known.map_or_else(unknown, Value::Bool)
 }
 
-pub(super) fn eq(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    Ok(answer(args[0].equals(&args[1])?, args))
+pub(super) fn eq(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let [a, b] = cx.pair(args);
+    Ok(answer(a.equals(&b)?, args))
 }
 
-pub(super) fn ne(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    Ok(answer(args[0].equals(&args[1])?.map(|equal| !equal), args))
+pub(super) fn ne(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let [a, b] = cx.pair(args);
+    Ok(answer(a.equals(&b)?.map(|equal| !equal), args))
 }
 
-fn ordered(args: &[Value], holds: fn(Ordering) -> bool) -> Result<Value, Fault> {
+pub(super) fn ordered(cx: &Cx<'_>, args: &[Value], holds: fn(Ordering) -> bool) -> Result<Value, Fault> {
+    let args = &cx.pair(args);
     Ok(answer(args[0].compare(&args[1])?.map(holds), args))
-}
-
-pub(super) fn gt(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    ordered(args, Ordering::is_gt)
-}
-
-pub(super) fn gte(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    ordered(args, Ordering::is_ge)
-}
-
-pub(super) fn lt(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    ordered(args, Ordering::is_lt)
-}
-
-pub(super) fn lte(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    ordered(args, Ordering::is_le)
 }
 
 pub(super) fn version(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {

@@ -1,4 +1,4 @@
-//! `len first last sort unique in join pluck find where minus union subset same_set min max sum`.
+//! `len first last sort unique in join minus union subset same_set min max sum`.
 
 use std::cmp::Ordering;
 use std::collections::HashSet;
@@ -23,27 +23,19 @@ pub(super) fn last(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     Ok(list_arg(args, 0)?.last().cloned().unwrap_or(Value::Null))
 }
 
-/// Hosts are sorted by their names.
+/// Strings are sorted by their letters, digits too, and hosts by their names.
 pub(super) fn sort(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let by = |a: &Value, b: &Value| match (a, b) {
+        (Value::Host(a), Value::Host(b)) | (Value::Str(a), Value::Str(b)) => Ok(a.cmp(b)),
+        _ => order(a, b),
+    };
     let mut sorted = list_arg(args, 0)?.to_vec();
-    let mut fault = None;
-    sorted.sort_by(|a, b| match (a, b) {
-        (Value::Host(a), Value::Host(b)) => a.cmp(b),
-        _ => order(a, b).unwrap_or_else(|f| {
-            fault.get_or_insert(f);
-            Ordering::Equal
-        }),
-    });
-    match fault {
-        None if sorted.len() == 1 => order_of_one(&sorted[0]).map(|()| sorted.into()),
-        None => Ok(sorted.into()),
-        Some(fault) => Err(fault),
+    // sorting may panic unless all elements have an order
+    for element in &sorted {
+        by(element, &sorted[0])?;
     }
-}
-
-/// A list of one element is as strict as a list of two.
-fn order_of_one(value: &Value) -> Result<(), Fault> {
-    if matches!(value, Value::Host(_)) { Ok(()) } else { order(value, value).map(|_| ()) }
+    sorted.sort_by(|a, b| by(a, b).unwrap_or(Ordering::Equal));
+    Ok(sorted.into())
 }
 
 pub(super) fn unique(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
@@ -79,12 +71,9 @@ impl<'a> Lookup<'a> {
     }
 
     fn has(&self, value: &Value) -> Result<bool, Fault> {
-        let of_one_kind = |words: &&HashSet<Word<'_>>| {
-            let first = words.iter().next();
-            word(value).is_some_and(|(kind, _)| first.is_none_or(|(of, _)| *of == kind))
-        };
-        match (self.words.as_ref().filter(of_one_kind), word(value)) {
-            (Some(words), Some(word)) => Ok(words.contains(&word)),
+        let is_of_kind = |words: &HashSet<Word<'_>>, kind: bool| words.iter().next().is_none_or(|(of, _)| *of == kind);
+        match (&self.words, word(value)) {
+            (Some(words), Some(word)) if is_of_kind(words, word.0) => Ok(words.contains(&word)),
             _ => has(self.list, value),
         }
     }
@@ -105,7 +94,8 @@ fn distinct<'a>(elements: impl IntoIterator<Item = &'a Value> + Clone) -> Result
     Ok(seen)
 }
 
-pub(super) fn is_in(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+pub(super) fn is_in(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let args = &cx.pair(args);
     Ok(has(list_arg(args, 1)?, &args[0])?.into())
 }
 
@@ -119,50 +109,12 @@ pub(super) fn join(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     Ok(texts.join(separator).into())
 }
 
-pub(super) fn pluck(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    let path = text_arg(args, 1)?;
-    list_arg(args, 0)?
-        .iter()
-        .map(|e| (cx.walk)(e, path, false).map_err(Fault::from))
-        .collect::<Result<Vec<_>, _>>()
-        .map(Value::from)
-}
-
-/// For each element whether the value at the path equals; `Err(step)` where that is not known.
-fn marks(cx: &Cx<'_>, args: &[Value]) -> Result<Vec<Option<bool>>, Fault> {
-    let path = text_arg(args, 1)?;
-    list_arg(args, 0)?.iter().map(|e| Ok((cx.walk)(e, path, true)?.equals(&args[2])?)).collect()
-}
-
-fn waiting(args: &[Value], cx: &Cx<'_>, at: usize) -> Value {
-    let found = list_arg(args, 0).ok().and_then(|l| (cx.walk)(&l[at], text_arg(args, 1).ok()?, true).ok());
-    found.as_ref().and_then(Value::gap).or_else(|| args[2].gap()).map_or(Value::Null, |gap| Value::Unknown(gap.clone()))
-}
-
-/// The first element that matches, else null. An unknown one before it makes the answer unknown.
-pub(super) fn find(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    let marks = marks(cx, args)?;
-    Ok(match marks.iter().position(|m| *m != Some(false)) {
-        None => Value::Null,
-        Some(at) if marks[at].is_none() => waiting(args, cx, at),
-        Some(at) => list_arg(args, 0)?[at].clone(),
-    })
-}
-
-pub(super) fn filter(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    let marks = marks(cx, args)?;
-    if let Some(at) = marks.iter().position(Option::is_none) {
-        return Ok(waiting(args, cx, at));
-    }
-    let kept = list_arg(args, 0)?.iter().zip(&marks).filter(|(_, m)| **m == Some(true));
-    Ok(kept.map(|(e, _)| e.clone()).collect())
-}
-
-pub(super) fn minus(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    let (all, without) = (list_arg(args, 0)?, Lookup::new(list_arg(args, 1)?));
+pub(super) fn minus(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let pair = cx.pair(args);
+    let (all, without) = (list_arg(args, 0)?, Lookup::new(list_arg(&pair, 1)?));
     let mut kept = Vec::new();
-    for element in all {
-        if !without.has(element)? {
+    for (element, compared) in all.iter().zip(list_arg(&pair, 0)?) {
+        if !without.has(compared)? {
             kept.push(element.clone());
         }
     }
@@ -184,11 +136,13 @@ fn within(part: &[Value], all: &[Value]) -> Result<bool, Fault> {
     Ok(true)
 }
 
-pub(super) fn subset(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+pub(super) fn subset(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let args = &cx.pair(args);
     Ok(within(list_arg(args, 0)?, list_arg(args, 1)?)?.into())
 }
 
-pub(super) fn same_set(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+pub(super) fn same_set(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let args = &cx.pair(args);
     let (a, b) = (list_arg(args, 0)?, list_arg(args, 1)?);
     Ok((within(a, b)? && within(b, a)?).into())
 }

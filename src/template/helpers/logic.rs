@@ -1,10 +1,8 @@
 //! `and or not cond default empty`: what decides which arguments are evaluated, and Kleene's logic for what is not known.
 
 use crate::template::error::EvalError;
-use crate::template::gap::Gap;
 use crate::template::value::Value;
 
-/// Which of the lazy helpers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::template) enum Lazy {
     And,
@@ -15,46 +13,24 @@ pub(in crate::template) enum Lazy {
     Empty,
 }
 
-/// A boolean that may be unknown.
-pub(in crate::template) enum Truth {
-    Known(bool),
-    Unknown(Gap),
-}
-
-impl Truth {
-    /// `None` when the value is not a boolean.
-    pub(in crate::template) fn of(value: &Value) -> Option<Self> {
-        match value {
-            Value::Bool(b) => Some(Self::Known(*b)),
-            Value::Unknown(gap) => Some(Self::Unknown(gap.clone())),
-            _ => None,
-        }
-    }
-}
-
 impl Lazy {
     /// `and` stops at the first false, `or` at the first true. Behind something unknown an error is unknown too: what is
     /// unknown may well turn out so that the rest is never asked.
     pub(in crate::template) fn fold(
         self,
-        truths: impl Iterator<Item = Result<Truth, EvalError>>,
+        truths: impl Iterator<Item = Result<Value, EvalError>>,
     ) -> Result<Value, EvalError> {
         let decides = self == Self::Or;
-        let mut unknown: Option<Gap> = None;
+        let mut unknown = None;
         for truth in truths {
             match truth {
-                Ok(Truth::Known(b)) if b == decides => return Ok(Value::Bool(decides)),
-                Ok(Truth::Known(_)) => {}
-                Ok(Truth::Unknown(gap)) => {
-                    unknown.get_or_insert(gap);
-                }
-                Err(error) => match unknown {
-                    None => return Err(error),
-                    Some(gap) => return Ok(Value::Unknown(gap)),
-                },
+                Ok(Value::Bool(b)) if b == decides => return Ok(Value::Bool(decides)),
+                Ok(Value::Bool(_)) => {}
+                Ok(gap) => unknown = unknown.or(Some(gap)),
+                Err(error) => return unknown.ok_or(error),
             }
         }
-        Ok(unknown.map_or(Value::Bool(!decides), Value::Unknown))
+        Ok(unknown.unwrap_or(Value::Bool(!decides)))
     }
 }
 

@@ -1,32 +1,32 @@
 //! The helpers of the language, one table. Type-strict: what is not asked for is an error that names both kinds.
 
 mod compare;
+mod fields;
 mod lists;
 mod logic;
-mod maps;
 mod numbers;
 mod output;
 mod text;
 
 use std::cmp::Ordering;
 
+use super::ast::Origin;
 use super::error::EvalError;
 use super::order::TypeMismatch;
 use super::scope::Scope;
 use super::value::Value;
 use crate::base::nearest::nearest;
 
-pub(super) use logic::{Lazy, Truth, is_empty};
+pub(super) use logic::{Lazy, is_empty};
 pub use text::plain_regex_error;
 
-/// A helper.
 pub(super) struct Helper {
     pub name: &'static str,
     /// Its arguments, for messages: `list "path" value`.
     pub usage: &'static str,
     pub min: usize,
     pub max: usize,
-    pub run: Run,
+    pub run: Evaluation,
     pub unknown: Unknown,
 }
 
@@ -36,11 +36,13 @@ impl std::fmt::Debug for Helper {
     }
 }
 
+type Values = fn(&Cx<'_>, &[Value]) -> Result<Value, Fault>;
+
 /// How a helper is evaluated.
 #[derive(Clone, Copy)]
-pub(super) enum Run {
+pub(super) enum Evaluation {
     /// Its arguments first.
-    Values(fn(&Cx<'_>, &[Value]) -> Result<Value, Fault>),
+    Values(Values),
     /// It decides which of its arguments are evaluated.
     Lazy(Lazy),
 }
@@ -59,10 +61,34 @@ pub(super) enum Unknown {
 /// What helpers may use besides their arguments.
 pub(super) struct Cx<'a> {
     pub scope: &'a dyn Scope,
-    /// Follows a literal path from a value; the flag makes missing keys null.
-    pub walk: &'a dyn Fn(&Value, &str, bool) -> Result<Value, EvalError>,
+    /// Follows a literal path from a value.
+    pub walk: &'a dyn Fn(&Value, &str) -> Result<Value, EvalError>,
     /// The compiled pattern, when it is a literal.
     pub regex: Option<&'a regex::Regex>,
+    /// Where an argument comes from.
+    pub origin: &'a dyn Fn(usize) -> Origin,
+}
+
+impl Cx<'_> {
+    /// Two values as they are compared, each with the argument that it comes from. The one from farther away loses its
+    /// final newline, unless the other was written with one. Two outputs both lose it.
+    fn compared(&self, (i, a): (usize, &Value), (j, b): (usize, &Value)) -> (Value, Value) {
+        let side = |own, value: &Value, others, other: &Value| {
+            let (own, others) = ((self.origin)(own), (self.origin)(others));
+            let is_exact = if own > others { other.as_line() != *other } else { own != Origin::Output };
+            if is_exact { value.clone() } else { value.as_line() }
+        };
+        (side(i, a, j, b), side(j, b, i, a))
+    }
+
+    fn pair(&self, args: &[Value]) -> [Value; 2] {
+        self.compared((0, &args[0]), (1, &args[1])).into()
+    }
+}
+
+/// A path without its final `?`, and whether it had one: then it may be missing everywhere.
+pub(super) fn optional(path: &str) -> (&str, bool) {
+    path.strip_suffix('?').map_or((path, false), |path| (path, true))
 }
 
 /// Why a helper fails; the evaluator adds its name and place.
@@ -87,22 +113,20 @@ impl From<EvalError> for Fault {
     }
 }
 
-type Values = fn(&Cx<'_>, &[Value]) -> Result<Value, Fault>;
-
 const fn helper(name: &'static str, usage: &'static str, min: usize, max: usize, run: Values) -> Helper {
-    Helper { name, usage, min, max, run: Run::Values(run), unknown: Unknown::Deep }
+    Helper { name, usage, min, max, run: Evaluation::Values(run), unknown: Unknown::Deep }
 }
 
 const fn looks_at_lists(name: &'static str, usage: &'static str, min: usize, max: usize, run: Values) -> Helper {
-    Helper { name, usage, min, max, run: Run::Values(run), unknown: Unknown::Shallow }
+    Helper { name, usage, min, max, run: Evaluation::Values(run), unknown: Unknown::Shallow }
 }
 
 const fn kleene(name: &'static str, usage: &'static str, run: Values) -> Helper {
-    Helper { name, usage, min: 2, max: 2, run: Run::Values(run), unknown: Unknown::Own }
+    Helper { name, usage, min: 2, max: 2, run: Evaluation::Values(run), unknown: Unknown::Own }
 }
 
 const fn lazy(name: &'static str, usage: &'static str, min: usize, max: usize, run: Lazy) -> Helper {
-    Helper { name, usage, min, max, run: Run::Lazy(run), unknown: Unknown::Own }
+    Helper { name, usage, min, max, run: Evaluation::Lazy(run), unknown: Unknown::Own }
 }
 
 const ANY: usize = usize::MAX;
@@ -110,10 +134,10 @@ const ANY: usize = usize::MAX;
 static HELPERS: &[Helper] = &[
     kleene("eq", "a b", compare::eq),
     kleene("ne", "a b", compare::ne),
-    kleene("gt", "a b", compare::gt),
-    kleene("gte", "a b", compare::gte),
-    kleene("lt", "a b", compare::lt),
-    kleene("lte", "a b", compare::lte),
+    kleene("gt", "a b", |cx, args| compare::ordered(cx, args, Ordering::is_gt)),
+    kleene("gte", "a b", |cx, args| compare::ordered(cx, args, Ordering::is_ge)),
+    kleene("lt", "a b", |cx, args| compare::ordered(cx, args, Ordering::is_lt)),
+    kleene("lte", "a b", |cx, args| compare::ordered(cx, args, Ordering::is_le)),
     helper("version", "text", 1, 1, compare::version),
     lazy("and", "a b …", 1, ANY, Lazy::And),
     lazy("or", "a b …", 1, ANY, Lazy::Or),
@@ -142,9 +166,9 @@ static HELPERS: &[Helper] = &[
     helper("unique", "list", 1, 1, lists::unique),
     helper("in", "element list", 2, 2, lists::is_in),
     helper("join", "list separator", 1, 2, lists::join),
-    looks_at_lists("pluck", "list \"path\"", 2, 2, lists::pluck),
-    looks_at_lists("find", "list \"path\" value", 3, 3, lists::find),
-    looks_at_lists("where", "list \"path\" value", 3, 3, lists::filter),
+    looks_at_lists("pluck", "list \"path\"", 2, 2, fields::pluck),
+    looks_at_lists("find", "list \"path\" value", 3, 3, fields::find),
+    looks_at_lists("where", "list \"path\" value", 3, 3, fields::filter),
     helper("minus", "list list", 2, 2, lists::minus),
     helper("union", "list list …", 1, ANY, lists::union),
     helper("subset", "list list", 2, 2, lists::subset),
@@ -152,7 +176,7 @@ static HELPERS: &[Helper] = &[
     helper("min", "list", 1, 1, lists::min),
     helper("max", "list", 1, 1, lists::max),
     helper("sum", "list", 1, 1, lists::sum),
-    looks_at_lists("get", "map \"path\"", 2, 2, maps::get),
+    looks_at_lists("get", "map \"path\"", 2, 2, fields::get),
     helper("int", "value", 1, 1, numbers::int),
     helper("float", "value", 1, 1, numbers::float),
     helper("add", "a b", 2, 2, numbers::add),
@@ -172,12 +196,10 @@ static HELPERS: &[Helper] = &[
     helper("raw", "value", 1, 1, output::raw),
 ];
 
-/// A helper by its name.
 pub(super) fn find(name: &str) -> Option<&'static Helper> {
     HELPERS.iter().find(|h| h.name == name)
 }
 
-/// The helper whose name is nearest.
 pub(super) fn near(name: &str) -> Option<&'static str> {
     nearest(name, HELPERS.iter().map(|h| h.name))
 }

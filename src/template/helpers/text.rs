@@ -1,11 +1,9 @@
 //! `concat lower upper trim replace pad snake split starts_with contains matches sha256 basename dirname`.
 
-use std::fmt::Write as _;
-
-use sha2::{Digest as _, Sha256};
-
 use super::{Cx, Fault, has, list_arg, text_arg};
-use crate::template::gap::Gap;
+use crate::base::digest::Digest;
+use crate::template::ast::Origin;
+use crate::template::unknown_reason::UnknownReason;
 use crate::template::value::Value;
 
 pub(super) fn concat(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
@@ -55,14 +53,22 @@ pub(super) fn split(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     Ok(if all.is_empty() { Value::from(Vec::new()) } else { all.split(separator).map(Value::from).collect() })
 }
 
+/// The second argument of a search. An empty one is found in every text.
+fn needle(args: &[Value]) -> Result<&str, Fault> {
+    match text_arg(args, 1)? {
+        "" => Err(Fault::Bad("the string to look for is empty; if it may be, write `or (empty …) (…)`".to_owned())),
+        needle => Ok(needle),
+    }
+}
+
 pub(super) fn starts_with(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    Ok(text_arg(args, 0)?.starts_with(text_arg(args, 1)?).into())
+    Ok(text_arg(args, 0)?.starts_with(needle(args)?).into())
 }
 
 /// A part of a text, or an element of a list. What is left of a cut text can still say yes.
-pub(super) fn contains(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    if let (Value::Unknown(Gap::Cut { left, .. }), Value::Str(part)) = (&args[0], &args[1])
-        && left.contains(&**part)
+pub(super) fn contains(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    if let (Value::Unknown(UnknownReason::Cut { left, .. }), Value::Str(_)) = (&args[0], &args[1])
+        && left.contains(needle(args)?)
     {
         return Ok(true.into());
     }
@@ -70,20 +76,28 @@ pub(super) fn contains(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
         return Ok(Value::Unknown(gap.clone()));
     }
     match &args[0] {
-        Value::Str(all) => Ok(all.contains(text_arg(args, 1)?).into()),
-        Value::List(_) => Ok(has(list_arg(args, 0)?, &args[1])?.into()),
+        Value::Str(all) => Ok(all.contains(needle(args)?).into()),
+        Value::List(_) => {
+            let args = &cx.pair(args);
+            Ok(has(list_arg(args, 0)?, &args[1])?.into())
+        }
         _ => Err(Fault::Argument(0, "a string or a list")),
     }
 }
 
+/// Except in a literal, `$` also matches before the final newline.
 pub(super) fn matches(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    let all = text_arg(args, 0)?;
+    let (all, pattern) = (text_arg(args, 0)?, needle(args)?);
+    let line = ((cx.origin)(0) != Origin::Literal).then(|| args[0].as_line());
+    let is_match = |regex: &regex::Regex| {
+        regex.is_match(all) || line.as_ref().and_then(Value::as_str).is_some_and(|line| regex.is_match(line))
+    };
     if let Some(regex) = cx.regex {
-        return Ok(regex.is_match(all).into());
+        return Ok(is_match(regex).into());
     }
     // A pattern that was computed; the crate limits the size of what it compiles.
-    let regex = regex::Regex::new(text_arg(args, 1)?).map_err(|e| Fault::Bad(plain_regex_error(&e)))?;
-    Ok(regex.is_match(all).into())
+    let regex = regex::Regex::new(pattern).map_err(|e| Fault::Bad(plain_regex_error(&e)))?;
+    Ok(is_match(&regex).into())
 }
 
 /// The last line of the crate's report, which says what is wrong.
@@ -95,12 +109,7 @@ pub fn plain_regex_error(error: &regex::Error) -> String {
 }
 
 pub(super) fn sha256(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    let mut hex = String::with_capacity(64);
-    for byte in Sha256::digest(text_arg(args, 0)?.as_bytes()) {
-        // Writing to a string cannot fail.
-        let _ = write!(hex, "{byte:02x}");
-    }
-    Ok(hex.into())
+    Ok(Digest::of(text_arg(args, 0)?).to_string().into())
 }
 
 /// As the program of the name: `/a/b/` gives `b`.

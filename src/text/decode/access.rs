@@ -1,8 +1,8 @@
-//! How serde walks through lists, maps, variants, and the two questions that are ours: span and shape.
+//! How serde walks through lists, maps and variants.
 
 use std::vec;
 
-use serde::de::value::{StrDeserializer, U32Deserializer};
+use serde::de::value::StrDeserializer;
 use serde::de::{DeserializeSeed, EnumAccess, IntoDeserializer, MapAccess, SeqAccess, VariantAccess, Visitor};
 
 use super::error::Error;
@@ -10,8 +10,6 @@ use super::fill::Fill;
 use super::key::KeyDe;
 use super::node::NodeDe;
 use super::state::State;
-use crate::text::literal::Literal;
-use crate::text::shape::NodeKind;
 use crate::text::tree::{Node, Sp, Tree};
 
 /// The items of a list that are still in.
@@ -41,7 +39,7 @@ impl<'de> SeqAccess<'de> for Items<'_> {
 /// The entries of a map that count.
 pub(super) struct Entries<'a> {
     rest: vec::IntoIter<&'a (Sp<String>, Tree)>,
-    value: Option<(&'a Sp<String>, &'a Tree)>,
+    value: Option<&'a Tree>,
     /// Keys that are missing and have a stand-in.
     fills: vec::IntoIter<&'static str>,
     state: &'a State<'a>,
@@ -64,15 +62,14 @@ impl<'de> MapAccess<'de> for Entries<'_> {
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, Error> {
         let Some((key, value)) = self.rest.next() else {
             let Some(key) = self.fills.next() else { return Ok(None) };
-            let key: StrDeserializer<'_, Error> = key.into_deserializer();
-            return seed.deserialize(key).map(Some);
+            return seed.deserialize(StrDeserializer::<Error>::new(key)).map(Some);
         };
-        self.value = Some((key, value));
+        self.value = Some(value);
         seed.deserialize(KeyDe { key, value }).map(Some)
     }
 
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value, Error> {
-        let Some((_, value)) = self.value.take() else {
+        let Some(value) = self.value.take() else {
             return seed.deserialize(Fill).map_err(|_| Error::one_of(String::new()).consequence());
         };
         NodeDe::new(value, self.state).seeded(seed)
@@ -141,91 +138,5 @@ impl<'de> VariantAccess<'de> for EnumOf<'_> {
 
     fn struct_variant<V: Visitor<'de>>(self, fields: &'static [&'static str], visitor: V) -> Result<V::Value, Error> {
         serde::Deserializer::deserialize_struct(self.content()?, "", fields, visitor)
-    }
-}
-
-/// Answers `Sp<T>`: source, start, end, then the value itself.
-pub(super) struct SpanOf<'a> {
-    node: NodeDe<'a>,
-    step: u8,
-}
-
-impl<'a> SpanOf<'a> {
-    pub(super) const fn new(node: NodeDe<'a>) -> Self {
-        Self { node, step: 0 }
-    }
-}
-
-impl<'de> SeqAccess<'de> for SpanOf<'_> {
-    type Error = Error;
-
-    fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, Error> {
-        let span = self.node.tree.span;
-        self.step += 1;
-        let number = match self.step {
-            1 => span.source.0,
-            2 => span.start,
-            3 => span.end,
-            4 => return self.node.seeded(seed).map(Some),
-            _ => return Ok(None),
-        };
-        let number: U32Deserializer<Error> = number.into_deserializer();
-        seed.deserialize(number).map(Some)
-    }
-}
-
-/// Answers `Node`, where it is a number or boolean: how it is written, then what it is.
-pub(super) struct WrittenOf<'a> {
-    node: NodeDe<'a>,
-    written: Option<&'a str>,
-}
-
-impl<'a> WrittenOf<'a> {
-    pub(super) fn new(node: NodeDe<'a>, literal: &'a Literal) -> Self {
-        Self { node, written: Some(literal.written()) }
-    }
-}
-
-impl<'de> SeqAccess<'de> for WrittenOf<'_> {
-    type Error = Error;
-
-    fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, Error> {
-        match self.written.take() {
-            Some(written) => seed.deserialize(written.into_deserializer()).map(Some),
-            None => self.node.seeded(seed).map(Some),
-        }
-    }
-}
-
-/// Answers [`Shaped`](crate::text::Shaped): kind, keys, then the value itself.
-pub(super) struct ShapeOf<'a> {
-    node: NodeDe<'a>,
-    step: u8,
-}
-
-impl<'a> ShapeOf<'a> {
-    pub(super) const fn new(node: NodeDe<'a>) -> Self {
-        Self { node, step: 0 }
-    }
-}
-
-impl<'de> SeqAccess<'de> for ShapeOf<'_> {
-    type Error = Error;
-
-    fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, Error> {
-        self.step += 1;
-        match self.step {
-            1 => seed.deserialize(NodeKind::of(&self.node.tree.value).number().into_deserializer()).map(Some),
-            2 => {
-                // what was taken out still tells the form
-                let keys = match &self.node.tree.value {
-                    Node::Map(entries) => entries.iter().map(|(key, _)| key.value.clone()).collect(),
-                    _ => Vec::new(),
-                };
-                seed.deserialize(keys.into_deserializer()).map(Some)
-            }
-            3 => self.node.seeded(seed).map(Some),
-            _ => Ok(None),
-        }
     }
 }

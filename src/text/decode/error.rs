@@ -50,7 +50,8 @@ impl Error {
 
     /// "expected a string, found a list", with help where the remedy is known.
     pub(super) fn mismatch(expected: &str, found: &Tree) -> Self {
-        let mut error = Self::new(What::Type(format!("expected {expected}, found {}", kind(&found.value))));
+        let kind = if found.value == Node::Null { "nothing" } else { found.kind() };
+        let mut error = Self::new(What::Type(format!("expected {expected}, found {kind}")));
         error.0.help = cure(expected, found);
         error
     }
@@ -133,14 +134,6 @@ impl Error {
         let mut finding = finding.maybe_help(help);
         finding.others = others;
         Parts { node, missing, finding: (!silent).then_some(finding) }
-    }
-}
-
-/// For messages.
-pub(super) fn kind(node: &Node) -> &'static str {
-    match node {
-        Node::Null => "nothing",
-        node => node.kind(),
     }
 }
 

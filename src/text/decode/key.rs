@@ -1,11 +1,9 @@
 //! The deserializer of a key. An invalid key is reported at its place, and its entry is taken out.
 
-use serde::de::value::U32Deserializer;
-use serde::de::{
-    self, DeserializeSeed, Deserializer, EnumAccess, IntoDeserializer, SeqAccess, Unexpected, VariantAccess, Visitor,
-};
+use serde::de::{self, Deserializer, Unexpected, Visitor};
 
 use super::error::Error;
+use super::prefixed::with_span;
 use crate::text::spanned::SP_NAME;
 use crate::text::tree::{Sp, Tree};
 
@@ -52,78 +50,14 @@ impl<'de> Deserializer<'de> for KeyDe<'_> {
 
     fn deserialize_newtype_struct<V: Visitor<'de>>(self, name: &'static str, visitor: V) -> Result<V::Value, Error> {
         self.here(if name == SP_NAME {
-            visitor.visit_seq(KeySpan { key: self, step: 0 })
+            visitor.visit_seq(with_span(self.key.span, self))
         } else {
             visitor.visit_newtype_struct(self)
         })
     }
 
-    fn deserialize_enum<V: Visitor<'de>>(
-        self,
-        _: &'static str,
-        _: &'static [&'static str],
-        visitor: V,
-    ) -> Result<V::Value, Error> {
-        self.here(visitor.visit_enum(KeyEnum(self)))
-    }
-
     serde::forward_to_deserialize_any! {
-        bool f32 f64 char str string bytes byte_buf unit unit_struct seq tuple tuple_struct map struct identifier
+        bool f32 f64 char str string bytes byte_buf unit unit_struct seq tuple tuple_struct map struct enum identifier
         ignored_any
-    }
-}
-
-struct KeySpan<'a> {
-    key: KeyDe<'a>,
-    step: u8,
-}
-
-impl<'de> SeqAccess<'de> for KeySpan<'_> {
-    type Error = Error;
-
-    fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, Error> {
-        let span = self.key.key.span;
-        self.step += 1;
-        let number = match self.step {
-            1 => span.source.0,
-            2 => span.start,
-            3 => span.end,
-            4 => return seed.deserialize(self.key).map(Some),
-            _ => return Ok(None),
-        };
-        let number: U32Deserializer<Error> = number.into_deserializer();
-        seed.deserialize(number).map(Some)
-    }
-}
-
-struct KeyEnum<'a>(KeyDe<'a>);
-
-impl<'de> EnumAccess<'de> for KeyEnum<'_> {
-    type Error = Error;
-    type Variant = Self;
-
-    fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Self), Error> {
-        let name = seed.deserialize(self.0)?;
-        Ok((name, self))
-    }
-}
-
-impl<'de> VariantAccess<'de> for KeyEnum<'_> {
-    type Error = Error;
-
-    fn unit_variant(self) -> Result<(), Error> {
-        Ok(())
-    }
-
-    fn newtype_variant_seed<S: DeserializeSeed<'de>>(self, _: S) -> Result<S::Value, Error> {
-        self.0.here(Err(Error::one_of(format!("`{}` cannot be a key here", self.0.key.value))))
-    }
-
-    fn tuple_variant<V: Visitor<'de>>(self, _: usize, _: V) -> Result<V::Value, Error> {
-        self.0.here(Err(Error::one_of(format!("`{}` cannot be a key here", self.0.key.value))))
-    }
-
-    fn struct_variant<V: Visitor<'de>>(self, _: &'static [&'static str], _: V) -> Result<V::Value, Error> {
-        self.0.here(Err(Error::one_of(format!("`{}` cannot be a key here", self.0.key.value))))
     }
 }

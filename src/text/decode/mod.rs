@@ -12,6 +12,7 @@ mod error;
 mod fill;
 mod key;
 mod node;
+mod prefixed;
 mod state;
 
 use serde::de::DeserializeOwned;

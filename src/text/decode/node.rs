@@ -2,11 +2,12 @@
 
 use serde::de::{DeserializeSeed, Deserializer, Expected, Visitor};
 
-use super::access::{Entries, EnumOf, Items, ShapeOf, SpanOf, WrittenOf};
+use super::access::{Entries, EnumOf, Items};
 use super::error::Error;
+use super::prefixed::{prefixed, with_shape, with_span};
 use super::state::{State, listed};
 use crate::text::literal::Scalar;
-use crate::text::shape::{NodeKind, SHAPE_NAME};
+use crate::text::shape::{SHAPE_NAME, Shape};
 use crate::text::spanned::{NODE_NAME, SP_NAME};
 use crate::text::tree::{Node, Sp, Tree};
 
@@ -28,8 +29,7 @@ impl<'a> NodeDe<'a> {
 
     /// Decodes the node by a seed. A type that checks what it has decoded fails here too, not at its parent.
     pub(super) fn seeded<'de, S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value, Error> {
-        let result = seed.deserialize(self);
-        self.here(result)
+        self.here(seed.deserialize(self))
     }
 
     fn mismatch<T>(self, expected: &str) -> Result<T, Error> {
@@ -46,12 +46,11 @@ impl<'a> NodeDe<'a> {
         }
     }
 
-    fn number<T>(self, visit: impl FnOnce(f64) -> Result<T, Error>) -> Result<T, Error> {
-        match self.scalar() {
-            Some(Scalar::Float(n)) => self.here(visit(n)),
-            #[expect(clippy::cast_precision_loss, reason = "a float was asked for; exact numbers are read as integers")]
-            Some(Scalar::Int(n)) => self.here(visit(n as f64)),
-            _ => self.mismatch("a number"),
+    fn shape(self) -> Shape {
+        match self.tree.value {
+            Node::List(_) => Shape::List,
+            Node::Map(_) => Shape::Map,
+            Node::Null | Node::Literal(_) | Node::Str(_) => Shape::Scalar,
         }
     }
 
@@ -64,13 +63,6 @@ impl<'a> NodeDe<'a> {
         match self.tree.value.text() {
             Some(text) => self.here(visit(text)),
             None => self.mismatch(expected),
-        }
-    }
-
-    fn list<'de, V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        match &self.tree.value {
-            Node::List(items) => self.here(visitor.visit_seq(Items::new(items, self.state))),
-            _ => self.mismatch("a list"),
         }
     }
 
@@ -174,15 +166,16 @@ impl<'de> Deserializer<'de> for NodeDe<'_> {
     }
 
     fn deserialize_f32<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        self.number(|n| visitor.visit_f64(n))
+        self.deserialize_f64(visitor)
     }
 
     fn deserialize_f64<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        self.number(|n| visitor.visit_f64(n))
-    }
-
-    fn deserialize_char<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        self.text("a string", |text| visitor.visit_str(text))
+        match self.scalar() {
+            Some(Scalar::Float(n)) => self.here(visitor.visit_f64(n)),
+            #[expect(clippy::cast_precision_loss, reason = "a float was asked for; exact numbers are read as integers")]
+            Some(Scalar::Int(n)) => self.here(visitor.visit_f64(n as f64)),
+            _ => self.mismatch("a number"),
+        }
     }
 
     /// Asked for by words with a meaning, which say themselves what they expect.
@@ -199,42 +192,26 @@ impl<'de> Deserializer<'de> for NodeDe<'_> {
         self.text("a string", |text| visitor.visit_str(text))
     }
 
-    fn deserialize_bytes<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        self.text("a string", |text| visitor.visit_bytes(text.as_bytes()))
-    }
-
-    fn deserialize_byte_buf<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        self.text("a string", |text| visitor.visit_bytes(text.as_bytes()))
-    }
-
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         self.here(if self.tree.value == Node::Null { visitor.visit_none() } else { visitor.visit_some(self) })
     }
 
-    fn deserialize_unit<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        match self.tree.value {
-            Node::Null => self.here(visitor.visit_unit()),
-            _ => self.mismatch("nothing"),
-        }
-    }
-
-    fn deserialize_unit_struct<V: Visitor<'de>>(self, _: &'static str, visitor: V) -> Result<V::Value, Error> {
-        self.deserialize_unit(visitor)
-    }
-
     fn deserialize_newtype_struct<V: Visitor<'de>>(self, name: &'static str, visitor: V) -> Result<V::Value, Error> {
         self.here(match name {
-            SP_NAME => visitor.visit_seq(SpanOf::new(self)),
-            SHAPE_NAME => visitor.visit_seq(ShapeOf::new(self)),
+            SP_NAME => visitor.visit_seq(with_span(self.tree.span, self)),
+            SHAPE_NAME => visitor.visit_seq(with_shape(self.shape(), self)),
             NODE_NAME if let Node::Literal(literal) = &self.tree.value => {
-                visitor.visit_seq(WrittenOf::new(self, literal))
+                visitor.visit_seq(prefixed([literal.written()], self))
             }
             _ => visitor.visit_newtype_struct(self),
         })
     }
 
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        self.list(visitor)
+        match &self.tree.value {
+            Node::List(items) => self.here(visitor.visit_seq(Items::new(items, self.state))),
+            _ => self.mismatch("a list"),
+        }
     }
 
     fn deserialize_tuple<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value, Error> {
@@ -243,17 +220,8 @@ impl<'de> Deserializer<'de> for NodeDe<'_> {
                 let message = format!("expected a list of {length} items, found {} items", items.len());
                 self.here(Err(Error::length(message)))
             }
-            _ => self.list(visitor),
+            _ => self.deserialize_seq(visitor),
         }
-    }
-
-    fn deserialize_tuple_struct<V: Visitor<'de>>(
-        self,
-        _: &'static str,
-        length: usize,
-        visitor: V,
-    ) -> Result<V::Value, Error> {
-        self.deserialize_tuple(length, visitor)
     }
 
     fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
@@ -294,20 +262,6 @@ impl<'de> Deserializer<'de> for NodeDe<'_> {
     fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         self.here(visitor.visit_unit())
     }
-}
 
-impl NodeKind {
-    pub(super) const fn of(node: &Node) -> Self {
-        match node {
-            Node::Null => Self::Null,
-            Node::Literal(literal) => match literal.scalar() {
-                Scalar::Bool(_) => Self::Bool,
-                Scalar::Int(_) => Self::Int,
-                Scalar::Float(_) => Self::Float,
-            },
-            Node::Str(_) => Self::Text,
-            Node::List(_) => Self::List,
-            Node::Map(_) => Self::Map,
-        }
-    }
+    serde::forward_to_deserialize_any! { char bytes byte_buf unit unit_struct tuple_struct }
 }

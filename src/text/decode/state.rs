@@ -5,7 +5,7 @@ use std::collections::HashSet;
 
 use super::error::{Error, Parts};
 use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::nearest::nearest;
+use crate::base::nearest::suggest;
 use crate::base::span::Span;
 use crate::text::limits::MAX_FINDINGS;
 use crate::text::other_tools;
@@ -105,7 +105,7 @@ impl<'a> State<'a> {
         }
         if self.too_many.get() {
             let message = format!("more than {MAX_FINDINGS} errors; the rest of this file was not checked");
-            diags.push(Diagnostic::error("too-many-mistakes", last, message));
+            diags.error("too-many-mistakes", last, message);
         }
     }
 
@@ -155,10 +155,8 @@ impl<'a> State<'a> {
 
 /// The nearest name, else the choice when it is short.
 pub(super) fn hint(wrong: &str, known: &[&str]) -> Option<String> {
-    if let Some(name) = nearest(wrong, known.iter().copied()) {
-        return Some(format!("did you mean `{name}`?"));
-    }
-    (1..=16).contains(&known.len()).then(|| format!("known keys: {}", listed(known)))
+    let all = || (1..=16).contains(&known.len()).then(|| format!("known keys: {}", listed(known)));
+    suggest(wrong, known.iter().copied()).or_else(all)
 }
 
 /// "`a`, `b`".

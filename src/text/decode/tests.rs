@@ -6,7 +6,7 @@ use serde::{Deserialize, Deserializer};
 
 use super::*;
 use crate::base::span::SourceId;
-use crate::text::{Dur, Mode, Node, OneOrMany, Shape, Shaped, Sp, parse, shaped};
+use crate::text::{Dur, FileMode, Node, OneOrMany, Shape, Shaped, Sp, parse, shaped};
 
 #[derive(Debug, Default, Deserialize, PartialEq)]
 #[serde(deny_unknown_fields)]
@@ -27,7 +27,7 @@ struct Model {
     #[serde(default)]
     within: Option<Dur>,
     #[serde(default)]
-    mode: Option<Mode>,
+    mode: Option<FileMode>,
     #[serde(default)]
     sudo: bool,
     #[serde(default)]
@@ -50,11 +50,11 @@ enum Choice {
 #[derive(Debug, Deserialize, PartialEq)]
 struct Step {
     id: String,
-    run: Run,
+    run: CommandLine,
 }
 
 #[derive(Debug, PartialEq)]
-enum Run {
+enum CommandLine {
     Line(Sp<String>),
     Words(Vec<String>),
     Full(Full),
@@ -67,11 +67,11 @@ struct Full {
     stdin: Option<String>,
 }
 
-impl Shaped for Run {
-    fn from_shape<'de, D: Deserializer<'de>>(shape: &Shape, form: D) -> Result<Self, D::Error> {
-        if shape.is_map() {
+impl Shaped for CommandLine {
+    fn from_shape<'de, D: Deserializer<'de>>(shape: Shape, form: D) -> Result<Self, D::Error> {
+        if shape == Shape::Map {
             Full::deserialize(form).map(Self::Full)
-        } else if shape.is_list() {
+        } else if shape == Shape::List {
             Vec::deserialize(form).map(Self::Words)
         } else {
             Sp::deserialize(form).map(Self::Line)
@@ -79,7 +79,7 @@ impl Shaped for Run {
     }
 }
 
-impl<'de> Deserialize<'de> for Run {
+impl<'de> Deserialize<'de> for CommandLine {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         shaped(deserializer)
     }
@@ -116,10 +116,10 @@ fn everything_right_decodes_with_its_places() {
     assert_eq!(model.big, u64::MAX);
     assert_eq!(model.kind.as_ref().map(|k| &k.value), Some(&Choice::ReadOnly));
     assert_eq!(&text[model.kind.unwrap().span.range()], "read-only");
-    let Run::Line(line) = &model.steps[0].run else { panic!() };
+    let CommandLine::Line(line) = &model.steps[0].run else { panic!() };
     assert_eq!(&text[line.span.range()], "ls");
-    assert_eq!(model.steps[1].run, Run::Words(vec!["ls".into(), "-l".into()]));
-    let Run::Full(full) = &model.steps[2].run else { panic!() };
+    assert_eq!(model.steps[1].run, CommandLine::Words(vec!["ls".into(), "-l".into()]));
+    let CommandLine::Full(full) = &model.steps[2].run else { panic!() };
     assert_eq!(&text[full.command.span.range()], "cat");
     let (key, value) = model.vars.get_index(0).unwrap();
     assert_eq!((&text[key.span.range()], &text[value.span.range()]), ("a", "[1, {b: ~}]"));
@@ -246,7 +246,7 @@ fn a_text_is_what_stands_there_whatever_yaml_takes_it_for() {
     }
     findings("name: x\ncount: 0x1F\nwithin: 0\npair: [0o17, 1]\n", &[]).unwrap();
     for mode in ["0640", "640", "\"640\"", "0o640"] {
-        assert_eq!(findings(&format!("name: x\nmode: {mode}\n"), &[]).unwrap().mode, Some(Mode(0o640)), "{mode}");
+        assert_eq!(findings(&format!("name: x\nmode: {mode}\n"), &[]).unwrap().mode, Some(FileMode(0o640)), "{mode}");
     }
 }
 

@@ -3,23 +3,22 @@
 use std::fmt;
 use std::sync::Arc;
 
-/// Why a value is not known.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Gap {
+pub enum UnknownReason {
     /// This step has not run yet.
     Until(Arc<str>),
     /// It could not be asked. The reason is for people.
     Unasked(Arc<str>),
-    /// The middle of a long text was cut.
+    /// A part of a text is lost: the middle of a long one, or bytes that are not UTF-8.
     Cut {
-        /// Which text, and its limit; for people.
+        /// What is lost, and why; for people.
         reason: Arc<str>,
         /// What is left of it.
         left: Arc<str>,
     },
 }
 
-impl Gap {
+impl UnknownReason {
     /// The step that tells, when there is one.
     #[must_use]
     pub fn step(&self) -> Option<&Arc<str>> {
@@ -39,7 +38,7 @@ impl Gap {
     }
 }
 
-impl fmt::Display for Gap {
+impl fmt::Display for UnknownReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Until(step) => write!(f, "unknown until {step}"),

@@ -1,0 +1,249 @@
+//! Why something failed, was refused or ended: a code for programs, and a sentence for people.
+//!
+//! Codes are promised to users, so they are only ever added. Sentences are free to change, so no decision reads one.
+
+use std::fmt;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Deserializer, Serialize};
+
+use super::secret::{Redacted, Redactor};
+
+/// The kind of a reason.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "reason-code")]
+pub enum Code {
+    /// A guard does not hold.
+    GuardFailed,
+    /// A guard cannot be judged.
+    GuardUnknown,
+    /// The outage that the runbook is for is not there.
+    SymptomAbsent,
+    /// The condition of a `wait` is not met.
+    WaitUnmet,
+    /// `verify` or `done_when` does not hold after the action.
+    VerifyFailed,
+    /// A gate or an approver said no, or nobody answered.
+    GateRefused,
+    /// A `pick` cannot choose its hosts.
+    PickFailed,
+    /// A probe of `gather` found nothing.
+    ProbeFailed,
+    /// A probe of `gather` cannot be asked.
+    ProbeUnknown,
+    /// A watched log did not show the expected lines in time.
+    LogUnmatched,
+    /// A watched log showed a line of `never`.
+    LogForbidden,
+    /// A log cannot be read.
+    LogUnreadable,
+    /// The command of a `run` step failed.
+    CommandFailed,
+    /// Another action failed.
+    ActionFailed,
+    /// An action cannot be carried out as the host is now.
+    ActionBlocked,
+    /// An action was stopped at its timeout.
+    TimedOut,
+    /// The output of a step cannot be parsed, or was not stored.
+    BadOutput,
+    /// More hosts failed than the step tolerates.
+    TooManyFailures,
+    /// A template, an expression or a selector cannot be evaluated.
+    BadExpression,
+    /// What a step would send to the host is too large or malformed.
+    Unsendable,
+    /// Content that must be identical differs between hosts.
+    NotIdentical,
+    /// The host lacks a program.
+    MissingProgram,
+    /// The folder in which a step runs is missing or closed.
+    MissingFolder,
+    /// The host lacks a user or a group.
+    MissingUser,
+    /// A disk lacks the space.
+    NoSpace,
+    /// refloat cannot keep its records on the host.
+    NoRecords,
+    /// The host cannot be reached.
+    Unreachable,
+    /// The host refused the login.
+    LoginRefused,
+    /// The host's key is unknown or has changed.
+    HostKey,
+    /// The login works, but its shell is unusable.
+    LoginUnusable,
+    /// sudo, doas or su refused.
+    BecomeRefused,
+    /// sudo, doas or su needs a password that works.
+    PasswordNeeded,
+    /// The connection stands, but allows no further session.
+    NoSession,
+    /// The connection was lost during a request.
+    ConnectionLost,
+    /// The work is proved not to have started.
+    NotStarted,
+    /// The work may have run, and nobody can tell.
+    OutcomeUnknown,
+    /// Another run holds the lock of a runbook or a host.
+    Locked,
+    /// The plan or a step has changed since it was shown or started.
+    PlanChanged,
+    /// The hosts or the journal contradict what this process knows of the run.
+    Conflict,
+    /// A person marked the step as failed.
+    MarkedFailed,
+    /// Not everything could be undone.
+    UndoFailed,
+    /// A host is past the point of no return.
+    NoReturn,
+    /// The proof of the run has not held since a duty.
+    Unproved,
+    /// A runbook, a param or the inventory is invalid.
+    Invalid,
+    /// Other users can change a file of the run.
+    UntrustedFile,
+    /// The journal cannot be used.
+    NoJournal,
+    /// A job waited too long for a server to start or resume it.
+    Expired,
+    /// Another error on the controller.
+    ControllerError,
+    /// A person cancelled the run.
+    Cancelled,
+    /// A person had the run undone.
+    Undone,
+    /// The process left before the end of the run.
+    Detached,
+    /// A dry run found nothing in the way.
+    Ready,
+    /// The run came to its end.
+    Done,
+}
+
+impl fmt::Display for Code {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.serialize(f)
+    }
+}
+
+/// Reads a stored code. A code of a later release counts as none.
+pub fn stored_code<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Code>, D::Error> {
+    Ok(Code::deserialize(serde_json::Value::deserialize(deserializer)?).ok())
+}
+
+/// A reason. Events hold it with [`Redacted`] texts, and flatten it, so `reason` stays the sentence in JSON.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Reason<T = Redacted> {
+    #[serde(rename = "reason")]
+    pub text: T,
+    /// `None` if a release without codes stored it.
+    #[serde(default, deserialize_with = "stored_code", skip_serializing_if = "Option::is_none")]
+    pub code: Option<Code>,
+    /// The guard, path, program or lock that it is about. It holds no measurement.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub subject: Option<T>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expected: Option<T>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub found: Option<T>,
+    /// The unreachable hosts that it follows from.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unreachable: Vec<String>,
+}
+
+impl<T> Reason<T> {
+    /// The same reason with other texts.
+    fn map<U>(&self, convert: impl Fn(&T) -> U) -> Reason<U> {
+        Reason {
+            text: convert(&self.text),
+            code: self.code,
+            subject: self.subject.as_ref().map(&convert),
+            expected: self.expected.as_ref().map(&convert),
+            found: self.found.as_ref().map(&convert),
+            unreachable: self.unreachable.clone(),
+        }
+    }
+}
+
+impl Reason<String> {
+    #[must_use]
+    pub fn new(code: Code, text: impl Into<String>) -> Self {
+        Self { text: text.into(), code: Some(code), ..Self::default() }
+    }
+
+    #[must_use]
+    pub fn about(self, subject: impl Into<String>) -> Self {
+        Self { subject: Some(subject.into()), ..self }
+    }
+
+    /// Puts words before the sentence.
+    #[must_use]
+    pub fn prefixed(self, prefix: impl fmt::Display) -> Self {
+        Self { text: format!("{prefix}: {}", self.text), ..self }
+    }
+
+    /// The first reason, with the sentences of all.
+    #[must_use]
+    pub fn join(all: impl IntoIterator<Item = Self>) -> Option<Self> {
+        all.into_iter().reduce(|first, next| Self { text: format!("{}; {}", first.text, next.text), ..first })
+    }
+
+    /// The reason without secrets.
+    #[must_use]
+    pub fn redact(&self, redactor: &Redactor) -> Reason {
+        self.map(|text| redactor.redact(text.as_str()))
+    }
+}
+
+impl Reason {
+    #[must_use]
+    pub fn as_str(&self) -> &str {
+        self.text.as_str()
+    }
+
+    /// A copy to build on.
+    #[must_use]
+    pub fn draft(&self) -> Reason<String> {
+        self.map(ToString::to_string)
+    }
+}
+
+impl<T: fmt::Display> fmt::Display for Reason<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.text.fmt(f)
+    }
+}
+
+impl Redactor {
+    /// A reason without details.
+    #[must_use]
+    pub fn reason(&self, code: Code, text: impl Into<String>) -> Reason {
+        Reason::new(code, text).redact(self)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn reads_other_releases() {
+        for stored in [json!({ "reason": "why" }), json!({ "reason": "why", "code": "from-the-future" })] {
+            let reason: Reason = serde_json::from_value(stored).expect("a reason");
+            assert_eq!((reason.as_str(), reason.code), ("why", None));
+        }
+    }
+
+    #[test]
+    fn redacts_every_text() {
+        let (redactor, secret) = (Redactor::default(), || "hunter22".to_owned());
+        redactor.learn(&secret().into());
+        let reason = Reason { expected: Some(secret()), found: Some(secret()), ..Reason::new(Code::Locked, secret()) };
+        let stored = json!(reason.about(secret()).redact(&redactor)).to_string();
+        assert_eq!(stored.matches("[secret]").count(), 4, "{stored}");
+    }
+}

@@ -1,0 +1,75 @@
+//! Pieces of messages that every layer needs.
+
+use std::time::Duration;
+
+/// A text cut to what fits beside other things in one line.
+#[must_use]
+pub fn clip(text: &str) -> String {
+    const WIDTH: usize = 160;
+    let lines = text.split('\n').map(|line| said(line.trim())).filter(|line| !line.is_empty());
+    shorten(&lines.collect::<Vec<_>>().join(" / "), WIDTH)
+}
+
+/// At most `width` characters; a longer line ends with `…`.
+#[must_use]
+pub fn shorten(line: &str, width: usize) -> String {
+    if line.chars().count() <= width { line.to_owned() } else { line.chars().take(width - 1).chain(['…']).collect() }
+}
+
+/// `1 host`, `2 hosts`.
+#[must_use]
+pub fn count(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// The end of a path after its last `/`: the name of a file, or the ID of a step.
+#[must_use]
+pub fn last_segment(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path)
+}
+
+/// What a shell says of a text that it was given, without its name there and the line in it: both are ours.
+fn said(line: &str) -> &str {
+    let Some(mut rest) = line.strip_prefix("refloat: ") else { return line };
+    while let Some((place, more)) = rest.split_once(": ") {
+        let number = place.strip_prefix("line ").unwrap_or(place);
+        if place != "eval" && !number.bytes().all(|b| b.is_ascii_digit()) {
+            break;
+        }
+        rest = more;
+    }
+    rest
+}
+
+/// A duration in words: `10s`, `1.5s`, `2m`.
+#[must_use]
+pub fn seconds(duration: Duration) -> String {
+    let millis = duration.as_millis();
+    if millis.is_multiple_of(60_000) && millis > 0 {
+        format!("{}m", millis / 60_000)
+    } else if millis.is_multiple_of(1000) {
+        format!("{}s", millis / 1000)
+    } else if millis < 1000 {
+        format!("{millis}ms")
+    } else {
+        format!("{:.1}s", duration.as_secs_f64())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_shell_is_heard_without_the_names_that_are_ours() {
+        for (shell, text) in [
+            ("dash", "refloat: 2: eval: jqq: not found\n"),
+            ("bash", "refloat: line 4: jqq: not found"),
+            ("busybox", "refloat: eval: line 2: jqq: not found"),
+            ("a program of that name", "jqq: not found"),
+        ] {
+            assert_eq!(clip(text), "jqq: not found", "{shell}");
+        }
+        assert_eq!(clip("refloat: jqq: 3: no"), "jqq: 3: no");
+    }
+}

@@ -1,0 +1,142 @@
+//! `diagnose`: when a runbook is the recovery to propose, and with which params. Pure.
+
+use indexmap::IndexMap;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::params::Param;
+use crate::template::{Base, Data, EvalError, Expr, Plain, Read, ReadError, Scope, Text, Value};
+use crate::text::{OneOrMany, Sp, Tree};
+
+/// The name under which a proposal reads the outputs of its survey.
+pub(super) const FOUND: &str = "found";
+
+/// A case in which `refloat diagnose` recommends this runbook.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[schemars(rename = "proposal", deny_unknown_fields)]
+pub struct Proposal {
+    /// The read-only runbook whose outputs are `found`.
+    pub survey: Sp<String>,
+    /// How much harm the recovery can do; milder ones are recommended first.
+    pub rank: Rank,
+    /// Conditions that must all hold.
+    #[serde(default)]
+    pub when: OneOrMany<Expr>,
+    /// Values for the params of this runbook.
+    #[serde(default)]
+    pub params: IndexMap<Sp<String>, Tree>,
+    /// What the recovery does, in one sentence.
+    pub does: Text<Plain>,
+    /// What it may lose.
+    pub loses: Option<Text<Plain>>,
+}
+
+/// The kinds of recovery, mildest first.
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, PartialOrd, Ord, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[schemars(rename = "rank")]
+pub enum Rank {
+    /// Start what is stopped.
+    Start,
+    /// Let a member join again.
+    Rejoin,
+    /// Replace or remove a member.
+    Replace,
+    /// Force a quorum.
+    Force,
+    /// Restore a backup.
+    Restore,
+}
+
+/// A proposal that fits.
+#[derive(Debug)]
+pub struct Proposed {
+    /// The params, as `-p` takes them.
+    pub params: Vec<(String, String)>,
+    pub does: String,
+    pub loses: Option<String>,
+}
+
+/// Why a proposal cannot be judged.
+#[derive(Debug, thiserror::Error)]
+pub enum ProposalError {
+    #[error(transparent)]
+    Eval(#[from] EvalError),
+    #[error("`{0}` is {1}, not true or false")]
+    Condition(String, &'static str),
+    #[error("param `{0}` cannot be {1}")]
+    Param(String, &'static str),
+}
+
+impl Proposal {
+    /// Judges the proposal by the outputs of its survey. `declared` are the params of its runbook, and `given` sets those
+    /// for which it finds no value.
+    pub fn evaluate(
+        &self,
+        found: &Value,
+        declared: &IndexMap<String, Param>,
+        given: &[(String, String)],
+    ) -> Result<Option<Proposed>, ProposalError> {
+        let scope = Found(found);
+        if !self.holds(&scope)? {
+            return Ok(None);
+        }
+        let mut params: IndexMap<String, String> =
+            given.iter().filter(|(name, _)| declared.contains_key(name)).cloned().collect();
+        for (name, tree) in &self.params {
+            let value = Data::as_written(tree).known(&scope)?;
+            if value.is_null() {
+                continue;
+            }
+            let text = argument(&value).ok_or_else(|| ProposalError::Param(name.value.clone(), value.kind()))?;
+            let default = declared.get(&name.value).and_then(|param| param.default.as_ref());
+            if default.and_then(|tree| argument(&Value::as_written(tree))).as_ref() == Some(&text) {
+                params.shift_remove(&name.value);
+            } else {
+                params.insert(name.value.clone(), text);
+            }
+        }
+        let sentence = |text: &Text<Plain>| -> Result<String, EvalError> {
+            let rendered = text.render_unless_null(&scope)?.unwrap_or_default();
+            Ok(rendered.text.split_whitespace().collect::<Vec<_>>().join(" "))
+        };
+        let loses = self.loses.as_ref().map(sentence).transpose()?.filter(|text| !text.is_empty());
+        Ok(Some(Proposed { params: params.into_iter().collect(), does: sentence(&self.does)?, loses }))
+    }
+
+    /// One false condition decides, even if another one is unknown.
+    fn holds(&self, scope: &Found<'_>) -> Result<bool, ProposalError> {
+        let mut result = Ok(true);
+        for condition in &self.when {
+            let error: ProposalError = match condition.eval(scope) {
+                Ok(Value::Bool(true)) => continue,
+                Ok(Value::Bool(false)) => return Ok(false),
+                Ok(Value::Unknown(gap)) => EvalError::unknown(0..0, &gap).into(),
+                Ok(other) => ProposalError::Condition(condition.source().value.clone(), other.kind()),
+                Err(error) => error.into(),
+            };
+            result = result.and(Err(error));
+        }
+        result
+    }
+}
+
+/// A value as `-p` takes it.
+fn argument(value: &Value) -> Option<String> {
+    match value {
+        Value::List(items) => Some(items.iter().map(Value::to_text).collect::<Option<Vec<_>>>()?.join(",")),
+        other => other.to_text(),
+    }
+}
+
+/// The outputs of a survey.
+struct Found<'a>(&'a Value);
+
+impl Scope for Found<'_> {
+    fn read(&self, base: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {
+        match (base, path) {
+            (Base::Root, [FOUND, ..]) => Ok(Read::new(self.0.clone(), 1)),
+            _ => Err(ReadError::Missing { path: path.join("."), known: vec![FOUND.to_owned()] }),
+        }
+    }
+}

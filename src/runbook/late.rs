@@ -1,0 +1,56 @@
+//! What steps are to work that is done late (`reach: later`): changes, and the guards before them.
+
+use super::{Body, Judge, Reach, Runbook, Step};
+use crate::action::Effect;
+use crate::action::check::Observes;
+use crate::action::guard::Guard;
+
+impl Step {
+    /// Whether it is an action that may change a host.
+    #[must_use]
+    pub fn changes_hosts(&self) -> bool {
+        matches!(&self.body, Body::Action(action) if action.effect() != Effect::Reads)
+    }
+
+    /// Whether it is left as a duty, with all its steps, for those of its hosts that are unreachable.
+    #[must_use]
+    pub fn is_late(&self) -> bool {
+        self.reach == Reach::Later && self.hosts.is_some()
+    }
+
+    /// Whether the step with this path is inside of it, at any depth.
+    #[must_use]
+    pub fn encloses(&self, path: &str) -> bool {
+        path.strip_prefix(&self.path).is_some_and(|rest| rest.starts_with('/'))
+    }
+}
+
+impl Runbook {
+    /// The groups and parts around a step, from the outside in.
+    #[must_use]
+    pub fn around(&self, step: &Step) -> Vec<&Step> {
+        self.all_steps().into_iter().filter(|other| other.encloses(&step.path)).collect()
+    }
+
+    /// The first change of a late step, unless something looks at the hosts or asks a person before it.
+    #[must_use]
+    pub fn unguarded_change<'a>(&self, late: &'a Step) -> Option<&'a Step> {
+        let mut gathered = false;
+        for step in late.and_inside() {
+            let looks = |guards: &[Guard]| gathered || guards.iter().any(|guard| guard.observes() != Observes::Nothing);
+            let mut still = step.still.iter().filter_map(|id| self.step(&id.value));
+            if still.any(|asked| matches!(&asked.body, Body::Judge(Judge::Require, guards) if looks(guards))) {
+                return None;
+            }
+            match &step.body {
+                Body::Gather(_) => gathered = true,
+                Body::Judge(_, guards) if looks(guards) => return None,
+                Body::Wait(wait) if looks(&wait.until) => return None,
+                Body::Gate(_) => return None,
+                _ if step.changes_hosts() => return Some(step),
+                _ => {}
+            }
+        }
+        None
+    }
+}

@@ -1,0 +1,130 @@
+//! Whether the shell will run a command as it is written: its `#!` line, syntax of bash, and lines that YAML has joined.
+
+use std::ops::Range;
+
+use crate::action::{Invoked, Program, ScriptFile, Shebang};
+use crate::base::diag::Diagnostic;
+use crate::base::words::last_segment;
+use crate::inventory::Inventory;
+use crate::template::{Problem, ShellScript, Text};
+use crate::text::{self, Sp};
+
+use super::{Check, Templates};
+
+fn is_sh(shell: &str) -> bool {
+    matches!(last_segment(shell), "sh" | "dash")
+}
+
+/// Whether a host has no `connect.shell` that understands more than sh.
+pub(super) fn has_sh(inventory: &Inventory) -> bool {
+    inventory.hosts().next().is_none() || inventory.hosts().any(|host| host.connect.shell.as_deref().is_none_or(is_sh))
+}
+
+impl Check<'_> {
+    pub(super) fn command(&self, invoked: Invoked<'_>) {
+        let shell = invoked.shell.map(|shell| shell.source().as_str());
+        match invoked.program {
+            Program::Inline(text) => self.inline(text.source(), shell, invoked.ok_codes),
+            Program::File(name) => self.script_file(name, shell),
+            Program::Argv(words) => self.given_to_sh(words, invoked.stdin),
+        }
+    }
+
+    fn report(&self, source: &Sp<String>, problems: impl IntoIterator<Item = Problem>) {
+        for problem in problems {
+            self.diags.push(problem.locate(|range| self.texts.locate(source, range)));
+        }
+    }
+
+    /// What a script has that its shell does not understand.
+    fn bash_syntax(&self, script: &ShellScript, shell: Option<&str>) -> Vec<Problem> {
+        if !shell.map_or(self.hosts_have_sh, is_sh) {
+            return Vec::new();
+        }
+        let is_set = |name: &str| {
+            let steps = self.known.runbook().own_steps();
+            steps.iter().any(|step| step.surroundings.env.contains_key(name))
+        };
+        script.bash_syntax(&is_set)
+    }
+
+    fn inline(&self, source: &Sp<String>, shell: Option<&str>, ok_codes: &[i32]) {
+        if source.span.is_nowhere() || self.diags.has_errors_within(source.span) {
+            return;
+        }
+        let script = ShellScript::of_template(source);
+        let whole = &self.texts.sources.get(source.span.source).text;
+        self.report(source, script.joined(&text::folds(whole, source.span, source)));
+        if self.diags.has_errors_within(source.span) {
+            return;
+        }
+        if script.is_empty() {
+            let error = Diagnostic::error("no-command", source.span, "the command is empty, or only a comment");
+            return self.diags.push(error.help("write the command; `true` does nothing"));
+        }
+        if let Some(problem) = shebang(source, shell) {
+            return self.report(source, [problem]);
+        }
+        self.report(source, self.bash_syntax(&script, shell.or(Shebang::shell_of(source))));
+        if ok_codes.contains(&1) && script.may_stop_early() && script.calls("set").all(|words| words != ["+e"]) {
+            let message = "`-e` ends this script at the first command that fails, and exit code 1 counts as success";
+            let help = "remove 1 from `ok_codes`, and write `|| [ $? = 1 ]` after the command that may give it";
+            self.diags.warning("stops-early", source.span, message).help(help);
+        }
+    }
+
+    fn script_file(&self, name: &Sp<String>, shell: Option<&str>) {
+        let content = self.templates.files.get(&Templates::name_in(self.part, name));
+        let Some(Ok(file)) = content.map(|content| ScriptFile::of(content)) else { return };
+        let problems = self.bash_syntax(&ShellScript::new(&file.text), shell.or(file.shell.as_deref()));
+        // one correction mends them all
+        if let Some(first) = problems.into_iter().next() {
+            let line = file.text.bytes().take(first.range.start).filter(|byte| *byte == b'\n').count() + 1;
+            let message = format!("`{}`, line {line}: {}", name.value, first.message);
+            self.diags.push(Problem { message, ..first }.locate(|_| name.span));
+        }
+    }
+
+    /// `[ sh, -c, TEXT ]`, and `[ sh ]` with `stdin`.
+    fn given_to_sh(&self, words: &[Text], stdin: Option<&Text>) {
+        let Some((shell, arguments)) = words.split_first() else { return };
+        let is_c = |word: &Text| word.source().starts_with('-') && word.source().ends_with('c');
+        let text = match arguments.iter().position(is_c) {
+            Some(option) => arguments.get(option + 1),
+            None => stdin.filter(|_| arguments.iter().all(|word| word.source().starts_with('-'))),
+        };
+        let Some(text) = text.map(Text::source).filter(|text| !text.span.is_nowhere()) else { return };
+        let problems = self.bash_syntax(&ShellScript::of_template(text), Some(shell.source()));
+        self.report(text, problems.into_iter().map(|problem| problem.help("write `bash` instead of `sh`")));
+    }
+}
+
+/// Why the `#!` line of a text cannot be obeyed. `shell` is the key of that name.
+fn shebang(text: &str, shell: Option<&str>) -> Option<Problem> {
+    let shebang = Shebang::of(text)?;
+    let start = text.len() - text.trim_start().len();
+    let line: Range<usize> = start..start + text[start..].lines().next()?.len();
+    let error = |message: String, help: String| Some(Problem::error("script", line.clone(), message).help(help));
+    let (program, options) = shebang.program();
+    match (shebang.shell(), shell) {
+        (None, _) if last_segment(program).ends_with("sh") || program.starts_with('-') => error(
+            format!("`#!{}` is not supported", shebang.0),
+            "write `#!/bin/bash`, and set its options with `set` on the next line".to_owned(),
+        ),
+        (None, _) => error(
+            format!("`{program}` is not a shell, and a shell would run this text"),
+            format!(
+                "write `argv: [ {} ]`, and pass the text as `stdin`",
+                [&[program][..], &options].concat().join(", ")
+            ),
+        ),
+        (Some((_, flags)), _) if flags.contains(|flag| flag != 'e') => error(
+            "options on the `#!` line have no effect here".to_owned(),
+            format!("remove them, and write `set -{flags}` on the next line"),
+        ),
+        (Some((Some(named), _)), Some(shell)) if last_segment(named) != last_segment(shell) => {
+            error(format!("the text asks for `{named}`, but `shell` is `{shell}`"), "remove one of them".to_owned())
+        }
+        _ => None,
+    }
+}

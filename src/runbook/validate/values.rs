@@ -1,0 +1,90 @@
+//! What is known offline of the strings behind a name: which it can have, and whether it ends with a newline.
+
+use crate::action::probe::{Probe, ProbeKind};
+use crate::base::nearest::nearest;
+use crate::runbook::{ANSWER, Body, Gate, Limits, Step, Wants};
+use crate::template::{Expr, RefBase, Reference, Value};
+
+use super::names::{Known, NameScope, Wrong};
+
+const OUTCOMES: &[&str] =
+    &["ok", "changed", "skipped", "refused", "failed", "timed_out", "unreachable", "cancelled", "unknown"];
+const STATES: &[&str] = &["running", "stopped", "absent"];
+const KINDS: &[&str] = &["file", "directory", "link", "socket", "fifo", "block special file", "character special file"];
+
+/// The path of a reference; of one into a host, from that host on.
+fn path(reference: &Reference) -> Vec<&str> {
+    let path: Vec<&str> = reference.path.iter().map(String::as_str).collect();
+    match (&reference.base, path.as_slice()) {
+        (RefBase::Local, _) => Vec::new(),
+        (RefBase::Root, ["targets", _, _, rest @ ..]) => rest.to_vec(),
+        _ => path,
+    }
+}
+
+fn gathered<'a>(step: &'a Step, name: &str) -> Option<&'a Probe> {
+    if let Body::Gather(probes) = &step.body { probes.get(name) } else { None }
+}
+
+/// A comparison with a string that the value never has: with `ne`, it is always true.
+pub(super) fn can_be_equal(reference: &Reference, known: &Known<'_>, place: &NameScope) -> Result<(), Wrong> {
+    let Some(literal) = &reference.equals else { return Ok(()) };
+    let choices = choices(&path(reference), literal, known, place);
+    let Some(choices) = choices.filter(|choices| !choices.is_empty() && !choices.contains(literal)) else {
+        return Ok(());
+    };
+    let help = match nearest(literal, choices.iter().map(String::as_str)) {
+        Some(near) => format!("did you mean \"{near}\"?"),
+        None => format!("it is one of: {}", choices.join(", ")),
+    };
+    let message = format!("`{}` is never \"{literal}\"", reference.dotted());
+    Err(Wrong::new("never-equal", message).help(help))
+}
+
+/// All strings that a path can lead to, if that is known.
+fn choices(path: &[&str], literal: &str, known: &Known<'_>, place: &NameScope) -> Option<Vec<String>> {
+    let runbook = known.runbook();
+    let all = |words: &[&str]| Some(words.iter().map(|word| (*word).to_owned()).collect());
+    let listed = |limits: &Limits| {
+        Some(limits.values.as_ref()?.iter().filter_map(Value::as_str).map(str::to_owned).collect::<Vec<_>>())
+    };
+    let of_probe = |field: &str| match field {
+        "state" => all(STATES),
+        "kind" => all(KINDS),
+        "mode" => Some(vec![format!("{literal:0>4}")]),
+        _ => None,
+    };
+    match path {
+        ["outcomes", _] => all(OUTCOMES),
+        ["run", "mode"] => all(&["run", "check", "plan"]),
+        ["params", name] => listed(&runbook.params.get(*name)?.limits),
+        ["vars", name] => listed(&runbook.vars.get(*name)?.limits),
+        ["result", field] if place.sorts.contains_key(field) => of_probe(field),
+        ["outputs", step, ANSWER] => match &runbook.step(step)?.body {
+            Body::Gate(Gate { wants: Wants::Answer { limits, .. }, .. }) => listed(limits),
+            _ => None,
+        },
+        ["outputs", step, name, field] => {
+            let probe = gathered(runbook.step(step)?, name).filter(|probe| probe.value.is_none())?;
+            of_probe(field).filter(|_| matches!(probe.kind, ProbeKind::Service(_) | ProbeKind::Path(_)))
+        }
+        _ => None,
+    }
+}
+
+/// What to write instead of a reference to output that still has its final newline.
+pub(super) fn without_newline(reference: &Reference, known: &Known<'_>) -> Option<String> {
+    let ["outputs", step, name] = path(reference)[..] else { return None };
+    let (step, written) = (known.runbook().step(step)?, reference.dotted());
+    let named = step.outputs.get(name).or_else(|| gathered(step, name)?.value.as_ref());
+    let is_run = step.body.key() == "run";
+    match (name, named.map(Expr::source).map(|source| source.trim())) {
+        (_, Some("result.stdout")) => Some(format!("keep `result.value` as `{name}`, instead of `result.stdout`")),
+        ("stdout", None) if is_run && step.parse.is_none() => {
+            Some(format!("write `{}value`", written.strip_suffix("stdout")?))
+        }
+        ("stdout", None) if is_run => Some(format!("write `trim {written}`, or use the parsed `value`")),
+        ("stderr", None) if is_run => Some(format!("write `trim {written}`")),
+        _ => None,
+    }
+}

@@ -1,0 +1,121 @@
+//! `get pluck find where`: what follows a path into maps, lists and hosts.
+
+use super::{Cx, Fault, list_arg, optional, text_arg};
+use crate::template::error::{EvalError, EvalErrorKind as Kind};
+use crate::template::scope::{ReadError, instead_of};
+use crate::template::value::Value;
+
+/// What a path leads to in one item.
+enum Field {
+    There(Value),
+    /// The item is null, or something on the way is.
+    BehindNull,
+    Missing(EvalError),
+}
+
+impl Field {
+    fn of(cx: &Cx<'_>, item: &Value, path: &str) -> Result<Self, Fault> {
+        match (cx.walk)(item, path) {
+            Ok(value) => Ok(Self::There(value)),
+            Err(error) => match &*error.kind {
+                Kind::NoFields { kind: "null", .. } => Ok(Self::BehindNull),
+                Kind::Key(_) | Kind::Read(ReadError::Missing { .. }) | Kind::NoElement { .. } => {
+                    Ok(Self::Missing(error))
+                }
+                _ => Err(error.into()),
+            },
+        }
+    }
+
+    /// The name that is missing, and the names that are there instead.
+    fn missing(&self) -> Option<(&str, &[String])> {
+        let Self::Missing(error) = self else { return None };
+        let (Kind::Key(missing) | Kind::Read(missing)) = &*error.kind else { return None };
+        let ReadError::Missing { path, known } = missing else { return None };
+        Some((path.rsplit('.').next().unwrap_or(path), known))
+    }
+
+    fn or_null(self) -> Value {
+        if let Self::There(value) = self { value } else { Value::Null }
+    }
+}
+
+/// What a path leads to in a map, a list or a host. Null stays null, and a key that is not there is null: this is how one
+/// asks for what may be missing. A key that is there in another spelling is not missing, though.
+pub(super) fn get(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    if !matches!(args[0], Value::Null | Value::Map(_) | Value::List(_) | Value::Host(_)) {
+        return Err(Fault::Argument(0, "a map"));
+    }
+    let (path, is_optional) = optional(text_arg(args, 1)?);
+    let field = Field::of(cx, &args[0], path)?;
+    if let Some((name, known)) = field.missing().filter(|_| !is_optional)
+        && let Some(meant) = known.iter().find(|key| is_misspelling(name, key))
+    {
+        return Err(Fault::Bad(format!("there is no `{name}`; did you mean `{meant}`? If not, write \"{path}?\"")));
+    }
+    Ok(field.or_null())
+}
+
+/// Whether two names differ only in case and separators, or in two swapped letters. More would take `rpc_port` for
+/// `grpc_port`.
+fn is_misspelling(name: &str, key: &str) -> bool {
+    let letters = |name: &str| name.to_lowercase().chars().filter(|c| !matches!(c, '_' | '-')).collect::<Vec<_>>();
+    let (name, key) = (letters(name), letters(key));
+    let same = name.iter().zip(&key).take_while(|(a, b)| a == b).count();
+    match (&name[same..], &key[same..]) {
+        ([], []) => true,
+        ([a, b, rest @ ..], [c, d, other @ ..]) => {
+            (a, b, rest) == (d, c, other) && a.is_alphabetic() && b.is_alphabetic() && name.len() > 3
+        }
+        _ => false,
+    }
+}
+
+/// The field of each item, null where an item lacks it. That none of them has it is a mistake.
+fn column(cx: &Cx<'_>, args: &[Value]) -> Result<Vec<Value>, Fault> {
+    let (path, is_optional) = optional(text_arg(args, 1)?);
+    let fields = list_arg(args, 0)?.iter().map(|item| Field::of(cx, item, path)).collect::<Result<Vec<_>, _>>()?;
+    let is_lacked = fields.iter().any(|field| matches!(field, Field::Missing(_)));
+    if is_optional || !is_lacked || fields.iter().any(|field| matches!(field, Field::There(_))) {
+        return Ok(fields.into_iter().map(Field::or_null).collect());
+    }
+    let name = fields.iter().find_map(Field::missing).map_or(path, |(name, _)| name);
+    let beside = fields.iter().filter_map(Field::missing).filter(|(other, _)| *other == name);
+    let known: indexmap::IndexSet<&String> = beside.flat_map(|(_, known)| known).collect();
+    let instead = instead_of(name, &known.into_iter().cloned().collect::<Vec<_>>());
+    Err(Fault::Bad(format!("no item has `{path}`{instead} (if all may lack it, write \"{path}?\")")))
+}
+
+/// Every item must have the field, unless it is optional.
+pub(super) fn pluck(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let (path, false) = optional(text_arg(args, 1)?) else { return column(cx, args).map(Value::from) };
+    list_arg(args, 0)?.iter().map(|item| (cx.walk)(item, path).map_err(Fault::from)).collect()
+}
+
+/// For each item whether its field equals the value: a boolean, or unknown.
+fn marks(cx: &Cx<'_>, args: &[Value]) -> Result<Vec<Value>, Fault> {
+    let mark = |field: Value| {
+        let (field, wanted) = cx.compared((0, &field), (2, &args[2]));
+        Ok(super::compare::answer(field.equals(&wanted)?, &[field, wanted]))
+    };
+    column(cx, args)?.into_iter().map(mark).collect()
+}
+
+/// The first item that matches, else null. An unknown one before it makes the answer unknown.
+pub(super) fn find(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let mut marked = marks(cx, args)?.into_iter().zip(list_arg(args, 0)?);
+    Ok(match marked.find(|(mark, _)| mark.as_bool() != Some(false)) {
+        None => Value::Null,
+        Some((Value::Bool(_), item)) => item.clone(),
+        Some((unknown, _)) => unknown,
+    })
+}
+
+pub(super) fn filter(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let marks = marks(cx, args)?;
+    if let Some(unknown) = marks.iter().find(|mark| mark.as_bool().is_none()) {
+        return Ok(unknown.clone());
+    }
+    let kept = list_arg(args, 0)?.iter().zip(&marks).filter(|(_, mark)| mark.as_bool() == Some(true));
+    Ok(kept.map(|(item, _)| item.clone()).collect())
+}
