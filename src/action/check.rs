@@ -1,5 +1,7 @@
 //! What `check` says of one action on one host, and what one action may mean for what is said of another.
 
+use crate::base::reason::{Code, Reason};
+
 /// The verdict of a dry run for one unit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Prediction {
@@ -13,7 +15,7 @@ pub enum Prediction {
     Blocked(String, Missing<'static>),
 }
 
-/// What an action makes on its host: what a later verdict there rests on may be another one then.
+/// The changes that an action makes on its host. They can invalidate later forecasts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Makes {
     /// The one thing whose state it decides, by its name; none: it has no such thing.
@@ -23,12 +25,12 @@ pub struct Makes {
     /// Whether what lies below its paths comes with them, as with a link to a folder.
     pub below: bool,
     /// What it may bring where that does not follow from its reach.
-    pub brings: Brings,
+    pub brings: MayCreate,
 }
 
 /// What may be there after an action that was missing before.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Brings {
+pub enum MayCreate {
     /// Anything: programs, users, rights.
     #[default]
     Everything,
@@ -36,7 +38,6 @@ pub enum Brings {
     Files(Vec<String>),
     /// What is at these paths, and below.
     Paths(Vec<String>),
-    /// Nothing.
     Nothing,
 }
 
@@ -47,7 +48,6 @@ pub enum Affects {
     Paths(Vec<String>),
     /// Files, nobody knows which.
     AnyPath,
-    /// Anything.
     #[default]
     Anything,
 }
@@ -63,13 +63,22 @@ pub enum Missing<'a> {
     Host,
     /// A user or a group, or the right to be that user.
     User,
-    /// Room on a disk.
     Room,
     /// Something at the place of the action: a folder, a right.
     Other,
 }
 
 impl Makes {
+    /// Why the action that makes this is blocked. Space and users are lacking for all actions alike.
+    #[must_use]
+    pub fn blocked(&self, missing: Missing<'_>, why: String) -> Reason<String> {
+        match missing {
+            Missing::Room => Reason::new(Code::NoSpace, why),
+            Missing::User => Reason::new(Code::MissingUser, why),
+            _ => Reason { subject: self.thing.clone(), ..Reason::new(Code::ActionBlocked, why) },
+        }
+    }
+
     /// What decides what is at a path, and changes nothing but these.
     #[must_use]
     pub fn paths<'a>(thing: &str, paths: impl IntoIterator<Item = &'a str>) -> Self {
@@ -92,7 +101,7 @@ impl Makes {
     /// What decides the state of a service. What one that is started does is anybody's guess, but it makes no users.
     #[must_use]
     pub fn service(name: &str, starts: bool) -> Self {
-        let brings = if starts { Brings::Files(Vec::new()) } else { Brings::Nothing };
+        let brings = if starts { MayCreate::Files(Vec::new()) } else { MayCreate::Nothing };
         Self { thing: Some(format!("service {name}")), brings, ..Self::default() }
     }
 
@@ -113,15 +122,15 @@ impl Makes {
     #[must_use]
     pub fn may_provide(&self, missing: Missing<'_>) -> bool {
         match (&self.reach, missing) {
-            (Affects::Anything, _) if self.brings == Brings::Everything => true,
+            (Affects::Anything, _) if self.brings == MayCreate::Everything => true,
             (_, Missing::Host) | (Affects::Anything | Affects::AnyPath, Missing::User) => false,
             (Affects::Anything, missing) => match (&self.brings, missing) {
-                (Brings::Paths(paths), Missing::Path(wanted)) => paths.iter().any(|path| overlap(path, wanted)),
-                (Brings::Paths(paths), Missing::Program(name)) => {
+                (MayCreate::Paths(paths), Missing::Path(wanted)) => paths.iter().any(|path| overlap(path, wanted)),
+                (MayCreate::Paths(paths), Missing::Program(name)) => {
                     paths.iter().any(|path| path.rsplit('/').next() == Some(name))
                 }
-                (Brings::Paths(_), Missing::Room) => false,
-                (brings, _) => *brings != Brings::Nothing,
+                (MayCreate::Paths(_), Missing::Room) => false,
+                (brings, _) => *brings != MayCreate::Nothing,
             },
             // whom a host knows, and who may be whom, stands there
             (Affects::Paths(paths), Missing::User) => paths.iter().any(|path| overlap(path, "/etc")),
@@ -136,7 +145,7 @@ impl Makes {
     /// Whether it names one of these paths, or one around or below it.
     #[must_use]
     pub fn names(&self, paths: &[String]) -> bool {
-        let ((Affects::Paths(own), _) | (Affects::Anything, Brings::Paths(own) | Brings::Files(own))) =
+        let ((Affects::Paths(own), _) | (Affects::Anything, MayCreate::Paths(own) | MayCreate::Files(own))) =
             (&self.reach, &self.brings)
         else {
             return false;
@@ -148,7 +157,7 @@ impl Makes {
     #[must_use]
     pub fn may_mend(&self, missing: Missing<'_>, other: &Self) -> bool {
         let there = || match (&self.brings, &other.reach) {
-            (Brings::Paths(_), Affects::Paths(others)) => self.names(others),
+            (MayCreate::Paths(_), Affects::Paths(others)) => self.names(others),
             _ => self.may_decide(other),
         };
         self.may_provide(missing) && (missing != Missing::Other || there())
@@ -172,7 +181,6 @@ pub enum Observes {
     Nothing,
     /// What runs there and answers: no change of files alone.
     Running,
-    /// Anything.
     Anything,
 }
 
@@ -233,7 +241,7 @@ mod tests {
         let linked = Makes::paths("/opt/current", ["/opt/current"]).with_what_is_below();
         let through = file.clone().through_links(true);
         let (stopped, started) = (Makes::service("web", false), Makes::service("web", true));
-        let tools = Makes { brings: Brings::Paths(vec!["/srv/a".to_owned()]), ..Makes::default() };
+        let tools = Makes { brings: MayCreate::Paths(vec!["/srv/a".to_owned()]), ..Makes::default() };
         let (sudoers, anything) = (Makes::paths("/etc/sudoers", ["/etc/sudoers"]), Makes::default());
         for (makes, missing, may) in [
             (&file, Missing::Program("tool"), true),

@@ -1,9 +1,29 @@
 //! What is wrong with a command, said in the same way for the action `run` and for the probe `command`.
 
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::span::Span;
 use crate::template::{Plain, Shell, Text, check_stdin};
 use crate::text::{self, Sp, Tree};
+
+/// What an author has written of a command.
+#[derive(Clone, Copy, Debug)]
+pub struct Invoked<'a> {
+    pub program: Program<'a>,
+    pub shell: Option<&'a Text<Plain>>,
+    pub stdin: Option<&'a Text<Plain>>,
+    /// The exit codes that are no failure.
+    pub ok_codes: &'a [i32],
+}
+
+/// The forms of a command.
+#[derive(Clone, Copy, Debug)]
+pub enum Program<'a> {
+    /// A shell text.
+    Inline(&'a Text<Shell>),
+    Argv(&'a [Text<Plain>]),
+    /// The name of a script beside the runbook.
+    File(&'a Sp<String>),
+}
 
 /// Checks the words of an argument vector: an expression in a word that another interpreter would parse.
 pub fn argv(words: Vec<Text<Plain>>, span: Span, diags: &Diagnostics) -> Vec<Text<Plain>> {
@@ -17,10 +37,7 @@ pub fn argv(words: Vec<Text<Plain>>, span: Span, diags: &Diagnostics) -> Vec<Tex
 /// Says that a `shell` beside an `argv` has nothing to do.
 pub fn shell_beside_argv(tree: &Tree, diags: &Diagnostics) {
     if let Some(span) = text::key_span(tree, "shell") {
-        diags.push(
-            Diagnostic::error("not-together", span, "`shell` needs `command` or `script`")
-                .help("no shell reads an `argv`"),
-        );
+        diags.error("not-together", span, "`shell` needs `command` or `script`").help("no shell reads an `argv`");
     }
 }
 
@@ -28,19 +45,17 @@ pub fn shell_beside_argv(tree: &Tree, diags: &Diagnostics) {
 pub fn no_command(tree: &Tree, diags: &Diagnostics) {
     if !diags.has_errors_within(tree.span) {
         diags
-            .push(Diagnostic::error("no-command", tree.span, "expected one command").help(
-                "write one of `command: …`, `argv: [program, argument, …]`, `script: a file beside the runbook`",
-            ));
+            .error("no-command", tree.span, "expected one command")
+            .help("write one of `command: …`, `argv: [program, argument, …]`, `script: a file beside the runbook`");
     }
 }
 
 /// Says that `args` without a `script` have nobody who takes them.
 pub fn args_of_script(tree: &Tree, has_script: bool, diags: &Diagnostics) {
     if let (Some(span), false) = (text::key_span(tree, "args"), has_script) {
-        diags.push(
-            Diagnostic::error("not-together", span, "`args` belongs to `script`")
-                .help("write the arguments of a program into its `argv`"),
-        );
+        diags
+            .error("not-together", span, "`args` belongs to `script`")
+            .help("write the arguments of a program into its `argv`");
     }
 }
 
@@ -63,11 +78,10 @@ pub fn read_as_program(words: &[String], stdin: &Text<Plain>, diags: &Diagnostic
 /// Says that a command is none, by its text or first word.
 pub fn some(text: &str, span: Span, diags: &Diagnostics) {
     if text.trim().is_empty() && !diags.has_errors_within(span) {
-        diags.push(Diagnostic::error("no-command", span, "the command is empty"));
+        diags.error("no-command", span, "the command is empty");
     }
 }
 
-/// A shell text.
 pub fn shell_text(tree: &Tree, diags: &Diagnostics) -> Option<Text<Shell>> {
     let text: Text<Shell> = text::decode(tree, diags)?;
     some(text.source(), tree.span, diags);
@@ -81,7 +95,7 @@ pub fn posix(shell: Option<&Text<Plain>>, diags: &Diagnostics) {
     if OTHERS.contains(&value.rsplit('/').next().unwrap_or_default()) {
         let message = format!("`{value}` is not a POSIX shell");
         let help = "pass the script by `stdin:`, or put it in a file beside the runbook and run that";
-        diags.push(Diagnostic::error("wrong-value", *span, message).help(help));
+        diags.error("wrong-value", *span, message).help(help);
     }
 }
 
@@ -90,11 +104,10 @@ pub fn check_codes(codes: Option<&Sp<Vec<Sp<i32>>>>, diags: &Diagnostics) {
     let Some(codes) = codes else { return };
     if codes.is_empty() {
         let message = "`ok_codes` is empty, so the step always fails";
-        diags
-            .push(Diagnostic::error("wrong-value", codes.span, message).help("write for example `ok_codes: [ 0, 1 ]`"));
+        diags.error("wrong-value", codes.span, message).help("write for example `ok_codes: [ 0, 1 ]`");
     }
     for code in codes.iter().filter(|code| !(0..=255).contains(&code.value)) {
         let message = format!("invalid exit code {}: expected 0 to 255", code.value);
-        diags.push(Diagnostic::error("wrong-value", code.span, message));
+        diags.error("wrong-value", code.span, message);
     }
 }

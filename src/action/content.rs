@@ -21,9 +21,7 @@ pub enum Content {
     Inline(Sp<String>, Arc<Compiled>),
     /// A template file, by name.
     Template(Sp<String>),
-    /// A value, as JSON.
     Json(Data),
-    /// A value, as YAML.
     Yaml(Data),
     /// A file beside the runbook, byte for byte.
     Upload(Sp<String>),
@@ -85,10 +83,9 @@ impl Forms {
                 Diagnostic::error("no-content", span, "the file has no content").help(format!("add one of {choices}")),
             ),
             (Some(first), Some(_)) => {
-                diags.push(
-                    Diagnostic::error("two-contents", span, "the file has more than one content")
-                        .help(format!("keep one of {choices}")),
-                );
+                diags
+                    .error("two-contents", span, "the file has more than one content")
+                    .help(format!("keep one of {choices}"));
                 // what is wrong in it is told as well
                 return Some(first);
             }
@@ -98,7 +95,6 @@ impl Forms {
 }
 
 impl Content {
-    /// Every text of a value.
     pub fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
         match self {
             Self::Json(data) | Self::Yaml(data) => data.texts(visit),
@@ -144,7 +140,6 @@ impl Content {
 }
 
 impl Validate {
-    /// The name that people know.
     #[must_use]
     pub fn word(self) -> &'static str {
         match self {
@@ -171,7 +166,7 @@ impl Validate {
                 .map_err(|error| is_not("JSON", error.to_string())),
             Self::Yaml => {
                 let text = std::str::from_utf8(bytes).map_err(|error| is_not("YAML", error.to_string()))?;
-                Parse::Yaml.apply(text).map(|_| ()).map_err(|why| is_not("YAML", why))
+                Parse::Yaml.apply(text).map(|_| ()).map_err(|why| is_not("YAML", why.to_string()))
             }
         }
     }

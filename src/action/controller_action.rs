@@ -31,7 +31,6 @@ pub trait ControllerAction: Debug + Send + Sync {
 pub struct ControllerOutcome {
     /// One line for plans and journals. Holds no secret.
     pub summary: String,
-    /// The step's outputs.
     pub outputs: IndexMap<String, Value>,
     /// What goes into the timeline.
     pub note: Option<String>,

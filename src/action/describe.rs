@@ -1,6 +1,7 @@
 //! What a leaf does, for a reader who has never seen the tool: as it is written, before any value is known.
 
-use crate::template::AnyText;
+use crate::template::{AnyText, Plain, Text};
+use crate::text::FileMode;
 
 /// What a leaf does, as it is written.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -12,7 +13,6 @@ pub struct Description {
 }
 
 impl Description {
-    /// A sentence.
     #[must_use]
     pub fn new(what: impl Into<String>) -> Self {
         Self { what: what.into(), text: None }
@@ -39,7 +39,7 @@ pub(super) fn also(words: impl IntoIterator<Item = Option<String>>) -> String {
 }
 
 /// Whose it becomes and who may do what with it.
-pub(super) fn owned(owner: Option<&dyn AnyText>, group: Option<&dyn AnyText>, mode: Option<String>) -> String {
+pub(super) fn owned(owner: Option<&Text<Plain>>, group: Option<&Text<Plain>>, mode: Option<FileMode>) -> String {
     also([
         owner.map(|owner| format!("owner {}", written(owner))),
         group.map(|group| format!("group {}", written(group))),

@@ -9,14 +9,15 @@ use crate::base::BoxFuture;
 use crate::base::diag::Diagnostics;
 use crate::base::ids::UnitKey;
 use crate::template::{AnyText, EvalError, Plain, Text, Value};
-use crate::text::{self, Mode, Tree};
-use crate::transport::{Answer, Hands, Look, Work};
+use crate::text::{self, FileMode, Tree};
+use crate::transport::{Answer, HostReader, HostWriter, Work};
 
 use super::check::{Makes, Prediction};
 use super::describe::owned;
 use super::leaf::{Decode, Entry};
+use super::permissions::{ATTRIBUTES, FUNCTIONS, WRITABLE};
 use super::simulated::{Call, Content, Kept, Machine, bad, good};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready, Script, permissions, written};
+use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready, Script, written};
 
 /// A folder to create or delete.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -32,7 +33,7 @@ pub struct Directory {
     /// Its group.
     group: Option<Text<Plain>>,
     /// Its permission bits, in quotes: `"0640"`.
-    mode: Option<Mode>,
+    mode: Option<FileMode>,
 }
 
 #[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq, JsonSchema)]
@@ -76,17 +77,12 @@ impl Action for Directory {
 
     fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
         visit(&self.path);
-        self.owner.iter().for_each(|text| visit(text));
-        self.group.iter().for_each(|text| visit(text));
+        self.owner.iter().chain(&self.group).for_each(|text| visit(text));
     }
 
     fn describe(&self) -> Description {
         let path = written(&self.path);
-        let owned = owned(
-            self.owner.as_ref().map(|text| text as &dyn AnyText),
-            self.group.as_ref().map(|text| text as &dyn AnyText),
-            self.mode.map(|mode| mode.to_string()),
-        );
+        let owned = owned(self.owner.as_ref(), self.group.as_ref(), self.mode);
         match self.state {
             State::Present => Description::new(format!("creates the folder {path} if it is missing{owned}")),
             State::Absent => Description::new(format!("deletes the folder {path}, which must be empty")),
@@ -132,10 +128,18 @@ dir=$(dirname -- "$path")
 say() {
   [ "$1" = change ] || writable "$dir"
   [ "$1" != create ] || { givable || exit 12; holds_more "$dir"; }
+  [ "$1" != remove ] || keepable "$path"
   echo "$1"
   [ "$do" = go ] || exit 0
+  if [ "$1" = remove ] && [ ! -e "$refloat_kept" ]; then
+    model=${refloat_kept%.kept}.folder.kept
+    not_widened "$path" "$dir"
+    rm -rf -- "$model"
+    copy "$path" "$model"
+    labelled=$(label "$path")
+  fi
   [ ! -d "$path" ] || was=$(stat -c '%u %g %a' -- "$path")
-  [ -e "$refloat_kept" ] || echo "$1 ${was-}" >"$refloat_kept"
+  [ -e "$refloat_kept" ] || printf '%s\n' "$1 ${was-}" ${labelled:+"$labelled"} >"$refloat_kept"
 }
 do=$1
 [ ! -L "$path" ] || { echo "$path is a symbolic link; name the folder itself" >&2; exit 3; }
@@ -158,6 +162,7 @@ g=; [ -z "$group" ] || g=$(gid "$group")
 if [ ! -d "$path" ]; then
   say create
   (umask 077; mkdir -- "$path")
+  policy_label "$path"
   mode=${mode:-0755}
   trap 'rc=$?; [ "$rc" = 0 ] || rmdir -- "$path"; exit "$rc"' EXIT
 elif owned "$path"; then echo same; exit 0
@@ -167,17 +172,23 @@ else say change; fi
 [ -z "$mode" ] || chmod "0$mode" -- "$path"
 "#;
 
-/// What was kept is what was done, and owner, group and mode before. A folder that holds something by now stays.
+/// What was kept is what was done, and owner, group and mode before; of a removed folder also its label and a copy, which
+/// earlier versions did not make. A folder that holds something by now stays.
 const UNDO: &str = r#"
 path=$2
-read -r verb u g m <"$refloat_kept"
+{ read -r verb u g m; read -r labelled || :; } <"$refloat_kept"
 [ ! -L "$path" ] || { echo "$path has been modified since" >&2; exit 8; }
 if [ "$verb" = create ]; then
   [ -d "$path" ] || { echo same; exit 0; }
   rmdir -- "$path"; echo changed; exit 0
 fi
 made=
-[ -d "$path" ] || { (umask 077; mkdir -- "$path"); made=1; }
+if [ ! -d "$path" ]; then
+  model=${refloat_kept%.kept}.folder.kept made=1
+  trap 'rc=$?; [ "$rc" = 0 ] || rmdir -- "$path"; exit "$rc"' EXIT
+  if [ -d "$model" ]; then copy "$model" "$path" -T; else (umask 077; mkdir -- "$path"); fi
+  relabel "$labelled" "$path" "$path"
+fi
 if [ "$(stat -c '%u %g %a' -- "$path")" = "$u $g $m" ]; then [ -n "$made" ] && echo changed || echo same; exit 0; fi
 chown -h "$u:$g" -- "$path"
 chmod "0$m" -- "$path"
@@ -189,12 +200,14 @@ impl Folder {
         let state = if self.absent { "absent" } else { "present" };
         Script::new(
             "directory",
-            format!("{}{}{SCRIPT}", permissions::FUNCTIONS, permissions::WRITABLE),
+            format!("{FUNCTIONS}{WRITABLE}{ATTRIBUTES}{SCRIPT}"),
             &[mode, &self.path, state, &self.owner, &self.group, &self.mode],
         )
     }
+}
 
-    fn words(&self) -> String {
+impl Ready for Folder {
+    fn summary(&self) -> String {
         if self.absent {
             return format!("delete {}", self.path);
         }
@@ -202,12 +215,6 @@ impl Folder {
         let wanted = wanted.iter().filter(|(_, value)| !value.is_empty());
         let wanted: Vec<String> = wanted.map(|(name, value)| format!("{name} {value}")).collect();
         if wanted.is_empty() { self.path.clone() } else { format!("{} ({})", self.path, wanted.join(", ")) }
-    }
-}
-
-impl Ready for Folder {
-    fn summary(&self) -> String {
-        self.words()
     }
 
     fn sends(&self) -> Vec<String> {
@@ -222,24 +229,24 @@ impl Ready for Folder {
         super::body(&self.work, &self.script("go").args)
     }
 
-    fn check<'a>(&'a self, look: &'a dyn Look) -> BoxFuture<'a, Result<Prediction, ActionError>> {
+    fn check<'a>(&'a self, look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
         Box::pin(async move {
             let answer = look.ask(&self.script("look").ask(&self.work)).await?;
             Ok(match (answer.exit, String::from_utf8_lossy(&answer.stdout).trim()) {
                 (0, "same") if self.absent => Prediction::Holds(format!("{} is absent", self.path)),
-                (0, "same") => Prediction::Holds(self.words()),
+                (0, "same") => Prediction::Holds(self.summary()),
                 (0, verb) => Prediction::WouldChange(format!("{verb} {}", self.path)),
                 _ => return super::blocked(&answer),
             })
         })
     }
 
-    fn apply<'a>(&'a self, hands: &'a Hands<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
-            let work = Work { cursors: logs.sources, kept: vec![*hands.key()], ..self.script("go").work(&self.work) };
-            let done = super::succeed(hands.run(&work, logs.noted).await?, &work)?;
+            let work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..self.script("go").work(&self.work) };
+            let done = super::succeed(writer.run(&work, logs.noted).await?, &work)?;
             let changed = !done.stdout.starts_with(b"same");
-            let result = Value::map([("path".to_owned(), Value::str(&*self.path))]);
+            let result = Value::map([("path", Value::str(&*self.path))]);
             Ok(Applied::new(changed, result))
         })
     }
@@ -247,10 +254,14 @@ impl Ready for Folder {
         Some(format!("{} as it was before", self.path))
     }
 
-    fn undo<'a>(&'a self, hands: &'a Hands<'a>, applied: &'a [UnitKey]) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn undo<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        applied: &'a [UnitKey],
+    ) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
-            let script = Script { call: "directory-undo", text: UNDO.to_owned(), ..self.script("go") };
-            super::put_back(hands, applied, script, &self.work).await
+            let script = Script { call: "directory-undo", text: format!("{ATTRIBUTES}{UNDO}"), ..self.script("go") };
+            super::put_back(writer, applied, script, &self.work).await
         })
     }
 

@@ -9,7 +9,7 @@ use crate::base::diag::Diagnostics;
 use crate::base::digest::Digest;
 use crate::template::{AnyText, EvalError, Plain, Text, Value};
 use crate::text::{self, Tree};
-use crate::transport::{Answer, Hands, LinkError, Look, Work};
+use crate::transport::{Answer, HostReader, HostWriter, LinkError, Work};
 
 use super::check::{Makes, Missing, Prediction};
 use super::leaf::{Decode, Entry};
@@ -101,23 +101,27 @@ impl Ready for Fetch {
         Makes::paths(&self.path, [&*self.path])
     }
 
-    fn check<'a>(&'a self, look: &'a dyn Look) -> BoxFuture<'a, Result<Prediction, ActionError>> {
+    fn check<'a>(&'a self, look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
         Box::pin(async move {
-            let script = Script::new("readable", "[ ! -d \"$1\" ] || exit 3; [ -r \"$1\" ]", &[&self.path]);
+            let text = format!(
+                r#"[ ! -d "$1" ] || exit 3; [ -r "$1" ] || exit 1; [ "$(stat -Lc %s -- "$1")" -le {MAX_DOWNLOAD} ] || exit 4"#
+            );
+            let script = Script::new("readable", &text, &[&self.path]);
             let answer = look.ask(&script.ask(&self.work)).await?;
             Ok(match answer.exit {
                 0 => Prediction::WouldRun(self.summary()),
                 3 => Prediction::Blocked(format!("{} is a folder", self.path), Missing::Other),
+                4 => Prediction::Blocked(format!("{} is larger than {MAX_DOWNLOAD} bytes", self.path), Missing::Other),
                 _ => Prediction::Blocked(format!("{} cannot be read", self.path), Missing::Other),
             })
         })
     }
 
-    fn apply<'a>(&'a self, hands: &'a Hands<'a>, _logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, _logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
             let mut tries = TRIES;
             let (bytes, answer) = loop {
-                match self.transfer(hands).await {
+                match self.transfer(writer).await {
                     // nothing is changed by reading it once more, over the link that is made anew
                     Err(ActionError::Link(LinkError::Lost { .. } | LinkError::Channel { .. })) if tries > 0 => {
                         tries -= 1;
@@ -133,9 +137,9 @@ impl Ready for Fetch {
             Ok(Applied {
                 changed: false,
                 result: Value::map([
-                    ("size_bytes".to_owned(), Value::Int(i128::try_from(size).unwrap_or(i128::MAX))),
-                    ("sha256".to_owned(), Value::str(digest)),
-                    ("artifact".to_owned(), Value::str(&*self.name)),
+                    ("size_bytes", size.into()),
+                    ("sha256", Value::str(digest)),
+                    ("artifact", Value::str(&*self.name)),
                 ]),
                 printed: Printed::default(),
                 artifact: Some((self.name.clone(), content)),
@@ -146,10 +150,10 @@ impl Ready for Fetch {
 
 impl Fetch {
     /// All that the host sends, and how it ended.
-    async fn transfer(&self, hands: &Hands<'_>) -> Result<(Vec<u8>, Answer), ActionError> {
+    async fn transfer(&self, writer: &HostWriter<'_>) -> Result<(Vec<u8>, Answer), ActionError> {
         // the digest comes after the content and of the same file, so that a torn transfer is noticed
         let script = Script::new("download", "cat -- \"$1\"; printf '\\n'; sha256sum <\"$1\"", &[&self.path]);
-        let mut bulk = hands.bulk(&script.ask(&self.work)).await?;
+        let mut bulk = writer.bulk(&script.ask(&self.work)).await?;
         let mut bytes = Vec::new();
         loop {
             let piece = bulk.next().await?;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::base::reason::{Code, Reason};
 use crate::template::Value;
 use crate::transport::{Answer, Done, LinkError, Work};
 
@@ -29,12 +30,9 @@ impl Applied {
     }
 }
 
-/// What a program printed.
 #[derive(Debug, Default)]
 pub struct Printed {
-    /// Its standard output.
     pub stdout: Vec<u8>,
-    /// Its standard error.
     pub stderr: Vec<u8>,
     /// How many bytes of each are left out, between the head and the tail of it.
     pub omitted: [u64; 2],
@@ -55,11 +53,10 @@ pub enum ActionError {
     /// It was carried out and failed; what the host said is there.
     #[error("{reason}")]
     Failed {
-        /// Why.
+        code: Code,
         reason: String,
         /// With which code, if it was a command that ended.
         exit: Option<i32>,
-        /// What it printed.
         printed: Printed,
     },
     /// It was stopped at its timeout, on the host.
@@ -69,29 +66,32 @@ pub enum ActionError {
         after: Duration,
         /// What was waited for.
         reason: String,
-        /// What it printed until then.
         printed: Printed,
     },
     /// It was ended before its time: by a person, or since another host could not be made ready.
     #[error("{reason}")]
-    Cancelled {
-        /// Why.
-        reason: String,
-        /// What it printed until then.
-        printed: Printed,
-    },
-    /// The link failed.
+    Cancelled { reason: String, printed: Printed },
     #[error(transparent)]
     Link(#[from] LinkError),
 }
 
 impl ActionError {
-    /// A failure without output.
     pub fn failed(reason: impl Into<String>) -> Self {
-        Self::Failed { reason: reason.into(), exit: None, printed: Printed::default() }
+        Self::Failed { code: Code::ActionFailed, reason: reason.into(), exit: None, printed: Printed::default() }
     }
 
-    /// What it printed, where that is known.
+    /// The error as a reason. An exit code is what was found.
+    #[must_use]
+    pub fn reason(&self) -> Reason<String> {
+        let reason = |code| Reason::new(code, self.to_string());
+        match self {
+            Self::Failed { code, exit, .. } => Reason { found: exit.map(|exit| exit.to_string()), ..reason(*code) },
+            Self::TimedOut { .. } => reason(Code::TimedOut),
+            Self::Cancelled { .. } => reason(Code::Cancelled),
+            Self::Link(error) => error.reason(),
+        }
+    }
+
     #[must_use]
     pub fn printed(self) -> Printed {
         match self {
@@ -112,7 +112,7 @@ pub(super) fn succeed(done: Done, work: &Work) -> Result<Done, ActionError> {
         "" => format!("exit {}", exit_words(done.exit)),
         text => clip(text),
     };
-    Err(ActionError::Failed { reason, exit: Some(done.exit), printed: done.into() })
+    Err(ActionError::Failed { code: Code::ActionFailed, reason, exit: Some(done.exit), printed: done.into() })
 }
 
 /// Whether it ended by itself: the host stopped it at its timeout, or since somebody asked for it.

@@ -8,18 +8,19 @@ use serde::Deserialize;
 use crate::action::content::{Content, Forms, State, Validate};
 use crate::action::words::{absolute, invalid, owners};
 use crate::base::BoxFuture;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::diff::diff;
 use crate::base::digest::Digest;
 use crate::base::ids::UnitKey;
 use crate::template::{AnyText, Compiled, Context, EvalError, Plain, Text, Value};
-use crate::text::{self, Mode, Sp, Tree, schema};
-use crate::transport::{Command, Hands, Look, Work};
+use crate::text::{self, FileMode, Sp, Tree, schema};
+use crate::transport::{Command, HostReader, HostWriter, Work};
 
 use super::check::{Makes, Prediction};
 use super::describe::{also, owned};
 use super::leaf::{Decode, Entry};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Holes, Logs, Ready, Script, permissions, written};
+use super::permissions::{ATTRIBUTES, FUNCTIONS, WRITABLE};
+use super::{Action, ActionError, Applied, Cx, Description, Effect, Holes, Logs, Ready, Script, written};
 
 mod simulated;
 
@@ -30,7 +31,7 @@ pub struct File {
     content: Content,
     owner: Option<Text<Plain>>,
     group: Option<Text<Plain>>,
-    mode: Option<Mode>,
+    mode: Option<FileMode>,
     backup: bool,
     validate: Option<Validate>,
     identical: bool,
@@ -60,7 +61,7 @@ struct Fields {
     /// Its group.
     group: Option<Text<Plain>>,
     /// Its permission bits, in quotes: `"0640"`.
-    mode: Option<Mode>,
+    mode: Option<FileMode>,
     /// Whether to keep a backup beside it.
     #[serde(default)]
     backup: bool,
@@ -96,7 +97,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     let Sp { value: path, span } = fields.path.source();
     if path.ends_with('/') {
         let message = format!("`{path}` ends with a slash, so it names a folder, not a file");
-        diags.push(Diagnostic::error("wrong-value", *span, message));
+        diags.error("wrong-value", *span, message);
     }
     let Fields { template, content, json, yaml, upload, state, .. } = fields;
     let forms = Forms { template, content, json, yaml, upload, state };
@@ -160,8 +161,7 @@ impl Action for File {
     fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
         visit(&self.path);
         self.content.texts(visit);
-        self.owner.iter().for_each(|text| visit(text));
-        self.group.iter().for_each(|text| visit(text));
+        self.owner.iter().chain(&self.group).for_each(|text| visit(text));
     }
 
     fn inline(&self) -> Option<(&Sp<String>, &Compiled)> {
@@ -187,11 +187,7 @@ impl Action for File {
 
     fn describe(&self) -> Description {
         let path = written(&self.path);
-        let whose = owned(
-            self.owner.as_ref().map(|text| text as &dyn AnyText),
-            self.group.as_ref().map(|text| text as &dyn AnyText),
-            self.mode.map(|mode| mode.to_string()),
-        );
+        let whose = owned(self.owner.as_ref(), self.group.as_ref(), self.mode);
         let more = also([
             self.validate.map(|kind| format!("only if it is valid {}", kind.word())),
             self.identical.then(|| "only if the content is the same on all hosts".to_owned()),
@@ -271,34 +267,55 @@ same() {
 }
 "#;
 
-/// Owner and mode of the file that is replaced are kept where none are written.
+/// Owner and mode of the file that is replaced are kept where none are written, and its attributes always. Those come last,
+/// since writing and `chown` drop capabilities. The copy is never open to more users than it ends up: a folder's default
+/// access list overrides the umask, and another mode is first put on an empty file.
 const STAGE: &str = r#"
 writable "$dir"
+if same; then exit 0; fi
 umask 077
-trap 'rc=$?; [ "$rc" = 0 ] || rm -f -- "$staged"; exit "$rc"' EXIT
-rm -f -- "$staged"
+trap 'rc=$?; [ "$rc" = 0 ] || rm -f -- "$staged" "$staged.mode"; exit "$rc"' EXIT
+rm -f -- "$staged" "$staged.mode"
+: >"$staged"
+set -- $(stat -c '%u %g %a' -- "$staged"; [ ! -f "$path" ] || stat -c '%u %g %a' -- "$path")
+[ "$3" = 600 ] || chmod 600 -- "$staged" 2>/dev/null || :
 cat >"$staged"
 [ "$(sum "$staged")" = "$digest" ] || { echo "the staged copy differs from what was sent; the disk may be full" >&2; exit 7; }
-if [ -f "$path" ]; then
-  [ -n "$owner" ] || owner=$(stat -c %u -- "$path")
-  [ -n "$group" ] || group=$(stat -c %g -- "$path")
-  [ -n "$mode" ] || mode=$(stat -c %a -- "$path")
+u=${4-$1} g=${5-$2}
+[ -z "$owner" ] || u=$(uid "$owner")
+[ -z "$group" ] || g=$(gid "$group")
+[ "$u" = "$1" ] || chown "$u" -- "$staged"
+[ "$g" = "$2" ] || chgrp "$g" -- "$staged"
+if [ $# = 3 ]; then
+  chmod "${mode:-0644}" -- "$staged"
+elif [ -z "$mode" ] || [ "${mode#0}" = "$6" ]; then
+  copy_attributes "$path" "$staged"
+else
+  : >"$staged.mode"
+  copy_attributes "$path" "$staged.mode"
+  chmod "$mode" -- "$staged.mode"
+  copy_attributes "$staged.mode" "$staged"
+  rm -f -- "$staged.mode"
 fi
-if [ -n "$owner" ]; then u=$(uid "$owner"); [ "$(stat -c %u -- "$staged")" = "$u" ] || chown "$u" -- "$staged"; fi
-if [ -n "$group" ]; then g=$(gid "$group"); [ "$(stat -c %g -- "$staged")" = "$g" ] || chgrp "$g" -- "$staged"; fi
-chmod "${mode:-0644}" -- "$staged"
+[ $# = 3 ] || relabel "$(label "$path")" "$staged" "$path"
 sync -- "$staged" 2>/dev/null || sync
 "#;
 
-/// What is there before anything is changed, in a folder that is there as a whole or not at all: with the file, or empty
-/// when there was none.
+/// What is there before anything is changed, in a folder that is there as a whole or not at all: with the file and its
+/// label, which a home may not take, or empty when there was none. Then the backup.
 const KEEP: &str = r#"
 keep() {
-  [ ! -d "$refloat_kept" ] || return 0
-  rm -rf -- "$refloat_kept.new"
-  (umask 077; mkdir -- "$refloat_kept.new")
-  [ ! -f "$path" ] || cp -p -- "$path" "$refloat_kept.new/was"
-  mv -- "$refloat_kept.new" "$refloat_kept"
+  if [ ! -d "$refloat_kept" ]; then
+    rm -rf -- "$refloat_kept.new"
+    (umask 077; mkdir -- "$refloat_kept.new")
+    if [ -f "$path" ]; then
+      not_widened "$path" "$dir"
+      copy "$path" "$refloat_kept.new/was" -L
+      label "$path" >"$refloat_kept.new/label"
+    fi
+    mv -- "$refloat_kept.new" "$refloat_kept"
+  fi
+  if [ -n "$backup" ] && [ -f "$path" ]; then copy "$path" "$backup" -L; fi
 }
 "#;
 
@@ -306,8 +323,9 @@ const COMMIT: &str = r#"
 if same; then rm -f -- "$staged"; echo same; exit 0; fi
 [ "$(sum "$staged")" = "$digest" ] || { echo "the staged copy is missing or was modified" >&2; exit 7; }
 keep
-if [ -n "$backup" ] && [ -f "$path" ]; then cp -p -- "$path" "$backup"; fi
+new=; [ -e "$path" ] || new=1
 mv -f -- "$staged" "$path"
+[ -z "$new" ] || policy_label "$path"
 sync -- "$dir" 2>/dev/null || sync
 echo changed
 "#;
@@ -315,13 +333,12 @@ echo changed
 const REMOVE: &str = r#"
 if [ ! -e "$path" ] && [ ! -L "$path" ]; then echo same; exit 0; fi
 keep
-if [ -n "$backup" ] && [ -f "$path" ]; then cp -p -- "$path" "$backup"; fi
 rm -f -- "$path"
 echo changed
 "#;
 
 /// What was kept comes back as it was, with one rename. A file that is neither what was written nor what was there before
-/// is somebody else's.
+/// is somebody else's. Earlier versions kept no `label`, and their copy has the label of the home, which must not come along.
 const UNDO: &str = r#"
 was=$refloat_kept/was
 if [ -f "$was" ]; then
@@ -335,7 +352,11 @@ fi
 if [ ! -f "$was" ]; then rm -f -- "$path"; echo changed; exit 0; fi
 umask 077
 rm -f -- "$staged"
-cp -p -- "$was" "$staged"
+if [ -e "$refloat_kept/label" ]; then
+  read -r wanted <"$refloat_kept/label" || wanted=
+  copy "$was" "$staged"
+  relabel "$wanted" "$staged" "$path"
+else cp -p -- "$was" "$staged"; fi
 [ "$(stat -c %u:%g:%a -- "$staged")" = "$(stat -c %u:%g:%a -- "$was")" ] || { echo "cannot restore owner and mode" >&2; rm -f -- "$staged"; exit 9; }
 sync -- "$staged" 2>/dev/null || sync
 mv -f -- "$staged" "$path"
@@ -348,6 +369,7 @@ const COMPARE: &str = r#"
 room() {
   writable "$dir"
   givable || exit 12
+  [ ! -f "$path" ] || keepable "$path"
   [ -z "$digest" ] || holds_more "$dir"
   free=$(df -Pk -- "$dir" 2>/dev/null | tail -n 1) || free=
   set -- $free
@@ -377,14 +399,14 @@ const GONE: i32 = 7;
 const AGAIN: [(&str, &str); 3] = [("stage-2", "commit-2"), ("stage-3", "commit-3"), ("stage-4", "commit-4")];
 
 impl Target {
-    async fn stage_as(&self, part: &'static str, hands: &Hands<'_>) -> Result<(), ActionError> {
-        let staged = super::staged_path(&self.path, hands);
+    async fn stage_as(&self, part: &'static str, writer: &HostWriter<'_>) -> Result<(), ActionError> {
+        let staged = super::staged_path(&self.path, writer);
         let command = Command {
             stdin: self.content.clone().unwrap_or_default(),
             ..self.script(("file-stage", STAGE), &staged).ask(&self.work)
         };
         let work = Work { command, part, scratch: vec![staged], ..Work::default() };
-        super::succeed(hands.run(&work, None).await?, &work)?;
+        super::succeed(writer.run(&work, None).await?, &work)?;
         Ok(())
     }
 
@@ -392,7 +414,7 @@ impl Target {
         let digest = self.digest.map(|digest| digest.to_string()).unwrap_or_default();
         Script::new(
             call,
-            format!("{}{}{PLACE}{COMMON}\n{script}", permissions::FUNCTIONS, permissions::WRITABLE),
+            format!("{FUNCTIONS}{WRITABLE}{ATTRIBUTES}{PLACE}{COMMON}\n{script}"),
             &[&self.path, staged, &digest, &self.owner, &self.group, &self.mode, self.follow, &self.backup],
         )
     }
@@ -411,8 +433,15 @@ impl Target {
             _ => "a binary file: not shown".to_owned(),
         }
     }
+}
 
-    fn words(&self) -> String {
+impl Ready for Target {
+    fn unsendable(&self) -> Option<String> {
+        let (size, most) = (self.content.as_ref().map_or(0, Vec::len), crate::transport::MAX_STDIN);
+        (size > most).then(|| format!("a file of {size} bytes; the limit is {most}")).or_else(|| self.work.unsendable())
+    }
+
+    fn summary(&self) -> String {
         let Some(content) = &self.content else { return format!("delete {}", self.path) };
         let mut words = format!("{} ({} bytes", self.path, content.len());
         for (name, value) in [("mode", &self.mode), ("owner", &self.owner), ("group", &self.group)] {
@@ -421,12 +450,6 @@ impl Target {
             }
         }
         words + ")"
-    }
-}
-
-impl Ready for Target {
-    fn summary(&self) -> String {
-        self.words()
     }
 
     fn sends(&self) -> Vec<String> {
@@ -446,7 +469,7 @@ impl Ready for Target {
         self.identical.then_some(self.digest).flatten()
     }
 
-    fn check<'a>(&'a self, look: &'a dyn Look) -> BoxFuture<'a, Result<Prediction, ActionError>> {
+    fn check<'a>(&'a self, look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
         Box::pin(async move {
             let mut script = self.script(("file-compare", COMPARE), "");
             script.args.push(self.content.as_ref().map_or(0, |content| content.len() / 1024 + 4).to_string());
@@ -459,14 +482,14 @@ impl Ready for Target {
             let line = String::from_utf8_lossy(line);
             Ok(match line.split_once(' ').unwrap_or((&line, "")) {
                 ("same", _) if self.content.is_none() => Prediction::Holds(format!("{} is absent", self.path)),
-                ("same", _) => Prediction::Holds(self.words()),
-                _ if self.content.is_none() => Prediction::WouldChange(self.words()),
+                ("same", _) => Prediction::Holds(self.summary()),
+                _ if self.content.is_none() => Prediction::WouldChange(self.summary()),
                 (verb, was) => {
                     let before = before.strip_prefix(b"\n").unwrap_or_default();
                     let seen = was.is_empty() || was.ends_with(&format!(" {} bytes", before.len()));
                     let was = if was.is_empty() { String::new() } else { format!(", now {was}") };
                     let difference = self.difference(before, seen);
-                    Prediction::WouldChange(format!("{verb} {}{was}\n{difference}", self.words()))
+                    Prediction::WouldChange(format!("{verb} {}{was}\n{difference}", self.summary()))
                 }
             })
         })
@@ -476,39 +499,39 @@ impl Ready for Target {
         self.content.is_some()
     }
 
-    fn stage<'a>(&'a self, hands: &'a Hands<'a>) -> BoxFuture<'a, Result<(), ActionError>> {
-        Box::pin(self.stage_as("stage", hands))
+    fn stage<'a>(&'a self, writer: &'a HostWriter<'a>) -> BoxFuture<'a, Result<(), ActionError>> {
+        Box::pin(self.stage_as("stage", writer))
     }
 
-    fn unstage<'a>(&'a self, hands: &'a Hands<'a>) -> BoxFuture<'a, Result<(), ActionError>> {
+    fn unstage<'a>(&'a self, writer: &'a HostWriter<'a>) -> BoxFuture<'a, Result<(), ActionError>> {
         Box::pin(async move {
-            let Script { args, .. } = self.script(("", ""), &super::staged_path(&self.path, hands));
+            let Script { args, .. } = self.script(("", ""), &super::staged_path(&self.path, writer));
             let script = Script { call: "file-unstage", text: format!("{PLACE}rm -f -- \"$staged\""), args };
             let work = Work { part: "unstage", ..script.work(&self.work) };
-            super::succeed(hands.run(&work, None).await?, &work)?;
+            super::succeed(writer.run(&work, None).await?, &work)?;
             Ok(())
         })
     }
 
-    fn apply<'a>(&'a self, hands: &'a Hands<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
             let (call, script) = if self.content.is_some() { ("file-commit", COMMIT) } else { ("file-remove", REMOVE) };
-            let script = self.script((call, &format!("{KEEP}{script}")), &super::staged_path(&self.path, hands));
-            let mut work = Work { cursors: logs.sources, kept: vec![*hands.key()], ..script.work(&self.work) };
-            let mut done = hands.run(&work, logs.noted).await?;
+            let script = self.script((call, &format!("{KEEP}{script}")), &super::staged_path(&self.path, writer));
+            let mut work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..script.work(&self.work) };
+            let mut done = writer.run(&work, logs.noted).await?;
             for (stage, commit) in AGAIN {
                 if done.exit != GONE || self.content.is_none() {
                     break;
                 }
-                self.stage_as(stage, hands).await?;
+                self.stage_as(stage, writer).await?;
                 work.part = commit;
-                done = hands.run(&work, None).await?;
+                done = writer.run(&work, None).await?;
             }
             let done = super::succeed(done, &work)?;
             let changed = done.stdout.starts_with(b"changed");
             let result = Value::map([
-                ("path".to_owned(), Value::str(&*self.path)),
-                ("sha256".to_owned(), self.digest.map_or(Value::Null, |digest| Value::str(digest.to_string()))),
+                ("path", Value::str(&*self.path)),
+                ("sha256", self.digest.map_or(Value::Null, |digest| Value::str(digest.to_string()))),
             ]);
             Ok(Applied::new(changed, result))
         })
@@ -518,11 +541,15 @@ impl Ready for Target {
         Some(format!("{} as it was before", self.path))
     }
 
-    fn undo<'a>(&'a self, hands: &'a Hands<'a>, applied: &'a [UnitKey]) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn undo<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        applied: &'a [UnitKey],
+    ) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
-            let staged = super::staged_path(&self.path, hands);
+            let staged = super::staged_path(&self.path, writer);
             let work = Work { scratch: vec![staged.clone()], ..self.work.clone() };
-            super::put_back(hands, applied, self.script(("file-undo", UNDO), &staged), &work).await
+            super::put_back(writer, applied, self.script(("file-undo", UNDO), &staged), &work).await
         })
     }
 

@@ -4,11 +4,13 @@
 use std::fmt;
 use std::sync::Arc;
 
+use crate::base::diag::Diagnostic;
 use crate::inventory::Selector;
-use crate::template::{Scope, Value};
-use crate::transport::Link;
+use crate::template::{EvalError, Scope, Value};
+use crate::transport::{Link, LinkError};
 
 use super::Login;
+use crate::transport::silences::{Patience, Silences};
 
 /// Where something is done or asked: whom it is about, whose names its texts read, and on which host it happens.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -44,18 +46,30 @@ impl fmt::Display for Placement {
     }
 }
 
+/// Why a run has no link to a host.
+#[derive(Clone, Debug, thiserror::Error)]
+pub enum NoLink {
+    #[error(transparent)]
+    Failed(#[from] LinkError),
+    #[error("not connected at the start of the run")]
+    NotConnected,
+}
+
 /// A view of the run that can ask hosts but change none.
 pub trait Fleet: Send + Sync {
     /// The hosts that a selector means now (picks included).
-    fn resolve(&self, selector: &Selector) -> Result<Vec<String>, String>;
+    fn resolve(&self, selector: &Selector) -> Result<Vec<String>, Diagnostic>;
     /// The names in the eyes of one host (`None`: of no host), with `result` when a probe gave one.
     fn scope<'a>(&'a self, host: Option<&'a str>, result: Option<Value>) -> Box<dyn Scope + Send + Sync + 'a>;
-    /// The open link to a host, or why there is none.
-    fn link(&self, host: &str) -> Result<Arc<dyn Link>, String>;
-    /// The surroundings of the step at a placement, or why they cannot be rendered.
-    fn login(&self, placement: &Placement) -> Result<Login, String>;
+    fn link(&self, host: &str) -> Result<Arc<dyn Link>, NoLink>;
+    /// The surroundings of the step at a placement.
+    fn login(&self, placement: &Placement) -> Result<Login, EvalError>;
     /// The address to connect to, and ssh's port there.
     fn address(&self, host: &str) -> (String, u16);
     /// Every host of the inventory, in its order.
     fn inventory(&self) -> Vec<String>;
+    /// The ports that the run has found silent.
+    fn silences(&self) -> &Silences;
+    /// How long `down` waits for them in this step.
+    fn patience(&self) -> Patience;
 }

@@ -8,16 +8,19 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::reach::{self, Asked, Exchange, Opened, Parts, Sending, Unanswered, Why};
+use crate::action::reach::{self, Asked, Opened, Parts, Sending, Unanswered, Why};
 use crate::action::words::clip;
 use crate::base::BoxFuture;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::digest::Digest;
 use crate::base::ids;
+use crate::base::reason::Code;
+use crate::http::Exchange;
 use crate::template::{AnyText, Data, EvalError, Plain, Text, Url, Value};
 use crate::text::{self, OneOrMany, Sp, Tree};
-use crate::transport::{Answer, Command, Hands, LinkError, Look, Work};
+use crate::transport::{Answer, Command, HostReader, HostWriter, LinkError, Work};
 
+use super::Output;
 use super::check::Prediction;
 use super::leaf::{Decode, Entry};
 use super::simulated::bad;
@@ -89,24 +92,23 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     let found = METHODS.iter().find(|known| **known == word);
     if let (None, Some(method)) = (found, &method) {
         let message = format!("unknown method `{word}`: expected one of {}", METHODS.join(", "));
-        diags.push(Diagnostic::error("unknown-value", method.span, message));
+        diags.error("unknown-value", method.span, message);
     }
     for (key, other) in [("body", "json"), ("json", "body")] {
         let Some(span) = text::key_span(tree, key) else { continue };
         if matches!(found, Some(&"GET" | &"HEAD")) {
-            diags.push(
-                Diagnostic::error("not-together", span, format!("a {word} request has no `{key}`"))
-                    .help("write `method: PUT`, `POST`, `PATCH` or `DELETE`"),
-            );
+            diags
+                .error("not-together", span, format!("a {word} request has no `{key}`"))
+                .help("write `method: PUT`, `POST`, `PATCH` or `DELETE`");
         }
         if key == "json" && text::key_span(tree, other).is_some() {
-            diags.push(Diagnostic::error("not-together", span, "`json` beside `body`: a request has one body"));
+            diags.error("not-together", span, "`json` beside `body`: a request has one body");
         }
     }
     let ok_status: Vec<Sp<u16>> = ok_status.map(|many| many.0).unwrap_or_default();
     for status in ok_status.iter().filter(|status| !(200..600).contains(&status.value)) {
         let message = format!("invalid status {}: expected 200 to 599", status.value);
-        diags.push(Diagnostic::error("wrong-value", status.span, message));
+        diags.error("wrong-value", status.span, message);
     }
     if let Some(text) = &body {
         unquoted(text, &headers, diags);
@@ -142,7 +144,7 @@ fn unquoted(body: &Text<Plain>, headers: &IndexMap<String, Text<Plain>>, diags: 
         _ => return,
     };
     let message = "a value in this body is not escaped for its format";
-    diags.push(Diagnostic::error("body-unquoted", *span, message).help(help));
+    diags.error("body-unquoted", *span, message).help(help);
 }
 
 impl Action for Http {
@@ -224,15 +226,15 @@ impl Request {
     async fn once(
         &self,
         opened: Result<Opened, Why>,
-        hands: &Hands<'_>,
+        writer: &HostWriter<'_>,
         logs: Logs,
     ) -> Result<Result<Exchange, Unanswered>, ActionError> {
-        let look = hands.look();
+        let look = writer.look();
         let work = Work { cursors: logs.sources, ..self.work.clone() };
         let there = opened.as_ref().ok().and_then(|opened| opened.as_work(&work));
         let mark = ids::nonce();
         let claim = Script::new("request", CLAIM, &[&mark]).work(&work);
-        let done = hands.run(there.as_ref().unwrap_or(&claim), logs.noted).await?;
+        let done = writer.run(there.as_ref().unwrap_or(&claim), logs.noted).await?;
         let opened = match opened {
             Ok(opened) if there.is_some() => return Ok(opened.heard(done.into(), look).await),
             opened => opened,
@@ -274,18 +276,18 @@ impl Ready for Request {
         super::body(&self.work, &more.into_iter().chain(client).chain(parts).collect::<Vec<_>>())
     }
 
-    fn check<'a>(&'a self, _look: &'a dyn Look) -> BoxFuture<'a, Result<Prediction, ActionError>> {
+    fn check<'a>(&'a self, _look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
         Box::pin(async { Ok(Prediction::WouldRun(self.summary())) })
     }
 
-    fn apply<'a>(&'a self, hands: &'a Hands<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
-            let (look, timeout) = (hands.look(), self.work.timeout);
+            let (look, timeout) = (writer.look(), self.work.timeout);
             let opened = reach::open(&self.sending, look, &self.login, timeout).await;
             let answer = match opened {
                 Ok(opened) if self.reads && logs.sources.is_empty() => opened.exchange(look, timeout).await,
                 Err(why) if self.reads => Err(Unanswered { sent: false, why }),
-                opened => self.once(opened, hands, logs).await?,
+                opened => self.once(opened, writer, logs).await?,
             };
             let answer = match answer {
                 Ok(answer) => answer,
@@ -297,19 +299,20 @@ impl Ready for Request {
             };
             let seen = format!("{}: {} {}", self.summary(), answer.status, clip(answer.body.trim()));
             if !self.is_good(answer.status) {
-                let printed = Printed { stdout: answer.body.into_bytes(), ..Printed::default() };
-                return Err(ActionError::Failed { reason: seen, exit: None, printed });
+                let printed = Printed { stdout: answer.bytes, ..Printed::default() };
+                return Err(ActionError::Failed { code: Code::ActionFailed, reason: seen, exit: None, printed });
             }
-            let headers = answer.headers.into_iter().map(|(name, value)| (name, Value::str(value)));
+            let headers = answer.headers.into_iter().map(|(name, value)| (name, Output::unless_replaced(value.into())));
+            let body = Output::new(&answer.bytes).value();
             Ok(Applied {
                 changed: !self.reads,
                 result: Value::map([
-                    ("status".to_owned(), Value::Int(answer.status.into())),
-                    ("headers".to_owned(), Value::map(headers)),
-                    ("body".to_owned(), Value::str(&*answer.body)),
-                    ("value".to_owned(), Value::str(&*answer.body)),
+                    ("status", Value::Int(answer.status.into())),
+                    ("headers", Value::map(headers)),
+                    ("body", body.clone()),
+                    ("value", body),
                 ]),
-                printed: Printed { stdout: answer.body.into_bytes(), ..Printed::default() },
+                printed: Printed { stdout: answer.bytes, ..Printed::default() },
                 artifact: None,
             })
         })

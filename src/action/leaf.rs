@@ -12,8 +12,9 @@ use crate::base::digest::Digest;
 use crate::base::ids::UnitKey;
 use crate::template::{AnyText, Compiled, Context, EvalError, InContext, Plain, Rendered, Scope, Text};
 use crate::text::{Sp, Tree};
-use crate::transport::{Hands, LogSource, Look, Started};
+use crate::transport::{HostReader, HostWriter, LogSource, Started};
 
+use super::command::Invoked;
 use super::controller_action::ControllerAction;
 use super::describe::Description;
 use super::ended::{ActionError, Applied};
@@ -41,9 +42,7 @@ pub struct Entry {
     pub effect: &'static str,
     /// A step with it, which is valid.
     pub example: &'static str,
-    /// The schema of its value.
     pub schema: fn(&mut SchemaGenerator) -> Schema,
-    /// How its value is decoded.
     pub(super) decode: Decode,
     /// Its own scripts, and what a simulated host answers to them.
     pub(super) simulated: Simulated,
@@ -73,7 +72,6 @@ pub struct Cx<'a> {
     pub scope: &'a dyn Scope,
     /// Who does it and in which surroundings.
     pub login: &'a Login,
-    /// How long it may take.
     pub timeout: Duration,
     /// How long a command may print nothing.
     pub idle_timeout: Option<Duration>,
@@ -90,12 +88,10 @@ pub struct Cx<'a> {
 /// Where marked holes may stand for values that are not known yet, so that the rest can be shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Holes {
-    /// Nowhere.
     #[default]
     No,
     /// In what a file or a standard input holds.
     Contents,
-    /// Everywhere.
     Anywhere,
 }
 
@@ -134,6 +130,10 @@ pub trait Action: Debug + Send + Sync {
     /// The words of its command line, if it has one: everybody on the host can read them.
     fn argv(&self) -> &[Text<Plain>] {
         &[]
+    }
+    /// The command of the author's that it runs, if it does.
+    fn invoked(&self) -> Option<Invoked<'_>> {
+        None
     }
     /// The programs that it starts on the host, as far as its text says so plainly.
     fn programs(&self) -> Vec<String> {
@@ -186,8 +186,12 @@ pub trait Ready: Debug + Send + Sync {
     fn identical(&self) -> Option<Digest> {
         None
     }
+    /// Why it could not be sent to any host, whatever earlier steps do there.
+    fn unsendable(&self) -> Option<String> {
+        None
+    }
     /// Whether the state that it makes is there already.
-    fn check<'a>(&'a self, look: &'a dyn Look) -> BoxFuture<'a, Result<check::Prediction, ActionError>>;
+    fn check<'a>(&'a self, look: &'a dyn HostReader) -> BoxFuture<'a, Result<check::Prediction, ActionError>>;
     /// Refloat's own texts that would be sent, in order; none: the body says all of it.
     fn sends(&self) -> Vec<String> {
         Vec::new()
@@ -201,11 +205,11 @@ pub trait Ready: Debug + Send + Sync {
         false
     }
     /// The first phase. Must leave the host as it was when the second never comes.
-    fn stage<'a>(&'a self, _hands: &'a Hands<'a>) -> BoxFuture<'a, Result<(), ActionError>> {
+    fn stage<'a>(&'a self, _hands: &'a HostWriter<'a>) -> BoxFuture<'a, Result<(), ActionError>> {
         Box::pin(async { Ok(()) })
     }
     /// Takes the first phase back.
-    fn unstage<'a>(&'a self, _hands: &'a Hands<'a>) -> BoxFuture<'a, Result<(), ActionError>> {
+    fn unstage<'a>(&'a self, _hands: &'a HostWriter<'a>) -> BoxFuture<'a, Result<(), ActionError>> {
         Box::pin(async { Ok(()) })
     }
     /// What undoing it means, in one line; `None`: it cannot be undone by itself.
@@ -217,7 +221,7 @@ pub trait Ready: Debug + Send + Sync {
     /// is not overwritten: that is a failure.
     fn undo<'a>(
         &'a self,
-        _hands: &'a Hands<'a>,
+        _hands: &'a HostWriter<'a>,
         _applied: &'a [UnitKey],
     ) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async { Err(ActionError::failed("it cannot be undone automatically")) })
@@ -228,13 +232,12 @@ pub trait Ready: Debug + Send + Sync {
         None
     }
     /// Does it. `logs` are the logs whose ends are noted in the same request, before anything happens.
-    fn apply<'a>(&'a self, hands: &'a Hands<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>>;
+    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>>;
 }
 
 /// The logs to note the ends of, and where to send them.
 #[derive(Debug, Default)]
 pub struct Logs {
-    /// The logs.
     pub sources: Vec<LogSource>,
     /// Description once, when the host has claimed the step and noted the ends.
     pub noted: Option<tokio::sync::oneshot::Sender<Started>>,

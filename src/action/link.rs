@@ -6,16 +6,17 @@ use serde::Deserialize;
 
 use crate::action::words::{absolute, invalid};
 use crate::base::BoxFuture;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::ids::UnitKey;
 use crate::template::{AnyText, EvalError, Plain, Text, Value};
 use crate::text::{self, Tree};
-use crate::transport::{Answer, Hands, Look, Work};
+use crate::transport::{Answer, HostReader, HostWriter, Work};
 
 use super::check::{Makes, Prediction};
 use super::leaf::{Decode, Entry};
+use super::permissions::{ATTRIBUTES, WRITABLE};
 use super::simulated::{Call, Content, Item, Kept, Machine, bad, good};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready, Script, permissions, written};
+use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready, Script, written};
 
 /// A link and its target.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -45,7 +46,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     absolute([&action.path], diags);
     if action.to.is_literal() && action.to.source().value == action.path.source().value {
         let message = format!("`{}` would point to itself", action.to.source().value);
-        diags.push(Diagnostic::error("wrong-value", action.to.source().span, message));
+        diags.error("wrong-value", action.to.source().span, message);
     }
     Some(Box::new(action))
 }
@@ -131,7 +132,9 @@ if [ "$1" = go ] && [ "$verb" != same ]; then
   trap 'rm -f -- "$staged"' EXIT
   rm -f -- "$staged"
   ln -s -- "$to" "$staged"
+  [ "$verb" = create ] || relabel "$(label "$path")" "$staged" "$path"
   mv -fT -- "$staged" "$path"
+  [ "$verb" != create ] || policy_label "$path"
   sync -- "$dir" 2>/dev/null || sync
 fi
 printf '%s\n%s' "$verb" "$before"
@@ -148,6 +151,7 @@ case $now in ''|"${to}x") ;; *) echo "$path has been modified since" >&2; exit 8
 if [ -z "$was" ]; then rm -f -- "$path"; echo changed; exit 0; fi
 rm -f -- "$staged"
 ln -s -- "${was%x}" "$staged"
+relabel "$(label "$path")" "$staged" "$path"
 mv -fT -- "$staged" "$path"
 echo changed
 "#;
@@ -162,7 +166,7 @@ fn parse(stdout: &[u8]) -> (String, Option<String>) {
 impl Symlink {
     fn script(&self, mode: &str, staged: &str) -> Script {
         let follow = if self.follow { "follow" } else { "" };
-        Script::new("link", format!("{}{SCRIPT}", permissions::WRITABLE), &[mode, &self.path, &self.to, follow, staged])
+        Script::new("link", format!("{WRITABLE}{ATTRIBUTES}{SCRIPT}"), &[mode, &self.path, &self.to, follow, staged])
     }
 }
 
@@ -183,7 +187,7 @@ impl Ready for Symlink {
         super::body(&self.work, &self.script("go", "").args)
     }
 
-    fn check<'a>(&'a self, look: &'a dyn Look) -> BoxFuture<'a, Result<Prediction, ActionError>> {
+    fn check<'a>(&'a self, look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
         Box::pin(async move {
             let answer = look.ask(&self.script("look", "").ask(&self.work)).await?;
             if answer.exit != 0 {
@@ -197,20 +201,20 @@ impl Ready for Symlink {
         })
     }
 
-    fn apply<'a>(&'a self, hands: &'a Hands<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
-            let staged = super::staged_path(&self.path, hands);
+            let staged = super::staged_path(&self.path, writer);
             let script = self.script("go", &staged);
             let work = Work {
                 cursors: logs.sources,
-                kept: vec![*hands.key()],
+                kept: vec![*writer.key()],
                 scratch: vec![staged],
                 ..script.work(&self.work)
             };
-            let done = super::succeed(hands.run(&work, logs.noted).await?, &work)?;
+            let done = super::succeed(writer.run(&work, logs.noted).await?, &work)?;
             let (verb, before) = parse(&done.stdout);
             let changed = verb != "same";
-            let result = Value::map([("before".to_owned(), before.map_or(Value::Null, Value::str))]);
+            let result = Value::map([("before", before.map_or(Value::Null, Value::str))]);
             Ok(Applied::new(changed, result))
         })
     }
@@ -218,12 +222,17 @@ impl Ready for Symlink {
         Some(format!("{} as it was before", self.path))
     }
 
-    fn undo<'a>(&'a self, hands: &'a Hands<'a>, applied: &'a [UnitKey]) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn undo<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        applied: &'a [UnitKey],
+    ) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
-            let staged = super::staged_path(&self.path, hands);
-            let script = Script { call: "link-undo", text: UNDO.to_owned(), ..self.script("go", &staged) };
+            let staged = super::staged_path(&self.path, writer);
+            let script =
+                Script { call: "link-undo", text: format!("{ATTRIBUTES}{UNDO}"), ..self.script("go", &staged) };
             let work = Work { scratch: vec![staged], ..self.work.clone() };
-            super::put_back(hands, applied, script, &work).await
+            super::put_back(writer, applied, script, &work).await
         })
     }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use secrecy::SecretString;
 
 use crate::base::digest::Digest;
-use crate::transport::{Answer, Command, LinkError, Look, Work};
+use crate::transport::{Answer, Command, HostReader, LinkError, Work};
 
 /// The surroundings of one step on one host, rendered.
 #[derive(Clone, Debug, Default)]
@@ -47,7 +47,7 @@ impl Login {
     /// Asks one of our own scripts. Values are positional parameters, so they are never part of a shell text.
     pub async fn script(
         &self,
-        look: &dyn Look,
+        look: &dyn HostReader,
         timeout: Duration,
         (call, script): (&'static str, &str),
         args: &[&str],
@@ -61,14 +61,12 @@ impl Login {
 pub struct Script {
     /// Its name, by which a simulated host knows it.
     pub call: &'static str,
-    /// The text.
     pub text: String,
     /// `"$@"`.
     pub args: Vec<String>,
 }
 
 impl Script {
-    /// A script with parameters.
     #[must_use]
     pub fn new(call: &'static str, text: impl Into<String>, args: &[&str]) -> Self {
         Self { call, text: text.into(), args: args.iter().map(|arg| (*arg).to_owned()).collect() }

@@ -2,8 +2,8 @@
 //!
 //! An action is one file here and one line below: a plain struct of what the author writes, for each host a [`Ready`] body in
 //! which every text has been rendered, and what a [simulated] host answers to its scripts. What touches no host is a
-//! [`controller_action`] instead. Only [`Ready::apply`] and [`Ready::stage`] are handed [`Hands`](crate::transport::Hands);
-//! everything else sees [`Look`](crate::transport::Look) at most.
+//! [`controller_action`] instead. Only [`Ready::apply`] and [`Ready::stage`] are handed [`HostWriter`](crate::transport::HostWriter);
+//! everything else sees [`HostReader`](crate::transport::HostReader) at most.
 
 pub mod check;
 mod command;
@@ -11,10 +11,12 @@ mod content;
 pub mod controller_action;
 mod describe;
 mod ended;
+mod errexit;
 pub mod fleet;
 pub mod guard;
 mod leaf;
 mod login;
+mod output;
 mod permissions;
 pub mod probe;
 mod programs;
@@ -51,6 +53,7 @@ actions! {
     set,
 }
 
+pub use command::{Invoked, Program};
 pub use controller_action::{ControllerAction, ControllerOutcome};
 pub use describe::{Description, written};
 pub use download::MAX_DOWNLOAD;
@@ -58,8 +61,9 @@ pub use ended::{ActionError, Applied, Printed};
 pub use http::SENT as REQUEST_SENT;
 pub use leaf::{Action, Cx, Effect, Holes, Logs, Ready};
 pub use login::{Login, Script};
-pub use script_file::{MAX_SCRIPT_FILE, ScriptFile, typed};
-pub use words::{absolute, clip, invalid, known, seconds, visible};
+pub use output::Output;
+pub use script_file::{MAX_SCRIPT_FILE, ScriptFile, Shebang, typed};
+pub use words::{absolute, clip, invalid, known, seconds};
 
 use ended::{blocked, stopped, succeed};
 use login::body;

@@ -6,16 +6,17 @@ use serde::Deserialize;
 
 use crate::action::words::{absolute, invalid};
 use crate::base::BoxFuture;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::ids::UnitKey;
 use crate::template::{AnyText, EvalError, Plain, Text, Value};
 use crate::text::{self, Tree};
-use crate::transport::{Answer, Hands, Look, Work};
+use crate::transport::{Answer, HostReader, HostWriter, Work};
 
 use super::check::{Makes, Prediction};
 use super::leaf::{Decode, Entry};
+use super::permissions::{ATTRIBUTES, WRITABLE};
 use super::simulated::{Call, Kept, Machine, bad, good};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready, Script, permissions, written};
+use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready, Script, written};
 
 /// Where from and where to.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -44,7 +45,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     let action = text::decode::<Move>(tree, diags)?;
     absolute([&action.from, &action.to], diags);
     if let Err(why) = apart(&action.from.source().value, &action.to.source().value) {
-        diags.push(Diagnostic::error("wrong-value", action.to.source().span, why));
+        diags.error("wrong-value", action.to.source().span, why);
     }
     Some(Box::new(action))
 }
@@ -98,40 +99,59 @@ struct Rename {
     work: Work,
 }
 
-/// `look` prints what is there; `go` acts. `mv -T` is missing in old busybox, so a folder at the destination is
-/// excluded beforehand and `-n` covers the moment between.
-const SCRIPT: &str = r#"
+/// `relocate FROM TO FOLDER-OF-TO` leaves FROM where it is if TO has appeared. `mv -T` is missing in old busybox, so a folder
+/// at the destination is excluded beforehand and `-n` covers the moment between. To another file system `mv` would drop
+/// what that cannot hold, so there the original only goes after a whole copy.
+const COMMON: &str = r#"
 from=$2 to=$3
 there() { [ -e "$1" ] || [ -L "$1" ]; }
+f=$(dirname -- "$from") d=$(dirname -- "$to")
+crosses() {
+  [ "$f" != "$d" ] && [ ! -L "${1%"${1##*[!/]}"}" ] || return 1
+  set -- $(stat -L -c %d -- "$f" "$d")
+  [ "$1" != "${2-$1}" ]
+}
+relocate() {
+  if ! crosses "$1"; then mv -n -- "$1" "$2"; return; fi
+  part=$3/.refloat-move-$$
+  trap 'rm -rf -- "$part"' EXIT
+  trap 'exit 143' TERM
+  not_widened "$1" "$f"
+  copy "$1" "$part"
+  relabel "$(label "$1")" "$part" "$1"
+  mv -n -- "$part" "$2"
+  there "$part" || rm -rf -- "$1"
+}
+"#;
+
+/// `look` prints what is there; `go` acts.
+const SCRIPT: &str = r#"
 if there "$to"; then
   if there "$from"; then echo "$to already exists" >&2; exit 3; fi
   echo done; exit 0
 fi
 there "$from" || { echo "$from does not exist" >&2; exit 4; }
 [ "$4" = follow ] || [ ! -L "$from" ] || { echo "$from is a symbolic link; add follow: true to move it" >&2; exit 5; }
-d=$(dirname -- "$to")
 [ -d "$d" ] || { echo "$d is not a folder" >&2; exit 6; }
-writable "$d"; writable "$(dirname -- "$from")"
-p=$(cd -P -- "$(dirname -- "$from")" && pwd) p=${p%/}/$(basename -- "$from")
+writable "$d"; writable "$f"
+p=$(cd -P -- "$f" && pwd) p=${p%/}/$(basename -- "$from")
 while read -r _ _ _ _ m _; do
   [ "$m" != "$p" ] || { echo "$from is a mount point; unmount it first" >&2; exit 7; }
 done </proc/self/mountinfo
-if [ "$1" = look ]; then echo would; exit 0; fi
+if [ "$1" = look ]; then ! crosses "$from" || keepable "$from"; echo would; exit 0; fi
 : >"$refloat_kept"
-mv -n -- "$from" "$to"
+relocate "$from" "$to" "$d"
 if there "$from"; then rm -f -- "$refloat_kept"; echo "$to was created during the move" >&2; exit 3; fi
 echo moved
 "#;
 
 const UNDO: &str = r#"
-from=$2 to=$3
-there() { [ -e "$1" ] || [ -L "$1" ]; }
 if ! there "$to"; then
   if there "$from"; then echo same; exit 0; fi
   echo "neither $from nor $to exists" >&2; exit 4
 fi
 if there "$from"; then echo "both $from and $to exist" >&2; exit 3; fi
-mv -n -- "$to" "$from"
+relocate "$to" "$from" "$f"
 if there "$to"; then echo "$from was created during the move" >&2; exit 3; fi
 echo moved
 "#;
@@ -139,7 +159,7 @@ echo moved
 impl Rename {
     fn script(&self, mode: &str) -> Script {
         let follow = if self.follow { "follow" } else { "" };
-        Script::new("move", format!("{}{SCRIPT}", permissions::WRITABLE), &[mode, &self.from, &self.to, follow])
+        Script::new("move", format!("{WRITABLE}{ATTRIBUTES}{COMMON}{SCRIPT}"), &[mode, &self.from, &self.to, follow])
     }
 }
 
@@ -160,7 +180,7 @@ impl Ready for Rename {
         super::body(&self.work, &self.script("go").args)
     }
 
-    fn check<'a>(&'a self, look: &'a dyn Look) -> BoxFuture<'a, Result<Prediction, ActionError>> {
+    fn check<'a>(&'a self, look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
         Box::pin(async move {
             let answer = look.ask(&self.script("look").ask(&self.work)).await?;
             Ok(match (answer.exit, String::from_utf8_lossy(&answer.stdout).trim()) {
@@ -171,10 +191,10 @@ impl Ready for Rename {
         })
     }
 
-    fn apply<'a>(&'a self, hands: &'a Hands<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
-            let work = Work { cursors: logs.sources, kept: vec![*hands.key()], ..self.script("go").work(&self.work) };
-            let done = super::succeed(hands.run(&work, logs.noted).await?, &work)?;
+            let work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..self.script("go").work(&self.work) };
+            let done = super::succeed(writer.run(&work, logs.noted).await?, &work)?;
             let changed = done.stdout.starts_with(b"moved");
             Ok(Applied::new(changed, Value::map(Vec::<(String, Value)>::new())))
         })
@@ -184,10 +204,14 @@ impl Ready for Rename {
         Some(format!("{} → {}", self.to, self.from))
     }
 
-    fn undo<'a>(&'a self, hands: &'a Hands<'a>, applied: &'a [UnitKey]) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn undo<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        applied: &'a [UnitKey],
+    ) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
-            let script = Script { call: "move-undo", text: UNDO.to_owned(), ..self.script("go") };
-            super::put_back(hands, applied, script, &self.work).await
+            let script = Script { call: "move-undo", text: format!("{ATTRIBUTES}{COMMON}{UNDO}"), ..self.script("go") };
+            super::put_back(writer, applied, script, &self.work).await
         })
     }
 

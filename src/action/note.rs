@@ -10,7 +10,6 @@ use super::Description;
 use super::controller_action::{ControllerAction, ControllerOutcome};
 use super::leaf::{Decode, Entry};
 
-/// The text.
 #[derive(Debug)]
 pub struct Note(Text<Plain>);
 
@@ -38,7 +37,7 @@ impl ControllerAction for Note {
     }
 
     fn describe(&self) -> Description {
-        Description::with("puts this into the timeline", self.0.source())
+        Description::with("adds this note to the timeline", self.0.source())
     }
 
     fn render(&self, scope: &dyn Scope) -> Result<ControllerOutcome, EvalError> {

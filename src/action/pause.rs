@@ -3,23 +3,22 @@
 
 use crate::action::words::seconds;
 use crate::base::diag::Diagnostics;
-use crate::template::{AnyText, EvalError, Scope, Val};
+use crate::template::{AnyText, DurText, EvalError, Scope};
 use crate::text::{self, Dur, Tree};
 
 use super::controller_action::{ControllerAction, ControllerOutcome};
 use super::leaf::{Decode, Entry};
 use super::{Description, written};
 
-/// How long.
 #[derive(Debug)]
-pub struct Pause(Val<Dur>);
+pub struct Pause(DurText);
 
 pub(super) const ENTRY: Entry = Entry {
     key: "pause",
     about: "Pauses the run; prefer `wait` where a condition can be checked.",
     effect: "changes nothing",
     example: "id: breathe\npause: 30s\n",
-    schema: |g| g.subschema_for::<Val<Dur>>(),
+    schema: |g| g.subschema_for::<DurText>(),
     decode: Decode::Controller(decode),
     simulated: &[],
 };

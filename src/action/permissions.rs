@@ -1,6 +1,6 @@
 //! Shell functions for who may do what with a file: shared by the actions on files, folders and links.
 
-use crate::transport::Hands;
+use crate::transport::HostWriter;
 
 /// `writable FOLDER` is the end of a text whose user may not write there, `holds_more FOLDER` where there is no inode left.
 pub const WRITABLE: &str = r#"
@@ -24,6 +24,9 @@ holds_more() {
   esac
 }
 "#;
+
+/// `copy` and its kin, which keep access lists, extended attributes and security labels.
+pub const ATTRIBUTES: &str = include_str!("attributes.sh");
 
 /// The exit code of a text that finds no room for what it makes.
 pub const NO_ROOM: i32 = 11;
@@ -55,7 +58,7 @@ givable() {
 "#;
 
 /// A path for what is made ready: in the destination's folder, so that one rename puts it there, and named by the unit.
-pub(super) fn staged_path(path: &str, hands: &Hands<'_>) -> String {
+pub(super) fn staged_path(path: &str, writer: &HostWriter<'_>) -> String {
     let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);
-    format!("{folder}/.refloat-{}", &hands.key().to_string()[..16])
+    format!("{folder}/.refloat-{}", &writer.key().to_string()[..16])
 }

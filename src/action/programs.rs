@@ -4,7 +4,7 @@
 
 use crate::template::{Plain, Text};
 
-use super::check::Brings;
+use super::check::MayCreate;
 
 /// A text of the shell, read from left to right.
 struct Scan<'a> {
@@ -81,16 +81,16 @@ const TAME: &str = "awk cd consul curl etcdctl etcdutl find hostname journalctl 
     sv systemctl vault wget";
 
 /// What a text may bring to a host that works in the folder `cwd`.
-pub(super) fn brings(text: &str, cwd: &str) -> Brings {
+pub(super) fn brings(text: &str, cwd: &str) -> MayCreate {
     let mut scan = Scan { rest: text, words: Vec::new() };
     let (mut paths, mut all_named) = (Vec::new(), true);
     while !scan.rest.is_empty() {
-        let (First::Programs(names), end) = scan.command() else { return Brings::Everything };
+        let (First::Programs(names), end) = scan.command() else { return MayCreate::Everything };
         // none: it is made of values, unless there was nothing but a line's end
         let known = !names.is_empty() || scan.words.is_empty();
         let among = |list: &str, name: &String| list.split_ascii_whitespace().any(|known| known == name);
         if end == End::Strange || !known || !names.iter().all(|name| among(FILES, name) || among(TAME, name)) {
-            return Brings::Everything;
+            return MayCreate::Everything;
         }
         let has = |word: &str| scan.words.iter().any(|other| other.contains(word));
         // what an archive brings, and what `find` starts, is anybody's guess
@@ -100,7 +100,7 @@ pub(super) fn brings(text: &str, cwd: &str) -> Brings {
             || has("system(")
             || ["/etc/passwd", "/etc/group", "/etc/sudoers"].into_iter().any(has)
         {
-            return Brings::Everything;
+            return MayCreate::Everything;
         }
         if !names.iter().all(|name| among(FILES, name) && !among(LOOSE, name)) {
             all_named = false;
@@ -112,7 +112,7 @@ pub(super) fn brings(text: &str, cwd: &str) -> Brings {
             }
         }
     }
-    if all_named { Brings::Paths(paths) } else { Brings::Files(paths) }
+    if all_named { MayCreate::Paths(paths) } else { MayCreate::Files(paths) }
 }
 
 /// The path that a word may name; none: only a shell knows.
@@ -326,14 +326,14 @@ mod tests {
             ("umask 077\ntar -C /x -czf '/y z' .", "/w/umask /w/077 /w/tar /w/-C /x /w/-czf /y z /w/."),
             ("", ""),
         ] {
-            let Brings::Paths(found) = brings(text, "/w") else { panic!("{text}") };
+            let MayCreate::Paths(found) = brings(text, "/w") else { panic!("{text}") };
             assert_eq!(found.join(" "), paths, "{text}");
         }
         for text in files {
-            assert!(matches!(brings(text, ""), Brings::Files(_)), "{text}");
+            assert!(matches!(brings(text, ""), MayCreate::Files(_)), "{text}");
         }
         for text in everything {
-            assert_eq!(brings(text, ""), Brings::Everything, "{text}");
+            assert_eq!(brings(text, ""), MayCreate::Everything, "{text}");
         }
     }
 }

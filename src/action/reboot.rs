@@ -10,12 +10,12 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::words::seconds;
+use crate::action::words::{clip, seconds};
 use crate::base::BoxFuture;
 use crate::base::diag::Diagnostics;
 use crate::template::{AnyText, EvalError, Value};
 use crate::text::{self, Dur, Tree};
-use crate::transport::{Answer, Command, Hands, LinkError, Look, Work};
+use crate::transport::{Answer, Command, HostReader, HostWriter, LinkError, Work};
 
 use super::check::Prediction;
 use super::leaf::{Decode, Entry};
@@ -83,7 +83,7 @@ struct Restart {
     work: Work,
 }
 
-/// Prints the boot on which it began. The pause lets the end of this step be written down; the host may go at any moment
+/// Prints the boot on which it began, and the file that gets the error of a failing command. The pause lets the end of this step be written down; the host may go at any moment
 /// after it.
 const SCRIPT: &str = r#"
 before=$1
@@ -92,33 +92,53 @@ if [ -d /run/systemd/system ] && command -v systemctl >/dev/null; then set -- sy
 elif command -v reboot >/dev/null; then set -- reboot
 elif command -v shutdown >/dev/null; then set -- shutdown -r now
 else echo 'found no systemctl, reboot or shutdown' >&2; exit 4; fi
-setsid /bin/sh -c 'sleep 2; exec "$@"' refloat "$@" </dev/null >/dev/null 2>&1 &
+error=/run/refloat-reboot.$$
+rm -f "$error"
+setsid /bin/sh -c '
+sleep 2
+said=$("$@" 2>&1) && exit
+code=$?
+# the shutdown itself may end the command with a signal
+[ "$code" -gt 128 ] || { umask 022; printf "%s\n" "\`$*\` failed with exit $code${said:+: $said}" >"$0"; }
+' "$error" "$@" </dev/null >/dev/null 2>&1 &
 echo "$before"
+echo "$error"
 "#;
 
 /// Which boot this is, as the runner has found it when it was started; a link that was made again has a new runner.
-async fn boot(look: &dyn Look) -> Result<String, LinkError> {
+async fn boot(look: &dyn HostReader) -> Result<String, LinkError> {
     let ask = Command { call: "boot", timeout: Duration::from_secs(10), ..Command::script("printf %s \"$_boot\"") };
     let answer = look.ask(&ask).await?;
     Ok(String::from_utf8_lossy(&answer.stdout).into_owned())
 }
 
+/// The error of the reboot command, if it has failed.
+async fn failure(look: &dyn HostReader, file: Option<&str>) -> Option<String> {
+    let like = Command { timeout: Duration::from_secs(10), ..Command::default() };
+    let answer = look.ask(&Script::new("boot", r#"cat "$1""#, &[file?]).ask(&like)).await.ok()?;
+    let said = String::from_utf8_lossy(&answer.stdout);
+    (!said.trim().is_empty()).then(|| clip(said.trim()))
+}
+
 impl Restart {
-    /// Waits for a boot that is another one than this. An error is what the last look came to.
-    async fn another(&self, look: &dyn Look, before: &str) -> Result<(), ActionError> {
+    /// Waits for another boot than `before`, or for an error in `file`.
+    async fn another(&self, look: &dyn HostReader, before: &str, file: Option<&str>) -> Result<(), ActionError> {
         let mut last = Ok(());
         let waited = tokio::time::timeout(self.within, async {
             loop {
                 last = match boot(look).await {
-                    Ok(now) if !now.is_empty() && now != before => return,
-                    Ok(_) => Ok(()),
+                    Ok(now) if !now.is_empty() && now != before => return Ok(()),
+                    Ok(_) => match failure(look, file).await {
+                        Some(error) => return Err(ActionError::failed(error)),
+                        None => Ok(()),
+                    },
                     Err(error) => Err(error),
                 };
                 tokio::time::sleep(AGAIN).await;
             }
         });
-        if waited.await.is_ok() {
-            return Ok(());
+        if let Ok(ended) = waited.await {
+            return ended;
         }
         let within = seconds(self.within);
         Err(match last {
@@ -144,23 +164,26 @@ impl Ready for Restart {
         vec![SCRIPT.to_owned()]
     }
 
-    fn check<'a>(&'a self, _look: &'a dyn Look) -> BoxFuture<'a, Result<Prediction, ActionError>> {
+    fn check<'a>(&'a self, _look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
         Box::pin(async { Ok(Prediction::WouldRun(self.summary())) })
     }
 
-    fn apply<'a>(&'a self, hands: &'a Hands<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
-            let now = boot(hands.look()).await.map_err(|error| LinkError::NotStarted { reason: error.to_string() })?;
+            let now = boot(writer.look()).await.map_err(|error| LinkError::NotStarted { reason: error.to_string() })?;
             let work = Work { cursors: logs.sources, ..Script::new("reboot", SCRIPT, &[&now]).work(&self.work) };
             // under the same key a second time, it answers with the boot of the first
-            match hands.run(&work, logs.noted).await {
+            match writer.run(&work, logs.noted).await {
                 Ok(done) => {
                     let done = succeed(done, &work)?;
-                    self.another(hands.look(), String::from_utf8_lossy(&done.stdout).trim()).await?;
+                    let said = String::from_utf8_lossy(&done.stdout);
+                    let mut lines = said.lines();
+                    let (before, file) = (lines.next().unwrap_or_default(), lines.next());
+                    self.another(writer.look(), before, file).await?;
                 }
                 // the host has gone since: that is what it is for
                 Err(LinkError::Unknown { restarted: true, .. }) => {}
-                Err(LinkError::Unknown { begun: true, .. }) => self.another(hands.look(), &now).await?,
+                Err(LinkError::Unknown { begun: true, .. }) => self.another(writer.look(), &now, None).await?,
                 Err(error) => return Err(error.into()),
             }
             Ok(Applied::new(true, Value::map(Vec::<(String, Value)>::new())))

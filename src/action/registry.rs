@@ -10,12 +10,10 @@ use super::{ACTIONS, guard, probe, reach};
 
 pub use super::leaf::{Entry, Leaf};
 
-/// All actions.
 pub fn entries() -> impl Iterator<Item = &'static Entry> {
     ACTIONS.iter()
 }
 
-/// The keys of all actions.
 pub fn keys() -> impl Iterator<Item = &'static str> {
     ACTIONS.iter().map(|entry| entry.key)
 }

@@ -6,21 +6,22 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
 use tokio::sync::oneshot;
 
-use crate::action::script_file::ScriptFile;
+use crate::action::script_file::{ScriptFile, Shebang};
 use crate::action::words::{clip, exit_words, shell_name};
 use crate::base::BoxFuture;
 use crate::base::diag::Diagnostics;
-use crate::template::{AnyText, EvalError, Gap, Plain, Shell, Text, Value};
+use crate::base::reason::Code;
+use crate::template::{AnyText, EvalError, Plain, Shell, Text, UnknownReason, Value, without_newline};
 use crate::text::{self, Node, Sp, Tree, schema};
-use crate::transport::{Done, Hands, LinkError, Look, Started, Work};
+use crate::transport::{Done, HostReader, HostWriter, LinkError, Started, Work};
 
 use super::check::{Makes, Prediction};
 use super::leaf::{Decode, Entry};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready};
+use super::{Action, ActionError, Applied, Cx, Description, Effect, Invoked, Logs, Output, Program, Ready, errexit};
 
 /// A command: shell text, or a program and its arguments.
 #[derive(Debug)]
-pub struct Run {
+pub struct RunCommand {
     what: What,
     shell: Option<Text<Plain>>,
     stdin: Option<Text<Plain>>,
@@ -89,8 +90,14 @@ fn long(generator: &mut SchemaGenerator) -> Schema {
 
 /// Text, an argument list, or a map with either, or with the name of a script.
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
-    let bare =
-        |what| Run { what, shell: None, stdin: None, ok_codes: vec![0], idempotent: false, ends_connection: false };
+    let bare = |what| RunCommand {
+        what,
+        shell: None,
+        stdin: None,
+        ok_codes: vec![0],
+        idempotent: false,
+        ends_connection: false,
+    };
     let run = match &tree.value {
         Node::List(_) => bare(What::Argv(super::command::argv(text::decode(tree, diags)?, tree.span, diags))),
         Node::Map(_) => fields(tree, diags)?,
@@ -99,7 +106,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     Some(Box::new(run))
 }
 
-fn fields(tree: &Tree, diags: &Diagnostics) -> Option<Run> {
+fn fields(tree: &Tree, diags: &Diagnostics) -> Option<RunCommand> {
     let Fields { command, argv: words, script, args, stdin, shell, ok_codes, idempotent, ends_connection } =
         text::decode(tree, diags)?;
     super::command::args_of_script(tree, script.is_some(), diags);
@@ -124,10 +131,18 @@ fn fields(tree: &Tree, diags: &Diagnostics) -> Option<Run> {
     super::command::posix(shell.as_ref(), diags);
     super::command::check_codes(ok_codes.as_ref(), diags);
     let ok_codes = ok_codes.map_or_else(|| vec![0], |codes| codes.value.into_iter().map(|code| code.value).collect());
-    Some(Run { what, shell, stdin, ok_codes, idempotent, ends_connection })
+    Some(RunCommand { what, shell, stdin, ok_codes, idempotent, ends_connection })
 }
 
-impl Action for Run {
+impl RunCommand {
+    /// The shell that the `#!` line of its text asks for, unless `shell` names one.
+    fn shebang(&self) -> Option<&str> {
+        let (What::Shell(text), None) = (&self.what, &self.shell) else { return None };
+        Shebang::shell_of(text.source())
+    }
+}
+
+impl Action for RunCommand {
     fn key(&self) -> &'static str {
         "run"
     }
@@ -135,7 +150,17 @@ impl Action for Run {
     fn programs(&self) -> Vec<String> {
         let text = if let What::Shell(text) = &self.what { super::programs::of(text.source()) } else { vec![] };
         let argv = if let What::Argv(words) = &self.what { super::programs::first(words) } else { vec![] };
-        [super::programs::first(self.shell.as_slice()), text, argv].concat()
+        let named = self.shebang().into_iter().map(str::to_owned).collect();
+        [super::programs::first(self.shell.as_slice()), named, text, argv].concat()
+    }
+
+    fn invoked(&self) -> Option<Invoked<'_>> {
+        let program = match &self.what {
+            What::Shell(text) => Program::Inline(text),
+            What::Argv(words) => Program::Argv(words),
+            What::Script(name, _) => Program::File(name),
+        };
+        Some(Invoked { program, shell: self.shell.as_ref(), stdin: self.stdin.as_ref(), ok_codes: &self.ok_codes })
     }
 
     fn effect(&self) -> Effect {
@@ -201,7 +226,8 @@ impl Action for Run {
         }
         let work = Work { command, idle: cx.idle_timeout, ..Work::default() };
         let (ok_codes, ends_connection) = (self.ok_codes.clone(), self.ends_connection);
-        Ok(Box::new(Invocation { work, name, ok_codes, ends_connection }))
+        let shebang = self.shebang().map(str::to_owned);
+        Ok(Box::new(Invocation { work, name, shebang, ok_codes, ends_connection }))
     }
 }
 
@@ -211,6 +237,8 @@ struct Invocation {
     work: Work,
     /// The name of the script, if it is one.
     name: Option<String>,
+    /// The shell that its text asks for. The text is in the digest of the work, and so this is not.
+    shebang: Option<String>,
     ok_codes: Vec<i32>,
     ends_connection: bool,
 }
@@ -235,6 +263,10 @@ impl Ready for Invocation {
         super::body(&self.work, &[])
     }
 
+    fn unsendable(&self) -> Option<String> {
+        self.work.unsendable()
+    }
+
     fn makes(&self) -> Makes {
         let text = match (&self.work.argv, self.work.script.as_str()) {
             (Some(words), "") => shlex::try_join(words.iter().map(String::as_str)).unwrap_or_default(),
@@ -246,31 +278,34 @@ impl Ready for Invocation {
         }
     }
 
-    fn check<'a>(&'a self, _look: &'a dyn Look) -> BoxFuture<'a, Result<Prediction, ActionError>> {
+    fn check<'a>(&'a self, _look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
         Box::pin(async { Ok(Prediction::WouldRun(self.text())) })
     }
 
-    fn apply<'a>(&'a self, hands: &'a Hands<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
-            let work = Work { cursors: logs.sources, ..self.work.clone() };
-            let done = if self.ends_connection {
-                match until_gone(hands, &work, logs.noted).await {
+            let mut work = Work { cursors: logs.sources, ..self.work.clone() };
+            work.command.shell = self.shebang.clone().or(work.command.shell);
+            work.command.prelude = errexit::prelude(&work.script);
+            let mut done = if self.ends_connection {
+                match until_gone(writer, &work, logs.noted).await {
                     (Err(LinkError::Unknown { .. }), true) => return Ok(gone()),
                     (done, _) => done?,
                 }
             } else {
-                hands.run(&work, logs.noted).await?
+                writer.run(&work, logs.noted).await?
             };
+            let note = if errexit::stopped(&work.script, done.exit, &mut done.stderr) { errexit::NOTE } else { "" };
             let done = super::stopped(done, &self.work)?;
             if self.ok_codes.contains(&done.exit) {
                 return Ok(applied(done));
             }
             let said = String::from_utf8_lossy(&done.stderr);
             let reason = match said.trim() {
-                "" => format!("exit {}", exit_words(done.exit)),
-                text => format!("exit {}: {}", exit_words(done.exit), clip(text)),
+                "" => format!("exit {}{note}", exit_words(done.exit)),
+                text => format!("exit {}: {}{note}", exit_words(done.exit), clip(text)),
             };
-            Err(ActionError::Failed { reason, exit: Some(done.exit), printed: done.into() })
+            Err(ActionError::Failed { code: Code::CommandFailed, reason, exit: Some(done.exit), printed: done.into() })
         })
     }
 }
@@ -282,20 +317,20 @@ fn gone() -> Applied {
 }
 
 fn applied(done: Done) -> Applied {
-    let text = |bytes: &[u8], omitted: u64| match String::from_utf8_lossy(bytes) {
-        text if omitted == 0 => Value::str(text),
-        text => Value::Unknown(Gap::Cut {
+    let text = |bytes: &[u8], omitted: u64| match Output::new(bytes) {
+        output if omitted == 0 => output.value(),
+        output => Value::Unknown(UnknownReason::Cut {
             reason: format!("{omitted} bytes of the output were dropped; print less").into(),
-            left: text.into(),
+            left: output.text().into(),
         }),
     };
     let stdout = text(&done.stdout, done.omitted[0]);
-    let value = stdout.as_str().and_then(|text| text.strip_suffix('\n')).map_or_else(|| stdout.clone(), Value::str);
+    let value = stdout.as_str().map(without_newline).map_or_else(|| stdout.clone(), Value::str);
     let result = Value::map([
-        ("exit".to_owned(), Value::Int(done.exit.into())),
-        ("stdout".to_owned(), stdout),
-        ("stderr".to_owned(), text(&done.stderr, done.omitted[1])),
-        ("value".to_owned(), value),
+        ("exit", Value::Int(done.exit.into())),
+        ("stdout", stdout),
+        ("stderr", text(&done.stderr, done.omitted[1])),
+        ("value", value),
     ]);
     Applied { printed: done.into(), ..Applied::new(true, result) }
 }
@@ -303,7 +338,7 @@ fn applied(done: Done) -> Applied {
 /// Runs work that may end the connection, and says whether it is known to have begun: the host said so at
 /// once, or its record does later.
 async fn until_gone(
-    hands: &Hands<'_>,
+    writer: &HostWriter<'_>,
     work: &Work,
     noted: Option<oneshot::Sender<Started>>,
 ) -> (Result<Done, LinkError>, bool) {
@@ -316,7 +351,7 @@ async fn until_gone(
         }
         begun
     };
-    let (done, begun) = tokio::join!(hands.run(work, Some(tell)), begins);
+    let (done, begun) = tokio::join!(writer.run(work, Some(tell)), begins);
     let recorded = matches!(done, Err(LinkError::Unknown { begun: true, .. }));
     (done, begun || recorded)
 }

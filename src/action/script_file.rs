@@ -2,7 +2,8 @@
 //! It travels within the request, so nothing is left on the host and nothing there needs to be executable.
 
 use crate::action::words::invalid;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
+use crate::base::words::last_segment;
 use crate::template::EvalError;
 use crate::text::{self, Sp};
 
@@ -31,12 +32,10 @@ pub fn typed<'a>(script: &str, words: impl IntoIterator<Item = &'a str>) -> Stri
     parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ")
 }
 
-/// Why a file cannot be a script.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Unfit {
     /// What is wrong, behind the name of the file.
     pub why: String,
-    /// What to do.
     pub help: &'static str,
 }
 
@@ -56,7 +55,7 @@ impl ScriptFile {
     pub fn inspect(name: &Sp<String>, content: &[u8], diags: &Diagnostics) {
         if let Err(unfit) = Self::of(content) {
             let message = format!("`{}` {}", name.value, unfit.why);
-            diags.push(Diagnostic::error("script", name.span, message).help(unfit.help));
+            diags.error("script", name.span, message).help(unfit.help);
         }
     }
 
@@ -75,30 +74,57 @@ impl ScriptFile {
         if text.trim().is_empty() {
             return Err(Unfit { why: "is empty".to_owned(), help: "write the script" });
         }
-        let Some(line) = text.lines().next().and_then(|line| line.strip_prefix("#!")) else {
-            return Ok(Self { text, shell: None });
-        };
-        let mut words = line.split_whitespace().peekable();
-        let first = words.next().unwrap_or_default();
-        let program = if base(first) == "env" { words.next().unwrap_or_default() } else { first };
-        let flags = words.next().unwrap_or("-");
-        let is_shell = matches!(base(program), "sh" | "bash" | "dash" | "ash" | "ksh" | "mksh" | "zsh");
-        let is_flags = flags.strip_prefix('-').is_some_and(|flags| flags.bytes().all(|b| b"euxvfaC".contains(&b)));
-        if !is_shell || !is_flags || words.next().is_some() {
+        let Some(shebang) = Shebang::of(&text) else { return Ok(Self { text, shell: None }) };
+        let Some((shell, flags)) = shebang.shell() else {
             return Err(Unfit {
-                why: format!("is for `{}`, which is not a shell", line.trim()),
+                why: format!("is for `{}`, which is not a shell", shebang.0),
                 help: "send it with `file: { upload: …, mode: \"0755\" }`, then run it there",
             });
-        }
-        let rest = text.split_once('\n').map_or("", |(_, rest)| rest);
-        let set = if flags == "-" { ":".to_owned() } else { format!("set {flags}") };
-        let shell = (base(program) != "sh").then(|| program.to_owned());
-        Ok(Self { text: format!("{set}\n{rest}"), shell })
+        };
+        let rest = text.trim_start().split_once('\n').map_or("", |(_, rest)| rest);
+        let set = if flags.is_empty() { ":".to_owned() } else { format!("set -{flags}") };
+        Ok(Self { text: format!("{set}\n{rest}"), shell: shell.map(str::to_owned) })
     }
 }
 
-fn base(path: &str) -> &str {
-    path.rsplit_once('/').map_or(path, |(_, name)| name)
+/// What follows the `#!` at the start of a script.
+#[derive(Clone, Copy, Debug)]
+pub struct Shebang<'a>(pub &'a str);
+
+impl<'a> Shebang<'a> {
+    /// That of a script, if it has one.
+    #[must_use]
+    pub fn of(script: &'a str) -> Option<Self> {
+        script.trim_start().lines().next()?.strip_prefix("#!").map(|line| Self(line.trim()))
+    }
+
+    /// Its program, and the words after that.
+    #[must_use]
+    pub fn program(self) -> (&'a str, Vec<&'a str>) {
+        let mut words = self.0.split_whitespace();
+        let first = words.next().unwrap_or_default();
+        let program = if last_segment(first) == "env" { words.next().unwrap_or_default() } else { first };
+        (program, words.collect())
+    }
+
+    /// If it names a shell: that shell, unless it is the one that all steps have, and the letters of its flags.
+    #[must_use]
+    pub fn shell(self) -> Option<(Option<&'a str>, &'a str)> {
+        let (program, words) = self.program();
+        let flags = match words[..] {
+            [] => "",
+            [flags] => flags.strip_prefix('-').filter(|flags| flags.bytes().all(|b| b"euxvfaC".contains(&b)))?,
+            _ => return None,
+        };
+        let is_shell = matches!(last_segment(program), "sh" | "bash" | "dash" | "ash" | "ksh" | "mksh" | "zsh");
+        is_shell.then(|| ((last_segment(program) != "sh").then_some(program), flags))
+    }
+
+    /// The shell that a script asks for, if it is not the one that all steps have.
+    #[must_use]
+    pub fn shell_of(script: &'a str) -> Option<&'a str> {
+        Self::of(script)?.shell()?.0
+    }
 }
 
 #[cfg(test)]

@@ -1,16 +1,18 @@
 //! `service`: a service is started, stopped, restarted or reloaded, and enabled or disabled. The state that is read back
 //! until it has held for a second is believed, not the exit code of the manager's tool.
 
+use std::time::Duration;
+
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::words::{clip, invalid};
+use crate::action::words::{clip, invalid, seconds};
 use crate::base::BoxFuture;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::ids::UnitKey;
 use crate::template::{AnyText, EvalError, Plain, Text, Value};
-use crate::text::{self, Sp, Tree};
-use crate::transport::{Done, Hands, Look, Work};
+use crate::text::{self, Dur, Sp, Tree};
+use crate::transport::{Done, HostReader, HostWriter, Work};
 
 use super::check::{Makes, Missing, Prediction};
 use super::leaf::{Decode, Entry};
@@ -26,6 +28,7 @@ pub struct Service {
     name: Text<Plain>,
     state: Option<Wanted>,
     wait: bool,
+    kill_after: Option<Duration>,
     enabled: Option<bool>,
 }
 
@@ -40,6 +43,8 @@ struct Fields {
     /// Whether to wait until the service is ready (systemd's `Type=notify`); true by default.
     /// If false, the step ends once the main process runs.
     wait: Option<Sp<bool>>,
+    /// With `state: stopped`: how long it may take to stop before its processes are killed.
+    kill_after: Option<Sp<Dur>>,
     /// Whether it starts at boot.
     enabled: Option<bool>,
 }
@@ -55,25 +60,26 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
-    let Fields { name, state, wait, enabled } = text::decode(tree, diags)?;
+    let Fields { name, state, wait, kill_after, enabled } = text::decode(tree, diags)?;
     let starts = matches!(state.as_ref().map(|state| state.value), Some(Wanted::Started | Wanted::Restarted));
     if let (Some(wait), false) = (&wait, starts) {
-        diags.push(
-            Diagnostic::error("not-on-this", wait.span, "`wait` needs `state: started` or `state: restarted`")
-                .help("remove it"),
-        );
+        diags.error("not-on-this", wait.span, "`wait` needs `state: started` or `state: restarted`").help("remove it");
+    }
+    let stops = state.as_ref().is_some_and(|state| state.value == Wanted::Stopped);
+    if let (Some(kill_after), false) = (&kill_after, stops) {
+        diags.error("not-on-this", kill_after.span, "`kill_after` needs `state: stopped`").help("remove it");
     }
     if state.is_none() && enabled.is_none() {
         if !diags.has_errors_within(tree.span) {
-            diags.push(
-                Diagnostic::error("no-state", tree.span, "no state is set for this service")
-                    .help("add `state: started|stopped|restarted|reloaded` or `enabled: true|false`"),
-            );
+            diags
+                .error("no-state", tree.span, "no state is set for this service")
+                .help("add `state: started|stopped|restarted|reloaded` or `enabled: true|false`");
         }
         return None;
     }
     let wait = wait.is_none_or(|wait| wait.value);
-    Some(Box::new(Service { name, state: state.map(|s| s.value), wait, enabled }))
+    let kill_after = kill_after.map(|after| after.value.0);
+    Some(Box::new(Service { name, state: state.map(|s| s.value), wait, kill_after, enabled }))
 }
 
 impl Action for Service {
@@ -104,7 +110,11 @@ impl Action for Service {
             Wanted::Restarted => format!("restarts the service {name}"),
             Wanted::Reloaded => format!("reloads the service {name}"),
         });
-        let now = now.map(|now| if self.wait { now } else { format!("{now}, without waiting until it is ready") });
+        let now = now.map(|now| match self.kill_after {
+            Some(after) => format!("{now}, and kills it if it still runs after {}", seconds(after)),
+            None if self.wait => now,
+            None => format!("{now}, without waiting until it is ready"),
+        });
         let boot = self.enabled.map(|on| if on { "enables" } else { "disables" });
         Description::new(match (now, boot) {
             (Some(now), Some(boot)) => format!("{now}; {boot} it at boot"),
@@ -119,10 +129,17 @@ impl Action for Service {
         if name.is_empty() || name.starts_with('-') || !name.bytes().all(plain) {
             return Err(invalid(format!("invalid service name `{name}`")));
         }
+        if let Some(after) = self.kill_after.filter(|after| *after >= cx.timeout) {
+            let (after, timeout) = (seconds(after), seconds(cx.timeout));
+            return Err(invalid(format!(
+                "`kill_after` ({after}) must be shorter than the step's `timeout` ({timeout})"
+            )));
+        }
         Ok(Box::new(Change {
             name,
             state: self.state,
             wait: self.wait,
+            kill_after: self.kill_after,
             enabled: self.enabled,
             manager: cx.login.service_manager.clone().unwrap_or_default(),
             work: cx.login.work(cx.timeout),
@@ -136,6 +153,7 @@ struct Change {
     name: String,
     state: Option<Wanted>,
     wait: bool,
+    kill_after: Option<Duration>,
     enabled: Option<bool>,
     manager: String,
     work: Work,
@@ -143,6 +161,9 @@ struct Change {
 
 /// Prints the state before and after.
 const CHANGE: &str = include_str!("service/change.sh");
+
+/// In front of [`CHANGE`] for `kill_after`.
+const KILL: &str = include_str!("service/kill.sh");
 
 /// In front of [`CHANGE`] to undo it: the wish is the state that was kept.
 const UNDO: &str = r#"
@@ -170,17 +191,25 @@ impl Change {
         let limit = self.limit();
         let enabled = self.enabled.map_or("-", |enabled| if enabled { "yes" } else { "no" });
         let wanted = self.state.map_or("-", Wanted::word);
-        let patience = limit.min(120).to_string();
-        let args: [&str; 6] = [&self.name, &self.manager, wanted, enabled, &patience, "begun"];
+        let patience = limit.min(120 + self.kill_after.map_or(0, |after| after.as_secs())).to_string();
+        let kill_after = self.kill_after.map(|after| after.as_millis().to_string());
+        let mut args: Vec<&str> = vec![&self.name, &self.manager, wanted, enabled, &patience];
         // what is sent is compared when a run goes on, so it is as it always was where nothing is new
-        Script::new("service", self.text(""), if self.wait { &args[..5] } else { &args })
+        match &kill_after {
+            Some(millis) => args.extend(["", millis.as_str()]),
+            None if self.wait => {}
+            None => args.push("begun"),
+        }
+        Script::new("service", self.text(if kill_after.is_some() { KILL } else { "" }), &args)
     }
 
     /// What is wanted.
     fn words(&self) -> String {
         let enabled = self.enabled.map(|enabled| if enabled { "enabled" } else { "disabled" });
         let soon = (!self.wait).then_some("not waited for");
-        self.state.map(Wanted::word).into_iter().chain(soon).chain(enabled).collect::<Vec<_>>().join(", ")
+        let kill = self.kill_after.map(|after| format!("killed after {} if needed", seconds(after)));
+        let words = self.state.map(Wanted::word).into_iter().chain(soon).chain(kill.as_deref()).chain(enabled);
+        words.collect::<Vec<_>>().join(", ")
     }
 
     /// The state before and after.
@@ -199,7 +228,7 @@ impl Change {
             None => true,
             Some(Wanted::Started) if self.wait => state.running(),
             Some(Wanted::Started) => state.has_begun(),
-            Some(Wanted::Stopped) => state.run == manager::Run::Stopped,
+            Some(Wanted::Stopped) => state.run == manager::RunStatus::Stopped,
             Some(Wanted::Restarted | Wanted::Reloaded) => false,
         };
         runs && self.enabled.is_none_or(|enabled| state.enabled == Some(enabled))
@@ -223,14 +252,14 @@ impl Ready for Change {
         super::body(&self.work, &self.script().args)
     }
 
-    fn check<'a>(&'a self, look: &'a dyn Look) -> BoxFuture<'a, Result<Prediction, ActionError>> {
+    fn check<'a>(&'a self, look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
         Box::pin(async move {
             let script = manager::script("manager \"$2\"\nstate \"$1\"\n");
             let script = Script::new("service-state", script, &[&self.name, &self.manager]);
             let answer = look.ask(&script.ask(&self.work)).await?;
             let line = String::from_utf8_lossy(&answer.stdout).into_owned();
             Ok(match manager::parse(&line) {
-                Some(state) if state.run == manager::Run::Absent => {
+                Some(state) if state.run == manager::RunStatus::Absent => {
                     Prediction::Blocked(format!("{}: {state}", self.name), Missing::Other)
                 }
                 Some(state) if self.is(&state) => Prediction::Holds(format!("{} is {state}", self.name)),
@@ -240,10 +269,10 @@ impl Ready for Change {
         })
     }
 
-    fn apply<'a>(&'a self, hands: &'a Hands<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
-            let work = Work { cursors: logs.sources, kept: vec![*hands.key()], ..self.script().work(&self.work) };
-            let done = super::succeed(hands.run(&work, logs.noted).await?, &work)?;
+            let work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..self.script().work(&self.work) };
+            let done = super::succeed(writer.run(&work, logs.noted).await?, &work)?;
             let (before, after) = self.states(&done)?;
             let changed = !self.is(&before);
             let result = Value::map([
@@ -261,11 +290,15 @@ impl Ready for Change {
         Some(format!("{} as it was before it was {}", self.name, self.words()))
     }
 
-    fn undo<'a>(&'a self, hands: &'a Hands<'a>, applied: &'a [UnitKey]) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn undo<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        applied: &'a [UnitKey],
+    ) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
             let script = Script { call: "service-undo", text: self.text(UNDO), ..self.script() };
             let work = Work { kept: applied.to_vec(), ..script.work(&self.work) };
-            let done = super::succeed(hands.run(&work, None).await?, &work)?;
+            let done = super::succeed(writer.run(&work, None).await?, &work)?;
             let (before, after) = self.states(&done)?;
             let changed = (before.run, before.enabled) != (after.run, after.enabled);
             let result = Value::map([("state".to_owned(), Value::str(after.word()))]);

@@ -5,8 +5,8 @@ use indexmap::IndexMap;
 use schemars::json_schema;
 
 use crate::action::words::clip;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::template::{AnyText, Data, EvalError, Gap, Scope};
+use crate::base::diag::Diagnostics;
+use crate::template::{AnyText, Data, EvalError, Scope, UnknownReason};
 use crate::text::{self, Sp, Tree};
 
 use super::Description;
@@ -31,10 +31,9 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn ControllerAction>>
     let entries: IndexMap<Sp<String>, Tree> = text::decode(tree, diags)?;
     if entries.is_empty() {
         if !diags.has_errors_within(tree.span) {
-            diags.push(
-                Diagnostic::error("nothing-set", tree.span, "no value is set here")
-                    .help("write `name: value`; later steps read it as `outputs.<step>.<name>`"),
-            );
+            diags
+                .error("nothing-set", tree.span, "no value is set here")
+                .help("write `name: value`; later steps read it as `outputs.<step>.<name>`");
         }
         return None;
     }
@@ -60,14 +59,14 @@ impl ControllerAction for Set {
 
     fn describe(&self) -> Description {
         let names: Vec<String> = self.0.keys().map(|name| format!("`{name}`")).collect();
-        Description::new(format!("works out {}, for later steps", names.join(", ")))
+        Description::new(format!("computes {} for later steps", names.join(", ")))
     }
 
     fn render(&self, scope: &dyn Scope) -> Result<ControllerOutcome, EvalError> {
         let mut outputs = IndexMap::new();
         for (name, data) in &self.0 {
             let value = data.value(scope)?;
-            if let Some(gap @ Gap::Until(_)) = value.gap() {
+            if let Some(gap @ UnknownReason::Until(_)) = value.gap() {
                 return Err(EvalError::unknown(0..0, gap));
             }
             outputs.insert(name.clone(), value);

@@ -1,6 +1,6 @@
 //! A simulated host as far as actions and probes see it: files, services, processes and disks. Each action answers its own
 //! scripts on it, in [`Entry::simulated`](super::leaf::Entry); probes and guards do likewise. The answers must be those of a
-//! real host in the same state: `tests/conformance` compares them.
+//! real host in the same state: `tests/actions/conformance` compares them.
 
 mod files;
 
@@ -20,9 +20,7 @@ pub type Simulated = &'static [(&'static str, fn(&Call<'_>, &mut Machine) -> Ans
 /// What actions and probes see of a simulated host.
 #[derive(Debug, Default)]
 pub struct Machine {
-    /// Its files.
     pub files: Files,
-    /// Its services.
     pub services: IndexMap<String, Service>,
     /// How many processes of a name run, where that is described.
     pub processes: IndexMap<String, u32>,
@@ -30,7 +28,6 @@ pub struct Machine {
     pub disks: IndexMap<String, u8>,
     /// The ports on which it listens; `None`: not all are described.
     pub listening: Option<Vec<u16>>,
-    /// Staged copies of files.
     pub staged: HashMap<String, Item>,
     /// How often it has restarted.
     pub boots: u32,
@@ -40,12 +37,9 @@ pub struct Machine {
     kept: HashMap<UnitKey, Kept>,
 }
 
-/// A service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Service {
-    /// Whether it runs.
     pub running: bool,
-    /// Whether it starts at boot.
     pub enabled: bool,
 }
 
@@ -54,7 +48,6 @@ pub struct Service {
 pub enum Kept {
     /// What was at the path.
     Item(Option<Item>),
-    /// The service.
     Service(Service),
     /// It was not moved yet.
     Moved,
@@ -62,13 +55,9 @@ pub enum Kept {
 
 /// A call of one of our scripts.
 pub struct Call<'a> {
-    /// Its name.
     pub name: &'a str,
-    /// Its arguments.
     pub args: Vec<&'a str>,
-    /// Its standard input.
     pub stdin: &'a [u8],
-    /// Who runs it.
     pub user: &'a str,
     /// The units whose records it can read; it writes to that of the first one.
     pub kept: &'a [UnitKey],

@@ -2,18 +2,26 @@
 
 use jiff::Timestamp;
 
-/// The timestamp and the text of a line. `None`: it lies before the place from which lines count, since engines give the
-/// line at the place again, or all of its second. The error is the engine's own word.
-pub(super) fn line(line: &[u8], from: &mut Option<Timestamp>) -> Result<Option<(String, String)>, String> {
+/// A line of the engine's output.
+pub(super) enum Line {
+    /// The container wrote it.
+    New { timestamp: String, text: String },
+    /// It lies before the place from which lines count: engines give the line at the place again, or all of its second.
+    Old,
+    /// It has no timestamp, so it is the engine's own message.
+    Engine(String),
+}
+
+pub(super) fn line(line: &[u8], from: &mut Option<Timestamp>) -> Line {
     let line = String::from_utf8_lossy(line);
     let (timestamp, text) = line.split_once(' ').unwrap_or((&line, ""));
-    let Ok(moment) = timestamp.parse::<Timestamp>() else { return Err(line.into_owned()) };
+    let Ok(moment) = timestamp.parse::<Timestamp>() else { return Line::Engine(line.into_owned()) };
     if from.is_some_and(|from| moment <= from) {
-        return Ok(None);
+        return Line::Old;
     }
     // behind the first line that counts all do, also when the clock is set back
     *from = None;
-    Ok(Some((timestamp.to_owned(), text.to_owned())))
+    Line::New { timestamp: timestamp.to_owned(), text: text.to_owned() }
 }
 
 /// Why lines may be missing, by the timestamp of the oldest one that there is: the one at the place is gone.
@@ -25,13 +33,13 @@ pub(super) fn gone(oldest: &str, from: Option<Timestamp>) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::super::lines::Lines;
-    use crate::transport::{Cursor, LogCommand, LogSource, log::Place};
+    use crate::transport::{Cursor, LogCommand, LogSource, log::LogPosition};
     use crate::watch::Followed;
 
     #[test]
     fn lines_count_from_their_timestamp_on() {
         let command = LogCommand::beside(&["podman", "exec", "-i", "web"].map(str::to_owned)).expect("a command");
-        let at = |second: u32| Place::Container(format!("2026-01-01T00:00:0{second}.5Z"));
+        let at = |second: u32| LogPosition::Container(format!("2026-01-01T00:00:0{second}.5Z"));
         let mut lines = Lines::new("MARK", Cursor { source: LogSource::Container(command), at: at(2) });
         lines.feed(b"\nMARK oldest 2026-01-01T00:00:02.5Z\n2026-01-01T00:00:02.1Z old\n2026-01-01T00:00:02.5Z same\n");
         lines.feed(b"2026-01-01T01:00:03.5+01:00 new\n2026-01-01T00:00:01.5Z by a clock that was set back\n");

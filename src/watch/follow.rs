@@ -16,7 +16,7 @@
 use std::time::Duration;
 
 use crate::base::ids;
-use crate::transport::{Bulk, Command, Cursor, Link, LinkError, LogSource, log::Place};
+use crate::transport::{Bulk, Command, Cursor, Link, LinkError, LogSource, log::LogPosition};
 
 use super::lines::{Followed, Lines};
 
@@ -39,17 +39,17 @@ impl Follower {
         let mark = ids::nonce();
         let words = |words: &[&str]| Some(words.iter().map(|word| (*word).to_owned()).collect::<Vec<_>>());
         let (call, script, argv) = match (&cursor.source, &cursor.at) {
-            (LogSource::File(path), Place::File { inode, size, fingerprint }) => {
+            (LogSource::File(path), LogPosition::File { inode, size, fingerprint }) => {
                 let (sum, len) = fingerprint.split_once(':').unwrap_or((fingerprint, "0"));
                 ("follow", FOLLOW, words(&[path, &mark, &inode.to_string(), &size.to_string(), sum, len]))
             }
             (LogSource::File(path), _) => ("follow", FOLLOW, words(&[path, &mark, "0", "0", "0", "0"])),
             (LogSource::Journal(unit), at) => {
-                let from = if let Place::Journal(cursor) = at { cursor.as_str() } else { "" };
+                let from = if let LogPosition::Journal(cursor) = at { cursor.as_str() } else { "" };
                 ("follow-journal", JOURNAL, words(&[unit, &mark, from]))
             }
             (LogSource::Container(command), at) => {
-                let from = if let Place::Container(timestamp) = at { timestamp.as_str() } else { "" };
+                let from = if let LogPosition::Container(timestamp) = at { timestamp.as_str() } else { "" };
                 ("follow-container", CONTAINER, Some(command.argv(&mark, from)))
             }
         };

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::io::BufRead as _;
 use std::time::Duration;
 
-use crate::transport::{Cursor, LogSource, log::Place};
+use crate::transport::{Cursor, LogSource, log::LogPosition};
 
 use super::container;
 
@@ -26,20 +26,14 @@ pub enum Followed {
         offset: Option<u64>,
     },
     /// Lines may be missing here.
-    Gap {
-        /// Why.
-        why: String,
-    },
+    Gap { why: String },
     /// Everything that the log had at this moment has been given.
     Seen {
         /// By the host's own clock, since its boot.
         uptime: Duration,
     },
     /// Nothing can be read for now; when it can, nothing will be missing.
-    Blind {
-        /// Why.
-        why: String,
-    },
+    Blind { why: String },
 }
 
 /// Takes the stream apart; pure.
@@ -68,7 +62,7 @@ impl Lines {
         let mark = format!("{mark} ").into_bytes();
         let (raw, data, partial) = Default::default();
         let from = match &cursor.at {
-            Place::Container(timestamp) => timestamp.parse().ok(),
+            LogPosition::Container(timestamp) => timestamp.parse().ok(),
             _ => None,
         };
         Self { mark, cursor, raw, data, partial, cut: 0, ready: VecDeque::new(), ended: false, from }
@@ -115,14 +109,14 @@ impl Lines {
         let line = std::mem::take(&mut self.partial);
         let length = line.len() as u64 + std::mem::take(&mut self.cut) + end;
         let (text, offset) = match &mut self.cursor {
-            Cursor { at: Place::File { size, .. }, .. } => {
+            Cursor { at: LogPosition::File { size, .. }, .. } => {
                 let offset = *size;
                 *size += length;
                 (String::from_utf8_lossy(line.strip_suffix(b"\r").unwrap_or(&line)).into_owned(), Some(offset))
             }
             Cursor { source: LogSource::Journal(_), at } if !line.is_empty() => match entry(&line) {
                 Some((place, text)) => {
-                    *at = Place::Journal(place);
+                    *at = LogPosition::Journal(place);
                     (text, None)
                 }
                 None => {
@@ -131,12 +125,12 @@ impl Lines {
             },
             Cursor { source: LogSource::Container(_), at } if !line.is_empty() => {
                 match container::line(&line, &mut self.from) {
-                    Ok(Some((place, text))) => {
-                        *at = Place::Container(place);
+                    container::Line::New { timestamp, text } => {
+                        *at = LogPosition::Container(timestamp);
                         (text, None)
                     }
-                    Ok(None) => return,
-                    Err(why) => return self.ready.push_back(Followed::Blind { why }),
+                    container::Line::Old => return,
+                    container::Line::Engine(why) => return self.ready.push_back(Followed::Blind { why }),
                 }
             }
             _ => return,
@@ -160,27 +154,26 @@ impl Lines {
         match (word, numbers.as_slice()) {
             ("ok", [_, fingerprint, uptime]) => {
                 self.confirm();
-                if let Place::File { fingerprint: known, .. } = &mut self.cursor.at {
+                if let LogPosition::File { fingerprint: known, .. } = &mut self.cursor.at {
                     (*fingerprint).clone_into(known);
                 }
                 let uptime = Duration::from_millis(uptime.parse().unwrap_or(0));
                 self.ready.push_back(Followed::Seen { uptime });
             }
             ("void", _) => self.data.clear(),
-            ("at" | "copy", [inode, offset]) => {
-                let (inode, offset): (u64, u64) = (inode.parse().unwrap_or(0), offset.parse().unwrap_or(0));
-                let fingerprint = if word == "at" {
-                    self.flush();
-                    String::new()
-                } else if let Place::File { fingerprint, .. } = &self.cursor.at {
-                    fingerprint.clone()
-                } else {
-                    String::new()
+            ("at", [inode, offset]) => {
+                self.flush();
+                let (inode, size) = (inode.parse().unwrap_or(0), offset.parse().unwrap_or(0));
+                self.cursor.at = LogPosition::File { inode, size, fingerprint: String::new() };
+            }
+            ("copy", [inode, offset]) => {
+                let fingerprint = match &self.cursor.at {
+                    LogPosition::File { fingerprint, .. } => fingerprint.clone(),
+                    _ => String::new(),
                 };
                 // a copy goes on in the middle of the line that was begun
-                let size =
-                    if word == "at" { offset } else { offset.saturating_sub(self.partial.len() as u64 + self.cut) };
-                self.cursor.at = Place::File { inode, size, fingerprint };
+                let size = offset.parse::<u64>().unwrap_or(0).saturating_sub(self.partial.len() as u64 + self.cut);
+                self.cursor.at = LogPosition::File { inode: inode.parse().unwrap_or(0), size, fingerprint };
             }
             ("gap", _) => {
                 self.flush();
@@ -221,7 +214,7 @@ mod tests {
 
     fn lines() -> Lines {
         let source = LogSource::File("/log".to_owned());
-        Lines::new("MARK", Cursor { source, at: Place::Absent })
+        Lines::new("MARK", Cursor { source, at: LogPosition::Absent })
     }
 
     fn line(text: &str, offset: u64) -> Followed {
@@ -256,7 +249,7 @@ mod tests {
                 seen(120),
             ];
             assert_eq!(all(&mut lines), expected);
-            let at = Place::File { inode: 8, size: 7, fingerprint: "6:1".to_owned() };
+            let at = LogPosition::File { inode: 8, size: 7, fingerprint: "6:1".to_owned() };
             assert_eq!(lines.cursor.at, at);
         }
     }
@@ -268,7 +261,7 @@ mod tests {
             b"\nMARK at 7 0\none\ntw\nMARK ok 6 5:6 1\nfalse\n\nMARK void\n\nMARK copy 9 6\no\n\nMARK ok 8 5:6 2\n",
         );
         assert_eq!(all(&mut lines), [line("one", 0), seen(1), line("two", 4), seen(2)]);
-        assert_eq!(lines.cursor.at, Place::File { inode: 9, size: 8, fingerprint: "5:6".to_owned() });
+        assert_eq!(lines.cursor.at, LogPosition::File { inode: 9, size: 8, fingerprint: "5:6".to_owned() });
     }
 
     #[test]
@@ -283,12 +276,13 @@ mod tests {
 
     #[test]
     fn entries_of_the_journal_leave_their_cursor() {
-        let cursor = Cursor { source: LogSource::Journal("a.service".to_owned()), at: Place::Journal(String::new()) };
+        let cursor =
+            Cursor { source: LogSource::Journal("a.service".to_owned()), at: LogPosition::Journal(String::new()) };
         let mut lines = Lines::new("MARK", cursor);
         lines.feed(b"{\"__CURSOR\":\"s=1\",\"MESSAGE\":\"one\"}\n{\"__CURSOR\":\"s=2\",\n");
         lines.feed(b"MARK ok 0 0:0 7\n\"MESSAGE\":[116,119,255]}\n\nMARK ok 0 0:0 8\n");
         let text = |text: &str| Followed::Line { text: text.to_owned(), offset: None };
         assert_eq!(all(&mut lines), [text("one"), seen(7), text("tw\u{fffd}"), seen(8)]);
-        assert_eq!(lines.cursor.at, Place::Journal("s=2".to_owned()));
+        assert_eq!(lines.cursor.at, LogPosition::Journal("s=2".to_owned()));
     }
 }

@@ -30,14 +30,11 @@ pub enum Amount {
 /// One expectation, or one line that must not come.
 #[derive(Clone, Debug)]
 pub struct Entry {
-    /// The line.
     pub pattern: Pattern,
     /// On how many hosts. Ignored under `never`.
     pub amount: Amount,
     /// A later such line on the same host takes it back.
     pub revoked_by: Option<Pattern>,
-    /// Once it has matched anywhere there is no way back.
-    pub no_return: bool,
 }
 
 /// What is watched for.
@@ -51,10 +48,8 @@ pub struct Spec {
     pub settle: Duration,
 }
 
-/// Where something matched.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Match {
-    /// The host.
     pub host: String,
     /// The line, without its newline.
     pub line: String,
@@ -62,9 +57,7 @@ pub struct Match {
     pub offset: Option<u64>,
     /// When it was seen here.
     pub at: Timestamp,
-    /// The named groups.
     pub groups: Vec<(String, String)>,
-    /// It has been taken back since.
     pub revoked: bool,
 }
 
@@ -87,15 +80,9 @@ pub enum Progress {
     /// All expectations hold and have held.
     Passed,
     /// It can no longer pass.
-    Failed {
-        /// Why.
-        why: String,
-    },
+    Failed { why: String },
     /// A gap hides what would decide it.
-    Unknown {
-        /// Why.
-        why: String,
-    },
+    Unknown { why: String },
 }
 
 /// How one entry stands on the hosts.
@@ -270,7 +257,6 @@ impl Matcher {
         unmet.map(line).collect()
     }
 
-    /// Whether there are lines that must never come.
     #[must_use]
     pub fn forbids(&self) -> bool {
         !self.never.is_empty()
@@ -284,11 +270,6 @@ impl Matcher {
     /// Everything that matched what must never come.
     pub fn never(&self) -> impl Iterator<Item = (usize, &Match)> {
         self.never.iter().enumerate().flat_map(|(n, state)| state.matches.iter().map(move |found| (n, found)))
-    }
-
-    /// The matches after which there is no way back.
-    pub fn no_return(&self) -> impl Iterator<Item = &Match> {
-        self.expect.iter().filter(|state| state.entry.no_return).flat_map(|state| &state.matches)
     }
 
     /// Notes since when everything holds.
@@ -414,7 +395,7 @@ mod tests {
     const HOSTS: [&str; 3] = ["a", "b", "c"];
 
     fn entry(line: &str, amount: Amount) -> Entry {
-        Entry { pattern: Pattern::Line(line.to_owned()), amount, revoked_by: None, no_return: false }
+        Entry { pattern: Pattern::Line(line.to_owned()), amount, revoked_by: None }
     }
 
     fn spec(expect: Vec<Entry>, never: Vec<Entry>, settle: u64) -> Spec {
@@ -579,13 +560,13 @@ mod tests {
     }
 
     #[test]
-    fn groups_and_points_of_no_return() {
+    fn matches_keep_their_groups() {
         let regex = regex::Regex::new(r"term=(?<term>\d+)(?: by (?<by>\w+))?").expect("a regex");
-        let no_return = Entry { no_return: true, pattern: Pattern::Matches(regex), ..entry("", Amount::AtLeast(1)) };
-        let mut m = matcher(spec(vec![no_return], vec![], 0));
-        assert_eq!(m.no_return().count(), 0);
+        let elected = Entry { pattern: Pattern::Matches(regex), ..entry("", Amount::AtLeast(1)) };
+        let mut m = matcher(spec(vec![elected], vec![], 0));
+        assert_eq!(m.matches().count(), 0);
         m.feed("c", "elected term=7", Some(42), at(1));
-        let found: Vec<_> = m.no_return().collect();
+        let found: Vec<_> = m.matches().map(|(_, found)| found).collect();
         assert_eq!((found.len(), found[0].host.as_str()), (1, "c"));
         assert_eq!(found[0].groups, [("term".to_owned(), "7".to_owned())]);
     }

@@ -7,7 +7,7 @@ pub mod follow;
 mod lines;
 pub mod matcher;
 
-pub use crate::transport::log::{Cursor, LogSource, Place};
+pub use crate::transport::log::{Cursor, LogPosition, LogSource};
 pub use follow::Follower;
 pub use lines::{Followed, LONGEST_LINE};
 pub use matcher::{Amount, Entry, Match, Matcher, Pattern, Progress, Spec};

@@ -19,7 +19,7 @@ pub(super) const CALLS: Simulated = &[
 ];
 
 /// A path, and what is there.
-struct Place {
+struct PathState {
     path: String,
     now: Option<Item>,
     /// Whether that is what is wanted.
@@ -29,14 +29,14 @@ struct Place {
 }
 
 /// Answers where the file is, or says why nothing can be written there.
-fn at_place(call: &Call<'_>, host: &mut Machine, answer: fn(&Call<'_>, &mut Machine, &Place) -> Answer) -> Answer {
+fn at_place(call: &Call<'_>, host: &mut Machine, answer: fn(&Call<'_>, &mut Machine, &PathState) -> Answer) -> Answer {
     match place(call, host) {
         Ok(place) => answer(call, host, &place),
         Err(why) => why,
     }
 }
 
-fn place(call: &Call<'_>, host: &Machine) -> Result<Place, Answer> {
+fn place(call: &Call<'_>, host: &Machine) -> Result<PathState, Answer> {
     let digest = call.arg(2);
     let path = match call.arg(6) {
         "follow" if !digest.is_empty() => host.files.through(call.arg(0)),
@@ -55,10 +55,10 @@ fn place(call: &Call<'_>, host: &Machine) -> Result<Place, Answer> {
         None => absent,
         Some(item) => !absent && item.holds(digest) && item.belongs_to(call.access(3)),
     };
-    Ok(Place { path, now, same, absent })
+    Ok(PathState { path, now, same, absent })
 }
 
-fn compare(_: &Call<'_>, _: &mut Machine, place: &Place) -> Answer {
+fn compare(_: &Call<'_>, _: &mut Machine, place: &PathState) -> Answer {
     match &place.now {
         _ if place.same => good("same\n"),
         None => good("create\n"),
@@ -72,7 +72,7 @@ fn compare(_: &Call<'_>, _: &mut Machine, place: &Place) -> Answer {
     }
 }
 
-fn stage(call: &Call<'_>, host: &mut Machine, place: &Place) -> Answer {
+fn stage(call: &Call<'_>, host: &mut Machine, place: &PathState) -> Answer {
     let mut item = place.now.clone().unwrap_or_else(|| call.own(Content::File(Vec::new())));
     item.kind = Content::File(call.stdin.to_vec());
     item.age = 0;
@@ -81,14 +81,14 @@ fn stage(call: &Call<'_>, host: &mut Machine, place: &Place) -> Answer {
     good("")
 }
 
-fn commit(call: &Call<'_>, host: &mut Machine, place: &Place) -> Answer {
+fn commit(call: &Call<'_>, host: &mut Machine, place: &PathState) -> Answer {
     match host.staged.remove(call.arg(1)) {
         None if !place.same => bad(super::GONE, "the staged copy is missing or was modified"),
         made => put(call, host, place, made),
     }
 }
 
-fn put(call: &Call<'_>, host: &mut Machine, place: &Place, made: Option<Item>) -> Answer {
+fn put(call: &Call<'_>, host: &mut Machine, place: &PathState, made: Option<Item>) -> Answer {
     if place.same {
         return good("same\n");
     }
@@ -100,7 +100,7 @@ fn put(call: &Call<'_>, host: &mut Machine, place: &Place, made: Option<Item>) -
     good("changed\n")
 }
 
-fn undo(call: &Call<'_>, host: &mut Machine, Place { path, now, .. }: &Place) -> Answer {
+fn undo(call: &Call<'_>, host: &mut Machine, PathState { path, now, .. }: &PathState) -> Answer {
     let was = match call.record(host) {
         Some(Kept::Item(was)) if was != *now => was,
         _ => return good("same\n"),

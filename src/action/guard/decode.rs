@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::span::Span;
 use crate::inventory::Selector;
 use crate::template::Expr;
@@ -30,11 +30,10 @@ impl Amount {
         let mut all: Vec<(Span, Self)> = [exactly, at_least, at_most].into_iter().flatten().collect();
         all.sort_by_key(|(span, _)| *span);
         if let [(first, _), (second, _), ..] = all.as_slice() {
-            diags.push(
-                Diagnostic::error("two-amounts", *second, "write one of `exactly`, `at_least`, `at_most`")
-                    .label("the second amount")
-                    .and(*first, "the first amount"),
-            );
+            diags
+                .error("two-amounts", *second, "write one of `exactly`, `at_least`, `at_most`")
+                .label("the second amount")
+                .and(*first, "the first amount");
         }
         all.first().map(|(_, amount)| *amount)
     }
@@ -46,7 +45,7 @@ impl Guard {
         match &tree.value {
             Node::List(items) if items.is_empty() => {
                 let message = "the list of guards is empty";
-                diags.push(Diagnostic::error("nothing-here", tree.span, message));
+                diags.error("nothing-here", tree.span, message);
                 Vec::new()
             }
             Node::List(items) => items.iter().filter_map(|item| Self::decode(item, diags)).collect(),
@@ -54,17 +53,11 @@ impl Guard {
         }
     }
 
-    /// One guard.
     pub fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         if !matches!(tree.value, Node::Map(_)) {
-            diags.push(
-                Diagnostic::error(
-                    "wrong-type",
-                    tree.span,
-                    format!("a guard must be a map, found {}", tree.value.kind()),
-                )
-                .help("write for example `{ that: eq params.x 1, message: … }`"),
-            );
+            diags
+                .error("wrong-type", tree.span, format!("a guard must be a map, found {}", tree.value.kind()))
+                .help("write for example `{ that: eq params.x 1, message: … }`");
             return None;
         }
         let (_, own) = text::split(tree, PROBE_KEYS);
@@ -78,36 +71,19 @@ impl Guard {
         if Probe::is_one(tree) {
             kinds.extend(Probe::decode(tree, diags).map(|probe| GuardKind::Here(probe, that.clone())));
         }
-        if let Some(tree) = &fields.every {
-            kinds.extend(every(tree, diags));
-        }
-        if let Some(tree) = &fields.count {
-            kinds.extend(count(tree, diags));
-        }
-        if let Some(tree) = &fields.agree {
-            kinds.extend(valued(tree, diags).map(|(members, value)| GuardKind::Agree(members, value)));
-        }
-        if let Some(tree) = &fields.differ {
-            kinds.extend(valued(tree, diags).map(|(members, value)| GuardKind::Differ(members, value)));
-        }
-        if let Some(tree) = &fields.down {
-            kinds.extend(ports(tree, diags).map(GuardKind::Down));
-        }
-        if let Some(tree) = &fields.up {
-            kinds.extend(ports(tree, diags).map(GuardKind::Up));
-        }
-        if let Some(tree) = &fields.quorum {
-            kinds.extend(quorum(tree, diags).map(|(hosts, of)| GuardKind::Quorum(hosts, of)));
-        }
-        if let Some(tree) = &fields.no_quorum {
-            kinds.extend(quorum(tree, diags).map(|(hosts, of)| GuardKind::NoQuorum(hosts, of)));
-        }
+        kinds.extend(fields.every.and_then(|tree| every(&tree, diags)));
+        kinds.extend(fields.count.and_then(|tree| count(&tree, diags)));
+        kinds.extend(fields.agree.and_then(|tree| valued(&tree, diags, GuardKind::Agree)));
+        kinds.extend(fields.differ.and_then(|tree| valued(&tree, diags, GuardKind::Differ)));
+        kinds.extend(fields.down.and_then(|tree| ports(&tree, diags)).map(GuardKind::Down));
+        kinds.extend(fields.up.and_then(|tree| ports(&tree, diags)).map(GuardKind::Up));
+        kinds.extend(fields.quorum.and_then(|tree| quorum(&tree, diags, GuardKind::Quorum)));
+        kinds.extend(fields.no_quorum.and_then(|tree| quorum(&tree, diags, GuardKind::NoQuorum)));
         let broken = diags.has_errors_within(tree.span);
         if kinds.is_empty() && named.is_empty() && that.is_empty() && !broken {
-            diags.push(
-                Diagnostic::error("no-guard", tree.span, "this guard is empty")
-                    .help(format!("write `that`, a probe, or one of {}", KINDS.join(", "))),
-            );
+            diags
+                .error("no-guard", tree.span, "this guard is empty")
+                .help(format!("write `that`, a probe, or one of {}", KINDS.join(", ")));
         }
         let within = fields.within.map_or(Duration::ZERO, |within| within.0);
         let mut kinds = kinds.into_iter();
@@ -121,10 +97,9 @@ impl Guard {
 fn no_amount(tree: &Tree, diags: &Diagnostics) -> Amount {
     // one that could not be understood was reported
     if ["exactly", "at_least", "at_most"].iter().all(|key| text::key_span(tree, key).is_none()) {
-        diags.push(
-            Diagnostic::error("no-amount", tree.span, "`count` without an amount")
-                .help("add one of `exactly: n`, `at_least: n`, `at_most: n`"),
-        );
+        diags
+            .error("no-amount", tree.span, "`count` without an amount")
+            .help("add one of `exactly: n`, `at_least: n`, `at_most: n`");
     }
     Amount::AtLeast(Quantity::Number(1))
 }
@@ -150,9 +125,7 @@ fn members(tree: &Tree, hosts: &Tree, that: Option<OneOrMany<Expr>>, diags: &Dia
     let probe = if Probe::is_one(tree) { Probe::decode(tree, diags) } else { None };
     let that: Vec<Expr> = that.map(|many| many.0).unwrap_or_default();
     if that.is_empty() && probe.is_none() && !diags.has_errors_within(tree.span) {
-        diags.push(
-            Diagnostic::error("no-guard", tree.span, "no condition for these hosts").help("add a probe or `that`"),
-        );
+        diags.error("no-guard", tree.span, "no condition for these hosts").help("add a probe or `that`");
     }
     Members { hosts, probe, that }
 }
@@ -165,11 +138,10 @@ fn one_guard(tree: &Tree, named: &[(&str, Span)], diags: &Diagnostics) {
         keys.find_map(|key| text::key_span(tree, key).map(|span| (key, span)))
     });
     if let Some((second, two)) = beside {
-        diags.push(
-            Diagnostic::error("two-guards", two, format!("`{second}` beside `{first}`: expected one guard per entry"))
-                .and(one, "the first guard")
-                .help("make them two entries of a list"),
-        );
+        diags
+            .error("two-guards", two, format!("`{second}` beside `{first}`: expected one guard per entry"))
+            .and(one, "the first guard")
+            .help("make them two entries of a list");
     }
 }
 
@@ -184,25 +156,24 @@ fn strays(tree: &Tree, probe_keys: &[&str], diags: &Diagnostics) {
         }
         if !probed {
             let words = format!("`{key}` is an option of a probe, but there is no probe");
-            diags.push(Diagnostic::error("no-probe", span, words).help("add a probe, or remove it"));
+            diags.error("no-probe", span, words).help("add a probe, or remove it");
         } else if *key == "value" {
-            diags.push(
-                Diagnostic::error("no-effect", span, "a guard has no `value`: it checks the whole `result`")
-                    .help("write it in `that`; only `agree` and `differ` compare a `value`"),
-            );
+            diags
+                .error("no-effect", span, "a guard has no `value`: it checks the whole `result`")
+                .help("write it in `that`; only `agree` and `differ` compare a `value`");
         }
     }
 }
 
 /// `agree` and `differ` compare a `value`, which is the guard's: a probe there keeps none of its own.
-fn valued(tree: &Tree, diags: &Diagnostics) -> Option<(Members, Expr)> {
+fn valued(tree: &Tree, diags: &Diagnostics, kind: fn(Members, Expr) -> GuardKind) -> Option<GuardKind> {
     let probe_keys: Vec<&str> = PROBE_KEYS.iter().copied().filter(|key| *key != "value").collect();
     let (of_probe, own) = text::split(tree, &probe_keys);
     let fields: ValueFields = text::decode_beside(&own, &probe_keys, diags)?;
     strays(&of_probe, &probe_keys, diags);
     let hosts = Selector::decode_anyway(&fields.hosts, diags);
     let probe = if Probe::is_one(tree) { Probe::decode(&of_probe, diags) } else { None };
-    Some((Members { hosts, probe, that: Vec::new() }, fields.value))
+    Some(kind(Members { hosts, probe, that: Vec::new() }, fields.value))
 }
 
 fn ports(tree: &Tree, diags: &Diagnostics) -> Option<Ports> {
@@ -214,12 +185,12 @@ fn ports(tree: &Tree, diags: &Diagnostics) -> Option<Ports> {
     let ports: Vec<_> = fields.ports.iter().filter_map(|port| probe::decode_port(port, diags)).collect();
     if ports.is_empty() && !diags.has_errors_within(tree.span) {
         let at = text::key_span(tree, "ports").unwrap_or(tree.span);
-        diags.push(Diagnostic::error("no-ports", at, "`ports` is empty").help("for example `ports: [ 8300 ]`"));
+        diags.error("no-ports", at, "`ports` is empty").help("for example `ports: [ 8300 ]`");
     }
     Some(Ports { hosts: Selector::decode_anyway(&fields.hosts, diags), ports, from })
 }
 
-fn quorum(tree: &Tree, diags: &Diagnostics) -> Option<(Selector, Selector)> {
+fn quorum(tree: &Tree, diags: &Diagnostics, kind: fn(Selector, Selector) -> GuardKind) -> Option<GuardKind> {
     let fields: QuorumFields = text::decode(tree, diags)?;
-    Some((Selector::decode_anyway(&fields.hosts, diags), Selector::decode_anyway(&fields.of, diags)))
+    Some(kind(Selector::decode_anyway(&fields.hosts, diags), Selector::decode_anyway(&fields.of, diags)))
 }

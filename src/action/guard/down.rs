@@ -7,11 +7,12 @@ use futures_util::future::join_all;
 
 use crate::action::fleet::Fleet;
 use crate::action::simulated::{Simulated, bad, good};
+use crate::base::diag::Diagnostic;
 use crate::transport::{Command, Port};
 
 use super::judgement::{Seen, Truth, no_hosts, unheard};
 use super::model::Ports;
-use super::ports::{Look, Place, Vantage, look_from_all};
+use super::ports::{HostPort, Sightings, Vantage, look_from_all};
 
 /// Prints the TCP ports on which anything listens, in hexadecimal.
 const LISTENING: &str = "sed -n 's/^ *[0-9]*: [0-9A-F]*:\\([0-9A-F]*\\) [0-9A-F]*:0000 0A .*/\\1/p' /proc/net/tcp
@@ -26,8 +27,8 @@ pub(in crate::action) const SIMULATED: Simulated = &[("listening", |_, host| mat
 })];
 
 /// Judges `down`. The second part lists the hosts that were only ever silent: not proved dead.
-pub(super) async fn down(spec: &Ports, fleet: &dyn Fleet) -> Result<(Vec<Seen>, Vec<String>), String> {
-    let Look { hosts, vantages } = match look_from_all(spec, fleet).await? {
+pub(super) async fn down(spec: &Ports, fleet: &dyn Fleet) -> Result<(Vec<Seen>, Vec<String>), Diagnostic> {
+    let Sightings { hosts, vantages } = match look_from_all(spec, fleet, fleet.patience()).await? {
         Ok(look) => look,
         Err(unknown) => return Ok((unknown, Vec::new())),
     };
@@ -36,7 +37,8 @@ pub(super) async fn down(spec: &Ports, fleet: &dyn Fleet) -> Result<(Vec<Seen>, 
     }
     // whoever answers or refuses has said enough
     let mute = |host: &&String| {
-        let said = |(place, port): &(Place, Port)| place.host == **host && matches!(port, Port::Open | Port::Refused);
+        let said =
+            |(place, port): &(HostPort, Port)| place.host == **host && matches!(port, Port::Open | Port::Refused);
         !vantages.iter().any(|vantage| vantage.views.iter().any(said))
     };
     let mute: Vec<&String> = hosts.iter().filter(mute).collect();
@@ -101,7 +103,7 @@ fn judge_host(
     counting: &[&Vantage],
     own: Option<&Own>,
 ) -> Option<(Option<String>, Truth)> {
-    let of = |vantage: &'_ Vantage| -> Vec<(String, Place, Port)> {
+    let of = |vantage: &'_ Vantage| -> Vec<(String, HostPort, Port)> {
         let own = vantage.views.iter().filter(|(place, _)| place.host == host);
         own.map(|(place, port)| (vantage.name.clone(), place.clone(), port.clone())).collect()
     };
@@ -110,7 +112,7 @@ fn judge_host(
     if let Some((vantage, place, _)) = answers {
         return Some((Some(format!("answers on {}, seen from {vantage}", place.words)), Truth::Fails));
     }
-    let views: Vec<(String, Place, Port)> = counting.iter().flat_map(|vantage| of(vantage)).collect();
+    let views: Vec<(String, HostPort, Port)> = counting.iter().flat_map(|vantage| of(vantage)).collect();
     let (_, first, _) = views.first()?;
     let places = || views.iter().filter(|(vantage, ..)| *vantage == views[0].0).map(|(_, place, _)| place);
     if let Some(own) = own {
@@ -144,12 +146,13 @@ fn judge_host(
 
 #[cfg(test)]
 mod tests {
+    use super::super::ports::Blind;
     use super::*;
 
     fn vantage(name: &str, port: Port, counts: bool) -> Vantage {
         let (host, address) = ("lost".to_owned(), Ok("lost:8300".to_owned()));
-        let place = Place { host, address, port: 8300, words: "port 8300".to_owned() };
-        let counts = if counts { Ok("other".to_owned()) } else { Err("sees nothing".to_owned()) };
+        let place = HostPort { host, address, port: 8300, words: "port 8300".to_owned() };
+        let counts = if counts { Ok("other".to_owned()) } else { Err(Blind::NoWitness) };
         Vantage { name: name.to_owned(), views: vec![(place, port)], counts }
     }
 

@@ -11,11 +11,6 @@ use super::judgement::{Judgement, Outcome, Seen, Truth, What, no_hosts, sentence
 use super::model::{Amount, Guard, GuardKind, Members};
 use super::{down, ports};
 
-/// Judges all guards of a list. All are evaluated, so that all failures are shown at once.
-pub async fn judge_all(guards: &[Guard], fleet: &dyn Fleet, placement: Option<&Placement>) -> Vec<Judgement> {
-    join_all(guards.iter().map(|guard| judge(guard, fleet, placement))).await
-}
-
 /// Judges one guard in the eyes of the host of `placement`.
 pub async fn judge(guard: &Guard, fleet: &dyn Fleet, placement: Option<&Placement>) -> Judgement {
     let mut silent = Vec::new();
@@ -40,14 +35,20 @@ pub async fn judge(guard: &Guard, fleet: &dyn Fleet, placement: Option<&Placemen
     };
     let (verdict, seen) = match outcome {
         Ok(seen) => (worst(&seen), seen),
-        Err(why) => (Truth::Unknown, failure(None, &why)),
+        Err(why) => (Truth::Unknown, failure(None, &why.message)),
     };
     let message = guard.message.as_ref().and_then(|text| {
         let scope = fleet.scope(host, None);
         text.render(&*scope).map(|rendered| rendered.text).ok()
     });
     let others = guard.probe().is_some_and(|probe| probe.kind.asks_others());
-    Judgement { guard: guard.words(), verdict, seen, message, silent, observes: guard.observes(), others }
+    let words = guard.words();
+    let subject = match guard.probe() {
+        Some(probe) if words == probe.kind.key() => probe.subject(&*fleet.scope(host, None)),
+        Some(probe) => format!("{}; {words}", probe.subject(&*fleet.scope(host, None))),
+        None => words.clone(),
+    };
+    Judgement { guard: words, subject, verdict, seen, message, silent, observes: guard.observes(), others }
 }
 
 fn worst(seen: &[Seen]) -> Truth {
@@ -106,7 +107,7 @@ fn plain(that: &[Expr], fleet: &dyn Fleet, host: Option<&str>, found: Option<&Fo
 fn place(probe: &Probe, fleet: &dyn Fleet, placement: &Placement) -> Result<Placement, ProbeError> {
     let on = match &probe.from {
         None => placement.executor.clone(),
-        Some(selector) => match fleet.resolve(selector).map_err(ProbeError::Unasked)?.as_slice() {
+        Some(selector) => match fleet.resolve(selector).map_err(|why| ProbeError::Unasked(why.message))?.as_slice() {
             [one] => one.clone(),
             many => {
                 return Err(ProbeError::Unasked(format!("`from` must be one host, found {}", many.len())));
@@ -124,8 +125,8 @@ pub async fn ask(
     readers: &[Expr],
 ) -> Result<Found, ProbeError> {
     let placement = place(probe, fleet, placement)?;
-    let link = fleet.link(&placement.executor).map_err(ProbeError::NoLink)?;
-    let login = fleet.login(&placement).map_err(ProbeError::Unasked)?;
+    let link = fleet.link(&placement.executor)?;
+    let login = fleet.login(&placement).map_err(|why| ProbeError::Unasked(why.to_string()))?;
     let scope = fleet.scope(Some(&placement.subject), None);
     probe.ask(link.look(), &login, &*scope, readers).await
 }
@@ -149,19 +150,29 @@ async fn here(probe: &Probe, that: &[Expr], fleet: &dyn Fleet, placement: &Place
     let asked = place(probe, fleet, placement).unwrap_or_else(|_| placement.clone());
     let from = |what: String| if asked.is_elsewhere() { format!("{what} (from {})", asked.executor) } else { what };
     let seen = |what, verdict| vec![Seen::new(Some(host), from(what), verdict)];
-    match ask(probe, fleet, placement, that).await {
+    let answer = ask(probe, fleet, placement, that).await;
+    let doubt = answer.as_ref().ok().and_then(|found| probe.doubt(found, that));
+    let judged: Vec<Seen> = match answer {
         Err(error) => {
             let (until, verdict) = (error.waits_for().cloned(), of_no_answer(&error));
             let unheard = verdict == Truth::Unknown && until.is_none();
             let said = seen(error.to_string(), verdict).into_iter();
-            said.map(|seen| Seen { unheard, ..seen.until(until.clone()) }).collect()
+            said.map(|seen| Seen { unheard, link: error.link_code(), ..seen.until(until.clone()) }).collect()
         }
         Ok(found) if that.is_empty() => {
             let verdict = of_answer(probe, &found);
             let unheard = verdict == Truth::Unknown;
             seen(found.seen, verdict).into_iter().map(|seen| Seen { unheard, ..seen }).collect()
         }
-        Ok(found) => plain(that, fleet, Some(host), Some(&Found { seen: from(found.seen.clone()), ..found })),
+        Ok(found) => {
+            let unanswered = probe.is_unanswered(&found, that);
+            let said = plain(that, fleet, Some(host), Some(&Found { seen: from(found.seen.clone()), ..found }));
+            said.into_iter().map(|seen| Seen { unanswered, ..seen }).collect()
+        }
+    };
+    match doubt.filter(|_| worst(&judged) == Truth::Holds) {
+        Some(why) => seen(why, Truth::Unknown).into_iter().map(|seen| Seen { unheard: true, ..seen }).collect(),
+        None => judged,
     }
 }
 
@@ -233,11 +244,11 @@ async fn compare(members: &Members, value: &Expr, equal: bool, fleet: &dyn Fleet
             None => None,
             Some(probe) => match ask(probe, fleet, &Placement::at(host.as_str()), std::slice::from_ref(value)).await {
                 Ok(found) if probe.accepts(&found) => Some(found.result),
-                Ok(found) => return Err((found.seen.clone(), of_answer(probe, &found))),
-                Err(error) => return Err((error.to_string(), of_no_answer(&error))),
+                Ok(found) => return Err((found.seen.clone(), of_answer(probe, &found), None)),
+                Err(error) => return Err((error.to_string(), of_no_answer(&error), error.link_code())),
             },
         };
-        value.eval(&*fleet.scope(Some(host), result)).map_err(|error| (error.to_string(), Truth::Fails))
+        value.eval(&*fleet.scope(Some(host), result)).map_err(|error| (error.to_string(), Truth::Fails, None))
     }))
     .await;
     let known = |value: &&Value| value.gap().is_none();
@@ -248,7 +259,7 @@ async fn compare(members: &Members, value: &Expr, equal: bool, fleet: &dyn Fleet
         .map(|(host, value)| {
             let mut until = None;
             let (what, verdict) = match value {
-                Err((why, verdict)) => (why.as_str().into(), *verdict),
+                Err((why, verdict, _)) => (why.as_str().into(), *verdict),
                 Ok(value) if let Some(gap) = value.gap() => {
                     until = gap.step().cloned();
                     let what = gap.reason().map_or_else(|| format!("expects {expected}"), ToString::to_string);
@@ -266,7 +277,8 @@ async fn compare(members: &Members, value: &Expr, equal: bool, fleet: &dyn Fleet
                 }
             };
             let unheard = verdict == Truth::Unknown && until.is_none();
-            Seen { unheard, ..Seen::new(Some(host), what, verdict).until(until) }
+            let link = value.as_ref().err().and_then(|(.., link)| *link);
+            Seen { unheard, link, ..Seen::new(Some(host), what, verdict).until(until) }
         })
         .collect();
     Ok(seen)

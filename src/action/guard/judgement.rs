@@ -6,6 +6,8 @@ use std::sync::Arc;
 use indexmap::{IndexMap, IndexSet};
 
 use crate::action::check::Observes;
+use crate::base::diag::Diagnostic;
+use crate::base::reason::{Code, Reason};
 use crate::base::unmet::unmet;
 use crate::template::Finding;
 
@@ -74,9 +76,7 @@ impl fmt::Display for What {
 /// What was seen, and where.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Seen {
-    /// The host, if it was one.
     pub host: Option<String>,
-    /// What.
     pub what: What,
     /// Whether it speaks for the guard.
     pub verdict: Truth,
@@ -84,6 +84,10 @@ pub struct Seen {
     pub until: Option<Arc<str>>,
     /// It could not be asked or judged, and `what` is why.
     pub unheard: bool,
+    /// A command that was to print JSON failed, and printed none.
+    pub unanswered: bool,
+    /// How the link failed, if that is why it is unheard.
+    pub link: Option<Code>,
     /// The values that the guard read, by their paths; whoever asks for the guard adds them.
     pub reads: serde_json::Value,
     /// What the host was asked, likewise.
@@ -92,9 +96,8 @@ pub struct Seen {
 
 impl Seen {
     pub(super) fn new(host: Option<&str>, what: impl Into<What>, verdict: Truth) -> Self {
-        let host = host.map(str::to_owned);
-        let reads = serde_json::Value::Null;
-        Self { host, what: what.into(), verdict, until: None, unheard: false, reads, asked: None }
+        let (host, what, reads) = (host.map(str::to_owned), what.into(), serde_json::Value::Null);
+        Self { host, what, verdict, until: None, unheard: false, unanswered: false, link: None, reads, asked: None }
     }
 
     /// Whether it was found that the guard does not hold; else nobody can tell.
@@ -136,12 +139,12 @@ fn behind(text: &str) -> String {
     if text.is_empty() { String::new() } else { format!(": {text}") }
 }
 
-/// A judged guard.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Judgement {
     /// The guard as it is written, in short: for the record.
     pub guard: String,
-    /// Whether it holds.
+    /// The same with what its probe asks: the subject of its reasons.
+    pub subject: String,
     pub verdict: Truth,
     /// What that rests on.
     pub seen: Vec<Seen>,
@@ -155,8 +158,24 @@ pub struct Judgement {
     pub others: bool,
 }
 
-/// What was seen, or why nothing could be.
-pub(super) type Outcome = Result<Vec<Seen>, String>;
+impl Judgement {
+    /// The reason for something seen that speaks against the guard. `unmet` is the code if the guard could be judged.
+    #[must_use]
+    pub fn reason(&self, seen: &Seen, unmet: Code, text: String) -> Reason<String> {
+        if let Some(code) = seen.link {
+            // one cause for all guards on that host
+            return Reason::new(code, text);
+        }
+        let reason = Reason::new(if seen.speaks() { unmet } else { Code::GuardUnknown }, text).about(&self.subject);
+        match seen.what.clone() {
+            What::Unmet { expected, found, .. } => Reason { expected: Some(expected), found: Some(found), ..reason },
+            What::Said(_) | What::True(_) => reason,
+        }
+    }
+}
+
+/// What was seen, or why a selector names no hosts.
+pub(super) type Outcome = Result<Vec<Seen>, Diagnostic>;
 
 /// What could not be asked, and why.
 pub(super) fn unheard(host: Option<&str>, why: impl Into<String>) -> Seen {

@@ -18,6 +18,6 @@ mod tests;
 pub(in crate::action) use decode::KINDS;
 pub(in crate::action) use down::SIMULATED;
 pub(in crate::action) use fields::{CountFields, EveryFields, Fields, ValueFields};
-pub use judge::{ask, judge, judge_all};
+pub use judge::{ask, judge};
 pub use judgement::{Judgement, Seen, Truth, What, sentence};
 pub use model::{Amount, Guard, GuardKind, Members, Ports};

@@ -13,9 +13,7 @@ use crate::action::probe::Probe;
 /// A statement that must hold.
 #[derive(Debug)]
 pub struct Guard {
-    /// Where it stands.
     pub span: Span,
-    /// What it says.
     pub kind: GuardKind,
     /// The author's words for when it does not hold.
     pub message: Option<Text<Plain>>,
@@ -27,7 +25,6 @@ pub struct Guard {
     pub also: Vec<GuardKind>,
 }
 
-/// The kinds of guard.
 #[derive(Debug)]
 pub enum GuardKind {
     /// Expressions are true.
@@ -55,7 +52,6 @@ pub enum GuardKind {
 /// Hosts, and what each is asked.
 #[derive(Debug)]
 pub struct Members {
-    /// The hosts.
     pub hosts: Selector,
     /// What each is asked; without it the expressions speak of what is known already.
     pub probe: Option<Probe>,
@@ -66,7 +62,6 @@ pub struct Members {
 /// Ports of hosts, and who looks at them.
 #[derive(Debug)]
 pub struct Ports {
-    /// The hosts.
     pub hosts: Selector,
     /// Their ports, each a number or `address:port` in the eyes of the host.
     pub ports: Vec<Text<Plain>>,
@@ -74,14 +69,10 @@ pub struct Ports {
     pub from: Selector,
 }
 
-/// An amount of hosts.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Amount {
-    /// Just so many.
     Exactly(Quantity),
-    /// So many or more.
     AtLeast(Quantity),
-    /// So many or fewer.
     AtMost(Quantity),
 }
 
@@ -117,6 +108,17 @@ impl std::fmt::Display for Amount {
 }
 
 impl GuardKind {
+    #[must_use]
+    pub fn probe(&self) -> Option<&Probe> {
+        match self {
+            Self::Here(probe, _) => Some(probe),
+            Self::Every(members, _) | Self::Count(members, _) | Self::Agree(members, _) | Self::Differ(members, _) => {
+                members.probe.as_ref()
+            }
+            Self::That(_) | Self::Down(_) | Self::Up(_) | Self::Quorum(..) | Self::NoQuorum(..) => None,
+        }
+    }
+
     /// The texts that are no probe's: the ports, which are read in the eyes of each host.
     #[must_use]
     pub fn ports(&self) -> &[Text<Plain>] {
@@ -180,17 +182,6 @@ impl Guard {
     /// The probe, if it has one: then it is live.
     #[must_use]
     pub fn probe(&self) -> Option<&Probe> {
-        match &self.kind {
-            GuardKind::Here(probe, _) => Some(probe),
-            GuardKind::Every(members, _)
-            | GuardKind::Count(members, _)
-            | GuardKind::Agree(members, _)
-            | GuardKind::Differ(members, _) => members.probe.as_ref(),
-            GuardKind::That(_)
-            | GuardKind::Down(_)
-            | GuardKind::Up(_)
-            | GuardKind::Quorum(..)
-            | GuardKind::NoQuorum(..) => None,
-        }
+        self.kind.probe()
     }
 }

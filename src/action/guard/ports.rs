@@ -5,98 +5,122 @@
 //! the inventory, on one of these ports or on ssh.
 
 use std::net::IpAddr;
-use std::time::Duration;
 
 use futures_util::future::join_all;
 
-use crate::action::fleet::Fleet;
+use crate::action::fleet::{Fleet, NoLink};
 use crate::action::probe;
 use crate::action::words::visible;
 use crate::base::address::with_port;
+use crate::base::diag::Diagnostic;
 use crate::template::{EvalError, Plain, Text};
 use crate::transport::Port;
+use crate::transport::silences::{Look, Patience};
 
 use super::judgement::{Outcome, Seen, Truth, no_hosts, unheard};
 use super::model::Ports;
 use super::witness;
 
-/// How long a connection may take before the port counts as silent.
-pub(super) const PATIENCE: Duration = Duration::from_secs(2);
-
 /// A port of a host, as others reach it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct HostPort {
     pub(super) host: String,
-    /// `address:port`; the error says why nobody else can reach it.
-    pub(super) address: Result<String, String>,
+    /// `address:port`.
+    pub(super) address: Result<String, Loopback>,
     pub(super) port: u16,
     /// For people: `port 8300`, or the address where it is not the host's own.
     pub(super) words: String,
+}
+
+/// An address that no other host can reach.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{address} can only be reached on {host}")]
+pub(super) struct Loopback {
+    address: String,
+    host: String,
+}
+
+/// Why a vantage does not count.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum Blind {
+    #[error(transparent)]
+    NoLink(NoLink),
+    #[error("gets no answer from any other host, so its view proves nothing")]
+    NoWitness,
 }
 
 /// What one vantage sees.
 pub(super) struct Vantage {
     pub(super) name: String,
     /// In the order of the places; empty when it could not look.
-    pub(super) views: Vec<(Place, Port)>,
-    /// The other host that answers it, or why the vantage does not count.
-    pub(super) counts: Result<String, String>,
+    pub(super) views: Vec<(HostPort, Port)>,
+    /// The other host that answers it.
+    pub(super) counts: Result<String, Blind>,
 }
 
 /// Where the ports of a host are, in its own eyes.
-pub(super) fn places(ports: &[Text<Plain>], host: &str, fleet: &dyn Fleet) -> Result<Vec<Place>, EvalError> {
+pub(super) fn places(ports: &[Text<Plain>], host: &str, fleet: &dyn Fleet) -> Result<Vec<HostPort>, EvalError> {
     let scope = fleet.scope(Some(host), None);
     let own = fleet.address(host).0;
     let texts = ports.iter().map(|text| text.render(&*scope).and_then(visible).and_then(probe::valid_port));
     texts.map(|text| Ok(place(host, &own, &text?))).collect()
 }
 
-fn place(host: &str, own: &str, text: &str) -> Place {
+fn place(host: &str, own: &str, text: &str) -> HostPort {
     let (address, port) = text.rsplit_once(':').unwrap_or((own, text));
     let bare = address.trim_matches(['[', ']']);
     let ip: Option<IpAddr> = bare.parse().ok();
     // a service that listens everywhere is reached at the host's address
     let bare = if ip.is_some_and(|ip| ip.is_unspecified()) { own } else { bare };
     let hidden = ip.is_some_and(|ip| ip.is_loopback()) && bare != own;
-    let address = if hidden { Err(format!("{bare} can only be reached on {host}")) } else { Ok(with_port(bare, port)) };
+    let loopback = || Loopback { address: bare.to_owned(), host: host.to_owned() };
+    let address = if hidden { Err(loopback()) } else { Ok(with_port(bare, port)) };
     let words = if bare == own { format!("port {port}") } else { with_port(bare, port) };
-    Place { host: host.to_owned(), address, port: port.parse().unwrap_or_default(), words }
+    HostPort { host: host.to_owned(), address, port: port.parse().unwrap_or_default(), words }
 }
 
-async fn observe(spec: &Ports, fleet: &dyn Fleet, vantage: &str, hosts: &[String], places: &[Place]) -> Vantage {
-    let views = look(fleet, vantage, places).await;
-    let counts = match &views {
-        // after the silence, not beside it: an answer from before the network died proves nothing
-        Ok(_) => witness::answered(fleet, vantage, hosts, &spec.ports)
-            .await
-            .ok_or_else(|| "gets no answer from any other host, so its view proves nothing".to_owned()),
-        Err(why) => Err(why.clone()),
-    };
-    Vantage { name: vantage.to_owned(), views: views.unwrap_or_default(), counts }
-}
-
-/// What a vantage sees of these places. The error says why it cannot look.
-async fn look(fleet: &dyn Fleet, vantage: &str, places: &[Place]) -> Result<Vec<(Place, Port)>, String> {
-    let link = fleet.link(vantage)?;
+/// What a vantage sees of these places.
+async fn observe(
+    spec: &Ports,
+    fleet: &dyn Fleet,
+    vantage: &str,
+    hosts: &[String],
+    places: &[HostPort],
+    patience: Patience,
+) -> Vantage {
+    let name = vantage.to_owned();
     let addresses: Vec<String> = places.iter().filter_map(|place| place.address.clone().ok()).collect();
-    let seen = link.look().ports(&addresses, PATIENCE).await.map_err(|error| error.to_string())?;
-    let mut seen = seen.into_iter();
-    let view = |place: &Place| match &place.address {
-        Ok(_) => seen.next().unwrap_or(Port::Silent),
-        Err(why) => Port::Unasked(why.clone()),
+    let find_witness = || witness::answered(fleet, vantage, hosts, &spec.ports);
+    let look = match fleet.link(vantage) {
+        Ok(link) => {
+            fleet.silences().look(vantage, link.look(), &addresses, patience, find_witness).await.map_err(NoLink::from)
+        }
+        Err(why) => Err(why),
     };
-    let views: Vec<Port> = places.iter().map(view).collect();
-    Ok(places.iter().cloned().zip(views).collect())
+    let Look { ports, witness } = match look {
+        Ok(look) => look,
+        Err(why) => return Vantage { name, views: Vec::new(), counts: Err(Blind::NoLink(why)) },
+    };
+    let view = |place: &HostPort| match &place.address {
+        Ok(address) => ports.get(address).cloned().unwrap_or(Port::Silent),
+        Err(why) => Port::Unasked(why.to_string()),
+    };
+    let views = places.iter().map(|place| (place.clone(), view(place))).collect();
+    Vantage { name, views, counts: witness.ok_or(Blind::NoWitness) }
 }
 
 /// What is seen from where.
-pub(super) struct Look {
+pub(super) struct Sightings {
     pub(super) hosts: Vec<String>,
     pub(super) vantages: Vec<Vantage>,
 }
 
 /// Looks at the ports. The second error is what is said when it is not known which they are.
-pub(super) async fn look_from_all(spec: &Ports, fleet: &dyn Fleet) -> Result<Result<Look, Vec<Seen>>, String> {
+pub(super) async fn look_from_all(
+    spec: &Ports,
+    fleet: &dyn Fleet,
+    patience: Patience,
+) -> Result<Result<Sightings, Vec<Seen>>, Diagnostic> {
     let hosts = fleet.resolve(&spec.hosts)?;
     let (mut all, mut unknown) = (Vec::new(), Vec::new());
     for host in &hosts {
@@ -114,13 +138,13 @@ pub(super) async fn look_from_all(spec: &Ports, fleet: &dyn Fleet) -> Result<Res
     }
     // nothing is asked of nobody
     let from = if hosts.is_empty() { Vec::new() } else { fleet.resolve(&spec.from)? };
-    let vantages = join_all(from.iter().map(|vantage| observe(spec, fleet, vantage, &hosts, &all))).await;
-    Ok(Ok(Look { hosts, vantages }))
+    let vantages = join_all(from.iter().map(|vantage| observe(spec, fleet, vantage, &hosts, &all, patience))).await;
+    Ok(Ok(Sightings { hosts, vantages }))
 }
 
 /// Judges `up`: every port of every host answers every vantage.
 pub(super) async fn up(spec: &Ports, fleet: &dyn Fleet) -> Outcome {
-    let Look { hosts, vantages } = match look_from_all(spec, fleet).await? {
+    let Sightings { hosts, vantages } = match look_from_all(spec, fleet, Patience::Full).await? {
         Ok(look) => look,
         Err(unknown) => return Ok(unknown),
     };
@@ -128,13 +152,13 @@ pub(super) async fn up(spec: &Ports, fleet: &dyn Fleet) -> Outcome {
         return Ok(no_hosts());
     }
     if vantages.is_empty() {
-        return Err("`from` names no host".to_owned());
+        return Ok(vec![Seen::new(None, "`from` names no host", Truth::Unknown)]);
     }
     let seen = |vantage: &Vantage| -> Vec<Seen> {
         if let (true, Err(why)) = (vantage.views.is_empty(), &vantage.counts) {
             return vec![unheard(Some(&vantage.name), format!("cannot look: {why}"))];
         }
-        let view = |(place, port): &(Place, Port)| {
+        let view = |(place, port): &(HostPort, Port)| {
             let (word, verdict) = match port {
                 Port::Open => ("answers", Truth::Holds),
                 Port::Refused => ("refuses", Truth::Fails),
@@ -169,8 +193,8 @@ mod tests {
             ("10.0.0.1", "127.0.0.1:8500", Err("127.0.0.1 can only be reached on web1"), "127.0.0.1:8500"),
         ] {
             let place = place("web1", own, text);
-            let found = place.address.as_deref().map_err(String::as_str);
-            assert_eq!((found, place.words.as_str()), (address, words), "{text}");
+            let found = place.address.as_deref().map_err(ToString::to_string);
+            assert_eq!((found, place.words.as_str()), (address.map_err(str::to_owned), words), "{text}");
         }
     }
 }

@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use super::*;
 use crate::action::Login;
-use crate::action::fleet::Fleet;
-use crate::base::diag::Diagnostics;
+use crate::action::fleet::{Fleet, NoLink};
+use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::Sources;
 use crate::inventory::Selector;
-use crate::template::{Base, Read, ReadError, Scope, Value};
+use crate::template::{Base, EvalError, Read, ReadError, Scope, Value};
 use crate::text;
 use crate::transport::Link;
+use crate::transport::silences::{Patience, Silences};
 
 /// Hosts named after their number: `n1 n2 n2b n9 late`. To none of them there is a link.
 struct Hosts;
@@ -31,10 +32,10 @@ impl Scope for Eyes<'_> {
 }
 
 impl Fleet for Hosts {
-    fn resolve(&self, selector: &Selector) -> Result<Vec<String>, String> {
+    fn resolve(&self, selector: &Selector) -> Result<Vec<String>, Diagnostic> {
         match selector.text().as_str() {
             "none" => Ok(Vec::new()),
-            "nobody-knows" => Err("no such target".to_owned()),
+            "nobody-knows" => Err(Diagnostic::placeless("unknown-hosts", "no such target")),
             hosts => Ok(hosts.split(':').map(str::to_owned).collect()),
         }
     }
@@ -43,11 +44,11 @@ impl Fleet for Hosts {
         Box::new(Eyes(host))
     }
 
-    fn link(&self, host: &str) -> Result<Arc<dyn Link>, String> {
-        Err(format!("no link to {host}"))
+    fn link(&self, _: &str) -> Result<Arc<dyn Link>, NoLink> {
+        Err(NoLink::NotConnected)
     }
 
-    fn login(&self, _: &crate::action::fleet::Placement) -> Result<Login, String> {
+    fn login(&self, _: &crate::action::fleet::Placement) -> Result<Login, EvalError> {
         Ok(Login::default())
     }
 
@@ -57,6 +58,14 @@ impl Fleet for Hosts {
 
     fn inventory(&self) -> Vec<String> {
         vec!["n1".to_owned(), "other".to_owned()]
+    }
+
+    fn silences(&self) -> &Silences {
+        unreachable!("there is no link to look from")
+    }
+
+    fn patience(&self) -> Patience {
+        Patience::Full
     }
 }
 
@@ -146,7 +155,8 @@ async fn the_table() {
 async fn all_are_evaluated() {
     let (guards, wrong) = decode("[ { that: gt 1 2 }, { that: eq 1 1 }, { that: gt 3 4, message: \"so it is\" } ]");
     assert!(wrong.is_empty(), "{wrong:?}");
-    let verdicts: Vec<_> = judge_all(&guards, &Hosts, None).await.into_iter().map(|j| (j.verdict, j.message)).collect();
+    let judged = futures_util::future::join_all(guards.iter().map(|guard| judge(guard, &Hosts, None))).await;
+    let verdicts: Vec<_> = judged.into_iter().map(|j| (j.verdict, j.message)).collect();
     let so = Some("so it is".to_owned());
     assert_eq!(verdicts, [(Truth::Fails, None), (Truth::Holds, None), (Truth::Fails, so)]);
 }

@@ -5,10 +5,11 @@ use std::time::Duration;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 
-use super::ports::{PATIENCE, places};
+use super::ports::places;
 use crate::action::fleet::Fleet;
 use crate::base::address::with_port;
 use crate::template::{Plain, Text};
+use crate::transport::silences::PATIENCE;
 use crate::transport::{Dialed, Port};
 
 /// So long a host is asked alone before the next one is asked beside it. Mostly the first one answers: whoever asked all

@@ -1,12 +1,23 @@
 //! What a probe gives, and what its kinds have in common: how a text of the host is understood, and when there is none.
 
-use crate::action::Login;
-use crate::action::words::{clip, known, visible};
-use crate::template::{EvalError, Gap, Plain, Scope, Text, Value};
-use crate::transport::{Answer, LinkError, Look};
+use crate::action::fleet::NoLink;
+use crate::action::words::{clip, known, refusal, visible};
+use crate::action::{Login, Output};
+use crate::base::reason::{Code, Reason};
+use crate::template::{EvalError, Plain, Scope, Text, UnknownReason, Value, without_newline};
+use crate::transport::{Answer, HostReader, LinkError};
 
 use super::model::Probe;
-use super::parse::Parse;
+use super::parse::{Parse, ParseError};
+
+/// A probe with the host that it asks, and the names that its texts can read.
+#[derive(Clone, Copy)]
+pub(super) struct Asking<'a> {
+    pub probe: &'a Probe,
+    pub look: &'a dyn HostReader,
+    pub login: &'a Login,
+    pub scope: &'a dyn Scope,
+}
 
 /// What a probe gave.
 #[derive(Clone, Debug)]
@@ -42,9 +53,8 @@ pub enum ProbeError {
     /// Its own text could not be rendered.
     #[error(transparent)]
     Text(#[from] EvalError),
-    /// There is no link to the host.
-    #[error("{0}")]
-    NoLink(String),
+    #[error(transparent)]
+    NoLink(#[from] NoLink),
     /// The link to the host failed.
     #[error(transparent)]
     Link(#[from] LinkError),
@@ -60,6 +70,24 @@ impl ProbeError {
         }
     }
 
+    #[must_use]
+    pub fn reason(&self) -> Reason<String> {
+        let code = match self {
+            Self::Absent(_) => Code::ProbeFailed,
+            Self::Unasked(_) => Code::ProbeUnknown,
+            Self::Text(_) => Code::BadExpression,
+            Self::NoLink(_) => Code::Unreachable,
+            Self::Link(error) => return error.reason(),
+        };
+        Reason::new(code, self.to_string())
+    }
+
+    /// The code of the link's failure, if that is the error.
+    #[must_use]
+    pub fn link_code(&self) -> Option<Code> {
+        self.reason().code.filter(|_| self.is_of_the_link())
+    }
+
     /// Whether the host could not even be spoken to.
     #[must_use]
     pub fn is_of_the_link(&self) -> bool {
@@ -71,34 +99,48 @@ impl ProbeError {
 const LIMIT: &str = "16 MiB";
 
 /// A text that a host gave, by the options of the probe: what must match it, and how it is parsed.
-pub(super) fn understood(probe: &Probe, text: &str, cut: bool, scope: &dyn Scope) -> Result<Value, ProbeError> {
+pub(super) fn understood(
+    probe: &Probe,
+    output: &Output<'_>,
+    cut: bool,
+    scope: &dyn Scope,
+) -> Result<Value, ProbeError> {
+    let text = output.text();
+    // what is not found may be in the part that is lost
+    let is_partial = cut || !output.is_text();
     if let Some(pattern) = &probe.matches {
         let pattern = pattern.render(scope).and_then(known)?;
+        if pattern.is_empty() {
+            return Err(ProbeError::Unasked("the pattern of `matches` is empty".to_owned()));
+        }
         let regex = regex::Regex::new(&pattern).map_err(|error| ProbeError::Unasked(error.to_string()))?;
         // `$` is the end of the last line as well
-        if !regex.is_match(text) && !regex.is_match(text.strip_suffix('\n').unwrap_or(text)) {
+        if !regex.is_match(text) && !regex.is_match(without_newline(text)) {
             let why = format!("`{}` does not match /{pattern}/", clip(text));
-            return Err(if cut { ProbeError::Unasked(why) } else { ProbeError::Absent(why) });
+            return Err(if is_partial { ProbeError::Unasked(why) } else { ProbeError::Absent(why) });
         }
     }
     if cut {
-        return Ok(whole(text, cut));
+        return Ok(whole(output, cut));
     }
     let parse = probe.parse.as_ref().unwrap_or(&Parse::Text);
-    parse.apply(text).map_err(|why| match parse {
+    parse.read(output).map_err(|why| match why {
         // nothing was said, or nothing of the kind
-        _ if text.trim().is_empty() => ProbeError::Absent(why),
-        Parse::Regex(_) => ProbeError::Absent(why),
-        _ => ProbeError::Unasked(why),
+        _ if text.trim().is_empty() => ProbeError::Absent(why.to_string()),
+        ParseError::NoMatch { .. } if !is_partial => ProbeError::Absent(why.to_string()),
+        _ => ProbeError::Unasked(why.to_string()),
     })
 }
 
 /// A text as an expression reads it: where its middle was cut, nobody knows what that held.
-pub(super) fn whole(text: &str, cut: bool) -> Value {
+pub(super) fn whole(output: &Output<'_>, cut: bool) -> Value {
     if !cut {
-        return Value::str(text);
+        return output.value();
     }
-    Value::Unknown(Gap::Cut { reason: format!("the output is longer than {LIMIT}").into(), left: text.into() })
+    Value::Unknown(UnknownReason::Cut {
+        reason: format!("the output is longer than {LIMIT}").into(),
+        left: output.text().into(),
+    })
 }
 
 /// The end of a script that was answered that there is none.
@@ -115,27 +157,12 @@ none() {
 }
 "#;
 
-/// Why a script about a path failed, in the host's own words.
-pub(super) fn refusal(answer: &Answer, path: &str) -> String {
-    if answer.timed_out {
-        return format!("{path}: no answer in time");
-    }
-    let said = String::from_utf8_lossy(&answer.stderr);
-    match said.trim() {
-        "" => format!("{path}: exit {}", answer.exit),
-        text => clip(text),
-    }
-}
-
 /// Asks one of our own scripts about a path or a name; gives that and the answer.
 pub(super) async fn about(
     text: &Text<Plain>,
     fits: fn(String) -> Result<String, EvalError>,
     script: (&'static str, &str),
-    probe: &Probe,
-    look: &dyn Look,
-    login: &Login,
-    scope: &dyn Scope,
+    Asking { probe, look, login, scope }: Asking<'_>,
 ) -> Result<(String, Answer), ProbeError> {
     let word = text.render(scope).and_then(visible).and_then(fits)?;
     let answer = login.script(look, probe.timeout, script, &[&word]).await?;

@@ -1,27 +1,25 @@
 //! `command:` what a program says. It runs in the host's runner, without claim or spool; that it only reads is the
 //! author's promise.
 
-use crate::action::script_file::ScriptFile;
+use crate::action::script_file::{ScriptFile, Shebang};
 use crate::action::words::{clip, invalid, known, seconds, shell_name, visible};
-use crate::template::{Scope, Value};
-use crate::transport::{Answer, Look};
+use crate::template::Value;
+use crate::transport::Answer;
 
-use super::answer::{self, Found, Lack, ProbeError};
-use super::model::{Command, Probe};
+use super::answer::{self, Asking, Found, Lack, ProbeError};
+use super::model::Command;
 use super::parse::Parse;
-use crate::action::Login;
+use crate::action::{Output, errexit};
 
 pub(super) async fn ask(
     command: &Command,
-    probe: &Probe,
-    look: &dyn Look,
-    login: &Login,
-    scope: &dyn Scope,
+    Asking { probe, look, login, scope }: Asking<'_>,
 ) -> Result<Found, ProbeError> {
     let mut ask = login.command(probe.timeout);
     let (stdin, shell) = match command {
         Command::Shell { text, stdin, shell } => {
             ask.script = text.render(scope).and_then(visible)?;
+            ask.shell = Shebang::shell_of(text.source()).map(str::to_owned).or(ask.shell);
             (stdin, shell.as_ref())
         }
         Command::Argv { argv, stdin } => {
@@ -44,20 +42,38 @@ pub(super) async fn ask(
     if let Some(shell) = shell {
         ask.shell = Some(shell.render(scope).and_then(visible).and_then(shell_name)?);
     }
-    let answer = look.ask(&ask).await?;
+    ask.prelude = errexit::prelude(&ask.script);
+    let mut answer = look.ask(&ask).await?;
     if answer.timed_out {
         return Err(ProbeError::Unasked(format!("no answer within {}", seconds(probe.timeout))));
     }
-    let stdout = String::from_utf8_lossy(&answer.stdout).into_owned();
+    let note = if errexit::stopped(&ask.script, answer.exit, &mut answer.stderr) { errexit::NOTE } else { "" };
+    let stdout = Output::new(&answer.stdout);
     let success = answer.exit == 0;
     // what a failing command says is not what it was asked for
     let value = if success {
         answer::understood(probe, &stdout, answer.cut_stdout, scope)?
     } else {
-        probe.parse.as_ref().unwrap_or(&Parse::Text).apply(&stdout).unwrap_or(Value::Null)
+        probe.parse.as_ref().unwrap_or(&Parse::Text).read(&stdout).unwrap_or(Value::Null)
     };
     let lack = never_ran(answer.exit).then_some(Lack::Unasked);
-    Ok(Found { success, seen: seen(&answer), result: result(&answer, value), lack })
+    Ok(Found { success, seen: seen(&answer) + note, result: result(&answer, value), lack })
+}
+
+/// Why a guard must not hold by what a command gave, although the command ran: it failed with an error and no output, or
+/// a program in it is missing, as in `! pgrpe web`. Exit code 1 alone is how `grep` and `test` say no.
+pub(super) fn doubt(command: &Command, found: &Found) -> Option<String> {
+    let Value::Map(result) = &found.result else { return None };
+    let [stdout, stderr] = ["stdout", "stderr"].map(|name| result.get(name).and_then(Value::as_str).map(str::trim));
+    let says_no = stderr == Some("") && result.get("exit") == Some(&Value::Int(1));
+    if !found.success && stdout == Some("") && (!says_no || found.seen.ends_with(errexit::NOTE)) {
+        return Some(format!("{}; if that is an answer, read `result.exit` in `that`", found.seen));
+    }
+    let is_missing =
+        |line: &&str| line.ends_with(": command not found") || line.contains("eval: ") && line.ends_with("not found");
+    // after `||` comes what to do without it
+    let has_no_fallback = matches!(command, Command::Shell { text, .. } if !text.source().contains("||"));
+    stderr?.lines().find(is_missing).filter(|_| has_no_fallback).map(clip)
 }
 
 /// Whether a command ended without having answered: it could not be started, a signal or `timeout` ended it, or ssh did not
@@ -68,10 +84,10 @@ fn never_ran(exit: i32) -> bool {
 
 fn result(answer: &Answer, value: Value) -> Value {
     Value::map([
-        ("exit".to_owned(), Value::Int(answer.exit.into())),
-        ("stdout".to_owned(), answer::whole(&String::from_utf8_lossy(&answer.stdout), answer.cut_stdout)),
-        ("stderr".to_owned(), answer::whole(&String::from_utf8_lossy(&answer.stderr), answer.cut_stderr)),
-        ("value".to_owned(), value),
+        ("exit", Value::Int(answer.exit.into())),
+        ("stdout", answer::whole(&Output::new(&answer.stdout), answer.cut_stdout)),
+        ("stderr", answer::whole(&Output::new(&answer.stderr), answer.cut_stderr)),
+        ("value", value),
     ])
 }
 

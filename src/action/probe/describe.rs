@@ -62,6 +62,19 @@ impl Probe {
         what.map(|what| format!("{what}{from}"))
     }
 
+    /// Names the probe alike in every run: by its request, or as it is written if the request may vary.
+    #[must_use]
+    pub fn subject(&self, scope: &dyn Scope) -> String {
+        let (mut first, mut varies) = (None, false);
+        self.texts(&mut |text| {
+            first.get_or_insert(text.source().value.as_str());
+            let mut roots = text.references().iter().filter_map(|reference| reference.path.first());
+            varies |= roots.any(|root| matches!(root.as_str(), "run" | "outputs" | "outcomes"));
+        });
+        let written = || format!("{} {}", self.kind.key(), clip(first.unwrap_or_default()));
+        self.request(scope).filter(|_| !varies).unwrap_or_else(written)
+    }
+
     /// When it succeeds, behind what is asked: "exists".
     #[must_use]
     pub fn success(&self) -> String {

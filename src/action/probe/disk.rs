@@ -2,12 +2,10 @@
 
 use crate::action::simulated::{Call, Machine, good};
 use crate::action::words::clip;
-use crate::template::{Plain, Scope, Text, Value};
-use crate::transport::{Answer, Look};
+use crate::template::{Plain, Text, Value};
+use crate::transport::Answer;
 
-use super::answer::{self, Found, ProbeError};
-use super::model::Probe;
-use crate::action::Login;
+use super::answer::{self, Asking, Found, ProbeError};
 
 /// A path that is not there yet belongs to its nearest folder.
 const SCRIPT: &str = r#"
@@ -17,14 +15,8 @@ df -Pk -- "$p" | tail -n 1
 df -Pi -- "$p" 2>/dev/null | tail -n 1
 "#;
 
-pub(super) async fn ask(
-    path: &Text<Plain>,
-    probe: &Probe,
-    look: &dyn Look,
-    login: &Login,
-    scope: &dyn Scope,
-) -> Result<Found, ProbeError> {
-    let (path, answer) = answer::about(path, super::valid::path, ("disk", SCRIPT), probe, look, login, scope).await?;
+pub(super) async fn ask(path: &Text<Plain>, asking: Asking<'_>) -> Result<Found, ProbeError> {
+    let (path, answer) = answer::about(path, super::valid::path, ("disk", SCRIPT), asking).await?;
     let text = String::from_utf8_lossy(&answer.stdout);
     let mut lines = text.lines();
     let (free_kib, percent) = lines
@@ -36,9 +28,9 @@ pub(super) async fn ask(
         success: true,
         seen: format!("{path}: {} MiB free ({percent} %)", free_kib / 1024),
         result: Value::map([
-            ("free_bytes".to_owned(), Value::Int(free_kib * 1024)),
-            ("free_percent".to_owned(), Value::Int(percent)),
-            ("free_inodes_percent".to_owned(), inodes),
+            ("free_bytes", Value::Int(free_kib * 1024)),
+            ("free_percent", Value::Int(percent)),
+            ("free_inodes_percent", inodes),
         ]),
         lack: None,
     })

@@ -1,21 +1,17 @@
 //! `http:` a GET request from the host. How it gets there is [`reach`](crate::action::reach)'s.
 
-use crate::action::reach::{self, Asked, Exchange, Sending, Why};
+use crate::action::reach::{self, Asked, Sending, Why};
 use crate::action::words::clip;
-use crate::template::{Scope, Value};
-use crate::transport::Look;
+use crate::http::Exchange;
+use crate::template::Value;
 
-use super::answer::{self, Found, Lack, ProbeError};
-use super::model::Probe;
+use super::answer::{self, Asking, Found, Lack, ProbeError};
 use super::parse::Parse;
-use crate::action::Login;
+use crate::action::Output;
 
 pub(super) async fn ask(
     request: &Asked,
-    probe: &Probe,
-    look: &dyn Look,
-    login: &Login,
-    scope: &dyn Scope,
+    Asking { probe, look, login, scope }: Asking<'_>,
 ) -> Result<Found, ProbeError> {
     let to = request.to(scope)?;
     let (headers, files) = (request.headers(scope)?, request.files(scope)?);
@@ -26,18 +22,19 @@ pub(super) async fn ask(
             Why::Unasked(why) => ProbeError::Unasked(why),
             Why::Link(error) => error.into(),
         })?;
-    let Exchange { url, status, headers, body, there } = answer;
+    let Exchange { url, status, headers, body, bytes, there } = answer;
+    let output = Output::new(&bytes);
     let lack = lack(status);
     let success = lack.is_none();
     let value = if success {
-        answer::understood(probe, &body, false, scope).map_err(|error| match error {
+        answer::understood(probe, &output, false, scope).map_err(|error| match error {
             ProbeError::Absent(why) => ProbeError::Absent(format!("{url}: {why}")),
             ProbeError::Unasked(why) => ProbeError::Unasked(format!("{url}: {why}")),
             error => error,
         })?
     } else {
         // an error page need not be what the author expected of a good answer
-        probe.parse.as_ref().unwrap_or(&Parse::Text).apply(&body).unwrap_or_else(|_| Value::str(&*body))
+        probe.parse.as_ref().unwrap_or(&Parse::Text).read(&output).unwrap_or_else(|_| output.value())
     };
     // a server that asks who is there says so in words of its own, or in none
     let hint = if matches!(status, 401 | 403) { "; check the token and its permissions" } else { "" };
@@ -48,9 +45,9 @@ pub(super) async fn ask(
         success,
         seen: format!("{url}: {status}{space}{page}{hint}{there}"),
         result: Value::map([
-            ("status".to_owned(), Value::Int(status.into())),
-            ("headers".to_owned(), Value::map(headers.into_iter().map(|(k, v)| (k, Value::str(v))))),
-            ("body".to_owned(), value),
+            ("status", Value::Int(status.into())),
+            ("headers", Value::map(headers.into_iter().map(|(k, v)| (k, Output::unless_replaced(v.into()))))),
+            ("body", value),
         ]),
         lack,
     })

@@ -22,13 +22,13 @@ mod valid;
 pub use answer::{Found, Lack, ProbeError};
 pub(in crate::action) use model::{CommandFields, Fields, KINDS, RequestFields};
 pub use model::{PROBE_KEYS, Probe, ProbeKind};
-pub use parse::Parse;
 pub(in crate::action) use parse::WORDS as PARSE_WORDS;
+pub use parse::{Parse, ParseError};
 pub(in crate::action) use valid::{decode_port, port as valid_port};
 
 use crate::action::simulated::Simulated;
 use crate::template::{EvalError, Expr, Scope, Value};
-use crate::transport::Look;
+use crate::transport::HostReader;
 
 use super::Login;
 
@@ -38,20 +38,21 @@ impl Probe {
     /// is none of the host's answers and stays an error.
     pub async fn ask(
         &self,
-        look: &dyn Look,
+        look: &dyn HostReader,
         login: &Login,
         scope: &dyn Scope,
         readers: &[Expr],
     ) -> Result<Found, ProbeError> {
+        let asking = answer::Asking { probe: self, look, login, scope };
         let found = match &self.kind {
-            ProbeKind::Command(command) => command::ask(command, self, look, login, scope).await,
-            ProbeKind::Read(path) => read::ask(path, self, look, login, scope).await,
-            ProbeKind::Path(path) => path::ask(path, self, look, login, scope).await,
-            ProbeKind::Http(request) => http::ask(request, self, look, login, scope).await,
-            ProbeKind::Port(address) => port::ask(address, self, look, scope).await,
-            ProbeKind::Service(name) => service::ask(name, self, look, login, scope).await,
-            ProbeKind::Process(name) => process::ask(name, self, look, login, scope).await,
-            ProbeKind::Disk(path) => disk::ask(path, self, look, login, scope).await,
+            ProbeKind::Command(command) => command::ask(command, asking).await,
+            ProbeKind::Read(path) => read::ask(path, asking).await,
+            ProbeKind::Path(path) => path::ask(path, asking).await,
+            ProbeKind::Http(request) => http::ask(request, asking).await,
+            ProbeKind::Port(address) => port::ask(address, asking).await,
+            ProbeKind::Service(name) => service::ask(name, asking).await,
+            ProbeKind::Process(name) => process::ask(name, asking).await,
+            ProbeKind::Disk(path) => disk::ask(path, asking).await,
         };
         let judged = || readers.iter().any(|reader| self.kind.judges(reader));
         let error = match found {
@@ -73,6 +74,23 @@ impl Probe {
         Ok(Found { result: self.kind.all(&value), success: false, seen: error.to_string(), lack: Some(lack) })
     }
 
+    /// Why no guard may hold by what was found. None where the author has allowed for failures.
+    #[must_use]
+    pub fn doubt(&self, found: &Found, readers: &[Expr]) -> Option<String> {
+        let ProbeKind::Command(command) = &self.kind else { return None };
+        let judged = readers.iter().any(|reader| self.kind.judges(reader));
+        command::doubt(command, found).filter(|_| !judged && !self.optional)
+    }
+
+    /// Whether a command that is to print JSON, as the clients of services do, failed and printed none, and no reader
+    /// judges how it failed.
+    #[must_use]
+    pub fn is_unanswered(&self, found: &Found, readers: &[Expr]) -> bool {
+        let empty = matches!(&found.result, Value::Map(fields) if fields.get("value") == Some(&Value::Null));
+        let query = matches!((&self.kind, &self.parse), (ProbeKind::Command(_), Some(Parse::Json)));
+        query && !found.success && empty && !readers.iter().any(|reader| self.kind.judges(reader))
+    }
+
     /// Whether what was found counts as an answer.
     #[must_use]
     pub fn accepts(&self, found: &Found) -> bool {
@@ -87,13 +105,11 @@ impl Probe {
                 Err(_) if self.optional && !found.success && found.lack != Some(Lack::Unasked) => Ok(Value::Null),
                 value => value,
             },
-            None => Ok(self.kind.main_field().map_or_else(
-                || found.result.clone(),
-                |field| match &found.result {
-                    Value::Map(fields) => fields.get(field).cloned().unwrap_or(Value::Null),
-                    _ => Value::Null,
-                },
-            )),
+            None => Ok(match (self.kind.main_field(), &found.result) {
+                (None, whole) => whole.clone(),
+                (Some(field), Value::Map(fields)) => fields.get(field).cloned().unwrap_or(Value::Null),
+                (Some(_), _) => Value::Null,
+            }),
         }
     }
 }

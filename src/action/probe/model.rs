@@ -8,7 +8,8 @@ use serde::Deserialize;
 
 use crate::action::check::Observes;
 use crate::action::reach::{Asked, Parts};
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::action::{Invoked, Program};
+use crate::base::diag::Diagnostics;
 use crate::base::span::Span;
 use crate::inventory::Selector;
 use crate::template::{AnyText, Expr, Plain, Reference, Regex, Shell, Text, Url, Value};
@@ -32,9 +33,7 @@ pub(in crate::action) const KINDS: &[&str] = &["command", "read", "path", "http"
 /// A read-only question.
 #[derive(Debug)]
 pub struct Probe {
-    /// Where it stands.
     pub span: Span,
-    /// What is asked.
     pub kind: ProbeKind,
     /// How the text of the answer is understood.
     pub parse: Option<Parse>,
@@ -44,7 +43,6 @@ pub struct Probe {
     pub matches: Option<Text<Regex>>,
     /// Whether "there is none" is an answer.
     pub optional: bool,
-    /// How long it may take.
     pub timeout: Duration,
     /// Asked from there instead of on the host itself.
     pub from: Option<Selector>,
@@ -54,7 +52,6 @@ pub struct Probe {
     pub also: Vec<ProbeKind>,
 }
 
-/// The kinds of probe.
 #[derive(Debug)]
 pub enum ProbeKind {
     /// A command or an argument vector.
@@ -80,27 +77,17 @@ pub enum ProbeKind {
 pub enum Command {
     /// Shell text.
     Shell {
-        /// The text.
         text: Text<Shell>,
-        /// Its standard input.
         stdin: Option<Text<Plain>>,
         /// The shell; the host's own when not written.
         shell: Option<Text<Plain>>,
     },
     /// A program and its arguments, no shell involved.
-    Argv {
-        /// Program and arguments.
-        argv: Vec<Text<Plain>>,
-        /// Its standard input.
-        stdin: Option<Text<Plain>>,
-    },
+    Argv { argv: Vec<Text<Plain>>, stdin: Option<Text<Plain>> },
     /// A file beside the runbook.
     Script {
-        /// Its name.
         name: Sp<String>,
-        /// Its arguments.
         args: Vec<Text<Plain>>,
-        /// Its standard input.
         stdin: Option<Text<Plain>>,
         /// The shell; else what its first line says, or the host's own.
         shell: Option<Text<Plain>>,
@@ -203,20 +190,18 @@ impl Probe {
         match named.as_slice() {
             [] => {
                 if !diags.has_errors_within(tree.span) {
-                    diags.push(
-                        Diagnostic::error("no-probe", tree.span, "no probe here")
-                            .label("no probe")
-                            .help(format!("write one of {}", KINDS.join(", "))),
-                    );
+                    diags
+                        .error("no-probe", tree.span, "no probe here")
+                        .label("no probe")
+                        .help(format!("write one of {}", KINDS.join(", ")));
                 }
             }
             [_] => {}
             [(first, one), (second, two), ..] => {
-                diags.push(
-                    Diagnostic::error("two-probes", *two, format!("`{second}` beside `{first}`: expected one probe"))
-                        .label("the second probe")
-                        .and(*one, "the first probe"),
-                );
+                diags
+                    .error("two-probes", *two, format!("`{second}` beside `{first}`: expected one probe"))
+                    .label("the second probe")
+                    .and(*one, "the first probe");
             }
         }
         let fields: Fields = text::decode(&own, diags)?;
@@ -256,7 +241,7 @@ impl Probe {
         if tree.value.text().is_some() {
             let message = format!("a probe must be a map, found {}", tree.value.kind());
             let help = "write for example `{ command: web --version }`";
-            diags.push(Diagnostic::error("wrong-type", tree.span, message).help(help));
+            diags.error("wrong-type", tree.span, message).help(help);
             return None;
         }
         let (_, rest) = text::split(tree, PROBE_KEYS);
@@ -272,6 +257,18 @@ impl Probe {
             }
             _ => &[],
         })
+    }
+
+    /// The command that it runs, if it does.
+    #[must_use]
+    pub fn invoked(&self) -> Option<Invoked<'_>> {
+        let ProbeKind::Command(command) = &self.kind else { return None };
+        let (program, shell, stdin) = match command {
+            Command::Shell { text, stdin, shell } => (Program::Inline(text), shell.as_ref(), stdin),
+            Command::Argv { argv, stdin } => (Program::Argv(argv), None, stdin),
+            Command::Script { name, stdin, shell, .. } => (Program::File(name), shell.as_ref(), stdin),
+        };
+        Some(Invoked { program, shell, stdin: stdin.as_ref(), ok_codes: &[0] })
     }
 
     /// The script beside the runbook that it runs, if it does.
@@ -382,14 +379,9 @@ fn request(tree: &Tree, diags: &Diagnostics) -> Option<Asked> {
     }
     let RequestFields { url, api, path, method, headers, ca, cert, key } = text::decode(tree, diags)?;
     if let Some(method) = method.filter(|m| m.value != "GET") {
-        diags.push(
-            Diagnostic::error(
-                "probe-changes",
-                method.span,
-                format!("a probe only reads: method {} is not allowed", method.value),
-            )
-            .help("a request that changes something is a step: use the action `http`"),
-        );
+        diags
+            .error("probe-changes", method.span, format!("a probe only reads: method {} is not allowed", method.value))
+            .help("a request that changes something is a step: use the action `http`");
     }
     Some(Asked::decode(Parts { url, api, path, headers, ca, cert, key }, tree, diags))
 }
@@ -420,7 +412,6 @@ impl ProbeKind {
         }
     }
 
-    /// The key that says which kind it is.
     #[must_use]
     pub fn key(&self) -> &'static str {
         match self {

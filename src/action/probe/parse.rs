@@ -1,31 +1,37 @@
 //! How the text of an answer becomes a value: `parse:` (LANGUAGE section 5).
 
-use indexmap::IndexMap;
 use regex::Regex;
 
-use crate::action::words::list;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::action::Output;
+use crate::base::diag::{Diagnostic, Diagnostics, Severity};
 use crate::base::nearest::nearest;
 use crate::base::span::SourceId;
-use crate::template::Value;
+use crate::template::{Value, without_newline};
 use crate::text::{self, Node, Tree};
+
+/// Why a text is not of its format. `found` is its beginning.
+#[derive(Debug, thiserror::Error)]
+pub enum ParseError {
+    #[error("expected {expected}, found `{found}`")]
+    Scalar { expected: &'static str, found: String },
+    #[error("expected {format}, found `{found}` ({detail})")]
+    Syntax { format: &'static str, found: String, detail: String },
+    #[error("expected a match of /{regex}/, found `{found}`")]
+    NoMatch { regex: Regex, found: String },
+}
 
 /// The ways to understand a text.
 #[derive(Clone, Debug)]
 pub enum Parse {
     /// As it is, one final newline removed.
     Text,
-    /// A whole number.
     Int,
-    /// A number.
     Float,
-    /// `true` or `false`.
     Bool,
     /// JSON; whole numbers stay exact.
     Json,
     /// YAML, one document; whole numbers stay exact.
     Yaml,
-    /// A list of lines.
     Lines,
     /// `key = value`, `key: value` or `key=value`, one a line.
     Kv,
@@ -56,85 +62,89 @@ impl Parse {
                         || format!("write one of {}, or {{regex: …}}", WORDS.join(", ")),
                         |name| format!("did you mean `{name}`?"),
                     );
-                    diags.push(
-                        Diagnostic::error("unknown-parse", tree.span, format!("unknown format `{other}`")).help(help),
-                    );
+                    diags.error("unknown-parse", tree.span, format!("unknown format `{other}`")).help(help);
                     None
                 }
             },
             Node::Map(entries) if entries.len() == 1 && entries[0].0.value == "regex" => {
                 let (_, pattern) = &entries[0];
                 let Some(text) = pattern.value.text() else {
-                    diags.push(Diagnostic::error(
-                        "wrong-type",
-                        pattern.span,
-                        "the pattern of `regex` must be a string",
-                    ));
+                    diags.error("wrong-type", pattern.span, "the pattern of `regex` must be a string");
                     return None;
                 };
                 match Regex::new(text) {
                     Ok(regex) => Some(Self::Regex(regex)),
                     Err(error) => {
                         let words = crate::template::regex_words(&error);
-                        diags.push(Diagnostic::error("bad-regex", pattern.span, words));
+                        diags.error("bad-regex", pattern.span, words);
                         None
                     }
                 }
             }
             other => {
-                diags.push(Diagnostic::error(
+                diags.error(
                     "wrong-type",
                     tree.span,
                     format!("`parse` must be a format or {{regex: …}}, found {}", other.kind()),
-                ));
+                );
                 None
             }
         }
     }
 
-    /// Applies it. The error says what does not fit, with the beginning of the text.
-    pub fn apply(&self, text: &str) -> Result<Value, String> {
-        let line = text.strip_suffix('\n').unwrap_or(text);
+    /// Applies it to what a host gave.
+    pub fn read(&self, output: &Output<'_>) -> Result<Value, ParseError> {
+        self.apply(output.text()).map(|value| output.exact(value))
+    }
+
+    pub fn apply(&self, text: &str) -> Result<Value, ParseError> {
+        let whole = without_newline(text);
+        let [text, line] = [text, whole].map(|text| text.strip_prefix('\u{feff}').unwrap_or(text));
+        let misfit = |expected| ParseError::Scalar { expected, found: beginning(line) };
+        let syntax = |format, detail| ParseError::Syntax { format, found: beginning(line), detail };
         match self {
-            Self::Text => Ok(Value::str(line)),
-            Self::Int => line.trim().parse().map(Value::Int).map_err(|_| misfit("a whole number", line)),
-            Self::Float => line.trim().parse().map(Value::Float).map_err(|_| misfit("a number", line)),
-            Self::Bool => line.trim().parse().map(Value::Bool).map_err(|_| misfit("`true` or `false`", line)),
+            Self::Text => Ok(Value::str(whole)),
+            Self::Int => line.trim().parse().map(Value::Int).map_err(|_| misfit("a whole number")),
+            Self::Float => {
+                let number = line.trim().parse().ok().filter(|number: &f64| number.is_finite());
+                number.map(Value::Float).ok_or_else(|| misfit("a number"))
+            }
+            Self::Bool => line.trim().parse().map(Value::Bool).map_err(|_| misfit("`true` or `false`")),
             Self::Json => serde_json::from_str::<serde_json::Value>(text)
                 .map(|json| Value::from_json(&json))
-                .map_err(|error| format!("{} ({error})", misfit("JSON", line))),
-            Self::Yaml => yaml(text).map_err(|why| format!("{} ({why})", misfit("YAML", line))),
-            Self::Lines => Ok(list(line.lines().map(Value::str))),
+                .map_err(|error| syntax("JSON", error.to_string())),
+            Self::Yaml => yaml(text).map_err(|why| syntax("YAML", why.message)),
+            Self::Lines => Ok(line.lines().map(Value::str).collect()),
             Self::Kv => Ok(Value::map(line.lines().filter_map(pair))),
             Self::Table => Ok(table(line)),
             Self::Regex(regex) => {
-                let found = regex.captures(text).ok_or_else(|| misfit(&format!("a match of /{regex}/"), line))?;
-                Ok(Value::map(regex.capture_names().flatten().map(|name| {
-                    let value = found.name(name).map_or(Value::Null, |m| Value::str(m.as_str()));
-                    (name.to_owned(), value)
-                })))
+                let no_match = || ParseError::NoMatch { regex: regex.clone(), found: beginning(line) };
+                let found = regex.captures(text).ok_or_else(no_match)?;
+                let group = |name: &str| found.name(name).map_or(Value::Null, |group| Value::str(group.as_str()));
+                Ok(Value::map(regex.capture_names().flatten().map(|name| (name, group(name)))))
             }
         }
     }
 }
 
 /// A text that is not of a runbook. The error is the first thing that is wrong with it.
-fn yaml(text: &str) -> Result<Value, String> {
+fn yaml(text: &str) -> Result<Value, Diagnostic> {
     let diags = Diagnostics::new();
+    diags.tolerate_slips();
     let tree = text::parse(SourceId(0), text, &diags);
-    match (tree, diags.into_sorted().into_iter().next()) {
+    match (tree, diags.into_sorted().into_iter().find(|found| found.severity == Severity::Error)) {
         (Some(tree), None) => Ok(Value::from_tree(&tree)),
-        (_, Some(found)) => Err(found.message),
+        (_, Some(found)) => Err(found),
         (None, None) => Ok(Value::Null),
     }
 }
 
-fn misfit(wanted: &str, text: &str) -> String {
+fn beginning(text: &str) -> String {
     let mut start: String = text.chars().take(60).collect();
     if start.len() < text.len() {
         start.push('…');
     }
-    format!("expected {wanted}, found `{start}`")
+    start
 }
 
 fn pair(line: &str) -> Option<(String, Value)> {
@@ -147,15 +157,11 @@ fn table(text: &str) -> Value {
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
     let names: Vec<&str> =
         lines.next().map(|line| line.trim_start_matches(['#', ' ']).split_whitespace().collect()).unwrap_or_default();
-    list(lines.map(|line| {
-        let cells: Vec<&str> = line.split_whitespace().collect();
-        let row: IndexMap<String, Value> = names
-            .iter()
-            .enumerate()
-            .map(|(i, name)| ((*name).to_owned(), cells.get(i).map_or(Value::Null, |cell| Value::str(*cell))))
-            .collect();
-        Value::map(row)
-    }))
+    let row = |line: &str| {
+        let mut cells = line.split_whitespace();
+        Value::map(names.iter().map(|name| (*name, cells.next().map_or(Value::Null, Value::str))))
+    };
+    lines.map(row).collect()
 }
 
 #[cfg(test)]
@@ -187,7 +193,7 @@ mod tests {
         assert_eq!(value["id"].to_string(), "9372538179322589801");
         assert_eq!(value["list"], serde_json::json!(["a", 1.5, null]));
         assert_eq!((&value["yes"], &value["same"]["x"]), (&"no".into(), &"1".into()));
-        let error = Parse::Yaml.apply("a: [ 1").expect_err("cut off");
+        let error = Parse::Yaml.apply("a: [ 1").expect_err("cut off").to_string();
         assert!(error.starts_with("expected YAML, found `a: [ 1` ("), "{error}");
     }
 
@@ -200,7 +206,7 @@ mod tests {
     #[test]
     fn one_final_newline_is_removed_and_no_more() {
         assert_eq!(json(&Parse::Text.apply("a\n\n").expect("text")), "a\n");
-        assert_eq!(Parse::Int.apply("1 x").expect_err("no number"), "expected a whole number, found `1 x`");
+        assert_eq!(Parse::Int.apply("1 x").expect_err("no number").to_string(), "expected a whole number, found `1 x`");
     }
 
     #[test]

@@ -5,12 +5,11 @@ use std::sync::Arc;
 use crate::action::simulated::{Call, Content, Machine, good};
 use crate::action::words::clip;
 use crate::base::digest::Digest;
-use crate::template::{Plain, Scope, Text, Value};
-use crate::transport::{Answer, Look};
+use crate::template::{Plain, Text, Value};
+use crate::transport::Answer;
 
-use super::answer::{self, Found, NONE_AT, ProbeError};
-use super::model::Probe;
-use crate::action::Login;
+use super::answer::{self, Asking, Found, NONE_AT, ProbeError};
+use crate::action::Output;
 
 /// `stat -c` of coreutils and busybox agree on these letters. The path itself is not followed; its target is told.
 const SCRIPT: &str = r#"
@@ -21,25 +20,21 @@ readlink -- "$1" || echo
 if [ -f "$1" ] && [ ! -L "$1" ] && [ -r "$1" ]; then sha256sum <"$1"; else echo; fi
 "#;
 
-pub(super) async fn ask(
-    path: &Text<Plain>,
-    probe: &Probe,
-    look: &dyn Look,
-    login: &Login,
-    scope: &dyn Scope,
-) -> Result<Found, ProbeError> {
+pub(super) async fn ask(path: &Text<Plain>, asking: Asking<'_>) -> Result<Found, ProbeError> {
     let script = format!("{NONE_AT}{SCRIPT}");
-    let (path, answer) = answer::about(path, super::valid::path, ("path", &script), probe, look, login, scope).await?;
-    let text = String::from_utf8_lossy(&answer.stdout);
+    let (path, answer) = answer::about(path, super::valid::path, ("path", &script), asking).await?;
+    let output = Output::new(&answer.stdout);
+    let text = output.text();
     if text.trim() == "absent" {
-        let Value::Map(mut fields) = probe.kind.all(&Value::Null) else {
+        let Value::Map(mut fields) = asking.probe.kind.all(&Value::Null) else {
             unreachable!("the result of every probe is a map")
         };
         Arc::make_mut(&mut fields).insert("exists".to_owned(), Value::Bool(false));
         let seen = format!("{path} does not exist");
         return Ok(Found { success: false, seen, result: Value::Map(fields), lack: None });
     }
-    understand(&path, &text).ok_or_else(|| ProbeError::Unasked(format!("`stat {path}` said: {}", clip(&text))))
+    let found = understand(&path, text).map(|found| Found { result: output.exact(found.result), ..found });
+    found.ok_or_else(|| ProbeError::Unasked(format!("`stat {path}` said: {}", clip(text))))
 }
 
 fn understand(path: &str, text: &str) -> Option<Found> {
@@ -67,15 +62,15 @@ fn understand(path: &str, text: &str) -> Option<Found> {
         success: true,
         seen: format!("{path}: {kind}, {size} bytes, mode {mode}, {owner}:{group}"),
         result: Value::map([
-            ("exists".to_owned(), Value::Bool(true)),
-            ("kind".to_owned(), Value::str(kind)),
-            ("size_bytes".to_owned(), Value::Int(size)),
-            ("mode".to_owned(), Value::str(format!("{mode:0>4}"))),
-            ("owner".to_owned(), Value::str(*owner)),
-            ("group".to_owned(), Value::str(*group)),
-            ("age_seconds".to_owned(), Value::Int(now - changed.parse::<i128>().ok()?)),
-            ("target".to_owned(), text_or_null(target)),
-            ("sha256".to_owned(), digest),
+            ("exists", Value::Bool(true)),
+            ("kind", Value::str(kind)),
+            ("size_bytes", Value::Int(size)),
+            ("mode", Value::str(format!("{mode:0>4}"))),
+            ("owner", Value::str(*owner)),
+            ("group", Value::str(*group)),
+            ("age_seconds", Value::Int(now - changed.parse::<i128>().ok()?)),
+            ("target", text_or_null(target)),
+            ("sha256", digest),
         ]),
         lack: None,
     })

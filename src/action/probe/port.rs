@@ -4,18 +4,15 @@
 use crate::action::words::visible;
 use crate::base::address::with_port;
 use crate::base::span::Span;
-use crate::template::{Expr, Plain, Scope, Text, Value};
+use crate::template::{Expr, Plain, Text, Value};
 use crate::text::Sp;
-use crate::transport::{Look, Port};
+use crate::transport::Port;
 
-use super::answer::{Found, Lack, ProbeError};
-use super::model::Probe;
+use super::answer::{Asking, Found, Lack, ProbeError};
 
 pub(super) async fn ask(
     address: &Text<Plain>,
-    probe: &Probe,
-    look: &dyn Look,
-    scope: &dyn Scope,
+    Asking { probe, look, scope, .. }: Asking<'_>,
 ) -> Result<Found, ProbeError> {
     let text = address.render(scope).and_then(visible).and_then(super::valid::port)?;
     let address = match (text.bytes().all(|b| b.is_ascii_digit()), &probe.from) {
@@ -40,10 +37,7 @@ pub(super) async fn ask(
     Ok(Found {
         success: open,
         seen: format!("{address}: {}", error.as_deref().unwrap_or("open")),
-        result: Value::map([
-            ("open".to_owned(), Value::Bool(open)),
-            ("error".to_owned(), error.map_or(Value::Null, Value::str)),
-        ]),
+        result: Value::map([("open", Value::Bool(open)), ("error", error.map_or(Value::Null, Value::str))]),
         lack: (!open && !refused).then_some(Lack::Unasked),
     })
 }

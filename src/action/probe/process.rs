@@ -2,13 +2,10 @@
 //! program file, or of the script, without folder.
 
 use crate::action::simulated::{Call, Machine, good};
-use crate::action::words::list;
-use crate::template::{Plain, Scope, Text, Value};
-use crate::transport::{Answer, Look};
+use crate::template::{Plain, Text, Value};
+use crate::transport::Answer;
 
-use super::answer::{self, Found, ProbeError};
-use super::model::Probe;
-use crate::action::Login;
+use super::answer::{self, Asking, Found, ProbeError};
 
 /// Without a fork for each process: a busy machine has thousands. The kernel cuts the name at 15 characters, so a longer
 /// one is asked of the first argument as well. Zombies do not count: they hold nothing. A process that vanishes while we
@@ -35,25 +32,15 @@ if [ -z "$found" ] && ! { read -r c </proc/1/comm; } 2>/dev/null; then
 fi
 "#;
 
-pub(super) async fn ask(
-    name: &Text<Plain>,
-    probe: &Probe,
-    look: &dyn Look,
-    login: &Login,
-    scope: &dyn Scope,
-) -> Result<Found, ProbeError> {
-    let (name, answer) =
-        answer::about(name, super::valid::name, ("process", SCRIPT), probe, look, login, scope).await?;
+pub(super) async fn ask(name: &Text<Plain>, asking: Asking<'_>) -> Result<Found, ProbeError> {
+    let (name, answer) = answer::about(name, super::valid::name, ("process", SCRIPT), asking).await?;
     let text = String::from_utf8_lossy(&answer.stdout);
     let pids: Vec<Value> = text.lines().filter_map(|line| line.trim().parse().ok().map(Value::Int)).collect();
     let count = pids.len();
     Ok(Found {
         success: count > 0,
         seen: format!("{count} {} of {name}", if count == 1 { "process" } else { "processes" }),
-        result: Value::map([
-            ("count".to_owned(), Value::Int(i128::try_from(count).unwrap_or(i128::MAX))),
-            ("pids".to_owned(), list(pids)),
-        ]),
+        result: Value::map([("count", count.into()), ("pids", pids.into())]),
         lack: None,
     })
 }

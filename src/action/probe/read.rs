@@ -2,32 +2,25 @@
 
 use crate::action::simulated::{Call, Machine, bad, cat};
 use crate::action::words::clip;
-use crate::template::{Scope, Value};
-use crate::transport::{Answer, Look};
+use crate::template::{Plain, Text, Value};
+use crate::transport::Answer;
 
-use super::answer::{self, Found, NONE_AT, ProbeError};
-use super::model::Probe;
-use crate::action::Login;
-use crate::template::{Plain, Text};
+use super::answer::{self, Asking, Found, NONE_AT, ProbeError};
+use crate::action::Output;
 
 const SCRIPT: &str = r#"if none "$1"; then echo "$1: no such file" >&2; exit 3; fi; cat -- "$1""#;
 
-pub(super) async fn ask(
-    path: &Text<Plain>,
-    probe: &Probe,
-    look: &dyn Look,
-    login: &Login,
-    scope: &dyn Scope,
-) -> Result<Found, ProbeError> {
+pub(super) async fn ask(path: &Text<Plain>, asking: Asking<'_>) -> Result<Found, ProbeError> {
     let script = format!("{NONE_AT}{SCRIPT}");
-    let (path, answer) = answer::about(path, super::valid::path, ("read", &script), probe, look, login, scope).await?;
-    let text = String::from_utf8_lossy(&answer.stdout);
-    let value = answer::understood(probe, &text, answer.cut_stdout, scope)?;
-    let size = if answer.cut_stdout { answer::whole("", true) } else { Value::from(text.len()) };
+    let (path, answer) = answer::about(path, super::valid::path, ("read", &script), asking).await?;
+    let output = Output::new(&answer.stdout);
+    let value = answer::understood(asking.probe, &output, answer.cut_stdout, asking.scope)?;
+    let size =
+        if answer.cut_stdout { answer::whole(&Output::new(b""), true) } else { Value::from(answer.stdout.len()) };
     Ok(Found {
         success: true,
-        seen: format!("{path}: {}", clip(text.trim())),
-        result: Value::map([("value".to_owned(), value), ("size_bytes".to_owned(), size)]),
+        seen: format!("{path}: {}", clip(output.text().trim())),
+        result: Value::map([("value", value), ("size_bytes", size)]),
         lack: None,
     })
 }

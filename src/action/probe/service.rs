@@ -2,19 +2,14 @@
 
 use crate::action::service::manager;
 use crate::action::words::{clip, visible};
-use crate::template::{Plain, Scope, Text, Value};
-use crate::transport::Look;
+use crate::template::{Plain, Text, Value};
 
-use super::answer::{Found, ProbeError};
-use super::model::Probe;
-use crate::action::Login;
+use super::answer::{Asking, Found, ProbeError};
+use crate::action::Output;
 
 pub(super) async fn ask(
     name: &Text<Plain>,
-    probe: &Probe,
-    look: &dyn Look,
-    login: &Login,
-    scope: &dyn Scope,
+    Asking { probe, look, login, scope }: Asking<'_>,
 ) -> Result<Found, ProbeError> {
     let name = name.render(scope).and_then(visible).and_then(super::valid::name)?;
     let script = manager::script("manager \"$2\"\nstate \"$1\"\nfacts\n");
@@ -25,24 +20,24 @@ pub(super) async fn ask(
     if answer.exit != 0 {
         return Err(unasked(&answer.stderr));
     }
-    let said = String::from_utf8_lossy(&answer.stdout);
-    let (state, facts) = said.split_once('\n').unwrap_or((&said, ""));
+    let said = Output::new(&answer.stdout);
+    let (state, facts) = said.text().split_once('\n').unwrap_or((said.text(), ""));
     let (state, facts) = (manager::parse(state).ok_or_else(|| unasked(&answer.stdout))?, manager::parse_facts(facts));
     let text = |text: Option<String>| text.map_or(Value::Null, Value::str);
     Ok(Found {
         success: state.running(),
         seen: format!("{name} is {state}"),
         result: Value::map([
-            ("state".to_owned(), Value::str(state.word())),
-            ("enabled".to_owned(), state.enabled.map_or(Value::Null, Value::Bool)),
-            ("pid".to_owned(), state.pid.map_or(Value::Null, |pid| Value::Int(pid.into()))),
-            ("active_state".to_owned(), text(state.active)),
-            ("sub_state".to_owned(), text(state.sub)),
-            ("type".to_owned(), text(facts.kind)),
-            ("user".to_owned(), text(facts.user)),
+            ("state", Value::str(state.word())),
+            ("enabled", state.enabled.map_or(Value::Null, Value::Bool)),
+            ("pid", state.pid.map_or(Value::Null, |pid| Value::Int(pid.into()))),
+            ("active_state", text(state.active)),
+            ("sub_state", text(state.sub)),
+            ("type", text(facts.kind)),
+            ("user", text(facts.user)),
             (
-                "command".to_owned(),
-                facts.command.map_or(Value::Null, |words| words.into_iter().map(Value::str).collect()),
+                "command",
+                facts.command.map_or(Value::Null, |words| said.exact(words.into_iter().map(Value::str).collect())),
             ),
         ]),
         lack: None,

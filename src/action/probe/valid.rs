@@ -1,38 +1,45 @@
 //! What can be asked for at all: known of a text that is written out before anything begins, and of every other one
 //! before the host is asked. A question that makes no sense has no answer, also where `optional` is said.
 
-use crate::action::reach;
 use crate::action::words::invalid;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
+use crate::http;
 use crate::template::{EvalError, InContext, Plain, Text};
 use crate::text::{self, Tree};
 
-/// Whether a rendered text can be asked for; the error says what it is not.
-pub(super) type Fits = fn(&str) -> Result<(), String>;
+/// A text that a probe cannot ask for.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum InvalidSubject {
+    #[error("`{0}` is not an absolute path")]
+    Path(String),
+    #[error("`{0}` is not a name")]
+    Name(String),
+    #[error("`{0}` is not a port: expected a number from 1 to 65535, or ADDRESS:PORT")]
+    Port(String),
+    #[error("`{0}` is not a URL: expected `http://` or `https://` and a host")]
+    Url(String),
+}
 
-fn is_path(text: &str) -> Result<(), String> {
-    if text.starts_with('/') { Ok(()) } else { Err(format!("`{text}` is not an absolute path")) }
+/// Whether a rendered text can be asked for.
+pub(super) type Fits = fn(&str) -> Result<(), InvalidSubject>;
+
+fn is_path(text: &str) -> Result<(), InvalidSubject> {
+    if text.starts_with('/') { Ok(()) } else { Err(InvalidSubject::Path(text.to_owned())) }
 }
 
 /// Nobody has no name, and would be found nowhere.
-pub(super) fn is_name(text: &str) -> Result<(), String> {
-    if text.trim().is_empty() { Err(format!("`{text}` is not a name")) } else { Ok(()) }
+pub(super) fn is_name(text: &str) -> Result<(), InvalidSubject> {
+    if text.trim().is_empty() { Err(InvalidSubject::Name(text.to_owned())) } else { Ok(()) }
 }
 
-fn is_port(text: &str) -> Result<(), String> {
+fn is_port(text: &str) -> Result<(), InvalidSubject> {
     let (address, port) = text.rsplit_once(':').map_or((None, text), |(address, port)| (Some(address), port));
     let right = port.parse::<u16>().is_ok_and(|port| port != 0) && port.bytes().all(|b| b.is_ascii_digit());
-    if right && address != Some("") {
-        return Ok(());
-    }
-    Err(format!("`{text}` is not a port: expected a number from 1 to 65535, or ADDRESS:PORT"))
+    if right && address != Some("") { Ok(()) } else { Err(InvalidSubject::Port(text.to_owned())) }
 }
 
-pub(super) fn is_url(text: &str) -> Result<(), String> {
-    if reach::is_url(text) {
-        return Ok(());
-    }
-    Err(format!("`{text}` is not a URL: expected `http://` or `https://` and a host"))
+pub(super) fn is_url(text: &str) -> Result<(), InvalidSubject> {
+    if http::is_url(text) { Ok(()) } else { Err(InvalidSubject::Url(text.to_owned())) }
 }
 
 /// Asked before the host is.
@@ -40,12 +47,10 @@ pub(super) fn path(text: String) -> Result<String, EvalError> {
     checked(text, is_path)
 }
 
-/// Likewise.
 pub(super) fn name(text: String) -> Result<String, EvalError> {
     checked(text, is_name)
 }
 
-/// Likewise.
 pub(in crate::action) fn port(text: String) -> Result<String, EvalError> {
     checked(text, is_port)
 }
@@ -66,6 +71,6 @@ pub(in crate::action) fn decode_port(tree: &Tree, diags: &Diagnostics) -> Option
 pub(super) fn literal<C: InContext>(text: &Text<C>, fits: Fits, diags: &Diagnostics) {
     let written = text.is_literal() && !text.source().span.is_nowhere();
     if let (true, Err(why)) = (written, fits(text.source())) {
-        diags.push(Diagnostic::error("wrong-value", text.source().span, why));
+        diags.error("wrong-value", text.source().span, why.to_string());
     }
 }

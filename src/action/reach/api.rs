@@ -5,13 +5,15 @@ use std::collections::HashMap;
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use crate::action::Login;
-use crate::base::base64;
-use crate::template::percent;
-use crate::transport::{Command, Look};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 
-use super::error::{Why, refusal};
-use super::target::Target;
+use crate::action::Login;
+use crate::action::words::refusal;
+use crate::http::Target;
+use crate::template::percent;
+use crate::transport::{Command, HostReader};
+
+use super::error::Why;
 use super::tls::Files;
 
 /// A product with an API over http.
@@ -32,7 +34,6 @@ pub(in crate::action) struct Product {
     variables: &'static [(&'static str, Means)],
 }
 
-/// What a variable means.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Means {
     Address,
@@ -50,13 +51,10 @@ enum Means {
     Cert,
     Key,
     ServerName,
-    /// An argument of each request.
     Argument(&'static str),
-    /// A header of each request.
     Header(&'static str),
 }
 
-/// All of them.
 pub(in crate::action) const PRODUCTS: &[Product] = &[
     Product {
         name: "consul",
@@ -139,7 +137,6 @@ pub(super) struct Found {
 }
 
 impl Product {
-    /// The product of a name.
     pub fn find(name: &str) -> Option<&'static Self> {
         PRODUCTS.iter().find(|product| product.name == name)
     }
@@ -153,7 +150,7 @@ impl Product {
     pub(super) async fn locate(
         &self,
         path: &str,
-        look: &dyn Look,
+        look: &dyn HostReader,
         login: &Login,
         timeout: Duration,
     ) -> Result<Found, Why> {
@@ -209,7 +206,7 @@ impl Product {
                     let login = if value.contains(':') { value.to_owned() } else { format!("{value}:") };
                     found
                         .headers
-                        .push(("authorization".to_owned(), format!("Basic {}", base64::encode(login.as_bytes()))));
+                        .push(("authorization".to_owned(), format!("Basic {}", BASE64_STANDARD.encode(login))));
                 }
                 Means::Tls => tls = is_true()?,
                 Means::Verify => found.files.unverified = !is_true()?,

@@ -7,11 +7,11 @@ use std::time::Duration;
 use http_body_util::{BodyExt as _, Collected};
 
 use crate::action::words::clip;
+use crate::http::Target;
+use crate::http::exchange::Request;
 use crate::transport::{Answer, Command, Done, Work};
 
 use super::error::Why;
-use super::exchange::Request;
-use super::target::Target;
 use super::tls::Files;
 
 const SEND: &str = include_str!("from_host.sh");
@@ -19,7 +19,6 @@ const SEND: &str = include_str!("from_host.sh");
 /// A request, ready to be sent there.
 #[derive(Debug)]
 pub(super) struct FromHost {
-    /// Why it is sent there.
     pub(super) why: String,
     args: Vec<String>,
     stdin: Vec<u8>,
@@ -97,7 +96,6 @@ impl FromHost {
         self.args.iter().cloned().chain([timeout.as_secs().max(1).to_string()]).collect()
     }
 
-    /// As a question.
     pub(super) fn ask(&self, timeout: Duration) -> Command {
         Command {
             call: "request-there",
@@ -111,7 +109,6 @@ impl FromHost {
         }
     }
 
-    /// As claimed work.
     pub(super) fn work(&self, work: Work) -> Work {
         Work { command: self.ask(work.timeout), cap: 8 << 20, ..work }
     }

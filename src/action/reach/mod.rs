@@ -4,37 +4,29 @@
 //! The private key of a client is read into memory for the request, and written down nowhere.
 
 mod api;
-mod client;
 mod error;
-mod exchange;
 mod from_host;
-mod last_word;
-mod proxy;
 mod request;
-mod target;
 mod tls;
-mod tls_words;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-pub use client::{Request, Variables, fetch, fetch_up_to};
 pub(in crate::action) use error::{Unanswered, Why};
-pub use exchange::{Exchange, MAX_ANSWER};
 pub use request::Asked;
 pub(in crate::action) use request::{Parts, Sending, To, url_or_api};
-pub use target::is_url;
 pub(in crate::action) use tls::Files;
 
 use crate::action::simulated::{Simulated, bad, cat};
 use crate::action::words::seconds;
-use crate::transport::{Dialed, Look, Port, Stream, Work};
+use crate::base::Stream;
+use crate::http::exchange::{self, Fetched};
+use crate::http::tls::Trust;
+use crate::http::{Exchange, MAX_ANSWER, Target, tls_words};
+use crate::transport::{Dialed, HostReader, Port, Work};
 
 use super::Login;
-use exchange::Fetched;
 use from_host::{FromHost, HostReply};
-use target::Target;
-use tls::Trust;
 
 /// A simulated host has files for TLS, though https is not simulated, and no program to send requests with.
 pub(super) const SIMULATED: Simulated =
@@ -63,7 +55,7 @@ enum Way {
 /// Finds the way of a request. Nothing of it has left before [`Opened::exchange`].
 pub(in crate::action) async fn open(
     sending: &Sending,
-    look: &dyn Look,
+    look: &dyn HostReader,
     login: &Login,
     timeout: Duration,
 ) -> Result<Opened, Why> {
@@ -71,7 +63,7 @@ pub(in crate::action) async fn open(
     tokio::time::timeout(timeout, find(sending, look, login, timeout)).await.unwrap_or_else(|_| Err(late()))
 }
 
-async fn find(sending: &Sending, look: &dyn Look, login: &Login, timeout: Duration) -> Result<Opened, Why> {
+async fn find(sending: &Sending, look: &dyn HostReader, login: &Login, timeout: Duration) -> Result<Opened, Why> {
     let found = match &sending.to {
         To::Url(url) => api::Found { url: url.clone(), ..api::Found::default() },
         To::Api(product, path) => product.locate(path, look, login, timeout).await?,
@@ -80,7 +72,10 @@ async fn find(sending: &Sending, look: &dyn Look, login: &Login, timeout: Durati
     let failed = |why: String| Why::Unasked(format!("{url}: {why}"));
     let target = Target::parse(&url).ok_or_else(|| failed("invalid URL".to_owned()))?;
     let files = found.files.under(&sending.files);
-    let request = exchange::request(sending, &target, &found.headers).map_err(|error| failed(error.to_string()))?;
+    let written = |name: &str| sending.headers.iter().any(|(written, _)| written.eq_ignore_ascii_case(name));
+    let headers = found.headers.iter().filter(|(name, _)| !written(name)).chain(&sending.headers);
+    let request = exchange::request(sending.method, &target, headers, sending.body.clone());
+    let request = request.map_err(|error| failed(error.to_string()))?;
     // as whom it is sent matters only where files of that user are read
     let user = login.user.clone().filter(|_| target.tls || socket.is_some());
     let there = |why: String| FromHost::new(why, &target, socket.as_deref(), &request, &files, user);
@@ -102,8 +97,9 @@ async fn find(sending: &Sending, look: &dyn Look, login: &Login, timeout: Durati
     if !target.tls {
         return Ok(Opened { way: Way::Stream(stream, None), url, target, request });
     }
-    let trust = Trust::read(&files, look, login, timeout).await?;
-    let stream = trust.wrap(stream, files.server_name.as_deref().unwrap_or(&target.name)).await.map_err(failed)?;
+    let trust = tls::trust(&files, look, login, timeout).await?;
+    let stream = trust.wrap(stream, files.server_name.as_deref().unwrap_or(&target.name)).await;
+    let stream = stream.map_err(|cause| failed(cause.to_string()))?;
     Ok(Opened { way: Way::Stream(stream, Some(trust)), url, target, request })
 }
 
@@ -117,7 +113,11 @@ impl Opened {
     }
 
     /// Sends it, and waits for the whole answer.
-    pub(in crate::action) async fn exchange(self, look: &dyn Look, timeout: Duration) -> Result<Exchange, Unanswered> {
+    pub(in crate::action) async fn exchange(
+        self,
+        look: &dyn HostReader,
+        timeout: Duration,
+    ) -> Result<Exchange, Unanswered> {
         let Self { url, target, request, way } = self;
         let (stream, trust) = match way {
             Way::Stream(stream, trust) => (stream, trust),
@@ -130,9 +130,10 @@ impl Opened {
         let sent = AtomicBool::new(false);
         let answer = tokio::time::timeout(timeout, exchange::exchange(stream, request, &sent, MAX_ANSWER)).await;
         let why = match answer {
-            Ok(Ok((status, headers, body))) => {
-                look.page(&url, status, &body);
-                return Ok(Exchange { url, status, headers, body, there: None });
+            Ok(Ok(response)) => {
+                let answer = Exchange::new(url, response, None);
+                look.page(&answer.url, answer.status, &answer.body);
+                return Ok(answer);
             }
             Ok(Err(error)) => {
                 if tls_words::is_refusal(&*error) {
@@ -146,7 +147,11 @@ impl Opened {
     }
 
     /// Reads what the host has fetched.
-    pub(in crate::action) async fn heard(self, heard: HostReply, look: &dyn Look) -> Result<Exchange, Unanswered> {
+    pub(in crate::action) async fn heard(
+        self,
+        heard: HostReply,
+        look: &dyn HostReader,
+    ) -> Result<Exchange, Unanswered> {
         let Self { url, target, request, way } = self;
         let why = if let Way::There(there) = way { there.why } else { String::new() };
         let sent = heard.sent();
@@ -162,14 +167,15 @@ impl Opened {
         };
         let answer =
             exchange::exchange(Box::new(Fetched::new(bytes)), request, &AtomicBool::new(true), MAX_ANSWER).await;
-        let (status, headers, body) = answer.map_err(|error| failed(error.to_string()))?;
-        look.page(&url, status, &body);
-        Ok(Exchange { url, status, headers, body, there: Some(why) })
+        let response = answer.map_err(|error| failed(error.to_string()))?;
+        let answer = Exchange::new(url, response, Some(why));
+        look.page(&answer.url, answer.status, &answer.body);
+        Ok(answer)
     }
 }
 
 /// Whether a live machine refuses connections there.
-async fn is_refused(look: &dyn Look, target: &Target) -> bool {
+async fn is_refused(look: &dyn HostReader, target: &Target) -> bool {
     const PATIENCE: Duration = Duration::from_secs(2);
     matches!(look.port(&target.address(), PATIENCE).await, Ok(Port::Refused))
 }
@@ -177,7 +183,7 @@ async fn is_refused(look: &dyn Look, target: &Target) -> bool {
 /// Sends a request from the host and waits for the whole answer.
 pub(in crate::action) async fn send(
     sending: &Sending,
-    look: &dyn Look,
+    look: &dyn HostReader,
     login: &Login,
     timeout: Duration,
 ) -> Result<Exchange, Unanswered> {
@@ -189,12 +195,12 @@ pub(in crate::action) async fn send(
 pub async fn get(
     product: &str,
     path: &str,
-    look: &dyn Look,
+    look: &dyn HostReader,
     login: &Login,
     timeout: Duration,
-) -> Result<Exchange, String> {
-    let product = api::Product::find(product).ok_or_else(|| format!("unknown API `{product}`"))?;
+) -> Result<Exchange, Why> {
+    let product = api::Product::find(product).ok_or_else(|| Why::Unasked(format!("unknown API `{product}`")))?;
     let to = To::Api(product, path.to_owned());
     let sending = Sending { method: "GET", to, headers: Vec::new(), body: None, files: Files::default() };
-    send(&sending, look, login, timeout).await.map_err(|unanswered| unanswered.why.to_string())
+    send(&sending, look, login, timeout).await.map_err(|unanswered| unanswered.why)
 }

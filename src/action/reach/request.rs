@@ -8,11 +8,11 @@ use crate::action::written;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::nearest::nearest;
 use crate::base::span::Span;
+use crate::http::is_url;
 use crate::template::{AnyText, EvalError, Plain, Rendered, Scope, Text, Url};
 use crate::text::{self, Node, Sp, Tree};
 
 use super::api::{PRODUCTS, Product};
-use super::target::is_url;
 use super::tls::Files;
 
 /// A request, every text rendered. Headers and body may hold secrets.
@@ -33,7 +33,6 @@ impl std::fmt::Debug for Sending {
 /// Where a request goes.
 #[derive(Clone, Debug)]
 pub(in crate::action) enum To {
-    /// To a URL.
     Url(String),
     /// To a path of a product, which is found by the product's own variables.
     Api(&'static Product, String),
@@ -85,7 +84,7 @@ impl Asked {
         let at = |key: &str| text::key_span(tree, key).unwrap_or(tree.span);
         if key.is_some() && cert.is_none() {
             let message = "`key` without `cert`: a key belongs to a certificate";
-            diags.push(Diagnostic::error("missing-key", at("key"), message));
+            diags.error("missing-key", at("key"), message);
         }
         let nothing = || Text::new(Sp::new(String::new(), Span::NOWHERE));
         let (product, place) = match (url, api, path) {
@@ -93,13 +92,13 @@ impl Asked {
                 if api.is_some() || path.is_some() {
                     let other = if api.is_some() { "api" } else { "path" };
                     let message = format!("`{other}` beside `url`: write it in the URL");
-                    diags.push(Diagnostic::error("not-together", at(other), message));
+                    diags.error("not-together", at(other), message);
                 }
                 (None, url)
             }
             (None, Some(api), path) => {
                 let path = path.unwrap_or_else(|| {
-                    diags.push(Diagnostic::error("missing-key", at("api"), "missing key `path`").label("needs `path`"));
+                    diags.error("missing-key", at("api"), "missing key `path`").label("needs `path`");
                     nothing()
                 });
                 (Some(product(&api, &path, diags)), path)
@@ -118,7 +117,6 @@ impl Asked {
         Self { product, place, headers, ca, cert, key }
     }
 
-    /// Every text.
     pub(in crate::action) fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
         visit(&self.place);
         self.headers.values().chain(&self.ca).chain(&self.cert).chain(&self.key).for_each(|text| visit(text));
@@ -129,7 +127,6 @@ impl Asked {
         self.product.map_or_else(|| written(&self.place), |product| product.words(&written(&self.place)))
     }
 
-    /// The URL, if it is one.
     pub(in crate::action) fn as_url(&self) -> Option<&Text<Url>> {
         self.product.is_none().then_some(&self.place)
     }
@@ -141,7 +138,6 @@ impl Asked {
         Ok(Rendered { text, ..rendered })
     }
 
-    /// Where it goes.
     pub(in crate::action) fn to(&self, scope: &dyn Scope) -> Result<To, EvalError> {
         self.to_rendered(visible(self.place.render(scope)?)?)
     }
@@ -155,7 +151,6 @@ impl Asked {
         }
     }
 
-    /// The text of its place.
     pub(in crate::action) fn place(&self) -> &Text<Url> {
         &self.place
     }
@@ -171,7 +166,6 @@ impl Asked {
         Ok(headers)
     }
 
-    /// Its files.
     pub(in crate::action) fn files(&self, scope: &dyn Scope) -> Result<Files, EvalError> {
         let file = |text: &Option<Text<Plain>>| match text {
             Some(text) => text.render_unless_null(scope)?.map(visible).transpose(),
@@ -186,12 +180,12 @@ fn product(api: &Sp<String>, path: &Text<Url>, diags: &Diagnostics) -> &'static 
     let Sp { value: place, span } = path.source();
     if !place.starts_with('/') && !span.is_nowhere() {
         let message = format!("invalid API path `{place}`: it must start with `/`");
-        diags.push(Diagnostic::error("wrong-value", *span, message));
+        diags.error("wrong-value", *span, message);
     }
     Product::find(&api.value).unwrap_or_else(|| {
         let names = super::names().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ");
         let message = format!("unknown API `{}`: expected one of {names}", api.value);
-        diags.push(Diagnostic::error("unknown-value", api.span, message));
+        diags.error("unknown-value", api.span, message);
         &PRODUCTS[0]
     })
 }
@@ -206,7 +200,7 @@ fn check_headers(headers: &IndexMap<String, Text<Plain>>, diags: &Diagnostics) {
         } else {
             continue;
         };
-        diags.push(Diagnostic::error("wrong-value", text.source().span, why));
+        diags.error("wrong-value", text.source().span, why);
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::action::{Description, written};
 use crate::template::{Plain, Text};
 
-use super::{Run, What};
+use super::{RunCommand, What};
 
 /// Words as a person reads them; what a shell would split is in quotes.
 fn line(words: &[Text<Plain>]) -> String {
@@ -26,13 +26,14 @@ impl What {
     }
 }
 
-impl Run {
+impl RunCommand {
     /// The command, the program or the script.
     pub(super) fn description(&self) -> Description {
         let stdin = self.stdin.as_ref().map_or("", |_| ", with input on stdin");
         match &self.what {
             What::Shell(text) => {
-                let shell = self.shell.as_ref().map_or_else(|| "a shell".to_owned(), |shell| written(shell));
+                let unnamed = || self.shebang().unwrap_or("a shell").to_owned();
+                let shell = self.shell.as_ref().map_or_else(unnamed, |shell| written(shell));
                 Description::with(format!("runs this in {shell}{stdin}"), text.source())
             }
             What::Argv(words) => Description::with(format!("runs this program without a shell{stdin}"), &line(words)),

@@ -1,8 +1,8 @@
 # shellcheck shell=sh disable=SC2154
 # What `service` does on a host, behind manager.sh and `limit`, the seconds that there are. Its arguments are the name, the
-# manager, the wish, whether it is to be enabled, how many seconds a service may take that does not stay, and `begun` where a
-# start is over when the main process runs.
-name=$1 wanted=$3 enabled=$4 patience=$5 begun=${6-} said=
+# manager, the wish, whether it is to be enabled, how many seconds a service may take that does not stay, `begun` where a
+# start is over when the main process runs, and `kill_after` in milliseconds.
+name=$1 wanted=$3 enabled=$4 patience=$5 begun=${6-} kill_after=${7-} said=
 manager "$2"
 s=$(state "$name"); before=$s
 case $s in absent*) echo "service $name is not known to $m" >&2; exit 3;; esac
@@ -63,7 +63,9 @@ esac
 look; since=$(uptime) old=$main
 case $wanted in
 started) word=running; is running || pauses || order start;;
-stopped) word=stopped; case $s in stopped*) ;; *) order stop;; esac;;
+stopped)
+  word=stopped
+  case $run.$kill_after in stopped.*) ;; *.) order stop;; *) stop_or_kill "$kill_after";; esac;;
 restarted) word=running; order restart;;
 as-before) word=; order start;; # it was between the two: wished for, and not for long
 reloaded)

@@ -77,7 +77,7 @@ impl Wanted {
 
 /// Whether a service runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Run {
+pub enum RunStatus {
     /// It does.
     Running,
     /// It does not.
@@ -92,7 +92,7 @@ pub enum Run {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct State {
     /// Whether it runs.
-    pub run: Run,
+    pub run: RunStatus,
     /// Whether it starts with the machine; `None` where the manager cannot say.
     pub enabled: Option<bool>,
     /// Its main process.
@@ -118,7 +118,7 @@ impl State {
     /// Whether it runs and stays.
     #[must_use]
     pub fn running(&self) -> bool {
-        self.run == Run::Running
+        self.run == RunStatus::Running
     }
 
     /// Whether its main process runs, though the manager may still wait until it is ready.
@@ -131,9 +131,9 @@ impl State {
     #[must_use]
     pub fn word(&self) -> &'static str {
         match self.run {
-            Run::Running => "running",
-            Run::Stopped | Run::Changing => "stopped",
-            Run::Absent => "absent",
+            RunStatus::Running => "running",
+            RunStatus::Stopped | RunStatus::Changing => "stopped",
+            RunStatus::Absent => "absent",
         }
     }
 }
@@ -141,12 +141,12 @@ impl State {
 impl fmt::Display for State {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.run {
-            Run::Changing => match (&self.active, &self.sub) {
+            RunStatus::Changing => match (&self.active, &self.sub) {
                 (Some(active), Some(sub)) => write!(f, "{active} ({sub})")?,
                 _ => f.write_str("changing state")?,
             },
-            Run::Absent => f.write_str("unknown to the service manager")?,
-            Run::Running | Run::Stopped => f.write_str(self.word())?,
+            RunStatus::Absent => f.write_str("unknown to the service manager")?,
+            RunStatus::Running | RunStatus::Stopped => f.write_str(self.word())?,
         }
         match self.enabled {
             Some(true) => f.write_str(", enabled"),
@@ -161,10 +161,10 @@ impl fmt::Display for State {
 pub fn parse(line: &str) -> Option<State> {
     let mut words = line.split_whitespace();
     let run = match words.next()? {
-        "running" => Run::Running,
-        "stopped" => Run::Stopped,
-        "changing" => Run::Changing,
-        "absent" => Run::Absent,
+        "running" => RunStatus::Running,
+        "stopped" => RunStatus::Stopped,
+        "changing" => RunStatus::Changing,
+        "absent" => RunStatus::Absent,
         _ => return None,
     };
     let enabled = match words.next()? {
@@ -199,7 +199,7 @@ mod tests {
     #[test]
     fn the_line_of_the_script() {
         let state = parse("running no 73\n").expect("a state");
-        let run = Run::Running;
+        let run = RunStatus::Running;
         assert_eq!(state, State { run, enabled: Some(false), pid: Some(73), active: None, sub: None });
         assert_eq!(state.to_string(), "running, disabled");
         assert_eq!(parse("absent ? -").expect("a state").pid, None);
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn what_else_is_known() {
+    fn parses_service_facts() {
         let facts = parse_facts("notify consul\nconsul\0agent\0-config-dir=/etc/my consul\0");
         assert_eq!((facts.kind.as_deref(), facts.user.as_deref()), (Some("notify"), Some("consul")));
         assert_eq!(facts.command.expect("words"), ["consul", "agent", "-config-dir=/etc/my consul"]);

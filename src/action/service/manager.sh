@@ -16,6 +16,9 @@ common() {
   explain() { :; }     # adds to `why`, where a service does not run
   log() { :; }         # prints where the log of a service is
   boot_levels() { :; } # prints what `order enable` needs in `levels`, to enable a service as it was
+  main_pid() { :; }    # prints the main process of a service, also while it stops, unless the manager tracks all processes
+  kill_service() { kill_remaining; } # kills the service `name`; fails instead if the manager would start it again
+  clear_failure() { :; }             # makes the manager forget that the service `name` was killed
 }
 # manager [NAME]: the one that the inventory names, or the first that manages this machine
 manager() {

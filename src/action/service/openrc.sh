@@ -2,6 +2,11 @@
 manages() { [ -e /run/openrc/softlevel ]; }
 boot_levels() { for l in /etc/runlevels/*/"$1"; do [ ! -e "$l" ] || { l=${l%/*}; echo "${l##*/}"; }; done; }
 is_gone() { case $(kill -0 "$1" 2>&1) in *'o such process'*) return 0;; *) return 1;; esac; }
+main_pid() {
+  o=/run/openrc/options/$1
+  pid=$(cat "$o/child_pid" || cat "$(cat "$o/pidfile")") || pid=
+  echo "${pid%%[!0-9]*}"
+}
 # OpenRC remembers what it has started, and may not notice that the process has ended since
 state() {
   pid=- type=- user=-
@@ -18,16 +23,11 @@ state() {
   *) printf '%s\n' "$t" >&2; return 1;;
   esac
   if [ $s = running ]; then
-    o=/run/openrc/options/$1
-    if [ -e "$o/child_pid" ]; then
+    pid=$(main_pid "$1" 2>/dev/null); pid=${pid:--}
+    if is_gone "$pid"; then
       # supervise-daemon starts it again
-      pid=$(cat "$o/child_pid") || pid=-
-      ! is_gone "$pid" || s=changing pid=-
-    else
-      pid=$(cat "$(cat "$o/pidfile")") || pid=
-      pid=${pid%%[!0-9]*}; pid=${pid:--}
-      ! is_gone "$pid" || s=stopped t=crashed pid=-
-    fi 2>/dev/null
+      if [ -e "/run/openrc/options/$1/child_pid" ]; then s=changing pid=-; else s=stopped t=crashed pid=-; fi
+    fi
   fi
   echo "$s $e $pid $t -"
 }

@@ -36,6 +36,13 @@ order() {
   disable) : >"$at/down";;
   esac
 }
+main_pid() { cat "$(folder "$1")/supervise/pid"; }
+# `sv kill` needs no right to signal the process, but reaches none of its children
+kill_service() {
+  sv down "$(folder "$name")" >/dev/null 2>&1 || return 1
+  kill_remaining
+  sv kill "$(folder "$name")" >/dev/null 2>&1 || :
+}
 # it looks only every five seconds whether there is a new service, and loses a start that comes in the pause after an exit
 most=50 waits=1
 again() { order start 2>/dev/null; }

@@ -27,6 +27,12 @@ order() {
     [ "$1" != reload ] || return "$code";; # its state does not tell
   esac
 }
+# systemd restarts no unit that has a stop job
+kill_service() {
+  systemctl --no-block stop -- "$name" 2>/dev/null || return 1
+  systemctl kill --signal=KILL -- "$name" 2>/dev/null || :
+}
+clear_failure() { systemctl reset-failed -- "$name" 2>/dev/null || :; }
 property() { systemctl show -p "$1" -- "$name" | sed 's/^[^=]*=//'; }
 # a main process that does not say in time that it is ready is killed, and may be started again
 watch_end() {

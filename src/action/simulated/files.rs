@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use schemars::{JsonSchema, json_schema};
 use serde::Deserialize;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::digest::Digest;
 use crate::template::Value;
 use crate::text::schema::{fields, forms};
-use crate::text::{self, Mode, Node, Tree};
+use crate::text::{self, FileMode, Node, Tree};
 
 /// A file, folder or link.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,7 +69,7 @@ struct Fields {
     /// Group; root by default.
     group: Option<String>,
     /// Permission bits in quotes, such as `"0640"`.
-    mode: Option<Mode>,
+    mode: Option<FileMode>,
 }
 
 forms! {
@@ -107,10 +107,9 @@ impl Item {
             Node::Map(_) => {}
             other => {
                 let message = format!("expected a string or a map, found {}", other.kind());
-                diags.push(
-                    Diagnostic::error("wrong-type", tree.span, message)
-                        .help("put the content in quotes, or write null for no file"),
-                );
+                diags
+                    .error("wrong-type", tree.span, message)
+                    .help("put the content in quotes, or write null for no file");
                 return None;
             }
         }
@@ -162,7 +161,6 @@ impl Item {
     }
 }
 
-/// All files.
 #[derive(Clone, Debug, Default)]
 pub struct Files(BTreeMap<String, Item>);
 

@@ -1,0 +1,50 @@
+# shellcheck shell=sh disable=SC2154
+# `kill_after`: stops a service, and kills what is left of it. In front of change.sh, which calls `stop_or_kill`.
+millis() { read -r up _ </proc/uptime; echo $((${up%.*} * 1000 + 1${up#*.}0 - 1000)); }
+# born PID: prints when a process started, unless it has ended. That tells it from a later one with the same pid
+born() {
+  stat=$(cat "/proc/$1/stat" 2>/dev/null) || return 0
+  # shellcheck disable=SC2086 # a letter and numbers
+  set -- ${stat##*) }
+  [ "${1:-Z}" = Z ] || echo "${20}"
+}
+# family PID: prints PID.BORN of a process and of all below it
+family() {
+  case $1 in ''|1|*[!0-9]*) return 0;; esac
+  echo "$1.$(born "$1")"
+  children=$(grep -ls "^PPid:[[:space:]]*$1\$" /proc/[0-9]*/status) || :
+  for child in $children; do child=${child#/proc/}; family "${child%/status}"; done
+}
+# prints the pids of those in `noted` that still run
+remaining() {
+  for one in $noted; do
+    [ -z "${one#*.}" ] || [ "$(born "${one%.*}")" != "${one#*.}" ] || echo "${one%.*}"
+  done
+}
+kill_remaining() {
+  for one in $(for top in $(remaining); do family "$top"; done); do kill -KILL "${one%.*}" 2>/dev/null || :; done
+}
+# stop_or_kill MILLISECONDS
+stop_or_kill() {
+  # noted first: a child that outlives the main process cannot be found afterwards
+  noted=$(family "$(main_pid "$name" 2>/dev/null)")
+  due=$(($(millis) + $1))
+  order stop >/dev/null 2>&1 &
+  stopping=$!
+  while look; [ "$run" != stopped ] || [ -n "$(remaining)" ]; do
+    if [ "$(millis)" -ge "$due" ]; then
+      ! kill_service || echo "service $name did not stop within \`kill_after\`; sending SIGKILL" >&2
+      break
+    fi
+    nap
+  done
+  wait "$stopping" || :
+  # a manager may have given up before the kill; and this order sets `said`
+  order stop
+  clear_failure
+  due=$(($(millis) + 5000))
+  while [ -n "$(remaining)" ]; do
+    [ "$(millis)" -lt "$due" ] || { echo "processes of service $name survive SIGKILL: $(remaining | tr '\n' ' ')" >&2; exit 5; }
+    nap
+  done
+}
