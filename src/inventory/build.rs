@@ -61,7 +61,7 @@ pub(super) struct Builder<'a> {
     groups: IndexMap<String, GroupDraft>,
     /// What Ansible's files say of each host; empty if there are none.
     imported: Vec<Imported>,
-    conflicts: RefCell<HashSet<(Span, Span)>>,
+    conflicts: RefCell<HashSet<[Span; 2]>>,
 }
 
 impl<'a> Builder<'a> {
@@ -127,7 +127,7 @@ impl<'a> Builder<'a> {
             Ok(Some(range)) => range.names().map(|(name, n)| (name, Some(n))).collect(),
             Ok(None) => vec![(name.value.clone(), None)],
             Err(error) => {
-                self.diags.push(Diagnostic::error("bad-range", name.span, error.to_string()));
+                self.diags.error("bad-range", name.span, error.to_string());
                 return;
             }
         };
@@ -162,7 +162,7 @@ impl<'a> Builder<'a> {
         if matches!(name, "controller" | "all") {
             let meaning = if name == "all" { "every host" } else { "this machine" };
             let message = format!("`{name}` is reserved: it means {meaning}");
-            self.diags.push(Diagnostic::error("reserved-name", span, message).help("choose another name"));
+            self.diags.error("reserved-name", span, message).help("choose another name");
             return false;
         }
         let fine = is_name(name);
@@ -170,7 +170,7 @@ impl<'a> Builder<'a> {
             let message = format!(
                 "invalid name `{name}`: use letters, digits, `-`, `_` and `.`, starting with a letter or digit"
             );
-            self.diags.push(Diagnostic::error("bad-name", span, message));
+            self.diags.error("bad-name", span, message);
         }
         fine
     }
@@ -178,14 +178,9 @@ impl<'a> Builder<'a> {
     /// Vars are used as variables.
     fn snake(&self, vars: IndexMap<Sp<String>, Tree>) -> IndexMap<Sp<String>, Tree> {
         for name in vars.keys().filter(|name| !is_snake(name)) {
-            self.diags.push(
-                Diagnostic::error(
-                    "not-snake-case",
-                    name.span,
-                    format!("expected a snake_case name, found `{}`", name.value),
-                )
-                .help("use lower-case letters, digits and single underscores, starting with a letter"),
-            );
+            self.diags
+                .error("not-snake-case", name.span, format!("expected a snake_case name, found `{}`", name.value))
+                .help("use lower-case letters, digits and single underscores, starting with a letter");
         }
         vars
     }
@@ -195,10 +190,9 @@ impl<'a> Builder<'a> {
 fn put_vars(into: &mut IndexMap<String, Tree>, vars: IndexMap<Sp<String>, Tree>, diags: &Diagnostics) {
     for (name, value) in vars {
         if let Some(before) = into.get(&name.value) {
-            diags.push(
-                Diagnostic::error("duplicate-key", name.span, format!("duplicate key `{}`", name.value))
-                    .and(before.span, "first here"),
-            );
+            diags
+                .error("duplicate-key", name.span, format!("duplicate key `{}`", name.value))
+                .and(before.span, "first here");
         } else {
             into.insert(name.value, value);
         }
@@ -208,10 +202,9 @@ fn put_vars(into: &mut IndexMap<String, Tree>, vars: IndexMap<Sp<String>, Tree>,
 fn put_settings(into: &mut IndexMap<String, Words>, settings: IndexMap<String, Words>, diags: &Diagnostics) {
     for (name, words) in settings {
         if let Some(before) = into.get(&name) {
-            diags.push(
-                Diagnostic::error("duplicate-key", words.0.span, format!("duplicate key `{name}`"))
-                    .and(before.0.span, "first here"),
-            );
+            diags
+                .error("duplicate-key", words.0.span, format!("duplicate key `{name}`"))
+                .and(before.0.span, "first here");
         } else {
             into.insert(name, words);
         }

@@ -8,7 +8,7 @@ use super::file::ConnectEntry;
 use super::layers::Words;
 use super::model::{ConnectSettings, Via};
 use super::privilege;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::text::{OneOrMany, Sp};
 
 /// Settings by name. Paths are resolved against the folder of the file that gives them.
@@ -25,7 +25,7 @@ pub(super) fn settings(entry: &ConnectEntry, folder: &Path, diags: &Diagnostics)
         entry.service_manager.as_ref().filter(|m| !matches!(m.as_str(), "systemd" | "runit" | "openrc"))
     {
         let message = format!("expected `systemd`, `runit` or `openrc`, found `{}`", manager.value);
-        diags.push(Diagnostic::error("wrong-value", manager.span, message));
+        diags.error("wrong-value", manager.span, message);
     }
     check_port(entry.port.as_ref(), diags);
     if let Some(port) = &entry.port {
@@ -47,10 +47,9 @@ pub(super) fn settings(entry: &ConnectEntry, folder: &Path, diags: &Diagnostics)
     }
     if let Some(file) = &entry.ssh_config {
         if file.starts_with('~') {
-            diags.push(
-                Diagnostic::error("home-path", file.span, "`~` is not supported here")
-                    .help("use an absolute path, or one relative to this file"),
-            );
+            diags
+                .error("home-path", file.span, "`~` is not supported here")
+                .help("use an absolute path, or one relative to this file");
         }
         put("ssh_config", file.clone().map(|file| vec![folder.join(file).display().to_string()]));
     }
@@ -65,7 +64,7 @@ pub(super) fn settings(entry: &ConnectEntry, folder: &Path, diags: &Diagnostics)
     if let Some(command) = &entry.command {
         let words = split(command, diags);
         if words.is_empty() && !command.value.0.is_empty() {
-            diags.push(Diagnostic::error("bad-command", command.span, "the command is empty"));
+            diags.error("bad-command", command.span, "the command is empty");
         }
         put("command", words);
     }
@@ -77,7 +76,7 @@ pub(super) fn settings(entry: &ConnectEntry, folder: &Path, diags: &Diagnostics)
 fn split(written: &Sp<OneOrMany<Sp<String>>>, diags: &Diagnostics) -> Sp<Vec<String>> {
     let words = match written.value.0.as_slice() {
         [line] => shlex::split(line).unwrap_or_else(|| {
-            diags.push(Diagnostic::error("bad-command", written.span, "missing closing quote"));
+            diags.error("bad-command", written.span, "missing closing quote");
             vec![line.value.clone()]
         }),
         words => words.iter().map(|word| word.value.clone()).collect(),
@@ -91,11 +90,7 @@ pub(super) fn check_user(user: Option<&Sp<String>>, diags: &Diagnostics) {
     let right =
         |user: &str| user.contains("{{") || !user.is_empty() && !user.starts_with('-') && user.bytes().all(plain);
     if let Some(user) = user.filter(|user| !right(user)) {
-        diags.push(Diagnostic::error(
-            "wrong-value",
-            user.span,
-            format!("expected a user name, found `{}`", user.value),
-        ));
+        diags.error("wrong-value", user.span, format!("expected a user name, found `{}`", user.value));
     }
 }
 
@@ -103,7 +98,7 @@ pub(super) fn check_user(user: Option<&Sp<String>>, diags: &Diagnostics) {
 pub(super) fn check_port(port: Option<&Sp<u16>>, diags: &Diagnostics) {
     if let Some(port) = port.filter(|port| port.value == 0) {
         let message = "expected a whole number from 1 to 65535, found 0";
-        diags.push(Diagnostic::error("out-of-range", port.span, message));
+        diags.error("out-of-range", port.span, message);
     }
 }
 

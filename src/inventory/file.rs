@@ -10,128 +10,101 @@ use crate::text::{OneOrMany, Sp, Tree};
 
 /// The hosts that refloat can reach.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
+#[serde(default)]
 #[schemars(rename = "inventory", deny_unknown_fields)]
 pub(super) struct File {
     /// The name of the inventory.
-    #[serde(default)]
     pub(super) inventory: Option<Sp<String>>,
     /// Vars of all hosts.
-    #[serde(default)]
     pub(super) vars: IndexMap<Sp<String>, Tree>,
     /// How to connect to all hosts.
-    #[serde(default)]
     pub(super) connect: Option<ConnectEntry>,
     /// The hosts, each once, by name or as a range such as `web-[1:3]`.
-    #[serde(default)]
     #[schemars(with = "IndexMap<String, Option<HostEntry>>")]
     pub(super) hosts: IndexMap<Sp<String>, HostEntry>,
     /// Groups of hosts.
-    #[serde(default)]
     pub(super) groups: IndexMap<Sp<String>, GroupEntry>,
 }
 
 /// A host, or a range of hosts.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(default)]
 #[schemars(rename = "host", deny_unknown_fields)]
 pub(super) struct HostEntry {
     /// The address; default: the name of the host. `{{n}}` is the number in a range.
-    #[serde(default)]
     pub(super) address: Option<Sp<String>>,
     /// The user to log in as.
-    #[serde(default)]
     pub(super) user: Option<Sp<String>>,
     /// The SSH port.
-    #[serde(default)]
     pub(super) port: Option<Sp<u16>>,
     /// How to connect to it.
-    #[serde(default)]
     pub(super) connect: Option<ConnectEntry>,
     /// Vars of the host.
-    #[serde(default)]
     pub(super) vars: IndexMap<Sp<String>, Tree>,
 }
 
 /// A group of hosts.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(default)]
 #[schemars(rename = "group", deny_unknown_fields)]
 pub(super) struct GroupEntry {
     /// The hosts, by name, range or pattern.
-    #[serde(default)]
     pub(super) hosts: OneOrMany<Sp<String>>,
     /// Groups that belong to this group.
-    #[serde(default)]
     pub(super) children: OneOrMany<Sp<String>>,
     /// Vars of its hosts.
-    #[serde(default)]
     pub(super) vars: IndexMap<Sp<String>, Tree>,
     /// How to connect to its hosts.
-    #[serde(default)]
     pub(super) connect: Option<ConnectEntry>,
 }
 
 /// How to connect to a host.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(default)]
 #[schemars(rename = "connect", deny_unknown_fields)]
 pub(super) struct ConnectEntry {
     /// The connection: `ssh`, `local` or `exec`.
-    #[serde(default)]
     pub(super) via: Option<Sp<Via>>,
     /// The command that opens a shell on the host, for `via: exec`.
-    #[serde(default)]
     pub(super) command: Option<Sp<OneOrMany<Sp<String>>>>,
     /// The SSH port.
-    #[serde(default)]
     pub(super) port: Option<Sp<u16>>,
     /// The user to log in as.
-    #[serde(default)]
     pub(super) user: Option<Sp<String>>,
     /// An SSH configuration file (`ssh -F`), relative to the inventory.
-    #[serde(default)]
     pub(super) ssh_config: Option<Sp<String>>,
     /// The private key to log in with (`ssh -i`), relative to the inventory or to `~`.
-    #[serde(default)]
     pub(super) identity: Option<Sp<String>>,
     /// More options for ssh, such as `-o ProxyJump=bastion`.
-    #[serde(default)]
     pub(super) ssh_options: Option<Sp<OneOrMany<Sp<String>>>>,
     /// The service manager, `systemd`, `runit` or `openrc`; default: detected.
-    #[serde(default)]
     pub(super) service_manager: Option<Sp<String>>,
     /// The `PATH` of commands.
-    #[serde(default)]
     pub(super) path: Option<Sp<String>>,
     /// The POSIX shell on the host.
-    #[serde(default)]
     pub(super) shell: Option<Sp<String>>,
     /// Whether drills may use this host.
-    #[serde(default)]
     pub(super) drill: Option<Sp<bool>>,
     /// Whether steps without `sudo` run as `become_user`.
-    #[serde(default)]
     pub(super) r#become: Option<Sp<bool>>,
     /// The user for `become`; default: root.
-    #[serde(default)]
     pub(super) become_user: Option<Sp<String>>,
     /// The program that runs steps as another user, `sudo`, `doas` or `su`; default: `sudo`.
-    #[serde(default)]
     pub(super) become_method: Option<Sp<Method>>,
     /// Where the password for that program comes from; default: asked for at the terminal.
-    #[serde(default)]
     pub(super) become_password: Option<Sp<PasswordEntry>>,
 }
 
 /// Where a password comes from: one of these keys.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(default)]
 #[schemars(rename = "become-password", deny_unknown_fields)]
 pub(super) struct PasswordEntry {
     /// An environment variable of the controller.
-    #[serde(default)]
     pub(super) env: Option<Sp<String>>,
     /// A file on the controller; the path starts with `/` or `~/`.
-    #[serde(default)]
     pub(super) file: Option<Sp<String>>,
     /// A command that prints the password.
-    #[serde(default)]
     pub(super) command: OneOrMany<Sp<String>>,
     /// The password itself, which only the inventories of other tools have.
     #[serde(skip)]
@@ -140,15 +113,13 @@ pub(super) struct PasswordEntry {
 
 /// A host of a test or a lab.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
+#[serde(default)]
 #[schemars(rename = "simple-host", deny_unknown_fields)]
 pub struct SimpleHost {
     /// The address; default: the name of the host.
-    #[serde(default)]
     pub address: Option<Sp<String>>,
     /// The groups of the host.
-    #[serde(default)]
     pub groups: OneOrMany<Sp<String>>,
     /// Vars of the host.
-    #[serde(default)]
     pub vars: IndexMap<Sp<String>, Tree>,
 }

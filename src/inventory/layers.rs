@@ -8,12 +8,6 @@ use indexmap::IndexMap;
 use crate::base::span::Span;
 use crate::text::{Node, Sp, Tree};
 
-/// The groups of one host with what each gives for one setting.
-pub(super) struct Conflict {
-    pub(super) first: Span,
-    pub(super) second: Span,
-}
-
 /// One group's settings, with the groups that it is in.
 pub(super) struct Layer<'a, T> {
     pub(super) ancestors: &'a HashSet<String>,
@@ -21,19 +15,11 @@ pub(super) struct Layer<'a, T> {
     pub(super) settings: &'a IndexMap<String, T>,
 }
 
-impl<T> Clone for Layer<'_, T> {
-    fn clone(&self) -> Self {
-        *self
-    }
-}
-
-impl<T> Copy for Layer<'_, T> {}
-
 /// What the groups give for each setting, unless they disagree; conflicts of what `settled` names do not matter.
 pub(super) fn merge<T: Setting>(
     layers: &[Layer<'_, T>],
     settled: impl Fn(&str) -> bool,
-    mut conflict: impl FnMut(&str, Conflict, [&str; 2]),
+    mut conflict: impl FnMut(&str, [Span; 2], [&str; 2]),
 ) -> IndexMap<String, T> {
     let mut merged = IndexMap::new();
     for key in layers.iter().flat_map(|layer| layer.settings.keys()) {
@@ -49,8 +35,7 @@ pub(super) fn merge<T: Setting>(
         if let Some(other) = rest.iter().find(|other| !value.same(&other.settings[key]))
             && !settled(key)
         {
-            let places = Conflict { first: value.place(), second: other.settings[key].place() };
-            conflict(key, places, [first.name, other.name]);
+            conflict(key, [value.place(), other.settings[key].place()], [first.name, other.name]);
         }
         merged.insert(key.clone(), value.clone());
     }
@@ -59,7 +44,6 @@ pub(super) fn merge<T: Setting>(
 
 /// A value that layers give.
 pub(super) trait Setting: Clone {
-    /// Where it stands.
     fn place(&self) -> Span;
     /// Whether it is the same value, wherever it stands.
     fn same(&self, other: &Self) -> bool;

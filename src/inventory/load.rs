@@ -122,10 +122,9 @@ struct Loader<'a> {
 
 impl<'a> Loader<'a> {
     fn new(diags: &'a Diagnostics) -> Self {
-        let builder = Builder::new(diags);
         Self {
             diags,
-            builder,
+            builder: Builder::new(diags),
             home: None,
             first: None,
             ansible: Data::default(),

@@ -25,7 +25,7 @@ mod ssh_config;
 
 pub use file::SimpleHost;
 pub use host_name::host_name;
-pub use model::{ConnectSettings, Details, Group, Host, HostName, Inventory, Vars, Via, is_name};
+pub use model::{ConnectSettings, Details, Group, Host, HostName, Inventory, Via, is_name};
 pub use passwords::looks_secret;
 pub use range::MAX_NAMES;
 pub use reader::Reader;

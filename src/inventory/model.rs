@@ -23,7 +23,6 @@ impl HostName {
     /// This machine's name in selectors.
     pub const CONTROLLER: &str = "controller";
 
-    /// A name, as it is.
     pub fn new(name: impl Into<Arc<str>>) -> Self {
         Self(name.into())
     }
@@ -34,13 +33,11 @@ impl HostName {
         Self::new(Self::CONTROLLER)
     }
 
-    /// Whether this is the controller.
     #[must_use]
     pub fn is_controller(&self) -> bool {
         &*self.0 == Self::CONTROLLER
     }
 
-    /// As text.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -121,13 +118,10 @@ pub enum Via {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConnectSettings {
-    /// How.
     pub via: Via,
     /// The command of `via: exec`, word by word; `{{name}}`, `{{address}}` and `{{n}}` are filled in.
     pub command: Vec<String>,
-    /// The port of ssh.
     pub port: Option<u16>,
-    /// The login of ssh.
     pub user: Option<String>,
     /// A file for ssh's `-F`; absolute.
     pub ssh_config: Option<PathBuf>,
@@ -150,10 +144,8 @@ pub struct ConnectSettings {
     pub privilege: Privilege,
 }
 
-/// One machine.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Host {
-    /// Its name.
     pub name: HostName,
     /// Where it is defined: the name or range in `hosts`.
     pub span: Span,
@@ -163,7 +155,6 @@ pub struct Host {
     pub user: Option<String>,
     /// The port; that of the host, else of `connect`.
     pub port: Option<u16>,
-    /// The engine's settings.
     pub connect: ConnectSettings,
     /// The groups it is in, in the order of the inventory, those that hold a group of it included.
     pub groups: Vec<String>,
@@ -236,11 +227,8 @@ pub struct Group {
     pub name: Sp<String>,
     /// Its hosts, those of its children included, in the order of the inventory.
     pub hosts: Vec<HostName>,
-    /// The groups in it.
-    pub children: Vec<Sp<String>>,
 }
 
-/// All hosts and groups.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Inventory {
     pub(super) name: String,
@@ -253,11 +241,7 @@ impl Inventory {
     /// nesting. `empty`: groups of which no host says anything.
     #[must_use]
     pub fn of_hosts(name: &str, hosts: Vec<Host>, empty: &[String]) -> Self {
-        let none = |name: &String| Group {
-            name: Sp::new(name.clone(), Span::NOWHERE),
-            hosts: Vec::new(),
-            children: Vec::new(),
-        };
+        let none = |name: &String| Group { name: Sp::new(name.clone(), Span::NOWHERE), hosts: Vec::new() };
         let mut groups: IndexMap<String, Group> = empty.iter().map(|name| (name.clone(), none(name))).collect();
         for host in &hosts {
             for name in &host.groups {
@@ -287,7 +271,6 @@ impl Inventory {
         self.hosts.values()
     }
 
-    /// One host.
     #[must_use]
     pub fn host(&self, name: &str) -> Option<&Host> {
         self.hosts.get(name)
@@ -299,7 +282,6 @@ impl Inventory {
         self.groups.values()
     }
 
-    /// One group.
     #[must_use]
     pub fn group(&self, name: &str) -> Option<&Group> {
         self.groups.get(name)

@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 
 use super::file::{ConnectEntry, PasswordEntry};
 use super::layers::Words;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::privilege::{Literal, Method, Password, Privilege, is_user};
 use crate::text::Sp;
 
@@ -12,7 +12,7 @@ use crate::text::Sp;
 pub(super) fn settings(entry: &ConnectEntry, diags: &Diagnostics) -> impl Iterator<Item = (String, Words)> + use<> {
     if let Some(user) = entry.become_user.as_ref().filter(|user| !user.contains("{{") && !is_user(user)) {
         let message = format!("expected a user name, found `{}`", user.value);
-        diags.push(Diagnostic::error("wrong-value", user.span, message));
+        diags.error("wrong-value", user.span, message);
     }
     [
         ("become", entry.r#become.map(|on| on.map(|on| vec![on.to_string()]))),
@@ -28,7 +28,7 @@ pub(super) fn settings(entry: &ConnectEntry, diags: &Diagnostics) -> impl Iterat
 fn password_words(entry: &Sp<PasswordEntry>, diags: &Diagnostics) -> Option<Sp<Vec<String>>> {
     let refuse = |message: &str, help: &str| {
         if !diags.has_errors_within(entry.span) {
-            diags.push(Diagnostic::error("wrong-value", entry.span, message.to_owned()).help(help.to_owned()));
+            diags.error("wrong-value", entry.span, message.to_owned()).help(help.to_owned());
         }
         None
     };

@@ -18,6 +18,10 @@ pub(super) struct Range {
 pub(super) enum RangeError {
     #[error("expected a range such as [1:5]")]
     Form,
+    #[error("expected a range such as [1:5], [01:20:2] or [a:f]")]
+    AnsibleForm,
+    #[error("with leading zeros, both ends of a range need the same number of digits")]
+    Padding,
     #[error("a name can have only one range")]
     Several,
     #[error("the range ends before it starts")]

@@ -22,7 +22,6 @@ const ROUTE: [&str; 4] = ["hostname", "port", "proxyjump", "proxycommand"];
 #[derive(Debug, Default)]
 pub struct SshConfig {
     blocks: Vec<Block>,
-    /// The included files.
     pub included: Vec<PathBuf>,
 }
 

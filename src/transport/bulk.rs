@@ -11,9 +11,10 @@ use tokio::time::timeout;
 use super::LinkError;
 use super::channel::{Channel, NoGreeting};
 use super::frame::{Kept, Reader};
+use super::host_reader::Answer;
 use super::link::Bulk;
-use super::look::Answer;
 use super::quote::word;
+use crate::base::task;
 use crate::base::{BoxFuture, crash, ids};
 
 const PRELUDE: &str = include_str!("assets/bulk.sh");
@@ -80,7 +81,7 @@ impl Streaming {
         } else {
             let stdin = stdin.to_vec();
             // The command may write before it has read everything.
-            tokio::spawn(async move {
+            task::spawn(async move {
                 let _ = input.write_all(&stdin).await;
                 let _ = input.shutdown().await;
             });

@@ -5,7 +5,7 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::LinkError;
-use super::look::Dialed;
+use super::host_reader::Dialed;
 use crate::base::BoxFuture;
 use crate::base::privilege::Method;
 
@@ -16,6 +16,17 @@ pub(super) struct Channel {
     pub errors: Box<dyn AsyncRead + Send + Unpin>,
     /// What must live as long as the streams.
     pub guard: Box<dyn Send + Sync>,
+}
+
+impl Channel {
+    /// Takes the pipes of a child. The caller keeps the child alive.
+    pub(super) fn of(child: &mut tokio::process::Child) -> Result<Self, LinkError> {
+        let (Some(input), Some(output), Some(errors)) = (child.stdin.take(), child.stdout.take(), child.stderr.take())
+        else {
+            return Err(LinkError::Channel { reason: "a child without streams".to_owned() });
+        };
+        Ok(Self { input: Box::new(input), output: Box::new(output), errors: Box::new(errors), guard: Box::new(()) })
+    }
 }
 
 /// Opens channels on one connection.
@@ -37,7 +48,6 @@ pub(super) trait Opener: Send + Sync {
 
 /// Why the far end of a channel did not answer.
 pub(super) struct NoGreeting {
-    /// What came on standard error.
     pub stderr: String,
     /// Nothing came within the time.
     pub silent: bool,
@@ -49,6 +59,9 @@ pub(super) struct NoGreeting {
 pub(super) const MIXED: &str = "standard error is mixed into standard output: a startup file such as ~/.bashrc redirects it \
      (`exec … 2>&1`), or the command that enters the host asks for a terminal. Redirect it in interactive shells only: \
      case $- in *i*) …;; esac";
+
+/// The refusal of a program that has said nothing.
+pub(super) const NO_MESSAGE: &str = "no message, and no shell answered in time";
 
 /// How many shells may end without a word before that is an answer: a host that goes down ends them before its connections.
 const SHELLS: usize = 3;
@@ -112,9 +125,7 @@ pub(super) async fn refused_or_lost(opener: &dyn Opener, method: Option<Method>,
 pub(super) fn refused(method: Option<Method>, stderr: String) -> LinkError {
     match method {
         // Sudo refuses in words. Where there are none, it let us in and the shell behind it did not come up in time.
-        Some(method) if stderr.is_empty() => {
-            LinkError::SudoRefused { method, stderr: "no message, and no shell answered in time".to_owned() }
-        }
+        Some(method) if stderr.is_empty() => LinkError::SudoRefused { method, stderr: NO_MESSAGE.to_owned() },
         Some(method) => LinkError::SudoRefused { method, stderr },
         None if stderr.is_empty() => LinkError::Channel { reason: "no answer from the host's shell".to_owned() },
         None => LinkError::Channel { reason: stderr },

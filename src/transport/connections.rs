@@ -5,14 +5,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::timeout;
+use tokio::sync::Mutex;
+use tokio::time::{Instant, timeout};
 
 use super::channel::{Channel, Opener};
 use super::control::ControlDir;
-use super::look::Dialed;
+use super::host_reader::Dialed;
+use super::knocks::AFTER_FAILED_LOGIN;
 use super::master::Master;
 use super::ssh::Options;
-use super::ssh_errors::{Retry, interpret};
+use super::ssh_errors::{Retry, interpret, is_failed_login};
 use super::{HostAddr, LinkError, retry};
 use crate::base::BoxFuture;
 
@@ -22,22 +24,38 @@ pub(super) struct Connections {
     host: HostAddr,
     options: Options,
     control: Arc<ControlDir>,
+    /// The last further login that sshd has counted against us. Held during a login, so that only one fails.
+    failed: Mutex<Option<(Instant, LinkError)>>,
 }
 
 impl Connections {
     /// Those of a host that has let the first one in.
     pub(super) fn new(first: Master, host: HostAddr, options: Options, control: Arc<ControlDir>) -> Self {
-        Self { first, host, options, control }
+        Self { first, host, options, control, failed: Mutex::default() }
     }
 
-    /// A session on a connection of its own, which ends with it.
+    /// A session on a connection of its own, which ends with it. A failed login stands for a while.
     async fn another(&self, command: &str) -> Result<Channel, (LinkError, Retry)> {
+        let mut failed = self.failed.lock().await;
+        if let Some((_, error)) = failed.as_ref().filter(|(at, _)| at.elapsed() < AFTER_FAILED_LOGIN) {
+            return Err((error.clone(), Retry::No));
+        }
+        let tried = self.log_in(command).await;
+        if let Err((error, Retry::No)) = &tried
+            && (is_failed_login(error) || matches!(error, LinkError::HostKey { .. }))
+        {
+            *failed = Some((Instant::now(), error.clone()));
+        }
+        tried
+    }
+
+    async fn log_in(&self, command: &str) -> Result<Channel, (LinkError, Retry)> {
         let control = Arc::clone(&self.control);
         let (master, channel) = Master::start(&self.host, &self.options, control, command.to_owned())
             .map_err(|error| (error, Retry::No))?;
         match timeout(self.options.connect_timeout + Duration::from_secs(2), master.is_let_in()).await {
-            Ok(Ok(())) => Ok(Channel { guard: Box::new(master), ..channel }),
-            Ok(Err(said)) => Err(interpret(&said, &self.host)),
+            Ok(true) => Ok(Channel { guard: Box::new(master), ..channel }),
+            Ok(false) => Err(interpret(&master.post_mortem().await, &self.host)),
             Err(_) => Err(interpret("timed out", &self.host)),
         }
     }

@@ -5,7 +5,7 @@
 //! container, as far as its engine keeps what was before (Kubernetes does not).
 
 use super::LinkError;
-use super::look::{Command, Look};
+use super::host_reader::{Command, HostReader};
 
 /// Options of an engine that stay in its log command, with a word behind them.
 const PLACE: &[&str] = &["-n", "--namespace", "-c", "--container", "--context", "--kubeconfig", "--cluster"];
@@ -28,20 +28,30 @@ pub struct LogCommand {
     since: String,
 }
 
+/// Why no log command follows from the command that enters a container.
+#[derive(Debug, thiserror::Error)]
+pub enum LogCommandError {
+    #[error("it uses none of podman, docker, nerdctl, kubectl and oc")]
+    UnknownEngine,
+    #[error("it has no word `exec`")]
+    NoExec,
+    #[error("unknown option `{0}`")]
+    UnknownOption(String),
+    #[error("`{0}` follows the name")]
+    ExtraWord(String),
+    #[error("a command follows `--`")]
+    ExtraCommand,
+    #[error("it names no container")]
+    NoContainer,
+}
+
 impl LogCommand {
-    /// From the command that enters the container, as `podman exec -i NAME`. The error ends a sentence.
-    pub fn beside(enter: &[String]) -> Result<Self, String> {
-        let written = enter.join(" ");
-        let unknown = |why: &str| format!("cannot derive the log command from `{written}`: {why}");
+    /// From the command that enters the container, as `podman exec -i NAME`.
+    pub fn beside(enter: &[String]) -> Result<Self, LogCommandError> {
         let program = |word: &String| word.rsplit('/').next().unwrap_or_default().to_owned();
         let engine = |word: &String| matches!(&*program(word), "podman" | "docker" | "nerdctl" | "kubectl" | "oc");
-        let engine = enter.iter().find(|word| engine(word)).map(program);
-        let Some(engine) = engine else {
-            return Err(unknown("it uses none of podman, docker, nerdctl, kubectl and oc"));
-        };
-        let Some(exec) = enter.iter().position(|word| word == "exec") else {
-            return Err(unknown("it has no word `exec`"));
-        };
+        let engine = enter.iter().find(|word| engine(word)).map(program).ok_or(LogCommandError::UnknownEngine)?;
+        let exec = enter.iter().position(|word| word == "exec").ok_or(LogCommandError::NoExec)?;
         let mut words = enter[..exec].to_vec();
         words.push("logs".to_owned());
         let mut rest = enter[exec + 1..].iter();
@@ -57,17 +67,17 @@ impl LogCommand {
                     words.extend(rest.by_ref().take(behind).cloned());
                 }
                 _ if ENTRY.contains(&option) => drop(rest.by_ref().take(behind).count()),
-                _ if word.starts_with('-') => return Err(unknown(&format!("unknown option `{word}`"))),
-                _ if name.is_some() => return Err(unknown(&format!("`{word}` follows the name"))),
+                _ if word.starts_with('-') => return Err(LogCommandError::UnknownOption(word.clone())),
+                _ if name.is_some() => return Err(LogCommandError::ExtraWord(word.clone())),
                 _ => name = Some(word.clone()),
             }
         }
         // `env HOME=/data`: what refloat keeps on the host then lies on a volume, and outlives the container
         let mut inside = rest.skip_while(|word| *word == "env" || word.contains('='));
         if inside.next().is_some() {
-            return Err(unknown("a command follows `--`"));
+            return Err(LogCommandError::ExtraCommand);
         }
-        let name = name.ok_or_else(|| unknown("it names no container"))?;
+        let name = name.ok_or(LogCommandError::NoContainer)?;
         let since = if matches!(&*engine, "kubectl" | "oc") { "--since-time" } else { "--since" };
         Ok(Self { words, name, since: since.to_owned() })
     }
@@ -80,7 +90,7 @@ impl LogCommand {
     }
 
     /// The timestamp of the log's last line; empty when there is none.
-    pub(super) async fn last(&self, controller: &dyn Look) -> Result<String, LinkError> {
+    pub(super) async fn last(&self, controller: &dyn HostReader) -> Result<String, LinkError> {
         let script = "n=$1; shift; exec \"$@\" --timestamps --tail=1 \"$n\" 2>&1".to_owned();
         let argv = Some([std::slice::from_ref(&self.name), &self.words[..]].concat());
         let answer = controller.ask(&Command { script, argv, ..Command::default() }).await?;
@@ -98,7 +108,7 @@ impl LogCommand {
 mod tests {
     use super::*;
 
-    fn logs(enter: &str) -> Result<String, String> {
+    fn logs(enter: &str) -> Result<String, LogCommandError> {
         let words: Vec<String> = enter.split(' ').map(str::to_owned).collect();
         LogCommand::beside(&words).map(|command| command.argv("M", "T").join(" "))
     }
@@ -118,7 +128,7 @@ mod tests {
             ("kubectl exec -i consul-0 -n prod -- env HOME=/data", "M --since-time=T consul-0 kubectl logs -n prod"),
             ("podman exec --interactive --env=A=B web", "M --since=T web podman logs"),
         ] {
-            assert_eq!(logs(enter), Ok(expected.to_owned()));
+            assert_eq!(logs(enter).expect("a command"), expected);
         }
     }
 
@@ -132,7 +142,7 @@ mod tests {
             ("kubectl exec -i web -- sh", "follows `--`"),
             ("podman exec --latest", "unknown option `--latest`"),
         ] {
-            let error = logs(enter).expect_err("no command");
+            let error = logs(enter).expect_err("no command").to_string();
             assert!(error.contains(why), "{error}");
         }
     }

@@ -45,7 +45,6 @@ impl ControlDir {
         Ok(Self { path, next: AtomicU32::new(0), reaper })
     }
 
-    /// A path for the next socket.
     pub(super) fn socket(&self) -> PathBuf {
         self.path.join(self.next.fetch_add(1, Ordering::Relaxed).to_string())
     }
@@ -119,7 +118,7 @@ mod tests {
         let dead = make(&format!("refloat-{here}-{pid}-{}-0", start - 1), 0o700);
         std::fs::write(dead.join("0"), "").expect("a socket");
         let kept = [
-            make(&format!("refloat-{here}-{pid}-{start}-0"), 0o700),
+            make(&format!("refloat-{here}-{pid}-{start}-1000000"), 0o700),
             make(&format!("refloat-1{here}-{pid}-{}-0", start - 1), 0o700),
             make(&format!("refloat-{here}-{pid}-{}-1", start - 1), 0o755),
             make("refloat-notes", 0o700),

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::base::privilege::Method;
+use crate::base::reason::{Code, Reason};
 
 /// A request to a host that was not answered.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -36,40 +37,22 @@ pub enum LinkError {
     },
     /// sudo, doas or su did not start the runner of another user.
     #[error("{method} refused: {stderr}")]
-    SudoRefused {
-        /// Which of them.
-        method: Method,
-        /// In its words.
-        stderr: String,
-    },
+    SudoRefused { method: Method, stderr: String },
     /// The same, for want of a password that works.
     #[error("{method} refused: {reason}")]
-    Password {
-        /// Which program wants it.
-        method: Method,
-        /// Why there is none.
-        reason: String,
-    },
+    Password { method: Method, reason: String },
     /// The connection stands, but no further channel or no runner could be opened on it.
     #[error("no channel: {reason}")]
-    Channel {
-        /// What was answered.
-        reason: String,
-    },
+    Channel { reason: String },
     /// The link was lost while it was asked: the outcome is unknown.
     #[error("connection lost: {reason}")]
-    Lost {
-        /// What was seen.
-        reason: String,
-    },
+    Lost { reason: String },
     /// The host answered, and cannot tell either: the work may have happened.
     #[error("{reason}")]
     Unknown {
-        /// What it said.
         reason: String,
         /// Its record says that the work was begun.
         begun: bool,
-        /// It was restarted meanwhile.
         restarted: bool,
     },
     /// Proved not to have started.
@@ -81,23 +64,37 @@ pub enum LinkError {
     /// Something on this machine.
     #[error("{what}")]
     Local {
-        /// What was attempted.
         what: String,
-        /// What failed.
         #[source]
         source: Arc<std::io::Error>,
     },
 }
 
 impl LinkError {
-    /// A failure on this machine.
     pub(super) fn local(what: impl Into<String>, source: std::io::Error) -> Self {
         Self::Local { what: what.into(), source: Arc::new(source) }
     }
 
-    /// The link is gone.
     pub(super) fn lost(reason: impl Into<String>) -> Self {
         Self::Lost { reason: reason.into() }
+    }
+
+    #[must_use]
+    pub fn reason(&self) -> Reason<String> {
+        let code = match self {
+            Self::Unreachable { .. } => Code::Unreachable,
+            Self::Auth { .. } => Code::LoginRefused,
+            Self::HostKey { .. } => Code::HostKey,
+            Self::Unfit { .. } => Code::LoginUnusable,
+            Self::SudoRefused { .. } => Code::BecomeRefused,
+            Self::Password { .. } => Code::PasswordNeeded,
+            Self::Channel { .. } => Code::NoSession,
+            Self::Lost { .. } => Code::ConnectionLost,
+            Self::Unknown { .. } => Code::OutcomeUnknown,
+            Self::NotStarted { .. } => Code::NotStarted,
+            Self::Local { .. } => Code::ControllerError,
+        };
+        Reason::new(code, self.to_string())
     }
 
     /// Proved not to have happened: it may be tried again.

@@ -32,7 +32,7 @@ pub(super) enum Frame {
     Started { len: usize },
     Refused { reason: String },
     Unknown { state: String, alive: bool },
-    Ended(Ended),
+    Ended(WorkExit),
     State { state: String },
     Cancelled { left: bool },
     Done,
@@ -43,7 +43,7 @@ pub(super) enum Frame {
 /// The end of claimed work.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "they are the frame's flags, each on its own")]
-pub(super) struct Ended {
+pub(super) struct WorkExit {
     pub exit: i32,
     pub millis: u64,
     pub out: u64,
@@ -104,7 +104,7 @@ fn read(line: &[u8], nonce: &str, number: u64) -> Option<Frame> {
             let (out, err) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
             let flags: Vec<&str> = words.next()?.split(',').collect();
             let has = |flag: &str| flags.contains(&flag);
-            Frame::Ended(Ended {
+            Frame::Ended(WorkExit {
                 exit,
                 millis: to.saturating_sub(from) * 10,
                 out,
@@ -178,7 +178,6 @@ impl Reader {
         &self.buffer
     }
 
-    /// Takes all that was read.
     pub(super) fn take(&mut self) -> Vec<u8> {
         std::mem::take(&mut self.buffer)
     }
@@ -198,7 +197,6 @@ impl Reader {
         }
     }
 
-    /// Exactly `len` bytes.
     pub(super) async fn exact(&mut self, len: usize) -> Result<Vec<u8>, LinkError> {
         while self.buffer.len() < len {
             self.more().await?;

@@ -5,8 +5,8 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use super::LinkError;
+use super::host_reader::{Answer, Command, HostReader};
 use super::lock::{Locked, Ticket};
-use super::look::{Answer, Command, Look};
 use super::work::{Done, Started, Work};
 use crate::base::BoxFuture;
 use crate::base::ids::UnitKey;
@@ -49,10 +49,7 @@ pub enum Record {
     /// It runs.
     Running,
     /// It has ended.
-    Ended {
-        /// Its exit code.
-        exit: i32,
-    },
+    Ended { exit: i32 },
     /// It was begun, and its end is not written down.
     Lost,
 }
@@ -70,10 +67,7 @@ pub trait Bulk: Send {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Notice {
     /// It was lost, and the host is connected to again.
-    Lost {
-        /// What was noticed.
-        why: String,
-    },
+    Lost { why: String },
     /// It is not back yet, and somebody's work waits for it.
     Still {
         /// What is known of the outage, and how much longer it is waited for.
@@ -82,17 +76,14 @@ pub enum Notice {
     /// It stands again.
     Back,
     /// No connections are made there for us, so ports and http are asked on the host itself.
-    Forbidden {
-        /// Who does not want to.
-        why: String,
-    },
+    Forbidden { why: String },
 }
 
 /// Hears of a host's link.
 pub type Tell = Box<dyn Fn(&str, Notice) + Send + Sync>;
 
-/// A connection to a host. Work needs a permit: see [`super::Hands`].
-pub trait Link: Look {
+/// A connection to a host. Work needs a permit: see [`super::HostWriter`].
+pub trait Link: HostReader {
     /// The host's name in the inventory.
     fn host(&self) -> &str;
 
@@ -100,7 +91,7 @@ pub trait Link: Look {
     fn facts(&self) -> &Facts;
 
     /// This link as something that can only look.
-    fn look(&self) -> &dyn Look;
+    fn look(&self) -> &dyn HostReader;
 
     /// Starts work under the permit's key, or answers what the same key came to before.
     fn claim<'a>(

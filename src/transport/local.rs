@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::channel::{self, Channel, Opener};
-use super::look::Dialed;
+use super::host_reader::Dialed;
 use super::runner::RunnerLink;
 use super::session::{RunnerOptions, Session};
 use super::shells::Access;
@@ -26,7 +26,6 @@ pub struct LocalTransport {
 }
 
 impl LocalTransport {
-    /// A transport.
     #[must_use]
     pub fn new(options: Options) -> Self {
         Self { options, shell: "/bin/sh".to_owned(), enter: Vec::new() }
@@ -76,17 +75,8 @@ impl Opener for Children {
             // Not killed on drop: it ends at the end of its input, after it has recorded what its step came to.
             child.args(&words[1..]).process_group(0).kill_on_drop(false).stderr(Stdio::piped());
             let mut child = child.spawn().map_err(|e| LinkError::local("starting its shell", e))?;
-            let (Some(input), Some(output), Some(errors)) =
-                (child.stdin.take(), child.stdout.take(), child.stderr.take())
-            else {
-                return Err(LinkError::Channel { reason: "a child without streams".to_owned() });
-            };
-            Ok(Channel {
-                input: Box::new(input),
-                output: Box::new(output),
-                errors: Box::new(errors),
-                guard: Box::new(child),
-            })
+            let channel = Channel::of(&mut child)?;
+            Ok(Channel { guard: Box::new(child), ..channel })
         })
     }
 

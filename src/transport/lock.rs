@@ -28,7 +28,6 @@ pub enum Locked {
     Taken,
     /// It is ours, and was another run's, which can start nothing here any more.
     Over {
-        /// The run.
         run: String,
         /// How many steps it had started that still run.
         running: u64,
@@ -40,7 +39,6 @@ pub enum Locked {
 /// Who has a lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Holder {
-    /// The run.
     pub run: String,
     /// Who, and from where.
     pub owner: String,

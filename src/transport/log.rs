@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::LinkError;
 use super::container::LogCommand;
-use super::look::{Command, Look};
+use super::host_reader::{Command, HostReader};
 
 /// A log on a host.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -21,19 +21,16 @@ pub enum LogSource {
 /// A place in a log: what lies before it never counts.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Cursor {
-    /// The log.
     pub source: LogSource,
-    /// Where in it.
-    pub at: Place,
+    pub at: LogPosition,
 }
 
 /// Where in a log a [`Cursor`] stands.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Place {
+pub enum LogPosition {
     /// In a file.
     File {
-        /// Its inode.
         inode: u64,
         /// Its size at that moment: the offset from which lines count.
         size: u64,
@@ -50,9 +47,13 @@ pub enum Place {
 
 /// Where logs stand now, as a user that may read them. Where a step is started, [`super::Work::cursors`] takes them in the
 /// same request; that of a container is asked at the controller before.
-pub async fn cursors(look: &dyn Look, user: Option<&str>, sources: &[LogSource]) -> Result<Vec<Cursor>, LinkError> {
+pub async fn cursors(
+    look: &dyn HostReader,
+    user: Option<&str>,
+    sources: &[LogSource],
+) -> Result<Vec<Cursor>, LinkError> {
     if let [source @ LogSource::Container(command)] = sources {
-        let at = Place::Container(command.last(look).await?);
+        let at = LogPosition::Container(command.last(look).await?);
         return Ok(vec![Cursor { source: source.clone(), at }]);
     }
     // what only looks runs in a part of the runner, which has the functions
@@ -94,16 +95,16 @@ pub(super) fn parse(sources: &[LogSource], text: &str) -> Option<Vec<Cursor>> {
     sources.iter().zip(lines).map(|(source, line)| Some(Cursor { source: source.clone(), at: place(line)? })).collect()
 }
 
-fn place(line: &str) -> Option<Place> {
+fn place(line: &str) -> Option<LogPosition> {
     let words: Vec<&str> = line.split(' ').collect();
     match words.as_slice() {
-        ["A"] => Some(Place::Absent),
-        ["F", inode, size, fingerprint] => Some(Place::File {
+        ["A"] => Some(LogPosition::Absent),
+        ["F", inode, size, fingerprint] => Some(LogPosition::File {
             inode: inode.parse().ok()?,
             size: size.parse().ok()?,
             fingerprint: (*fingerprint).to_owned(),
         }),
-        ["J", cursor] => Some(Place::Journal((*cursor).to_owned())),
+        ["J", cursor] => Some(LogPosition::Journal((*cursor).to_owned())),
         _ => None,
     }
 }

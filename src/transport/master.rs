@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 use std::os::fd::AsRawFd as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Stdio;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,10 +13,11 @@ use tokio::time::timeout;
 
 use super::channel::{Channel, Opener};
 use super::control::ControlDir;
-use super::look::Dialed;
+use super::host_reader::Dialed;
 use super::mux::{self, Forwarded};
 use super::ssh::Options;
-use super::ssh_log::SshLog;
+use super::ssh_errors::typed;
+use super::ssh_log::{self, SshLog};
 use super::{HostAddr, LinkError};
 use crate::base::{BoxFuture, crash, process};
 
@@ -44,6 +45,7 @@ impl Master {
         control: Arc<ControlDir>,
         command: String,
     ) -> Result<(Self, Channel), LinkError> {
+        tracing::debug!("connecting; to try it yourself: {}", typed("-v", host));
         let socket = control.socket();
         let (reader, writer) = std::io::pipe().map_err(|e| LinkError::local("making a pipe", e))?;
         let log = SshLog::listen(reader)?;
@@ -59,7 +61,7 @@ impl Master {
             "ControlPersist=no".to_owned(),
             "BatchMode=yes".to_owned(),
             "StrictHostKeyChecking=yes".to_owned(),
-            "LogLevel=INFO".to_owned(),
+            format!("LogLevel={}", ssh_log::level()),
             "ForwardX11=no".to_owned(),
             "ForwardAgent=no".to_owned(),
             "ClearAllForwardings=yes".to_owned(),
@@ -77,28 +79,23 @@ impl Master {
         // A group of its own: the terminal's Ctrl-C is ours to handle.
         ssh.arg("--").arg(&host.address).arg(command).stderr(Stdio::piped()).process_group(0);
         let mut child = ssh.spawn().map_err(|e| LinkError::local("starting ssh", e))?;
-        let (Some(input), Some(output), Some(errors)) = (child.stdin.take(), child.stdout.take(), child.stderr.take())
-        else {
-            return Err(LinkError::Channel { reason: "a child without streams".to_owned() });
-        };
-        let channel =
-            Channel { input: Box::new(input), output: Box::new(output), errors: Box::new(errors), guard: Box::new(()) };
+        let channel = Channel::of(&mut child)?;
         let session = Arc::new(openssh::Session::resume_mux(socket.clone().into_boxed_path(), None));
         let (child, alone) = (tokio::sync::Mutex::new(child), tokio::sync::Mutex::new(()));
         Ok((Self { child, socket, log, session, alone, _pipe: writer, _control: control }, channel))
     }
 
-    /// Waits until the host has let it in. The error is what ssh said.
-    pub(super) async fn is_let_in(&self) -> Result<(), String> {
+    /// Waits until the host has let it in, or ssh has ended.
+    pub(super) async fn is_let_in(&self) -> bool {
         // it listens from then on, and it ends by itself when it is not let in
         while self.session.check().await.is_err() {
             let ended = self.child.lock().await.try_wait().is_ok_and(|status| status.is_none());
             if !ended {
-                return Err(self.log.last_words().await);
+                return false;
             }
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
-        Ok(())
+        true
     }
 
     /// Waits a moment for the end of a master that failed, so that it has said everything.
@@ -221,13 +218,6 @@ fn error_text(error: &openssh::Error) -> String {
         source = inner.source();
     }
     text
-}
-
-/// Where the master listens, for a message.
-impl std::fmt::Debug for Master {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Master({})", Path::display(&self.socket))
-    }
 }
 
 /// What reasons mean, one of which is ours; `None` when that depends on which.

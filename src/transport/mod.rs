@@ -1,10 +1,10 @@
 //! How a host is reached, looked at and changed.
 //!
-//! One connection a host: a [`Link`]. What only looks sees a [`Look`]; what changes a host needs a link and a permit and
-//! is called [`Hands`]. The transports are ssh ([`ssh::SshTransport`]) and this machine ([`local::LocalTransport`]); both
+//! One connection a host: a [`Link`]. What only looks sees a [`HostReader`]; what changes a host needs a link and a permit and
+//! is called [`HostWriter`]. The transports are ssh ([`ssh::SshTransport`]) and this machine ([`local::LocalTransport`]); both
 //! talk to the same program on the host, the runner (`assets/runner.sh`), over the same frames ([`frame`]).
 //!
-//! What exec gets is healed ([`healing`]): a lost connection is made again and the request sent again.
+//! The links that exec gets restore a lost connection and repeat the request ([`reconnecting`]).
 //!
 //! Promises: an answer is never made up from a lost link ([`LinkError`]); a claimed key has at most one effect, however
 //! often it is sent; secrets travel on standard input only; when this process dies, nothing of it stays on the host.
@@ -23,23 +23,23 @@ mod container;
 mod control;
 pub mod error;
 mod frame;
-pub mod hands;
-pub mod healing;
+pub mod host_reader;
+pub mod host_writer;
+mod knocks;
 mod limits;
 pub mod link;
 pub mod local;
 mod lock;
 pub mod log;
-pub mod look;
 mod master;
 mod mux;
 mod outage;
 mod password_prompt;
 pub mod passwords;
-mod paths;
 mod pool;
 mod ports;
 mod quote;
+pub mod reconnecting;
 pub mod recording_link;
 mod retry;
 pub mod route;
@@ -47,20 +47,22 @@ mod runner;
 mod session;
 pub mod shared;
 mod shells;
+pub mod silences;
 pub mod ssh;
 mod ssh_errors;
 mod ssh_log;
+mod trace;
 pub mod work;
 
-pub use container::LogCommand;
+pub use container::{LogCommand, LogCommandError};
 pub use error::LinkError;
-pub use hands::Hands;
+pub use host_reader::{Answer, Command, Dialed, HostReader, Port};
+pub use host_writer::HostWriter;
 pub use link::{Bulk, Claims, Facts, Link, Notice, Record};
 pub use lock::{Holder, Locked, Ticket};
 pub use log::{Cursor, LogSource};
-pub use look::{Answer, Command, Dialed, FileType, Look, Port, Stat, Stream};
-pub use paths::LookError;
 pub use quote::{MAX_SCRIPT, MAX_STDIN};
+pub use session::ASK_CAP;
 pub use ssh_errors::help;
 pub use work::{Done, Started, Work};
 
@@ -75,12 +77,10 @@ pub struct HostAddr {
     pub user: Option<String>,
     /// The port; none: what ssh chooses.
     pub port: Option<u16>,
-    /// How to connect.
     pub connect: Connect,
 }
 
 impl HostAddr {
-    /// The options with which ssh reaches it.
     fn ssh_options(&self) -> Vec<OsString> {
         let named: [(&str, Option<OsString>); 4] = [
             ("-F", self.connect.ssh_config.clone().map(Into::into)),
@@ -96,17 +96,16 @@ impl HostAddr {
     }
 }
 
-/// How to connect to a host.
 #[derive(Clone, Debug, Default)]
 pub struct Connect {
-    /// By which transport.
     pub via: Via,
     /// A configuration for ssh in place of the user's (`ssh -F`).
     pub ssh_config: Option<PathBuf>,
     /// The key to log in with (`ssh -i`).
     pub identity: Option<PathBuf>,
-    /// More options for ssh.
     pub ssh_options: Vec<String>,
+    /// The ports besides 22 on which hosts of the inventory have an sshd, which bans whoever connects too often.
+    pub ssh_ports: Vec<u16>,
     /// `PATH` on the host; none: the login's, with the sbin folders.
     pub path: Option<String>,
     /// The shell of steps on the host; none: `/bin/sh`.
@@ -118,14 +117,11 @@ pub struct Connect {
 /// A way to reach a host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Via {
-    /// OpenSSH.
     #[default]
     Ssh,
-    /// This machine.
     Local,
     /// A command that starts a shell where the steps run, such as `podman exec -i NAME`.
     Exec {
-        /// The program and its arguments.
         command: Vec<String>,
     },
 }

@@ -24,7 +24,6 @@ const LARGEST: usize = 64 << 10;
 
 /// What the master answered.
 pub(super) enum Forwarded {
-    /// The stream.
     Open(Forward),
     /// The far end could not open it; the reason stands in the master's log.
     Failed,

@@ -4,15 +4,18 @@
 //! not looked at for a while (its caller waits for something else) holds up nobody.
 
 use std::fmt;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::error::words;
-use super::ssh_errors::Retry;
+use super::knocks::{AFTER_FAILED_LOGIN, AFTER_NO_LOGIN};
+use super::ssh_errors::{Retry, is_failed_login};
 use super::{HostAddr, Link, LinkError, Transport, retry};
+use crate::base::sync::Mutex;
+use crate::base::task;
 
 /// How long the task goes on when nobody waits: who asks every second finds it still there.
 const LINGER: Duration = Duration::from_secs(10);
@@ -32,9 +35,7 @@ pub(super) enum State {
 /// A time without a link.
 #[derive(Clone, Debug)]
 pub(super) struct Outage {
-    /// When it was noticed.
     pub since: Instant,
-    /// What was noticed.
     pub why: String,
     /// How often the host was connected to again, in vain.
     tries: u32,
@@ -71,6 +72,8 @@ struct Wanted {
     made: Instant,
     /// How many links in a row were lost so soon.
     short: u32,
+    /// No attempt before then: sshd has counted the last one against us.
+    earliest: Instant,
     task: Option<tokio::task::AbortHandle>,
     /// As whom links of this run have worked.
     users: Vec<Option<String>>,
@@ -83,7 +86,7 @@ pub(super) struct Waiter<'a>(&'a HostConnection);
 
 impl Drop for Waiter<'_> {
     fn drop(&mut self) {
-        let mut wanted = self.0.wanted();
+        let mut wanted = self.0.wanted.lock();
         wanted.waiting -= 1;
         wanted.last = Instant::now();
     }
@@ -92,7 +95,16 @@ impl Drop for Waiter<'_> {
 impl HostConnection {
     pub(super) fn new(transport: Arc<dyn Transport>, host: HostAddr, link: Arc<dyn Link>) -> Arc<Self> {
         let now = Instant::now();
-        let wanted = Wanted { waiting: 0, last: now, made: now, short: 0, task: None, users: Vec::new(), token: None };
+        let wanted = Wanted {
+            waiting: 0,
+            last: now,
+            made: now,
+            short: 0,
+            earliest: now,
+            task: None,
+            users: Vec::new(),
+            token: None,
+        };
         Arc::new(Self { transport, host, state: watch::Sender::new(State::Up(link)), wanted: Mutex::new(wanted) })
     }
 
@@ -109,6 +121,7 @@ impl HostConnection {
         self.state.send_if_modified(|state| {
             let new = matches!(state, State::Up(up) if Arc::ptr_eq(up, link));
             if new {
+                tracing::debug!(host = self.host.name, %why, "connection lost");
                 let outage = Outage { since: Instant::now(), why, tries: 0, last: None, hopeless: false };
                 *state = State::Down(outage);
             }
@@ -118,11 +131,11 @@ impl HostConnection {
 
     /// Has the link made again, as long as the waiter is there.
     pub(super) fn wait(self: &Arc<Self>) -> Waiter<'_> {
-        let mut wanted = self.wanted();
+        let mut wanted = self.wanted.lock();
         wanted.waiting += 1;
         let idle = wanted.task.as_ref().is_none_or(tokio::task::AbortHandle::is_finished);
         if idle && matches!(*self.state.borrow(), State::Down(_)) {
-            wanted.task = Some(tokio::spawn(Arc::clone(self).heal()).abort_handle());
+            wanted.task = Some(task::spawn(Arc::clone(self).heal()).abort_handle());
         }
         drop(wanted);
         Waiter(self)
@@ -130,14 +143,14 @@ impl HostConnection {
 
     /// Nobody tries any more.
     pub(super) fn end(&self) {
-        if let Some(task) = self.wanted().task.take() {
+        if let Some(task) = self.wanted.lock().task.take() {
             task.abort();
         }
     }
 
     pub(super) fn worked_as(&self, user: Option<&str>) {
         let user = user.map(str::to_owned);
-        let mut wanted = self.wanted();
+        let mut wanted = self.wanted.lock();
         if !wanted.users.contains(&user) {
             wanted.users.push(user.clone());
         }
@@ -148,7 +161,7 @@ impl HostConnection {
     }
 
     pub(super) fn holds(&self, token: &str) {
-        self.wanted().token = Some(token.to_owned());
+        self.wanted.lock().token = Some(token.to_owned());
         if let State::Up(link) = self.state() {
             link.holds(token);
         }
@@ -156,7 +169,7 @@ impl HostConnection {
 
     async fn heal(self: Arc<Self>) {
         let mut tries = {
-            let mut wanted = self.wanted();
+            let mut wanted = self.wanted.lock();
             wanted.short = if wanted.made.elapsed() < STEADY { wanted.short + 1 } else { 0 };
             wanted.short
         };
@@ -164,9 +177,15 @@ impl HostConnection {
             if let Some(pause) = retry::pause(Retry::Busy, tries, retry::random()).filter(|_| tries > 0) {
                 tokio::time::sleep(pause).await;
             }
+            let earliest = self.wanted.lock().earliest;
+            if earliest > Instant::now() {
+                let wait = earliest.saturating_duration_since(Instant::now());
+                tracing::debug!(host = self.host.name, "waiting {wait:.1?}, so that sshd does not ban this machine");
+                tokio::time::sleep_until(earliest).await;
+            }
             tries += 1;
             let connected = self.transport.connect(&self.host).await;
-            let mut wanted = self.wanted();
+            let mut wanted = self.wanted.lock();
             let unwanted = wanted.waiting == 0 && wanted.last.elapsed() > LINGER;
             let error = match connected {
                 Ok(link) => {
@@ -183,6 +202,11 @@ impl HostConnection {
             tracing::debug!(host = self.host.name, tries, %error, "not reconnected yet");
             // another key is for a person to look at, not to be tried again
             let hopeless = matches!(error, LinkError::HostKey { .. });
+            if hopeless {
+                wanted.earliest = Instant::now() + AFTER_NO_LOGIN;
+            } else if is_failed_login(&error) {
+                wanted.earliest = Instant::now() + AFTER_FAILED_LOGIN;
+            }
             if hopeless || unwanted {
                 wanted.task = None;
             }
@@ -198,10 +222,6 @@ impl HostConnection {
                 return;
             }
         }
-    }
-
-    fn wanted(&self) -> MutexGuard<'_, Wanted> {
-        self.wanted.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -79,7 +79,6 @@ impl Dialog {
         ended(&self.text, &self.mark)
     }
 
-    /// Answers a prompt.
     pub(super) async fn answer(&mut self, password: &SecretString) -> Reaction {
         self.text.clear();
         // in one piece: su takes what one read gives it
@@ -101,7 +100,9 @@ impl Dialog {
     pub(super) async fn abandon(self, opener: &dyn Opener) {
         let (Some(pid), mark) = (self.pid.filter(|_| self.is_waiting()), &self.mark) else { return };
         let kill = async {
-            let command = format!("exec /bin/sh -c 'grep -q {mark} /proc/{pid}/cmdline && kill -KILL {pid}'");
+            // 1: the number is another process's by now. 2: it is gone, or `hidepid` hides it
+            let command =
+                format!("exec /bin/sh -c 'grep -qs {mark} /proc/{pid}/cmdline; [ $? = 1 ] || kill -KILL {pid}'");
             let mut channel = opener.open(command).await?;
             let _ = tokio::io::copy(&mut channel.output, &mut tokio::io::sink()).await;
             Ok::<(), LinkError>(())
@@ -135,9 +136,26 @@ fn reaction(text: &str, mark: &str) -> Option<Reaction> {
         .then(|| if changes_it { Reaction::Failed("the password has expired".to_owned()) } else { Reaction::Prompt })
 }
 
+/// Whether the rules of sudo or sudo-rs forbid the command, whatever the password.
+pub(super) fn is_forbidden(text: &str) -> bool {
+    ["is not allowed to", "is not in the sudoers", "may not run sudo", "I'm afraid I can't"]
+        .iter()
+        .any(|words| text.contains(words))
+}
+
+/// What sudo, sudo-rs, doas and su say to a wrong password. Behind `pam_faillock` it can be a denied permission.
+const REJECTIONS: [&str; 6] = [
+    "authentication fail",
+    "authorization failed",
+    "incorrect password",
+    "incorrect authentication",
+    "pam error: permission denied",
+    "su: permission denied",
+];
+
 fn ended(text: &str, mark: &str) -> Reaction {
     let lower = text.to_ascii_lowercase();
-    if ["authentication fail", "authorization failed", "incorrect password"].iter().any(|words| lower.contains(words)) {
+    if REJECTIONS.iter().any(|words| lower.contains(words)) && !is_forbidden(text) {
         return Reaction::Rejected;
     }
     // sudo quotes the command that it refuses; with the mark, no two checks would have the same result

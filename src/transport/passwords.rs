@@ -3,7 +3,7 @@
 
 use std::collections::{HashMap, HashSet};
 use std::fmt;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use indexmap::IndexMap;
 use secrecy::{ExposeSecret as _, SecretString};
@@ -11,6 +11,8 @@ use tokio::sync::{Mutex, MutexGuard, OwnedMutexGuard};
 
 use crate::base::BoxFuture;
 use crate::base::privilege::{Method, Password};
+use crate::base::secret::SecretError;
+use crate::base::sync;
 
 /// How many wrong passwords an account gets, and how many accounts a password that none has accepted. `pam_faillock` locks
 /// an account at the third failure, and hosts may share their accounts through a directory.
@@ -23,14 +25,12 @@ pub struct Account {
     pub host: String,
     /// The owner of the password.
     pub user: String,
-    /// The program that wants it.
     pub method: Method,
 }
 
 /// A question for a password.
 #[derive(Debug)]
 pub struct Request<'a> {
-    /// For whom.
     pub account: &'a Account,
     /// The host has rejected a password.
     pub after_rejection: bool,
@@ -41,21 +41,33 @@ pub struct Request<'a> {
 /// The answer to a [`Request`].
 #[derive(Debug)]
 pub enum Typed {
-    /// A password.
     Password(SecretString),
     /// The previous password, for this host and all others.
     Previous,
-    /// None.
     Nothing,
 }
 
 /// Where passwords come from.
 pub trait Provider: Send + Sync {
-    /// Reads the password that an inventory names. The error never contains any of it.
-    fn read<'a>(&'a self, source: &'a Password) -> BoxFuture<'a, Result<SecretString, String>>;
+    /// Reads the password that an inventory names.
+    fn read<'a>(&'a self, source: &'a Password) -> BoxFuture<'a, Result<SecretString, SecretError>>;
 
     /// Asks a person.
     fn ask<'a>(&'a self, request: &'a Request<'a>) -> BoxFuture<'a, Typed>;
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum NoPassword {
+    #[error("{0}: a password is required")]
+    Required(Method),
+    #[error("a password is required, and `become_password` cannot be read: {0}")]
+    Unreadable(Arc<SecretError>),
+    #[error("the password was not tried, because {} rejected it", hosts.join(" and "))]
+    Spent { hosts: Vec<String> },
+    #[error("the password of {user} was rejected")]
+    Rejected { user: String },
+    #[error("the password of {user} was rejected twice; a third attempt could lock the account")]
+    RejectedTwice { user: String },
 }
 
 /// A password, and what hosts have answered to it. There is one for each text.
@@ -81,13 +93,10 @@ impl Trials {
 
 impl Candidate {
     /// The permission to send it. Until a host has accepted it, one host tries at a time, and writes down the result.
-    pub(super) async fn trial(&self) -> Result<Option<MutexGuard<'_, Trials>>, String> {
+    pub(super) async fn trial(&self) -> Result<Option<MutexGuard<'_, Trials>>, NoPassword> {
         let trials = self.trials.lock().await;
         if !trials.accepted && trials.rejected_by.len() >= MAX_FAILURES {
-            return Err(format!(
-                "the password was not tried, because {} rejected it",
-                trials.rejected_by.join(" and ")
-            ));
+            return Err(NoPassword::Spent { hosts: trials.rejected_by.clone() });
         }
         Ok(Some(trials).filter(|trials| !trials.accepted))
     }
@@ -98,6 +107,8 @@ impl Candidate {
 pub(super) struct History {
     /// The users for whom the host prompts.
     pub(super) prompts: HashSet<String>,
+    /// The program cannot be asked whether it wants a password: `-n` counts as a failed login.
+    pub(super) always_prompt: bool,
     pub(super) accepted: IndexMap<String, Arc<Candidate>>,
     pub(super) rejected: Vec<Arc<Candidate>>,
     /// Why the attempts failed that were neither accepted nor rejected. The host may have counted them.
@@ -106,9 +117,16 @@ pub(super) struct History {
 }
 
 impl History {
-    /// The last failure, if there were too many to try again.
+    pub(super) fn fail(&mut self, user: &str, why: String) {
+        self.failed.entry(user.to_owned()).or_default().push(why);
+    }
+
+    /// A failure, if the account has had too many to try again. What has worked for a user goes on until it fails too.
     pub(super) fn given_up(&self, user: &str) -> Option<&String> {
-        self.failed.get(user).filter(|failures| failures.len() >= MAX_FAILURES)?.last()
+        let own = self.failed.get(user).and_then(|failures| failures.last());
+        let failures = self.rejected.len() + self.failed.values().flatten().count();
+        let others = self.failed.values().flatten().min().filter(|_| !self.accepted.contains_key(user));
+        own.or(others).filter(|_| failures >= MAX_FAILURES)
     }
 
     fn has_rejected(&self, candidate: &Arc<Candidate>) -> bool {
@@ -126,7 +144,7 @@ struct Known {
     shared: HashMap<String, Arc<Candidate>>,
 }
 
-type Read = Result<Arc<Candidate>, String>;
+type Read = Result<Arc<Candidate>, Arc<SecretError>>;
 
 /// The passwords of a process. The default has none, and nobody to ask.
 #[derive(Default)]
@@ -134,7 +152,7 @@ pub struct Passwords {
     provider: Option<Box<dyn Provider>>,
     /// For all hosts, from the command line.
     given: Option<SecretString>,
-    known: std::sync::Mutex<Known>,
+    known: sync::Mutex<Known>,
     /// Each source is read once, when a host first wants it.
     sources: Mutex<Vec<(Password, Read)>>,
     /// Held from a question until its answer was tried.
@@ -156,7 +174,7 @@ impl Passwords {
 
     /// The history of an account, to be held during an attempt.
     pub(super) async fn history(&self, account: &Account) -> OwnedMutexGuard<History> {
-        let history = Arc::clone(self.known().accounts.entry(account.clone()).or_default());
+        let history = Arc::clone(self.known.lock().accounts.entry(account.clone()).or_default());
         history.lock_owned().await
     }
 
@@ -167,19 +185,18 @@ impl Passwords {
         history: &History,
         user: &str,
         source: Option<&Password>,
-    ) -> Read {
+    ) -> Result<Arc<Candidate>, NoPassword> {
         if let Some(accepted) = history.accepted.get(user) {
             return Ok(Arc::clone(accepted));
         }
-        let rejected = format!("the password of {} was rejected", account.user);
         if history.rejected.len() >= MAX_FAILURES {
-            return Err(format!("{rejected} twice; a third attempt could lock the account"));
+            return Err(NoPassword::RejectedTwice { user: account.user.clone() });
         }
         let (configured, mut why) = match self.read(source).await.transpose() {
-            Ok(configured) => (configured, format!("{}: a password is required", account.method)),
-            Err(why) => (None, format!("a password is required, and `become_password` cannot be read: {why}")),
+            Ok(configured) => (configured, NoPassword::Required(account.method)),
+            Err(why) => (None, NoPassword::Unreadable(why)),
         };
-        let shared = self.known().shared.get(&account.user).cloned();
+        let shared = self.known.lock().shared.get(&account.user).cloned();
         let given = self.given.clone().map(|text| self.candidate(text));
         let of_another_user = history.accepted.values().next().cloned();
         for candidate in [history.typed.clone(), of_another_user, configured, shared, given] {
@@ -190,7 +207,7 @@ impl Passwords {
                 Err(spent) => why = spent,
             }
         }
-        Err(if history.rejected.is_empty() { why } else { rejected })
+        Err(if history.rejected.is_empty() { why } else { NoPassword::Rejected { user: account.user.clone() } })
     }
 
     /// Waits for the turn to ask.
@@ -204,7 +221,7 @@ impl Passwords {
         let Some(provider) = self.provider.as_ref().filter(|_| history.rejected.len() < MAX_FAILURES) else {
             return false;
         };
-        let previous = self.known().previous.get(&account.user).cloned();
+        let previous = self.known.lock().previous.get(&account.user).cloned();
         let previous = match previous {
             Some(last) if !history.has_rejected(&last) && last.trials.lock().await.accepted => Some(last),
             _ => None,
@@ -216,10 +233,10 @@ impl Passwords {
                 let typed = self.candidate(text);
                 // a person may know better than the hosts that rejected it
                 typed.trials.lock().await.rejected_by.truncate(MAX_FAILURES - 1);
-                self.known().previous.insert(account.user.clone(), Arc::clone(&typed));
+                self.known.lock().previous.insert(account.user.clone(), Arc::clone(&typed));
                 history.typed = Some(typed);
             }
-            (Typed::Previous, Some(previous)) => drop(self.known().shared.insert(account.user.clone(), previous)),
+            (Typed::Previous, Some(previous)) => drop(self.known.lock().shared.insert(account.user.clone(), previous)),
             _ => return false,
         }
         true
@@ -231,22 +248,18 @@ impl Passwords {
         if let Some((_, read)) = sources.iter().find(|(known, _)| known == source) {
             return Some(read.clone());
         }
-        let read = provider.read(source).await.map(|text| self.candidate(text));
+        let read = provider.read(source).await.map(|text| self.candidate(text)).map_err(Arc::new);
         sources.push((source.clone(), read.clone()));
         Some(read)
     }
 
     fn candidate(&self, text: SecretString) -> Arc<Candidate> {
-        let mut known = self.known();
+        let mut known = self.known.lock();
         let same = known.candidates.iter().find(|known| known.text.expose_secret() == text.expose_secret());
         same.cloned().unwrap_or_else(|| {
             let new = Arc::new(Candidate { text, trials: Mutex::default() });
             known.candidates.push(Arc::clone(&new));
             new
         })
-    }
-
-    fn known(&self) -> std::sync::MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -2,7 +2,7 @@
 //! meanwhile goes to another one. At most [`RUNNERS`] for each user; sshd allows ten channels by default.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
@@ -11,19 +11,20 @@ use super::LinkError;
 use super::channel::Opener;
 use super::session::{RunnerOptions, Session};
 use super::shells::Shells;
+use crate::base::sync::Mutex;
 
 /// Runners of one user that work at the same time.
 const RUNNERS: usize = 3;
 
 type User = Option<String>;
 
-struct Place {
+struct UserSessions {
     permits: Arc<Semaphore>,
     freed: Arc<Notify>,
     idle: Vec<Session>,
 }
 
-impl Default for Place {
+impl Default for UserSessions {
     fn default() -> Self {
         Self { permits: Arc::new(Semaphore::new(RUNNERS)), freed: Arc::default(), idle: Vec::new() }
     }
@@ -31,7 +32,7 @@ impl Default for Place {
 
 /// The runners of one connection, by user; `None` is the login user.
 pub(super) struct Pool {
-    users: Mutex<HashMap<User, Place>>,
+    users: Mutex<HashMap<User, UserSessions>>,
     terms: RunnerOptions,
     pub(super) shells: Shells,
     patience: Duration,
@@ -57,15 +58,13 @@ impl Drop for Freed {
 }
 
 impl Pool {
-    /// A pool with the first runner of a connection.
     pub(super) fn new(first: Session, terms: RunnerOptions, shells: Shells, patience: Duration) -> Self {
         let boot = boot(&first);
         let pool = Self { users: Mutex::default(), terms, shells, patience, boot };
-        pool.lock().entry(None).or_default().idle.push(first);
+        pool.users.lock().entry(None).or_default().idle.push(first);
         pool
     }
 
-    /// The run.
     pub(super) fn run(&self) -> &str {
         &self.terms.run
     }
@@ -117,13 +116,13 @@ impl Pool {
         // The permit is released after the runner is there, so that whoever waits for it finds it.
         let Lease { session, _permit, _freed } = lease;
         if session.in_step {
-            self.lock().entry(user.clone()).or_default().idle.push(session);
+            self.users.lock().entry(user.clone()).or_default().idle.push(session);
         }
     }
 
     /// All idle runners, for the end.
     pub(super) fn drain(&self) -> Vec<(User, Session)> {
-        let mut users = self.lock();
+        let mut users = self.users.lock();
         users
             .iter_mut()
             .flat_map(|(user, place)| place.idle.drain(..).map(|s| (user.clone(), s)).collect::<Vec<_>>())
@@ -131,21 +130,17 @@ impl Pool {
     }
 
     fn place(&self, user: &User) -> (Arc<Semaphore>, Arc<Notify>) {
-        let mut users = self.lock();
+        let mut users = self.users.lock();
         let place = users.entry(user.clone()).or_default();
         (Arc::clone(&place.permits), Arc::clone(&place.freed))
     }
 
     fn has_idle(&self, user: &User) -> bool {
-        self.lock().get(user).is_some_and(|place| !place.idle.is_empty())
+        self.users.lock().get(user).is_some_and(|place| !place.idle.is_empty())
     }
 
     fn idle(&self, user: &User) -> Option<Session> {
-        self.lock().get_mut(user)?.idle.pop()
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, HashMap<User, Place>> {
-        self.users.lock().unwrap_or_else(PoisonError::into_inner)
+        self.users.lock().get_mut(user)?.idle.pop()
     }
 
     async fn open(&self, opener: &dyn Opener, user: &User) -> Result<Session, LinkError> {

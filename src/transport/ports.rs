@@ -2,16 +2,16 @@
 //! host itself, in the session that is there already.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
 use futures_util::stream::{self, Stream};
 
 use super::LinkError;
-use super::look::{Answer, Command, Dialed, Look, Port};
+use super::host_reader::{Answer, Command, Dialed, HostReader, Port};
 use crate::base::BoxFuture;
 use crate::base::address::with_port;
+use crate::base::sync::Mutex;
 
 /// Ports that one host is asked for at the same time.
 const AT_ONCE: usize = 32;
@@ -19,7 +19,7 @@ const AT_ONCE: usize = 32;
 /// Asks on the host itself.
 const ASK: &str = include_str!("assets/ports.sh");
 
-impl dyn Look + '_ {
+impl dyn HostReader + '_ {
     /// The state of a port as seen from the host.
     pub async fn port(&self, address: &str, patience: Duration) -> Result<Port, LinkError> {
         let all = self.ports(&[address.to_owned()], patience).await?;
@@ -81,12 +81,18 @@ impl dyn Look + '_ {
     }
 }
 
-/// What a host has answered of ports, for those who write it down.
-pub(super) fn told(ask: &Command, answer: &Answer) -> Vec<(String, Port)> {
+/// The ports that a command asks for on the host itself; most ask for none.
+pub(super) fn asked(ask: &Command) -> Vec<String> {
     let words: &[String] = if ask.call == "ports" { ask.argv.as_deref().unwrap_or_default() } else { &[] };
-    let places = words.chunks(2).map(|pair| with_port(&pair[0], pair.get(1).map_or("", String::as_str)));
+    words.chunks(2).map(|pair| with_port(&pair[0], pair.get(1).map_or("", String::as_str))).collect()
+}
+
+/// What a host has answered of ports.
+pub(super) fn told(ask: &Command, answer: &Answer) -> Vec<(String, Port)> {
+    let places = asked(ask);
+    let states = if places.is_empty() { Vec::new() } else { read(places.len(), answer) };
     let unasked = || Port::Unasked("the host has no program to check with".to_owned());
-    places.zip(read(words.len() / 2, answer)).map(|(place, state)| (place, state.unwrap_or_else(unasked))).collect()
+    places.into_iter().zip(states).map(|(place, state)| (place, state.unwrap_or_else(unasked))).collect()
 }
 
 /// What the host's own text has said of so many ports. Whoever has no line was silent until the end.
@@ -126,13 +132,13 @@ pub(super) struct Forbidden(Mutex<HashMap<String, String>>);
 impl Forbidden {
     /// Why no connection is made to this place, if that is known.
     pub(super) fn why(&self, address: &str) -> Option<String> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(address).cloned()
+        self.0.lock().get(address).cloned()
     }
 
     /// Learns of what came of a connection to there.
     pub(super) fn learn(&self, address: &str, dialed: &Dialed) {
         if let Dialed::Forbidden(why) = dialed {
-            self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(address.to_owned(), why.clone());
+            self.0.lock().insert(address.to_owned(), why.clone());
         }
     }
 }

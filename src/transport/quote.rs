@@ -5,14 +5,13 @@ use std::fmt::Write as _;
 use secrecy::ExposeSecret as _;
 
 use super::LinkError;
-use super::look::Command;
+use super::host_reader::Command;
 
 /// The largest script: it travels in one environment string, which Linux limits to 128 KiB.
 pub const MAX_SCRIPT: usize = 120_000;
 /// The largest standard input.
 pub const MAX_STDIN: usize = 4 << 20;
 
-/// One word of a shell.
 pub(super) fn word(text: &str) -> String {
     format!("'{}'", text.replace('\'', r"'\''"))
 }
@@ -39,10 +38,19 @@ pub(super) fn percent_b(bytes: &[u8]) -> String {
 const ECHO: &str = "echo() { printf '%s\\n' \"$*\"; }\n";
 
 impl Command {
+    /// Why no host could be sent it: it is too large, say.
+    #[must_use]
+    pub fn unsendable(&self) -> Option<String> {
+        match self.text("").and_then(|_| stdin(&self.stdin)) {
+            Err(LinkError::NotStarted { reason }) => Some(reason),
+            _ => None,
+        }
+    }
+
     /// The whole as one text for `/bin/sh -e`; `before` stands in front of its script.
     pub(super) fn text(&self, before: &str) -> Result<String, LinkError> {
         let echo = if self.call.is_empty() || self.script.is_empty() { "" } else { ECHO };
-        let script = [echo, before, &self.script].concat();
+        let script = [echo, before, self.prelude, &self.script].concat();
         let mut text = String::new();
         for (name, value) in &self.env {
             if !is_name(name) {

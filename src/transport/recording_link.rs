@@ -6,9 +6,9 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use super::LinkError;
+use super::host_reader::{Answer, Command, Dialed, HostReader, Port};
 use super::link::{Bulk, Claims, Facts, Link, Record, Tell};
 use super::lock::{Locked, Ticket};
-use super::look::{Answer, Command, Dialed, Look, Port};
 use super::ports;
 use super::work::{Done, Started, Work};
 use crate::base::BoxFuture;
@@ -52,7 +52,7 @@ impl RecordingLink {
     }
 }
 
-impl Look for RecordingLink {
+impl HostReader for RecordingLink {
     fn ask<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>> {
         Box::pin(async move {
             self.record(Request::Ask(ask));
@@ -97,7 +97,7 @@ impl Link for RecordingLink {
         self.link.facts()
     }
 
-    fn look(&self) -> &dyn Look {
+    fn look(&self) -> &dyn HostReader {
         self
     }
 

@@ -24,7 +24,10 @@ where
             Err(failed) => failed,
         };
         match pause(again, attempt, random()) {
-            Some(pause) if Instant::now() + pause < deadline => sleep(pause).await,
+            Some(pause) if Instant::now() + pause < deadline => {
+                tracing::debug!(attempt, %error, "trying again in {pause:?}");
+                sleep(pause).await;
+            }
             _ => return Err(error),
         }
         attempt += 1;

@@ -2,14 +2,14 @@
 
 use std::sync::{Arc, OnceLock};
 
-use super::healing::Healing;
 use super::local::LocalTransport;
+use super::reconnecting::Reconnecting;
 use super::ssh::{Options, SshTransport};
-use super::{HostAddr, Link, LinkError, Transport, Via};
+use super::{HostAddr, Link, LinkError, Transport, Via, trace};
 use crate::base::BoxFuture;
 
 /// All transports of a run.
-pub struct Routes(Healing);
+pub struct Routes(Reconnecting);
 
 /// Chooses by [`Via`]. A host that is known to be out of reach is not tried. ssh is set up when the first host wants it.
 struct Transports {
@@ -19,11 +19,10 @@ struct Transports {
 }
 
 impl Routes {
-    /// All transports of a run.
     #[must_use]
     pub fn new(options: Options) -> Self {
         let ways = Transports { local: LocalTransport::new(options.clone()), options, ssh: OnceLock::new() };
-        Self(Healing::new(Arc::new(ways)))
+        Self(Reconnecting::new(Arc::new(ways)))
     }
 }
 
@@ -38,7 +37,7 @@ impl Transport for Transports {
         if let Some(reason) = (self.options.barred)(host) {
             return Box::pin(std::future::ready(Err(LinkError::Unreachable { reason })));
         }
-        match &host.connect.via {
+        let connecting = match &host.connect.via {
             Via::Local => self.local.connect(host),
             Via::Ssh => match self.ssh.get_or_init(|| SshTransport::new(self.options.clone())) {
                 Ok(ssh) => ssh.connect(host),
@@ -48,6 +47,7 @@ impl Transport for Transports {
                 let through = LocalTransport::through(self.options.clone(), command);
                 Box::pin(async move { through.connect(host).await })
             }
-        }
+        };
+        trace::connection(&host.name, connecting)
     }
 }

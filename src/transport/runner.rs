@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use tokio::sync::{Semaphore, oneshot};
@@ -11,21 +11,23 @@ use tokio::time::Instant;
 use super::LinkError;
 use super::bulk::Streaming;
 use super::channel::Opener;
-use super::frame::{Ended, Frame};
+use super::frame::{Frame, WorkExit};
+use super::host_reader::{Answer, Command, Dialed, HostReader};
 use super::link::{Bulk, Claims, Facts, Link, Record};
 use super::lock::{self, Locked, Ticket};
 use super::log;
-use super::look::{Answer, Command, Dialed, Look};
 use super::pool::Pool;
 use super::ports::Forbidden;
 use super::quote;
 use super::session::{self, Order, RunnerOptions, Session};
 use super::shells::{Access, Shells};
+use super::trace;
 use super::work::{Done, Started, Work};
 use crate::base::BoxFuture;
 use crate::base::ids::UnitKey;
 use crate::base::permit::Permit;
 use crate::base::privilege::Method;
+use crate::base::sync::Mutex;
 
 /// Channels for bulk output at the same time.
 const BULKS: usize = 3;
@@ -63,7 +65,6 @@ pub(super) struct RunnerLink {
 }
 
 impl RunnerLink {
-    /// A link from its first runner.
     pub(super) fn new(
         access: Access,
         opener: Arc<dyn Opener>,
@@ -132,7 +133,7 @@ impl RunnerLink {
         let token = self.fence(user.as_deref()).await?;
         let (stdin, lines) = (quote::stdin(&work.stdin)?, lines(work)?);
         let mut lease = self.pool.lease(&*self.opener, &user).await?;
-        let spool = format!("{}/{}", lease.session.hello.spool, self.run());
+        let spool = format!("{}/{}", lease.session.hello.spool, self.pool.run());
         let text = match work.text(&kept(&spool, &work.kept)) {
             Ok(text) => text,
             Err(error) => {
@@ -140,7 +141,7 @@ impl RunnerLink {
                 return Err(error);
             }
         };
-        self.workers.lock().unwrap_or_else(PoisonError::into_inner).insert(user.clone());
+        self.workers.lock().insert(user.clone());
         let deadline = self.facts.uptime + self.since.elapsed() + LATENESS;
         let order = Order {
             key: &key,
@@ -155,19 +156,19 @@ impl RunnerLink {
             fence: token.map(|token| lock::line(&self.root, token)),
             sources: &work.cursors,
         };
-        let running = || self.running.lock().unwrap_or_else(PoisonError::into_inner);
         if work.call.is_empty() && !work.secret {
-            running().insert(key.clone(), (user.clone(), format!("{spool}/{key}")));
+            self.running.lock().insert(key.clone(), (user.clone(), format!("{spool}/{key}")));
         }
         let ran = lease.session.run(order, started).await;
-        running().remove(&key);
+        self.running.lock().remove(&key);
+        self.pool.shells.changed();
         self.pool.put(&user, lease);
         let (ended, output) = ran?;
         let (stdout, stderr) = match output {
             Some(both) => both,
             None => self.fetch(user.as_ref(), &format!("{spool}/{key}"), &ended, work.cap).await?,
         };
-        let Ended { exit, timed_out, idle, cancelled, background, millis, cut, out, err, .. } = ended;
+        let WorkExit { exit, timed_out, idle, cancelled, background, millis, cut, out, err, .. } = ended;
         let mut omitted = [out, err];
         for (omitted, kept) in omitted.iter_mut().zip([&stdout, &stderr]) {
             *omitted = omitted.saturating_sub(kept.len() as u64);
@@ -182,7 +183,7 @@ impl RunnerLink {
 
     /// The end of the stream that was written last.
     async fn do_tail(&self, key: &UnitKey, bytes: usize) -> Result<Vec<u8>, LinkError> {
-        let running = self.running.lock().unwrap_or_else(PoisonError::into_inner).get(&key.to_string()).cloned();
+        let running = self.running.lock().get(&key.to_string()).cloned();
         let Some((user, record)) = running else { return Ok(Vec::new()) };
         let script = format!(
             r#"f={}; s=o
@@ -234,16 +235,12 @@ impl RunnerLink {
         record
     }
 
-    fn run(&self) -> &str {
-        self.pool.run()
-    }
-
     /// Output that was too much for the end frame, over a channel of its own.
     async fn fetch(
         &self,
         user: Option<&String>,
         file: &str,
-        ended: &Ended,
+        ended: &WorkExit,
         cap: u64,
     ) -> Result<(Vec<u8>, Vec<u8>), LinkError> {
         let mut streams = Vec::new();
@@ -309,7 +306,7 @@ impl RunnerLink {
 
     async fn do_cancel(&self, key: &UnitKey, grace: Duration) -> Result<(), LinkError> {
         self.open_for_requests()?;
-        let users = self.workers.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let users = self.workers.lock().clone();
         let words = format!("{key} {}", grace.as_secs().max(1));
         for user in users {
             let mut lease = self.pool.extra(&*self.opener, &user).await?;
@@ -340,7 +337,7 @@ impl RunnerLink {
 
     async fn do_finish(&self, claims: Claims) -> bool {
         self.finished.store(true, Ordering::SeqCst);
-        let workers = self.workers.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let workers = self.workers.lock().clone();
         let mut sessions = self.pool.drain();
         let (op, users) = match claims {
             Claims::Keep => ("forget", Vec::new()),
@@ -369,13 +366,13 @@ impl RunnerLink {
     }
 }
 
-impl Look for RunnerLink {
+impl HostReader for RunnerLink {
     fn ask<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>> {
-        Box::pin(self.do_ask(ask))
+        trace::request(&self.name, ("ask", ask.label()), Box::pin(self.do_ask(ask)), |end| format!("exit {}", end.exit))
     }
 
     fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
-        Box::pin(async move {
+        let dialed = Box::pin(async move {
             self.open_for_requests()?;
             if let Some(why) = self.forbidden.why(address) {
                 return Ok(Dialed::Forbidden(why));
@@ -383,7 +380,9 @@ impl Look for RunnerLink {
             let dialed = self.opener.dial(address, timeout).await?;
             self.forbidden.learn(address, &dialed);
             Ok(dialed)
-        })
+        });
+        let summary = |dialed: &Dialed| if matches!(dialed, Dialed::Open(_)) { "open" } else { "not open" }.to_owned();
+        trace::request(&self.name, ("dial", address), dialed, summary)
     }
 }
 
@@ -396,7 +395,7 @@ impl Link for RunnerLink {
         &self.facts
     }
 
-    fn look(&self) -> &dyn Look {
+    fn look(&self) -> &dyn HostReader {
         self
     }
 
@@ -408,7 +407,8 @@ impl Link for RunnerLink {
     ) -> BoxFuture<'a, Result<Done, LinkError>> {
         let key = permit.key();
         let key = if work.part.is_empty() { key.to_string() } else { format!("{key}-{}", work.part) };
-        Box::pin(self.do_claim(key, work, started))
+        let done = Box::pin(self.do_claim(key, work, started));
+        trace::request(&self.name, ("run", work.command.label()), done, |end| format!("exit {}", end.exit))
     }
 
     fn tail<'a>(&'a self, key: &'a UnitKey, bytes: usize) -> BoxFuture<'a, Result<Vec<u8>, LinkError>> {
@@ -416,20 +416,21 @@ impl Link for RunnerLink {
     }
 
     fn become_user<'a>(&'a self, user: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
-        Box::pin(async move {
+        let opened = Box::pin(async move {
             let other = self.user(Some(user));
             let lease = self.pool.shells.asking(user, || self.pool.lease(&*self.opener, &other)).await?;
             self.pool.put(&other, lease);
             Ok(())
-        })
+        });
+        trace::request(&self.name, ("become", user), opened, |()| "done".to_owned())
     }
 
     fn worked_as(&self, user: Option<&str>) {
-        self.workers.lock().unwrap_or_else(PoisonError::into_inner).insert(self.user(user));
+        self.workers.lock().insert(self.user(user));
     }
 
     fn lock<'a>(&'a self, ticket: &'a Ticket) -> BoxFuture<'a, Result<Locked, LinkError>> {
-        Box::pin(self.do_lock(ticket))
+        trace::request(&self.name, ("lock", "host"), Box::pin(self.do_lock(ticket)), |_| "answered".to_owned())
     }
 
     fn holds(&self, token: &str) {
@@ -445,7 +446,7 @@ impl Link for RunnerLink {
     }
 
     fn bulk<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Box<dyn Bulk>, LinkError>> {
-        Box::pin(self.do_bulk(ask))
+        trace::request(&self.name, ("stream", ask.label()), Box::pin(self.do_bulk(ask)), |_| "open".to_owned())
     }
 
     fn finish(&self, claims: Claims) -> BoxFuture<'_, bool> {

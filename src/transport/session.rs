@@ -10,9 +10,9 @@ use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use super::channel::{Channel, NoGreeting};
-use super::frame::{self, Ended, Frame, Kept, Reader};
+use super::frame::{self, Frame, Kept, Reader, WorkExit};
+use super::host_reader::Answer;
 use super::lock::{self, Locked, Ticket};
-use super::look::Answer;
 use super::quote::word;
 use super::work::Started;
 use super::{Connect, Facts, LinkError, Record, log};
@@ -27,7 +27,7 @@ static RUNNER: LazyLock<String> = LazyLock::new(|| {
 });
 
 /// What the controller keeps of an `ask`'s output, for each stream, in bytes.
-pub(super) const ASK_CAP: usize = 16 << 20;
+pub const ASK_CAP: usize = 16 << 20;
 
 /// How long a host may be silent after a request's own time is up, before the link is given up.
 const SLACK: Duration = Duration::from_secs(30);
@@ -43,7 +43,6 @@ pub(super) struct Hello {
     pub spool: String,
 }
 
-/// How the runner is to be.
 #[derive(Clone, Debug)]
 pub(super) struct RunnerOptions {
     pub run: String,
@@ -151,7 +150,7 @@ impl Session {
         let token = ids::nonce();
         self.number += 1;
         let header = format!("ask {} {token} {} {} {}", self.number, centis(limit), section(text), section(stdin));
-        self.send(&header, &[text, stdin]).await?;
+        self.send(&header, &[text, stdin], "").await?;
         let begin = format!("{} B {}\n", self.nonce, self.number);
         let end = format!("\n{} {token} E {}", self.nonce, self.number);
         let (mut out, mut err) = (Kept::new(ASK_CAP), Kept::new(ASK_CAP));
@@ -189,7 +188,7 @@ impl Session {
         &mut self,
         order: Order<'_>,
         started: Option<oneshot::Sender<Started>>,
-    ) -> Result<(Ended, Option<(Vec<u8>, Vec<u8>)>), LinkError> {
+    ) -> Result<(WorkExit, Option<(Vec<u8>, Vec<u8>)>), LinkError> {
         self.number += 1;
         let news = order.fence.filter(|fence| self.fence.as_ref() != Some(fence));
         let lines: Vec<&String> = news.iter().chain(&order.lines).collect();
@@ -210,7 +209,7 @@ impl Session {
             order.idle.map_or(0, centis)
         );
         let lines = lines.into_iter().fold(String::new(), |all, line| all + line + "\n");
-        self.send_lines(&header, &[&order.text, &order.stdin], &lines).await?;
+        self.send(&header, &[&order.text, &order.stdin], &lines).await?;
         self.fence = news.or_else(|| self.fence.take());
         let limit = order.timeout.saturating_add(order.grace).saturating_add(SLACK);
         let mut started = started;
@@ -259,7 +258,7 @@ impl Session {
         let owner = ticket.owner.replace(|c: char| c.is_control(), " ");
         let over = ticket.over.as_deref().unwrap_or("-");
         let header = format!("lock {} {} {over} {}", self.number, ticket.token, section(&owner));
-        self.send(&header, &[&owner]).await?;
+        self.send(&header, &[&owner], "").await?;
         match timeout(SLACK, self.frame()).await.map_err(|_| silent())?? {
             Frame::Lock { mut locked, len } => {
                 let owner = self.output.exact(len).await?;
@@ -300,7 +299,7 @@ impl Session {
     /// A request without sections.
     pub(super) async fn plain(&mut self, op: &str, words: &str, limit: Duration) -> Result<Frame, LinkError> {
         self.number += 1;
-        self.send(format!("{op} {} {words}", self.number).trim_end(), &[]).await?;
+        self.send(format!("{op} {} {words}", self.number).trim_end(), &[], "").await?;
         let frame = timeout(limit.saturating_add(SLACK), self.frame()).await.map_err(|_| silent())??;
         self.in_step = true;
         Ok(frame)
@@ -321,11 +320,7 @@ impl Session {
         frame::parse(&line, &self.nonce, self.number)
     }
 
-    async fn send(&mut self, header: &str, sections: &[&str]) -> Result<(), LinkError> {
-        self.send_lines(header, sections, "").await
-    }
-
-    async fn send_lines(&mut self, header: &str, sections: &[&str], lines: &str) -> Result<(), LinkError> {
+    async fn send(&mut self, header: &str, sections: &[&str], lines: &str) -> Result<(), LinkError> {
         let mut text = String::with_capacity(header.len() + sections.iter().map(|s| s.len() + 1).sum::<usize>() + 32);
         text.push_str(header);
         text.push('\n');

@@ -2,7 +2,7 @@
 //! that only look, since a link knows of one run's claims alone.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use futures_util::future::join_all;
 use tokio::sync::OnceCell;
@@ -12,6 +12,7 @@ use super::route::Routes;
 use super::ssh::Options;
 use super::{Claims, HostAddr, Link, LinkError, Transport};
 use crate::base::BoxFuture;
+use crate::base::sync::Mutex;
 
 type Tried = Arc<OnceCell<Result<Arc<dyn Link>, LinkError>>>;
 
@@ -37,10 +38,8 @@ impl Shared {
         })
     }
 
-    /// Ends all connections.
     pub async fn close(&self) {
-        let all: Vec<Tried> =
-            self.links.lock().unwrap_or_else(PoisonError::into_inner).drain().map(|(_, tried)| tried).collect();
+        let all: Vec<Tried> = self.links.lock().drain().map(|(_, tried)| tried).collect();
         let open = all.iter().filter_map(|tried| tried.get()?.as_ref().ok());
         join_all(open.map(|link| link.finish(Claims::Keep))).await;
     }
@@ -50,7 +49,7 @@ impl Transport for Shared {
     fn connect<'a>(&'a self, host: &'a HostAddr) -> BoxFuture<'a, Result<Arc<dyn Link>, LinkError>> {
         Box::pin(async move {
             let of = format!("{host:?}");
-            let tried = Arc::clone(self.links.lock().unwrap_or_else(PoisonError::into_inner).entry(of).or_default());
+            let tried = Arc::clone(self.links.lock().entry(of).or_default());
             tried.get_or_init(|| self.link(host)).await.clone()
         })
     }

@@ -1,17 +1,23 @@
 //! Opens shells on a connection: as the login, or as another user by sudo, doas or su.
 //!
-//! sudo and doas are first started with `-n`, which never counts as a failed login. Only if they then want a password are
-//! they started so that they prompt. su has no such option.
+//! sudo and doas are first started with `-n`, which does not count as a failed login. Only if they then want a password are
+//! they started so that they prompt. su has no such option, and that of sudo-rs before 0.2.9 counts: these are started so
+//! that they prompt, and killed if they do.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::channel::{self, Channel, NoGreeting, Opener};
-use super::password_prompt::{Dialog, Reaction};
+use super::password_prompt::{Dialog, Reaction, is_forbidden};
 use super::passwords::{Account, Candidate, History, Passwords};
 use super::quote::word;
 use super::{HostAddr, LinkError};
 use crate::base::privilege::{Method, Privilege, is_user};
+use crate::base::sync::Mutex;
+
+/// What [`without_prompt`] says instead of starting a sudo-rs before 0.2.9.
+const OLD_SUDO_RS: &str = "this sudo-rs counts -n as a failed login";
 
 /// How the login of a host becomes other users.
 #[derive(Clone, Debug)]
@@ -34,11 +40,16 @@ pub(super) struct Shells {
     shell: String,
     /// The login is root and the host has no sudo, so su takes its place.
     su_instead: AtomicBool,
+    /// What came of becoming each user. A refusal stands until something has changed on the host.
+    became: Mutex<HashMap<String, Result<(), LinkError>>>,
+    /// Held while a user is tried for the first time, so that what one attempt finds out holds for the next.
+    trying: tokio::sync::Mutex<()>,
 }
 
 impl Shells {
     pub(super) fn new(access: Access, login: String, shell: String) -> Self {
-        Self { access, login, shell, su_instead: AtomicBool::new(false) }
+        let (became, trying) = Default::default();
+        Self { access, login, shell, su_instead: AtomicBool::new(false), became, trying }
     }
 
     pub(super) fn method(&self) -> Method {
@@ -56,11 +67,45 @@ impl Shells {
         if !is_user(user) {
             return Err(LinkError::NotStarted { reason: format!("{user:?} is not a user's name") });
         }
+        let known = || self.became.lock().get(user).cloned();
+        let turn = if known().is_none() { Some(self.trying.lock().await) } else { None };
+        if known().transpose()?.is_some() {
+            drop(turn);
+            return self.open_as(opener, user, greet).await;
+        }
+        let opened = self.open_as(opener, user, greet).await;
+        let outcome = match &opened {
+            Ok(_) => Ok(()),
+            Err(error @ LinkError::SudoRefused { stderr, .. }) if !may_pass(stderr) => Err(error.clone()),
+            Err(_) => return opened,
+        };
+        self.became.lock().insert(user.to_owned(), outcome);
+        opened
+    }
+
+    /// Forgets refusals: a step has run, and may have changed the rules.
+    pub(super) fn changed(&self) {
+        self.became.lock().retain(|_, outcome| outcome.is_ok());
+    }
+
+    /// Tries once, and again if the refusal names another way.
+    async fn open_as<T, F: Future<Output = Result<T, NoGreeting>>>(
+        &self,
+        opener: &dyn Opener,
+        user: &str,
+        greet: impl Fn(Channel) -> F,
+    ) -> Result<T, LinkError> {
         let (method, open) = (self.method(), || Box::pin(self.channel(opener, user)));
         let first = channel::answering(opener, Some(method), &open, &greet).await;
         let Err(LinkError::SudoRefused { stderr, .. }) = &first else { return first };
-        if wants_password(stderr) {
-            self.access.passwords.history(&self.account(user)).await.prompts.insert(user.to_owned());
+        let mut history = self.access.passwords.history(&self.account(user)).await;
+        if stderr.contains(OLD_SUDO_RS) {
+            history.always_prompt = true;
+        } else if wants_password(stderr) {
+            history.prompts.insert(user.to_owned());
+        } else if went_through_pam(stderr) && !history.always_prompt && !history.prompts.contains(user) {
+            history.always_prompt = true;
+            history.fail(user, stderr.clone());
         } else if !is_missing(method, stderr) {
             return first;
         } else if method == Method::Sudo && self.login == "root" {
@@ -69,6 +114,7 @@ impl Shells {
             let stderr = format!("{method} is not installed; install it, or set `become_method` in the inventory");
             return Err(LinkError::SudoRefused { method, stderr });
         }
+        drop(history);
         channel::answering(opener, Some(self.method()), &open, &greet).await
     }
 
@@ -113,21 +159,18 @@ impl Shells {
     async fn password(&self, user: &str, history: &History) -> Result<Arc<Candidate>, LinkError> {
         let Access { privilege, passwords, .. } = &self.access;
         let chosen = passwords.choose(&self.account(user), history, user, privilege.password.as_ref()).await;
-        chosen.map_err(|reason| LinkError::Password { method: self.method(), reason })
+        chosen.map_err(|why| LinkError::Password { method: self.method(), reason: why.to_string() })
     }
 
     /// A channel on which the next thing to read standard input is the shell of `user`.
     async fn channel(&self, opener: &dyn Opener, user: &str) -> Result<Channel, LinkError> {
         let method = self.method();
         let mut history = self.access.passwords.history(&self.account(user)).await;
-        if let Some(last) = history.given_up(user) {
-            return Err(channel::refused(Some(method), last.clone()));
-        }
         loop {
             let channel = if history.prompts.contains(user) {
                 self.with_password(opener, user, &mut history).await?
-            } else if method == Method::Su {
-                self.su_without_password(opener, user, &mut history).await?
+            } else if method == Method::Su || history.always_prompt {
+                self.without_password(opener, user, &mut history).await?
             } else {
                 drop(history);
                 return opener.open(without_prompt(method, user, &self.shell)).await;
@@ -139,7 +182,7 @@ impl Shells {
     }
 
     /// None: it prompts.
-    async fn su_without_password(
+    async fn without_password(
         &self,
         opener: &dyn Opener,
         user: &str,
@@ -171,22 +214,33 @@ impl Shells {
             return Ok((method != Method::Doas).then(|| dialog.into_channel()));
         }
         // written down first, in case nobody waits for the answer
-        if !history.accepted.contains_key(user) {
-            history.failed.entry(user.to_owned()).or_default().push(String::new());
+        let is_new = !history.accepted.contains_key(user);
+        if is_new {
+            history.fail(user, String::new());
         }
         let reaction = dialog.answer(&password.text).await;
-        if let Reaction::Failed(text) = reaction {
-            if let Some(last) = history.failed.get_mut(user).and_then(|failures| failures.last_mut()) {
-                last.clone_from(&text);
-            }
-            dialog.abandon(opener).await;
-            return Err(channel::refused_or_lost(opener, Some(method), text).await);
+        if is_new {
+            history.failed.get_mut(user).and_then(Vec::pop);
         }
-        history.failed.remove(user);
+        if let Reaction::Failed(text) = reaction {
+            // who is told that a command is forbidden has given the right password
+            let counts = !is_forbidden(&text);
+            dialog.abandon(opener).await;
+            let error = channel::refused_or_lost(opener, Some(method), text.clone()).await;
+            let refused = matches!(error, LinkError::SudoRefused { .. });
+            if counts && (is_new || refused) {
+                history.fail(user, text);
+            }
+            if let Some(trial) = trial.as_mut().filter(|_| counts && refused) {
+                trial.record(&self.access.host, false);
+            }
+            return Err(error);
+        }
         if let Some(trial) = &mut trial {
             trial.record(&self.access.host, reaction == Reaction::Ready);
         }
         if reaction == Reaction::Ready {
+            history.failed.remove(user);
             history.accepted.insert(user.to_owned(), Arc::clone(&password));
             return Ok(Some(dialog.into_channel()));
         }
@@ -203,26 +257,43 @@ impl Shells {
         user: &str,
         history: &mut History,
     ) -> Result<(Dialog, Reaction), LinkError> {
-        let (method, login) = (self.method(), opener.open(channel::command(&self.shell)).await?);
+        let method = self.method();
+        if let Some(last) = history.given_up(user) {
+            return Err(channel::refused(Some(method), last.clone()));
+        }
+        let login = opener.open(channel::command(&self.shell)).await?;
         let mut dialog = Dialog::start(login, method, user, &self.shell).await;
-        let text = match dialog.next().await {
-            Reaction::Failed(text) => text,
-            Reaction::Rejected => "authentication failed without a prompt; the account may be locked".to_owned(),
+        let (text, counts) = match dialog.next().await {
+            // it may ask for something else, such as a one-time code, and will do so again
+            Reaction::Failed(text) => (text, dialog.is_waiting()),
+            Reaction::Rejected => {
+                ("authentication failed without a prompt; the account may be locked".to_owned(), true)
+            }
             reaction => return Ok((dialog, reaction)),
         };
-        if dialog.is_waiting() {
-            // it asks for something else, such as a one-time code, and will do so again
-            history.failed.entry(user.to_owned()).or_default().push(text.clone());
+        if counts {
+            history.fail(user, text.clone());
         }
         dialog.abandon(opener).await;
         Err(channel::refused_or_lost(opener, Some(method), text).await)
     }
 }
 
-/// The command line of sudo or doas that never prompts, and refuses in English.
+/// The command line of sudo or doas that never prompts, and refuses in English. It has no `!`, which csh would expand.
 fn without_prompt(method: Method, user: &str, shell: &str) -> String {
-    let home = if method == Method::Sudo { " -H" } else { "" };
-    format!("exec env LC_ALL=C {method} -n{home} -u {} -- {shell} -s refloat", word(user))
+    let start =
+        |options: &str, user: &str| format!("exec env LC_ALL=C {method} {options} -u {user} -- {shell} -s refloat");
+    if method != Method::Sudo {
+        return start("-n", &word(user));
+    }
+    let old = r#"*"sudo-rs 0."[01].* | *"sudo-rs 0.2."[0-8] | *"sudo-rs 0.2."[0-8][-+~]*"#;
+    let refuse = format!("case $(sudo -V 2>&1 </dev/null) in {old}) echo {OLD_SUDO_RS} >&2; exit 1;; esac");
+    format!("exec {shell} -c '{refuse}; {}' {}", start("-n -H", r#""$0""#), word(user))
+}
+
+/// Whether a refusal may end by itself, and is no failed login: the host is slow, or the user does not exist yet.
+fn may_pass(stderr: &str) -> bool {
+    [channel::NO_MESSAGE, "unknown user", "' not found", "does not exist"].iter().any(|words| stderr.contains(words))
 }
 
 /// Whether sudo, sudo-rs or doas refused `-n` for want of a password.
@@ -230,6 +301,11 @@ fn wants_password(stderr: &str) -> bool {
     ["a password is required", "authentication is required", "Authentication required", "Authorization required"]
         .iter()
         .any(|words| stderr.contains(words))
+}
+
+/// Whether `-n` went through PAM after all, as with `noninteractive_auth`, and so may have counted as a failed login.
+fn went_through_pam(stderr: &str) -> bool {
+    ["PAM", "Interaction is required"].iter().any(|words| stderr.contains(words))
 }
 
 /// Whether `env` did not find the program.

@@ -34,7 +34,6 @@ pub struct Options {
     pub run: RunId,
     /// The folder in which the control sockets' folder is made: private and short (`XDG_RUNTIME_DIR`, or `/tmp`).
     pub control_dir: PathBuf,
-    /// The ssh program.
     pub ssh: PathBuf,
     /// `SHELL` runs no commands, so ssh must not run a `ProxyCommand` or `ProxyJump` by it.
     pub no_shell: bool,
@@ -53,7 +52,6 @@ pub struct Options {
 }
 
 impl Options {
-    /// The defaults.
     #[must_use]
     pub fn new(run: RunId, control_dir: PathBuf) -> Self {
         Self {
@@ -95,6 +93,9 @@ impl SshTransport {
     /// One attempt, when there is a place for it. A server that was too busy gets fewer at the same time from then on, down
     /// to what each sshd lets begin (`MaxStartups`): all hosts may be behind one jump host.
     async fn attempt(&self, host: &HostAddr) -> Result<Arc<dyn Link>, (LinkError, Retry)> {
+        if self.places.available_permits() == 0 {
+            tracing::debug!("waiting for other hosts to connect");
+        }
         let place = self.places.acquire().await;
         let tried = self.try_once(host).await;
         if let (Err((_, Retry::Busy)), Ok(place), Ok(spare)) = (&tried, place, self.spare.try_acquire()) {

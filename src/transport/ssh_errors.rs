@@ -6,7 +6,6 @@ use super::{HostAddr, LinkError, Via};
 /// What a failure to connect means, and whether the same may succeed a moment later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Retry {
-    /// No.
     No,
     /// The server was too busy to begin (`MaxStartups`, a restart): until the deadline.
     Busy,
@@ -58,6 +57,18 @@ pub(super) fn interpret(text: &str, host: &HostAddr) -> (LinkError, Retry) {
     (LinkError::Unreachable { reason }, if busy { Retry::Busy } else { Retry::No })
 }
 
+/// Whether sshd may have counted a failed login. PAM can refuse an account by closing the connection, as during a boot.
+pub(super) fn is_failed_login(error: &LinkError) -> bool {
+    let has = |reason: &str, words: &[&str]| words.iter().any(|word| reason.contains(word));
+    match error {
+        LinkError::Auth { .. } => true,
+        LinkError::Unreachable { reason } => {
+            has(reason, &["Connection closed by", "Received disconnect"]) && !has(reason, &BUSY)
+        }
+        _ => false,
+    }
+}
+
 /// What to do about a failure to connect by ssh.
 #[must_use]
 pub fn help(error: &LinkError, host: &HostAddr) -> Option<String> {
@@ -95,7 +106,7 @@ fn plain(line: &str, host: &HostAddr) -> String {
 }
 
 /// The ssh command for a host, with one more option.
-fn typed(option: &str, host: &HostAddr) -> String {
+pub(super) fn typed(option: &str, host: &HostAddr) -> String {
     let mut words = vec!["ssh".to_owned(), option.to_owned()];
     words.extend(host.ssh_options().iter().map(|word| word.to_string_lossy().into_owned()));
     words.push(host.address.clone());
@@ -205,6 +216,7 @@ mod tests {
             let (error, found) = interpret(text, &host);
             assert!(error.to_string().starts_with(kind), "{text}: {error}");
             assert_eq!(found, again, "{text}");
+            assert_eq!(is_failed_login(&error), kind == "login refused", "{text}");
         }
         assert_eq!(interpret("Connection closed by UNKNOWN port 65535", &host).1, Retry::Busy);
         let silent = help(&interpret(cases[1].1, &host).0, &host).expect("a help");

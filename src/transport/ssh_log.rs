@@ -4,17 +4,39 @@
 use std::collections::VecDeque;
 use std::fmt::Write as _;
 use std::io::{self, ErrorKind, PipeReader};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::net::unix::pipe::Receiver;
 use tokio::sync::Notify;
 use tokio::time::timeout;
+use tracing::Instrument as _;
 
 use super::LinkError;
+use crate::base::clock::{Clock as _, SystemClock, millis};
+use crate::base::sync::Mutex;
+use crate::base::task;
 
 /// Reasons that are kept. Who asks for older ones is told that they are not known.
 const KEPT: usize = 1024;
+
+/// How the lines begin with which ssh ends a phase of connecting, at [`level`] `DEBUG1`.
+const PHASES: [(&str, &str); 6] = [
+    ("debug1: Executing proxy command", "proxy started"),
+    ("debug1: Connecting to ", "name resolved"),
+    ("debug1: Connection established", "TCP connected"),
+    ("debug1: Remote protocol version", "sshd answered"),
+    ("debug1: SSH2_MSG_NEWKEYS received", "keys exchanged"),
+    ("Authenticated to ", "logged in"),
+];
+
+/// How the other lines begin that only this level adds. They are dropped: they may quote variables and commands.
+const CHATTER: [&str; 4] = ["debug1: ", "Authenticated ", "Transferred: ", "Bytes per second: "];
+
+/// ssh's `LogLevel`: it tells its phases only if they are logged.
+pub(super) fn level() -> &'static str {
+    if tracing::enabled!(tracing::Level::DEBUG) { "DEBUG1" } else { "INFO" }
+}
 
 /// The log of one ssh.
 pub(super) struct SshLog {
@@ -25,12 +47,13 @@ pub(super) struct SshLog {
 
 #[derive(Default)]
 struct Said {
+    /// Since ssh was started.
+    clock: SystemClock,
     text: String,
     /// The line that is not complete yet.
     rest: Vec<u8>,
     /// Why streams could not be opened, oldest first.
     reasons: VecDeque<String>,
-    /// How many reasons there were.
     count: usize,
 }
 
@@ -40,20 +63,21 @@ impl SshLog {
         let pipe = Receiver::from_owned_fd(reader.into()).map_err(|e| LinkError::local("reading ssh's log", e))?;
         let log = Arc::new(Self { pipe, said: Mutex::default(), news: Notify::new() });
         let listener = Arc::clone(&log);
-        tokio::spawn(async move {
+        let listening = async move {
             while listener.pipe.readable().await.is_ok() {
                 if listener.take_in(|bytes| listener.pipe.try_read(bytes)).is_err() {
                     break;
                 }
                 listener.news.notify_one();
             }
-        });
+        };
+        task::spawn(listening.in_current_span());
         Ok(log)
     }
 
     /// Takes in all that can be read now. An error: there will be nothing more.
     fn take_in(&self, mut read: impl FnMut(&mut [u8]) -> io::Result<usize>) -> io::Result<()> {
-        let mut said = self.said();
+        let mut said = self.said.lock();
         let mut bytes = [0; 4096];
         loop {
             match read(&mut bytes) {
@@ -66,24 +90,15 @@ impl SshLog {
         }
     }
 
-    fn said(&self) -> MutexGuard<'_, Said> {
-        self.said.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// All that ssh has said.
-    pub(super) fn text(&self) -> String {
-        self.said().text.clone()
-    }
-
     /// All that ssh has said, when it has ended: the reader of the pipe may be a moment behind.
     pub(super) async fn last_words(&self) -> String {
         while timeout(Duration::from_millis(50), self.news.notified()).await.is_ok() {}
-        self.text()
+        self.said.lock().text.clone()
     }
 
     /// How many reasons there were until now.
     pub(super) fn reasons(&self) -> usize {
-        self.said().count
+        self.said.lock().count
     }
 
     /// The reasons since there were `count`, with all that ssh has written until now: what it wrote before it answered
@@ -91,7 +106,7 @@ impl SshLog {
     pub(super) fn reasons_since(&self, count: usize) -> Option<Vec<String>> {
         // past tokio, which would only read after it was told that there is something
         let _ = self.take_in(|bytes| Ok(rustix::io::read(&self.pipe, bytes)?));
-        let said = self.said();
+        let said = self.said.lock();
         let new = said.count - count;
         let known = said.reasons.len().checked_sub(new)?;
         Some(said.reasons.iter().skip(known).cloned().collect())
@@ -109,7 +124,14 @@ impl Said {
     }
 
     fn line(&mut self, line: &str) {
-        tracing::debug!(line, "ssh");
+        let millis = millis(self.clock.elapsed());
+        if let Some((_, phase)) = PHASES.iter().find(|(start, _)| line.starts_with(start)) {
+            tracing::debug!(millis, "{phase}");
+        }
+        if CHATTER.iter().any(|start| line.starts_with(start)) {
+            return;
+        }
+        tracing::debug!(millis, "ssh said: {line}");
         if let Some((_, reason)) = line.split_once(": open failed: ") {
             self.count += 1;
             self.reasons.push_back(reason.to_owned());
@@ -128,6 +150,13 @@ mod tests {
     use std::io::Write as _;
 
     use super::*;
+
+    #[test]
+    fn verbose_lines_stay_out_of_errors() {
+        let mut said = Said::default();
+        said.take_in(b"debug1: Connecting to a port 22.\r\nAuthenticated to a.\r\nBroken pipe\r\nTransferred: 1\r\n");
+        assert_eq!(said.text, "Broken pipe\n");
+    }
 
     #[tokio::test]
     async fn what_was_written_is_known_at_once() {

@@ -3,15 +3,14 @@
 use std::ops::Deref;
 use std::time::Duration;
 
+use super::host_reader::Command;
 use super::log::{Cursor, LogSource};
-use super::look::Command;
 use crate::base::ids::UnitKey;
 
 /// A command for one unit on one host. Sent again with the same key and part it never runs twice: it answers what the first
 /// one came to.
 #[derive(Clone, Debug)]
 pub struct Work {
-    /// What is run.
     pub command: Command,
     /// It is ended likewise when it has printed nothing for so long.
     pub idle: Option<Duration>,
@@ -87,11 +86,8 @@ pub struct Started {
 pub struct Done {
     /// The exit code, 128 + signal when it was killed.
     pub exit: i32,
-    /// Its standard output, raw.
     pub stdout: Vec<u8>,
-    /// Its standard error, raw.
     pub stderr: Vec<u8>,
-    /// It was ended by its timeout.
     pub timed_out: bool,
     /// Namely since it had printed nothing for [`Work::idle`].
     pub idle: bool,

@@ -71,7 +71,8 @@ impl Data {
         hosts: &Sp<String>,
         vars: &Entries,
     ) -> Result<(), Diagnostic> {
-        let (names, port) = pattern::expand(hosts).map_err(|why| Diagnostic::error("bad-range", hosts.span, why))?;
+        let (names, port) =
+            pattern::expand(hosts).map_err(|why| Diagnostic::error("bad-range", hosts.span, why.to_string()))?;
         for name in names {
             self.add_host(group, &Sp::new(name.clone(), hosts.span), port);
             self.set(&name, vars)?;

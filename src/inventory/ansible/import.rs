@@ -19,7 +19,6 @@ pub struct Member<'a> {
     pub groups: Vec<String>,
 }
 
-/// What Ansible's files say of a host.
 #[derive(Default)]
 pub struct Imported {
     pub vars: Vars,

@@ -2,20 +2,18 @@
 
 use std::net::IpAddr;
 
-use crate::inventory::range::MAX_NAMES;
+use crate::inventory::range::{MAX_NAMES, RangeError};
 
 const LETTERS: &str = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
-const FORM: &str = "expected a range such as [1:5], [01:20:2] or [a:f]";
 
-/// The names and the port.
-pub(super) fn expand(pattern: &str) -> Result<(Vec<String>, Option<u64>), String> {
+pub(super) fn expand(pattern: &str) -> Result<(Vec<String>, Option<u64>), RangeError> {
     let (mut rest, port) = split_port(pattern).map_or((pattern, None), |(host, port)| (host, Some(port)));
     let mut names = vec![String::new()];
     while let Some((before, after)) = rest.split_once('[') {
-        let (inside, behind) = after.split_once(']').ok_or(FORM)?;
+        let (inside, behind) = after.split_once(']').ok_or(RangeError::AnsibleForm)?;
         let items = range(inside)?;
         if (names.len() * items.len()) as u64 > MAX_NAMES {
-            return Err(too_many());
+            return Err(RangeError::Large);
         }
         names = names.iter().flat_map(|name| items.iter().map(move |item| format!("{name}{before}{item}"))).collect();
         rest = behind;
@@ -35,29 +33,25 @@ fn split_port(pattern: &str) -> Option<(&str, u64)> {
     host.split(['[', ']']).step_by(2).all(|outside| !outside.contains(':')).then_some((host, port))
 }
 
-fn range(inside: &str) -> Result<Vec<String>, String> {
+fn range(inside: &str) -> Result<Vec<String>, RangeError> {
     let (from, to, step) = match inside.split(':').collect::<Vec<_>>()[..] {
         [from, to] => (from, to, 1),
-        [from, to, step] => (from, to, step.parse().ok().filter(|step| *step > 0).ok_or(FORM)?),
-        _ => return Err(FORM.to_owned()),
+        [from, to, step] => (from, to, step.parse().ok().filter(|step| *step > 0).ok_or(RangeError::AnsibleForm)?),
+        _ => return Err(RangeError::AnsibleForm),
     };
     let letter = |text: &str| LETTERS.find(text).filter(|_| text.len() == 1);
     if let (Some(from), Some(to)) = (letter(from), letter(to)) {
-        let letters = LETTERS.get(from..=to).filter(|_| from <= to).ok_or("the range ends before it starts")?;
+        let letters = LETTERS.get(from..=to).filter(|_| from <= to).ok_or(RangeError::Backwards)?;
         return Ok(letters.chars().step_by(step).map(String::from).collect());
     }
     let width = if from.len() > 1 && from.starts_with('0') { from.len() } else { 0 };
     if width > 0 && width != to.len() {
-        return Err("with leading zeros, both ends of a range need the same number of digits".to_owned());
+        return Err(RangeError::Padding);
     }
-    let from: u64 = if from.is_empty() { 0 } else { from.parse().map_err(|_| FORM)? };
-    let to: u64 = to.parse().map_err(|_| FORM)?;
+    let from: u64 = if from.is_empty() { 0 } else { from.parse().map_err(|_| RangeError::AnsibleForm)? };
+    let to: u64 = to.parse().map_err(|_| RangeError::AnsibleForm)?;
     if to.saturating_sub(from) / step as u64 >= MAX_NAMES {
-        return Err(too_many());
+        return Err(RangeError::Large);
     }
     Ok((from..=to).step_by(step).map(|n| format!("{n:0width$}")).collect())
-}
-
-fn too_many() -> String {
-    format!("a range can have at most {MAX_NAMES} names")
 }

@@ -14,7 +14,7 @@ fn group(name: &Sp<String>, body: &Tree, data: &mut Data, diags: &Diagnostics) -
     let ignore = |key: &Sp<String>| {
         let message = format!("`{}` is ignored, as in Ansible", key.value);
         let help = "a group is a map with `hosts`, `children` and `vars`";
-        diags.push(Diagnostic::warning("inventory-ignored", key.span, message).help(help));
+        diags.warning("inventory-ignored", key.span, message).help(help);
     };
     let Ok(sections) = entries(body) else {
         ignore(name);

@@ -4,7 +4,6 @@ use std::collections::{HashMap, HashSet};
 use std::path::PathBuf;
 
 use super::{Builder, Draft, GroupDraft};
-use crate::base::diag::Diagnostic;
 use crate::base::span::{SourceId, Sources};
 use crate::inventory::ansible::var_files::{self, VarFiles};
 use crate::inventory::ansible::{self, ALL, Data, Member, UNGROUPED};
@@ -42,7 +41,7 @@ impl Builder<'_> {
         let group = group.map(|group| (group.span, "to select this group, make it the child of another".to_owned()));
         for (span, help) in host.into_iter().chain(group) {
             let message = "in a runbook, `controller` means this machine";
-            self.diags.push(Diagnostic::warning("inventory-ignored", span, message).help(help));
+            self.diags.warning("inventory-ignored", span, message).help(help);
         }
     }
 

@@ -28,38 +28,33 @@ impl Builder<'_> {
     fn check_names(&self) {
         for (name, group) in &self.groups {
             if let Some(host) = self.hosts.get(name.as_str()).filter(|host| host.ansible_name.is_none()) {
-                self.diags.push(
-                    Diagnostic::error("ambiguous-name", group.span, format!("`{name}` is a host and a group"))
-                        .label("the group")
-                        .and(host.span, "the host"),
-                );
+                self.diags
+                    .error("ambiguous-name", group.span, format!("`{name}` is a host and a group"))
+                    .label("the group")
+                    .and(host.span, "the host");
             }
         }
     }
 
-    /// Removes children that are unknown or would close a circle, then collects every group's ancestors.
+    /// Reports children that are unknown or would close a circle, and collects every group's ancestors.
     fn link_children(&mut self) {
         let known: Vec<String> = self.groups.keys().cloned().collect();
         let mut parents: HashMap<String, Vec<String>> = HashMap::new();
         for parent in &known {
-            let children = std::mem::take(&mut self.groups[parent].children);
-            let mut kept = Vec::new();
-            for child in children {
+            for child in &self.groups[parent].children {
                 if !self.groups.contains_key(&child.value) {
                     let help = nearest(&child.value, known.iter().map(String::as_str));
                     let message = format!("there is no group `{}`", child.value);
                     let help = help.map(|name| format!("did you mean `{name}`?"));
-                    self.diags.push(Diagnostic::error("unknown-group", child.span, message).maybe_help(help));
+                    self.diags.error("unknown-group", child.span, message).maybe_help(help);
                 } else if child.value == *parent || ancestors(&parents, parent).contains(&child.value) {
                     let message = format!("the group `{parent}` contains itself");
                     let circle = Diagnostic::error("group-circle", child.span, message);
                     self.diags.push(circle.and(self.groups[&child.value].span, "this group"));
                 } else {
                     parents.entry(child.value.clone()).or_default().push(parent.clone());
-                    kept.push(child);
                 }
             }
-            self.groups[parent].children = kept;
         }
         for (name, group) in &mut self.groups {
             group.ancestors = ancestors(&parents, name);
@@ -99,15 +94,14 @@ fn members(pattern: &Sp<String>, hosts: &IndexMap<HostName, Draft>, into: &mut H
     let unknown = |name: &str, others: usize| {
         let help = nearest_host(name, hosts.keys().map(HostName::as_str)).map(|near| format!("did you mean `{near}`?"));
         let others = if others == 0 { String::new() } else { format!(", and {others} more of this range are missing") };
-        diags.push(
-            Diagnostic::error("unknown-host", pattern.span, format!("there is no host `{name}`{others}"))
-                .help("define it under `hosts`")
-                .maybe_help(help),
-        );
+        diags
+            .error("unknown-host", pattern.span, format!("there is no host `{name}`{others}"))
+            .help("define it under `hosts`")
+            .maybe_help(help);
     };
     if pattern.contains(['*', '?']) {
         let Ok(glob) = Glob::new(pattern) else {
-            diags.push(Diagnostic::error("bad-glob", pattern.span, format!("invalid pattern `{}`", pattern.value)));
+            diags.error("bad-glob", pattern.span, format!("invalid pattern `{}`", pattern.value));
             return;
         };
         let glob = glob.compile_matcher();
@@ -122,7 +116,7 @@ fn members(pattern: &Sp<String>, hosts: &IndexMap<HostName, Draft>, into: &mut H
         Ok(Some(range)) => range.names().map(|(name, _)| name).collect(),
         Ok(None) => vec![pattern.value.clone()],
         Err(error) => {
-            diags.push(Diagnostic::error("bad-range", pattern.span, error.to_string()));
+            diags.error("bad-range", pattern.span, error.to_string());
             return;
         }
     };

@@ -27,10 +27,7 @@ impl Builder<'_> {
         let name = self.name().unwrap_or_default();
         if name.is_empty() {
             let at = Span { end: first.start, ..first };
-            self.diags.push(
-                Diagnostic::error("missing-key", at, "missing key `inventory`")
-                    .help("add a name: `inventory: production`"),
-            );
+            self.diags.error("missing-key", at, "missing key `inventory`").help("add a name: `inventory: production`");
         }
         self.finish_named(&name)
     }
@@ -50,7 +47,6 @@ impl Builder<'_> {
         Group {
             name: Sp::new(name.to_owned(), draft.span),
             hosts: self.hosts.keys().filter(|host| draft.members.contains(*host)).cloned().collect(),
-            children: draft.children.clone(),
         }
     }
 
@@ -116,9 +112,11 @@ impl Builder<'_> {
         values: impl Fn(&GroupDraft) -> &IndexMap<String, T>,
         own: IndexMap<String, T>,
     ) -> IndexMap<String, T> {
-        let layers: Vec<_> = groups.iter().map(|group| self.layer(group, &values)).collect();
+        let drafts = groups.iter().map(|name| (*name, &self.groups[*name]));
+        let layers: Vec<_> =
+            drafts.map(|(name, draft)| Layer { ancestors: &draft.ancestors, name, settings: values(draft) }).collect();
         let mut all =
-            layers::merge(&layers, |key| own.contains_key(key), |key, at, by| self.conflict(host, key, &at, by));
+            layers::merge(&layers, |key| own.contains_key(key), |key, at, by| self.conflict(host, key, at, by));
         all.extend(own);
         all
     }
@@ -142,39 +140,28 @@ impl Builder<'_> {
         address
     }
 
-    fn layer<'b, T>(
-        &'b self,
-        group: &'b str,
-        settings: impl Fn(&'b GroupDraft) -> &'b IndexMap<String, T>,
-    ) -> Layer<'b, T> {
-        let draft = &self.groups[group];
-        Layer { ancestors: &draft.ancestors, name: group, settings: settings(draft) }
-    }
-
-    fn conflict(&self, host: &HostName, key: &str, at: &layers::Conflict, by: [&str; 2]) {
+    fn conflict(&self, host: &HostName, key: &str, at: [Span; 2], [first, second]: [&str; 2]) {
         // once for all hosts that are in both groups
-        if !self.conflicts.borrow_mut().insert((at.first, at.second)) {
+        if !self.conflicts.borrow_mut().insert(at) {
             return;
         }
-        let [first, second] = by;
         let message = format!("`{host}` has two values for `{key}`, from the groups `{first}` and `{second}`");
-        self.diags.push(
-            Diagnostic::error("group-conflict", at.second, message)
-                .label(format!("set by `{second}`"))
-                .and(at.first, format!("set by `{first}`"))
-                .help("set it on the host, or make one group a child of the other"),
-        );
+        self.diags
+            .error("group-conflict", at[1], message)
+            .label(format!("set by `{second}`"))
+            .and(at[0], format!("set by `{first}`"))
+            .help("set it on the host, or make one group a child of the other");
     }
 
     fn check_settings(&self, settings: &IndexMap<String, Words>) {
         let is_exec = settings.get("via").is_some_and(|via| via.0.value == ["exec"]);
         match (is_exec, settings.get("via"), settings.get("command")) {
             (true, Some(via), None) => {
-                self.diags.push(Diagnostic::error("missing-key", via.0.span, "`via: exec` needs a `command`"));
+                self.diags.error("missing-key", via.0.span, "`via: exec` needs a `command`");
             }
             (false, _, Some(command)) => {
                 let message = "`command` can only be used with `via: exec`";
-                self.diags.push(Diagnostic::error("unused-command", command.0.span, message));
+                self.diags.error("unused-command", command.0.span, message);
             }
             _ => {}
         }
@@ -191,16 +178,15 @@ impl Builder<'_> {
                 ("n", Some(n)) => filled.push_str(&n.to_string()),
                 ("n", None) => {
                     let message = "`{{n}}` can only be used with a range of hosts";
-                    self.diags.push(Diagnostic::error("no-number", text.span, message).and(draft.span, "the host"));
+                    self.diags.error("no-number", text.span, message).and(draft.span, "the host");
                 }
                 ("name", _) => filled.push_str(name),
                 ("address", _) => filled.push_str(address),
                 (other, _) => {
                     let message = format!("unknown name `{{{{{other}}}}}`");
-                    self.diags.push(
-                        Diagnostic::error("unknown-name", text.span, message)
-                            .help("use `{{n}}`, `{{name}}` or `{{address}}`"),
-                    );
+                    self.diags
+                        .error("unknown-name", text.span, message)
+                        .help("use `{{n}}`, `{{name}}` or `{{address}}`");
                 }
             }
             rest = behind;
@@ -288,12 +274,10 @@ fn find_aliases(hosts: &mut IndexMap<HostName, Host>) {
 /// `{{n}}` in a host's own vars; every other expression is the runbook's.
 fn numbered(tree: Tree, number: Option<u64>) -> Tree {
     let Some(n) = number else { return tree };
-    let span = tree.span;
-    let value = match tree.value {
+    tree.map(|node| match node {
         Node::Str(text) => Node::Str(text.replace("{{n}}", &n.to_string()).replace("{{ n }}", &n.to_string())),
         Node::List(items) => Node::List(items.into_iter().map(|item| numbered(item, number)).collect()),
         Node::Map(entries) => Node::Map(entries.into_iter().map(|(k, v)| (k, numbered(v, number))).collect()),
         other => other,
-    };
-    Tree::new(value, span)
+    })
 }

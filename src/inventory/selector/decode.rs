@@ -22,10 +22,9 @@ impl Selector {
         }
         match &tree.value {
             Node::List(items) if items.is_empty() => {
-                diags.push(
-                    Diagnostic::error("bad-selector", tree.span, "expected at least one host, found an empty list")
-                        .help("write `all` for every host of the inventory, or `controller` for this machine"),
-                );
+                diags
+                    .error("bad-selector", tree.span, "expected at least one host, found an empty list")
+                    .help("write `all` for every host of the inventory, or `controller` for this machine");
                 parse(&[])
             }
             Node::List(items) => {
@@ -37,7 +36,7 @@ impl Selector {
                     }
                 }
                 let parsed = parse(&texts);
-                if texts.len() == items.len() { parsed } else { parsed.but_broken() }
+                Self { broken: parsed.broken || texts.len() < items.len(), ..parsed }
             }
             other => {
                 diags.push(wrong(tree.span, other.kind()));

@@ -9,17 +9,13 @@ mod describe;
 mod parse;
 mod resolve;
 
-use serde::Deserialize;
-use serde::de::{Deserializer, Error as _};
-
 pub use resolve::{Name, Names};
 
 use self::parse::Union;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::span::Span;
-use crate::text::{OneOrMany, Sp};
+use crate::text::Sp;
 
-/// A parsed selector.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Selector {
     span: Span,
@@ -29,9 +25,8 @@ pub struct Selector {
 }
 
 impl Selector {
-    /// Parses one text.
     pub fn parse(text: &Sp<String>, diags: &Diagnostics) -> Option<Self> {
-        Self::parse_list(std::slice::from_ref(text), diags)
+        Some(Self::parse_anyway(std::slice::from_ref(text), text.span, diags)).filter(|selector| !selector.broken)
     }
 
     /// Rewrites Ansible's spellings on the command line: commas between names, and `!name` or `&name` at the start.
@@ -47,12 +42,6 @@ impl Selector {
         [adding, narrowing].concat().join(":")
     }
 
-    /// Parses several texts, their union.
-    pub fn parse_list(texts: &[Sp<String>], diags: &Diagnostics) -> Option<Self> {
-        let span = Span { end: texts.last()?.span.end.max(texts.first()?.span.end), ..texts.first()?.span };
-        Some(Self::parse_anyway(texts, span, diags)).filter(|selector| !selector.broken)
-    }
-
     /// Parses what can be understood; the rest is reported, and the selector is broken.
     pub(super) fn parse_anyway(texts: &[Sp<String>], span: Span, diags: &Diagnostics) -> Self {
         let mut unions = Vec::new();
@@ -65,25 +54,17 @@ impl Selector {
         Self { broken: unions.len() != texts.len() || unions.is_empty(), span, unions }
     }
 
-    /// The same, with a part that could not be understood.
-    #[must_use]
-    pub(super) fn but_broken(self) -> Self {
-        Self { broken: true, ..self }
-    }
-
     /// Whether a part could not be understood: that was reported, and whom it names is not known.
     #[must_use]
     pub const fn is_broken(&self) -> bool {
         self.broken
     }
 
-    /// A selector of one name.
     #[must_use]
     pub fn named(name: &str, span: Span) -> Self {
         Self { span, unions: vec![Union::named(name, span)], broken: false }
     }
 
-    /// Where it stands.
     #[must_use]
     pub const fn span(&self) -> Span {
         self.span
@@ -92,7 +73,7 @@ impl Selector {
     /// As it is written.
     #[must_use]
     pub fn text(&self) -> String {
-        self.unions.iter().map(Union::text).collect::<Vec<_>>().join(":")
+        self.unions.iter().map(|union| union.text.as_str()).collect::<Vec<_>>().join(":")
     }
 
     /// The one name that it consists of, if it is that.
@@ -115,29 +96,6 @@ impl Selector {
     #[must_use]
     pub fn names(&self) -> Vec<Sp<String>> {
         self.unions.iter().flat_map(Union::names).collect()
-    }
-}
-
-/// One text or a list of texts. Spans are kept; what is wrong is reported by the decoder.
-impl<'de> Deserialize<'de> for Selector {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let Sp { value: OneOrMany(unions), span } = Sp::<OneOrMany<Union>>::deserialize(deserializer)?;
-        if unions.is_empty() {
-            return Err(D::Error::custom("empty selector"));
-        }
-        Ok(Self { span, unions, broken: false })
-    }
-}
-
-impl<'de> Deserialize<'de> for Union {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let text = Sp::<String>::deserialize(deserializer)?;
-        Self::parse(&text).map_err(|Diagnostic { message, help, .. }| {
-            D::Error::custom(match help {
-                Some(help) => format!("{message}: {help}"),
-                None => message,
-            })
-        })
     }
 }
 

@@ -43,10 +43,6 @@ impl Union {
         Self { terms: vec![(Operator::Or, Term::Name(text.clone()))], text }
     }
 
-    pub(super) fn text(&self) -> &str {
-        &self.text
-    }
-
     pub(super) fn single_name(&self) -> Option<&str> {
         match self.terms.as_slice() {
             [(_, Term::Name(name))] => Some(name),

@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 
 use globset::Glob;
+use indexmap::IndexSet;
 
 use super::Selector;
 use super::parse::{Operator, Term, Union};
@@ -57,11 +58,11 @@ impl Names for Inventory {
 impl Selector {
     /// The hosts, each once: in the order of the text, and within a group or glob in that of the inventory.
     pub fn resolve(&self, names: &dyn Names) -> Result<Vec<HostName>, Diagnostic> {
-        let mut all = Ordered::default();
+        let mut all = IndexSet::<HostName>::new();
         for union in &self.unions {
             all.extend(resolve(union, names)?);
         }
-        Ok(all.hosts)
+        Ok(all.into_iter().collect())
     }
 
     /// Every host that it says something of, whether it is one of its hosts or is left out: by `a:!b` those of both, by
@@ -84,45 +85,19 @@ impl Selector {
     }
 }
 
-/// Hosts in the order in which they were first seen.
-#[derive(Default)]
-struct Ordered {
-    hosts: Vec<HostName>,
-    seen: HashSet<HostName>,
-}
-
-impl Ordered {
-    fn extend(&mut self, hosts: Vec<HostName>) {
-        for host in hosts {
-            if self.seen.insert(host.clone()) {
-                self.hosts.push(host);
-            }
-        }
-    }
-
-    fn keep(&mut self, wanted: impl Fn(&HostName) -> bool) {
-        self.hosts.retain(|host| wanted(host));
-        self.seen = self.hosts.iter().cloned().collect();
-    }
-}
-
 fn resolve(union: &Union, names: &dyn Names) -> Result<Vec<HostName>, Diagnostic> {
-    let mut all = Ordered::default();
+    let mut all = IndexSet::<HostName>::new();
     for (operator, term) in &union.terms {
         let hosts = hosts(term, names)?;
         match operator {
             Operator::Or => all.extend(hosts),
-            Operator::Not => {
-                let out: HashSet<_> = hosts.into_iter().collect();
-                all.keep(|host| !out.contains(host));
-            }
-            Operator::And => {
-                let only: HashSet<_> = hosts.into_iter().collect();
-                all.keep(|host| only.contains(host));
+            Operator::Not | Operator::And => {
+                let named: HashSet<_> = hosts.into_iter().collect();
+                all.retain(|host| named.contains(host) == (*operator == Operator::And));
             }
         }
     }
-    Ok(all.hosts)
+    Ok(all.into_iter().collect())
 }
 
 fn hosts(term: &Term, names: &dyn Names) -> Result<Vec<HostName>, Diagnostic> {

@@ -42,7 +42,9 @@ fn sp(text: &str) -> Sp<String> {
 fn parsed(texts: &[&str]) -> Selector {
     let diags = Diagnostics::new();
     let texts: Vec<_> = texts.iter().map(|text| sp(text)).collect();
-    Selector::parse_list(&texts, &diags).unwrap_or_else(|| panic!("{:?}", diags.sorted()))
+    let selector = Selector::parse_anyway(&texts, texts[0].span, &diags);
+    assert!(!selector.is_broken(), "{:?}", diags.sorted());
+    selector
 }
 
 pub(super) fn hosts(text: &str) -> String {
@@ -160,7 +162,8 @@ fn selectors_are_decoded_with_the_place_of_each_part() {
     let text = "- web:!lost\n- [controller, 'db1']\n- a,b\n- [web, '!x']\n";
     let diags = Diagnostics::new();
     let tree = crate::text::parse(SourceId(0), text, &diags).unwrap();
-    let all: Vec<Selector> = crate::text::decode(&tree, &diags).unwrap();
+    let trees: Vec<crate::text::Tree> = crate::text::decode(&tree, &diags).unwrap();
+    let all: Vec<_> = trees.iter().map(|tree| Selector::decode_anyway(tree, &diags)).collect();
     let under: Vec<_> = all.iter().flat_map(Selector::names).map(|n| &text[n.span.range()]).collect();
     assert_eq!(under, ["web", "lost", "controller", "db1", "web"]);
     let found: Vec<_> = diags.sorted().iter().map(|d| text[d.span.unwrap().range()].to_owned()).collect();

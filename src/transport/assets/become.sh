@@ -6,7 +6,10 @@ rf_become() {
   _start="echo $4 ready >&2; exec $3 -s refloat"
   echo "$4 pid $$" >&2
   case $1 in
-  sudo) exec sudo -S -p 'Password: ' -H -u "$2" -- /bin/sh -c "$_start" ;;
+  sudo)
+    # the prompt of sudo-rs is fine, and early ones have no -p
+    case $(sudo -V 2>&1 </dev/null) in *'sudo-rs '*) exec sudo -S -H -u "$2" -- /bin/sh -c "$_start" ;; esac
+    exec sudo -S -p 'Password: ' -H -u "$2" -- /bin/sh -c "$_start" ;;
   su) exec su -s /bin/sh -c "$_start >&3 3>&-" "$2" 3>&1 >&2 ;; # BusyBox prompts on standard output
   doas)
     if ! command -v script >/dev/null; then

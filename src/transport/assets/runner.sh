@@ -625,7 +625,9 @@ rf_cut() {
   _n=; IFS=":$_tab " read -r _x _n <"/proc/$_M/fdinfo/$2" || return 0
   [ "$_n" -gt 67108864 ] || return 0
   [ -e "$_f.$1.h" ] || dd bs=1048576 count=1 <"$_f.$1" >"$_f.$1.h"
-  echo "B $1 $_n ." >>"$_f"
+  # an emptied file keeps its position until the next write, so only its size says what is dropped
+  _x=$(wc -c <"$_f.$1"); [ "$((_x))" -gt 0 ] || return 0
+  echo "B $1 $((_x)) ." >>"$_f"
   : >|"$_f.$1"
 }
 rf_main "$@"; exit

@@ -1,14 +1,13 @@
-//! What may look at a host and cannot change it.
+//! Read-only access to a host.
 
 use std::time::Duration;
 
 use secrecy::SecretString;
-use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::LinkError;
-use crate::base::BoxFuture;
+use crate::base::{BoxFuture, Stream};
 
-/// A text or a program to be run on a host. Asked by [`Look::ask`] it only looks: it leaves no file on the host, and is asked
+/// A text or a program to be run on a host. Asked by [`HostReader::ask`] it only looks: it leaves no file on the host, and is asked
 /// again after a lost link. What changes something is [`Work`](super::Work).
 #[derive(Clone, Debug)]
 pub struct Command {
@@ -16,6 +15,8 @@ pub struct Command {
     pub call: &'static str,
     /// Shell text, run with `-e`.
     pub script: String,
+    /// Lines that the shell runs before the script.
+    pub prelude: &'static str,
     /// With an empty script: the program to run instead, and its arguments. With a script: its `"$@"`.
     pub argv: Option<Vec<String>>,
     /// Standard input; empty: `/dev/null`.
@@ -39,6 +40,7 @@ impl Default for Command {
         Self {
             call: "",
             script: String::new(),
+            prelude: "",
             argv: None,
             stdin: Vec::new(),
             user: None,
@@ -52,6 +54,11 @@ impl Default for Command {
 }
 
 impl Command {
+    /// Its name in the log.
+    pub(super) fn label(&self) -> &'static str {
+        if self.call.is_empty() { "command" } else { self.call }
+    }
+
     /// A script with the defaults for all else.
     #[must_use]
     pub fn script(text: impl Into<String>) -> Self {
@@ -64,22 +71,14 @@ impl Command {
 pub struct Answer {
     /// The exit code, 128 + signal when it was killed.
     pub exit: i32,
-    /// Its standard output, raw.
     pub stdout: Vec<u8>,
-    /// Its standard error, raw.
     pub stderr: Vec<u8>,
-    /// It was ended by its timeout.
     pub timed_out: bool,
     /// Some of the middle of its standard output was left out.
     pub cut_stdout: bool,
     /// Some of the middle of its standard error was left out.
     pub cut_stderr: bool,
 }
-
-/// Bytes both ways.
-pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
-
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 /// What a TCP connection from a host came to.
 pub enum Dialed {
@@ -127,42 +126,8 @@ pub enum Port {
     Unasked(String),
 }
 
-/// What a path is.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Stat {
-    /// `file`, `folder`, `link` or `other`.
-    pub kind: FileType,
-    /// Permission bits, such as `0o644`.
-    pub mode: u32,
-    /// The owner's name, or number when it has none.
-    pub owner: String,
-    /// The group's name, or number when it has none.
-    pub group: String,
-    /// In bytes.
-    pub size: u64,
-    /// Seconds since the epoch.
-    pub modified: i64,
-    /// The inode.
-    pub inode: u64,
-    /// Where a link points.
-    pub target: Option<String>,
-}
-
-/// The kinds of things a path can be.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FileType {
-    /// A regular file.
-    File,
-    /// A folder.
-    Folder,
-    /// A symbolic link, which is not followed.
-    Link,
-    /// A device, a socket, a pipe.
-    Other,
-}
-
-/// What may look at a host and cannot change it.
-pub trait Look: Send + Sync {
+/// Read-only access to a host.
+pub trait HostReader: Send + Sync {
     /// Runs a text in a subshell of the runner: no claim, no file on the host.
     fn ask<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>>;
 

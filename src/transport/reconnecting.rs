@@ -13,21 +13,23 @@ mod patience;
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 
+use super::host_reader::{Answer, Command, Dialed, HostReader, Port};
+use super::knocks::{Debts, Knocks};
 use super::link::{Bulk, Claims, Facts, Link, Notice, Record, Tell};
 use super::lock::{Locked, Ticket};
-use super::look::{Answer, Command, Dialed, Look};
 use super::outage::{HostConnection, State};
 use super::work::{Done, Started, Work};
-use super::{HostAddr, LinkError, Transport, Via};
+use super::{HostAddr, LinkError, Transport, Via, ports};
 use crate::base::BoxFuture;
 use crate::base::ids::UnitKey;
 use crate::base::permit::Permit;
+use crate::base::sync::Mutex;
 
 use patience::Until;
 
@@ -37,18 +39,17 @@ const RETURN: Duration = Duration::from_mins(1);
 /// On how many links a look is tried: it could be what ends them.
 const LINKS: usize = 5;
 
-/// A transport whose links are healed.
-pub struct Healing(Arc<dyn Transport>);
+/// A transport whose links reconnect.
+pub struct Reconnecting(Arc<dyn Transport>, Debts);
 
-impl Healing {
-    /// Heals the links of another transport.
+impl Reconnecting {
     #[must_use]
     pub fn new(transport: Arc<dyn Transport>) -> Self {
-        Self(transport)
+        Self(transport, Debts::default())
     }
 }
 
-impl Transport for Healing {
+impl Transport for Reconnecting {
     fn connect<'a>(&'a self, host: &'a HostAddr) -> BoxFuture<'a, Result<Arc<dyn Link>, LinkError>> {
         Box::pin(async move {
             let link = self.0.connect(host).await?;
@@ -59,13 +60,15 @@ impl Transport for Healing {
             let (name, hurried, unlocked) = (host.name.clone(), watch::Sender::default(), Mutex::new(None));
             // what a command enters makes none for anybody, and nobody expects it to
             let forbids = AtomicBool::new(host.connect.via != Via::Ssh);
-            let healed = Healed { name, facts, line, hurried, back, awaited, told, unlocked, ended, forbids };
+            let knocks = Knocks::new(host, &self.1);
+            let healed =
+                ReconnectingLink { name, facts, line, hurried, back, awaited, told, unlocked, ended, forbids, knocks };
             Ok(Arc::new(healed) as Arc<dyn Link>)
         })
     }
 }
 
-struct Healed {
+struct ReconnectingLink {
     name: String,
     facts: Facts,
     line: Arc<HostConnection>,
@@ -81,9 +84,10 @@ struct Healed {
     ended: AtomicBool,
     /// It was told that no connections are made there.
     forbids: AtomicBool,
+    knocks: Knocks,
 }
 
-impl Healed {
+impl ReconnectingLink {
     fn tell(&self, notice: Notice) {
         if let Some(tell) = self.told.get() {
             tell(&self.name, notice);
@@ -208,14 +212,26 @@ async fn once(
     tokio::join!(link.claim(permit, work, Some(tell)), forward).0
 }
 
-impl Look for Healed {
+impl HostReader for ReconnectingLink {
     fn ask<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>> {
-        Box::pin(self.looks(move |link| Box::pin(async move { link.ask(ask).await })))
+        Box::pin(async move {
+            for address in ports::asked(ask) {
+                self.knocks.turn(&address).await;
+            }
+            let answer = self.looks(move |link| Box::pin(async move { link.ask(ask).await })).await?;
+            let unanswered = ports::told(ask, &answer).into_iter().filter(|(_, port)| *port != Port::Open);
+            unanswered.for_each(|(address, _)| self.knocks.unanswered(&address));
+            Ok(answer)
+        })
     }
 
     fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
         Box::pin(async move {
+            self.knocks.turn(address).await;
             let dialed = self.looks(move |link| Box::pin(async move { link.dial(address, timeout).await })).await?;
+            if !matches!(dialed, Dialed::Open(_)) {
+                self.knocks.unanswered(address);
+            }
             if let Dialed::Forbidden(why) = &dialed
                 && !self.forbids.swap(true, Ordering::SeqCst)
             {
@@ -226,7 +242,7 @@ impl Look for Healed {
     }
 }
 
-impl Link for Healed {
+impl Link for ReconnectingLink {
     fn host(&self) -> &str {
         &self.name
     }
@@ -235,7 +251,7 @@ impl Link for Healed {
         &self.facts
     }
 
-    fn look(&self) -> &dyn Look {
+    fn look(&self) -> &dyn HostReader {
         self
     }
 
@@ -301,7 +317,7 @@ impl Link for Healed {
     }
 }
 
-impl Drop for Healed {
+impl Drop for ReconnectingLink {
     fn drop(&mut self) {
         self.line.end();
     }

@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 use super::super::error::words;
 use super::super::link::Notice;
 use super::super::outage::State;
-use super::Healed;
+use super::ReconnectingLink;
 use crate::base::ids::UnitKey;
 
 /// For what only looks, from the beginning of the outage; later it waits a moment only.
@@ -30,7 +30,7 @@ pub(super) enum Until<'a> {
     At(Instant),
 }
 
-impl Healed {
+impl ReconnectingLink {
     /// Ends when the link is not waited for any more.
     pub(super) async fn patience(&self, until: Until<'_>) {
         match until {

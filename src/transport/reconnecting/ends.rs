@@ -1,23 +1,23 @@
 //! What a healed link does once: at the first change of its host, and at the end of the run.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio::time::{Instant, timeout};
 
 use super::super::outage::State;
 use super::super::{Claims, Link, LinkError, Locked, Ticket};
-use super::Healed;
+use super::ReconnectingLink;
 use super::patience::{HURRY, Until};
 use crate::base::ids::UnitKey;
 
 /// How long a cancellation may take on the host beside its grace, on a busy machine.
 const ENDING: Duration = Duration::from_secs(20);
 
-impl Healed {
+impl ReconnectingLink {
     pub(super) async fn do_lock(&self, ticket: &Ticket) -> Result<Locked, LinkError> {
-        *self.unlocked() = Some(ticket.clone());
+        *self.unlocked.lock() = Some(ticket.clone());
         let locked = self.looks(move |link| Box::pin(async move { link.lock(ticket).await })).await?;
         if !matches!(locked, Locked::Held(_)) {
             self.locked(ticket);
@@ -27,7 +27,7 @@ impl Healed {
 
     /// Takes the lock, if it could not be had when it was asked for.
     pub(super) async fn lock_first(&self, link: &Arc<dyn Link>) -> Result<(), LinkError> {
-        let Some(ticket) = self.unlocked().clone() else { return Ok(()) };
+        let Some(ticket) = self.unlocked.lock().clone() else { return Ok(()) };
         match link.lock(&ticket).await? {
             Locked::Held(holder) => Err(LinkError::NotStarted { reason: holder.to_string() }),
             Locked::Taken | Locked::Over { .. } => {
@@ -39,11 +39,7 @@ impl Healed {
 
     fn locked(&self, ticket: &Ticket) {
         self.line.holds(&ticket.token);
-        *self.unlocked() = None;
-    }
-
-    fn unlocked(&self) -> MutexGuard<'_, Option<Ticket>> {
-        self.unlocked.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.unlocked.lock() = None;
     }
 
     pub(super) async fn do_cancel(&self, key: &UnitKey, grace: Duration) -> Result<(), LinkError> {

@@ -3,21 +3,21 @@
 use tokio::sync::oneshot;
 
 use super::LinkError;
+use super::host_reader::{Command, HostReader};
 use super::link::{Bulk, Link};
-use super::look::{Command, Look};
 use super::work::{Done, Started, Work};
 use crate::base::ids::UnitKey;
 use crate::base::permit::Permit;
 
-/// The hands of one unit on one host.
-pub struct Hands<'a> {
+/// Changes one host on behalf of one unit.
+pub struct HostWriter<'a> {
     link: &'a dyn Link,
     permit: Permit,
     boot: Option<String>,
 }
 
-impl<'a> Hands<'a> {
-    /// Hands for the unit whose start is durable.
+impl<'a> HostWriter<'a> {
+    /// A writer for the unit whose start is durable.
     #[must_use]
     pub fn new(link: &'a dyn Link, permit: Permit) -> Self {
         Self { link, permit, boot: None }
@@ -31,11 +31,10 @@ impl<'a> Hands<'a> {
 
     /// Eyes only.
     #[must_use]
-    pub fn look(&self) -> &'a dyn Look {
+    pub fn look(&self) -> &'a dyn HostReader {
         self.link.look()
     }
 
-    /// The host's name.
     #[must_use]
     pub fn host(&self) -> &'a str {
         self.link.host()

@@ -1,0 +1,50 @@
+//! The last good answer of a dynamic inventory.
+
+use std::fs::DirBuilder;
+use std::io::Result;
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
+use std::path::{Path, PathBuf};
+
+use crate::base::clock::{Clock as _, SystemClock, Timestamp};
+use crate::base::digest::Digest;
+use crate::controller;
+
+/// The size of an answer in bytes. Cloud plugins print several KiB for each host.
+pub const MAX_ANSWER: usize = 32 << 20;
+
+pub struct Cached {
+    pub text: String,
+    pub at: Timestamp,
+    pub file: PathBuf,
+}
+
+/// The file for the answers of a source. `scope` is whatever else decides which hosts it lists, so that the hosts of one
+/// cluster never stand in for those of another.
+pub fn file(source: &Path, scope: &str) -> Option<PathBuf> {
+    let key = [source.as_os_str().as_encoded_bytes(), scope.as_bytes()].concat();
+    Some(controller::cache()?.join("inventories").join(format!("{}.yaml", Digest::of(&key))))
+}
+
+/// Writes the file for this user only: an inventory may hold secrets.
+pub fn write(file: &Path, text: &str) -> Result<()> {
+    DirBuilder::new().recursive(true).mode(0o700).create(file.parent().unwrap_or(Path::new("/")))?;
+    controller::files::replace(file, text.as_bytes(), 0o600)
+}
+
+impl Cached {
+    pub fn read(file: PathBuf) -> Option<Self> {
+        let meta = file.metadata().ok().filter(|meta| meta.is_file() && meta.len() <= MAX_ANSWER as u64)?;
+        let text = crate::text::from_bytes(&std::fs::read(&file).ok()?).ok()?;
+        Some(Self { text, at: Timestamp(meta.mtime() * 1_000), file })
+    }
+
+    /// Its age, such as `3 h`.
+    pub fn age(&self) -> String {
+        match SystemClock::default().now().since(self.at).as_secs() {
+            age @ 0..120 => format!("{age} s"),
+            age @ 120..7_200 => format!("{} min", age / 60),
+            age @ 7_200..172_800 => format!("{} h", age / 3_600),
+            age => format!("{} days", age / 86_400),
+        }
+    }
+}

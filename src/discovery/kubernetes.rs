@@ -1,0 +1,159 @@
+//! `source: kubernetes`: pods as hosts, listed and entered with kubectl.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json, json};
+
+use super::error::{Result, SourceError};
+use super::notice::Tell;
+use crate::base::process;
+use crate::controller::{self, program};
+use crate::inventory::MAX_NAMES;
+use crate::report::escape;
+use crate::text::yaml;
+
+/// Which pods, and how to enter them.
+#[derive(Deserialize, Serialize)]
+pub struct Pods {
+    inventory: Option<String>,
+    context: Option<String>,
+    namespace: Option<String>,
+    selector: String,
+    container: Option<String>,
+    /// A folder for refloat's records that outlives the container.
+    volume: Option<String>,
+    /// How many pods each stateful set should have.
+    replicas: Option<u16>,
+    group: Option<String>,
+}
+
+/// A cluster and a namespace. A run keeps them, whatever the current context is later.
+struct Cluster {
+    /// `None` inside a pod.
+    context: Option<String>,
+    namespace: String,
+    /// The options of kubectl that choose the cluster.
+    options: Vec<String>,
+}
+
+impl Pods {
+    /// Asks kubectl. Returns refloat's YAML.
+    pub fn list(&self, timeout: Duration, tell: Tell) -> Result<String> {
+        if process::find("kubectl", &controller::path()).is_none() {
+            return Err(SourceError::NoKubectl);
+        }
+        let cluster = self.cluster(timeout)?;
+        let (namespace, selector) = (cluster.namespace.as_str(), self.selector.as_str());
+        let get = |kind: &str, scope: &[&str]| {
+            let list = kubectl(&cluster.options, &[&["get", kind, "-l", selector], scope].concat(), timeout)?;
+            Result::Ok(list["items"].as_array().cloned().unwrap_or_default())
+        };
+        let pods = get("pods", &["-n", namespace]).map_err(|why| why.during("cannot list the pods"))?;
+        let sets = match get("statefulsets", &["-n", namespace]) {
+            Ok(sets) => sets,
+            Err(why) if why.to_string().contains("(Forbidden)") => {
+                if self.replicas.is_none() {
+                    tell(&format!(
+                        "warning: lost pods may be missing unless the inventory sets `replicas`: {}",
+                        escape(&why.to_string())
+                    ));
+                }
+                Vec::new()
+            }
+            Err(why) => return Err(why.during("cannot list the StatefulSets")),
+        };
+        let hosts = self.hosts(&pods, &sets)?;
+        if hosts.is_empty() {
+            let all = get("pods", &["--all-namespaces"]).unwrap_or_default();
+            let others: BTreeSet<&str> = all.iter().filter_map(|pod| pod["metadata"]["namespace"].as_str()).collect();
+            let others = Vec::from_iter(others).join(", ");
+            let hint = if others.is_empty() { others } else { format!(" (such pods are in: {others})") };
+            return Err(SourceError::NoPods { namespace: namespace.to_owned(), selector: selector.to_owned(), hint });
+        }
+        Ok(yaml::block(&self.inventory(&cluster, &hosts), 0))
+    }
+
+    fn cluster(&self, timeout: Duration) -> Result<Cluster> {
+        let named = option("--context", self.context.as_deref());
+        let config = match kubectl(&named, &["config", "view", "--minify"], timeout) {
+            Ok(config) => config,
+            Err(_) if named.is_empty() && controller::var("KUBERNETES_SERVICE_HOST").is_some() => Json::Null,
+            Err(why) => return Err(SourceError::NoContext(Box::new(why))),
+        };
+        let (context, cluster) = (&config["contexts"][0], &config["clusters"][0]["cluster"]);
+        let namespace = self.namespace.as_deref().or(context["context"]["namespace"].as_str()).unwrap_or("default");
+        let options = [
+            option("--context", context["name"].as_str()),
+            option("--server", cluster["server"].as_str()),
+            option("--tls-server-name", cluster["tls-server-name"].as_str()),
+        ];
+        let context = context["name"].as_str().map(str::to_owned);
+        Ok(Cluster { context, namespace: namespace.to_owned(), options: options.concat() })
+    }
+
+    /// The listed pods, and those that their stateful sets lack: the API forgets pods that were lost with their nodes.
+    fn hosts(&self, pods: &[Json], sets: &[Json]) -> Result<Map<String, Json>> {
+        fn name(object: &Json) -> &str {
+            object["metadata"]["name"].as_str().unwrap_or_default()
+        }
+        fn set_of(pod: &str) -> Option<&str> {
+            pod.rsplit_once('-').filter(|(_, ordinal)| ordinal.parse::<u16>().is_ok()).map(|(set, _)| set)
+        }
+        let mut addresses: BTreeMap<String, Option<&str>> =
+            pods.iter().map(|pod| (name(pod).to_owned(), pod["status"]["podIP"].as_str())).collect();
+        let unlisted = pods.iter().filter_map(|pod| set_of(name(pod))).map(|set| (set, &Json::Null));
+        let specs: BTreeMap<&str, &Json> = unlisted.chain(sets.iter().map(|set| (name(set), &set["spec"]))).collect();
+        for (set, spec) in &specs {
+            let first = spec["ordinals"]["start"].as_u64().unwrap_or(0);
+            let replicas = self.replicas.map(u64::from).or(spec["replicas"].as_u64()).unwrap_or(0);
+            if replicas > MAX_NAMES {
+                return Err(SourceError::TooManyReplicas((*set).to_owned(), replicas));
+            }
+            for ordinal in first..first.saturating_add(replicas) {
+                addresses.entry(format!("{set}-{ordinal}")).or_default();
+            }
+        }
+        let hosts = addresses.iter().map(|(pod, address)| {
+            let template = set_of(pod).and_then(|set| specs.get(set)?["volumeClaimTemplates"].get(0));
+            let claim = template.map(|template| format!("{}-{pod}", name(template))).unwrap_or_default();
+            (pod.clone(), json!({ "address": address.unwrap_or(pod), "vars": { "claim": claim } }))
+        });
+        Ok(hosts.collect())
+    }
+
+    fn inventory(&self, cluster: &Cluster, hosts: &Map<String, Json>) -> Json {
+        let (program, namespace) = (vec!["kubectl".to_owned()], option("-n", Some(&cluster.namespace)));
+        let for_people = [program.clone(), option("--context", cluster.context.as_deref()), namespace.clone()].concat();
+        let command = [
+            program,
+            cluster.options.clone(),
+            ["exec", "-i", "{{name}}"].map(str::to_owned).to_vec(),
+            namespace,
+            option("-c", self.container.as_deref()),
+            vec!["--".to_owned()],
+            option("env", self.volume.as_ref().map(|volume| format!("HOME={volume}")).as_deref()),
+        ];
+        json!({
+            "inventory": self.inventory.as_ref().unwrap_or(&cluster.namespace),
+            "hosts": hosts,
+            "groups": { self.group.as_deref().unwrap_or("pods"): {
+                "hosts": hosts.keys().collect::<Vec<_>>(),
+                "vars": { "kubectl": shlex::try_join(for_people.iter().map(String::as_str)).unwrap_or_default() },
+                "connect": { "via": "exec", "command": command.concat() },
+            } },
+        })
+    }
+}
+
+/// An option with its value, or nothing.
+fn option(name: &str, value: Option<&str>) -> Vec<String> {
+    value.into_iter().flat_map(|value| [name.to_owned(), value.to_owned()]).collect()
+}
+
+fn kubectl(options: &[String], arguments: &[&str], timeout: Duration) -> Result<Json> {
+    let finished =
+        program::run(process::blocking("kubectl").args(options).args(arguments).args(["-o", "json"]), timeout);
+    serde_json::from_slice(&finished?.success()?).map_err(SourceError::KubectlOutput)
+}

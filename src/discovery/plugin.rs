@@ -1,0 +1,81 @@
+//! The configuration of an Ansible inventory plugin, which the installed `ansible-inventory` carries out.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use serde_json::{Map, Value as Json};
+
+use super::error::{Result, SourceError};
+use super::notice::Tell;
+use crate::base::process;
+use crate::controller::{self, program};
+use crate::report::escape;
+
+/// Variables that choose the account or region that one configuration lists.
+pub const ACCOUNT: [&str; 9] = [
+    "AWS_PROFILE",
+    "AWS_DEFAULT_PROFILE",
+    "AWS_REGION",
+    "AWS_DEFAULT_REGION",
+    "AZURE_PROFILE",
+    "AZURE_SUBSCRIPTION_ID",
+    "GCP_SERVICE_ACCOUNT_FILE",
+    "OS_CLOUD",
+    "OS_PROJECT_NAME",
+];
+
+const PROGRAM: &str = "ansible-inventory";
+
+/// Asks the plugin, after the sources that it builds on. Returns Ansible's JSON.
+pub fn list(config: &Path, inputs: &[PathBuf], timeout: Duration, tell: Tell) -> Result<String> {
+    if process::find(PROGRAM, &controller::path()).is_none() {
+        return Err(SourceError::NoAnsible);
+    }
+    let mut command = process::blocking(PROGRAM);
+    for source in inputs.iter().map(PathBuf::as_path).chain([config]) {
+        command.arg("-i").arg(source);
+    }
+    // `--export` leaves the vars of groups with their groups, so that `group_vars` can override them
+    command.args(["--list", "--export"]).envs([
+        // without it, a plugin that fails gives exit code 0 and the hosts that it has found so far
+        ("ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED", "true"),
+        ("ANSIBLE_DEPRECATION_WARNINGS", "false"),
+        ("ANSIBLE_FORCE_COLOR", "false"),
+        ("ANSIBLE_VERBOSITY", "0"),
+    ]);
+    if !crate::text::read(config).is_ok_and(|text| text.contains("use_vars_plugins")) {
+        // refloat reads `group_vars` itself: they stay current, and vaults are not decrypted into the cache
+        command.env("ANSIBLE_VARS_ENABLED", ",");
+    }
+    let finished = program::run(&mut command, timeout)?;
+    let messages = messages(&finished.stderr);
+    if !finished.status.success() {
+        return Err(SourceError::PluginFailed(finished.status, cause(&messages)));
+    }
+    let list: Map<String, Json> =
+        serde_json::from_slice(&finished.stdout).map_err(|error| SourceError::NotAnObject(PROGRAM, error))?;
+    // some plugins only warn when their API fails
+    if !messages.is_empty() && list.values().all(|group| group["hosts"][0].is_null()) {
+        return Err(SourceError::PluginEmpty(cause(&messages)));
+    }
+    for message in messages {
+        tell(&format!("warning: {PROGRAM}: {}", escape(&message)));
+    }
+    Ok(format!("{:#}\n", Json::from(list)))
+}
+
+/// Ansible's warnings and errors, each on one line.
+fn messages(stderr: &str) -> Vec<String> {
+    let parts =
+        stderr.split("[WARNING]:").flat_map(|part| part.split("[ERROR]:")).flat_map(|part| part.split("ERROR!"));
+    let lines = parts.map(|part| part.trim_start_matches([' ', '*']).split_whitespace().collect::<Vec<_>>().join(" "));
+    lines.filter(|line| !line.is_empty()).collect()
+}
+
+/// Why the plugin failed. Ansible tries its other formats on the file too, and their errors only mislead.
+fn cause(messages: &[String]) -> String {
+    let noise = ["with script plugin", "with yaml plugin", "with ini plugin", "Completely failed to parse"];
+    let is_noise = |message: &str| noise.iter().any(|noise| message.replace('\'', "").contains(noise));
+    let causes: Vec<&str> = messages.iter().map(String::as_str).filter(|message| !is_noise(message)).collect();
+    if causes.is_empty() { messages.join("; ") } else { causes.join("; ") }
+}

@@ -1,0 +1,137 @@
+//! One request and its answer over some bytes. HTTP itself is hyper's.
+
+use std::io::{self, Cursor};
+use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Poll, Waker};
+
+use http_body_util::{BodyExt as _, Full, Limited};
+use hyper::body::Bytes;
+use hyper_util::rt::TokioIo;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+
+use crate::base::Stream;
+
+use super::target::Target;
+
+/// The largest answer that is read.
+pub const MAX_ANSWER: usize = 4 * 1024 * 1024;
+
+#[derive(Debug)]
+pub struct Exchange {
+    /// The URL that was asked in the end.
+    pub url: String,
+    pub status: u16,
+    pub headers: Vec<(String, String)>,
+    /// For people, and for answers of a known form; what is not UTF-8 is replaced.
+    pub body: String,
+    /// The body as it came.
+    pub bytes: Vec<u8>,
+    /// Why the host itself was asked, if it was.
+    pub there: Option<String>,
+}
+
+/// Status, headers and body.
+type Response = (u16, Vec<(String, String)>, Vec<u8>);
+
+impl Exchange {
+    #[must_use]
+    pub fn new(url: String, (status, headers, bytes): Response, there: Option<String>) -> Self {
+        Self { url, status, headers, body: String::from_utf8_lossy(&bytes).into_owned(), bytes, there }
+    }
+}
+
+type Error = Box<dyn std::error::Error + Send + Sync>;
+
+/// A request as it is sent.
+pub type Request = hyper::Request<Full<Bytes>>;
+
+/// Puts a request together; the error says which header cannot be sent.
+pub fn request<'a>(
+    method: &str,
+    target: &Target,
+    headers: impl IntoIterator<Item = &'a (String, String)>,
+    body: Option<String>,
+) -> hyper::http::Result<Request> {
+    let mut request = hyper::Request::builder()
+        .method(method)
+        .uri(&target.path)
+        .header("host", &target.host)
+        .header("accept", "*/*")
+        .header("connection", "close")
+        .header("user-agent", concat!("refloat/", env!("CARGO_PKG_VERSION")));
+    for (name, value) in headers {
+        request = request.header(name, value);
+    }
+    request.body(Full::new(Bytes::from(body.unwrap_or_default())))
+}
+
+/// Sends a request and reads the whole answer: status, headers and body. `sent`: from now on it may have left.
+pub async fn exchange(
+    stream: Box<dyn Stream>,
+    request: Request,
+    sent: &AtomicBool,
+    most: usize,
+) -> Result<Response, Error> {
+    let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
+    sent.store(true, Ordering::Relaxed);
+    let work = async {
+        let response = sender.send_request(request).await?;
+        let status = response.status().as_u16();
+        let headers = response
+            .headers()
+            .iter()
+            .map(|(k, v)| (k.to_string(), String::from_utf8_lossy(v.as_bytes()).into_owned()))
+            .collect();
+        let body = Limited::new(response.into_body(), most).collect().await?.to_bytes();
+        Ok::<_, Error>((status, headers, body.to_vec()))
+    };
+    tokio::pin!(work, connection);
+    tokio::select! {
+        answer = &mut work => answer,
+        // an answer that has come is one, however the connection ends
+        ended = &mut connection => match (work.await, ended) {
+            (Err(_), Err(why)) => Err(why.into()),
+            (answer, _) => answer,
+        },
+    }
+}
+
+/// An answer that somebody else has fetched, as the connection on which it comes when it is asked for.
+pub struct Fetched {
+    answer: Cursor<Vec<u8>>,
+    asked: bool,
+    waiting: Option<Waker>,
+}
+
+impl Fetched {
+    pub fn new(answer: Vec<u8>) -> Self {
+        Self { answer: Cursor::new(answer), asked: false, waiting: None }
+    }
+}
+
+impl AsyncRead for Fetched {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        if !self.asked {
+            self.waiting = Some(cx.waker().clone());
+            return Poll::Pending;
+        }
+        Pin::new(&mut self.answer).poll_read(cx, buf)
+    }
+}
+
+impl AsyncWrite for Fetched {
+    fn poll_write(mut self: Pin<&mut Self>, _cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
+        self.asked = true;
+        self.waiting.take().into_iter().for_each(Waker::wake);
+        Poll::Ready(Ok(buf.len()))
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, _cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn poll_shutdown(self: Pin<&mut Self>, _cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+}

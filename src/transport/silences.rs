@@ -1,0 +1,217 @@
+//! Shares the wait for silent ports between the looks of a run.
+//!
+//! An answer takes milliseconds, and only silence takes seconds. So every look connects anew, and no result is reused;
+//! but a port that was just silent for the full time may get a short one. A short look renews nothing.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use super::error::LinkError;
+use super::host_reader::{HostReader, Port};
+use crate::base::sync::Mutex;
+
+/// How long a connection may take before the port counts as silent.
+pub const PATIENCE: Duration = Duration::from_secs(2);
+
+/// The same, for a port that was just silent for that long.
+const SHORT: Duration = Duration::from_millis(300);
+
+/// How long after its start a full look allows short ones.
+const VALID_FOR: Duration = Duration::from_secs(10);
+
+/// How long a look waits for an answer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Patience {
+    /// The full time for every port.
+    Full,
+    /// A short time for ports that were just silent.
+    Shared,
+}
+
+/// The ports that full looks have found silent.
+#[derive(Debug, Default)]
+pub struct Silences(Mutex<Known>);
+
+#[derive(Debug, Default)]
+struct Known {
+    /// By vantage and address.
+    silent: HashMap<(String, String), Silence>,
+    /// When a person last answered. A look that began earlier, in another branch, is not noted.
+    forgotten: Option<Instant>,
+}
+
+/// A full look that got no answer.
+#[derive(Clone, Copy, Debug)]
+struct Silence {
+    began: Instant,
+    /// Whether another host answered the vantage afterwards.
+    witnessed: bool,
+}
+
+/// What a vantage sees.
+pub struct Look {
+    /// By address.
+    pub ports: HashMap<String, Port>,
+    /// The other host that answered it afterwards.
+    pub witness: Option<String>,
+}
+
+impl Silences {
+    /// Makes the next look at every port a full one. Called when a person has answered a question.
+    pub fn forget(&self) {
+        *self.0.lock() = Known { silent: HashMap::new(), forgotten: Some(Instant::now()) };
+    }
+
+    /// Looks at all ports at once, and then asks for a witness: an answer from before the network died proves nothing.
+    pub async fn look<F: Future<Output = Option<String>>>(
+        &self,
+        vantage: &str,
+        reader: &dyn HostReader,
+        addresses: &[String],
+        mut patience: Patience,
+        find_witness: impl Fn() -> F,
+    ) -> Result<Look, LinkError> {
+        loop {
+            let began = Instant::now();
+            let (mut short, mut full, mut was_blind) = (Vec::new(), Vec::new(), false);
+            for address in addresses {
+                match self.recent(vantage, address) {
+                    Some(silence) if patience == Patience::Shared => {
+                        was_blind |= !silence.witnessed;
+                        short.push(address.clone());
+                    }
+                    _ => full.push(address.clone()),
+                }
+            }
+            tracing::debug!(%vantage, "looking at ports: {} full, {} short", full.len(), short.len());
+            let (of_short, of_full) = futures_util::join!(reader.ports(&short, SHORT), reader.ports(&full, PATIENCE));
+            let ports = short.iter().chain(&full).cloned().zip([of_short?, of_full?].concat()).collect();
+            let look = Look { ports, witness: find_witness().await };
+            if !was_blind || look.witness.is_none() {
+                self.note(vantage, began, &full, &look);
+                return Ok(look);
+            }
+            // the vantage counts now, but the earlier silence may have been that of its own network
+            patience = Patience::Full;
+        }
+    }
+
+    fn recent(&self, vantage: &str, address: &str) -> Option<Silence> {
+        let silence = self.0.lock().silent.get(&(vantage.to_owned(), address.to_owned())).copied();
+        silence.filter(|silence| silence.began.elapsed() <= VALID_FOR)
+    }
+
+    fn note(&self, vantage: &str, began: Instant, full: &[String], look: &Look) {
+        let mut known = self.0.lock();
+        let is_current = known.forgotten.is_none_or(|forgotten| forgotten <= began);
+        for (address, port) in &look.ports {
+            let key = (vantage.to_owned(), address.clone());
+            if *port != Port::Silent {
+                known.silent.remove(&key);
+            } else if is_current && full.contains(address) {
+                known.silent.insert(key, Silence { began, witnessed: look.witness.is_some() });
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
+    use super::*;
+    use crate::base::BoxFuture;
+    use crate::transport::{Answer, Command, Dialed};
+
+    /// A host whose ports are silent until it is back, and then refuse.
+    #[derive(Default)]
+    struct Dead {
+        is_back: AtomicBool,
+        /// Nobody else answers the vantage either.
+        is_alone: AtomicBool,
+        timeouts: Mutex<Vec<Duration>>,
+        silences: Silences,
+    }
+
+    impl HostReader for Dead {
+        fn ask<'a>(&'a self, _: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>> {
+            unreachable!("ports are dialed")
+        }
+
+        fn dial<'a>(&'a self, _: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
+            self.timeouts.lock().push(timeout);
+            Box::pin(async move {
+                if self.is_back.load(Relaxed) {
+                    return Ok(Dialed::Refused);
+                }
+                tokio::time::sleep(timeout).await;
+                Ok(Dialed::Silent)
+            })
+        }
+    }
+
+    impl Dead {
+        /// What one look sees, and how long it would wait.
+        async fn look(&self, vantage: &str, address: &str, patience: Patience) -> (Port, Duration) {
+            let witness = || std::future::ready((!self.is_alone.load(Relaxed)).then(|| "other".to_owned()));
+            let addresses = [address.to_owned()];
+            let look = self.silences.look(vantage, self, &addresses, patience, witness).await.expect("a link");
+            let timeout = self.timeouts.lock().drain(..).max().expect("every look connects");
+            (look.ports[address].clone(), timeout)
+        }
+
+        async fn shared(&self) -> (Port, Duration) {
+            self.look("a", "dead:1", Patience::Shared).await
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_the_same_look_is_short() {
+        let dead = Dead::default();
+        assert_eq!(dead.shared().await, (Port::Silent, PATIENCE));
+        assert_eq!(dead.shared().await, (Port::Silent, SHORT));
+        assert_eq!(dead.look("b", "dead:1", Patience::Shared).await.1, PATIENCE);
+        assert_eq!(dead.look("a", "dead:2", Patience::Shared).await.1, PATIENCE);
+        assert_eq!(dead.look("a", "dead:1", Patience::Full).await.1, PATIENCE);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn short_looks_renew_nothing() {
+        let dead = Dead::default();
+        for expected in [PATIENCE, SHORT, PATIENCE] {
+            assert_eq!(dead.shared().await.1, expected);
+            tokio::time::advance(VALID_FOR / 2).await;
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn short_look_sees_a_return() {
+        let dead = Dead::default();
+        dead.shared().await;
+        dead.is_back.store(true, Relaxed);
+        assert_eq!(dead.shared().await, (Port::Refused, SHORT));
+        assert_eq!(dead.shared().await, (Port::Refused, PATIENCE));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn blind_look_proves_nothing_later() {
+        let dead = Dead::default();
+        for (is_alone, expected) in [(true, PATIENCE), (true, SHORT), (false, PATIENCE), (false, SHORT)] {
+            dead.is_alone.store(is_alone, Relaxed);
+            assert_eq!(dead.shared().await.1, expected);
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn answer_outdates_running_look() {
+        let dead = Dead::default();
+        let answer = async {
+            tokio::time::sleep(SHORT).await;
+            dead.silences.forget();
+        };
+        tokio::join!(dead.shared(), answer);
+        assert_eq!(dead.shared().await.1, PATIENCE);
+    }
+}
