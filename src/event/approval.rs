@@ -10,16 +10,12 @@ use crate::base::secret::Redacted;
 pub struct Vote {
     /// The gate.
     pub step: String,
-    /// The digest of what was asked.
     pub question: Digest,
-    /// The name of the approver.
     pub by: String,
     /// Their user ID on the controller; simulated approvers have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uid: Option<u32>,
-    /// Approved, or refused.
     pub approved: bool,
-    /// Why.
     pub reason: Redacted,
 }
 

@@ -11,8 +11,6 @@ pub struct BlobRef {
     pub file: String,
     /// Where the bytes begin in it.
     pub offset: u64,
-    /// How many they are.
     pub len: u64,
-    /// Their digest.
     pub digest: Digest,
 }

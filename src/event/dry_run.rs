@@ -5,15 +5,15 @@ use std::collections::HashSet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::legacy;
 use super::outcome::Forecast;
-use super::records::Foreseen;
+use super::records::{Foreseen, HostStatus};
 use super::run::Verdict;
 use super::state::RunState;
-use crate::base::secret::Redacted;
-use crate::base::unmet::lasting;
+use crate::base::health::{Diagnosed, Health};
+use crate::base::reason::Reason;
 
-/// The wording of the reasons of dry runs. Whoever rewords them raises it: `check --since-last` compares the reasons of
-/// one wording only, so that what was known before an update is not told as new.
+/// The wording of the reasons of dry runs. Releases without codes compare two dry runs by their sentences if it is equal.
 pub const WORDING: u32 = 2;
 
 /// Whether the outage is there that a runbook is for.
@@ -29,7 +29,6 @@ pub enum Symptom {
 }
 
 impl Symptom {
-    /// In a word.
     #[must_use]
     pub fn word(self) -> &'static str {
         match self {
@@ -41,30 +40,29 @@ impl Symptom {
 }
 
 /// Why a run could not be made now.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Obstacle<'a> {
     /// The first step that it stops.
     pub step: &'a str,
     /// The host, if it is about one.
     pub host: Option<&'a str>,
-    /// What was seen.
-    pub reason: &'a Redacted,
+    #[serde(flatten)]
+    pub reason: &'a Reason,
 }
 
-/// What is otherwise than in an earlier dry run of the same.
+/// Changes since the previous check.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Change {
     /// What stands in the way now and did not.
-    pub blocked: Vec<Place>,
+    pub blocked: Vec<BlockedStep>,
     /// What stood in the way and does not any more.
-    pub recovered: Vec<Place>,
+    pub recovered: Vec<BlockedStep>,
     /// Whether the outage is there, then and now, where that is otherwise.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub symptom: Option<(Option<Symptom>, Option<Symptom>)>,
 }
 
 impl Change {
-    /// Whether nothing is otherwise.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
@@ -73,45 +71,29 @@ impl Change {
 
 /// A step that something stands in the way of, on a host, if it is one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Place {
-    /// The step.
+pub struct BlockedStep {
     pub step: String,
-    /// The host.
     pub host: Option<String>,
-    /// What was seen there.
-    pub reason: Redacted,
+    #[serde(flatten)]
+    pub reason: Reason,
 }
 
-impl Place {
-    /// Reasons that are worded differently cannot be compared.
-    fn is_the_same(&self, other: &Self, alike: bool) -> bool {
-        let reason = |place: &Self| alike.then(|| gist(place.reason.as_str()));
-        (&self.step, &self.host, reason(self)) == (&other.step, &other.host, reason(other))
+impl BlockedStep {
+    /// A reason without a code cannot be compared, so an upgrade changes nothing.
+    fn is_the_same(&self, other: &Self) -> bool {
+        let (own, theirs) = (&self.reason, &other.reason);
+        let same_cause = (own.code, &own.subject) == (theirs.code, &theirs.subject);
+        (&self.step, &self.host) == (&other.step, &other.host) && (same_cause || own.code.and(theirs.code).is_none())
     }
 }
 
-/// What stays the same of a reason from one check to the next.
-#[must_use]
-pub fn gist(reason: &str) -> String {
-    without_numbers(&lasting(reason))
-}
-
-/// A text without what may be a measurement: numbers that stand alone, also with a unit behind them.
-fn without_numbers(text: &str) -> String {
-    let words = text.split_whitespace().map(|word| {
-        let word = word.trim_matches(|c: char| c.is_ascii_punctuation());
-        if word.starts_with(|c: char| c.is_ascii_digit()) { "#" } else { word }
-    });
-    words.collect::<Vec<_>>().join(" ")
-}
-
 impl RunState {
-    /// What has changed since an earlier dry run; without one, since all was well. Another value that was found is no
-    /// change, and neither is another number, such as what is free on a disk.
+    /// What has changed since an earlier dry run; without one, since all was well. Causes are compared by code and
+    /// subject, so another value that was found is no change.
     #[must_use]
     pub fn change_since(&self, before: Option<&Self>) -> Change {
-        let places = |state: &Self| -> Vec<Place> {
-            let all = state.obstacles().into_iter().map(|obstacle| Place {
+        let places = |state: &Self| -> Vec<BlockedStep> {
+            let all = state.obstacles().into_iter().map(|obstacle| BlockedStep {
                 step: obstacle.step.to_owned(),
                 host: obstacle.host.map(str::to_owned),
                 reason: obstacle.reason.clone(),
@@ -119,10 +101,8 @@ impl RunState {
             all.collect()
         };
         let (then, now) = (before.map(places).unwrap_or_default(), places(self));
-        let wording = |state: &Self| (state.header.version.clone(), state.header.wording);
-        let alike = before.is_some_and(|before| wording(before) == wording(self));
-        let other = |these: &[Place], those: &[Place]| {
-            let same = |one: &Place| those.iter().any(|other| other.is_the_same(one, alike));
+        let other = |these: &[BlockedStep], those: &[BlockedStep]| {
+            let same = |one: &BlockedStep| those.iter().any(|other| other.is_the_same(one));
             these.iter().filter(|one| !same(one)).cloned().collect()
         };
         let (blocked, recovered) = (other(&now, &then), other(&then, &now));
@@ -131,7 +111,6 @@ impl RunState {
         Change { blocked, recovered, symptom }
     }
 
-    /// What a dry run foresaw.
     #[must_use]
     pub fn forecasts(&self) -> &[Foreseen] {
         &self.forecasts
@@ -145,9 +124,31 @@ impl RunState {
         looked.then(|| self.obstacles().is_empty())
     }
 
-    /// Whether the outage is there; `None`: the runbook has no `symptom`.
+    /// What the survey of the runbook found before this check.
+    #[must_use]
+    pub fn diagnosis(&self) -> Option<Diagnosed> {
+        self.header.diagnosis.as_ref().map(|found| found.map(ToString::to_string))
+    }
+
+    /// Whether the outage is there; `None`: the runbook has no `symptom`. Unless the system is healthy, its survey decides
+    /// which runbook the outage is for: with rehearsed params, a symptom may hold by chance.
     #[must_use]
     pub fn symptom(&self) -> Option<Symptom> {
+        let own = self.own_symptom();
+        let Some(found) = &self.header.diagnosis else { return own };
+        match (own, found.state) {
+            // a run would be refused, whatever was proposed
+            (Some(Symptom::Absent), _) | (_, Health::Healthy) => own,
+            _ if found.proposed => Some(Symptom::Present),
+            // "absent" would end the alert of an outage that has become too bad for any runbook
+            (Some(Symptom::Present), _) if found.command.is_none() => Some(Symptom::Unknown),
+            (Some(Symptom::Present), _) => Some(Symptom::Absent),
+            _ => own,
+        }
+    }
+
+    /// What the `symptom` steps found.
+    fn own_symptom(&self) -> Option<Symptom> {
         let asks: HashSet<&String> =
             self.header.outline.iter().filter(|known| known.action == "symptom").map(|known| &known.step).collect();
         let asked = self.forecasts.iter().filter(|foreseen| asks.contains(&foreseen.unit.step));
@@ -170,24 +171,27 @@ impl RunState {
         for foreseen in &self.forecasts {
             let Forecast::Blocked { reason } = &foreseen.forecast else { continue };
             let host = foreseen.unit.about.as_deref();
-            if known.insert((host, reason)) {
+            if known.insert((host, &reason.text)) {
                 all.push(Obstacle { step: &foreseen.unit.step, host, reason });
             }
         }
         all
     }
-}
 
-#[cfg(test)]
-mod tests {
-    use super::without_numbers;
+    /// Why a host could not be reached.
+    #[must_use]
+    pub fn unreachable(&self, host: &str) -> Option<&Reason> {
+        match self.hosts().get(host)? {
+            HostStatus::Unreachable(why) => Some(why),
+            HostStatus::Reached(_) => None,
+        }
+    }
 
-    #[test]
-    fn what_was_measured_makes_no_other_reason() {
-        let same = |a: &str, b: &str| without_numbers(a) == without_numbers(b);
-        assert!(same("no room in /srv: 12 KiB are free", "no room in /srv: 7 KiB are free"));
-        assert!(same("(expected lag < 5, found 17.5 on a)", "(expected lag < 5, found 9 on a)"));
-        assert!(!same("there is no flag1", "there is no flag2"));
-        assert!(!same("sudo refused: a password is required", "no room in /srv: 7 KiB are free"));
+    /// The unreachable hosts that an obstacle follows from, each with its own reason.
+    #[must_use]
+    pub fn behind<'a>(&'a self, obstacle: &Obstacle<'a>) -> Vec<(&'a str, &'a Reason)> {
+        let reason = obstacle.reason;
+        let hosts = reason.unreachable.iter().map(String::as_str).chain(legacy::named_hosts(reason));
+        obstacle.host.into_iter().chain(hosts).filter_map(|host| Some((host, self.unreachable(host)?))).collect()
     }
 }

@@ -7,12 +7,15 @@ use serde::{Deserialize, Serialize};
 
 use super::approval::Vote;
 use super::blob::BlobRef;
+use super::note::Note;
 use super::outcome::{Forecast, Outcome, StepOutcome};
+use super::question_key::QuestionKey;
 use super::run::{Closed, Opened, Resumed};
 use super::unit::{Phase, Stream, Unit, UnitStart};
 use crate::base::clock::Timestamp;
 use crate::base::digest::Digest;
 use crate::base::ids::UnitKey;
+use crate::base::reason::Reason;
 use crate::base::secret::{Redacted, RedactedJson};
 
 /// One thing that happened in a run.
@@ -22,12 +25,10 @@ pub struct Event {
     pub seq: u64,
     /// The controller's wall clock, for people. Nothing is decided by it.
     pub at: Timestamp,
-    /// What happened.
     #[serde(flatten)]
     pub kind: EventKind,
 }
 
-/// What happened.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "event", rename_all = "snake_case")]
 pub enum EventKind {
@@ -40,7 +41,8 @@ pub enum EventKind {
     /// A host did not answer, and what to do about it.
     HostUnreachable {
         host: String,
-        reason: Redacted,
+        #[serde(flatten)]
+        reason: Reason,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         help: Option<Redacted>,
     },
@@ -140,7 +142,13 @@ pub enum EventKind {
         reads: RedactedJson,
     },
     /// A person was asked. `expects` says which answer goes on.
-    Asked { step: String, message: Redacted, expects: Redacted },
+    Asked {
+        step: String,
+        message: Redacted,
+        expects: Redacted,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        question_key: Option<QuestionKey>,
+    },
     /// The answer.
     Answered { step: String, by: String, answer: Answer, text: Redacted },
     /// A gate waits for `missing` more approvals of a `question`: `from` these people on `controller`, `except` those.
@@ -170,14 +178,21 @@ pub enum EventKind {
     },
     /// A host is past the point of no return of a step, by its `no_return` guards: nothing is undone from here on.
     NoReturn { step: String, host: String, seen: Redacted },
-    /// A note of the runbook or of a person.
-    Noted { step: Option<String>, by: Option<String>, text: Redacted },
+    /// A note of the runbook or of a person. Only an old row lacks `note`, until it is read.
+    Noted {
+        step: Option<String>,
+        by: Option<String>,
+        text: Redacted,
+        #[serde(flatten)]
+        note: Option<Note>,
+    },
     /// A host failed where that is tolerated, or where hosts stand for themselves: it is left out of the later steps of
     /// the group. `pass` as in [`EventKind::StepOpened`].
     HostLeft {
         step: String,
         host: String,
-        reason: Redacted,
+        #[serde(flatten)]
+        reason: Reason,
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         pass: Vec<u32>,
     },
@@ -271,7 +286,6 @@ impl EventKind {
 /// What a unit found, for later steps.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Outputs {
-    /// The values.
     pub values: RedactedJson,
     /// Why some of them are not known, by their JSON pointers.
     pub unknown: BTreeMap<String, Redacted>,
@@ -287,13 +301,10 @@ impl From<RedactedJson> for Outputs {
     }
 }
 
-/// What a guard said.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum GuardVerdict {
-    /// It holds.
     Holds,
-    /// It does not.
     Fails,
     /// It cannot be decided, which counts as no.
     Unknown,

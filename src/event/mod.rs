@@ -5,7 +5,7 @@
 //! Everything here is pure data: no clock, no files, no host.
 //!
 //! A new event is a variant in `kind.rs`, its transition in `state.rs`, and whatever the compiler then asks: there is no
-//! `_ =>` on [`EventKind`] or [`Outcome`] anywhere.
+//! `_ =>` on [`EventKind`] or [`Outcome`] anywhere but in [`legacy`], which knows only old events.
 
 mod activity;
 mod approval;
@@ -14,8 +14,12 @@ mod dry_run;
 mod end;
 mod illegal;
 mod kind;
+pub mod legacy;
+mod note;
 mod outcome;
 mod query;
+mod question;
+mod question_key;
 mod records;
 mod run;
 mod state;
@@ -26,13 +30,16 @@ mod unit;
 pub use activity::Activity;
 pub use approval::Vote;
 pub use blob::BlobRef;
-pub use dry_run::{Change, Obstacle, Place, Symptom, WORDING, gist};
+pub use dry_run::{BlockedStep, Change, Obstacle, Symptom, WORDING};
 pub use illegal::Illegal;
 pub use kind::{Answer, Event, EventKind, GuardVerdict, Outputs};
-pub use outcome::{Forecast, Outcome, StepOutcome};
-pub use records::{Duty, DutyEnd, Foreseen, HostStatus, Left, Matched, Question};
+pub use note::Note;
+pub use outcome::{Forecast, Outcome, SkipReason, StepOutcome};
+pub use question::Question;
+pub use question_key::{QuestionKey, QuestionKind};
+pub use records::{Duty, DutyEnd, Foreseen, HostStatus, Left, Matched, Recovery};
 pub use run::{Closed, Mode, Opened, Origin, PlannedStep, Resumed, Verdict};
-pub use state::{RunState, TAKEN_OVER};
+pub use state::RunState;
 pub use step::{Opening, Output, Stage, StepState, UnitEnd, UnitState};
 pub use unit::{Phase, Stream, Unit, UnitStart};
 

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::base::reason::Reason;
 use crate::base::secret::Redacted;
 
 /// How a unit ended.
@@ -13,26 +14,23 @@ pub enum Outcome {
     /// It did something.
     Changed,
     /// It was not wanted: `when` was false, a target was empty.
-    Skipped {
-        /// Why.
-        reason: Redacted,
-    },
+    Skipped { reason: Redacted },
     /// It ran and failed.
     Failed {
-        /// What was seen.
-        reason: Redacted,
+        #[serde(flatten)]
+        reason: Reason,
     },
     /// It was ended because it took too long, and nothing of it runs any more.
     TimedOut {
         /// Milliseconds from its start.
         after_ms: u64,
-        /// What was seen.
-        reason: Redacted,
+        #[serde(flatten)]
+        reason: Reason,
     },
     /// It is proved not to have started, since the host could not be reached.
     Unreachable {
-        /// What was seen.
-        reason: Redacted,
+        #[serde(flatten)]
+        reason: Reason,
     },
     /// A person ended it, and nothing of it runs any more.
     Cancelled {
@@ -41,13 +39,12 @@ pub enum Outcome {
     },
     /// It may or may not have run: nobody can tell from here.
     Unknown {
-        /// Why it is not known.
-        reason: Redacted,
+        #[serde(flatten)]
+        reason: Reason,
     },
 }
 
 impl Outcome {
-    /// The word for it.
     #[must_use]
     pub fn name(&self) -> &'static str {
         match self {
@@ -62,16 +59,23 @@ impl Outcome {
         }
     }
 
-    /// The reason, for the outcomes that have one.
+    /// The sentence, for the outcomes that have one.
     #[must_use]
     pub fn reason(&self) -> Option<&Redacted> {
         match self {
-            Self::Ok | Self::Changed => None,
-            Self::Skipped { reason }
-            | Self::Failed { reason }
+            Self::Skipped { reason } | Self::Cancelled { reason } => Some(reason),
+            other => other.failure().map(|reason| &reason.text),
+        }
+    }
+
+    /// Why it failed, or is unknown.
+    #[must_use]
+    pub fn failure(&self) -> Option<&Reason> {
+        match self {
+            Self::Ok | Self::Changed | Self::Skipped { .. } | Self::Cancelled { .. } => None,
+            Self::Failed { reason }
             | Self::TimedOut { reason, .. }
             | Self::Unreachable { reason }
-            | Self::Cancelled { reason }
             | Self::Unknown { reason } => Some(reason),
         }
     }
@@ -103,6 +107,24 @@ impl Outcome {
     }
 }
 
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum SkipReason {
+    WhenFalse,
+    NoHosts,
+    NoItems,
+    /// None of its hosts can be reached, and its `reach` allows that.
+    Unreachable,
+    /// The run started at a later step.
+    BeforeStart,
+    ByOperator,
+    NoUndo,
+    /// A reason of another version.
+    #[default]
+    #[serde(other)]
+    Other,
+}
+
 /// How a step ended, over all of its units.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "outcome", rename_all = "snake_case")]
@@ -113,18 +135,19 @@ pub enum StepOutcome {
     Changed,
     /// Not wanted.
     Skipped {
-        /// Why.
+        #[serde(default)]
+        code: SkipReason,
         reason: Redacted,
     },
     /// A guard or a gate said no.
     Refused {
-        /// What was seen.
-        reason: Redacted,
+        #[serde(flatten)]
+        reason: Reason,
     },
     /// It failed.
     Failed {
-        /// What was seen.
-        reason: Redacted,
+        #[serde(flatten)]
+        reason: Reason,
     },
     /// A person ended it.
     Cancelled {
@@ -133,13 +156,12 @@ pub enum StepOutcome {
     },
     /// What it did is not known.
     Unknown {
-        /// Why.
-        reason: Redacted,
+        #[serde(flatten)]
+        reason: Reason,
     },
 }
 
 impl StepOutcome {
-    /// The word for it.
     #[must_use]
     pub fn name(&self) -> &'static str {
         match self {
@@ -158,11 +180,8 @@ impl StepOutcome {
     pub fn reason(&self) -> Option<&Redacted> {
         match self {
             Self::Ok | Self::Changed => None,
-            Self::Skipped { reason }
-            | Self::Refused { reason }
-            | Self::Failed { reason }
-            | Self::Cancelled { reason }
-            | Self::Unknown { reason } => Some(reason),
+            Self::Skipped { reason, .. } | Self::Cancelled { reason } => Some(reason),
+            Self::Refused { reason } | Self::Failed { reason } | Self::Unknown { reason } => Some(&reason.text),
         }
     }
 
@@ -191,11 +210,21 @@ pub enum Forecast {
     /// It would ask a person.
     WouldAsk { message: Redacted, expects: Redacted },
     /// The outage is not there: nothing to recover.
-    Absent { reason: Redacted },
+    Absent {
+        #[serde(flatten)]
+        reason: Reason,
+    },
     /// It could not.
-    Blocked { reason: Redacted },
+    Blocked {
+        #[serde(flatten)]
+        reason: Reason,
+    },
     /// It would not be wanted.
-    Skipped { reason: Redacted },
+    Skipped {
+        #[serde(default)]
+        code: SkipReason,
+        reason: Redacted,
+    },
     /// It depends on what another step finds.
     UnknownUntil { step: String, reason: Redacted },
 }

@@ -3,7 +3,8 @@
 use indexmap::IndexMap;
 
 use super::approval::Vote;
-use super::records::{Duty, HostStatus, Left, Matched, Question};
+use super::question::Question;
+use super::records::{Duty, HostStatus, Left, Matched, Recovery};
 use super::run::{Closed, Opened, Resumed};
 use super::state::RunState;
 use super::step::{StepState, UnitState};
@@ -19,7 +20,6 @@ impl RunState {
         &self.header
     }
 
-    /// When it began.
     #[must_use]
     pub fn opened(&self) -> Timestamp {
         self.opened
@@ -31,7 +31,6 @@ impl RunState {
         self.last_seq
     }
 
-    /// The time of the last event.
     #[must_use]
     pub fn last_at(&self) -> Timestamp {
         self.last_at
@@ -43,12 +42,17 @@ impl RunState {
         &self.sessions
     }
 
+    /// Whether the last of them came for the duties.
+    #[must_use]
+    pub fn is_in_duty(&self) -> bool {
+        self.sessions.last().is_some_and(|(_, session)| session.verb == Resumed::DUTY)
+    }
+
     /// The steps, in the order in which they were first opened.
     pub fn steps(&self) -> impl Iterator<Item = &StepState> {
         self.steps.values()
     }
 
-    /// One step in one phase.
     #[must_use]
     pub fn step(&self, step: &str, phase: Phase) -> Option<&StepState> {
         self.steps.get(&(step.to_owned(), phase))
@@ -59,7 +63,6 @@ impl RunState {
         self.units.values()
     }
 
-    /// One unit.
     #[must_use]
     pub fn unit(&self, key: &UnitKey) -> Option<&UnitState> {
         self.units.get(key)
@@ -70,7 +73,6 @@ impl RunState {
         self.open.iter().map(|&place| &self.units[place])
     }
 
-    /// Which hosts answered.
     #[must_use]
     pub fn hosts(&self) -> &IndexMap<String, HostStatus> {
         &self.hosts
@@ -106,7 +108,6 @@ impl RunState {
         &self.duties
     }
 
-    /// The duties that are open.
     pub fn open_duties(&self) -> impl Iterator<Item = &Duty> {
         self.duties.iter().filter(|duty| duty.end.is_none())
     }
@@ -157,9 +158,20 @@ impl RunState {
         self.closed.as_ref().map(|(at, closed)| (*at, closed))
     }
 
-    /// Whether any unit may have changed a host: from here a failure is exit 1 or 5, no longer 4 or 6.
+    /// The good end that the run has had, unless it was undone since.
     #[must_use]
-    pub fn has_changed_anything(&self) -> bool {
-        self.units().any(UnitState::may_have_had_an_effect)
+    pub fn recovery(&self) -> Option<&Recovery> {
+        self.recovery.as_deref()
+    }
+
+    /// The same, if a duty has changed a host and the run's proof has not held since.
+    #[must_use]
+    pub fn unproved(&self) -> Option<&Recovery> {
+        self.recovery().filter(|recovery| !recovery.is_proved)
+    }
+
+    /// The units that were started since the run last ended: hosts keep their records until it ends again.
+    pub fn unsettled_units(&self) -> impl Iterator<Item = &UnitState> {
+        self.units().skip(self.settled)
     }
 }

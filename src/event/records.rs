@@ -1,10 +1,11 @@
-//! What the state of a run keeps of its hosts, questions, logs and duties.
+//! What the state of a run keeps of its hosts, logs and duties.
 
 use std::collections::BTreeMap;
 
-use super::kind::Answer;
 use super::outcome::Forecast;
+use super::run::Closed;
 use super::unit::Unit;
+use crate::base::reason::Reason;
 use crate::base::secret::Redacted;
 
 /// Whether a host answered.
@@ -13,7 +14,7 @@ pub enum HostStatus {
     /// Yes, and its facts.
     Reached(BTreeMap<String, Redacted>),
     /// No, and what was seen.
-    Unreachable(Redacted),
+    Unreachable(Reason),
 }
 
 impl HostStatus {
@@ -26,28 +27,12 @@ impl HostStatus {
     }
 }
 
-/// A question to a person.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Question {
-    /// The step that asks.
-    pub step: String,
-    /// What it asks.
-    pub message: Redacted,
-    /// The answer that goes on.
-    pub expects: Redacted,
-    /// Who answered, what, and in which words. None: it is still open.
-    pub answer: Option<(String, Answer, Redacted)>,
-}
-
 /// A host that failed and was left behind by the others.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Left {
-    /// The step in which it failed.
     pub step: String,
-    /// The host.
     pub host: String,
-    /// What was seen.
-    pub reason: Redacted,
+    pub reason: Reason,
     /// In which pass of the loops around.
     pub pass: Vec<u32>,
 }
@@ -55,7 +40,6 @@ pub struct Left {
 /// What a watched log said.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Matched {
-    /// The step that watches.
     pub step: String,
     /// The item that it was done for.
     pub item: Option<u32>,
@@ -63,7 +47,6 @@ pub struct Matched {
     pub host: String,
     /// What was waited for.
     pub entry: Redacted,
-    /// The line.
     pub line: Redacted,
     /// Where it stands.
     pub offset: Option<u64>,
@@ -72,9 +55,7 @@ pub struct Matched {
 /// Something that must still be done on a host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Duty {
-    /// The step.
     pub step: String,
-    /// The host.
     pub host: String,
     /// Why it was not done.
     pub reason: Redacted,
@@ -82,14 +63,11 @@ pub struct Duty {
     pub end: Option<DutyEnd>,
 }
 
-/// How a duty ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DutyEnd {
     /// Whether it was carried out; else a person said that it need not be.
     pub done: bool,
-    /// Who.
     pub by: String,
-    /// In which words.
     pub reason: Redacted,
 }
 
@@ -118,12 +96,20 @@ impl Duty {
     }
 }
 
-/// A forecast, and of what.
+/// The good end of a run, and what duties have made of it since.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Recovery {
+    /// That end.
+    pub end: Closed,
+    /// Whether the run's proof has held since a host was last changed.
+    pub is_proved: bool,
+    /// The last end since then that needs attention.
+    pub doubt: Option<Closed>,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Foreseen {
-    /// Of what.
     pub unit: Unit,
-    /// What is foreseen.
     pub forecast: Forecast,
     /// Whether it is wanted at all is not known before this step has run.
     pub perhaps: Option<String>,

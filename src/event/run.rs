@@ -6,15 +6,15 @@ use serde::{Deserialize, Serialize};
 use super::blob::BlobRef;
 use crate::base::digest::Digest;
 use crate::base::exit::Exit;
+use crate::base::health::Diagnosed;
 use crate::base::ids::RunId;
+use crate::base::reason::Reason;
 use crate::base::secret::{Redacted, RedactedJson};
 
 /// What is known when a run begins.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Opened {
-    /// The run.
     pub run: RunId,
-    /// The runbook's name.
     pub runbook: String,
     /// Its title, rendered.
     pub title: Redacted,
@@ -26,16 +26,13 @@ pub struct Opened {
     pub stored: BlobRef,
     /// The steps as planned, in order, so that what never started can be named.
     pub outline: Vec<PlannedStep>,
-    /// Who runs it.
     pub operator: String,
     /// Their user IDs, as the kernel has them; none of these can approve a gate of the run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub uids: Vec<u32>,
     /// The host name of the controller.
     pub controller: String,
-    /// `run` or `check`.
     pub mode: Mode,
-    /// The version of refloat.
     pub version: String,
     /// [`WORDING`](super::WORDING) of that version; earlier ones had none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -48,14 +45,17 @@ pub struct Opened {
     /// The step at which it began, when that is not the first: `--from`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub drill: bool,
+    /// What the survey of the runbook found before this check.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub diagnosis: Option<Diagnosed<Redacted>>,
 }
 
 /// The files that a run was planned from, as whole paths on the controller.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Origin {
-    /// The runbook.
     pub runbook: Redacted,
-    /// The inventory.
     pub inventory: Vec<Redacted>,
     /// What was given for params, as `name=value`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -70,7 +70,6 @@ pub struct Origin {
 pub struct PlannedStep {
     /// The step's path.
     pub step: String,
-    /// Its title.
     pub title: Redacted,
     /// Its action; `steps` and `use` hold other steps.
     pub action: String,
@@ -81,20 +80,20 @@ pub struct PlannedStep {
 /// A process that took the run over.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Resumed {
-    /// Who.
     pub operator: String,
     /// Their user IDs, as the kernel has them; none of these can approve a gate of the run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub uids: Vec<u32>,
-    /// From where.
     pub controller: String,
-    /// With which version.
     pub version: String,
     /// What for: `resume`, `undo`, `duty`, `note`.
     pub verb: String,
     /// `--retry-failed`: hosts that left a step take part again when it is opened.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub retry_failed: bool,
+    /// The label of the server's job that it works for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub job: Option<String>,
     /// What `--reason` said.
     pub reason: Option<Redacted>,
 }
@@ -104,6 +103,8 @@ impl Resumed {
     pub const RESUME: &str = "resume";
     /// The verb of a process that undoes the run.
     pub const UNDO: &str = "undo";
+    /// The verb of a process that finishes or closes duties.
+    pub const DUTY: &str = "duty";
 }
 
 /// How a run ended.
@@ -111,13 +112,12 @@ impl Resumed {
 pub struct Closed {
     /// The verdict, which decides the exit code.
     pub verdict: Verdict,
-    /// In one sentence: what was seen.
-    pub reason: Redacted,
+    #[serde(flatten)]
+    pub reason: Reason,
     /// The step at which it ended, when it did not end well.
     pub step: Option<String>,
     /// The ways on: what to type or do next.
     pub next: Vec<Redacted>,
-    /// The runbook's `outputs`.
     pub outputs: RedactedJson,
 }
 
@@ -132,7 +132,6 @@ pub enum Mode {
 }
 
 impl Mode {
-    /// `run` or `check`.
     #[must_use]
     pub fn word(self) -> &'static str {
         match self {
@@ -190,7 +189,6 @@ impl Verdict {
         self.exit() == Exit::Ok
     }
 
-    /// The words for it.
     #[must_use]
     pub fn words(self) -> &'static str {
         match self {

@@ -30,18 +30,17 @@ use indexmap::{IndexMap, IndexSet};
 
 use super::approval::Vote;
 use super::illegal::Illegal;
-use super::kind::{Answer, Event, EventKind};
+use super::kind::{Event, EventKind};
+use super::note::Note;
 use super::outcome::{Outcome, StepOutcome};
-use super::records::{Duty, DutyEnd, Foreseen, HostStatus, Left, Matched, Question};
-use super::run::{Closed, Mode, Opened, Resumed};
+use super::question::Question;
+use super::records::{Duty, DutyEnd, Foreseen, HostStatus, Left, Matched, Recovery};
+use super::run::{Closed, Mode, Opened, Resumed, Verdict};
 use super::step::{Opening, Output, Stage, StepState, UnitEnd, UnitState};
 use super::unit::{Phase, Unit, UnitStart};
 use crate::base::clock::Timestamp;
 use crate::base::ids::UnitKey;
 use crate::base::secret::{Redacted, RedactedJson};
-
-/// How the note begins that a run makes when it takes over the hosts of another one; that one's id follows, and a colon.
-pub const TAKEN_OVER: &str = "taken over from run ";
 
 /// A run, as its events tell it. Made by [`RunState::open`] or [`RunState::fold`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -79,10 +78,13 @@ pub struct RunState {
     pub(super) undone: bool,
     /// The runs whose hosts it has taken over.
     pub(super) over: IndexSet<String>,
+    /// How it ended, once it has recovered.
+    pub(super) recovery: Option<Box<Recovery>>,
+    /// How many units it had when it last ended, other than by detaching.
+    pub(super) settled: usize,
 }
 
 impl RunState {
-    /// The state after the first event.
     pub fn open(first: &Event) -> Result<Self, Illegal> {
         if first.seq != 1 {
             return Err(Illegal::Sequence { expected: 1, got: first.seq });
@@ -114,6 +116,8 @@ impl RunState {
             ended: None,
             undone: false,
             over: IndexSet::new(),
+            recovery: None,
+            settled: 0,
         })
     }
 
@@ -184,6 +188,7 @@ impl RunState {
                 self.open_step(opened, opening)?;
                 let by_a_person = self.sessions.last().is_some_and(|(_, session)| session.verb == Resumed::UNDO);
                 self.undone = *phase == Phase::Undo && (self.undone || by_a_person);
+                self.recovery.take_if(|_| self.undone);
             }
             EventKind::UnitsStarted { units } => self.start_units(at, units)?,
             EventKind::CursorTaken { key, log, cursor } => {
@@ -234,14 +239,18 @@ impl RunState {
                     opening.picked.push((name.clone(), hosts.clone()));
                 }
             }
-            EventKind::Asked { step, message, expects } => self.ask(step, message, expects)?,
+            EventKind::Asked { step, message, expects, question_key } => {
+                let (step, key, message, expects) =
+                    (step.clone(), question_key.clone(), message.clone(), expects.clone());
+                self.ask(Question { step, key, message, expects, answer: None })?;
+            }
             EventKind::Answered { step, by, answer, text } => {
                 let question = self.questions.iter_mut().find(|q| q.step == *step && q.answer.is_none());
                 let question = question.ok_or_else(|| Illegal::NotAsked(step.clone()))?;
                 question.answer = Some((by.clone(), *answer, text.clone()));
-                let message = question.message.clone();
-                if let (Answer::Accepted, Some(opening)) = (answer, self.open_now(step)) {
-                    opening.answers.push((message, by.clone(), text.clone()));
+                let question = question.clone();
+                if let Some(opening) = self.open_now(step) {
+                    opening.answers.push(question);
                 }
             }
             EventKind::ApprovalAsked { step, .. } => self.known(step)?,
@@ -272,14 +281,14 @@ impl RunState {
                 self.known(step)?;
                 self.no_return.insert((step.clone(), host.clone()), Some(seen.clone()));
             }
-            EventKind::Noted { step, by, text } => {
-                if let (None, Some(over)) = (by, text.as_str().strip_prefix(TAKEN_OVER)) {
-                    self.over.extend(over.split(':').next().map(str::to_owned));
+            EventKind::Noted { step, by, text, note } => {
+                if let Some(Note::TakenOver { run }) = note {
+                    self.over.insert(run.clone());
                 }
                 if let Some(step) = step {
                     self.known(step)?;
                     if let (None, Some(opening)) = (by, self.open_now(step)) {
-                        opening.notes.push(text.clone());
+                        opening.notes.push((note.clone().unwrap_or(Note::Plain), text.clone()));
                     }
                 }
             }
@@ -302,12 +311,16 @@ impl RunState {
                 let duty = self.owed.remove(&(step.clone(), host.clone())).map(|place| &mut self.duties[place]);
                 let duty = duty.ok_or_else(|| Illegal::NoDuty { step: step.clone(), host: host.clone() })?;
                 duty.end = Some(DutyEnd { done: *done, by: by.clone(), reason: reason.clone() });
+                if *done {
+                    self.needs_proof();
+                }
             }
             EventKind::RunClosed(closed) => {
                 if !self.open.is_empty() && !closed.verdict.leaves_units_open() {
                     return Err(Illegal::RunHasOpenUnits(closed.verdict.words()));
                 }
                 self.closed = Some((at, (**closed).clone()));
+                self.note_end(closed);
                 let verb = self.sessions.last().map(|(_, session)| session.verb.as_str());
                 if matches!(verb, None | Some(Resumed::RESUME | Resumed::UNDO)) {
                     self.ended = Some(at);
@@ -315,6 +328,26 @@ impl RunState {
             }
         }
         Ok(())
+    }
+
+    fn note_end(&mut self, closed: &Closed) {
+        if closed.verdict != Verdict::Detached {
+            self.settled = self.units.len();
+        }
+        match (closed.verdict, &mut self.recovery) {
+            (Verdict::Recovered, recovery) => {
+                *recovery = Some(Box::new(Recovery { end: closed.clone(), is_proved: true, doubt: None }));
+            }
+            (Verdict::NeedsAttention, Some(recovery)) => recovery.doubt = Some(closed.clone()),
+            _ => {}
+        }
+    }
+
+    /// A host may have changed since the run proved its result.
+    fn needs_proof(&mut self) {
+        if let Some(recovery) = &mut self.recovery {
+            recovery.is_proved = false;
+        }
     }
 
     fn resume(&mut self, at: Timestamp, resumed: &Resumed) {
@@ -393,6 +426,10 @@ impl RunState {
                 step.by_item.entry(start.unit.item).or_default().push(start.key);
                 step.now().into_iter().for_each(|opening| opening.units.push(start.key));
             }
+            let step = self.step(&start.unit.step, start.unit.phase);
+            if start.unit.on.is_some() && step.is_some_and(|step| step.action != "gather") {
+                self.needs_proof();
+            }
             let host = start.unit.on.as_deref().unwrap_or_else(|| start.unit.host());
             let unit = UnitState {
                 start: start.clone(),
@@ -433,18 +470,16 @@ impl RunState {
         }
     }
 
-    fn ask(&mut self, step: &str, message: &Redacted, expects: &Redacted) -> Result<(), Illegal> {
-        self.known(step)?;
-        if self.questions.iter().any(|q| q.step == *step && q.answer.is_none()) {
-            return Err(Illegal::AlreadyAsking(step.to_owned()));
+    fn ask(&mut self, question: Question) -> Result<(), Illegal> {
+        self.known(&question.step)?;
+        if self.questions.iter().any(|q| q.step == question.step && q.answer.is_none()) {
+            return Err(Illegal::AlreadyAsking(question.step));
         }
-        let (step, message, expects) = (step.to_owned(), message.clone(), expects.clone());
-        self.questions.push(Question { step, message, expects, answer: None });
+        self.questions.push(question);
         self.asked += 1;
         Ok(())
     }
 
-    /// The opening of a step that is open.
     fn open_now(&mut self, step: &str) -> Option<&mut Opening> {
         let open = self.steps.get_mut(&(step.to_owned(), Phase::Apply))?;
         if open.stage.is_open() { open.now() } else { None }

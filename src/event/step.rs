@@ -7,7 +7,9 @@ use crate::base::ids::UnitKey;
 use crate::base::secret::{Redacted, RedactedJson};
 
 use super::blob::BlobRef;
-use super::outcome::{Outcome, StepOutcome};
+use super::note::Note;
+use super::outcome::{Outcome, SkipReason, StepOutcome};
+use super::question::Question;
 use super::records::Matched;
 use super::unit::{Phase, Stream, UnitStart};
 
@@ -16,13 +18,9 @@ use super::unit::{Phase, Stream, UnitStart};
 pub struct StepState {
     /// Its path.
     pub step: String,
-    /// Done or undone.
     pub phase: Phase,
-    /// Its title.
     pub title: Redacted,
-    /// Why it is there.
     pub why: Option<Redacted>,
-    /// Its action.
     pub action: String,
     /// The hosts it is about, of all times it was opened, in order.
     pub hosts: Vec<String>,
@@ -32,7 +30,6 @@ pub struct StepState {
     pub items: Option<u32>,
     /// When it was opened last.
     pub opened: Timestamp,
-    /// Where it is.
     pub stage: Stage,
     /// The units started for it, in order.
     pub units: Vec<UnitKey>,
@@ -53,7 +50,6 @@ pub struct StepState {
 pub struct Opening {
     /// The pass of the loops around it.
     pub pass: Vec<u32>,
-    /// Its hosts.
     pub hosts: Vec<String>,
     /// The items of its `for_each`.
     pub list: Option<RedactedJson>,
@@ -66,9 +62,8 @@ pub struct Opening {
     /// The targets that were picked in it.
     pub picked: Vec<(String, Vec<String>)>,
     /// The notes that the runbook made in it.
-    pub notes: Vec<Redacted>,
-    /// The answers with which its questions went on: the question, who, and in which words.
-    pub answers: Vec<(Redacted, String, Redacted)>,
+    pub notes: Vec<(Note, Redacted)>,
+    pub answers: Vec<Question>,
     /// The hosts that were silent in it, and are not proved dead.
     pub silent: Vec<String>,
     /// What watched logs said in it.
@@ -76,7 +71,6 @@ pub struct Opening {
 }
 
 impl StepState {
-    /// Whether it was opened for this host.
     #[must_use]
     pub fn is_about(&self, host: &str) -> bool {
         self.host_set.contains(host)
@@ -87,7 +81,6 @@ impl StepState {
         self.by_pass.get(pass).into_iter().flatten().filter_map(|&at| self.openings.get(at))
     }
 
-    /// The opening in this pass for these hosts.
     #[must_use]
     pub fn opening(&self, pass: &[u32], hosts: &[String]) -> Option<&Opening> {
         self.openings_in(pass).find(|opening| opening.hosts == hosts)
@@ -119,7 +112,6 @@ impl StepState {
     }
 }
 
-/// Where a step is.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Stage {
     /// It runs.
@@ -127,32 +119,31 @@ pub enum Stage {
     /// It ran when the process that ran it ended; another process may open it again.
     Interrupted,
     /// It ended.
-    Closed {
-        /// How.
-        outcome: StepOutcome,
-        /// When.
-        at: Timestamp,
-    },
+    Closed { outcome: StepOutcome, at: Timestamp },
 }
 
 impl Stage {
-    /// Whether the step runs now.
     #[must_use]
     pub fn is_open(&self) -> bool {
         matches!(self, Self::Open)
     }
 
-    /// Whether the step ended.
     #[must_use]
     pub fn is_closed(&self) -> bool {
         matches!(self, Self::Closed { .. })
+    }
+
+    /// Why the step was skipped, if it was.
+    #[must_use]
+    pub fn skipped(&self) -> Option<(SkipReason, &Redacted)> {
+        let Self::Closed { outcome: StepOutcome::Skipped { code, reason }, .. } = self else { return None };
+        Some((*code, reason))
     }
 }
 
 /// A unit that was started.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnitState {
-    /// What was started.
     pub start: UnitStart,
     /// When its intent was written.
     pub started: Timestamp,
@@ -160,18 +151,14 @@ pub struct UnitState {
     pub boot: Option<String>,
     /// The logs it watches, with the cursor of each.
     pub cursors: Vec<(Redacted, RedactedJson)>,
-    /// Its output.
     pub output: Vec<Output>,
     /// How it ended. None: it may have run, its outcome is not known.
     pub end: Option<UnitEnd>,
 }
 
-/// Output of a unit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Output {
-    /// Which stream.
     pub stream: Stream,
-    /// Where the bytes are.
     pub blob: BlobRef,
     /// Bytes that were dropped between head and tail.
     pub omitted: u64,
@@ -179,10 +166,8 @@ pub struct Output {
     pub tail: Redacted,
 }
 
-/// How a unit ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnitEnd {
-    /// The outcome.
     pub outcome: Outcome,
     /// What later steps may read.
     pub outputs: RedactedJson,
@@ -210,9 +195,6 @@ impl UnitState {
     /// Whether it is not known what became of it: started and not ended, or ended `unknown`.
     #[must_use]
     pub fn is_unresolved(&self) -> bool {
-        match &self.end {
-            None => true,
-            Some(end) => matches!(end.outcome, Outcome::Unknown { .. }),
-        }
+        self.end.as_ref().is_none_or(|end| matches!(end.outcome, Outcome::Unknown { .. }))
     }
 }

@@ -11,7 +11,12 @@ use crate::base::clock::Timestamp;
 use crate::base::digest::Digest;
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
+use crate::base::reason::{Code, Reason};
 use crate::base::secret::{Redacted, RedactedJson, Redactor};
+
+fn failure(text: &str) -> Reason {
+    Redactor::default().reason(Code::ActionFailed, text)
+}
 
 fn text(text: impl Into<String>) -> Redacted {
     Redactor::default().redact(text)
@@ -47,6 +52,8 @@ fn opened(mode: Mode) -> EventKind {
         reason: None,
         origin: None,
         from: None,
+        diagnosis: None,
+        drill: false,
     }))
 }
 
@@ -107,7 +114,7 @@ fn close_step(step: &str) -> EventKind {
 fn close(verdict: Verdict) -> EventKind {
     EventKind::RunClosed(Box::new(Closed {
         verdict,
-        reason: text("all is well"),
+        reason: failure("all is well"),
         step: None,
         next: vec![text("go to bed")],
         outputs: RedactedJson::default(),
@@ -122,12 +129,13 @@ fn resumed() -> EventKind {
         version: "0.1.0".into(),
         verb: "resume".into(),
         retry_failed: false,
+        job: None,
         reason: None,
     })
 }
 
 fn asked(step: &str) -> EventKind {
-    EventKind::Asked { step: step.into(), message: text("sure?"), expects: text("yes") }
+    EventKind::Asked { step: step.into(), message: text("sure?"), expects: text("yes"), question_key: None }
 }
 
 fn answered(step: &str) -> EventKind {
@@ -135,12 +143,12 @@ fn answered(step: &str) -> EventKind {
 }
 
 fn noted(step: Option<&str>) -> EventKind {
-    EventKind::Noted { step: step.map(str::to_owned), by: None, text: text("note") }
+    EventKind::Noted { step: step.map(str::to_owned), by: None, text: text("note"), note: Some(Note::Plain) }
 }
 
 /// Allowed at any time.
 fn by_a_person() -> EventKind {
-    EventKind::Noted { step: None, by: Some("ada".into()), text: text("note") }
+    EventKind::Noted { step: None, by: Some("ada".into()), text: text("note"), note: Some(Note::Plain) }
 }
 
 fn marked(unit: &Unit) -> EventKind {
@@ -148,7 +156,7 @@ fn marked(unit: &Unit) -> EventKind {
 }
 
 fn unknown() -> Outcome {
-    Outcome::Unknown { reason: text("link lost") }
+    Outcome::Unknown { reason: failure("link lost") }
 }
 
 fn number(kinds: Vec<EventKind>) -> Vec<Event> {
@@ -178,12 +186,12 @@ fn a_whole_run_folds() {
     let state = fold(vec![
         opened(Mode::Run),
         EventKind::HostReached { host: "a".into(), facts: BTreeMap::from([("os".into(), text("linux"))]) },
-        EventKind::HostUnreachable { host: "c".into(), reason: text("timed out"), help: None },
+        EventKind::HostUnreachable { host: "c".into(), reason: failure("timed out"), help: None },
         open_step("stop", &["a", "b"]),
         start(&[a.clone(), b.clone()]),
         EventKind::UnitOutput { key: a.key(), stream: Stream::Stdout, blob: blob(), omitted: 0, tail: text("bye") },
         end(&a, Outcome::Changed),
-        end(&b, Outcome::Failed { reason: text("exit 1") }),
+        end(&b, Outcome::Failed { reason: failure("exit 1") }),
         start(std::slice::from_ref(&again)),
         end(&again, Outcome::Ok),
         EventKind::DutyOpened { step: "stop".into(), host: "c".into(), reason: text("unreachable") },
@@ -213,7 +221,7 @@ fn a_whole_run_folds() {
     assert_eq!(state.open_units().count(), 0);
     assert_eq!(state.hosts().len(), 2);
     assert!(state.duties()[0].state() == "closed" && state.open_duties().count() == 0);
-    assert!(state.has_changed_anything());
+    assert!(state.units().any(UnitState::may_have_had_an_effect));
     assert_eq!(state.closed().expect("closed").1.verdict.exit(), Exit::Ok);
 }
 
@@ -421,16 +429,29 @@ fn any_json() -> impl Strategy<Value = RedactedJson> {
     tree.prop_map(json)
 }
 
+/// A reason with every field.
+fn detailed(text: Redacted) -> Reason {
+    let (some, unreachable) = (Some(text.clone()), vec!["a".to_owned()]);
+    Reason {
+        text,
+        code: Some(Code::GuardFailed),
+        subject: some.clone(),
+        expected: some.clone(),
+        found: some,
+        unreachable,
+    }
+}
+
 fn any_outcome() -> impl Strategy<Value = Outcome> {
     (any_text(), any::<u64>(), 0..8).prop_map(|(reason, after_ms, which)| match which {
         0 => Outcome::Ok,
         1 => Outcome::Changed,
         2 => Outcome::Skipped { reason },
-        3 => Outcome::Failed { reason },
-        4 => Outcome::TimedOut { after_ms, reason },
-        5 => Outcome::Unreachable { reason },
+        3 => Outcome::Failed { reason: detailed(reason) },
+        4 => Outcome::TimedOut { after_ms, reason: detailed(reason) },
+        5 => Outcome::Unreachable { reason: detailed(reason) },
         6 => Outcome::Cancelled { reason },
-        _ => Outcome::Unknown { reason },
+        _ => Outcome::Unknown { reason: detailed(reason) },
     })
 }
 
@@ -455,7 +476,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
             0 => opened(if n.is_multiple_of(2) { Mode::Run } else { Mode::Check }),
             1 => resumed(),
             2 => EventKind::HostReached { host: name.clone(), facts: BTreeMap::from([(name, one)]) },
-            3 => EventKind::HostUnreachable { host: name, reason: one, help: maybe },
+            3 => EventKind::HostUnreachable { host: name, reason: detailed(one), help: maybe },
             4 => EventKind::StepOpened {
                 step: name.clone(),
                 phase: unit.phase,
@@ -496,7 +517,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
                 asked: None,
             },
             13 => EventKind::TargetPicked { name, hosts: list, why: one, reads: RedactedJson::default() },
-            14 => EventKind::Asked { step: name, message: one, expects: two },
+            14 => EventKind::Asked { step: name, message: one, expects: two, question_key: None },
             15 => EventKind::Answered { step: name.clone(), by: name, answer: Answer::Expired, text: one },
             16 => EventKind::LogMatched {
                 step: name.clone(),
@@ -507,9 +528,9 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
                 offset: Some(n),
                 no_return: n.is_multiple_of(2),
             },
-            17 => EventKind::Noted { step: unit.about, by: unit.on, text: one },
+            17 => EventKind::Noted { step: unit.about, by: unit.on, text: one, note: Some(Note::Plain) },
             18 => {
-                let outcome = StepOutcome::Refused { reason: one };
+                let outcome = StepOutcome::Refused { reason: detailed(one) };
                 EventKind::StepClosed { step: name, phase: unit.phase, outcome, reads: RedactedJson::default() }
             }
             19 => EventKind::StepClosed {
@@ -530,7 +551,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
             23 => EventKind::NoReturn { step: name.clone(), host: name, seen: one },
             _ => EventKind::RunClosed(Box::new(Closed {
                 verdict: Verdict::Failed,
-                reason: one,
+                reason: detailed(one),
                 step: unit.about,
                 next: vec![two],
                 outputs: value,

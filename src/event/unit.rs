@@ -13,9 +13,7 @@ use crate::base::secret::{Redacted, RedactedJson};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Phase {
-    /// The step itself.
     Apply,
-    /// Its undo.
     Undo,
 }
 
@@ -39,7 +37,6 @@ impl fmt::Display for Phase {
 /// One piece of work: one step, for one item, about one host, in one phase, tried for the n-th time.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Unit {
-    /// The run.
     pub run: RunId,
     /// The step's path through `use` and groups, for example `recover/stop`.
     pub step: String,
@@ -49,7 +46,6 @@ pub struct Unit {
     pub about: Option<String>,
     /// The host it runs on; none for the controller.
     pub on: Option<String>,
-    /// Apply or undo.
     pub phase: Phase,
     /// From 1.
     pub attempt: u32,
@@ -59,6 +55,15 @@ pub struct Unit {
 }
 
 impl Unit {
+    /// As people name it: `recover/fence@web-3`, with `:HOST` if it runs on another host.
+    #[must_use]
+    pub fn name(&self) -> String {
+        match &self.on {
+            Some(on) if on != self.host() => format!("{}@{}:{on}", self.step, self.host()),
+            _ => format!("{}@{}", self.step, self.host()),
+        }
+    }
+
     /// What it does, or puts back, in the first attempt.
     #[must_use]
     pub fn done(&self) -> Self {
@@ -93,7 +98,6 @@ impl Unit {
 /// A unit that is about to start.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnitStart {
-    /// The unit.
     pub unit: Unit,
     /// Its key; always [`Unit::key`] of `unit`.
     pub key: UnitKey,
@@ -117,13 +121,10 @@ impl UnitStart {
     }
 }
 
-/// Which output stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Stream {
-    /// Standard output.
     Stdout,
-    /// Standard error.
     Stderr,
 }
 

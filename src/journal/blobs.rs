@@ -8,12 +8,12 @@ use std::io::{Seek as _, SeekFrom, Write as _};
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 use super::error::JournalError;
 use super::folder::open_private;
 use crate::base::crash;
 use crate::base::digest::Digest;
+use crate::base::sync::Mutex;
 use crate::event::BlobRef;
 
 /// One append-only file of a run.
@@ -39,7 +39,7 @@ impl BlobFile {
 
     /// Appends bytes. Blocking.
     pub(super) fn append(&self, bytes: &[u8]) -> Result<BlobRef, JournalError> {
-        let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut file = self.file.lock();
         let mut write = || {
             let offset = file.seek(SeekFrom::End(0))?;
             crash::point("before a blob write");
@@ -61,14 +61,12 @@ impl BlobFile {
         if !self.dirty.swap(false, Ordering::AcqRel) {
             return Ok(());
         }
-        let file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let file = self.file.lock();
         let synced = crash::write().and_then(|()| file.sync_data());
         synced.map_err(|source| JournalError::file("syncing", &self.path, source))
     }
-}
 
-impl BlobFile {
-    /// The same for output, of which nothing is kept on a full disk; then also how much that is not. Blocking.
+    /// [`Self::append`] for output, of which nothing is kept on a full disk; then also how much that is not. Blocking.
     pub(super) fn append_if_it_fits(&self, bytes: &[u8]) -> Result<(BlobRef, u64), JournalError> {
         match self.append(bytes) {
             Ok(kept) => Ok((kept, 0)),

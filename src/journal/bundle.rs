@@ -149,7 +149,6 @@ fn not_one(reason: impl Into<String>) -> JournalError {
     JournalError::NoBundle { reason: reason.into() }
 }
 
-/// The file of a run.
 fn write(Bundle { run, rows, files }: &Bundle) -> Vec<u8> {
     let mut beside = Vec::new();
     for (name, content) in files {

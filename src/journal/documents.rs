@@ -6,6 +6,11 @@ use super::Journal;
 use super::error::JournalError;
 
 impl Journal {
+    /// What tells this journal from a copy of it, such as a restored backup. A snapshot of a whole disk has the same.
+    pub async fn identity(&self) -> Result<String, JournalError> {
+        self.store.identity().await
+    }
+
     /// Stores a document, in place of any with the same kind and key. It is durable when this returns.
     pub async fn put(&self, kind: &str, key: &str, json: &Value) -> Result<(), JournalError> {
         self.store.set_document(kind, key, Some(json.to_string())).await
@@ -27,7 +32,6 @@ impl Journal {
         self.store.swap_document(kind, key, before.map(Value::to_string), after.map(Value::to_string)).await
     }
 
-    /// One document.
     pub async fn get(&self, kind: &str, key: &str) -> Result<Option<Value>, JournalError> {
         Ok(self.store.documents(kind, Some(key)).await?.pop().and_then(|(_, json)| serde_json::from_str(&json).ok()))
     }

@@ -22,26 +22,20 @@ const FILE: &str = "drills.jsonl";
 pub struct DrillResult {
     /// When it ended, RFC 3339.
     pub at: String,
-    /// The drill.
     pub drill: String,
-    /// Its variant.
     pub variant: String,
     /// The name of the runbook; none if an earlier version recorded a drill without a run.
     pub runbook: Option<String>,
-    /// The run in the journal.
     pub run: Option<String>,
-    /// The lab's kit.
     pub kit: String,
     /// How many hosts the lab had.
     pub hosts: usize,
-    /// Whether everything was as expected.
     pub as_expected: bool,
     /// Whether the run succeeded. A drill may expect it not to.
     #[serde(default)]
     pub recovered: bool,
     /// How long the run took, in seconds.
     pub recovery_seconds: Option<f64>,
-    /// The version of refloat.
     pub version: String,
     /// The job of a server that ran it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -49,7 +43,6 @@ pub struct DrillResult {
 }
 
 impl Journal {
-    /// Records the result of a drill.
     pub async fn add_drill(&self, result: &DrillResult) -> Result<(), JournalError> {
         self.put(KIND, RunId::generate().as_str(), &serde_json::json!(result)).await
     }

@@ -14,88 +14,47 @@ use crate::event::Illegal;
 pub enum JournalError {
     /// Others could read the history, or write it.
     #[error("{} is open to other users (mode {mode:03o}); to close it: chmod {wanted:o} {}", path.display(), path.display())]
-    Wide {
-        /// What is open.
-        path: PathBuf,
-        /// Its permission bits.
-        mode: u32,
-        /// The bits it should have.
-        wanted: u32,
-    },
+    Wide { path: PathBuf, mode: u32, wanted: u32 },
     /// Somebody else could replace the history.
     #[error("{} belongs to another user (uid {owner}); choose a state folder of your own with --state", path.display())]
-    ForeignOwner {
-        /// What belongs to somebody else.
-        path: PathBuf,
-        /// Its owner.
-        owner: u32,
-    },
+    ForeignOwner { path: PathBuf, owner: u32 },
     /// Neither locks nor write-ahead logging hold there.
     #[error("{} is on a network file system ({kind}), where a journal is not safe; choose a local folder with --state", path.display())]
-    Network {
-        /// The state folder.
-        path: PathBuf,
-        /// The file system.
-        kind: &'static str,
-    },
-    /// A file operation failed.
+    Network { path: PathBuf, kind: &'static str },
     #[error("{doing} {} failed: {why}{}", path.display(), elsewhere(why))]
     File {
         /// What was being done, for example `creating`.
         doing: &'static str,
-        /// With what.
         path: PathBuf,
-        /// Why.
         why: Arc<io::Error>,
     },
     /// Nothing more can be written, so nothing more is started.
     #[error("the disk that holds {} is full; free some space there, or repeat the command with --state FOLDER on another disk", path.display())]
-    Full {
-        /// The file.
-        path: PathBuf,
-    },
+    Full { path: PathBuf },
     /// Another process writes for a long time.
     #[error("{} has been locked by another process for more than 5 s; if no refloat is running, look for a backup or copy in progress", path.display())]
-    Busy {
-        /// The database.
-        path: PathBuf,
-    },
-    /// Not a journal any more.
+    Busy { path: PathBuf },
     #[error("the journal {} is damaged: {why}{}", path.display(), ways_on(path))]
-    Corrupt {
-        /// The database.
-        path: PathBuf,
-        /// What SQLite says.
-        why: String,
-    },
+    Corrupt { path: PathBuf, why: String },
     /// There were runs, and no journal says what became of them.
     #[error("the journal {} is {}, and the output of {runs} run{} is still beside it{}", path.display(), if *missing { "missing" } else { "empty" }, if *runs == 1 { "" } else { "s" }, ways_on(path))]
     Lost {
-        /// The database.
         path: PathBuf,
         /// There is no such file; else nothing is in it.
         missing: bool,
         /// How many runs have left output.
         runs: usize,
     },
-    /// Written by a later refloat.
     #[error("{} was written by a newer refloat (format {found}, this one knows up to {known}); use that version", path.display())]
     Newer {
-        /// The database.
         path: PathBuf,
-        /// Its format.
         found: u32,
         /// The newest format that is known here.
         known: u32,
     },
     /// Any other answer of SQLite.
     #[error("the journal {} cannot be used: {why}; to use another one, repeat the command with --state FOLDER", path.display())]
-    Database {
-        /// The database.
-        path: PathBuf,
-        /// What SQLite says.
-        why: Arc<rusqlite::Error>,
-    },
+    Database { path: PathBuf, why: Arc<rusqlite::Error> },
     /// PostgreSQL cannot be reached, or refuses.
     #[error(
         "the journal in {store} cannot be used: {why}\n  To work without it, with a journal on this machine, add --store ''"
@@ -103,15 +62,10 @@ pub enum JournalError {
     Postgres {
         /// Its address, without user and password.
         store: String,
-        /// The cause.
         why: String,
     },
-    /// Not the URL of a store.
     #[error("invalid --store or REFLOAT_STORE: {why}")]
-    InvalidStore {
-        /// What is expected.
-        why: String,
-    },
+    InvalidStore { why: String },
     /// The session of this process in PostgreSQL has ended.
     #[error(
         "this process has lost its locks: another one took over while it was suspended or disconnected, or the database lost recent writes"
@@ -122,69 +76,35 @@ pub enum JournalError {
     Stopped,
     /// One process per run.
     #[error("run {run} is running in another process ({owner}); to see it: refloat report {run}")]
-    Alive {
-        /// The run.
-        run: RunId,
-        /// Who holds it.
-        owner: String,
-    },
+    Alive { run: RunId, owner: String },
     /// What the caller has read is out of date.
     #[error("another process has continued run {run} meanwhile; see what it did: refloat report {run}")]
-    ResumedMeanwhile {
-        /// The run.
-        run: RunId,
-    },
-    /// It was exported.
+    ResumedMeanwhile { run: RunId },
     #[error(
         "run {run} was exported to {to} and belongs to the machine that imported it; to take it back: refloat runs --import FILE"
     )]
     Away {
-        /// The run.
         run: RunId,
         /// The file, and who made it.
         to: String,
     },
     /// Ids are used once.
     #[error("run {run} is already in the journal; to see it: refloat report {run}")]
-    Exists {
-        /// The run.
-        run: RunId,
-    },
+    Exists { run: RunId },
     /// Not what `runs --export` writes.
     #[error("not an exported run: {reason}")]
-    NoBundle {
-        /// What is wrong with it.
-        reason: String,
-    },
-    /// Two histories of one run.
+    NoBundle { reason: String },
     #[error(
         "run {run} exists here with a different history; nothing was imported; to see the one here: refloat report {run}"
     )]
-    Diverged {
-        /// The run.
-        run: RunId,
-    },
-    /// There is no such run.
+    Diverged { run: RunId },
     #[error("there is no run {wanted} here; to list the runs: refloat runs")]
-    NoSuchRun {
-        /// What was asked for.
-        wanted: String,
-    },
+    NoSuchRun { wanted: String },
     /// A beginning that several runs share.
     #[error("{wanted} matches {}; type more of the ID", runs.iter().map(RunId::as_str).collect::<Vec<_>>().join(", "))]
-    Ambiguous {
-        /// What was asked for.
-        wanted: String,
-        /// The runs that begin so.
-        runs: Vec<RunId>,
-    },
-    /// Nothing was ever run with this folder.
+    Ambiguous { wanted: String, runs: Vec<RunId> },
     #[error("there is no journal in {}: nothing was run yet, or it was run with another --state", path.display())]
-    NoJournal {
-        /// The state folder.
-        path: PathBuf,
-    },
-    /// There is no run at all.
+    NoJournal { path: PathBuf },
     #[error("there are no runs in {location} yet")]
     NoRuns {
         /// The state folder or the store.
@@ -199,9 +119,7 @@ pub enum JournalError {
     /// The history of a run is not what was written.
     #[error("the history of run {run} is damaged; it can be read but not resumed")]
     Damaged {
-        /// The run.
         run: RunId,
-        /// Where and how.
         #[source]
         damage: Damage,
     },
@@ -210,50 +128,23 @@ pub enum JournalError {
 /// How a run's history differs from what was written.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Damage {
-    /// Rows are missing.
     #[error("event {expected} is missing, event {found} follows")]
-    Gap {
-        /// The number that must come.
-        expected: u64,
-        /// The number that comes.
-        found: u64,
-    },
+    Gap { expected: u64, found: u64 },
     /// A row is not what was written.
     #[error("event {seq} was changed: its digest does not match the chain")]
-    Chain {
-        /// The event.
-        seq: u64,
-    },
+    Chain { seq: u64 },
     /// A row cannot be read, though its digest fits.
     #[error("event {seq} cannot be read: {reason}")]
-    Unreadable {
-        /// The event.
-        seq: u64,
-        /// What the reader says.
-        reason: String,
-    },
+    Unreadable { seq: u64, reason: String },
     /// The history is not one that a run can have.
     #[error("event {seq} cannot have happened: {illegal}")]
-    Impossible {
-        /// The event.
-        seq: u64,
-        /// Why.
-        illegal: Illegal,
-    },
+    Impossible { seq: u64, illegal: Illegal },
     /// Bytes beside the journal are missing or changed.
     #[error("the output named by event {seq} ({file}) is missing or changed")]
-    Blob {
-        /// The event.
-        seq: u64,
-        /// The file.
-        file: String,
-    },
+    Blob { seq: u64, file: String },
     /// The head that was kept elsewhere is not in the chain.
     #[error("the head {head} is not in this history: it was shortened or rewritten")]
-    Head {
-        /// The head that was expected.
-        head: crate::base::digest::Digest,
-    },
+    Head { head: crate::base::digest::Digest },
 }
 
 impl JournalError {
@@ -266,7 +157,6 @@ impl JournalError {
         }
     }
 
-    /// An answer of SQLite, interpreted.
     pub(super) fn sqlite(path: &Path, source: rusqlite::Error) -> Self {
         use rusqlite::ErrorCode;
         let path = path.to_owned();

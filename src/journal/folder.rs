@@ -92,7 +92,6 @@ impl Folder {
         runs
     }
 
-    /// The folder of a run.
     pub(super) fn run(&self, run: &RunId) -> PathBuf {
         self.0.join("blobs").join(run.as_str())
     }

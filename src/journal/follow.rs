@@ -40,15 +40,7 @@ enum Source {
 
 impl Follower {
     pub(super) fn live(store: Arc<dyn Store>, run: RunId, from: u64, events: Receiver<Arc<Event>>) -> Self {
-        Self {
-            store,
-            run,
-            next: from.max(1),
-            read: VecDeque::new(),
-            behind: true,
-            reading: None,
-            source: Source::Live(events),
-        }
+        Self::new(store, run, from, Source::Live(events))
     }
 
     pub(super) fn poll(
@@ -57,7 +49,10 @@ impl Follower {
         from: u64,
         alive: impl Fn() -> Pending<bool> + Send + Sync + 'static,
     ) -> Self {
-        let source = Source::Poll(Box::new(alive), None);
+        Self::new(store, run, from, Source::Poll(Box::new(alive), None))
+    }
+
+    fn new(store: Arc<dyn Store>, run: RunId, from: u64, source: Source) -> Self {
         Self { store, run, next: from.max(1), read: VecDeque::new(), behind: true, reading: None, source }
     }
 

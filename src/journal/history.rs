@@ -1,9 +1,8 @@
 //! Reading a history back, and saying whether it is what was written.
 
-use crate::base::clock::Timestamp;
 use crate::base::digest::Digest;
 use crate::base::ids::RunId;
-use crate::event::{Event, RunState, Verdict};
+use crate::event::{Event, RunState, Verdict, legacy};
 
 use super::error::Damage;
 use super::listed::Listed;
@@ -12,9 +11,7 @@ use super::store::{Head, Row};
 /// A folded run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunSummary {
-    /// The run, its state and all.
     pub state: RunState,
-    /// Whether somebody executes it.
     pub status: RunStatus,
 }
 
@@ -30,19 +27,11 @@ pub enum RunStatus {
 }
 
 impl RunSummary {
-    /// The run.
     #[must_use]
     pub fn run(&self) -> &RunId {
         &self.state.header().run
     }
 
-    /// When it began.
-    #[must_use]
-    pub fn opened(&self) -> Timestamp {
-        self.state.opened()
-    }
-
-    /// Its row in a list.
     #[must_use]
     pub fn listed(&self) -> Listed {
         let row = Listed::of(&self.state);
@@ -124,7 +113,10 @@ impl History {
     }
 }
 
-/// The event of a row.
+/// The event of a row, whichever version wrote it.
 pub(super) fn decode(row: &Row) -> Result<Event, Damage> {
-    serde_json::from_str(&row.json).map_err(|error| Damage::Unreadable { seq: row.head.seq, reason: error.to_string() })
+    let unreadable = |error: serde_json::Error| Damage::Unreadable { seq: row.head.seq, reason: error.to_string() };
+    let mut event: Event = serde_json::from_str(&row.json).map_err(unreadable)?;
+    legacy::upgrade(&mut event.kind);
+    Ok(event)
 }

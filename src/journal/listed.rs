@@ -5,8 +5,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::clock::Timestamp;
 use crate::base::digest::Digest;
+use crate::base::health::Diagnosed;
 use crate::base::ids::RunId;
-use crate::event::{HostStatus, Mode, RunState, Symptom, Verdict};
+use crate::base::reason::{Code, stored_code};
+use crate::event::{Mode, RunState, Symptom, Verdict};
+
+/// A word that is none of [`Listed::STATES`].
+#[derive(Debug, thiserror::Error)]
+#[error("expected one of {}", Listed::STATES.map(|state| state.replace(' ', "-")).join(", "))]
+pub struct UnknownState;
 
 /// A run in a list. Everything in it follows from the events of the run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -45,6 +52,10 @@ pub struct Listed {
     pub verdict: Option<Verdict>,
     /// The first line of why it ended badly.
     pub failure: Option<String>,
+    /// The code of why it ended.
+    #[serde(default, deserialize_with = "stored_code")]
+    #[schemars(with = "Option<Code>")]
+    pub code: Option<Code>,
     /// Whether a user has had it undone, or begun to.
     pub undone: bool,
     /// Its open duties.
@@ -69,10 +80,17 @@ pub struct OpenDuty {
 pub struct CheckResult {
     /// The main reason why a run could not start; none if it could.
     pub blocked: Option<String>,
+    /// The code of that reason.
+    #[serde(default, deserialize_with = "stored_code")]
+    #[schemars(with = "Option<Code>")]
+    pub code: Option<Code>,
     /// How many more reasons there are.
     pub more: usize,
     /// Whether the outage is there.
     pub symptom: Option<Symptom>,
+    /// What the survey of the runbook found.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub diagnosis: Option<Diagnosed>,
 }
 
 impl CheckResult {
@@ -83,19 +101,23 @@ impl CheckResult {
             return None;
         }
         let obstacles = state.obstacles();
-        // an unreachable host is the cause of whatever quotes it
-        let unreachable = state.hosts().iter().filter_map(|(host, status)| {
-            let HostStatus::Unreachable(why) = status else { return None };
-            obstacles.iter().any(|one| one.reason.as_str().contains(why.as_str())).then_some((host.as_str(), why))
-        });
+        let unreachable = obstacles.iter().flat_map(|obstacle| state.behind(obstacle));
         let first = obstacles.first().map(|first| (first.host.unwrap_or(first.step), first.reason));
-        let blocked = unreachable.min_by_key(|(host, _)| *host).or(first).map(|(place, reason)| {
+        let main = unreachable.min_by_key(|(host, _)| *host).or(first);
+        let code = main.map(|(_, reason)| reason).or(failed.then_some(&closed.reason)).and_then(|reason| reason.code);
+        let blocked = main.map(|(place, reason)| {
             let reason = first_line(reason.as_str());
             let named = reason.split([' ', ':', ',']).next() == Some(place);
             if named { reason } else { format!("{place}: {reason}") }
         });
         let blocked = blocked.or_else(|| failed.then(|| first_line(closed.reason.as_str())));
-        Some(Self { blocked, more: obstacles.len().saturating_sub(1), symptom: state.symptom() })
+        Some(Self {
+            blocked,
+            code,
+            more: obstacles.len().saturating_sub(1),
+            symptom: state.symptom(),
+            diagnosis: state.diagnosis(),
+        })
     }
 }
 
@@ -108,7 +130,6 @@ impl Listed {
     pub const RUNNING: &str = "running";
     /// The state of a run that has not ended, and that no process executes.
     pub const INTERRUPTED: &str = "interrupted";
-    /// All states.
     pub const STATES: [&str; 15] = [
         Self::RUNNING,
         Self::INTERRUPTED,
@@ -128,9 +149,8 @@ impl Listed {
     ];
 
     /// Parses a state, which may have `-` or `_` for spaces.
-    pub fn parse_state(text: &str) -> Result<String, String> {
-        let known = Some(text.replace(['-', '_'], " ")).filter(|words| Self::STATES.contains(&words.as_str()));
-        known.ok_or_else(|| format!("expected one of {}", Self::STATES.map(|state| state.replace(' ', "-")).join(", ")))
+    pub fn parse_state(text: &str) -> Result<String, UnknownState> {
+        Some(text.replace(['-', '_'], " ")).filter(|words| Self::STATES.contains(&words.as_str())).ok_or(UnknownState)
     }
 
     /// The row of a run that no process executes.
@@ -148,7 +168,7 @@ impl Listed {
             seq: state.last_seq(),
             runbook: header.runbook.clone(),
             mode: header.mode,
-            drill: origin.is_none() && reason.as_ref().is_some_and(|reason| reason.starts_with("drill ")),
+            drill: header.drill,
             partial: header.from.is_some() || origin.is_some_and(|origin| origin.limit.is_some()),
             inventory: origin.iter().flat_map(|origin| &origin.inventory).map(ToString::to_string).collect(),
             operator: header.operator.clone(),
@@ -159,6 +179,7 @@ impl Listed {
             state: closed.map_or(Self::INTERRUPTED, |closed| state.end_words(closed.verdict)).to_owned(),
             verdict: closed.map(|closed| closed.verdict),
             failure: closed.filter(|closed| !closed.verdict.is_good()).map(|closed| first_line(closed.reason.as_str())),
+            code: closed.and_then(|closed| closed.reason.code),
             undone: state.was_undone(),
             duties: duties.collect(),
             check: CheckResult::of(state),
@@ -171,7 +192,6 @@ impl Listed {
         self.kind() == "run" && self.state != Self::RUNNING && matches!(self.verdict, None | Some(Verdict::Detached))
     }
 
-    /// `run`, `check` or `drill`.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         if self.drill { "drill" } else { self.mode.word() }
@@ -202,11 +222,8 @@ impl Listed {
 /// Which runs to list. The default is all.
 #[derive(Clone, Debug, Default)]
 pub struct Filter {
-    /// Only this run.
     pub run: Option<RunId>,
-    /// Only runbooks of these areas.
     pub areas: Option<Vec<String>>,
-    /// The name of the runbook.
     pub runbook: Option<String>,
     /// Runs, those of drills included, or checks.
     pub mode: Option<Mode>,
@@ -214,7 +231,6 @@ pub struct Filter {
     pub drill: Option<bool>,
     /// Any of these [`Listed::STATES`].
     pub states: Vec<String>,
-    /// Who started it.
     pub who: Option<String>,
     /// It began at this time or later.
     pub since: Option<Timestamp>,
@@ -224,7 +240,6 @@ pub struct Filter {
     pub text: Option<String>,
     /// It is older than this run: the next page.
     pub before: Option<RunId>,
-    /// At most so many.
     pub limit: Option<usize>,
     /// Only checks with an [answer](Listed::answer). For each runbook and inventory, a store may leave out all but the last
     /// check with each answer, and the first one since the answer last changed.
@@ -232,7 +247,6 @@ pub struct Filter {
 }
 
 impl Filter {
-    /// Whether a run passes.
     #[must_use]
     pub fn matches(&self, run: &Listed) -> bool {
         self.runbook.as_ref().is_none_or(|name| *name == run.runbook)

@@ -8,7 +8,6 @@ use super::postgres::{self, Patience};
 /// Where a journal is. It is displayed without a password.
 #[derive(Clone)]
 pub struct Location {
-    /// The state folder.
     pub folder: PathBuf,
     /// The URL of the database that has the journal instead.
     pub store: Option<String>,

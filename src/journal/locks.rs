@@ -30,7 +30,6 @@ pub(super) trait Locks: Send + Sync {
     /// Takes a lock unless somebody holds it.
     fn take(&self, name: LockName<'_>, holder: &str) -> Pending<Option<Lock>>;
 
-    /// Who holds a lock.
     fn holder(&self, name: LockName<'_>) -> Pending<Option<String>>;
 
     /// Takes a run unless somebody holds it.

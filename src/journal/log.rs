@@ -1,8 +1,8 @@
 //! The open journal of one run: the only way to add to its history, and the only place that grants permits.
 
 use std::collections::HashSet;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
@@ -17,7 +17,8 @@ use crate::base::clock::Clock;
 use crate::base::ids::{RunId, UnitKey};
 use crate::base::permit::Permit;
 use crate::base::secret::Redactor;
-use crate::event::{Activity, BlobRef, Event, EventKind, Outcome, Outputs, RunState, UnitStart, UnitState};
+use crate::base::sync::Mutex;
+use crate::event::{Activity, BlobRef, Event, EventKind, Note, Outcome, Outputs, RunState, UnitStart, UnitState};
 
 /// How many events a follower may lag behind before it reads them from the store instead.
 const LAG: usize = 1024;
@@ -89,7 +90,6 @@ impl RunLog {
         }))
     }
 
-    /// The run.
     #[must_use]
     pub fn run(&self) -> &RunId {
         &self.0.run
@@ -122,6 +122,17 @@ impl RunLog {
         }
     }
 
+    /// Like [`RunLog::record`], for callers that may have no events and do not need them back.
+    pub async fn write(&self, kinds: impl IntoIterator<Item = EventKind>) -> Result<(), JournalError> {
+        let kinds: Vec<EventKind> = kinds.into_iter().collect();
+        if kinds.is_empty() { Ok(()) } else { self.record(kinds).await.map(drop) }
+    }
+
+    /// Records a note about a step, or about the run.
+    pub async fn note(&self, step: Option<&str>, text: impl Into<String>) -> Result<(), JournalError> {
+        self.write([Note::Plain.in_step(step, self.redactor().redact(text))]).await
+    }
+
     /// Writes down the intent to start these units, in one commit, and grants a permit for each, in the same order. The
     /// only source of permits beside [`RunLog::reclaim`].
     pub async fn start(&self, units: Vec<UnitStart>) -> Result<Vec<Permit>, JournalError> {
@@ -137,7 +148,7 @@ impl RunLog {
     /// The permit of a unit whose start is durable and whose outcome is not, left by a process before this one. Given
     /// once: under the same key the host starts it, or attaches to it.
     pub fn reclaim(&self, key: &UnitKey) -> Result<Permit, JournalError> {
-        let mut front = self.front();
+        let mut front = self.0.front.lock();
         let open = front.state.unit(key).is_some_and(UnitState::is_unresolved);
         if front.reclaimable.remove(key) && open {
             Ok(Permit::grant(*key))
@@ -202,10 +213,9 @@ impl RunLog {
     /// Asks the state, batches on their way to the disk included. The answer is made while the log is held: keep it
     /// short.
     pub fn with_state<T>(&self, ask: impl FnOnce(&RunState) -> T) -> T {
-        ask(&self.front().state)
+        ask(&self.0.front.lock().state)
     }
 
-    /// A copy of the state.
     #[must_use]
     pub fn state(&self) -> RunState {
         self.with_state(Clone::clone)
@@ -214,7 +224,7 @@ impl RunLog {
     /// The end of the chain.
     #[must_use]
     pub fn head(&self) -> Head {
-        self.front().head
+        self.0.front.lock().head
     }
 
     /// Every event of the run from number `from` on, those that are to come included. A follower that lags reads from
@@ -231,10 +241,6 @@ impl RunLog {
         Ok(Requests::new(Arc::clone(&self.0.store), heard))
     }
 
-    fn front(&self) -> MutexGuard<'_, Front> {
-        self.0.front.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     #[expect(clippy::type_complexity, reason = "the events, and the answer of the store")]
     fn enqueue(
         &self,
@@ -244,7 +250,7 @@ impl RunLog {
         let (answer, durable) = oneshot::channel();
         let begins = kinds.iter().any(|kind| matches!(kind, EventKind::UnitsStarted { .. }));
         let relied_on = kinds.iter().any(EventKind::is_relied_on);
-        let mut front = self.front();
+        let mut front = self.0.front.lock();
         if let Some(broken) = &front.broken {
             return Err(broken.clone());
         }

@@ -2,7 +2,6 @@
 //! that simulated time does not go on while a disk works.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use indexmap::IndexMap;
 use tokio::sync::mpsc;
@@ -12,6 +11,7 @@ use super::listed::{Filter, Indexed, Listed};
 use super::requests::{Answer, Request, Want};
 use super::store::{Batch, LocalStore, Pending, Row, Store, ready};
 use crate::base::ids::RunId;
+use crate::base::sync::Mutex;
 
 /// Rows by run, and documents by kind and key.
 #[derive(Default)]
@@ -20,15 +20,9 @@ pub(super) struct MemoryStore {
     documents: Mutex<BTreeMap<(String, String), String>>,
 }
 
-impl MemoryStore {
-    fn all(&self) -> MutexGuard<'_, IndexMap<RunId, Vec<Row>>> {
-        self.rows.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
 impl LocalStore for MemoryStore {
     fn append(&self, batch: Batch) {
-        self.all().entry(batch.run).or_default().extend(batch.rows);
+        self.rows.lock().entry(batch.run).or_default().extend(batch.rows);
         (batch.done)(Ok(()));
     }
 
@@ -38,32 +32,36 @@ impl LocalStore for MemoryStore {
 }
 
 impl Store for MemoryStore {
+    fn identity(&self) -> Pending<String> {
+        ready(Ok(String::new()))
+    }
+
     fn rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>> {
-        let all = self.all();
+        let all = self.rows.lock();
         let rows = all.get(run).into_iter().flatten().filter(|row| row.head.seq >= from).cloned().collect();
         ready(Ok(rows))
     }
 
     fn runs(&self, beginning: &str, most: usize) -> Pending<Vec<RunId>> {
-        let all = self.all();
+        let all = self.rows.lock();
         let runs = all.keys().rev().filter(|run| run.as_str().starts_with(beginning));
         ready(Ok(runs.take(most).cloned().collect()))
     }
 
     fn openings(&self, before: Option<&RunId>, most: usize) -> Pending<Vec<(RunId, Row)>> {
-        let all = self.all();
+        let all = self.rows.lock();
         let runs = all.iter().rev().skip_while(|(run, _)| before.is_some_and(|before| *run >= before));
         ready(Ok(runs.filter_map(|(run, rows)| Some((run.clone(), rows.first()?.clone()))).take(most).collect()))
     }
 
     fn holding(&self, words: &'static str) -> Pending<Vec<RunId>> {
-        let all = self.all();
+        let all = self.rows.lock();
         let holds = |rows: &[Row]| rows.iter().any(|row| row.json.contains(words));
         ready(Ok(all.iter().rev().filter(|(_, rows)| holds(rows)).map(|(run, _)| run.clone()).collect()))
     }
 
     fn indexed(&self, _filter: &Filter) -> Pending<Indexed> {
-        ready(Ok(Indexed { rows: Vec::new(), stale: self.all().keys().rev().cloned().collect() }))
+        ready(Ok(Indexed { rows: Vec::new(), stale: self.rows.lock().keys().rev().cloned().collect() }))
     }
 
     fn index(&self, _rows: Vec<Listed>) -> Pending<()> {
@@ -71,7 +69,7 @@ impl Store for MemoryStore {
     }
 
     fn set_document(&self, kind: &str, key: &str, json: Option<String>) -> Pending<()> {
-        let mut documents = self.documents.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut documents = self.documents.lock();
         let name = (kind.to_owned(), key.to_owned());
         match json {
             Some(json) => documents.insert(name, json),
@@ -81,7 +79,7 @@ impl Store for MemoryStore {
     }
 
     fn swap_document(&self, kind: &str, key: &str, before: Option<String>, after: Option<String>) -> Pending<bool> {
-        let mut documents = self.documents.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut documents = self.documents.lock();
         let name = (kind.to_owned(), key.to_owned());
         let same = documents.get(&name) == before.as_ref();
         if same {
@@ -92,7 +90,7 @@ impl Store for MemoryStore {
     }
 
     fn documents(&self, kind: &str, key: Option<&str>) -> Pending<Vec<(String, String)>> {
-        let documents = self.documents.lock().unwrap_or_else(PoisonError::into_inner);
+        let documents = self.documents.lock();
         let wanted = documents.iter().filter(|((of, name), _)| of == kind && key.is_none_or(|key| key == name));
         ready(Ok(wanted.map(|((_, key), json)| (key.clone(), json.clone())).collect()))
     }

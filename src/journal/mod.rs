@@ -58,14 +58,14 @@ pub use files::ARTIFACT;
 pub use folder::file_system;
 pub use follow::Follower;
 pub use history::{History, RunStatus, RunSummary};
-pub use listed::{CheckResult, Filter, Indexed, Listed, OpenDuty};
+pub use listed::{CheckResult, Filter, Listed, OpenDuty, UnknownState};
 pub use location::Location;
 pub use locks::{Lock, LockName};
 pub use log::RunLog;
 pub use postgres::{Patience, Relay, connect_options};
 pub use repair::{Repaired, Saved};
 pub use requests::{Answer, Reply, Request, Requests, Want};
-pub use store::{Batch, Done, Head, Row, Store, Synced};
+pub use store::{Batch, Done, Head, Row, Store};
 
 use files::Files;
 use folder::Folder;
@@ -77,7 +77,7 @@ use crate::base::clock::{Clock, SystemClock};
 use crate::base::digest::Digest;
 use crate::base::ids::RunId;
 use crate::base::secret::Redactor;
-use crate::event::{BlobRef, Event, EventKind, Opened, Resumed, RunState};
+use crate::event::{BlobRef, Event, EventKind, Note, Opened, Resumed, RunState};
 
 /// A journal. Cheap to clone.
 #[derive(Clone)]
@@ -120,11 +120,16 @@ impl Journal {
         Ok(Self { location: location.clone(), store, files, locks, clock, redactor })
     }
 
+    /// [`Journal::open_at`] for a caller that knows no secrets, with the clock of the system.
+    pub fn write_at(location: &Location) -> Result<Self, JournalError> {
+        Self::open_at(location, Arc::new(SystemClock::default()), Redactor::default())
+    }
+
     /// [`Journal::read`] wherever the journal is.
     pub fn read_at(location: &Location) -> Result<Self, JournalError> {
         match location.store {
             None => Self::read(&location.folder),
-            Some(_) => Self::open_at(location, Arc::new(SystemClock::default()), Redactor::default()),
+            Some(_) => Self::write_at(location),
         }
     }
 
@@ -190,11 +195,15 @@ impl Journal {
 
     /// Adds the note of a person to a run that nobody executes, ended or not.
     pub async fn note(&self, run: &RunId, by: &str, text: &str) -> Result<(), JournalError> {
+        self.note_as(run, Note::Plain, by, text).await
+    }
+
+    /// The same for a note that means something to programs.
+    pub async fn note_as(&self, run: &RunId, note: Note, by: &str, text: &str) -> Result<(), JournalError> {
         let lock = self.own(run).await?;
         let (state, head) = sound(run, self.history(run).await?)?;
         let files = lock.open().await?;
-        let text = self.redactor.redact(text);
-        let note = EventKind::Noted { step: None, by: Some(by.to_owned()), text };
+        let note = note.by(by, self.redactor.redact(text));
         self.log(state, head, lock, files).record(vec![note]).await.map(|_| ())
     }
 
@@ -220,15 +229,12 @@ impl Journal {
         insist(|| self.locks.take(name, holder)).await
     }
 
-    /// Who holds a lock.
     pub async fn holder(&self, name: LockName<'_>) -> Result<Option<String>, JournalError> {
         self.locks.holder(name).await
     }
 }
 
-/// Reading.
 impl Journal {
-    /// The state folder.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.location.folder
@@ -239,12 +245,6 @@ impl Journal {
     pub fn alive(&self, run: &RunId) -> Pending<bool> {
         let owners = self.locks.owners(vec![run.clone()]);
         Box::pin(async move { Ok(!owners.await?.is_empty()) })
-    }
-
-    /// The same, blocking. While the store does not answer, a run counts as alive.
-    #[must_use]
-    pub fn is_alive(&self, run: &RunId) -> bool {
-        wait(self.alive(run)).unwrap_or(true)
     }
 
     /// Who executes the run, in words.

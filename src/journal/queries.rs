@@ -74,7 +74,7 @@ pub(super) const BEHIND: &str = "~";
 pub(super) fn runs(connection: &Connection, beginning: &str, most: usize) -> rusqlite::Result<Vec<RunId>> {
     let mut select = connection.prepare(&format!("{RUNS} SELECT run FROM found WHERE run IS NOT NULL"))?;
     let behind = format!("{beginning}{BEHIND}");
-    ids(select.query_map(params![beginning, behind, limit(most)], |row| row.get(0))?)
+    ids(select.query_map(params![beginning, behind, number(most)], |row| row.get(0))?)
 }
 
 /// The first rows of the runs before one, newest first.
@@ -87,7 +87,7 @@ pub(super) fn openings(
     let mut select = connection.prepare(&format!("{RUNS} {first}"))?;
     let behind = before.map_or(BEHIND, RunId::as_str);
     let rows =
-        select.query_map(params!["", behind, limit(most)], |row| Ok((row.get::<_, String>(3)?, read_row(row)?)))?;
+        select.query_map(params!["", behind, number(most)], |row| Ok((row.get::<_, String>(3)?, read_row(row)?)))?;
     rows.filter_map(|row| row.map(|(run, row)| Some((RunId::parse(&run)?, row))).transpose()).collect()
 }
 
@@ -109,7 +109,6 @@ fn read_row(row: &rusqlite::Row<'_>) -> rusqlite::Result<Row> {
     Ok(Row::stored(row.get(0)?, row.get(1)?, &row.get::<_, String>(2)?))
 }
 
-/// Whether the file has a table.
 pub(super) fn has_table(connection: &Connection, name: &str) -> rusqlite::Result<bool> {
     connection.prepare("SELECT 1 FROM sqlite_schema WHERE name = ?1")?.exists([name])
 }
@@ -118,11 +117,7 @@ pub(super) fn ids(runs: impl Iterator<Item = rusqlite::Result<String>>) -> rusql
     runs.filter_map(|run| run.map(|run| RunId::parse(&run)).transpose()).collect()
 }
 
-fn limit(most: usize) -> i64 {
-    i64::try_from(most).unwrap_or(i64::MAX)
-}
-
 /// SQLite's integers are signed.
-pub(super) fn number(seq: u64) -> i64 {
-    i64::try_from(seq).unwrap_or(i64::MAX)
+pub(super) fn number(unsigned: impl TryInto<i64>) -> i64 {
+    unsigned.try_into().unwrap_or(i64::MAX)
 }

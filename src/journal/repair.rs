@@ -30,17 +30,9 @@ pub enum Saved {
     /// Every event, to the end of the run.
     Whole,
     /// So many events and no end: the run was cut off, or its end is lost. It can be resumed: hosts know what began there.
-    Open {
-        /// How many.
-        events: u64,
-    },
+    Open { events: u64 },
     /// The events up to the first damage: it can be read, not resumed.
-    Partly {
-        /// How many.
-        events: u64,
-        /// What comes then.
-        damage: Damage,
-    },
+    Partly { events: u64, damage: Damage },
     /// No event, only its output.
     Lost,
 }

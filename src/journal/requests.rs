@@ -24,10 +24,7 @@ pub enum Want {
         now: bool,
     },
     /// That it writes a note of a person down.
-    Note {
-        /// The words.
-        text: String,
-    },
+    Note { text: String },
     /// That it takes an answer to its question with this number.
     Answer { question: usize, text: String },
     /// What it asks of approvers, as a member of these groups reads it.
@@ -43,9 +40,7 @@ pub enum Want {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
     pub(super) id: i64,
-    /// Who asks.
     pub by: String,
-    /// What is asked.
     pub want: Want,
 }
 
@@ -57,12 +52,6 @@ pub enum Answer {
     Accepted(String),
     /// It is not, and why.
     Refused(String),
-}
-
-impl From<Result<String, String>> for Answer {
-    fn from(result: Result<String, String>) -> Self {
-        result.map_or_else(Self::Refused, Self::Accepted)
-    }
 }
 
 /// What came of a request.

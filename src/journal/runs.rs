@@ -60,7 +60,6 @@ impl Journal {
         Ok(!self.store.rows(run, seq + 1).await?.is_empty())
     }
 
-    /// The newest run.
     pub async fn latest(&self) -> Result<RunId, JournalError> {
         let newest = self.store.runs("", 1).await?.pop();
         newest.ok_or_else(|| JournalError::NoRuns { location: self.location.to_string() })
@@ -92,7 +91,6 @@ impl Journal {
         }
     }
 
-    /// One run in short.
     pub async fn summary(&self, run: &RunId) -> Result<RunSummary, JournalError> {
         let alive = self.alive(run).await?;
         let history = self.history(run).await?;

@@ -9,7 +9,7 @@
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, Sender, channel};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::thread::JoinHandle;
 
 use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior, ffi, params};
@@ -25,6 +25,7 @@ use super::store::{Batch, LocalStore, Pending, Row, Store, blocking};
 use super::{document_table, index_table, integrity};
 use crate::base::crash;
 use crate::base::ids::RunId;
+use crate::base::sync::Mutex;
 
 /// One text per version; a text that was released never changes.
 const MIGRATIONS: [&str; 2] = [
@@ -114,7 +115,7 @@ impl SqliteStore {
 impl Drop for SqliteStore {
     fn drop(&mut self) {
         // before the writer: whoever closes the file last tidies up its log
-        self.listeners.get_mut().unwrap_or_else(PoisonError::into_inner).clear();
+        self.listeners.lock().clear();
         self.queue = None;
         if let Some(writer) = self.writer.take() {
             // A writer that panicked has already failed everybody who waited.
@@ -136,12 +137,23 @@ impl LocalStore for SqliteStore {
 
     fn listen(&self, run: &RunId, heard: mpsc::UnboundedSender<Request>) -> Result<(), JournalError> {
         let listener = Listener::start(&self.path, run.to_string(), heard)?;
-        self.listeners.lock().unwrap_or_else(PoisonError::into_inner).push(listener);
+        self.listeners.lock().push(listener);
         Ok(())
     }
 }
 
 impl Store for SqliteStore {
+    fn identity(&self) -> Pending<String> {
+        let path = self.path.clone();
+        // the number of a removed file is used again, so its time of birth counts too
+        blocking(move || {
+            let file = std::fs::metadata(path).ok();
+            let born = file.as_ref().and_then(|file| file.created().ok()?.duration_since(std::time::UNIX_EPOCH).ok());
+            let inode = file.as_ref().map(std::os::unix::fs::MetadataExt::ino);
+            Ok(format!("{} {}", inode.unwrap_or_default(), born.unwrap_or_default().as_nanos()))
+        })
+    }
+
     fn rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>> {
         let (asked, left) = (run.clone(), run.clone());
         self.look(move |connection| queries::rows(connection, &asked, from), move |salvage| salvage.rows(&left, from))

@@ -66,7 +66,6 @@ pub type Synced = Box<dyn FnOnce() -> Result<(), JournalError> + Send>;
 
 /// Rows of one run that are kept together, or not at all.
 pub struct Batch {
-    /// The run.
     pub run: RunId,
     /// The rows, in order.
     pub rows: Vec<Row>,
@@ -94,6 +93,9 @@ impl Batch {
 
 /// Keeps events, and what processes ask of each other. A seam: SQLite, PostgreSQL, or memory.
 pub trait Store: Send + Sync {
+    /// What tells this store from a copy of it, such as a restored backup.
+    fn identity(&self) -> Pending<String>;
+
     /// The rows of a run with numbers from `from` on.
     fn rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>>;
 

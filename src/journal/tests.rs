@@ -10,6 +10,7 @@ use secrecy::SecretString;
 use super::*;
 use crate::base::clock::Timestamp;
 use crate::base::ids::UnitKey;
+use crate::base::reason::Code;
 use crate::base::secret::{Redacted, RedactedJson};
 use crate::event::{Closed, Mode, Outcome, Phase, Stream, Unit, UnitStart, Verdict};
 
@@ -27,12 +28,12 @@ impl Clock for TestClock {
     }
 }
 
-struct Place {
+struct TempJournal {
     temp: tempfile::TempDir,
     redactor: Redactor,
 }
 
-impl Place {
+impl TempJournal {
     fn new() -> Self {
         Self { temp: tempfile::tempdir().expect("a folder"), redactor: Redactor::default() }
     }
@@ -74,6 +75,8 @@ fn opened(name: &str) -> Opened {
         reason: None,
         origin: None,
         from: None,
+        diagnosis: None,
+        drill: false,
     }
 }
 
@@ -85,6 +88,7 @@ fn resumed() -> Resumed {
         version: "0.1.0".into(),
         verb: "resume".into(),
         retry_failed: false,
+        job: None,
         reason: None,
     }
 }
@@ -119,13 +123,13 @@ fn step(step: &str) -> EventKind {
 }
 
 fn note(words: &str) -> EventKind {
-    EventKind::Noted { step: None, by: None, text: text(words) }
+    EventKind::Noted { step: None, by: None, text: text(words), note: Some(Note::Plain) }
 }
 
 fn closed() -> EventKind {
     EventKind::RunClosed(Box::new(Closed {
         verdict: Verdict::Recovered,
-        reason: text("done"),
+        reason: Redactor::default().reason(Code::Done, "done"),
         step: None,
         next: Vec::new(),
         outputs: RedactedJson::default(),
@@ -149,7 +153,7 @@ fn damage(error: JournalError) -> Damage {
 
 #[tokio::test]
 async fn what_was_recorded_is_there_after_everything_was_closed() {
-    let place = Place::new();
+    let place = TempJournal::new();
     let log = begun(&place.open(), "r1").await;
     record(&log, step("stop")).await;
     let permits = log.start(vec![unit("r1", "stop", "a"), unit("r1", "stop", "b")]).await.expect("starts");
@@ -172,7 +176,7 @@ async fn what_was_recorded_is_there_after_everything_was_closed() {
 
 #[tokio::test]
 async fn one_process_at_a_time_executes_a_run_and_only_it_is_alive() {
-    let place = Place::new();
+    let place = TempJournal::new();
     let (journal, other) = (place.open(), place.open());
     let log = begun(&journal, "r1").await;
     assert_eq!(other.summary(&run("r1")).await.expect("there").status, RunStatus::Alive);
@@ -192,7 +196,7 @@ async fn one_process_at_a_time_executes_a_run_and_only_it_is_alive() {
 
 #[tokio::test]
 async fn a_unit_that_was_left_open_is_reclaimed_once_and_only_by_the_process_that_took_over() {
-    let place = Place::new();
+    let place = TempJournal::new();
     let journal = place.open();
     let log = begun(&journal, "r1").await;
     record(&log, step("stop")).await;
@@ -211,7 +215,7 @@ async fn a_unit_that_was_left_open_is_reclaimed_once_and_only_by_the_process_tha
 
 #[tokio::test]
 async fn an_illegal_event_is_not_written_and_half_a_batch_neither() {
-    let place = Place::new();
+    let place = TempJournal::new();
     let journal = place.open();
     let log = begun(&journal, "r1").await;
     let never_started = EventKind::UnitEnded {
@@ -232,7 +236,7 @@ async fn an_illegal_event_is_not_written_and_half_a_batch_neither() {
 
 #[tokio::test]
 async fn the_first_failed_write_fails_everything_after_it() {
-    let place = Place::new();
+    let place = TempJournal::new();
     let journal = place.open();
     let log = begun(&journal, "r1").await;
     record(&log, step("stop")).await;
@@ -264,7 +268,7 @@ async fn damage_is_found_wherever_it_is_and_refuses_a_resume() {
         ("UPDATE events SET json = (SELECT json FROM events WHERE seq = 2) WHERE seq = 3", Damage::Chain { seq: 3 }),
     ];
     for (flip, expected) in flips {
-        let place = Place::new();
+        let place = TempJournal::new();
         let journal = place.open();
         let log = begun(&journal, "r1").await;
         for words in ["first", "second", "third"] {
@@ -284,7 +288,7 @@ async fn damage_is_found_wherever_it_is_and_refuses_a_resume() {
 
 #[tokio::test]
 async fn a_shortened_history_is_found_by_a_head_that_was_kept_elsewhere() {
-    let place = Place::new();
+    let place = TempJournal::new();
     let journal = place.open();
     let log = begun(&journal, "r1").await;
     record(&log, note("first")).await;
@@ -301,7 +305,7 @@ async fn a_shortened_history_is_found_by_a_head_that_was_kept_elsewhere() {
 
 #[tokio::test]
 async fn output_is_redacted_kept_and_checked() {
-    let place = Place::new();
+    let place = TempJournal::new();
     place.redactor.learn(&SecretString::from("hunter2"));
     let journal = place.open();
     let log = begun(&journal, "r1").await;
@@ -330,7 +334,7 @@ async fn output_is_redacted_kept_and_checked() {
 async fn many_write_at_once_and_followers_see_each_event_once_and_in_order() {
     const WRITERS: usize = 8;
     const EACH: usize = 40;
-    let place = Place::new();
+    let place = TempJournal::new();
     let journal = place.open();
     let log = begun(&journal, "r1").await;
     let mut live = log.subscribe(1);
@@ -375,7 +379,7 @@ async fn many_write_at_once_and_followers_see_each_event_once_and_in_order() {
 
 #[tokio::test]
 async fn a_follower_that_lags_behind_the_channel_loses_nothing() {
-    let place = Place::new();
+    let place = TempJournal::new();
     let journal = place.open();
     let log = begun(&journal, "r1").await;
     let mut follower = log.subscribe(1);
@@ -392,7 +396,7 @@ async fn a_follower_that_lags_behind_the_channel_loses_nothing() {
 
 #[tokio::test]
 async fn a_dropped_future_still_takes_its_place() {
-    let place = Place::new();
+    let place = TempJournal::new();
     let journal = place.open();
     let log = begun(&journal, "r1").await;
     drop(log.record(vec![note("dropped")]));
@@ -402,7 +406,7 @@ async fn a_dropped_future_still_takes_its_place() {
 
 #[tokio::test]
 async fn runs_are_found_by_their_beginning() {
-    let place = Place::new();
+    let place = TempJournal::new();
     let journal = place.open();
     assert!(matches!(journal.latest().await, Err(JournalError::NoRuns { .. })));
     for name in ["01aa", "01ab", "02"] {
@@ -429,7 +433,7 @@ async fn runs_are_found_by_their_beginning() {
 
 #[tokio::test]
 async fn a_newer_journal_and_a_file_that_is_none_are_refused_as_they_are() {
-    let place = Place::new();
+    let place = TempJournal::new();
     drop(begun(&place.open(), "r1").await);
     place.sql().pragma_update(None, "user_version", 99).expect("newer");
     let state = place.temp.path().join("state");
@@ -441,7 +445,7 @@ async fn a_newer_journal_and_a_file_that_is_none_are_refused_as_they_are() {
 
 #[tokio::test]
 async fn a_request_is_answered_once_or_withdrawn_and_a_version_that_does_not_know_it_says_so() {
-    let place = Place::new();
+    let place = TempJournal::new();
     let (here, there) = (place.open(), place.open());
     let (ours, long) = (run("r1"), Duration::from_mins(1));
     let log = begun(&here, "r1").await;
@@ -475,7 +479,7 @@ async fn a_request_is_answered_once_or_withdrawn_and_a_version_that_does_not_kno
 
 #[tokio::test]
 async fn a_journal_of_the_first_format_is_read_as_it_is_and_grows_a_table_when_it_is_written() {
-    let place = Place::new();
+    let place = TempJournal::new();
     drop(begun(&place.open(), "r1").await);
     place.sql().execute_batch("DROP TABLE requests; PRAGMA user_version = 1").expect("as it was");
     let state = place.temp.path().join("state");
@@ -491,7 +495,7 @@ async fn a_journal_of_the_first_format_is_read_as_it_is_and_grows_a_table_when_i
 
 #[tokio::test]
 async fn a_run_is_carried_to_another_machine_and_only_if_it_is_whole_and_the_same() {
-    let (here, there) = (Place::new(), Place::new());
+    let (here, there) = (TempJournal::new(), TempJournal::new());
     let (from, to) = (here.open(), there.open());
     let log = begun(&from, "r1").await;
     assert!(from.export(&run("r1")).await.is_err(), "it goes on");
@@ -513,7 +517,7 @@ async fn a_run_is_carried_to_another_machine_and_only_if_it_is_whole_and_the_sam
     assert_eq!(from.import(back.clone()).await.expect("longer"), run("r1"));
     assert_eq!(from.events(&run("r1")).await.expect("whole").len(), to.events(&run("r1")).await.expect("whole").len());
     // somebody else went on with it
-    let elsewhere = Place::new();
+    let elsewhere = TempJournal::new();
     let other = elsewhere.open();
     other.import(file.clone()).await.expect("new");
     let log = other.resume(&run("r1"), Resumed { verb: "duty".into(), ..resumed() }).await.expect("taken over");

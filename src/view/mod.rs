@@ -5,6 +5,7 @@
 
 mod approval;
 mod chain;
+mod diagnosis;
 mod hosts;
 mod mark;
 mod plan;
@@ -22,11 +23,12 @@ use crate::base::span::Span;
 
 pub use approval::{ApprovalView, PendingApproval};
 pub use chain::Because;
+pub use diagnosis::{Cause, CommandLine, DiagnosisView, DutyView, Findings, Recommendation};
 pub use hosts::host_list;
 pub use mark::Mark;
 pub use plan::{PlanHost, PlanStep, PlanView};
 pub use progress::{HostGroup, HostLine, Progress, RunningStep};
-pub use readiness::{LastDrill, Readiness, ReadinessRow, ReadinessView};
+pub use readiness::{LastDrill, Readiness, ReadinessRow, ReadinessView, diagnoses};
 pub use recovery_times::{Durations, RecoveryMonth, RecoveryTimes};
 pub use run::{
     Answer, Cell, EventView, HostColumn, InventoryHost, OutputView, Period, ResultView, RunKind, RunView, StepEvidence,
@@ -65,6 +67,9 @@ pub struct RunbookView {
     pub reach_words: Vec<String>,
     /// The values that it is given.
     pub values: Vec<Named>,
+    /// The names of those without which it does not start.
+    #[serde(skip)]
+    pub required: Vec<String>,
     /// What people are asked on the way, by step.
     pub people: Vec<Named>,
     /// What can be undone, in sentences.
@@ -163,6 +168,8 @@ pub struct HostView {
     pub mark: Mark,
     /// The outcome in a word; empty when there is none.
     pub outcome: String,
+    /// The code of why it failed, is unknown or is blocked.
+    pub code: Option<crate::base::reason::Code>,
     /// How long it took, in milliseconds.
     pub millis: Option<u64>,
     /// What is done there, and why it ended so.
@@ -239,6 +246,12 @@ pub struct BlastRadius {
     pub no_return: Vec<(String, String)>,
     /// What guards find where nothing is undone any more, with the step that asks for each.
     pub no_return_when: Vec<(String, String)>,
+    /// The titles of the steps that cannot be undone and may have hosts.
+    #[serde(skip)]
+    pub for_good_words: IndexSet<String>,
+    /// The points of no return, one for each step, without patterns or expressions.
+    #[serde(skip)]
+    pub no_return_words: Vec<String>,
 }
 
 /// Hosts, as far as they are known.
@@ -281,12 +294,14 @@ impl BlastRadius {
             return vec!["Changes nothing on any host.".to_owned()];
         }
         let mut words = vec![format!("May change {}.", self.changes.words())];
-        if !self.for_good.is_empty() {
-            words.push(format!("Cannot be undone: {}.", self.for_good.join(", ")));
+        if !self.for_good_words.is_empty() {
+            let steps: Vec<&str> = self.for_good_words.iter().map(String::as_str).collect();
+            words.push(format!("Cannot be undone: {}.", steps.join("; ")));
         }
-        let line = |(step, line)| format!("Point of no return: the log line \"{line}\" ({step}).");
-        words.extend(self.no_return.iter().map(|(step, text)| line((step, text))));
-        words.extend(self.no_return_when.iter().map(|(step, guard)| format!("Point of no return ({step}): {guard}.")));
+        if !self.no_return_words.is_empty() {
+            let points = self.no_return_words.join("; or ");
+            words.push(format!("Point of no return, after which nothing is undone: {points}."));
+        }
         words
     }
 }

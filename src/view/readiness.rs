@@ -1,10 +1,14 @@
 //! Which runbooks could run, as of their last checks.
 
+use std::collections::BTreeMap;
+
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::mark::Mark;
+use crate::base::health::Diagnosed;
+use crate::base::reason::Code;
 
 /// The last known state of all runbooks.
 #[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
@@ -28,6 +32,15 @@ impl ReadinessView {
     }
 }
 
+/// The newest findings of each survey on each inventory, each with the row that has them.
+pub fn diagnoses<'a>(rows: impl IntoIterator<Item = &'a ReadinessRow>) -> Vec<(&'a ReadinessRow, &'a Diagnosed)> {
+    let mut all: Vec<_> = rows.into_iter().filter_map(|row| Some((row, row.diagnosis.as_ref()?))).collect();
+    all.sort_by_key(|(row, _)| row.checked);
+    let newest: BTreeMap<_, _> =
+        all.into_iter().map(|(row, found)| ((&row.inventory, &found.survey), (row, found))).collect();
+    newest.into_values().collect()
+}
+
 /// A runbook on an inventory.
 #[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
 pub struct ReadinessRow {
@@ -39,10 +52,18 @@ pub struct ReadinessRow {
     pub state: Readiness,
     /// The main reason why not: an unreachable host, or else the first.
     pub reason: Option<String>,
+    /// The code of that reason.
+    pub code: Option<Code>,
+    /// What makes the runbook invalid: the code of the diagnostic, and its file. Only the check itself knows it.
+    #[serde(skip)]
+    pub subject: Option<String>,
     /// How many more reasons the check found.
     pub more_reasons: usize,
     /// Whether the outage is `present`, `absent` or `unknown`; null if the runbook has no symptom or was not checked.
     pub symptom: Option<&'static str>,
+    /// What the survey of the runbook found before the last check.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub diagnosis: Option<Diagnosed>,
     /// The first check with this state and symptom since they last changed.
     #[schemars(with = "String")]
     pub since: Timestamp,

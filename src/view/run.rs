@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::base::clock::Timestamp;
+use crate::base::reason::Code;
 
 use super::hosts::host_list;
 use super::mark::Mark;
@@ -32,6 +33,8 @@ pub struct RunView {
     pub exit: Option<u8>,
     /// Why it ended so.
     pub why: String,
+    /// The code of that reason.
+    pub code: Option<Code>,
     /// What a dry run answers.
     pub answers: Vec<Answer>,
     /// What was changed and not undone since.

@@ -1,29 +1,37 @@
 //! What counts as a change between two dry runs.
 
 use super::*;
+use crate::event::legacy::gist;
 
 /// A dry run that was blocked at a step on a host.
-fn blocked(reason: &str, wording: Option<u32>) -> RunState {
-    let mut header = opened(Mode::Check);
-    if let EventKind::RunOpened(opened) = &mut header {
-        opened.wording = wording;
-    }
-    let forecast = Forecast::Blocked { reason: text(reason) };
+fn blocked(reason: &Reason<String>) -> RunState {
+    let forecast = Forecast::Blocked { reason: reason.redact(&Redactor::default()) };
     let foreseen = EventKind::UnitForeseen { unit: unit("s", "a", 1), forecast, perhaps: None, sends: None };
-    fold(vec![header, open_step("s", &["a"]), foreseen]).expect("legal")
+    fold(vec![opened(Mode::Check), open_step("s", &["a"]), foreseen]).expect("legal")
 }
 
 #[test]
-fn the_same_obstacle_is_no_change_whatever_was_found_and_whoever_worded_it() {
-    let before = blocked("expected version alpha, found beta", Some(WORDING));
-    for (reason, wording, is_same) in [
-        ("expected version alpha, found gamma", Some(WORDING), true),
-        ("expected version delta, found beta", Some(WORDING), false),
-        ("not so: eq version \"alpha\"", None, true),
-        ("not so: eq version \"alpha\"", Some(WORDING), false),
+fn compares_code_and_subject() {
+    let reason = |code, subject: &str, text: &str| Reason::new(code, text).about(subject);
+    let before = blocked(&reason(Code::GuardFailed, "version", "expected alpha, found beta"));
+    for (reason, is_same) in [
+        (reason(Code::GuardFailed, "version", "expected alpha, found gamma"), true),
+        (reason(Code::GuardFailed, "version", "other words"), true),
+        (reason(Code::GuardFailed, "leader", "expected alpha, found beta"), false),
+        (reason(Code::GuardUnknown, "version", "expected alpha, found beta"), false),
+        (Reason { text: "of a release without codes".to_owned(), ..Reason::default() }, true),
     ] {
-        let now = blocked(reason, wording);
-        assert_eq!(now.change_since(Some(&before)).is_empty(), is_same, "{reason}");
-        assert_eq!(before.change_since(Some(&now)).is_empty(), is_same, "{reason}");
+        let now = blocked(&reason);
+        assert_eq!(now.change_since(Some(&before)).is_empty(), is_same, "{reason:?}");
+        assert_eq!(before.change_since(Some(&now)).is_empty(), is_same, "{reason:?}");
     }
+}
+
+#[test]
+fn old_causes_ignore_measurements() {
+    let same = |a: &str, b: &str| gist(a) == gist(b);
+    assert!(same("no room in /srv: 12 KiB are free", "no room in /srv: 7 KiB are free"));
+    assert!(same("(expected lag < 5, found 17.5 on a)", "(expected lag < 5, found 9 on a)"));
+    assert!(!same("there is no flag1", "there is no flag2"));
+    assert!(!same("sudo refused: a password is required", "no room in /srv: 7 KiB are free"));
 }

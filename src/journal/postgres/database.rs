@@ -4,7 +4,7 @@
 //! caller's runtime. sqlx's pool is not used, because it reports a refused connection late and only as a timeout.
 
 use std::io;
-use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use sqlx::postgres::PgConnectOptions;
@@ -15,6 +15,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::statement::{Columns, Statement, sql};
 use super::{address, schema};
+use crate::base::sync::Mutex;
 use crate::journal::error::JournalError;
 use crate::journal::store::{Pending, wait};
 
@@ -119,7 +120,7 @@ impl Database {
         let queued = Instant::now();
         let _turn = self.shared.turns.acquire().await;
         // those in the queue do not each wait for a timeout of their own
-        let silent_at = self.state().silent_at;
+        let silent_at = self.shared.state.lock().silent_at;
         if silent_at > Some(queued) {
             return Err(no_answer(CONNECT));
         }
@@ -133,15 +134,15 @@ impl Database {
 
     /// A connection that has just answered.
     pub async fn connection(&self) -> sqlx::Result<PgConnection> {
-        let idle = self.state().idle.pop();
+        let idle = self.shared.state.lock().idle.pop();
         if let Some(mut connection) = idle {
             if within(PING, connection.ping()).await.is_ok() {
                 return Ok(connection);
             }
-            self.state().idle.clear();
+            self.shared.state.lock().idle.clear();
         }
         let Ok(connection) = timeout(CONNECT, PgConnection::connect_with(&self.shared.options)).await else {
-            self.state().silent_at = Some(Instant::now());
+            self.shared.state.lock().silent_at = Some(Instant::now());
             return Err(no_answer(CONNECT));
         };
         let mut connection = connection?;
@@ -150,25 +151,25 @@ impl Database {
     }
 
     pub fn give_back(&self, connection: PgConnection) {
-        let mut state = self.state();
+        let mut state = self.shared.state.lock();
         state.idle.push(connection);
         state.idle.truncate(CONNECTIONS);
     }
 
     /// Ends an outage.
     pub fn answered(&self) {
-        self.state().away_since = None;
+        self.shared.state.lock().away_since = None;
     }
 
     pub fn is_away(&self) -> bool {
-        self.state().away_since.is_some()
+        self.shared.state.lock().away_since.is_some()
     }
 
     /// Waits before the next try, or returns the error if there is to be none.
     pub async fn pause(&self, error: sqlx::Error, again: bool) -> Result<(), JournalError> {
         let (store, why) = (address::name(&self.shared.options), reason(&error));
         if again && may_pass(&error) {
-            let since = *self.state().away_since.get_or_insert_with(|| {
+            let since = *self.shared.state.lock().away_since.get_or_insert_with(|| {
                 tracing::warn!("waiting up to {} s for {store}: {why}", OUTAGE.as_secs());
                 Instant::now()
             });
@@ -178,10 +179,6 @@ impl Database {
             }
         }
         Err(JournalError::Postgres { store, why })
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.shared.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,6 +1,6 @@
 //! The files of runs as chunks. A session writes in order, so bytes are stored no later than the event that names them.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use super::database::Database;
 use super::session::Session;
@@ -8,6 +8,7 @@ use super::statement::{Statement, bigint, sql, text};
 use super::writes::{Chunk, Write};
 use crate::base::digest::Digest;
 use crate::base::ids::RunId;
+use crate::base::sync::Mutex;
 use crate::event::BlobRef;
 use crate::journal::error::JournalError;
 use crate::journal::files::{Files, OUTPUT};
@@ -110,7 +111,7 @@ struct Open {
 impl OpenFiles for Open {
     fn add_output(&self, bytes: &[u8]) -> Result<(BlobRef, u64), JournalError> {
         let (len, digest) = (bytes.len() as u64, Digest::of(bytes));
-        let mut end = self.output.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut end = self.output.lock();
         let offset = *end;
         add(&self.session, &self.run, OUTPUT, offset, bytes);
         *end += len;
@@ -119,7 +120,7 @@ impl OpenFiles for Open {
 
     fn transcribe(&self, line: &str) {
         let line = format!("{line}\n");
-        let mut end = self.transcript.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut end = self.transcript.lock();
         let after = *end + line.len() as u64;
         if after <= transcript::MOST {
             add(&self.session, &self.run, transcript::NAME, *end, line.as_bytes());

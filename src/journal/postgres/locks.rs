@@ -1,7 +1,7 @@
 //! Locks as rows that belong to a session. The lock of a run has the run's ID as its name.
 
 use std::collections::{HashMap, HashSet};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use tokio::sync::mpsc::UnboundedSender;
@@ -14,6 +14,7 @@ use super::writes::Write;
 use crate::base::BoxFuture;
 use crate::base::digest::Digest;
 use crate::base::ids::RunId;
+use crate::base::sync::Mutex;
 use crate::event::BlobRef;
 use crate::journal::error::JournalError;
 use crate::journal::files::PLAN;
@@ -50,7 +51,7 @@ impl SessionLocks {
     }
 
     fn session(&self) -> Arc<Session> {
-        let mut current = self.session.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut current = self.session.lock();
         let session = current.upgrade().filter(|session| !session.has_failed());
         let session = session.unwrap_or_else(|| Arc::new(Session::start(&self.database)));
         *current = Arc::downgrade(&session);

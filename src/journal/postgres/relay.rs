@@ -8,6 +8,7 @@ use tokio::net::{TcpStream, UnixListener, UnixStream};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::{address, database};
+use crate::base::task;
 use crate::journal::error::JournalError;
 
 /// Accepts connections until it is dropped.
@@ -35,7 +36,7 @@ impl Relay {
         let listener = UnixListener::bind(&path).map_err(|source| JournalError::file("creating", &path, source))?;
         let task = runtime.spawn(async move {
             while let Ok((near, _)) = listener.accept().await {
-                tokio::spawn(carry(near, host.clone(), port));
+                task::spawn(carry(near, host.clone(), port));
             }
         });
         let folder: String = url::form_urlencoded::byte_serialize(folder.as_os_str().as_encoded_bytes()).collect();

@@ -20,6 +20,20 @@ fn document(statement: &'static str, kind: &str, key: &str) -> Statement {
 }
 
 impl Store for Database {
+    fn identity(&self) -> Pending<String> {
+        // a restored dump has other tables; recovery to a point in time, and a promotion, begin another timeline
+        const SELECT: &str = "
+            SELECT concat_ws(' ', 'documents'::regclass::oid, system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8))
+            FROM pg_control_system()";
+        let text = |rows: Vec<(String,)>| rows.into_iter().map(|(identity,)| identity).collect::<String>();
+        let (whole, this) = (self.query(sql(SELECT), text), self.clone());
+        // managed services may withhold these functions
+        Box::pin(async move {
+            let table = || this.query(sql("SELECT 'documents'::regclass::oid::text"), text);
+            if let Ok(identity) = whole.await { Ok(identity) } else { table().await }
+        })
+    }
+
     fn rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>> {
         let select = sql("SELECT seq, json, head FROM events WHERE run = $1 AND seq >= $2 ORDER BY seq");
         self.query(select.bind(run.as_str()).bind(bigint(from)), |rows: Vec<(i64, String, String)>| {

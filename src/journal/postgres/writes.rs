@@ -52,7 +52,6 @@ impl Write {
     }
 }
 
-/// The statements of one commit.
 #[derive(Clone)]
 pub struct Statements {
     /// For each write, its own.

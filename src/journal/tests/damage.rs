@@ -9,7 +9,7 @@ use crate::journal::Saved;
 
 const PAGE: usize = 4096;
 
-impl Place {
+impl TempJournal {
     fn file(&self, name: &str) -> PathBuf {
         self.temp.path().join("state").join(name)
     }
@@ -41,7 +41,7 @@ impl Place {
 }
 
 /// Runs that fill some pages, with events that are longer than one.
-async fn filled(place: &Place) -> BTreeMap<RunId, Vec<Event>> {
+async fn filled(place: &TempJournal) -> BTreeMap<RunId, Vec<Event>> {
     let journal = place.open();
     let mut all = BTreeMap::new();
     for name in ["01a", "01b", "01c", "01d", "01e", "01f"] {
@@ -57,7 +57,7 @@ async fn filled(place: &Place) -> BTreeMap<RunId, Vec<Event>> {
 
 #[tokio::test]
 async fn whichever_page_is_damaged_no_run_begins_and_all_that_is_left_is_saved() {
-    let place = Place::new();
+    let place = TempJournal::new();
     let before = filled(&place).await;
     let whole = fs::read(place.file("journal.db")).expect("ours");
     let pages = whole.len() / PAGE;
@@ -114,7 +114,7 @@ async fn whichever_page_is_damaged_no_run_begins_and_all_that_is_left_is_saved()
 
 #[tokio::test]
 async fn a_journal_that_is_gone_while_its_runs_have_left_output_is_no_new_one() {
-    let place = Place::new();
+    let place = TempJournal::new();
     drop(begun(&place.open(), "r1").await);
     fs::write(place.file("journal.db"), "").expect("ours");
     let empty = place.refused().to_string();
@@ -129,7 +129,7 @@ async fn a_journal_that_is_gone_while_its_runs_have_left_output_is_no_new_one() 
 
 #[tokio::test]
 async fn what_was_never_written_back_from_the_log_is_saved_too() {
-    let (place, copy) = (Place::new(), Place::new());
+    let (place, copy) = (TempJournal::new(), TempJournal::new());
     drop(begun(&place.open(), "r1").await);
     copy.open();
     let journal = place.open();
@@ -148,7 +148,7 @@ async fn what_was_never_written_back_from_the_log_is_saved_too() {
 
 #[tokio::test]
 async fn a_run_whose_end_is_missing_is_not_taken_for_one_that_was_cut_off() {
-    let place = Place::new();
+    let place = TempJournal::new();
     let journal = place.open();
     let log = begun(&journal, "r1").await;
     record(&log, step("stop")).await;
@@ -163,7 +163,7 @@ async fn a_run_whose_end_is_missing_is_not_taken_for_one_that_was_cut_off() {
 
 #[tokio::test]
 async fn a_whole_journal_is_left_as_it_is_and_one_in_use_too() {
-    let place = Place::new();
+    let place = TempJournal::new();
     let journal = place.open();
     let log = begun(&journal, "r1").await;
     let state = place.temp.path().join("state");
@@ -177,7 +177,7 @@ async fn a_whole_journal_is_left_as_it_is_and_one_in_use_too() {
 
 #[tokio::test]
 async fn what_is_left_of_a_damaged_journal_can_be_read_before_it_is_repaired() {
-    let place = Place::new();
+    let place = TempJournal::new();
     let before = filled(&place).await;
     let mut file = fs::read(place.file("journal.db")).expect("ours");
     // the root of the events is the second page
@@ -194,7 +194,7 @@ async fn what_is_left_of_a_damaged_journal_can_be_read_before_it_is_repaired() {
 /// The clock of the journal stands still at its beginning; ids are those of a clock that was ahead.
 #[tokio::test]
 async fn the_run_that_began_last_is_the_newest_also_when_the_clock_was_set_back() {
-    let place = Place::new();
+    let place = TempJournal::new();
     let journal = place.open();
     begun(&journal, "7aaaaaaaaa0000000000000000").await;
     let next = journal.new_run().await.expect("an id");

@@ -1,0 +1,41 @@
+//! What a note means to programs.
+
+use serde::{Deserialize, Serialize};
+
+use super::kind::EventKind;
+use crate::base::secret::Redacted;
+
+/// The `code` of a note, with its values. Decisions read this, and people read the text.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum Note {
+    /// It is only for people, whatever it says.
+    Plain,
+    /// Somebody asked to cancel the run.
+    CancelRequested,
+    /// The step went on without a host that it could not reach.
+    HostSkipped { host: String, reason: Redacted },
+    /// The last lines that a failed watch saw on a host.
+    LogTail { host: String, lines: Redacted },
+    /// The run took over the hosts of another.
+    TakenOver { run: String },
+    /// The drill around the run found something that it did not expect.
+    DrillFailed,
+}
+
+impl Note {
+    /// How the text of [`Note::CancelRequested`] begins.
+    pub const CANCEL_TEXT: &str = "another process asked to cancel";
+
+    /// The event of a note that the run makes, in a step or outside.
+    #[must_use]
+    pub fn in_step(self, step: Option<&str>, text: Redacted) -> EventKind {
+        EventKind::Noted { step: step.map(str::to_owned), by: None, text, note: Some(self) }
+    }
+
+    /// The event of a note that a person or another process makes.
+    #[must_use]
+    pub fn by(self, by: &str, text: Redacted) -> EventKind {
+        EventKind::Noted { step: None, by: Some(by.to_owned()), text, note: Some(self) }
+    }
+}

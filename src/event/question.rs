@@ -1,0 +1,40 @@
+//! Questions to people, and their answers.
+
+use super::kind::{Answer, EventKind};
+use super::legacy;
+use super::question_key::QuestionKey;
+use crate::base::secret::Redacted;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Question {
+    pub step: String,
+    /// None: an earlier version asked it.
+    pub key: Option<QuestionKey>,
+    pub message: Redacted,
+    /// The answer that goes on.
+    pub expects: Redacted,
+    /// Who answered, what, and in which words. None: it is still open.
+    pub answer: Option<(String, Answer, Redacted)>,
+}
+
+impl Question {
+    /// Whether its answer counts for a question that is due now.
+    #[must_use]
+    pub fn is_same(&self, due: &Self) -> bool {
+        self.step == due.step
+            && if self.key.is_some() { self.key == due.key } else { legacy::same_question(&self.message, &due.message) }
+    }
+
+    /// Who accepted it, and in which words.
+    #[must_use]
+    pub fn accepted(&self) -> Option<(&str, &str)> {
+        let (by, answer, text) = self.answer.as_ref()?;
+        (*answer == Answer::Accepted).then_some((by.as_str(), text.as_str()))
+    }
+}
+
+impl From<Question> for EventKind {
+    fn from(Question { step, key, message, expects, .. }: Question) -> Self {
+        Self::Asked { step, message, expects, question_key: key }
+    }
+}

@@ -1,0 +1,131 @@
+//! What is wrong with a system, and which recoveries fit.
+
+use indexmap::IndexMap;
+use serde::Serialize;
+use serde_json::{Map, Value};
+
+use super::mark::Mark;
+use crate::base::health::Health;
+
+/// The findings of all surveys, and what to do about them.
+#[derive(Debug, Serialize)]
+pub struct DiagnosisView {
+    /// The worst state of all surveys.
+    pub state: Health,
+    /// The summaries of the surveys with that state.
+    pub summary: String,
+    pub hosts: Vec<Map<String, Value>>,
+    pub causes: Vec<Cause>,
+    pub duties: Vec<DutyView>,
+    /// The mildest recovery first.
+    pub recommended: Vec<Recommendation>,
+    pub surveys: Vec<Findings>,
+}
+
+impl DiagnosisView {
+    /// The view of these surveys.
+    #[must_use]
+    pub fn new(surveys: Vec<Findings>, duties: Vec<DutyView>, recommended: Vec<Recommendation>) -> Self {
+        let state = surveys.iter().map(|one| one.state).max().unwrap_or(Health::Unknown);
+        let worst = surveys.iter().filter(|one| one.state == state).map(|one| one.summary.as_str());
+        Self {
+            state,
+            summary: worst.collect::<Vec<_>>().join(" "),
+            hosts: surveys.iter().flat_map(|one| one.hosts.clone()).collect(),
+            causes: surveys.iter().flat_map(|one| one.causes.clone()).collect(),
+            duties,
+            recommended,
+            surveys,
+        }
+    }
+}
+
+/// What one survey found.
+#[derive(Debug, Serialize)]
+pub struct Findings {
+    /// Its name.
+    pub survey: String,
+    pub state: Health,
+    pub summary: String,
+    /// One row for each host; the keys are the columns.
+    pub hosts: Vec<Map<String, Value>>,
+    pub causes: Vec<Cause>,
+}
+
+/// Something that a person must do or find out.
+#[derive(Clone, Debug, Serialize)]
+pub struct Cause {
+    pub code: String,
+    pub message: String,
+}
+
+/// Work that an earlier run has left for a host.
+#[derive(Debug, Serialize)]
+pub struct DutyView {
+    pub run: String,
+    pub host: String,
+    pub step: String,
+    pub command: CommandLine,
+}
+
+/// A recovery that fits.
+#[derive(Debug, Serialize)]
+pub struct Recommendation {
+    /// The runbook, as `refloat run` takes it.
+    pub runbook: String,
+    /// Its params as `-p` takes them, without secrets.
+    pub params: IndexMap<String, String>,
+    pub does: String,
+    pub loses: Option<String>,
+    pub command: CommandLine,
+}
+
+/// A command to paste into a shell.
+#[derive(Clone, Debug, Default)]
+pub struct CommandLine {
+    /// Quoted words; an option and its value are one part.
+    pub parts: Vec<String>,
+    /// The options that it needs and does not show, because they hold a secret.
+    pub withheld: Vec<String>,
+}
+
+impl CommandLine {
+    /// Adds words that stay on one line.
+    #[must_use]
+    pub fn with(mut self, words: &[&str]) -> Self {
+        self.parts.push(words.iter().copied().map(quote).collect::<Vec<_>>().join(" "));
+        self
+    }
+
+    /// The command on one line.
+    #[must_use]
+    pub fn line(&self) -> String {
+        self.parts.join(" ")
+    }
+}
+
+impl Serialize for CommandLine {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&self.line())
+    }
+}
+
+/// Unlike `shlex`, it leaves `name=a,b` bare.
+fn quote(word: &str) -> String {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "_-+=:,./@".contains(c);
+    if word.starts_with(|c: char| c != '=') && word.chars().all(is_plain) {
+        word.to_owned()
+    } else {
+        format!("'{}'", word.replace('\'', r"'\''"))
+    }
+}
+
+impl From<Health> for Mark {
+    fn from(state: Health) -> Self {
+        match state {
+            Health::Healthy => Self::Good,
+            Health::Degraded | Health::Unknown => Self::Doubt,
+            Health::Outage => Self::Bad,
+        }
+    }
+}
