@@ -6,15 +6,13 @@ use tokio_util::sync::CancellationToken;
 
 use crate::action::fleet::Placement;
 use crate::action::{Action, Effect, Logs, Ready};
-use crate::base::digest::Digest;
-use crate::event::UnitStart;
+use crate::base::reason::{Code, Reason};
 use crate::journal::JournalError;
 use crate::runbook::Step;
-use crate::transport::Hands;
 
-use super::attempt::{Attempt, Done, Part, stop_of};
+use super::attempt::{Attempt, Done, keep_outputs, stop_of};
+use super::driver::Ended;
 use super::halt::{Halt, Stop, StopKind, add};
-use super::mode::Ended;
 use super::place::Place;
 use super::prompts::Way;
 use super::resume::Turns;
@@ -34,13 +32,13 @@ impl Run {
         // whether it is done already is asked where nothing was begun
         let begun = |host: &String| !fresh.iter().any(|attempt| attempt.placement.subject == *host);
         let (begun, new): (Vec<String>, Vec<String>) = hosts.into_iter().partition(begun);
-        let (done, new) = self.already_done(at, step, new).await?;
+        let (done, new) = self.guards().partition_done(at, step, new).await?;
         for host in &done {
-            at.world.outcome(&step.id.value, host, "ok");
+            at.scope.outcome(&step.id.value, host, "ok");
         }
         let open = |attempt: &Attempt| !done.contains(&attempt.placement.subject);
         let fresh: Vec<Attempt> = fresh.into_iter().filter(open).collect();
-        if let Way::Skip(why) = self.way(at, action, step, &fresh, begun.is_empty()).await? {
+        if let Way::Skip(why) = self.prompts().confirm_step(at, action, step, &fresh, begun.is_empty()).await? {
             return Ok(Ended::Skipped(why));
         }
         let hosts = [begun, new].concat();
@@ -52,16 +50,16 @@ impl Run {
             // what was carried out before, by this process or another one, is asked about all the same
             return match failed {
                 Some(stop) => Err(stop.into()),
-                None => self.follow_up(at, step, done, hosts).await.map(|()| ended),
+                None => self.guards().follow_up(at, step, done, hosts).await.map(|()| ended),
             };
         }
         let ready = at.prepare(action, step, attempts.iter().map(|attempt| &attempt.placement))?;
         identical(attempts.iter().map(|attempt| &attempt.placement).zip(ready.iter().map(|ready| &**ready)))?;
-        self.stage_anew(&mut attempts, &ready, &begun).await?;
+        self.units().restage(&mut attempts, &ready, &begun).await?;
         let elsewhere = attempts.iter().any(|attempt| attempt.placement.is_elsewhere());
         let acting = attempts.iter().filter(|_| !elsewhere).map(|attempt| attempt.placement.subject.clone());
         let mut watching = self.watch(at, step, &hosts, &acting.collect::<Vec<_>>()).await?;
-        let parts = self.parts(at, action, step, &attempts, ready, begun).await?;
+        let parts = self.units().begin(at, action, step, &attempts, ready, begun).await?;
         let logs: Vec<Logs> = parts.iter().map(|part| watching.logs(&part.placement.subject)).collect();
         // what only waits for a state has nothing to wait for when the log says that it will not come
         let waits = action.effect() == Effect::Idempotent;
@@ -70,8 +68,8 @@ impl Run {
             let cut = cuts.get(&part.placement.subject).cloned().unwrap_or_default();
             async move {
                 let (logs, noting) = self.noting(part, logs);
-                let work = async move { futures_util::join!(part.ready.apply(&part.hands, logs), noting).0 };
-                self.carry(at, step, part, Box::pin(work), cut).await
+                let work = async move { futures_util::join!(part.ready.apply(&part.writer, logs), noting).0 };
+                self.units().perform(at, step, part, Box::pin(work), cut).await
             }
         }));
         // lines are followed from the moment that a host has noted the end of its log
@@ -83,7 +81,7 @@ impl Run {
                 Ok(applied) => {
                     // of several hosts that did it for one, the first one's outputs count
                     if !outcomes.contains_key(host) {
-                        self.keep(at, step, host, &applied)?;
+                        keep_outputs(self.redactor(), at, step, host, &applied)?;
                     }
                     let outcome = outcomes.entry(host).or_insert("ok");
                     if applied.changed && *outcome == "ok" {
@@ -101,7 +99,7 @@ impl Run {
                     }
                     outcomes.insert(host, "failed");
                     if let Some(why) = watching.never(host) {
-                        stop.reason = format!("{host}: {why}");
+                        *stop.reason = Reason::new(Code::LogForbidden, format!("{host}: {why}"));
                     }
                     add(&mut failed, stop);
                 }
@@ -109,7 +107,7 @@ impl Run {
         }
         let changed = outcomes.values().any(|outcome| *outcome == "changed");
         for (host, outcome) in outcomes {
-            at.world.outcome(&step.id.value, host, outcome);
+            at.scope.outcome(&step.id.value, host, outcome);
         }
         if let Some(stop) = failed {
             let started = hosts.into_iter().filter(|host| !stop.hosts.contains(host)).collect();
@@ -117,7 +115,7 @@ impl Run {
             return Err(stop.into());
         }
         watching.until_settled(self, at, step, &hosts).await?;
-        self.follow_up(at, step, done, hosts).await?;
+        self.guards().follow_up(at, step, done, hosts).await?;
         Ok(if changed { Ended::Changed } else { ended })
     }
 
@@ -132,86 +130,15 @@ impl Run {
     ) -> Result<Vec<bool>, Halt> {
         let acts = !fresh.is_empty() || !asked.is_empty();
         if acts && action.effect() != Effect::Reads {
-            self.lock_hosts(at).await?;
-            self.heed_the_hosts(at, step, fresh).await?;
+            self.locks().acquire(at).await?;
+            self.units().check_marked_attempts(at, step, fresh).await?;
         }
         // a guard says nothing against what has begun on its host: it may see its effect
-        let claimed = self.claimed(at, step, asked).await;
+        let claimed = self.units().claimed(at, step, asked).await;
         if !fresh.is_empty() || claimed.contains(&false) {
-            self.ask_again(at, step).await?;
+            self.guards().recheck_still(at, step).await?;
         }
         Ok(claimed)
-    }
-
-    /// Writes down that it begins everywhere, and stages what has two phases.
-    async fn parts<'a>(
-        &'a self,
-        at: &Place,
-        action: &dyn Action,
-        step: &Step,
-        attempts: &'a [Attempt],
-        ready: Vec<Box<dyn Ready>>,
-        begun: Vec<bool>,
-    ) -> Result<Vec<Part<'a>>, Halt> {
-        let boots = self.boots(action, attempts);
-        let starts = attempts.iter().zip(&ready).map(|(attempt, ready)| {
-            let summary = self.redactor().redact(ready.summary());
-            let start = UnitStart::new(attempt.unit.clone(), Digest::of(ready.body()), summary);
-            self.with_reads(at, step, start)
-        });
-        let permits = self.permits(step, starts.collect()).await?;
-        // hosts without a connection were left out before
-        let links = attempts.iter().filter_map(|attempt| self.hosts.link(&attempt.placement.executor));
-        let hands = permits.into_iter().zip(links).zip(boots);
-        let hands = hands.map(|((permit, link), boot)| Hands::new(&**link, permit).of_boot(boot)).zip(begun);
-        let all = attempts.iter().zip(ready).zip(hands);
-        let part = |((attempt, ready), (hands, begun)): ((&'a Attempt, _), _)| Part {
-            placement: &attempt.placement,
-            ready,
-            hands,
-            begun,
-        };
-        let parts: Vec<Part<'a>> = all.map(part).collect();
-        match self.stage(at, step, &parts).await? {
-            None => Ok(parts),
-            Some(stop) => Err(stop.into()),
-        }
-    }
-
-    /// An action and nothing around it.
-    pub(super) async fn carry_out(
-        &self,
-        at: &Place,
-        action: &dyn Action,
-        step: &Step,
-        placements: &[Placement],
-    ) -> Result<(), Halt> {
-        if action.effect() != Effect::Reads {
-            self.lock_hosts(at).await?;
-        }
-        let ready = at.prepare(action, step, placements)?;
-        let mut attempts: Vec<Attempt> = placements.iter().map(|one| self.next_attempt(at, step, one)).collect();
-        let known = |attempt: &Attempt| self.log.with_state(|state| state.unit(&attempt.unit.key()).is_some());
-        let begun = if attempts.iter().any(known) {
-            self.claimed(at, step, &attempts).await
-        } else {
-            vec![false; attempts.len()]
-        };
-        self.stage_anew(&mut attempts, &ready, &begun).await?;
-        let parts = self.parts(at, action, step, &attempts, ready, begun).await?;
-        let ended = join_all(parts.iter().map(|part| {
-            let work = part.ready.apply(&part.hands, Logs::default());
-            self.carry(at, step, part, work, CancellationToken::new())
-        }))
-        .await;
-        let mut failed: Option<Stop> = None;
-        for (placement, done) in placements.iter().zip(ended) {
-            if let Err(error) = done? {
-                let stop = stop_of(placement, &error, &step.path);
-                add(&mut failed, stop);
-            }
-        }
-        failed.map_or(Ok(()), |stop| Err(stop.into()))
     }
 }
 
@@ -227,7 +154,7 @@ pub(super) fn identical<'a>(ready: impl Iterator<Item = (&'a Placement, &'a dyn 
                 wanted.short(),
                 digest.short()
             );
-            Err(Stop::new(StopKind::Refused, why).into())
+            Err(Stop::new(StopKind::Refused, Code::NotIdentical, why).into())
         }
     }
 }

@@ -4,15 +4,12 @@ use std::sync::Arc;
 
 use tokio_util::sync::CancellationToken;
 
-use crate::event::EventKind;
+use crate::event::Note;
 use crate::journal::{Answer, JournalError, Request, RunLog, Want};
 
-use super::cancel::{Canceller, Grade};
+use super::cancel::{CancelLevel, Canceller};
 use super::operator::Ballot;
-use super::remote::Remote;
-
-/// How the note begins that records a request to cancel.
-pub const ASKED_TO_CANCEL: &str = "another process asked to cancel";
+use super::remote::{Remote, RemoteError};
 
 /// Answers requests until the run is `done` or its journal is broken. A request that ends the run still gets its answer.
 /// Where none can be heard nobody is answered, which is no reason not to run.
@@ -37,33 +34,36 @@ async fn one(log: &RunLog, canceller: &Canceller, remote: &Remote, request: &Req
     if let Some(verdict) = ended {
         return Answer::Refused(format!("the run has just ended: {verdict}"));
     }
+    let reply = |result: Result<String, RemoteError>| {
+        result.map_or_else(|why| Answer::Refused(why.to_string()), Answer::Accepted)
+    };
     match &request.want {
         Want::Cancel { now } => {
             let (before, after) = if *now {
-                canceller.at_least(Grade::StopHosts)
-            } else if canceller.at_least(Grade::NoNewWork).0 == Grade::Go {
-                (Grade::Go, Grade::NoNewWork)
+                canceller.at_least(CancelLevel::StopHosts)
+            } else if canceller.at_least(CancelLevel::NoNewWork).0 == CancelLevel::Go {
+                (CancelLevel::Go, CancelLevel::NoNewWork)
             } else {
-                canceller.at_least(Grade::StopHosts)
+                canceller.at_least(CancelLevel::StopHosts)
             };
             let words = match after {
                 _ if after == before => "already being cancelled; running steps are stopped on the hosts",
-                Grade::NoNewWork => "no new step starts; running steps may finish",
+                CancelLevel::NoNewWork => "no new step starts; running steps may finish",
                 _ => "running steps are stopped on the hosts; no new step starts",
             };
             // the end itself does not wait for the disk
-            let note = noted(log, request, format!("{ASKED_TO_CANCEL}: {words}")).await;
+            let note = noted(log, request, Note::CancelRequested, format!("{}: {words}", Note::CANCEL_TEXT)).await;
             note.map_or_else(|error| refused(&error), |()| Answer::Accepted(words.to_owned()))
         }
         Want::Note { text } => {
-            let note = noted(log, request, text.clone()).await;
+            let note = noted(log, request, Note::Plain, text.clone()).await;
             note.map_or_else(|error| refused(&error), |()| Answer::Accepted("noted".to_owned()))
         }
-        Want::Answer { question, text } => remote.answer(log, &request.by, *question, text).await.into(),
-        Want::Approval { groups } => remote.call(&request.by, groups, None).await.into(),
+        Want::Answer { question, text } => reply(remote.answer(log, &request.by, *question, text).await),
+        Want::Approval { groups } => reply(remote.call(&request.by, groups, None).await),
         Want::Vote { groups, question, approved, reason } => {
             let ballot = Ballot { approved: *approved, reason: reason.clone() };
-            remote.call(&request.by, groups, Some((question.clone(), ballot))).await.into()
+            reply(remote.call(&request.by, groups, Some((question.clone(), ballot))).await)
         }
         Want::Unknown => {
             Answer::Refused("the refloat that executes the run is too old for this; use its version".to_owned())
@@ -71,9 +71,8 @@ async fn one(log: &RunLog, canceller: &Canceller, remote: &Remote, request: &Req
     }
 }
 
-async fn noted(log: &RunLog, request: &Request, text: String) -> Result<(), JournalError> {
-    let text = log.redactor().redact(text);
-    log.record(vec![EventKind::Noted { step: None, by: Some(request.by.clone()), text }]).await.map(drop)
+async fn noted(log: &RunLog, request: &Request, note: Note, text: String) -> Result<(), JournalError> {
+    log.record(vec![note.by(&request.by, log.redactor().redact(text))]).await.map(drop)
 }
 
 fn refused(error: &JournalError) -> Answer {

@@ -9,26 +9,28 @@ use tokio::time::Instant;
 
 use crate::action::seconds;
 use crate::base::digest::Digest;
-use crate::base::secret::Redacted;
-use crate::event::{EventKind, Opening, Phase, RunState, StepOutcome, Vote};
+use crate::base::reason::Code;
+use crate::event::{EventKind, Opening, Phase, Question, RunState, SkipReason, StepOutcome, Vote, legacy};
+use crate::journal::RunLog;
+use crate::plan::Plan;
 use crate::runbook::{Approvers, Step};
 use crate::view::ApprovalView;
 
-use super::cancel::Grade;
+use super::cancel::{Cancel, CancelLevel};
 use super::guards::NOT_SHOWN;
 use super::halt::{Halt, Stop, StopKind};
-use super::memory::SKIPPED_BY;
-use super::operator::{Ballot, Call, Person};
+use super::operator::{Ballot, Call, NoApprovers, Operator, Person, VoteError};
 use super::outputs;
 use super::place::Place;
-use super::run::Run;
+use super::progress::Loops;
+use super::skip::Skips;
 
 /// What approvers are asked.
 pub(super) struct Request<'a> {
     pub(super) step: &'a Step,
     pub(super) approvers: &'a Approvers,
     pub(super) hosts: &'a [String],
-    pub(super) message: &'a str,
+    pub(super) asked: Question,
     /// The operator's answer to an `ask`.
     pub(super) answer: Option<&'a str>,
     pub(super) deadline: Option<Instant>,
@@ -37,44 +39,55 @@ pub(super) struct Request<'a> {
 /// A request as it is shown, without secrets.
 struct Poll<'a> {
     request: &'a Request<'a>,
-    message: Redacted,
     facts: IndexMap<String, String>,
-    /// The digest of the message, the facts and the place in the run.
+    /// The digest of the question's key, the facts and the run.
     question: Digest,
+    /// The same as earlier versions made it, whose votes still count.
+    earlier: Option<Digest>,
 }
 
-impl Run {
+/// Collects the votes of approvers.
+pub(super) struct Approvals<'a> {
+    pub(super) plan: &'a Plan,
+    pub(super) log: &'a RunLog,
+    pub(super) operator: &'a dyn Operator,
+    pub(super) cancel: &'a Cancel,
+    pub(super) skips: &'a Skips,
+    pub(super) loops: &'a Loops,
+}
+
+impl Approvals<'_> {
     /// Returns once enough people have approved, in this process or in an earlier one.
-    pub(super) async fn approval(&self, at: &Place, request: &Request<'_>) -> Result<(), Halt> {
-        let poll = self.poll(at, request);
+    pub(super) async fn collect(&self, at: &Place, request: &Request<'_>) -> Result<(), Halt> {
+        let poll = self.open_poll(at, request);
         let missing = || self.log.with_state(|state| poll.missing(state));
         let refused = |why: String| {
             let again = format!("to ask again: refloat resume {}", self.log.run());
-            Halt::from(Stop::new(StopKind::Refused, why).next(again))
+            Halt::from(Stop::new(StopKind::Refused, Code::GateRefused, why).next(again))
         };
         if missing() == 0 {
             return Ok(());
         }
-        let mut calls = self.prompts.operator.approvers(&request.step.path, request.approvers);
-        let (mut announced, served) = (0, self.prompts.operator.is_served());
+        let mut calls = self.operator.approvers(&request.step.path, request.approvers);
+        let (mut announced, served) = (0, self.operator.is_served());
         while missing() > 0 {
             if announced != missing() {
                 announced = missing();
-                self.record([self.log.with_state(|state| poll.announcement(state, served))]).await?;
+                self.log.write([self.log.with_state(|state| poll.announcement(state, served))]).await?;
             }
             let call = tokio::select! {
                 biased;
-                () = self.cancel.reached(Grade::NoNewWork) => {
-                    return Err(Stop::new(StopKind::Cancelled, "cancelled while waiting for approval").into());
+                () = self.cancel.reached(CancelLevel::NoNewWork) => {
+                    return Err(Stop::cancelled("cancelled while waiting for approval").into());
                 }
                 () = passed(request.deadline) => {
                     let needed = request.approvers.at_least;
                     return Err(refused(format!("not approved in time: {} of {needed} approvals", needed - missing())));
                 }
-                call = calls.next() => call.unwrap_or_else(|| Err("nobody is left to ask".to_owned())),
+                call = calls.next() => call.unwrap_or(Err(NoApprovers::Closed)),
             };
             let call = call.map_err(|why| refused(format!("not approved: {why}")))?;
-            if let Some(vote) = self.take(&poll, call).await?.filter(|vote| !vote.approved) {
+            if let Some(vote) = self.handle_call(&poll, call).await?.filter(|vote| !vote.approved) {
                 return Err(refused(format!("refused by {}: {}", vote.by, vote.reason)));
             }
         }
@@ -82,11 +95,10 @@ impl Run {
     }
 
     /// Answers a call. A vote that counts is durable before the caller hears so.
-    async fn take(&self, poll: &Poll<'_>, call: Call) -> Result<Option<Vote>, Halt> {
+    async fn handle_call(&self, poll: &Poll<'_>, call: Call) -> Result<Option<Vote>, Halt> {
         let Call { person, question, ballot, reply } = call;
         let objection = |ballot| self.log.with_state(|state| poll.objection(state, &person, ballot));
-        let outdated = question.filter(|read| *read != poll.question.short());
-        let outdated = outdated.map(|_| "the run now asks another question; read that first".to_owned());
+        let outdated = question.filter(|read| *read != poll.question.short()).map(|_| VoteError::Outdated);
         if let Some(why) = outdated.or_else(|| ballot.as_ref().and_then(objection)) {
             reply(Err(why)).await;
             return Ok(None);
@@ -97,50 +109,54 @@ impl Run {
             by: person.name.clone(),
             uid: person.uid,
             approved: ballot.approved,
-            reason: self.redactor().redact(ballot.reason.trim()),
+            reason: self.log.redactor().redact(ballot.reason.trim()),
         });
-        self.record(vote.clone().map(EventKind::Voted)).await?;
+        self.log.write(vote.clone().map(EventKind::Voted)).await?;
         reply(Ok(self.log.with_state(|state| poll.view(state, &person)))).await;
         Ok(vote)
     }
 
     /// By this process or by an earlier one.
     fn is_skipped_by_user(&self, step: &Step) -> bool {
-        let by_user = |opening: &Opening| matches!(&opening.outcome, Some(StepOutcome::Skipped { reason }) if reason.as_str().starts_with(SKIPPED_BY));
+        let by_user = |opening: &Opening| {
+            matches!(&opening.outcome, Some(StepOutcome::Skipped { code: SkipReason::ByOperator, .. }))
+        };
         let before = |state: &RunState| {
             state.step(&step.path, Phase::Apply).is_some_and(|known| known.openings.iter().any(by_user))
         };
-        self.skipped(step).is_some() || self.log.with_state(before)
+        self.skips.reason(step).is_some() || self.log.with_state(before)
     }
 
     /// The item of the loop around a step, as the journal has it.
-    fn item_words(&self, at: &Place, step: &Step) -> Option<String> {
-        let items = self.items_of(step, at.world.index())?;
-        let words = items.of.values().map(|item| outputs::kept(item, self.redactor()).0.as_value().to_string());
+    fn describe_item(&self, at: &Place, step: &Step) -> Option<String> {
+        let items = self.loops.items_of(step, at.scope.index())?;
+        let words = items.of.values().map(|item| outputs::kept(item, self.log.redactor()).0.as_value().to_string());
         Some(Vec::from_iter(words.collect::<IndexSet<_>>()).join(", "))
     }
 
-    fn poll<'a>(&self, at: &Place, request: &'a Request<'a>) -> Poll<'a> {
-        let Request { step, hosts, message, answer, .. } = *request;
+    fn open_poll<'a>(&self, at: &Place, request: &'a Request<'a>) -> Poll<'a> {
+        let Request { step, hosts, ref asked, answer, .. } = *request;
         let hidden = |text: String| if step.sensitive { NOT_SHOWN.to_owned() } else { text };
         let steps = self.plan.runbook.all_steps();
         let skipped: Vec<&str> = steps.iter().filter(|step| self.is_skipped_by_user(step)).map(|s| &*s.path).collect();
         let facts = [
             ("hosts", Some(hosts.join(", "))),
             ("batch", at.batch.as_ref().map(|batch| batch.join(", "))),
-            ("item", self.item_words(at, step).map(hidden)),
+            ("item", self.describe_item(at, step).map(hidden)),
             ("skipped", Some(skipped.join(", "))),
             ("answer", answer.map(|answer| hidden(answer.to_owned()))),
         ];
         let known = |(name, words): (&str, Option<String>)| {
-            Some((name.to_owned(), self.redactor().redact(words.filter(|words| !words.is_empty())?).to_string()))
+            Some((name.to_owned(), self.log.redactor().redact(words.filter(|words| !words.is_empty())?).to_string()))
         };
         let facts: IndexMap<String, String> = facts.into_iter().filter_map(known).collect();
-        let message = self.redactor().redact(message);
         // a hidden answer must stay out of the digest, so no later question can be told to be the same
         let once = (step.sensitive && answer.is_some()).then(crate::base::ids::nonce);
-        let asked = serde_json::json!([self.log.run(), step.path, at.pass, message, facts, once]);
-        Poll { request, message, facts, question: Digest::of(asked.to_string()) }
+        let shown = facts.iter().filter(|(name, _)| !(step.sensitive && matches!(name.as_str(), "item" | "answer")));
+        let (run, shown) = (self.log.run().as_str(), shown.collect::<Vec<_>>());
+        let question = Digest::of(serde_json::json!([run, step.path, asked.key, shown, once]).to_string());
+        let earlier = once.is_none().then(|| legacy::approval_id(run, &step.path, &at.pass, &asked.message, &facts));
+        Poll { request, facts, question, earlier }
     }
 }
 
@@ -152,9 +168,13 @@ async fn passed(deadline: Option<Instant>) {
 }
 
 impl Poll<'_> {
+    fn counts(&self, vote: &Vote) -> bool {
+        vote.question == self.question || Some(vote.question) == self.earlier
+    }
+
     /// The approvals that count: those since the last refusal, by people who have not resumed the run since.
     fn approvals<'s>(&self, state: &'s RunState) -> Vec<&'s Vote> {
-        let votes = state.votes().iter().rev().map(|(_, vote)| vote).filter(|vote| vote.question == self.question);
+        let votes = state.votes().iter().rev().map(|(_, vote)| vote).filter(|vote| self.counts(vote));
         votes.take_while(|vote| vote.approved).filter(|vote| !is_operator(state, &vote.by, vote.uid)).collect()
     }
 
@@ -162,22 +182,22 @@ impl Poll<'_> {
         self.request.approvers.at_least.saturating_sub(self.approvals(state).len())
     }
 
-    fn cannot_approve(&self, state: &RunState, person: &Person) -> Option<String> {
+    fn cannot_approve(&self, state: &RunState, person: &Person) -> Option<VoteError> {
         let name = &person.name;
         if is_operator(state, name, person.uid) {
-            return Some(format!("{name} started or resumed this run; another person must approve it"));
+            return Some(VoteError::Operator(name.clone()));
         }
         // through a server, others than the operator can answer
         let asked = state.questions().iter().rfind(|asked| asked.step == self.request.step.path);
         if asked.and_then(|asked| asked.answer.as_ref()).is_some_and(|(by, ..)| is_same_person(by, name)) {
-            return Some(format!("{name} answered this gate; another person must approve it"));
+            return Some(VoteError::Answered(name.clone()));
         }
         let twice = self.approvals(state).iter().any(|vote| is_same_person(&vote.by, name));
-        twice.then(|| format!("{name} has approved this already; another person must approve it too"))
+        twice.then(|| VoteError::Twice(name.clone()))
     }
 
     /// Why a ballot does not count. Whoever has approved may still refuse.
-    fn objection(&self, state: &RunState, person: &Person, ballot: &Ballot) -> Option<String> {
+    fn objection(&self, state: &RunState, person: &Person, ballot: &Ballot) -> Option<VoteError> {
         let barred = || self.cannot_approve(state, person).filter(|_| ballot.approved);
         Ballot::check_reason(&ballot.reason).err().or_else(barred)
     }
@@ -187,7 +207,7 @@ impl Poll<'_> {
         EventKind::ApprovalAsked {
             step: self.request.step.path.clone(),
             question: self.question,
-            message: self.message.clone(),
+            message: self.request.asked.message.clone(),
             missing: self.missing(state),
             from: self.request.approvers.who(),
             except: operators(state).into_iter().chain(approved).map(str::to_owned).collect(),
@@ -208,18 +228,18 @@ impl Poll<'_> {
         ];
         let about = about.into_iter().filter_map(|(name, words)| Some((name.to_owned(), words?)));
         // a refusal of this gate matters to the reader even if the question has changed since
-        let matters = |vote: &Vote| vote.question == self.question || (vote.step == step.path && !vote.approved);
+        let matters = |vote: &Vote| self.counts(vote) || (vote.step == step.path && !vote.approved);
         let votes = state.votes().iter().filter(|(_, vote)| matters(vote));
         ApprovalView {
             run: header.run.to_string(),
             runbook: header.runbook.clone(),
             step: step.path.clone(),
             question: self.question.short(),
-            message: self.message.to_string(),
+            message: self.request.asked.message.to_string(),
             facts: about.chain(self.facts.clone()).collect(),
             votes: votes.map(|(at, vote)| format!("{} {}: {}", at.rfc3339(), vote.words(), vote.reason)).collect(),
             missing: self.missing(state),
-            cannot_approve: self.cannot_approve(state, reader),
+            cannot_approve: self.cannot_approve(state, reader).map(|why| why.to_string()),
         }
     }
 }

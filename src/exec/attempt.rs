@@ -4,27 +4,33 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use indexmap::IndexMap;
-use secrecy::{ExposeSecret as _, SecretString};
 use tokio_util::sync::CancellationToken;
 
 use crate::action::fleet::Placement;
-use crate::action::{ActionError, Applied, Printed, Ready};
+use crate::action::probe::ParseError;
+use crate::action::{Action, ActionError, Applied, Effect, Logs, Printed, Ready};
 use crate::base::BoxFuture;
+use crate::base::clock::Clock;
 use crate::base::digest::Digest;
 use crate::base::permit::Permit;
+use crate::base::reason::Code;
+use crate::base::secret::Redactor;
 use crate::event::{EventKind, Outcome, Outputs, Stream, Unit, UnitStart};
-use crate::journal::JournalError;
-use crate::plan::View;
+use crate::journal::{JournalError, RunLog};
+use crate::plan::{Plan, View};
 use crate::runbook::{Step, ValueType};
 use crate::template::Value;
-use crate::transport::{Hands, LinkError};
+use crate::transport::{HostWriter, LinkError};
 
-use super::cancel::Grade;
+use super::cancel::{Cancel, CancelLevel};
+use super::evidence;
 use super::guards::NOT_SHOWN;
-use super::halt::{Halt, Stop, StopKind};
+use super::halt::{Halt, Stop, StopKind, add};
+use super::host_locks::HostLocks;
+use super::hosts::Hosts;
+use super::memory::Memory;
 use super::outputs;
 use super::place::Place;
-use super::run::Run;
 
 /// How much of an output stands in the journal itself; the whole lies beside it.
 const TAIL: usize = 400;
@@ -43,16 +49,26 @@ pub(super) struct Attempt {
 pub(super) struct Part<'a> {
     pub(super) placement: &'a Placement,
     pub(super) ready: Box<dyn Ready>,
-    pub(super) hands: Hands<'a>,
+    pub(super) writer: HostWriter<'a>,
     /// Whether its host has claimed it already: a process before this one had sent it.
     pub(super) begun: bool,
 }
 
-/// What became of a part.
 pub(super) type Done = Result<Applied, ActionError>;
 
-impl Run {
-    /// Writes starts down, and takes up those that a process before this one has written down.
+/// Starts units, awaits them, and records their outcomes.
+pub(super) struct Units<'a> {
+    pub(super) plan: &'a Plan,
+    pub(super) log: &'a RunLog,
+    pub(super) hosts: &'a Hosts,
+    pub(super) clock: &'a dyn Clock,
+    pub(super) cancel: &'a Cancel,
+    pub(super) memory: Option<&'a Memory>,
+    pub(super) locks: HostLocks<'a>,
+}
+
+impl<'a> Units<'a> {
+    /// Records new starts and reclaims those of earlier processes. Returns a permit for each.
     pub(super) async fn permits(&self, step: &Step, starts: Vec<UnitStart>) -> Result<Vec<Permit>, Halt> {
         let before: Vec<Option<Digest>> = self.log.with_state(|state| {
             starts.iter().map(|start| state.unit(&start.key).map(|unit| unit.start.body)).collect()
@@ -73,7 +89,10 @@ impl Run {
                 };
                 let why = format!("{}: the step has changed since it was started there{fetched}", start.unit.host());
                 let next = format!("check on {} whether `{}` took effect", start.unit.host(), step.path);
-                return Err(Stop::new(StopKind::Unknown, why).next(next).on([start.unit.host()]).into());
+                return Err(Stop::new(StopKind::Unknown, Code::PlanChanged, why)
+                    .next(next)
+                    .on([start.unit.host()])
+                    .into());
             }
         }
         let new = starts.iter().zip(&before).filter(|(_, before)| before.is_none()).map(|(start, _)| start.clone());
@@ -89,9 +108,8 @@ impl Run {
         Ok(permits)
     }
 
-    /// Does the work of a part and writes down what came of it. It is ended on the host when a person wants that, or when
-    /// `cut` is.
-    pub(super) async fn carry(
+    /// Awaits the work of a part and records its outcome. A cancel or `cut` stops it on the host.
+    pub(super) async fn perform(
         &self,
         at: &Place,
         step: &Step,
@@ -104,26 +122,27 @@ impl Run {
         let mut cancelled = false;
         let done = tokio::select! {
             done = &mut work => done,
-            never = self.read_last_lines(step, &part.placement.executor, part.hands.key()) => match never {},
+            never = self.read_last_lines(step, &part.placement.executor, part.writer.key()) => match never {},
             wanted = async {
                 tokio::select! {
-                    () = self.cancel.reached(Grade::StopHosts) => true,
+                    () = self.cancel.reached(CancelLevel::StopHosts) => true,
                     () = cut.cancelled() => false,
                 }
             } => {
                 cancelled = wanted;
                 if let Some(link) = self.hosts.link(&part.placement.executor) {
                     // an error here shows in the work's own end
-                    let _ = link.cancel(part.hands.key(), GRACE).await;
+                    let _ = link.cancel(part.writer.key(), GRACE).await;
                 }
                 work.await
             }
         };
-        let millis = self.millis_since(began);
-        self.log.activity().send_if_modified(|activity| activity.last_lines.remove(part.hands.key()).is_some());
+        let millis = millis_since(self.clock, began);
+        self.log.activity().send_if_modified(|activity| activity.last_lines.remove(part.writer.key()).is_some());
         let done = match kept_quiet(step, done) {
             Err(error) if cut.is_cancelled() && !cancelled && !matches!(error, ActionError::Link(_)) => {
-                Err(ActionError::failed("stopped: its log says what it must never say"))
+                let reason = "stopped: its log says what it must never say".to_owned();
+                Err(ActionError::Failed { code: Code::LogForbidden, reason, exit: None, printed: Printed::default() })
             }
             Err(error) if cancelled && !matches!(error, ActionError::Link(_)) => {
                 let reason = match &error {
@@ -135,14 +154,14 @@ impl Run {
             other => other,
         };
         let unbegun = matches!(&done, Err(ActionError::Link(error)) if error.not_started());
-        self.write_end(at, step, part, &done, millis, unbegun).await?;
+        self.record_end(at, step, part, &done, millis, unbegun).await?;
         // what was printed may be large, and each host of the step has some
         let needed = step.parse.is_some();
         Ok(done.map(|all| if needed { all } else { Applied { printed: Printed::default(), ..all } }))
     }
 
-    /// `untouched`: the host is as it was before.
-    pub(super) async fn write_end(
+    /// Records the output and the outcome. `untouched`: the host is as it was before.
+    pub(super) async fn record_end(
         &self,
         at: &Place,
         step: &Step,
@@ -151,42 +170,45 @@ impl Run {
         millis: u64,
         untouched: bool,
     ) -> Result<(), JournalError> {
-        let reason = |text: String| self.redactor().redact(text);
         let nothing = Printed::default();
         let (outcome, outputs, printed) = match done {
             Ok(applied) => {
                 let outcome = if applied.changed { Outcome::Changed } else { Outcome::Ok };
                 let outputs = match outputs(at, step, &part.placement.subject, applied) {
-                    _ if step.sensitive => outputs::written([], self.redactor()),
-                    Ok(all) => outputs::written(&all, self.redactor()),
-                    Err(stop) => outputs::untold(&stop.reason, self.redactor()),
+                    _ if step.sensitive => outputs::written([], self.log.redactor()),
+                    Ok(all) => outputs::written(&all, self.log.redactor()),
+                    Err(stop) => outputs::untold(&stop.reason.text, self.log.redactor()),
                 };
                 (outcome, outputs, &applied.printed)
             }
-            Err(ActionError::Failed { reason: why, printed, exit }) => {
-                let outcome = Outcome::Failed { reason: reason(why.clone()) };
+            Err(error @ ActionError::Failed { printed, exit, .. }) => {
+                let outcome = Outcome::Failed { reason: error.reason().redact(self.log.redactor()) };
                 let exit: IndexMap<String, Value> =
                     exit.map(|exit| ("exit".to_owned(), exit.into())).into_iter().collect();
-                (outcome, outputs::written(exit.iter().filter(|_| !step.sensitive), self.redactor()), printed)
+                (outcome, outputs::written(exit.iter().filter(|_| !step.sensitive), self.log.redactor()), printed)
             }
             Err(ActionError::Cancelled { reason: why, printed }) => {
-                (Outcome::Cancelled { reason: reason(why.clone()) }, Outputs::default(), printed)
+                (Outcome::Cancelled { reason: self.log.redactor().redact(why) }, Outputs::default(), printed)
             }
             Err(ActionError::TimedOut { after, reason: why, printed }) => {
                 let after_ms = u64::try_from(after.as_millis()).unwrap_or(u64::MAX);
-                (Outcome::TimedOut { after_ms, reason: reason(why.clone()) }, Outputs::default(), printed)
+                (
+                    Outcome::TimedOut { after_ms, reason: self.log.redactor().reason(Code::TimedOut, why) },
+                    Outputs::default(),
+                    printed,
+                )
             }
             Err(ActionError::Link(error)) => {
-                let text = reason(error.to_string());
+                let reason = error.reason().redact(self.log.redactor());
                 let outcome = match error {
-                    LinkError::Unreachable { .. } => Outcome::Unreachable { reason: text },
-                    error if error.not_started() => Outcome::Failed { reason: text },
-                    _ => Outcome::Unknown { reason: text },
+                    LinkError::Unreachable { .. } => Outcome::Unreachable { reason },
+                    error if error.not_started() => Outcome::Failed { reason },
+                    _ => Outcome::Unknown { reason },
                 };
                 (outcome, Outputs::default(), &nothing)
             }
         };
-        let key = *part.hands.key();
+        let key = *part.writer.key();
         let streams = [(Stream::Stdout, &printed.stdout), (Stream::Stderr, &printed.stderr)];
         for ((stream, bytes), left_out) in streams.into_iter().zip(printed.omitted) {
             if bytes.is_empty() || step.sensitive {
@@ -195,65 +217,40 @@ impl Run {
             let (blob, omitted) = self.log.blob(bytes.clone()).await?;
             let omitted = omitted + left_out;
             // masked before it is cut, or half a secret could stand at the cut
-            let masked = self.redactor().redact_bytes(bytes);
+            let masked = self.log.redactor().redact_bytes(bytes);
             let tail = String::from_utf8_lossy(&masked[masked.len().saturating_sub(TAIL)..]).into_owned();
-            let output = EventKind::UnitOutput { key, stream, blob, omitted, tail: self.redactor().redact(tail) };
-            self.record([output]).await?;
+            let output = EventKind::UnitOutput { key, stream, blob, omitted, tail: self.log.redactor().redact(tail) };
+            self.log.write([output]).await?;
         }
         if printed.background {
-            let text = format!("{}: a background process that it started still runs", part.hands.host());
-            self.note(Some(step), text).await?;
+            let text = format!("{}: a background process that it started still runs", part.writer.host());
+            self.log.note(Some(&step.path), text).await?;
         }
         if let Ok(Applied { artifact: Some((name, bytes)), .. }) = done {
             // hosts and items have their own, whatever the author called it
             let name = format!("{}.{}.{name}", part.placement.subject, &key.to_string()[..8]);
             let blob = self.log.artifact(name, bytes.clone()).await?;
-            let tail = self.redactor().redact(format!("{} bytes kept as {}", blob.len, blob.file));
+            let tail = self.log.redactor().redact(format!("{} bytes kept as {}", blob.len, blob.file));
             let kept = EventKind::UnitOutput { key, stream: Stream::Stdout, blob, omitted: 0, tail };
-            self.record([kept]).await?;
+            self.log.write([kept]).await?;
         }
         self.log.end(key, outcome, Outputs { untouched, ..outputs }, millis).await.map(|_| ())
     }
 
-    /// Keeps the outputs of a step on a host.
-    pub(super) fn keep(&self, at: &Place, step: &Step, host: &str, applied: &Applied) -> Result<(), Halt> {
-        for (name, value) in outputs(at, step, host, applied)? {
-            self.found(at, step, host, &name, value);
-        }
-        Ok(())
-    }
-
-    /// What a step found on a host is an output; of a sensitive one a secret, which is masked wherever it comes up.
-    pub(super) fn found(&self, at: &Place, step: &Step, host: &str, name: &str, value: Value) {
-        let value = if step.sensitive { value.concealed() } else { value };
-        self.mask(&value);
-        at.world.output(&step.id.value, host, name, value);
-    }
-
-    /// Masks the secrets in a value from now on.
-    pub(super) fn mask(&self, value: &Value) {
-        value.secrets(&mut |secret| {
-            let text = secret.expose_secret().trim();
-            if text.len() >= SHORTEST {
-                self.redactor().learn(&SecretString::from(text.to_owned()));
-            }
-        });
-    }
-
-    /// Stages everything; or says why not, and then nothing was changed anywhere.
+    /// Stages all parts. If one fails, unstages the others and returns the stop.
     pub(super) async fn stage(&self, at: &Place, step: &Step, parts: &[Part<'_>]) -> Result<Option<Stop>, Halt> {
         // what has begun was staged by the process before
         let parts: Vec<&Part<'_>> = parts.iter().filter(|part| !part.begun && part.ready.two_phase()).collect();
         if parts.is_empty() {
             return Ok(None);
         }
-        let staged = join_all(parts.iter().map(|part| part.ready.stage(&part.hands))).await;
+        let staged = join_all(parts.iter().map(|part| part.ready.stage(&part.writer))).await;
         if staged.iter().all(Result::is_ok) {
             return Ok(None);
         }
         // a copy that cannot be taken back is removed by the host's runner when it ends
         let good = parts.iter().zip(&staged).filter(|(_, staged)| staged.is_ok());
-        join_all(good.map(|(part, _)| part.ready.unstage(&part.hands))).await;
+        join_all(good.map(|(part, _)| part.ready.unstage(&part.writer))).await;
         let mut stop: Option<Stop> = None;
         for (part, staged) in parts.into_iter().zip(staged) {
             let done = match staged {
@@ -267,17 +264,104 @@ impl Run {
                         None => this,
                         Some(mut first) => {
                             first.hosts.extend(this.hosts);
-                            Stop { reason: format!("{}; {}", first.reason, this.reason), ..first }
+                            let both = format!("{}; {}", first.reason, this.reason);
+                            first.saying(both)
                         }
                     });
                     Err(error)
                 }
             };
-            self.write_end(at, step, part, &done, 0, true).await?;
+            self.record_end(at, step, part, &done, 0, true).await?;
         }
-        let stop = stop.unwrap_or_else(|| Stop::new(StopKind::Failed, "staging failed"));
-        Ok(Some(Stop { reason: format!("{} (this step changed no host)", stop.reason), ..stop }))
+        let stop = stop.unwrap_or_else(|| Stop::new(StopKind::Failed, Code::ActionFailed, "staging failed"));
+        let text = format!("{} (this step changed no host)", stop.reason);
+        Ok(Some(stop.saying(text)))
     }
+
+    /// Records the start of all attempts, then stages actions that have two phases.
+    pub(super) async fn begin(
+        &self,
+        at: &Place,
+        action: &dyn Action,
+        step: &Step,
+        attempts: &'a [Attempt],
+        ready: Vec<Box<dyn Ready>>,
+        begun: Vec<bool>,
+    ) -> Result<Vec<Part<'a>>, Halt> {
+        let boots = self.boots(action, attempts);
+        let starts = attempts.iter().zip(&ready).map(|(attempt, ready)| {
+            let summary = self.log.redactor().redact(ready.summary());
+            let start = UnitStart::new(attempt.unit.clone(), Digest::of(ready.body()), summary);
+            evidence::with_reads(self.log.redactor(), at, step, start)
+        });
+        let permits = self.permits(step, starts.collect()).await?;
+        // hosts without a connection were left out before
+        let links = attempts.iter().filter_map(|attempt| self.hosts.link(&attempt.placement.executor));
+        let writers = permits.into_iter().zip(links).zip(boots);
+        let writers = writers.map(|((permit, link), boot)| HostWriter::new(&**link, permit).of_boot(boot));
+        let all = attempts.iter().map(|attempt| &attempt.placement).zip(ready).zip(writers).zip(begun);
+        let parts: Vec<Part<'a>> =
+            all.map(|(((placement, ready), writer), begun)| Part { placement, ready, writer, begun }).collect();
+        match self.stage(at, step, &parts).await? {
+            None => Ok(parts),
+            Some(stop) => Err(stop.into()),
+        }
+    }
+
+    /// Applies an action without guards, watches or retries.
+    pub(super) async fn apply(
+        &self,
+        at: &Place,
+        action: &dyn Action,
+        step: &Step,
+        placements: &[Placement],
+    ) -> Result<(), Halt> {
+        if action.effect() != Effect::Reads {
+            self.locks.acquire(at).await?;
+        }
+        let ready = at.prepare(action, step, placements)?;
+        let mut attempts: Vec<Attempt> = placements.iter().map(|one| self.next_attempt(at, step, one)).collect();
+        let known = |attempt: &Attempt| self.log.with_state(|state| state.unit(&attempt.unit.key()).is_some());
+        let begun = if attempts.iter().any(known) {
+            self.claimed(at, step, &attempts).await
+        } else {
+            vec![false; attempts.len()]
+        };
+        self.restage(&mut attempts, &ready, &begun).await?;
+        let parts = self.begin(at, action, step, &attempts, ready, begun).await?;
+        let ended = join_all(parts.iter().map(|part| {
+            let work = part.ready.apply(&part.writer, Logs::default());
+            self.perform(at, step, part, work, CancellationToken::new())
+        }))
+        .await;
+        let mut failed: Option<Stop> = None;
+        for (placement, done) in placements.iter().zip(ended) {
+            if let Err(error) = done? {
+                let stop = stop_of(placement, &error, &step.path);
+                add(&mut failed, stop);
+            }
+        }
+        failed.map_or(Ok(()), |stop| Err(stop.into()))
+    }
+}
+
+/// Keeps the outputs of a step on a host.
+pub(super) fn keep_outputs(
+    redactor: &Redactor,
+    at: &Place,
+    step: &Step,
+    host: &str,
+    applied: &Applied,
+) -> Result<(), Halt> {
+    for (name, value) in outputs(at, step, host, applied)? {
+        outputs::found(redactor, at, step, host, &name, value);
+    }
+    Ok(())
+}
+
+/// Milliseconds since a moment of the run's clock.
+pub(super) fn millis_since(clock: &dyn Clock, began: Duration) -> u64 {
+    u64::try_from(clock.elapsed().saturating_sub(began).as_millis()).unwrap_or(u64::MAX)
 }
 
 /// What a step gives on a host: what its action has by itself, and what `outputs` names.
@@ -293,13 +377,13 @@ fn outputs(at: &Place, step: &Step, host: &str, applied: &Applied) -> Result<Ind
                 "{host}: cannot parse the output: {} bytes in its middle were dropped; print less",
                 applied.printed.omitted[0]
             );
-            return Err(Stop::new(StopKind::Failed, why).on([host]));
+            return Err(Stop::new(StopKind::Failed, Code::BadOutput, why).on([host]));
         }
-        let text = String::from_utf8_lossy(&applied.printed.stdout);
-        let told = |why: String| if step.sensitive { NOT_SHOWN.to_owned() } else { why };
+        let output = crate::action::Output::new(&applied.printed.stdout);
+        let told = |why: ParseError| if step.sensitive { NOT_SHOWN.to_owned() } else { why.to_string() };
         let value = parse
-            .apply(&text)
-            .map_err(|why| Stop::new(StopKind::Failed, format!("{host}: {}", told(why))).on([host]))?;
+            .read(&output)
+            .map_err(|why| Stop::new(StopKind::Failed, Code::BadOutput, format!("{host}: {}", told(why))).on([host]))?;
         all.insert("value".to_owned(), value);
     }
     let named = named_outputs(at, step, host, &Value::map(all.clone()))?;
@@ -310,23 +394,20 @@ fn outputs(at: &Place, step: &Step, host: &str, applied: &Applied) -> Result<Ind
 /// The outputs that the author named, worked out from what the action gave.
 pub(super) fn named_outputs(at: &Place, step: &Step, host: &str, result: &Value) -> Result<Vec<(String, Value)>, Stop> {
     let named = step.outputs.iter().map(|(name, expression)| {
-        let value = expression.eval(&View::new(&at.world, Some(host), Some(result.clone())));
-        let failed = |error| Stop::new(StopKind::Failed, format!("{host}: output `{name}`: {error}")).on([host]);
+        let value = expression.eval(&View::new(&at.scope, Some(host), Some(result.clone())));
+        let failed = |error| Stop::bad_expression(format!("{host}: output `{name}`: {error}")).on([host]);
         Ok((name.clone(), value.map_err(failed)?))
     });
     named.collect()
 }
 
-/// Shorter texts would be masked in ordinary words.
-const SHORTEST: usize = 4;
-
 /// What a sensitive step said is not told where it failed, either.
 fn kept_quiet(step: &Step, done: Done) -> Done {
     match done {
-        Err(ActionError::Failed { exit, .. }) if step.sensitive => {
-            let code = exit.map(|exit| format!("exit {exit} ")).unwrap_or_default();
+        Err(ActionError::Failed { code, exit, .. }) if step.sensitive => {
+            let status = exit.map(|exit| format!("exit {exit} ")).unwrap_or_default();
             let printed = Printed::default();
-            Err(ActionError::Failed { reason: format!("{code}{NOT_SHOWN}"), exit, printed })
+            Err(ActionError::Failed { code, reason: format!("{status}{NOT_SHOWN}"), exit, printed })
         }
         Err(ActionError::TimedOut { after, .. }) if step.sensitive => {
             Err(ActionError::TimedOut { after, reason: NOT_SHOWN.to_owned(), printed: Printed::default() })
@@ -336,16 +417,14 @@ fn kept_quiet(step: &Step, done: Done) -> Done {
 }
 
 pub(super) fn stop_of(placement: &Placement, error: &ActionError, path: &str) -> Stop {
+    let stop = |kind| Stop::of(kind, error.reason().prefixed(placement));
     let stop = match error {
-        ActionError::Link(lost @ (LinkError::Lost { .. } | LinkError::Unknown { .. })) => {
-            Stop::new(StopKind::Unknown, format!("{placement}: {lost}"))
-                .next(format!("check on {} whether `{path}` took effect", placement.executor))
+        ActionError::Link(LinkError::Lost { .. } | LinkError::Unknown { .. }) => {
+            stop(StopKind::Unknown).next(format!("check on {} whether `{path}` took effect", placement.executor))
         }
-        ActionError::Link(other @ LinkError::Unreachable { .. }) => {
-            Stop::new(StopKind::Unreachable, format!("{placement}: {other}"))
-        }
-        ActionError::Cancelled { reason, .. } => Stop::new(StopKind::Cancelled, format!("{placement}: {reason}")),
-        other => Stop::new(StopKind::Failed, format!("{placement}: {other}")),
+        ActionError::Link(LinkError::Unreachable { .. }) => stop(StopKind::Unreachable),
+        ActionError::Cancelled { .. } => stop(StopKind::Cancelled),
+        _ => stop(StopKind::Failed),
     };
     let exit = match error {
         ActionError::Failed { exit, .. } => *exit,

@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 use tokio::sync::watch;
 
 use super::halt::{Stop, StopKind};
+use crate::base::reason::Code;
 
 /// One pass through a group with `parallel_steps`.
 #[derive(Debug)]
@@ -46,7 +47,9 @@ impl Fork {
     /// Why nothing new may start, if so.
     pub(super) fn check(&self) -> Result<(), Stop> {
         match &self.state.borrow().failed {
-            Some(step) => Err(Stop::new(StopKind::Sibling, format!("stopped, since `{step}` did not succeed"))),
+            Some(step) => {
+                Err(Stop::new(StopKind::Sibling, Code::Cancelled, format!("stopped, since `{step}` did not succeed")))
+            }
             None => Ok(()),
         }
     }

@@ -1,18 +1,19 @@
 //! Actions of the controller: `set`, `note`, `pause`. Values that one sets are a unit, so that they stand in the
-//! journal and are never worked out anew.
+//! journal and a resumed run has the same.
 
 use indexmap::IndexMap;
 
 use crate::action::fleet::Placement;
 use crate::action::{ControllerAction, ControllerOutcome};
 use crate::base::digest::Digest;
-use crate::event::{EventKind, Outcome, Unit, UnitStart};
+use crate::event::{Note, Outcome, Unit, UnitStart};
+use crate::journal::RunLog;
 use crate::plan::View;
-use crate::runbook::Step;
+use crate::runbook::{Body, Step};
 use crate::template::Value;
 
-use super::cancel::Grade;
-use super::halt::{Halt, Stop, StopKind};
+use super::cancel::CancelLevel;
+use super::halt::{Halt, Stop};
 use super::outputs;
 use super::place::Place;
 use super::replay::replay_unit;
@@ -29,69 +30,24 @@ impl Run {
     ) -> Result<(), Halt> {
         let mut all = Vec::new();
         for place in places(step, hosts) {
-            let said = action.render(&View::new(&at.world, place, None)).map_err(|error| {
+            let said = action.render(&View::new(&at.scope, place, None)).map_err(|error| {
                 let why = place.map_or_else(|| error.to_string(), |host| format!("{host}: {error}"));
-                Stop::new(StopKind::Failed, why)
+                Stop::bad_expression(why)
             })?;
             all.push((place, said));
         }
-        self.set(at, step, &all).await?;
+        set_outputs(&self.log, at, step, &all).await?;
         self.say(at, step, &all).await?;
         for (place, _) in &all {
-            at.world.outcome(&step.id.value, place.unwrap_or_default(), "ok");
+            at.scope.outcome(&step.id.value, place.unwrap_or_default(), "ok");
         }
         let pause = all.iter().map(|(_, said)| said.pause).max().unwrap_or_default();
         tokio::select! {
             () = tokio::time::sleep(pause) => Ok(()),
-            () = self.cancel.reached(Grade::NoNewWork) => {
-                Err(Stop::new(StopKind::Cancelled, "cancelled during the pause").into())
+            () = self.cancel.reached(CancelLevel::NoNewWork) => {
+                Err(Stop::cancelled("cancelled during the pause").into())
             }
         }
-    }
-
-    /// Keeps what was set, as a unit of each place.
-    pub(super) async fn set(
-        &self,
-        at: &Place,
-        step: &Step,
-        all: &[(Option<&str>, ControllerOutcome)],
-    ) -> Result<(), Halt> {
-        let setting: Vec<_> = all.iter().filter(|(_, said)| !said.outputs.is_empty()).collect();
-        if setting.is_empty() {
-            return Ok(());
-        }
-        let starts = setting.iter().map(|(place, said)| {
-            let unit = Unit { about: place.map(str::to_owned), on: None, ..self.unit(at, step, &Placement::at("")) };
-            let names = said.outputs.keys().cloned().collect::<Vec<_>>().join(", ");
-            let summary = if step.sensitive { names } else { said.summary.clone() };
-            // a password could be guessed from its digest
-            let body = if step.sensitive { summary.clone() } else { json(&said.outputs).to_string() };
-            UnitStart::new(unit, Digest::of(body), self.redactor().redact(summary))
-        });
-        let starts: Vec<UnitStart> = starts.collect();
-        let keys: Vec<_> = starts.iter().map(|start| start.key).collect();
-        // what a process before this one began to set is set now, what it has set stays
-        let known = |key| self.log.with_state(|state| state.unit(key).cloned());
-        let before: Vec<_> = keys.iter().map(known).collect();
-        let new = starts.into_iter().zip(&before).filter(|(_, before)| before.is_none()).map(|(start, _)| start);
-        // no host is touched: the permits are let go
-        drop(self.log.start(new.collect()).await?);
-        for ((key, before), (place, said)) in keys.into_iter().zip(before).zip(setting) {
-            if let Some(unit) = before.filter(|unit| unit.end.is_some()) {
-                replay_unit(at, step, &unit)?;
-                continue;
-            }
-            let outputs = said.outputs.iter().filter(|_| !step.sensitive);
-            self.log.end(key, Outcome::Ok, outputs::written(outputs, self.redactor()), 0).await?;
-            for (name, value) in &said.outputs {
-                // masked, but still a text: released versions let command lines read it
-                if step.sensitive {
-                    self.mask(&value.clone().concealed());
-                }
-                at.world.output(&step.id.value, place.unwrap_or_default(), name, value.clone());
-            }
-        }
-        Ok(())
     }
 
     /// Notes that are the same for every host are one.
@@ -108,11 +64,65 @@ impl Run {
             self.redactor().redact(text)
         });
         let new = texts.filter(|text| !self.memory.as_ref().is_some_and(|memory| memory.has_noted(at, step, text)));
-        let events: Vec<EventKind> =
-            new.map(|text| EventKind::Noted { step: Some(step.path.clone()), by: None, text }).collect();
+        let events: Vec<_> = new.map(|text| Note::Plain.in_step(Some(&step.path), text)).collect();
         self.record(events).await?;
         Ok(())
     }
+}
+
+/// Keeps what was set, as a unit of each place.
+pub(super) async fn set_outputs(
+    log: &RunLog,
+    at: &Place,
+    step: &Step,
+    all: &[(Option<&str>, ControllerOutcome)],
+) -> Result<(), Halt> {
+    let setting: Vec<_> = all.iter().filter(|(_, said)| !said.outputs.is_empty()).collect();
+    if setting.is_empty() {
+        return Ok(());
+    }
+    let starts = setting.iter().map(|(place, said)| {
+        let unit = Unit { about: place.map(str::to_owned), on: None, ..at.unit(log.run(), step, &Placement::at("")) };
+        // the journal does not have what is sensitive, and late work rests on what is so now
+        let anew = step.sensitive || at.late && matches!(step.body, Body::Controller(_));
+        let attempt = log.with_state(|state| {
+            let last = state.last_attempt(&unit);
+            last.map_or(1, |last| last.start.unit.attempt + u32::from(anew && last.end.is_some()))
+        });
+        let unit = Unit { attempt, ..unit };
+        let names = said.outputs.keys().cloned().collect::<Vec<_>>().join(", ");
+        let summary = if step.sensitive { names } else { said.summary.clone() };
+        // a password could be guessed from its digest
+        let body = if step.sensitive { summary.clone() } else { json(&said.outputs).to_string() };
+        UnitStart::new(unit, Digest::of(body), log.redactor().redact(summary))
+    });
+    let starts: Vec<UnitStart> = starts.collect();
+    let keys: Vec<_> = starts.iter().map(|start| start.key).collect();
+    // what a process before this one began to set is set now, what it has set stays
+    let known = |key| log.with_state(|state| state.unit(key).cloned());
+    let before: Vec<_> = keys.iter().map(known).collect();
+    let new = starts.into_iter().zip(&before).filter(|(_, before)| before.is_none()).map(|(start, _)| start);
+    // no host is touched: the permits are let go
+    drop(log.start(new.collect()).await?);
+    for ((key, before), (place, said)) in keys.into_iter().zip(before).zip(setting) {
+        if let Some(unit) = before.filter(|unit| unit.end.is_some()) {
+            replay_unit(at, step, &unit)?;
+            continue;
+        }
+        let outputs = said.outputs.iter().filter(|_| !step.sensitive);
+        log.end(key, Outcome::Ok, outputs::written(outputs, log.redactor()), 0).await?;
+        for (name, value) in &said.outputs {
+            // masked, but still a text: released versions let command lines read it
+            if step.sensitive {
+                outputs::mask(log.redactor(), &value.clone().concealed());
+            }
+            at.scope.output(&step.id.value, place.unwrap_or_default(), name, value.clone());
+        }
+        if step.sensitive {
+            at.scope.outcome(&step.id.value, place.unwrap_or_default(), "ok");
+        }
+    }
+    Ok(())
 }
 
 /// For whom the outputs of a step are kept: each of its hosts, or nobody.

@@ -6,14 +6,13 @@ use indexmap::IndexMap;
 
 use crate::action::guard::{Guard, GuardKind, Seen};
 use crate::action::probe::Probe;
-use crate::base::secret::{Redacted, RedactedJson};
+use crate::base::secret::{Redacted, RedactedJson, Redactor};
 use crate::event::UnitStart;
 use crate::plan::View;
 use crate::runbook::{Body, Pick, Step};
 use crate::template::{Expr, RefBase, Reference};
 
 use super::place::Place;
-use super::run::Run;
 
 /// The longest text of a value that is kept here; the whole stands where it was found.
 const LONGEST: usize = 400;
@@ -23,58 +22,56 @@ const KEPT: [&str; 6] = ["params", "vars", "outputs", "outcomes", "targets", "it
 
 type Values = serde_json::Map<String, serde_json::Value>;
 
-impl Run {
-    /// A start with the values that its step reads, in the eyes of the host that it is about.
-    pub(super) fn with_reads(&self, at: &Place, step: &Step, start: UnitStart) -> UnitStart {
+/// A start with the values that its step reads, in the eyes of the host that it is about.
+pub(super) fn with_reads(redactor: &Redactor, at: &Place, step: &Step, start: UnitStart) -> UnitStart {
+    let mut values = Values::new();
+    if let (false, Body::Action(action)) = (step.sensitive, &step.body) {
+        let host = start.unit.about.as_deref();
+        action.texts(&mut |text| read(at, text.references(), host, &mut values));
+        step.when.iter().for_each(|when| read(at, when.references(), host, &mut values));
+    }
+    UnitStart { reads: redactor.redact_json(values.into()), ..start }
+}
+
+/// What `gather` asks a host for, by the name of each value.
+pub(super) fn asks(
+    redactor: &Redactor,
+    at: &Place,
+    probes: &IndexMap<String, Probe>,
+    step: &Step,
+    host: &str,
+) -> BTreeMap<String, Redacted> {
+    let view = View::new(&at.scope, Some(host), None);
+    let asked = probes.iter().filter(|_| !step.sensitive);
+    asked.filter_map(|(name, probe)| Some((name.clone(), redactor.redact(probe.request(&view)?)))).collect()
+}
+
+/// The values that a choice reads, by the host in whose eyes.
+pub(super) fn read_by(redactor: &Redactor, at: &Place, pick: &Pick) -> RedactedJson {
+    let mut all = Values::new();
+    for host in at.scope.resolve(&pick.from).unwrap_or_default() {
         let mut values = Values::new();
-        if let (false, Body::Action(action)) = (step.sensitive, &step.body) {
-            let host = start.unit.about.as_deref();
-            action.texts(&mut |text| read(at, text.references(), host, &mut values));
-            step.when.iter().for_each(|when| read(at, when.references(), host, &mut values));
+        pick.texts(&mut |text| read(at, text.references(), Some(&host), &mut values));
+        if !values.is_empty() {
+            all.insert(host, values.into());
         }
-        UnitStart { reads: self.redactor().redact_json(values.into()), ..start }
     }
+    redactor.redact_json(all.into())
+}
 
-    /// What `gather` asks a host for, by the name of each value.
-    pub(super) fn asks(
-        &self,
-        at: &Place,
-        probes: &IndexMap<String, Probe>,
-        step: &Step,
-        host: &str,
-    ) -> BTreeMap<String, Redacted> {
-        let view = View::new(&at.world, Some(host), None);
-        let asked = probes.iter().filter(|_| !step.sensitive);
-        asked.filter_map(|(name, probe)| Some((name.clone(), self.redactor().redact(probe.request(&view)?)))).collect()
-    }
-
-    /// The values that a choice reads, by the host in whose eyes.
-    pub(super) fn read_by(&self, at: &Place, pick: &Pick) -> RedactedJson {
-        let mut all = Values::new();
-        for host in at.world.resolve(&pick.from).unwrap_or_default() {
-            let mut values = Values::new();
-            pick.texts(&mut |text| read(at, text.references(), Some(&host), &mut values));
-            if !values.is_empty() {
-                all.insert(host, values.into());
-            }
+/// The values that a step's `when` reads, by the host in whose eyes; by `""` where that is nobody's.
+pub(super) fn read_when(redactor: &Redactor, at: &Place, step: &Step, hosts: &[String]) -> RedactedJson {
+    let nobody = [String::new()];
+    let mut all = Values::new();
+    for host in if hosts.is_empty() { &nobody } else { hosts } {
+        let mut values = Values::new();
+        let eyes = Some(host.as_str()).filter(|host| !host.is_empty());
+        step.when.iter().for_each(|when| read(at, when.references(), eyes, &mut values));
+        if !values.is_empty() {
+            all.insert(host.clone(), values.into());
         }
-        self.redactor().redact_json(all.into())
     }
-
-    /// The values that a step's `when` reads, by the host in whose eyes; by `""` where that is nobody's.
-    pub(super) fn read_when(&self, at: &Place, step: &Step, hosts: &[String]) -> RedactedJson {
-        let nobody = [String::new()];
-        let mut all = Values::new();
-        for host in if hosts.is_empty() { &nobody } else { hosts } {
-            let mut values = Values::new();
-            let eyes = Some(host.as_str()).filter(|host| !host.is_empty());
-            step.when.iter().for_each(|when| read(at, when.references(), eyes, &mut values));
-            if !values.is_empty() {
-                all.insert(host.clone(), values.into());
-            }
-        }
-        self.redactor().redact_json(all.into())
-    }
+    redactor.redact_json(all.into())
 }
 
 /// The values that a guard reads in the eyes of the host of which something was seen, and what was asked there.
@@ -87,13 +84,13 @@ pub(super) fn with_evidence(at: &Place, guard: &Guard, seen: &mut Seen, about: O
     guard.kind.ports().iter().for_each(|port| read(at, port.references(), host, &mut values));
     if let Some(probe) = guard.probe() {
         probe.texts(&mut |text| read(at, text.references(), host, &mut values));
-        seen.asked = probe.request(&View::new(&at.world, host, None));
+        seen.asked = probe.request(&View::new(&at.scope, host, None));
     }
     seen.reads = values.into();
 }
 
 fn read(at: &Place, references: &[Reference], host: Option<&str>, into: &mut Values) {
-    let view = View::new(&at.world, host, None);
+    let view = View::new(&at.scope, host, None);
     for reference in references {
         let (path, root) = (reference.dotted(), reference.path.first().map_or("", String::as_str));
         let expression = match &reference.base {
@@ -118,7 +115,6 @@ fn short(value: serde_json::Value) -> serde_json::Value {
     serde_json::Value::String(format!("{cut}…"))
 }
 
-/// The expressions of a guard.
 fn expressions(kind: &GuardKind) -> Vec<&Expr> {
     match kind {
         GuardKind::That(that) | GuardKind::Here(_, that) => that.iter().collect(),

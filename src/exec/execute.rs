@@ -5,20 +5,20 @@ use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::event::{Closed, Duty, EventKind, Mode as RunMode, RunState, Stage, StepOutcome, Verdict};
+use crate::base::reason::Code;
+use crate::event::{Closed, Duty, EventKind, Mode, Resumed, RunState, SkipReason, Verdict};
 use crate::journal::JournalError;
 use crate::plan::{self, View};
-use crate::runbook::{HOSTS, outputs_of_hosts};
+use crate::runbook::{HOSTS, OnFailure, outputs_of_hosts};
 use crate::template::Expr;
 use crate::transport::Claims;
 
-use super::cancel::Grade;
+use super::cancel::CancelLevel;
 use super::check::DryRun;
-use super::halt::{Halt, Stop};
+use super::driver::Driver;
+use super::halt::{Halt, Stop, StopKind};
 use super::host_locks;
 use super::live::Live;
-use super::memory::SKIPPED_BY;
-use super::mode::Mode;
 use super::place::Place;
 use super::run::{Run, Setup};
 
@@ -37,19 +37,19 @@ pub struct Broken {
 /// was begun after it.
 pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
     let plan = Arc::clone(&setup.plan);
-    let is_dry = setup.log.with_state(|state| state.header().mode == RunMode::Check);
-    let mode: Box<dyn Mode> = if is_dry { Box::new(DryRun::new(setup.dry.clone())) } else { Box::new(Live) };
-    let (mut run, at) = Run::new(setup, mode);
+    let is_dry = setup.log.with_state(|state| state.header().mode == Mode::Check);
+    let driver: Box<dyn Driver> = if is_dry { Box::new(DryRun::new(setup.dry.clone())) } else { Box::new(Live) };
+    let (mut run, at) = Run::new(setup, driver);
     let hosts = plan::touched(&plan);
     run.connect(&at, &hosts).await.map_err(|error| Broken { error, changed: false })?;
-    run.progress().looked_at = Some(std::collections::HashSet::new());
+    *run.progress.looked_at.lock() = Some(std::collections::HashSet::new());
     let (cancel, lost) = (run.cancel.clone(), run.log.lost());
     let ended = tokio::select! {
         // first: who leaves stops nothing on the hosts any more
         biased;
-        () = cancel.reached(Grade::Leave) => None,
+        () = cancel.reached(CancelLevel::Leave) => None,
         error = lost => Some(Err(error)),
-        ended = run.everything(&at) => Some(ended),
+        ended = Box::pin(run.everything(&at)) => Some(ended),
     };
     let ended = ended.unwrap_or_else(|| {
         // without a last word to the hosts, of which some may be silent
@@ -62,8 +62,8 @@ pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
         Ok(closed) => run.log.with_state(|state| host_locks::claims(state, closed.verdict, changed)),
     };
     // before the last event: what every host has done is written down, and nobody tidies after a run that is closed
-    let left = match run.mode.claims(claims) {
-        Some(claims) => run.leave(claims).await,
+    let left = match run.driver.claims(claims) {
+        Some(claims) => run.locks().release(claims).await,
         None => Ok(()),
     };
     let result = match left.and(ended) {
@@ -76,37 +76,41 @@ pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
 impl Run {
     /// Everything, from the first step on. An error is the journal's.
     async fn everything(&mut self, at: &Place) -> Result<Closed, JournalError> {
-        if let Some((path, stop)) = self.out_of_sight() {
-            return Ok(self.stopped(&path, &stop));
+        if let Some((path, stop)) = self.preflight().unreachable_work() {
+            return Ok(self.stopped(at, &path, &stop).await);
         }
-        match self.become_users(at).await.and_then(|denied| self.mode.denied(self, at, &denied).map_err(Halt::Stop)) {
+        if let Some((path, stop)) = self.preflight().ended_elsewhere().await {
+            return Ok(self.stopped(at, &path, &stop).await);
+        }
+        let denied = self.preflight().become_users(at).await;
+        match denied.and_then(|denied| self.driver.denied(self, at, &denied).map_err(Halt::Stop)) {
             Ok(()) => {}
             Err(Halt::Stop(stop)) => {
-                let next = self.plan.runbook.steps.iter().find(|step| !self.is_behind(at, step));
-                return Ok(self.stopped(next.map_or("", |step| step.path.as_str()), &stop));
+                let next = self.plan.runbook.steps.iter().find(|step| !self.preflight().is_over(at, step));
+                return Ok(self.stopped(at, next.map_or("", |step| step.path.as_str()), &stop).await);
             }
             Err(Halt::Journal(error)) => return Err(error),
         }
         let ready = match self.finish_undo(at).await {
-            Ok(()) => self.mode.start(self, at).await,
+            Ok(()) => self.driver.start(self, at).await,
             Err(halt) => Err(halt),
         };
         match ready {
             Ok(()) => {}
-            Err(Halt::Stop(stop)) => return Ok(self.stopped("", &stop)),
+            Err(Halt::Stop(stop)) => return Ok(self.stopped(at, "", &stop).await),
             Err(Halt::Journal(error)) => return Err(error),
         }
         let ended = self.steps(at, &self.plan.runbook.steps).await;
-        let went_on = std::mem::take(&mut self.progress().went_on);
+        let went_on = std::mem::take(&mut *self.progress.went_on.lock());
         let ended = match (ended, Stop::after_all(went_on)) {
             (Ok(()), Some((path, stop))) => Err((path, stop.into())),
             (ended, _) => ended,
         };
         match ended {
-            Ok(()) => Ok(self.mode.closed(self, at)),
+            Ok(()) => Ok(self.prove_again(at, &[]).await?.unwrap_or_else(|| self.driver.closed(self, at))),
             Err((path, Halt::Stop(stop))) => {
-                let stop = self.on_failure_of_all(at, &self.plan.runbook, &path, stop).await?;
-                Ok(self.stopped(&path, &stop))
+                let stop = self.on_run_failure(at, &path, stop).await?;
+                Ok(self.stopped(at, &path, &stop).await)
             }
             Err((_, Halt::Journal(error))) => Err(error),
         }
@@ -116,11 +120,11 @@ impl Run {
     pub(super) fn done(&self, at: &Place) -> Closed {
         let book = &self.plan.runbook;
         let of = |expression: &Expr, host: Option<&str>| {
-            let value = expression.eval(&View::new(&at.world, host, None));
+            let value = expression.eval(&View::new(&at.scope, host, None));
             value.map_or_else(|error| serde_json::Value::String(format!("unknown: {error}")), |value| value.to_json())
         };
         // as a part would give them: one of each host by its name, that of an only host as it is
-        let (own, hosts) = (outputs_of_hosts(book), at.world.static_targets().get(HOSTS));
+        let (own, hosts) = (outputs_of_hosts(book), at.scope.static_targets().get(HOSTS));
         let outputs = book.outputs.iter().map(|(name, expression)| {
             let value = match hosts.filter(|_| own.contains(&name.as_str())).map(Vec::as_slice) {
                 None => of(expression, None),
@@ -134,7 +138,7 @@ impl Run {
         let outputs = serde_json::Value::Object(outputs.collect());
         Closed {
             verdict: Verdict::Recovered,
-            reason: self.redactor().redact(self.log.with_state(what_is_done)),
+            reason: self.redactor().reason(Code::Done, self.log.with_state(what_is_done)),
             step: None,
             next: Vec::new(),
             outputs: self.redactor().redact_json(outputs),
@@ -144,6 +148,7 @@ impl Run {
     /// This process leaves before the end.
     pub(super) fn detached(&self) -> Closed {
         let (run, open) = (self.log.run(), self.log.with_state(|state| state.open_units().count()));
+        let verb = if self.log.with_state(RunState::is_in_duty) { Resumed::DUTY } else { Resumed::RESUME };
         let reason = match open {
             0 => "detached; nothing runs on the hosts".to_owned(),
             1 => "detached; one step still runs on its host".to_owned(),
@@ -151,43 +156,41 @@ impl Run {
         };
         Closed {
             verdict: Verdict::Detached,
-            reason: self.redactor().redact(reason),
+            reason: self.redactor().reason(Code::Detached, reason),
             step: self
                 .log
                 .with_state(|state| state.steps().filter(|s| s.stage.is_open()).last().map(|s| s.step.clone())),
-            next: vec![self.redactor().redact(format!("to resume: refloat resume {run}"))],
+            next: vec![self.redactor().redact(format!("to resume: refloat {verb} {run}"))],
             outputs: self.no_outputs(),
         }
     }
 
-    pub(super) fn stopped(&self, path: &str, stop: &Stop) -> Closed {
-        let changed = self.has_changed_hosts();
-        let no_return: Vec<String> = self.progress().no_return.iter().cloned().collect();
-        let mut verdict = stop.verdict(changed, !no_return.is_empty());
-        let mut next = stop.next.clone();
-        // begun by a process before this one, which did not come to it
-        let open: Vec<String> = self.log.with_state(|state| {
-            let open = state.open_units().map(|unit| &unit.start.unit);
-            open.map(|unit| format!("`{}` on {}", unit.step, unit.host())).collect()
-        });
-        if !open.is_empty() {
-            verdict = Verdict::NeedsAttention;
-            let (open, run) = (open.join(", "), self.log.run());
-            next.push(format!("{open}: started before, outcome unknown; to ask its host: refloat resume {run}"));
-        }
-        if next.is_empty() && !no_return.is_empty() {
-            next.push(format!("past the point of no return, so nothing is undone: {}", no_return.join(", ")));
-        }
-        if next.is_empty() && changed {
-            let run = self.log.run();
-            next.push(format!("changes were kept; to undo them: refloat undo {run}"));
-        }
+    async fn stopped(&self, at: &Place, path: &str, stop: &Stop) -> Closed {
+        let past_return = !self.progress.no_return.lock().is_empty();
+        // begun by a process before this one, which did not come to it; or in doubt since a duty
+        let open = self.log.with_state(|state| state.open_units().next().is_some() || state.unproved().is_some());
+        let verdict = if open { Verdict::NeedsAttention } else { stop.verdict(self.has_changed_hosts(), past_return) };
+        let next = self.next(at, path, stop).await;
         Closed {
             verdict,
-            reason: self.redactor().redact(stop.reason.clone()),
+            reason: stop.reason.redact(self.redactor()),
             step: Some(path.to_owned()),
             next: next.into_iter().map(|line| self.redactor().redact(line)).collect(),
             outputs: self.no_outputs(),
+        }
+    }
+
+    /// Applies the runbook's own `on_failure`.
+    async fn on_run_failure(&self, at: &Place, path: &str, stop: Stop) -> Result<Stop, JournalError> {
+        if stop.kind == StopKind::Unready {
+            return Ok(stop);
+        }
+        let runbook = &self.plan.runbook;
+        match self.prompts().ask_on_failure(at, Some(runbook.on_failure), None, path, &stop, true).await? {
+            Some(OnFailure::Undo) => {
+                self.undoer().undo(at, &runbook.steps.iter().collect::<Vec<_>>(), None, stop).await
+            }
+            _ => Ok(stop),
         }
     }
 }
@@ -195,9 +198,7 @@ impl Run {
 pub(super) fn what_is_done(state: &RunState) -> String {
     let mut skipped: IndexMap<&str, Vec<&str>> = IndexMap::new();
     for step in state.steps() {
-        if let Stage::Closed { outcome: StepOutcome::Skipped { reason }, .. } = &step.stage
-            && reason.as_str().starts_with(SKIPPED_BY)
-        {
+        if let Some((SkipReason::ByOperator, reason)) = step.stage.skipped() {
             skipped.entry(reason.as_str()).or_default().push(&step.step);
         }
     }

@@ -3,62 +3,64 @@
 use std::sync::Arc;
 
 use crate::action::Login;
-use crate::action::fleet::{Fleet, Placement};
-use crate::inventory::{HostName, Selector};
-use crate::plan::{self, View};
-use crate::runbook::Step;
+use crate::action::fleet::{Fleet, NoLink, Placement};
+use crate::base::diag::Diagnostic;
+use crate::inventory::{HostName, Inventory, Selector};
+use crate::plan::View;
+use crate::runbook::{Body, Step};
 use crate::template::{EvalError, Scope, Value};
 use crate::transport::Link;
+use crate::transport::silences::{Patience, Silences};
 
+use super::hosts::Hosts;
 use super::place::Place;
-use super::run::Run;
 
 /// The port of ssh when nobody says another.
 const SSH_PORT: u16 = 22;
 
-/// A run with the surroundings of one step.
+/// The hosts of a run, seen from one step.
 pub(super) struct Surface<'a> {
-    pub(super) run: &'a Run,
+    pub(super) inventory: &'a Inventory,
+    pub(super) hosts: &'a Hosts,
     pub(super) at: &'a Place,
     pub(super) step: &'a Step,
 }
 
-impl Surface<'_> {
-    pub(super) fn surroundings(&self, placement: &Placement) -> Result<Login, EvalError> {
-        plan::surroundings(self.step, placement, &self.at.world)
-    }
-}
-
 impl Fleet for Surface<'_> {
-    fn resolve(&self, selector: &Selector) -> Result<Vec<String>, String> {
-        self.at.world.resolve(selector)
+    fn resolve(&self, selector: &Selector) -> Result<Vec<String>, Diagnostic> {
+        self.at.scope.resolve(selector)
     }
 
     fn scope<'a>(&'a self, host: Option<&'a str>, result: Option<Value>) -> Box<dyn Scope + Send + Sync + 'a> {
-        Box::new(View::new(&self.at.world, host, result))
+        Box::new(View::new(&self.at.scope, host, result))
     }
 
-    fn link(&self, host: &str) -> Result<Arc<dyn Link>, String> {
-        match self.run.hosts.links.get(host) {
-            Some(Ok(link)) => Ok(Arc::clone(link)),
-            Some(Err(error)) => Err(error.to_string()),
-            None => Err("not connected at the start of the run".to_owned()),
-        }
+    fn link(&self, host: &str) -> Result<Arc<dyn Link>, NoLink> {
+        Ok(self.hosts.links.get(host).ok_or(NoLink::NotConnected)?.clone()?)
     }
 
-    fn login(&self, placement: &Placement) -> Result<Login, String> {
-        self.surroundings(placement).map_err(|error| error.to_string())
+    fn login(&self, placement: &Placement) -> Result<Login, EvalError> {
+        self.at.login(self.step, placement)
     }
 
     fn address(&self, host: &str) -> (String, u16) {
-        match self.run.plan.inventory.host(host) {
+        match self.inventory.host(host) {
             Some(host) => (host.address.clone(), host.port.or(host.connect.port).unwrap_or(SSH_PORT)),
             None => ("127.0.0.1".to_owned(), SSH_PORT),
         }
     }
 
     fn inventory(&self) -> Vec<String> {
-        let hosts = self.run.plan.inventory.hosts().map(|host| host.name.to_string());
+        let hosts = self.inventory.hosts().map(|host| host.name.to_string());
         hosts.filter(|name| name != HostName::CONTROLLER).collect()
+    }
+
+    fn silences(&self) -> &Silences {
+        &self.hosts.silences
+    }
+
+    /// `still` judges in the step that it names. What waits for a change or verifies one takes the full time.
+    fn patience(&self) -> Patience {
+        if matches!(self.step.body, Body::Judge(..)) { Patience::Shared } else { Patience::Full }
     }
 }

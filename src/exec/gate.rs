@@ -2,21 +2,25 @@
 
 use std::time::Duration;
 
-use crate::action::ControllerOutcome;
-use crate::action::Holes;
-use crate::action::guard::{Judgement, Truth};
-use crate::event::{Answer, EventKind};
+use crate::action::guard::Judgement;
+use crate::action::{ControllerOutcome, Holes};
+use crate::base::reason::Code;
+use crate::event::{Answer, EventKind, QuestionKind};
+use crate::journal::RunLog;
 use crate::plan::View;
 use crate::runbook::{ANSWER, Gate, Step, Wants};
-use crate::template::Value;
+use crate::template::{EvalError, Rendered, Value};
 
-use super::approval::Request;
-use super::guards::NOT_SHOWN;
+use super::approval::{Approvals, Request};
+use super::cancel::Cancel;
+use super::controller::set_outputs;
+use super::guards::{Guards, NOT_SHOWN};
 use super::halt::{Halt, Stop, StopKind};
-use super::memory::last_units;
-use super::operator::{Expects, Question, Reply};
+use super::memory::{Memory, last_units};
+use super::operator::{Expects, Operator, Question, Reply};
 use super::place::Place;
-use super::run::Run;
+use super::preflight::Preflight;
+use super::progress::HostSet;
 
 /// How often `done_when` is asked while a person does something.
 const SEEN_EVERY: Duration = Duration::from_secs(1);
@@ -45,38 +49,56 @@ struct Accepted {
     itself: bool,
 }
 
-impl Run {
-    pub(super) async fn gate(&self, at: &Place, gate: &Gate, step: &Step, hosts: &[String]) -> Result<(), Halt> {
-        let done = self.seen_done(at, step, hosts).await?;
+/// Asks the operator at gates, and records the answers.
+pub(super) struct Gates<'a> {
+    pub(super) log: &'a RunLog,
+    pub(super) operator: &'a dyn Operator,
+    pub(super) cancel: &'a Cancel,
+    pub(super) memory: Option<&'a Memory>,
+    pub(super) silent: &'a HostSet,
+    pub(super) guards: Guards<'a>,
+    pub(super) preflight: Preflight<'a>,
+    pub(super) approvals: Approvals<'a>,
+}
+
+impl Gates<'_> {
+    /// Runs a gate: asks the operator, waits for approvers, and checks the result.
+    pub(super) async fn pass(&self, at: &Place, gate: &Gate, step: &Step, hosts: &[String]) -> Result<(), Halt> {
+        let done = self.guards.done_on_all(at, step, hosts).await?;
         if let Some(judgements) = &done {
-            self.write_judgements(&step.path, judgements).await?;
+            self.guards.write_judgements(&step.path, judgements).await?;
             if gate.approvers.is_none() {
                 return Ok(());
             }
         }
-        self.look_ahead(at).await?;
+        self.preflight.look_ahead(at).await?;
         if done.is_none() {
-            self.ask_again(at, step).await?;
+            self.guards.recheck_still(at, step).await?;
         }
-        let question = self.question(at, gate, step, Holes::No).map_err(|why| Stop::new(StopKind::Failed, why))?;
+        let question = self.question(at, gate, step, Holes::No);
+        let question = question.map_err(|why| Stop::new(StopKind::Failed, Code::BadExpression, why.to_string()))?;
         let deadline = gate.deadline.and_then(|deadline| tokio::time::Instant::now().checked_add(deadline));
         let Accepted { text, value, itself } = match done {
             Some(_) => Accepted { text: String::new(), value: None, itself: true },
-            None => self.gate_answer(at, &question, gate, step, hosts).await?,
+            None => self.answer(at, &question, gate, step, hosts).await?,
         };
         if let Some(approvers) = &gate.approvers {
-            let (message, answer) = (&question.message, value.is_some().then_some(text.as_str()));
-            self.approval(at, &Request { step, approvers, hosts, message, answer, deadline }).await?;
+            let (asked, answer) =
+                (question.stored(&at.pass, self.log.redactor()), value.is_some().then_some(text.as_str()));
+            let approved =
+                self.approvals.collect(at, &Request { step, approvers, hosts, asked, answer, deadline }).await;
+            self.guards.hosts.silences.forget();
+            approved?;
         }
-        self.keep_answer(at, step, hosts, &text, value).await?;
+        self.record_answer(at, step, hosts, &text, value).await?;
         if !itself && !step.done_when.is_empty() {
-            self.becomes_done(at, step, hosts).await?;
+            self.guards.wait_until_done(at, step, hosts).await?;
         }
-        self.verify(at, step, hosts).await
+        self.guards.verify(at, step, hosts).await
     }
 
     /// Asks a gate. Later steps and their undo read the first answer for an item and host, so no other is accepted.
-    async fn gate_answer(
+    async fn answer(
         &self,
         at: &Place,
         question: &Question,
@@ -84,38 +106,39 @@ impl Run {
         step: &Step,
         hosts: &[String],
     ) -> Result<Accepted, Halt> {
-        let ask = self.asked(at, question, Some(gate), step, hosts);
-        let Some(kept) = self.kept_answer(at, question, step, hosts) else { return ask.await };
+        let ask = self.ask(at, question, Some(gate), step, hosts);
+        let Some(kept) = self.recorded_answer(at, step, hosts) else { return ask.await };
         // in a batch, the question also holds the batch back
         if step.flow.for_each.is_some() && at.batch.is_none() {
-            self.progress().silent.clear();
+            self.silent.lock().clear();
             return Ok(kept);
         }
         let now = ask.await?;
-        if now.itself || now.value == kept.value || self.redactor().redact(now.text.as_str()).as_str() == kept.text {
+        if now.itself || now.value == kept.value || self.log.redactor().redact(now.text.as_str()).as_str() == kept.text
+        {
             return Ok(now);
         }
         let why = format!("this run already uses the answer `{}`; to give another, start a new run", kept.text);
-        Err(Stop::new(StopKind::Refused, why).into())
+        Err(Stop::new(StopKind::Refused, Code::GateRefused, why).into())
     }
 
     /// The answer to an `ask` that the journal has for this item and one of these hosts.
-    fn kept_answer(&self, at: &Place, question: &Question, step: &Step, hosts: &[String]) -> Option<Accepted> {
-        let text = self.log.with_state(|state| {
+    fn recorded_answer(&self, at: &Place, step: &Step, hosts: &[String]) -> Option<Accepted> {
+        let value = self.log.with_state(|state| {
             let mut ended = last_units(state, at, step, hosts).into_iter().filter(|unit| unit.end.is_some());
             let unit = ended.find(|unit| unit.start.unit.about.is_some() == step.hosts.is_some())?;
-            Some(unit.start.summary.as_str().strip_prefix(&summary(""))?.to_owned())
+            unit.end.as_ref()?.outputs.as_value().get(ANSWER).map(Value::from_json)
         })?;
-        Some(Accepted { value: question.expects.accepts(&text).ok()?, text, itself: false })
+        Some(Accepted { text: crate::runbook::as_typed(&value), value: Some(value), itself: false })
     }
 
-    /// Puts a question of a step to the person, and goes on only with the answer that goes on.
-    pub(super) async fn put(&self, at: &Place, question: &Question, step: &Step) -> Result<(), Halt> {
-        self.asked(at, question, None, step, &[]).await.map(|_| ())
+    /// Asks a question that belongs to no gate. Any answer but the expected one stops the run.
+    pub(super) async fn confirm(&self, at: &Place, question: &Question, step: &Step) -> Result<(), Halt> {
+        self.ask(at, question, None, step, &[]).await.map(|_| ())
     }
 
-    /// The same, of a gate not longer than the person may take.
-    async fn asked(
+    /// Asks and records the answer, unless an earlier process has recorded one.
+    async fn ask(
         &self,
         at: &Place,
         question: &Question,
@@ -124,40 +147,41 @@ impl Run {
         hosts: &[String],
     ) -> Result<Accepted, Halt> {
         let redact = |text: &str| self.log.redactor().redact(text);
-        let message = redact(&question.message);
-        let before = self.memory.as_ref().and_then(|memory| memory.answered(at, step, &message));
+        let due = question.stored(&at.pass, self.log.redactor());
         // the journal does not have a sensitive answer
-        let before = before.filter(|text| text != NOT_SHOWN);
-        if let Some((text, Ok(value))) = before.map(|text| (text.clone(), question.expects.accepts(&text))) {
-            self.progress().silent.clear();
+        let before = self.memory.filter(|_| !step.sensitive).and_then(|memory| memory.answered(at, step, &due));
+        if let Some((text, Ok(value))) = before.map(|text| (text.to_owned(), question.expects.accepts(text))) {
+            self.silent.lock().clear();
             return Ok(Accepted { text, value, itself: false });
         }
-        self.record([EventKind::Asked {
-            step: step.path.clone(),
-            message,
-            expects: redact(&question.expects.words()),
-        }])
-        .await?;
+        self.log.write([due.into()]).await?;
+        let waits = !self.operator.has_answer(question);
         let opened = tokio::select! {
-            opened = self.opened(at, question, gate, step, hosts) => opened?,
-            () = self.cancel.reached(super::Grade::NoNewWork) => {
-                return Err(Stop::new(StopKind::Cancelled, "cancelled at the question").into());
+            opened = self.wait_for_reply(at, question, gate, step, hosts) => opened?,
+            () = self.cancel.reached(super::CancelLevel::NoNewWork) => {
+                return Err(Stop::cancelled("cancelled at the question").into());
             }
         };
+        if waits {
+            self.guards.hosts.silences.forget();
+        }
         if let Opened::Itself(judgements) = &opened {
-            self.write_judgements(&step.path, judgements).await?;
+            self.guards.write_judgements(&step.path, judgements).await?;
         }
         let itself = matches!(opened, Opened::Itself(_));
+        let quotes_it = step.sensitive && matches!(opened, Opened::By(Reply::Typed { .. }));
         let Decided { answer, by, text, value } = decide(question, opened);
+        let unfit = || format!("{}: expected {}", question.expects.refused(), question.expects.words());
+        let value = value.map_err(|why| if quotes_it { unfit() } else { why });
         let text = if step.sensitive { NOT_SHOWN } else { &text };
         let answered = EventKind::Answered { step: step.path.clone(), by, answer, text: redact(text) };
-        self.record([answered]).await?;
-        self.progress().silent.clear();
-        let value = value.map_err(|why| Stop::new(StopKind::Refused, why))?;
+        self.log.write([answered]).await?;
+        self.silent.lock().clear();
+        let value = value.map_err(|why| Stop::new(StopKind::Refused, Code::GateRefused, why))?;
         Ok(Accepted { text: text.to_owned(), value, itself })
     }
 
-    async fn keep_answer(
+    async fn record_answer(
         &self,
         at: &Place,
         step: &Step,
@@ -168,30 +192,16 @@ impl Run {
         let Some(value) = value else { return Ok(()) };
         let outcome = || {
             let outputs = [(ANSWER.to_owned(), value.clone())].into_iter().collect();
-            ControllerOutcome { summary: summary(text), outputs, ..ControllerOutcome::default() }
+            ControllerOutcome { summary: format!("{ANSWER} = {text}"), outputs, ..ControllerOutcome::default() }
         };
         // steps without hosts read the first answer
         let places = std::iter::once(None).chain(hosts.iter().map(|host| Some(host.as_str())));
         let all: Vec<_> = places.map(|place| (place, outcome())).collect();
-        self.set(at, step, &all).await
+        set_outputs(self.log, at, step, &all).await
     }
 
-    /// Whether there is nothing to do any more, as `done_when` sees it.
-    pub(super) async fn seen_done(
-        &self,
-        at: &Place,
-        step: &Step,
-        hosts: &[String],
-    ) -> Result<Option<Vec<Judgement>>, Halt> {
-        if step.done_when.is_empty() {
-            return Ok(None);
-        }
-        let judgements = self.judge(at, &step.done_when, step, hosts).await?;
-        Ok(judgements.iter().all(|judgement| judgement.verdict == Truth::Holds).then_some(judgements))
-    }
-
-    /// Waits for the person, or until the gate opens itself; not longer than the person may take.
-    async fn opened(
+    /// Waits for the operator or for `done_when`, up to the gate's deadline.
+    async fn wait_for_reply(
         &self,
         at: &Place,
         question: &Question,
@@ -203,7 +213,7 @@ impl Run {
         let itself = async {
             loop {
                 tokio::time::sleep(SEEN_EVERY).await;
-                if let Some(judgements) = self.seen_done(at, step, hosts).await? {
+                if let Some(judgements) = self.guards.done_on_all(at, step, hosts).await? {
                     return Ok::<_, Halt>(Opened::Itself(judgements));
                 }
             }
@@ -214,7 +224,7 @@ impl Run {
         let unattended = deadline.unwrap_or_else(|| step.surroundings.timeout());
         let opened = async {
             let reply = tokio::select! {
-                reply = self.prompts.operator.ask(question) => reply,
+                reply = self.operator.ask(question) => reply,
                 opened = &mut itself, if watched => return opened,
             };
             match reply {
@@ -231,20 +241,22 @@ impl Run {
         }
     }
 
-    pub(super) fn question(&self, at: &Place, gate: &Gate, step: &Step, holes: Holes) -> Result<Question, String> {
-        let view = View::new(&at.world, None, None);
-        let render = |text: &crate::template::Text| text.render(&view).map_err(|error| error.to_string());
-        let known = |rendered: crate::template::Rendered| -> Result<String, String> {
-            let rendered = if holes == Holes::No { rendered } else { rendered.shown() };
-            crate::action::known(rendered).map_err(|error| error.to_string())
-        };
+    /// Renders the question of a gate.
+    pub(super) fn question(&self, at: &Place, gate: &Gate, step: &Step, holes: Holes) -> Result<Question, EvalError> {
+        let view = View::new(&at.scope, None, None);
+        let render = |text: &crate::template::Text| text.render(&view);
+        let known = |text: Rendered| crate::action::known(if holes == Holes::No { text } else { text.shown() });
         let mut message = known(render(&gate.message)?.told())?;
-        let silent: Vec<String> = self.progress().silent.iter().cloned().collect();
+        let silent: Vec<String> = self.silent.lock().iter().cloned().collect();
+        let asks_consent = matches!(gate.wants, Wants::Consent(_)) || gate.approvers.is_some();
+        let blast = asks_consent.then(|| at.scope.blast_after(&step.path));
+        // the rest of the blast radius follows from the stored plan
+        let values = serde_json::json!([message, silent, blast.as_ref().map(|blast| &blast.changes.hosts)]);
         if !silent.is_empty() {
             message = format!("{message}\nNot proved dead, only silent: {}.", silent.join(", "));
         }
-        if matches!(gate.wants, Wants::Consent(_)) || gate.approvers.is_some() {
-            message = format!("{}\n{}", message.trim_end(), at.world.blast_after(&step.path).words().join("\n"));
+        if let Some(blast) = blast {
+            message = format!("{}\n{}", message.trim_end(), blast.words().join("\n"));
         }
         let expects = match &gate.wants {
             Wants::Consent(Some(text)) => Expects::Consent(known(render(text)?)?),
@@ -254,12 +266,8 @@ impl Run {
             }
             Wants::Deed => Expects::Deed,
         };
-        Ok(Question { step: step.path.clone(), message, expects })
+        Ok(Question { step: step.path.clone(), kind: QuestionKind::Gate, values, message, expects })
     }
-}
-
-fn summary(answer: &str) -> String {
-    format!("{ANSWER} = {answer}")
 }
 
 fn decide(question: &Question, opened: Opened) -> Decided {

@@ -7,11 +7,14 @@ use crate::action::fleet::{Fleet as _, Placement};
 use crate::action::guard;
 use crate::action::probe::{Probe, ProbeError};
 use crate::base::digest::Digest;
+use crate::base::reason::Reason;
 use crate::event::{Outcome, UnitStart};
 use crate::runbook::Step;
-use crate::template::{Gap, Value};
+use crate::template::{UnknownReason, Value};
 use crate::transport::LinkError;
 
+use super::attempt::millis_since;
+use super::evidence;
 use super::fleet::Surface;
 use super::guards::NOT_SHOWN;
 use super::halt::{Halt, Stop, StopKind};
@@ -30,13 +33,13 @@ impl Run {
         hosts: &[String],
     ) -> Result<(), Halt> {
         let placements = at.placements(step, hosts)?;
-        let attempts = placements.iter().map(|placement| self.next_attempt(at, step, placement));
+        let attempts = placements.iter().map(|placement| self.units().next_attempt(at, step, placement));
         let names = probes.keys().cloned().collect::<Vec<_>>().join(", ");
         let starts: Vec<UnitStart> = attempts
             .map(|attempt| {
                 let summary = self.log.redactor().redact(format!("reads {names}"));
                 let body = Digest::of_parts([step.path.as_str(), &names]);
-                let asks = self.asks(at, probes, step, &attempt.placement.subject);
+                let asks = evidence::asks(self.redactor(), at, probes, step, &attempt.placement.subject);
                 UnitStart { asks, ..UnitStart::new(attempt.unit, body, summary) }
             })
             .collect();
@@ -45,34 +48,30 @@ impl Run {
             // what a process before this one began to read is read again
             starts.into_iter().filter(|start| state.unit(&start.key).is_none()).collect()
         });
-        // reading needs no hands: the permits are let go
+        // reading needs no writer: the permits are let go
         drop(self.log.start(new).await?);
-        let ended = join_all(placements.iter().zip(keys).map(|(placement, key)| {
-            let run: &Self = self;
-            async move {
-                let began = run.clock.elapsed();
-                let found = match run.unless_stopped(run.ask_all(at, probes, step, placement)).await {
-                    Ok(found) => found,
-                    Err(stop) => {
-                        let reason = run.redactor().redact(stop.reason.clone());
-                        run.log
-                            .end(key, Outcome::Cancelled { reason }, self.no_outputs(), run.millis_since(began))
-                            .await?;
-                        return Err(Halt::from(stop));
-                    }
-                };
-                let millis = run.millis_since(began);
-                let (outcome, outputs) = match &found {
-                    Ok(values) if !step.sensitive => (Outcome::Ok, outputs::written(values, run.redactor())),
-                    Ok(_) => (Outcome::Ok, outputs::written([], run.redactor())),
-                    Err(why) => {
-                        let reason = run.redactor().redact(why.to_string());
-                        (Outcome::Failed { reason }, outputs::written([], run.redactor()))
-                    }
-                };
-                run.log.end(key, outcome, outputs, millis).await?;
-                Ok::<_, Halt>(found)
-            }
+        let ended = join_all(placements.iter().zip(keys).map(|(placement, key)| async move {
+            let began = self.clock.elapsed();
+            let found = self.cancel.unless_stopped(self.ask_all(at, probes, step, placement)).await;
+            let millis = millis_since(&*self.clock, began);
+            let found = match found {
+                Ok(found) => found,
+                Err(stop) => {
+                    let reason = self.redactor().redact(&stop.reason.text);
+                    self.log.end(key, Outcome::Cancelled { reason }, self.no_outputs(), millis).await?;
+                    return Err(Halt::from(stop));
+                }
+            };
+            let (outcome, outputs) = match &found {
+                Ok(values) if !step.sensitive => (Outcome::Ok, outputs::written(values, self.redactor())),
+                Ok(_) => (Outcome::Ok, outputs::written([], self.redactor())),
+                Err(NoValue { why, .. }) => {
+                    let reason = why.redact(self.redactor());
+                    (Outcome::Failed { reason }, outputs::written([], self.redactor()))
+                }
+            };
+            self.log.end(key, outcome, outputs, millis).await?;
+            Ok::<_, Halt>(found)
         }))
         .await;
         let (mut failed, mut on) = (Vec::new(), Vec::new());
@@ -86,25 +85,22 @@ impl Run {
                     if kept.replace(host) == Some(host) {
                         continue;
                     }
-                    at.world.outcome(&step.id.value, host, "ok");
+                    at.scope.outcome(&step.id.value, host, "ok");
                     for (name, value) in values {
-                        self.found(at, step, host, &name, value);
+                        outputs::found(self.redactor(), at, step, host, &name, value);
                     }
                 }
-                Err(NamedError(name, error)) => {
-                    let why = self.redactor().redact(format!("{name}: {error}"));
-                    at.world.failed(&step.id.value, host, why.as_str());
-                    lost |= matches!(error, ProbeError::Link(LinkError::Lost { .. } | LinkError::Unreachable { .. }));
-                    failed.push(format!("{placement}: {name}: {error}"));
+                Err(NoValue { why, is_lost }) => {
+                    at.scope.failed(&step.id.value, host, self.redactor().redact(&why.text).as_str());
+                    lost |= is_lost;
+                    failed.push(why.prefixed(placement));
                     on.push(host);
                 }
             }
         }
-        if failed.is_empty() {
-            return Ok(());
-        }
+        let Some(why) = Reason::join(failed) else { return Ok(()) };
         let kind = if lost { StopKind::Unreachable } else { StopKind::Failed };
-        Err(Stop::new(kind, failed.join("; ")).on(on).into())
+        Err(Stop::of(kind, why).on(on).into())
     }
 
     async fn ask_all(
@@ -113,37 +109,55 @@ impl Run {
         probes: &IndexMap<String, Probe>,
         step: &Step,
         placement: &Placement,
-    ) -> Result<Values, NamedError> {
-        let surface = Surface { run: self, at, step };
+    ) -> Result<Values, NoValue> {
+        let surface = self.guards().surface(at, step);
         let found = join_all(probes.iter().map(|(name, probe)| {
             let surface = &surface;
-            async move { (name, surface.value(probe, placement).await) }
+            async move { (name, surface.value(name, probe, placement).await) }
         }))
         .await;
-        let told = |why: ProbeError| match why {
-            why if why.is_of_the_link() || !step.sensitive => why,
-            _ => ProbeError::Unasked(NOT_SHOWN.to_owned()),
+        let no_value = |name: &String, error: ProbeError| NoValue {
+            why: Box::new(surface.failure(&probes[name], &error, &placement.subject).prefixed(name)),
+            is_lost: matches!(error, ProbeError::Link(LinkError::Lost { .. } | LinkError::Unreachable { .. })),
         };
         found
             .into_iter()
-            .map(|(name, value)| Ok((name.clone(), value.map_err(|why| NamedError(name.clone(), told(why)))?)))
+            .map(|(name, value)| Ok((name.clone(), value.map_err(|error| no_value(name, error))?)))
             .collect()
     }
 }
 
-/// Which probe gave nothing, and why.
-#[derive(Debug, thiserror::Error)]
-#[error("{0}: {1}")]
-struct NamedError(String, #[source] ProbeError);
+/// Why a probe gave nothing.
+struct NoValue {
+    why: Box<Reason<String>>,
+    /// Whether its host has gone.
+    is_lost: bool,
+}
 
 impl Surface<'_> {
-    pub(super) async fn value(&self, probe: &Probe, placement: &Placement) -> Result<Value, ProbeError> {
+    /// The reason for a probe that gave nothing on a host.
+    pub(super) fn failure(&self, probe: &Probe, error: &ProbeError, host: &str) -> Reason<String> {
+        let mut why = error.reason();
+        if error.is_of_the_link() {
+            why.unreachable = probe.from.iter().flat_map(|from| self.resolve(from).unwrap_or_default()).collect();
+            why.unreachable.retain(|host| self.link(host).is_err());
+            why
+        } else if self.step.sensitive {
+            Reason { text: NOT_SHOWN.to_owned(), ..why }.about(&self.step.path)
+        } else {
+            why.about(probe.subject(&*self.scope(Some(host), None)))
+        }
+    }
+
+    pub(super) async fn value(&self, name: &str, probe: &Probe, placement: &Placement) -> Result<Value, ProbeError> {
         let found = guard::ask(probe, self, placement, probe.value.as_slice()).await?;
         if !found.success && !probe.optional {
             return Err(ProbeError::Absent(found.seen));
         }
+        let unanswered = probe.is_unanswered(&found, probe.value.as_slice());
+        self.at.scope.set_unanswered(&self.step.id.value, &placement.subject, name, unanswered);
         let value = probe.value(&found, &*self.scope(Some(&placement.subject), Some(found.result.clone())))?;
-        match value.gap().and_then(Gap::reason) {
+        match value.gap().and_then(UnknownReason::reason) {
             Some(why) if !probe.optional => Err(ProbeError::Unasked(why.to_string())),
             _ => Ok(value),
         }

@@ -6,15 +6,16 @@
 
 use indexmap::IndexMap;
 
-use crate::action::guard::Truth;
+use crate::base::reason::Code;
 use crate::event::{EventKind, Phase};
 use crate::runbook::{OnFailure, Step, Use};
 
+use super::driver::Ended;
 use super::halt::{Failed, Halt, Stop, StopKind};
-use super::mode::Ended;
+use super::outputs;
 use super::place::{Group, Place, Redo, Tally, is_within};
 use super::run::Run;
-use super::walk::UNWANTED;
+use super::skip::Skip;
 
 /// What is asked before the first step, answered.
 enum Before {
@@ -62,7 +63,8 @@ impl Run {
         let left = inside.leaving();
         if Group::is_of_hosts(step) {
             if result.is_ok() && left.tally.is_exceeded() && !left.failed.is_empty() {
-                let stop = Stop::new(StopKind::Failed, left.tally.words()).on(left.failed.keys());
+                let stop =
+                    Stop::new(StopKind::Failed, Code::TooManyFailures, left.tally.words()).on(left.failed.keys());
                 result = Err((left.at, stop.into()));
             }
             *tally = left.tally;
@@ -75,24 +77,24 @@ impl Run {
     /// The steps of another runbook, in its own names.
     pub(super) async fn part(&self, at: &Place, step: &Step, uses: &Use, hosts: Vec<String>) -> Result<Ended, Failed> {
         let here = |halt: Halt| (step.path.clone(), halt);
-        let failed = |why: String| here(Stop::new(StopKind::Failed, why).into());
+        let failed = |why: String| here(Stop::bad_expression(why).into());
         let meant = if step.hosts.is_some() {
-            self.meant(at, step, hosts).map_err(here)?
+            self.filter_by_when(at, step, hosts).map_err(here)?
         } else if self.when(at, step, None).map_err(here)? {
             hosts
         } else {
-            return Ok(Ended::Skipped(UNWANTED.to_owned()));
+            return Ok(Ended::Skipped(Skip::WhenFalse));
         };
         if step.hosts.is_some() && meant.is_empty() {
-            return Ok(Ended::Skipped("no such hosts, or `when` is false for all".to_owned()));
+            return Ok(Ended::Skipped(Skip::NoHostsForPart));
         }
         let Before::Todo { done, open } = self.before_first(at, step, &meant).await.map_err(here)? else {
             return Ok(Ended::Ok);
         };
-        at.world.begin(&step.path, uses.hosts.map(|_| open.clone())).map_err(failed)?;
+        at.scope.begin(&step.path, uses.hosts.map(|_| open.clone())).map_err(|why| failed(why.to_string()))?;
         let at = at.inside(Group::default()).without(done.iter().cloned());
-        self.steps(&at.with(at.world.inside(&step.path)), uses.steps()).await?;
-        at.world.end(&step.path, &step.id.value).map_err(failed)?;
+        self.steps(&at.with(at.scope.inside(&step.path)), uses.steps()).await?;
+        at.scope.end(&step.path, &step.id.value).map_err(|why| failed(why.to_string()))?;
         self.after_last(&at, step, &done, &open).await.map_err(here)?;
         Ok(Ended::Ok)
     }
@@ -100,23 +102,19 @@ impl Run {
     /// Right before the first step: `done_when` and `still`.
     async fn before_first(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<Before, Halt> {
         let (done, open) = if step.hosts.is_some() {
-            self.already_done(at, step, hosts.to_vec()).await?
-        } else if !step.done_when.is_empty() {
-            let judgements = self.judge(at, &step.done_when, step, &[]).await?;
-            if judgements.iter().all(|judgement| judgement.verdict == Truth::Holds) {
-                self.write_judgements(&step.path, &judgements).await?;
-                self.verify(at, step, &[]).await?;
-                return Ok(Before::Done);
-            }
-            (Vec::new(), Vec::new())
+            self.guards().partition_done(at, step, hosts.to_vec()).await?
+        } else if let Some(judgements) = self.guards().done_on_all(at, step, &[]).await? {
+            self.guards().write_judgements(&step.path, &judgements).await?;
+            self.guards().verify(at, step, &[]).await?;
+            return Ok(Before::Done);
         } else {
             (Vec::new(), Vec::new())
         };
         if open.is_empty() && !done.is_empty() {
-            self.verify(at, step, &done).await?;
+            self.guards().verify(at, step, &done).await?;
             return Ok(Before::Done);
         }
-        self.mode.still(self, at, step).await?;
+        self.driver.still(self, at, step).await?;
         Ok(Before::Todo { done, open })
     }
 
@@ -127,7 +125,7 @@ impl Run {
         if step.hosts.is_some() && stayed.is_empty() && done.is_empty() {
             return Ok(());
         }
-        self.mode.follow_up(self, at, step, done, &stayed).await
+        self.driver.follow_up(self, at, step, done, &stayed).await
     }
 
     /// Whether the others go on without the hosts that failed; then these take no part in what follows.
@@ -143,30 +141,21 @@ impl Run {
         if !failed || stop.hosts.is_empty() || step.watch.is_some() || self.cancel.ends().await {
             return Ok(false);
         }
-        if !at.tolerates(step, tally, &stop.hosts, &stop.reason) {
+        if !at.tolerates(step, tally, &stop.hosts, &stop.reason.text) {
             return Ok(false);
         }
         let events = stop.hosts.iter().map(|host| EventKind::HostLeft {
             step: step.path.clone(),
             host: host.clone(),
-            reason: self.redactor().redact(stop.reason.clone()),
+            reason: stop.reason.redact(self.redactor()),
             pass: at.pass.clone(),
         });
         self.record(events).await?;
-        self.keep_failure(at, step, stop);
+        outputs::keep_failure(self.redactor(), at, step, stop);
         Ok(true)
     }
 
-    /// Hosts that left a step before leave it again, and nothing is written down.
-    pub(super) fn leave_again(&self, at: &Place, step: &Step, tally: &mut Tally, left: &[Stop]) {
-        for stop in left {
-            if at.tolerates(step, tally, &stop.hosts, &stop.reason) {
-                self.keep_failure(at, step, stop);
-            }
-        }
-    }
-
-    /// Who left the step in this pass before this process leaves it again.
+    /// On resume, drops the hosts that had already left this step.
     pub(super) fn leave_as_before(&self, at: &Place, step: &Step, hosts: &mut Vec<String>, tally: &mut Tally) {
         let left = self.memory.as_ref().map(|memory| memory.left(at, step)).unwrap_or_default();
         self.leave_again(at, step, tally, &left);
@@ -192,8 +181,8 @@ impl Run {
             Ok(()) => {
                 let hosts: Vec<String> = left.keys().cloned().collect();
                 let reasons: Vec<&str> = left.values().map(String::as_str).collect();
-                let stop = Stop::new(StopKind::Failed, reasons.join("; ")).on(&hosts);
-                let stop = self.undo(at, &[step], Some(&hosts), stop).await.map_err(here)?;
+                let stop = Stop::new(StopKind::Failed, Code::ActionFailed, reasons.join("; ")).on(&hosts);
+                let stop = self.undoer().undo(at, &[step], Some(&hosts), stop).await.map_err(here)?;
                 // what could not be put back is nothing that may be left behind
                 if stop.kind == StopKind::Unknown { Err((step.path.clone(), stop.into())) } else { Ok(()) }
             }
@@ -202,7 +191,7 @@ impl Run {
                 let failed: Vec<String> =
                     stop.hosts.iter().chain(left.keys()).filter(|host| batch.contains(host)).cloned().collect();
                 let only = if stop.hosts.is_empty() { batch.to_vec() } else { failed };
-                let stop = self.undo(at, &[step], Some(&only), stop).await.map_err(here)?;
+                let stop = self.undoer().undo(at, &[step], Some(&only), stop).await.map_err(here)?;
                 Err((path, stop.into()))
             }
             other => other,
@@ -232,7 +221,8 @@ impl Run {
             (Err((_, Halt::Stop(stop))), Err(failed)) if stop.kind == StopKind::Sibling => Err(failed),
             (Err((_, Halt::Stop(_))), Err((path, Halt::Journal(error)))) => Err((path, error.into())),
             (Err((path, Halt::Stop(mut stop))), Err((other, Halt::Stop(more)))) => {
-                stop.reason = format!("{}; `{other}`, which always runs, failed too: {}", stop.reason, more.reason);
+                stop.reason.text =
+                    format!("{}; `{other}`, which always runs, failed too: {}", stop.reason, more.reason);
                 stop.next.extend(more.next);
                 if more.kind == StopKind::Unknown {
                     stop.kind = StopKind::Unknown;
@@ -249,7 +239,7 @@ impl Run {
         if self.memory.is_none() {
             return again;
         }
-        let item = at.world.index();
+        let item = at.scope.index();
         let always = |path: &str| step.flow.always.iter().any(|last| is_within(path, &last.path));
         self.log.with_state(|state| {
             let here = state.units().enumerate().filter(|(_, unit)| {

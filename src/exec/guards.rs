@@ -7,17 +7,21 @@ use tokio::time::Instant;
 
 use crate::action::fleet::Placement;
 use crate::action::guard::{self, Guard, Judgement, Seen, Truth};
-use crate::base::clock::Timestamp;
+use crate::base::clock::{Clock, Timestamp};
+use crate::base::reason::{Code, Reason};
 use crate::event::{EventKind, GuardVerdict};
-use crate::journal::JournalError;
-use crate::runbook::{Body, Step};
+use crate::journal::{JournalError, RunLog};
+use crate::plan::Plan;
+use crate::runbook::{Body, Judge, Step};
 
-use super::cancel::Grade;
+use super::cancel::Cancel;
 use super::evidence::with_evidence;
 use super::fleet::Surface;
 use super::halt::{Halt, Stop, StopKind};
+use super::hosts::Hosts;
 use super::place::Place;
-use super::run::Run;
+use super::progress::HostSet;
+use super::when;
 
 /// How often a guard with a `within` is asked.
 const AGAIN_EVERY: Duration = Duration::from_millis(500);
@@ -25,7 +29,22 @@ const AGAIN_EVERY: Duration = Duration::from_millis(500);
 /// Instead of what was seen in a step that is sensitive.
 pub(super) const NOT_SHOWN: &str = "(sensitive: not shown)";
 
-impl Run {
+/// Judges guards, waits for them, and records the judgements. It only reads from hosts.
+pub(super) struct Guards<'a> {
+    pub(super) plan: &'a Plan,
+    pub(super) log: &'a RunLog,
+    pub(super) hosts: &'a Hosts,
+    pub(super) clock: &'a dyn Clock,
+    pub(super) cancel: &'a Cancel,
+    pub(super) silent: &'a HostSet,
+}
+
+impl<'a> Guards<'a> {
+    /// The hosts as the guards and probes of a step see them.
+    pub(super) fn surface(&self, at: &'a Place, step: &'a Step) -> Surface<'a> {
+        Surface { inventory: &self.plan.inventory, hosts: self.hosts, at, step }
+    }
+
     /// Judges guards in the surroundings of `step`: those that speak of "this host" for each of `hosts`, the others
     /// once. Cancelling ends this too; what is sensitive is judged and not told.
     pub(super) async fn judge(
@@ -35,7 +54,7 @@ impl Run {
         step: &Step,
         hosts: &[String],
     ) -> Result<Vec<Judgement>, Stop> {
-        let surface = Surface { run: self, at, step };
+        let surface = self.surface(at, step);
         let placements = at.placements(step, hosts)?;
         let asked = guards.iter().flat_map(|guard| {
             let at = |host: &String| Some(Placement::at(host.as_str()));
@@ -59,25 +78,18 @@ impl Run {
             for seen in judged.seen.iter_mut().filter(|_| !step.sensitive) {
                 with_evidence(at, guard, seen, placement.as_ref().map(|placement| placement.subject.as_str()));
             }
+            if matches!(step.body, Body::Judge(Judge::Symptom, _)) {
+                self.mark_unanswered(at, guard, &mut judged);
+            }
             judged
         });
         let asked = futures_util::future::join_all(asked);
-        let mut judgements = self.unless_stopped(asked).await?;
-        if step.sensitive {
-            judgements.iter_mut().flat_map(|judgement| &mut judgement.seen).for_each(|seen| {
-                seen.what = NOT_SHOWN.into();
-            });
+        let mut judgements = self.cancel.unless_stopped(asked).await?;
+        for judgement in judgements.iter_mut().filter(|_| step.sensitive) {
+            judgement.subject.clone_from(&judgement.guard);
+            judgement.seen.iter_mut().for_each(|seen| seen.what = NOT_SHOWN.into());
         }
         Ok(judgements)
-    }
-
-    /// What only reads is let go when the run is cancelled: there is no effect to wait for.
-    pub(super) async fn unless_stopped<T>(&self, reads: impl Future<Output = T>) -> Result<T, Stop> {
-        tokio::select! {
-            biased;
-            () = self.cancel.reached(Grade::StopHosts) => Err(Stop::new(StopKind::Cancelled, "cancelled")),
-            read = reads => Ok(read),
-        }
     }
 
     /// Writes judgements down, one event for each thing seen that speaks against, or one for all when none does.
@@ -110,7 +122,7 @@ impl Run {
                 });
             }
         }
-        self.record(events).await
+        self.log.write(events).await
     }
 
     /// A `require` or `symptom` step.
@@ -124,44 +136,58 @@ impl Run {
         let judgements = self.judge(at, guards, step, hosts).await?;
         self.write_judgements(&step.path, &judgements).await?;
         self.note_silent(&judgements);
-        match failures(&judgements, self.clock.now()) {
+        match failures(&judgements, unmet_code(step), self.clock.now()) {
             None => Ok(()),
-            Some(why) => Err(Stop::new(StopKind::Refused, why).on(against(&judgements)).into()),
+            Some(why) => Err(Stop::of(StopKind::Refused, why).on(against(&judgements)).into()),
         }
     }
 
     /// Hosts that were only silent are named in the next question to a person.
     pub(super) fn note_silent(&self, judgements: &[Judgement]) {
-        self.progress().silent.extend(judgements.iter().flat_map(|judgement| judgement.silent.iter().cloned()));
+        self.silent.lock().extend(judgements.iter().flat_map(|judgement| judgement.silent.iter().cloned()));
     }
 
     /// Asks the guards of `still` again, immediately before an action: all of them, so that all failures are shown. A
     /// step that `when` leaves out was not asked before either.
-    pub(super) async fn ask_again(&self, at: &Place, step: &Step) -> Result<(), Halt> {
+    pub(super) async fn recheck_still(&self, at: &Place, step: &Step) -> Result<(), Halt> {
         let mut failed = Vec::new();
         for id in &step.still {
-            let Some(earlier) = at.world.book().step(&id.value) else { continue };
-            let Body::Judge(_, guards) = &earlier.body else { continue };
-            let hosts = match &earlier.hosts {
-                Some(selector) => at.world.subjects(selector).map_err(|why| Stop::new(StopKind::Refused, why))?,
-                None => Vec::new(),
-            };
-            let meant = match &earlier.hosts {
-                Some(_) => self.meant(at, earlier, hosts)?,
-                None if self.when(at, earlier, None)? => hosts,
-                None => continue,
-            };
-            if earlier.hosts.is_some() && meant.is_empty() {
+            let Some(earlier) = at.scope.book().step(&id.value) else { continue };
+            // the recovery has ended the symptom; a duty has said so before it began
+            if at.late && matches!(earlier.body, Body::Judge(Judge::Symptom, _)) {
                 continue;
             }
-            let judgements = self.judge(at, guards, earlier, &meant).await?;
+            let judgements = self.judge_again(at, earlier, |_| true).await?;
             self.write_judgements(&step.path, &judgements).await?;
             self.note_silent(&judgements);
-            if let Some(why) = failures(&judgements, self.clock.now()) {
-                failed.push(format!("`{}` no longer holds: {why}", id.value));
-            }
+            let why = failures(&judgements, unmet_code(earlier), self.clock.now());
+            failed.extend(why.map(|why| why.prefixed(format!("`{}` no longer holds", id.value))));
         }
-        if failed.is_empty() { Ok(()) } else { Err(Stop::new(StopKind::Refused, failed.join("; ")).into()) }
+        Reason::join(failed).map_or(Ok(()), |why| Err(Stop::of(StopKind::Refused, why).into()))
+    }
+
+    /// Judges the guards of an earlier `require` or `symptom` step, on those of its hosts that count.
+    pub(super) async fn judge_again(
+        &self,
+        at: &Place,
+        earlier: &Step,
+        counts: impl Fn(&str) -> bool + Send,
+    ) -> Result<Vec<Judgement>, Halt> {
+        let Body::Judge(_, guards) = &earlier.body else { return Ok(Vec::new()) };
+        let hosts = match &earlier.hosts {
+            Some(selector) => {
+                let mut hosts = at
+                    .scope
+                    .subjects(selector)
+                    .map_err(|why| Stop::new(StopKind::Refused, Code::BadExpression, why.message))?;
+                hosts.retain(|host| counts(host));
+                let hosts = when::filter(hosts, |host| when::holds(at, earlier, Some(host)))?;
+                (!hosts.is_empty()).then_some(hosts)
+            }
+            None => when::holds(at, earlier, None)?.then(Vec::new),
+        };
+        let Some(hosts) = hosts else { return Ok(Vec::new()) };
+        Ok(self.judge(at, guards, earlier, &hosts).await?)
     }
 }
 
@@ -177,21 +203,30 @@ pub(super) fn against(judgements: &[Judgement]) -> Vec<String> {
     failed.map(|seen| seen.host.clone()).collect::<Option<Vec<String>>>().unwrap_or_default()
 }
 
-/// Every failure in one sentence, with the time of day; `None`: all hold.
-pub(super) fn failures(judgements: &[Judgement], at: Timestamp) -> Option<String> {
+/// The code for a guard of a `require` or `symptom` step that does not hold.
+pub(super) fn unmet_code(step: &Step) -> Code {
+    if matches!(step.body, Body::Judge(Judge::Symptom, _)) { Code::SymptomAbsent } else { Code::GuardFailed }
+}
+
+/// Every failure in one sentence, with the time of day; `None`: all hold. The cause is the first guard that was found
+/// not to hold, with the code `unmet`, or else the first that could not be judged.
+pub(super) fn failures(judgements: &[Judgement], unmet: Code, at: Timestamp) -> Option<Reason<String>> {
+    let failed = || judgements.iter().filter(|judgement| judgement.verdict != Truth::Holds);
+    let causes = failed().flat_map(|judgement| decisive(judgement).into_iter().map(move |seen| (judgement, seen)));
+    let (cause, first) = causes.min_by_key(|(_, seen)| !seen.speaks())?;
     // what is said of several hosts is said once
     let mut all: IndexMap<Lead<'_>, Vec<&Seen>> = IndexMap::new();
-    for judgement in judgements.iter().filter(|judgement| judgement.verdict != Truth::Holds) {
+    for judgement in failed() {
         let seen = decisive(judgement);
         all.entry(Lead::of(judgement, &seen)).or_default().extend(seen);
     }
     let words: Vec<String> = all.into_iter().map(|(lead, seen)| lead.with(&guard::sentence(seen))).collect();
     let at = at.rfc3339();
     let time = at.get(11..19).unwrap_or(&at);
-    (!words.is_empty()).then(|| format!("{} [seen at {time} UTC]", words.join("; ")))
+    Some(cause.reason(first, unmet, format!("{} [seen at {time} UTC]", words.join("; "))))
 }
 
-/// What comes before that which was seen.
+/// Prefix of the guard's message.
 #[derive(PartialEq, Eq, Hash)]
 enum Lead<'a> {
     /// It could not be asked.

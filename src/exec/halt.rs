@@ -2,6 +2,7 @@
 
 use indexmap::IndexSet;
 
+use crate::base::reason::{Code, Reason};
 use crate::event::{StepOutcome, Verdict};
 use crate::journal::JournalError;
 
@@ -10,8 +11,7 @@ use crate::journal::JournalError;
 pub(super) struct Stop {
     /// What it means for the step.
     pub(super) kind: StopKind,
-    /// In one sentence: what was seen.
-    pub(super) reason: String,
+    pub(super) reason: Box<Reason<String>>,
     /// What to type or do next.
     pub(super) next: Vec<String>,
     /// The lines of `next` that say what to do where nothing is undone.
@@ -24,7 +24,6 @@ pub(super) struct Stop {
     pub(super) tried: u32,
 }
 
-/// What a stop means.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum StopKind {
     /// A guard or a gate said no.
@@ -60,16 +59,34 @@ impl From<JournalError> for Halt {
 }
 
 impl Stop {
-    pub(super) fn new(kind: StopKind, reason: impl Into<String>) -> Self {
+    pub(super) fn new(kind: StopKind, code: Code, text: impl Into<String>) -> Self {
+        Self::of(kind, Reason::new(code, text))
+    }
+
+    pub(super) fn cancelled(text: impl Into<String>) -> Self {
+        Self::new(StopKind::Cancelled, Code::Cancelled, text)
+    }
+
+    pub(super) fn bad_expression(text: impl Into<String>) -> Self {
+        Self::new(StopKind::Failed, Code::BadExpression, text)
+    }
+
+    pub(super) fn of(kind: StopKind, reason: Reason<String>) -> Self {
         Self {
             kind,
-            reason: reason.into(),
+            reason: Box::new(reason),
             next: Vec::new(),
             not_undone: None,
             hosts: Vec::new(),
             exits: Vec::new(),
             tried: 0,
         }
+    }
+
+    /// The same cause in other words.
+    pub(super) fn saying(mut self, text: String) -> Self {
+        self.reason.text = text;
+        self
     }
 
     pub(super) fn next(mut self, next: impl Into<String>) -> Self {
@@ -93,7 +110,7 @@ impl Stop {
             n => format!("{n} failed ({}), the first", paths.into_iter().collect::<Vec<_>>().join(", ")),
         };
         let reason = format!("every step was tried, and {what}: {}", stop.reason);
-        Some((path, Self { reason, ..stop }))
+        Some((path, stop.saying(reason)))
     }
 
     /// The verdict of the run.
@@ -117,14 +134,13 @@ impl Stop {
         }
     }
 
-    /// The outcome of the step.
     pub(super) fn outcome(&self, redactor: &crate::base::secret::Redactor) -> StepOutcome {
-        let reason = redactor.redact(self.reason.clone());
+        let reason = self.reason.redact(redactor);
         match self.kind {
             StopKind::Refused | StopKind::Unready => StepOutcome::Refused { reason },
             StopKind::Failed | StopKind::Unreachable => StepOutcome::Failed { reason },
             StopKind::Unknown => StepOutcome::Unknown { reason },
-            StopKind::Cancelled | StopKind::Sibling => StepOutcome::Cancelled { reason },
+            StopKind::Cancelled | StopKind::Sibling => StepOutcome::Cancelled { reason: reason.text },
         }
     }
 }
@@ -153,7 +169,7 @@ pub(super) fn worse(a: Stop, b: Stop) -> Stop {
         StopKind::Cancelled | StopKind::Sibling => 0,
     };
     let (mut first, second) = if rank(&a) >= rank(&b) { (a, b) } else { (b, a) };
-    first.reason = format!("{}; {}", first.reason, second.reason);
+    first.reason.text = format!("{}; {}", first.reason, second.reason);
     first.next.extend(second.next);
     first.hosts.extend(second.hosts);
     first.exits.extend(second.exits);
@@ -175,7 +191,7 @@ mod tests {
             (Cancelled, [Verdict::Cancelled, Verdict::Cancelled]),
         ];
         for (kind, [before, after]) in rows {
-            let stop = Stop::new(kind, "");
+            let stop = Stop::of(kind, Reason::default());
             assert_eq!(stop.verdict(false, false), before, "{kind:?} before");
             assert_eq!(stop.verdict(true, false), after, "{kind:?} after");
             assert_eq!(stop.verdict(true, true), Verdict::NeedsAttention, "{kind:?} past no return");

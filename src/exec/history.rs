@@ -43,6 +43,8 @@ impl History {
             reason: None,
             origin: None,
             from: None,
+            diagnosis: None,
+            drill: false,
         };
         let kind = EventKind::RunOpened(Box::new(opened));
         Self(RunState::open(&Event { seq: 1, at: Timestamp(0), kind }).expect("a beginning"))

@@ -5,13 +5,16 @@ use std::fmt::Write as _;
 
 use futures_util::future::join_all;
 
-use crate::event::{Phase, RunState, TAKEN_OVER, UnitState, Verdict};
-use crate::journal::JournalError;
+use crate::base::reason::Code;
+use crate::event::{Note, Phase, RunState, UnitState, Verdict};
+use crate::journal::{JournalError, RunLog};
+use crate::plan::Plan;
 use crate::transport::{Claims, Holder, Link, LinkError, Locked};
 
 use super::halt::{Halt, Stop, StopKind};
+use super::hosts::Hosts;
 use super::place::Place;
-use super::run::Run;
+use super::preflight::Preflight;
 
 /// What becomes of what a run has claimed on its hosts, and of what it has kept there of what was before, when it ends so.
 pub(super) fn claims(state: &RunState, verdict: Verdict, changed: bool) -> Claims {
@@ -31,16 +34,24 @@ pub(super) fn claims(state: &RunState, verdict: Verdict, changed: bool) -> Claim
     }
 }
 
-impl Run {
+/// Takes and frees the locks of the hosts.
+pub(super) struct HostLocks<'a> {
+    pub(super) plan: &'a Plan,
+    pub(super) log: &'a RunLog,
+    pub(super) hosts: &'a Hosts,
+    pub(super) preflight: Preflight<'a>,
+}
+
+impl HostLocks<'_> {
     /// Locks every host of the inventory that the run has reached, once. A host that is silent
     /// just now is locked before anything is claimed there.
-    pub(super) async fn lock_hosts(&self, at: &Place) -> Result<(), Halt> {
+    pub(super) async fn acquire(&self, at: &Place) -> Result<(), Halt> {
         self.hosts.locked.get_or_try_init(|| self.lock_all(at)).await.copied()
     }
 
     async fn lock_all(&self, at: &Place) -> Result<(), Halt> {
-        self.look_ahead_for_all(at).await?;
-        let hosts: Vec<&String> = self.hosts.links.keys().filter(|name| self.is_ours_to_lock(name)).collect();
+        self.preflight.look_ahead_for_all(at).await?;
+        let hosts: Vec<&String> = self.hosts.links.keys().filter(|name| self.is_lockable(name)).collect();
         let links: Vec<&dyn Link> = hosts.iter().filter_map(|name| self.hosts.links[*name].as_deref().ok()).collect();
         let answers = join_all(links.iter().map(|link| link.lock(&self.hosts.ticket))).await;
         let (mut over, mut reached): (Vec<String>, Vec<&str>) = (Vec::new(), Vec::new());
@@ -53,12 +64,12 @@ impl Run {
                 // all or none: what was locked is freed at the end, which this is
                 Ok(Locked::Held(holder)) => return Err(held(host, &holder).into()),
                 Err(LinkError::Lost { .. } | LinkError::Unreachable { .. }) => continue,
-                Err(error) => return Err(Stop::new(StopKind::Failed, format!("{host}: {error}")).on([host]).into()),
+                Err(error) => return Err(Stop::of(StopKind::Failed, error.reason().prefixed(host)).on([host]).into()),
             }
             reached.push(host);
         }
         if let (Some(run), false) = (&self.hosts.ticket.over, over.is_empty()) {
-            let mut text = format!("{TAKEN_OVER}{run}: {}", over.join(", "));
+            let mut text = format!("taken over from run {run}: {}", over.join(", "));
             let missing: Vec<&str> =
                 hosts.iter().map(|host| host.as_str()).filter(|host| !reached.contains(host)).collect();
             if !missing.is_empty() {
@@ -68,13 +79,15 @@ impl Run {
                     "; not taken over, since unreachable: {missing}. Run {run} may still start steps there"
                 );
             }
-            self.note(None, text).await?;
+            self.log
+                .write([Note::TakenOver { run: run.clone() }.in_step(None, self.log.redactor().redact(text))])
+                .await?;
         }
         Ok(())
     }
 
     /// Ends the connections, and with them the locks, unless something of the run may still happen on a host.
-    pub(super) async fn leave(&self, claims: Claims) -> Result<(), JournalError> {
+    pub(super) async fn release(&self, claims: Claims) -> Result<(), JournalError> {
         // once the run is lost, the locks and claims are those of its successor
         self.log.confirm().await?;
         let open: Vec<_> = self.hosts.links.values().filter_map(|link| link.as_ref().ok()).collect();
@@ -86,7 +99,7 @@ impl Run {
         let missed = open
             .iter()
             .zip(told)
-            .filter(|(link, told)| self.hosts.locked.initialized() && !told && self.is_ours_to_lock(link.host()));
+            .filter(|(link, told)| self.hosts.locked.initialized() && !told && self.is_lockable(link.host()));
         let missed: Vec<&str> = missed.map(|(link, _)| link.host()).collect();
         if missed.is_empty() || claims == Claims::Keep {
             return Ok(());
@@ -96,18 +109,18 @@ impl Run {
         let text = format!(
             "{hosts}: unreachable at the end of the run, so it stays locked; the next run there needs --takeover {run}"
         );
-        self.note(None, text).await
+        self.log.note(None, text).await
     }
 
     /// The controller itself is not locked: what a run does there is not about it.
-    fn is_ours_to_lock(&self, host: &str) -> bool {
+    fn is_lockable(&self, host: &str) -> bool {
         self.plan.inventory.host(host).is_some()
     }
 }
 
 fn held(host: &str, holder: &Holder) -> Stop {
     let run = &holder.run;
-    Stop::new(StopKind::Refused, format!("{host} is {holder}"))
+    Stop::new(StopKind::Refused, Code::Locked, format!("{host} is {holder}"))
         .next(format!("to watch or resume it, where it was started: refloat attach {run}, refloat resume {run}"))
         .next(format!(
             "to take over its hosts: the same command with --takeover {run}; run {run} can start nothing more there"

@@ -3,48 +3,98 @@
 use std::collections::HashMap;
 
 use futures_util::future::join_all;
-use indexmap::IndexSet;
+use indexmap::{IndexMap, IndexSet};
 
 use crate::action::fleet::Placement;
 use crate::action::{Action, Effect, Ready};
-use crate::event::{Outcome, RunState, Unit, UnitState};
-use crate::runbook::Step;
+use crate::base::reason::Code;
+use crate::event::{Outcome, Phase, RunState, Stage, Unit, UnitState};
+use crate::runbook::{Body, Step};
 use crate::transport::{Command, LinkError, Record};
 
-use super::attempt::Attempt;
-use super::fleet::Surface;
+use super::attempt::{Attempt, Units};
 use super::halt::{Halt, Stop, StopKind};
+use super::outputs;
 use super::place::Place;
-use super::run::Run;
+use super::preflight::Preflight;
 
 /// Whether a key of a run is claimed, in the folder that the runner has chosen.
 const CLAIMED: &str = "[ -e \"$_root/$1/$2\" ]";
 
-impl Run {
-    /// Says to the links as whom a process before this one has worked, so that nothing of it is left there at the end.
-    pub(super) fn tell_links(&self, at: &Place) {
+/// Ends with [`TIDIED`] where a run has no records: they are made with its lock, and removed when it ends.
+const RECORDS: &str = "[ -d \"$_root/$1\" ] && [ ! -e \"$_root/$1/over\" ] || exit 3";
+const TIDIED: i32 = 3;
+
+impl Preflight<'_> {
+    /// Stops a run that the journal has as interrupted while its hosts say that it has ended, as after a restore of the
+    /// journal. Nothing on the hosts would keep its steps from running twice.
+    pub(super) async fn ended_elsewhere(&self) -> Option<(String, Stop)> {
+        let state = &self.memory?.state;
+        let steps: HashMap<&str, &Step> =
+            self.plan.runbook.all_steps().into_iter().map(|step| (step.path.as_str(), step)).collect();
+        let effect = |unit: &UnitState| match &steps.get(unit.start.unit.step.as_str())?.body {
+            Body::Action(action) if unit.start.unit.phase == Phase::Apply => Some(action.effect()),
+            _ => None,
+        };
+        let outcome = |step: &Step| match &state.step(&step.path, Phase::Apply)?.stage {
+            Stage::Closed { outcome, .. } => Some(outcome.is_good()),
+            Stage::Open | Stage::Interrupted => None,
+        };
+        // a process that was killed while it tidied up had nothing left to start
+        let pending = self.plan.runbook.steps.iter().find(|step| outcome(step) != Some(true));
+        let pending = pending.filter(|step| outcome(step).is_none());
+        let changes = |unit: &&UnitState| pending.is_some() && effect(unit).is_some_and(|it| it != Effect::Reads);
+        let in_doubt = |unit: &UnitState| {
+            unit.is_unresolved() && effect(unit) == Some(Effect::Once) && !state.is_undone(&unit.start.unit)
+        };
+        let mut hosts: IndexMap<&str, Vec<&UnitState>> = IndexMap::new();
+        for unit in state.unsettled_units().filter(changes).chain(state.units().filter(|unit| in_doubt(unit))) {
+            let on = unit.start.unit.on.as_deref().filter(|on| self.plan.inventory.host(on).is_some());
+            // a restart may take records with it, which each unit finds out for itself
+            let boot = on.and_then(|on| self.hosts.link(on)).map(|link| &link.facts().boot_id);
+            if let (Some(on), true) = (on, boot.is_some() && boot == unit.boot.as_ref()) {
+                hosts.entry(on).or_default().push(unit);
+            }
+        }
+        let run = self.log.run();
+        let ask = Command { call: "claimed", argv: Some(vec![run.to_string()]), ..Command::script(RECORDS) };
+        let asked: Vec<_> = hosts.keys().filter_map(|host| self.hosts.link(host)).map(|link| link.ask(&ask)).collect();
+        let mut answers = self.cancel.unless_stopped(join_all(asked)).await.ok()?.into_iter();
+        hosts.retain(|_, _| answers.next().is_some_and(|answer| answer.is_ok_and(|answer| answer.exit == TIDIED)));
+        let first = &hosts.values().flatten().next()?.start.unit;
+        self.bare.lock().extend(hosts.keys().map(|host| (*host).to_owned()));
+        let names = hosts.keys().copied().collect::<Vec<_>>().join(", ");
+        let why = format!(
+            "the journal has this run as interrupted, but its records on {names} are gone: it has ended there. If the \
+             journal was restored from a backup, later steps may have run as well"
+        );
+        let doubtful = hosts.values().flatten().filter(|unit| in_doubt(unit));
+        let marks: IndexSet<String> = doubtful.map(|unit| format!(" --mark {}=ok", unit.start.unit.name())).collect();
+        let marks: String = marks.into_iter().collect();
+        let stop = Stop::new(StopKind::Unknown, Code::Conflict, why).next(format!("check on {names} which steps took effect")).next(
+            format!("to run the remaining steps all the same, with --skip for those that have run: refloat resume {run}{marks}"),
+        );
+        Some((pending.map_or(&first.step, |step| &step.path).clone(), stop))
+    }
+
+    /// Tells the links which users earlier processes worked as, so that their files are removed at the end.
+    pub(super) fn restore_users(&self, at: &Place) {
         let Some(memory) = &self.memory else { return };
         let steps: HashMap<&str, &Step> =
             self.plan.runbook.all_steps().into_iter().map(|step| (step.path.as_str(), step)).collect();
         for unit in memory.state.units().map(|unit| &unit.start.unit) {
             let (Some(step), Some(on)) = (steps.get(unit.step.as_str()), &unit.on) else { continue };
             let placement = Placement { subject: unit.host().to_owned(), executor: on.clone() };
-            let user = self.user_at(&self.place_of(at, step, unit.item), step, &placement);
+            let user = self.loops.place_of(at, step, unit.item).user(step, &placement);
             if let (Some(user), Some(link)) = (user, self.hosts.link(on)) {
                 link.worked_as(Some(&user));
             }
         }
     }
 
-    /// As whom a step is carried out at a placement; none: the login user.
-    pub(super) fn user_at(&self, at: &Place, step: &Step, placement: &Placement) -> Option<String> {
-        Surface { run: self, at, step }.surroundings(placement).ok()?.user
-    }
-
-    /// What was begun before this process on hosts that cannot be asked now, and whose end nobody wrote down: nothing
-    /// goes on without it.
-    pub(super) fn out_of_sight(&self) -> Option<(String, Stop)> {
-        let state = &self.memory.as_ref()?.state;
+    /// Stops a run if an earlier process left units without an outcome on hosts that are now unreachable.
+    pub(super) fn unreachable_work(&self) -> Option<(String, Stop)> {
+        let state = &self.memory?.state;
         let in_hand = |unit: &&UnitState| {
             let of = &unit.start.unit;
             unit.is_unresolved() && state.step(&of.step, of.phase).is_some_and(|step| !step.stage.is_closed())
@@ -66,8 +116,8 @@ impl Run {
         let hosts = list(|unit| unit.on.clone().unwrap_or_else(|| unit.host().to_owned()));
         let why = format!("the outcome of {units} is unknown, and cannot be asked for now: {error}");
         let first = &first.start.unit;
-        let mark = format!("--mark {}@{}", first.step, first.host());
-        let stop = Stop::new(StopKind::Unknown, why)
+        let mark = format!("--mark {}", first.name());
+        let stop = Stop::new(StopKind::Unknown, Code::OutcomeUnknown, why)
             .next(format!("when {hosts} can be reached: refloat resume {run}"))
             .next(format!(
                 "if that never happens, set each outcome yourself: refloat resume {run} {mark}=ok (or =failed)"
@@ -75,21 +125,22 @@ impl Run {
         let stop = stop.on(missing.iter().map(|(unit, _)| unit.start.unit.host().to_owned()));
         Some((first.step.clone(), stop))
     }
+}
 
-    /// On which boot of its host an attempt was begun by a process before this one.
+impl Units<'_> {
+    /// The boot ID of the host when an earlier process started the attempt.
     fn boot(&self, attempt: &Attempt) -> Option<String> {
         self.log.with_state(|state| state.unit(&attempt.unit.key())?.boot.clone())
     }
 
-    /// The same, where it matters: on another boot the host may have lost its record with the power, and must not start it
-    /// a second time. What may be done twice may be.
+    /// The boot IDs of attempts that must not run twice. After a reboot the host may have lost their records.
     pub(super) fn boots(&self, action: &dyn Action, attempts: &[Attempt]) -> Vec<Option<String>> {
         attempts.iter().map(|attempt| self.boot(attempt).filter(|_| action.effect() == Effect::Once)).collect()
     }
 
-    /// What the host knows by now of a unit of which nobody knew; none: it cannot be asked.
-    pub(super) async fn record_of(&self, at: &Place, step: &Step, attempt: &Attempt) -> Option<Record> {
-        let login = (Surface { run: self, at, step }).surroundings(&attempt.placement).ok()?;
+    /// The host's record of an attempt, if the host can be asked.
+    pub(super) async fn host_record(&self, at: &Place, step: &Step, attempt: &Attempt) -> Option<Record> {
+        let login = at.login(step, &attempt.placement).ok()?;
         let link = self.hosts.link(&attempt.placement.executor)?;
         match link.fence(&attempt.unit.key(), login.user.as_deref()).await.ok()? {
             // the record may have gone with the power
@@ -98,8 +149,9 @@ impl Run {
         }
     }
 
-    /// Where the host still knows better, nothing is begun. Where it never began, it never will.
-    pub(super) async fn heed_the_hosts(&self, at: &Place, step: &Step, fresh: &[Attempt]) -> Result<(), Halt> {
+    /// Refuses to retry an attempt that a person marked as failed if its host says that it runs or succeeded. Fences
+    /// it otherwise.
+    pub(super) async fn check_marked_attempts(&self, at: &Place, step: &Step, fresh: &[Attempt]) -> Result<(), Halt> {
         for Attempt { placement, unit } in fresh {
             let Some(former) = unit.previous_attempt() else { continue };
             let key = former.key();
@@ -107,7 +159,7 @@ impl Run {
             let (Some(by), Some(link)) = (self.log.with_state(marked), self.hosts.link(&placement.executor)) else {
                 continue;
             };
-            let Ok(login) = (Surface { run: self, at, step }).surroundings(placement) else { continue };
+            let Ok(login) = at.login(step, placement) else { continue };
             let (path, run) = (&step.path, self.log.run());
             let (seen, next) = match link.fence(&key, login.user.as_deref()).await {
                 Ok(Record::Running) => {
@@ -122,7 +174,7 @@ impl Run {
             let attempt = former.attempt;
             let why =
                 format!("{placement}: {by} marked attempt {attempt} as failed, but the host reports that it {seen}");
-            let stop = Stop::new(StopKind::Unknown, why)
+            let stop = Stop::new(StopKind::Unknown, Code::Conflict, why)
                 .next(format!("check on {} what `{path}` did", placement.executor))
                 .next(next);
             return Err(stop.on([placement.subject.clone()]).into());
@@ -130,11 +182,11 @@ impl Run {
         Ok(())
     }
 
-    /// Where hosts have claimed what was started: then it has begun there, whatever guards see now.
+    /// Whether each attempt is claimed on its host. Then it has begun there, whatever guards see now.
     pub(super) async fn claimed(&self, at: &Place, step: &Step, attempts: &[Attempt]) -> Vec<bool> {
         let asked = attempts.iter().map(|attempt| async move {
             let executor = &attempt.placement.executor;
-            let Ok(login) = (Surface { run: self, at, step }).surroundings(&attempt.placement) else { return false };
+            let Ok(login) = at.login(step, &attempt.placement) else { return false };
             let Some(link) = self.hosts.link(executor) else { return false };
             let ask = Command {
                 call: "claimed",
@@ -148,9 +200,8 @@ impl Run {
         join_all(asked).await
     }
 
-    /// Copies that a process before this one had made ready went with it. Where nothing has begun behind them, the unit
-    /// ends as one that never began, and another attempt makes its own.
-    pub(super) async fn stage_anew(
+    /// Replaces attempts that an earlier process staged but never began: their staged copies are gone.
+    pub(super) async fn restage(
         &self,
         attempts: &mut [Attempt],
         ready: &[Box<dyn Ready>],
@@ -162,8 +213,8 @@ impl Run {
             if *begun || !ready.two_phase() || !open {
                 continue;
             }
-            let reason = self.redactor().redact("it was staged by a process that has ended");
-            self.log.end(key, Outcome::Unreachable { reason }, self.no_outputs(), 0).await?;
+            let reason = self.log.redactor().reason(Code::NotStarted, "it was staged by a process that has ended");
+            self.log.end(key, Outcome::Unreachable { reason }, outputs::none(self.log.redactor()), 0).await?;
             attempt.unit.attempt += 1;
         }
         Ok(())

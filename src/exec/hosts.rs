@@ -1,6 +1,6 @@
 //! The hosts of a run: connected to once, at its start, all at the same time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures_util::StreamExt as _;
@@ -9,13 +9,15 @@ use indexmap::IndexMap;
 use tokio::sync::{OnceCell, Semaphore};
 
 use crate::base::ids::RunId;
-use crate::event::{EventKind, RunState};
+use crate::base::reason::{Code, Reason};
+use crate::event::{EventKind, Note, RunState};
 use crate::inventory::{Host, HostName, Inventory, Via};
 use crate::journal::{JournalError, RunLog};
 use crate::transport::recording_link::recording;
+use crate::transport::silences::Silences;
 use crate::transport::{self, Connect, HostAddr, Link, LinkError, Notice, Ticket, Transport};
 
-use super::cancel::{Cancel, Grade};
+use super::cancel::{Cancel, CancelLevel};
 
 /// Of how many running commands the output is read at the same time: each needs a second shell on its host.
 pub(super) const READERS: usize = 5;
@@ -33,6 +35,8 @@ pub(super) struct Hosts {
     pub(super) locked: OnceCell<()>,
     /// A permit for each of the [`READERS`].
     pub(super) readers: Semaphore,
+    /// Their ports that were silent.
+    pub(super) silences: Silences,
 }
 
 impl Hosts {
@@ -41,14 +45,20 @@ impl Hosts {
         self.links.get(host)?.as_ref().ok()
     }
 
+    /// The hosts that could not be reached.
+    pub(super) fn unreachable(&self) -> Vec<String> {
+        self.links.iter().filter(|(_, link)| link.is_err()).map(|(host, _)| host.clone()).collect()
+    }
+
     /// Why nothing can be done about a host, which would happen on these.
-    pub(super) fn why_not(&self, host: &str, on: &[String]) -> String {
+    pub(super) fn why_not(&self, host: &str, on: &[String]) -> Reason<String> {
         let on = on.first().map_or(host, String::as_str);
         let why = match self.links.get(on) {
-            Some(Err(error)) => error.to_string(),
-            _ => "not connected".to_owned(),
+            Some(Err(error)) => error.reason(),
+            _ => Reason::new(Code::Unreachable, "not connected"),
         };
-        if on == host { why } else { format!("{on}: {why}") }
+        let why = Reason { unreachable: vec![on.to_owned()], ..why };
+        if on == host { why } else { why.prefixed(on) }
     }
 }
 
@@ -72,16 +82,18 @@ pub(super) async fn connect(
 ) -> Result<Links, JournalError> {
     let hear = super::recorder::hear(log);
     log.activity().send_modify(|activity| activity.connecting = hosts.iter().map(ToString::to_string).collect());
+    let ssh_ports: BTreeSet<u16> = inventory.hosts().filter_map(|host| host.port.or(host.connect.port)).collect();
     let mut waiting: FuturesUnordered<_> = hosts
         .iter()
         .map(|name| {
-            let addr = address(name, inventory.host(name));
+            let mut addr = address(name, inventory.host(name));
+            addr.connect.ssh_ports.extend(&ssh_ports);
             async move {
                 let ended = || LinkError::Unreachable { reason: "cancelled while connecting".to_owned() };
                 let link = tokio::select! {
                     link = transport.connect(&addr) => link,
-                    () = cancel.reached(Grade::NoNewWork) => Err(ended()),
-                    () = cancel.reached(Grade::Leave) => Err(ended()),
+                    () = cancel.reached(CancelLevel::NoNewWork) => Err(ended()),
+                    () = cancel.reached(CancelLevel::Leave) => Err(ended()),
                 };
                 (addr, link)
             }
@@ -122,7 +134,7 @@ fn event(host: &HostAddr, link: &Result<Arc<dyn Link>, LinkError>, log: &RunLog)
         }
         Err(error) => EventKind::HostUnreachable {
             host: host.name.clone(),
-            reason: redactor.redact(error.to_string()),
+            reason: error.reason().redact(redactor),
             help: transport::help(error, host).map(|help| redactor.redact(help)),
         },
     }
@@ -147,7 +159,7 @@ fn noted(host: &str, notice: &Notice, log: &RunLog) -> EventKind {
         Notice::Back => format!("{host}: connection restored"),
         Notice::Forbidden { why } => format!("{host}: {why}; ports and http are checked on the host itself"),
     };
-    EventKind::Noted { step: None, by: None, text: log.redactor().redact(text) }
+    Note::Plain.in_step(None, log.redactor().redact(text))
 }
 
 /// How the transport is told of a host. The controller is this machine, whether or not the inventory names it.
@@ -178,6 +190,7 @@ pub fn address(name: &HostName, host: Option<&Host>) -> HostAddr {
             ssh_config: settings.ssh_config.clone(),
             identity: settings.identity.clone(),
             ssh_options: settings.ssh_options.clone(),
+            ssh_ports: Vec::new(),
             path: settings.path.clone(),
             shell: settings.shell.clone(),
             privilege: settings.privilege.clone(),

@@ -7,12 +7,12 @@ use crate::base::ids::UnitKey;
 use crate::base::secret::{MASK, Redacted, Redactor};
 use crate::runbook::Step;
 
-use super::run::Run;
+use super::attempt::Units;
 
 const EVERY: Duration = Duration::from_secs(1);
 const BYTES: usize = 4096;
 
-impl Run {
+impl Units<'_> {
     /// Keeps the last line of a unit up to date, until it is dropped.
     pub(super) async fn read_last_lines(&self, step: &Step, host: &str, key: &UnitKey) -> Infallible {
         let activity = self.log.activity();
@@ -22,7 +22,7 @@ impl Run {
                 tokio::time::sleep(EVERY).await;
                 // a host that refuses a second shell is not asked again
                 let Ok(tail) = link.tail(key, BYTES).await else { break };
-                if let Some(line) = last_line(&tail, self.redactor()) {
+                if let Some(line) = last_line(&tail, self.log.redactor()) {
                     activity.send_modify(|activity| drop(activity.last_lines.insert(*key, line)));
                 }
             }

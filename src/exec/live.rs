@@ -1,32 +1,34 @@
 //! A run: its steps are carried out.
 
+use std::collections::BTreeSet;
+
 use indexmap::IndexMap;
 
 use crate::base::BoxFuture;
-use crate::event::{Closed, EventKind};
+use crate::base::reason::Reason;
+use crate::event::{Closed, EventKind, Note, QuestionKind};
 use crate::runbook::{Body, Reach, Step};
-use crate::template::Gap;
+use crate::template::UnknownReason;
 use crate::transport::Claims;
 
-use super::cancel::Grade;
+use super::cancel::CancelLevel;
+use super::driver::{Batches, Driver, Ended, Unreachable};
 use super::halt::{Halt, Stop, StopKind};
-use super::mode::{Batches, Ended, Mode, Unreachable};
 use super::operator::{Expects, Question};
+use super::outputs;
 use super::parallel::sibling_failed;
 use super::place::Place;
 use super::privilege::Denied;
 use super::run::Run;
 use super::walk::Wanted;
-
-/// How the note begins of a host that a step went on without.
-pub(super) const LEFT_OUT: &str = "left out, ";
+use super::when;
 
 /// Steps are carried out.
 pub(super) struct Live;
 
-impl Mode for Live {
+impl Driver for Live {
     fn denied(&self, run: &Run, at: &Place, denied: &[Denied<'_>]) -> Result<(), Stop> {
-        run.needs_no_more_passwords(at, denied)
+        run.preflight().require_passwords(at, denied)
     }
 
     fn overlaps(&self) -> bool {
@@ -53,10 +55,10 @@ impl Mode for Live {
                 Body::Action(action) => return run.act(at, &**action, step, hosts).await,
                 Body::Gather(probes) => run.gather(at, probes, step, &hosts).await,
                 Body::Pick(picks) => run.pick(at, picks, step).await,
-                Body::Judge(_, guards) => run.require(at, guards, step, &hosts).await,
-                Body::Wait(wait) => run.wait(at, wait, step, &hosts).await,
+                Body::Judge(_, guards) => run.guards().require(at, guards, step, &hosts).await,
+                Body::Wait(wait) => run.guards().wait(at, wait, step, &hosts).await,
                 Body::Watch => run.watch_alone(at, step, &hosts).await,
-                Body::Gate(gate) => run.gate(at, gate, step, &hosts).await,
+                Body::Gate(gate) => run.gates().pass(at, gate, step, &hosts).await,
                 Body::Controller(action) => run.controller(at, &**action, step, &hosts).await,
                 Body::Use(_) | Body::Group(_) => Ok(()),
             }
@@ -74,8 +76,8 @@ impl Mode for Live {
         Box::pin(run.go_on_without(at, step, missing))
     }
 
-    fn wanted(&self, _step: &Step, _host: Option<&str>, unknown: Option<&Gap>) -> Result<(), Stop> {
-        unknown.map_or(Ok(()), |gap| Err(Stop::new(StopKind::Failed, format!("`when` is {gap}"))))
+    fn wanted(&self, _step: &Step, _host: Option<&str>, unknown: Option<&UnknownReason>) -> Result<(), Stop> {
+        unknown.map_or(Ok(()), |gap| Err(when::is_unknown(gap)))
     }
 
     fn pause<'a>(
@@ -89,7 +91,7 @@ impl Mode for Live {
     }
 
     fn still<'a>(&'a self, run: &'a Run, at: &'a Place, step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
-        Box::pin(run.ask_again(at, step))
+        Box::pin(async move { run.guards().recheck_still(at, step).await })
     }
 
     fn follow_up<'a>(
@@ -100,7 +102,7 @@ impl Mode for Live {
         done: &'a [String],
         open: &'a [String],
     ) -> BoxFuture<'a, Result<(), Halt>> {
-        Box::pin(run.follow_up(at, step, done.to_vec(), open.to_vec()))
+        Box::pin(async move { run.guards().follow_up(at, step, done.to_vec(), open.to_vec()).await })
     }
 
     fn closed(&self, run: &Run, at: &Place) -> Closed {
@@ -125,32 +127,44 @@ impl Run {
         if rolling.confirm_after == Some(done) {
             let message = format!("{done} of {all} batches done. Continue with {}?", rest.join(", "));
             let expects = Expects::Consent("yes".to_owned());
-            let question = Question { step: step.path.clone(), message, expects };
-            self.put(at, &question, step).await?;
+            let values = serde_json::json!([done, rest]);
+            let question = Question { step: step.path.clone(), kind: QuestionKind::Batch, values, message, expects };
+            self.gates().confirm(at, &question, step).await?;
         }
         tokio::select! {
             () = tokio::time::sleep(rolling.pause) => Ok(()),
             () = sibling_failed(at) => Ok(()),
-            () = self.cancel.reached(Grade::NoNewWork) => {
-                Err(Stop::new(StopKind::Cancelled, "cancelled between batches").into())
+            () = self.cancel.reached(CancelLevel::NoNewWork) => {
+                Err(Stop::cancelled("cancelled between batches").into())
             }
+        }
+    }
+
+    /// The `reach` of a step. What looks at other hosts for a late group cannot be put off: its changes would go ahead.
+    pub(super) fn reach(&self, step: &Step) -> Reach {
+        let for_group = || step.reach == Reach::Later && self.plan.runbook.around(step).iter().any(|it| it.is_late());
+        match step.body {
+            Body::Judge(..) | Body::Wait(_) if for_group() => Reach::Required,
+            Body::Gather(_) if for_group() => Reach::BestEffort,
+            _ => step.reach,
         }
     }
 
     /// What hosts that cannot be reached mean for a step: it fails, goes on without them, or is owed to them.
     async fn go_on_without(&self, at: &Place, step: &Step, missing: &Unreachable) -> Result<(), Halt> {
-        let whys: IndexMap<&String, String> =
+        let whys: IndexMap<&String, Reason<String>> =
             missing.iter().map(|(host, on)| (host, self.hosts.why_not(host, on))).collect();
-        let events: Vec<EventKind> = match step.reach {
+        let events: Vec<EventKind> = match self.reach(step) {
             Reach::Required => {
-                let reasons: Vec<String> = whys.iter().map(|(host, why)| format!("{host}: {why}")).collect();
-                return Err(Stop::new(StopKind::Unreachable, reasons.join("; ")).on(missing.keys()).into());
+                let why = Reason::join(whys.into_iter().map(|(host, why)| why.prefixed(host))).unwrap_or_default();
+                let unreachable = missing.values().flatten().cloned().collect::<BTreeSet<_>>().into_iter().collect();
+                return Err(Stop::of(StopKind::Unreachable, Reason { unreachable, ..why }).on(missing.keys()).into());
             }
             Reach::BestEffort => {
-                let noted = |(host, why): (&&String, &String)| EventKind::Noted {
-                    step: Some(step.path.clone()),
-                    by: None,
-                    text: self.redactor().redact(format!("{LEFT_OUT}{host}: {why}")),
+                let noted = |(host, why): (&&String, &Reason<String>)| {
+                    let text = self.redactor().redact(format!("left out, {host}: {why}"));
+                    let note = Note::HostSkipped { host: (*host).clone(), reason: self.redactor().redact(&why.text) };
+                    note.in_step(Some(&step.path), text)
                 };
                 whys.iter().map(noted).collect()
             }
@@ -160,10 +174,10 @@ impl Run {
                     let owed = |host: &str| state.open_duties().any(|duty| duty.covers(&step.path, host));
                     whys.iter().filter(|(host, _)| !owed(host)).collect::<Vec<_>>()
                 });
-                let opened = |(host, why): (&&String, &String)| EventKind::DutyOpened {
+                let opened = |(host, why): (&&String, &Reason<String>)| EventKind::DutyOpened {
                     step: step.path.clone(),
                     host: (*host).clone(),
-                    reason: self.redactor().redact(why.clone()),
+                    reason: self.redactor().redact(&why.text),
                 };
                 new.into_iter().map(opened).collect()
             }
@@ -174,9 +188,9 @@ impl Run {
     }
 
     /// Nothing is known of what a step finds on hosts that cannot be reached.
-    pub(super) fn lose_unreachable(&self, at: &Place, step: &Step, whys: &IndexMap<&String, String>) {
+    pub(super) fn lose_unreachable(&self, at: &Place, step: &Step, whys: &IndexMap<&String, Reason<String>>) {
         for (host, why) in whys {
-            Self::lose(at, step, host, self.redactor().redact(why.clone()).as_str());
+            outputs::lose(at, step, host, self.redactor().redact(&why.text).as_str());
         }
     }
 }

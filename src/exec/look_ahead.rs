@@ -9,20 +9,23 @@ use indexmap::{IndexMap, IndexSet};
 
 use crate::action::check::{Affects, Makes, Missing, Prediction};
 use crate::action::{ActionError, Ready};
-use crate::event::Phase;
-use crate::plan::{self, Coming};
-use crate::runbook::Step;
+use crate::base::reason::{Code, Reason};
+use crate::plan::{self, Choice, PlacedStep};
 use crate::transport::LinkError;
 
 use super::halt::{Halt, Stop, StopKind};
 use super::place::Place;
+use super::preflight::Preflight;
+use super::progress::changes;
 use super::requirements::{Said, missing};
-use super::run::Run;
+
+/// Behind a note on a step that may not run there.
+const IF_IT_RUNS: &str = "; it matters only if the step runs there";
 
 /// What stands in the way of a step on a host.
 struct Lack<'a> {
-    of: &'a Coming<'a>,
-    why: String,
+    of: &'a PlacedStep<'a>,
+    why: Reason<String>,
     unless: Unless<'a>,
 }
 
@@ -59,52 +62,44 @@ fn unless<'a>(
     }
 }
 
-impl Run {
-    /// Refuses the run while nothing is changed yet, where a later step could not be carried out. Asked again it looks at
-    /// what has become known since.
+impl Preflight<'_> {
+    /// Refuses the run before its first change if a later step cannot work. A second call checks only what has become
+    /// known since.
     pub(super) async fn look_ahead(&self, at: &Place) -> Result<(), Halt> {
-        if self.has_changed_hosts() {
+        if self.log.with_state(|state| changes(self.plan, state).next().is_some()) {
             return Ok(());
         }
-        let looked_at = self.progress().looked_at.take();
+        let looked_at = self.looked_at.lock().take();
         let Some(mut looked_at) = looked_at else { return Ok(()) };
-        let mut world = at.world.ahead();
-        let coming = plan::coming(&self.plan.runbook.steps, &mut world, &|step| self.is_behind(at, step));
+        let mut scope = at.scope.ahead();
+        let coming = plan::coming(&self.plan.runbook.steps, &mut scope, &|step| self.is_over(at, step));
         let new: Vec<bool> = coming.iter().map(|one| looked_at.insert(name(one))).collect();
-        let found = self.lacks(&Place::start(world), &coming, &new).await;
-        self.progress().looked_at = Some(looked_at);
+        let found = self.find_obstacles(&Place::start(scope), &coming, &new).await;
+        *self.looked_at.lock() = Some(looked_at);
         let (against, notes) = found?;
         for note in notes {
-            self.note(None, note).await?;
+            // a step is looked at again when it has become certain
+            if !self.looked_at.lock().as_mut().is_some_and(|seen| seen.insert(note.clone())) {
+                continue;
+            }
+            self.log.note(None, note).await?;
         }
-        if against.is_empty() {
-            return Ok(());
-        }
-        let against: Vec<String> = against.into_iter().collect();
+        let Some(why) = Reason::join(against) else { return Ok(()) };
         let next = "to see everything that is missing: `refloat check` with the same arguments";
-        Err(Stop::new(StopKind::Unready, format!("not ready: {}", against.join("; "))).next(next).into())
+        Err(Stop::of(StopKind::Unready, why.prefixed("not ready")).next(next).into())
     }
 
-    /// Steps that are over, or left out by who began the run.
-    pub(super) fn is_behind(&self, at: &Place, step: &Step) -> bool {
-        let over = || {
-            let open =
-                self.log.with_state(|state| state.step(&step.path, Phase::Apply).map(|step| step.stage.is_open()));
-            at.pass.is_empty() && open == Some(false)
-        };
-        self.skipped(step).is_some() || over()
-    }
-
-    /// What speaks against the run, and what may, of the steps that are `new`.
-    async fn lacks(
+    /// Checks the steps that are `new`. Returns the certain obstacles, then the possible ones.
+    async fn find_obstacles(
         &self,
         at: &Place,
-        coming: &[Coming<'_>],
+        coming: &[PlacedStep<'_>],
         new: &[bool],
-    ) -> Result<(IndexSet<String>, IndexSet<String>), Halt> {
+    ) -> Result<(Vec<Reason<String>>, IndexSet<String>), Halt> {
         let asked = || coming.iter().zip(new).enumerate().filter(|(_, (_, new))| **new).map(|(n, (one, _))| (n, one));
-        let Said { lacks, notes, silent } = self.ask_for(plan::needs(&self.plan, asked().map(|(_, one)| one))).await?;
-        let mut verdicts = self.look_at(asked()).await?;
+        let Said { lacks, notes, silent } =
+            self.check_requirements(plan::needs(self.plan, asked().map(|(_, one)| one))).await?;
+        let mut verdicts = self.predict(asked()).await?;
         let mut before: HashMap<&str, Vec<Change<'_>>> = HashMap::new();
         let mut found = Vec::new();
         for (n, one) in coming.iter().enumerate() {
@@ -119,43 +114,71 @@ impl Run {
                 });
                 found.push(Lack { of: one, why: why.clone(), unless });
             }
+            if let Some(why) = one.unsendable.clone().filter(|_| new[n] && self.hosts.link(on).is_some()) {
+                found.push(Lack { of: one, why: Reason::new(Code::Unsendable, why), unless: Unless::No });
+            }
             if let Some(Prediction::Blocked(why, missing)) = verdicts.remove(&n) {
                 let at = if let Affects::Paths(paths) = &own.reach { paths.clone() } else { Vec::new() };
                 let brings = |makes: &Makes| makes.may_mend(missing, &own);
-                found.push(Lack { of: one, why, unless: unless(before_it, missing, &at, brings) });
+                found.push(Lack {
+                    of: one,
+                    why: own.blocked(missing, why),
+                    unless: unless(before_it, missing, &at, brings),
+                });
             }
             if !one.reads {
                 let root = self.is_root(one.user.as_deref(), on);
                 before.entry(on).or_default().push(Change { step: path, makes: own, root });
             }
         }
-        let (mut against, mut perhaps) = (IndexSet::new(), notes);
-        let mut done: IndexMap<(&str, &str), bool> = IndexMap::new();
+        let (mut against, mut perhaps) = (IndexMap::new(), notes);
+        let mut done: IndexMap<(&str, &str, Option<u32>), bool> = IndexMap::new();
+        let mut candidates: IndexMap<&Choice, IndexMap<&str, Reason<String>>> = IndexMap::new();
         for Lack { of, why, unless } in found {
-            let key = (of.step.path.as_str(), of.placement.subject.as_str());
+            let key =
+                (of.step.path.as_str(), of.placement.subject.as_str(), of.items.as_ref().map(|items| items.index));
             let is_done = match done.get(&key) {
                 Some(done) => *done,
                 None => self.is_done_now(at, of).await?,
             };
             done.insert(key, is_done);
-            let text = format!("{}, {}: {why}", of.step.path, of.placement);
+            let why = why.prefixed(format!("{}, {}", of.step.path, of.placement));
             if is_done {
                 continue;
             }
             match unless {
                 Unless::Expected => {}
-                Unless::Perhaps(step) => drop(perhaps.insert(format!("{text}; `{step}` may change that"))),
-                Unless::No if of.certain => drop(against.insert(text)),
-                Unless::No => drop(perhaps.insert(format!("{text}; it matters only if the step runs there"))),
+                Unless::Perhaps(step) => drop(perhaps.insert(format!("{why}; `{step}` may change that"))),
+                Unless::No if of.certain => drop(against.insert(why.to_string(), why)),
+                Unless::No => {
+                    if let Some(choice) = &of.if_picked {
+                        candidates
+                            .entry(choice)
+                            .or_default()
+                            .entry(&of.placement.subject)
+                            .or_insert_with(|| why.clone());
+                    }
+                    perhaps.insert(format!("{why}{IF_IT_RUNS}"));
+                }
             }
         }
-        Ok((against, perhaps))
+        let cannot = |choice: &Choice, host: &str| choice.only_reachable && self.hosts.link(host).is_none();
+        for (choice, blocked) in candidates {
+            // whoever is picked
+            if choice.hosts.iter().all(|host| blocked.contains_key(host.as_str()) || cannot(choice, host)) {
+                for why in blocked.into_values() {
+                    perhaps.shift_remove(&format!("{why}{IF_IT_RUNS}"));
+                    against.insert(why.to_string(), why);
+                }
+            }
+        }
+        Ok((against.into_values().collect(), perhaps))
     }
 
-    /// What each action would find now, by its place, where all of it is known and its host answers.
-    async fn look_at<'a>(
+    /// Predicts each fully rendered action whose host answers, by its index.
+    async fn predict<'a>(
         &self,
-        coming: impl Iterator<Item = (usize, &'a Coming<'a>)>,
+        coming: impl Iterator<Item = (usize, &'a PlacedStep<'a>)>,
     ) -> Result<HashMap<usize, Prediction>, Stop> {
         let mut hosts: IndexMap<&str, Vec<(usize, &dyn Ready)>> = IndexMap::new();
         for (n, one) in coming {
@@ -176,7 +199,7 @@ impl Run {
             }
             verdicts
         }));
-        Ok(self.unless_stopped(asked).await?.into_iter().flatten().collect())
+        Ok(self.cancel.unless_stopped(asked).await?.into_iter().flatten().collect())
     }
 
     /// Whether that user (none: the login) is root there, who alone makes users and gives rights.
@@ -185,26 +208,40 @@ impl Run {
         user.or_else(login).is_none_or(|user| user == "root")
     }
 
-    /// Whether there is nothing to do, as things are.
-    async fn is_done_now(&self, at: &Place, of: &Coming<'_>) -> Result<bool, Halt> {
+    /// Whether a `done_when` makes the step unnecessary.
+    async fn is_done_now(&self, at: &Place, of: &PlacedStep<'_>) -> Result<bool, Halt> {
         for step in &of.unless {
             // guards of steps in other parts are read in their names
-            let at = &at.with(at.world.around(&step.path));
-            let done = self.is_done(at, step, &of.placement.subject).await;
+            let at = &at.with(at.scope.around(&step.path).of_items(of.items.clone()));
+            let done = self.guards.done_on(at, step, &of.placement.subject).await;
             if done?.is_some() {
                 return Ok(true);
             }
         }
         Ok(false)
     }
+
+    /// Looks ahead before the first change. What one branch finds missing refuses the others as well.
+    pub(super) async fn look_ahead_for_all(&self, at: &Place) -> Result<(), Halt> {
+        let Some(branch) = at.branches.first() else { return self.look_ahead(at).await };
+        if let Some(stop) = branch.fork.unready.get() {
+            return Err(stop.clone().into());
+        }
+        match self.look_ahead(at).await {
+            Err(Halt::Stop(stop)) => Err(branch.fork.unready.get_or_init(|| stop).clone().into()),
+            other => other,
+        }
+    }
 }
 
 /// A step at a placement, with all that is known of it.
-fn name(one: &Coming<'_>) -> String {
+fn name(one: &PlacedStep<'_>) -> String {
     let body = one.action.as_ref().map(|action| action.body()).unwrap_or_default();
     format!(
-        "{} {:?} {:?} {:?} {}",
+        "{} {} {:?} {:?} {:?} {:?} {}",
         one.step.path,
+        one.certain,
+        one.if_picked.as_ref().map(|choice| &choice.name),
         one.placement,
         one.user,
         one.needs,

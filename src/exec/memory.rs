@@ -11,7 +11,7 @@ use indexmap::IndexSet;
 use crate::base::clock::Timestamp;
 use crate::base::ids::RunId;
 use crate::base::secret::{MASK, Redacted};
-use crate::event::{Answer, Left, Matched, Opening, Phase, RunState, StepOutcome, Unit, UnitState};
+use crate::event::{Left, Matched, Opening, Phase, Question, RunState, StepOutcome, Unit, UnitState};
 use crate::plan::Items;
 use crate::runbook::Step;
 use crate::template::Value;
@@ -20,25 +20,21 @@ use crate::watch::Match;
 use super::halt::{Stop, StopKind};
 use super::outputs::{self, HIDDEN};
 use super::place::{Group, Place, is_within};
-use super::wording::same_question;
-
-/// How the reason begins of a step that a person had left out.
-pub const SKIPPED_BY: &str = "skipped by ";
 
 /// How a run goes on.
 #[derive(Clone, Debug, Default)]
-pub struct Again {
+pub struct ResumeOptions {
     /// What failed is begun anew; else it stays failed.
     pub retry_failed: bool,
     /// Steps, by path, that a person wants to be skipped.
     pub skip: IndexSet<String>,
-    /// Why, for the report.
-    pub skipped: String,
+    /// Who and why, for the report.
+    pub skipped_by: String,
     /// The hosts that another run has changed since: when it began to, the last time, and which.
     pub changed: HashMap<String, (Timestamp, RunId)>,
 }
 
-impl Again {
+impl ResumeOptions {
     /// Whether it is to go on behind what failed, so that what was put back is wanted again.
     pub(super) fn goes_on(&self) -> bool {
         self.retry_failed || !self.skip.is_empty()
@@ -49,7 +45,7 @@ impl Again {
 #[derive(Debug)]
 pub(super) struct Memory {
     pub(super) state: RunState,
-    pub(super) again: Again,
+    pub(super) again: ResumeOptions,
 }
 
 impl Memory {
@@ -86,11 +82,10 @@ impl Memory {
     }
 
     /// What a person decided after a step had failed, unless it is begun anew.
-    pub(super) fn decided(&self, step: &str, message: &Redacted) -> Option<&str> {
-        let mut asked = self.state.questions().iter().rev().filter(|asked| asked.step == step);
-        let asked = asked.find(|asked| same_question(&asked.message, message)).filter(|_| !self.again.retry_failed)?;
-        let (_, answer, text) = asked.answer.as_ref()?;
-        (*answer == Answer::Accepted).then(|| text.as_str())
+    pub(super) fn decided(&self, due: &Question) -> Option<&str> {
+        let asked =
+            self.state.questions().iter().rfind(|asked| asked.is_same(due)).filter(|_| !self.again.retry_failed)?;
+        asked.accepted().map(|(_, text)| text)
     }
 
     /// Whether a person was asked something at a step.
@@ -132,14 +127,14 @@ fn passes_failure_on(step: &Step, path: &str) -> bool {
 
 /// A host that left a step, as if it left it now.
 pub(super) fn again(left: &Left) -> Stop {
-    Stop::new(StopKind::Failed, left.reason.as_str()).on([&left.host])
+    Stop::of(StopKind::Failed, left.reason.draft()).on([&left.host])
 }
 
 /// The items of a step, as they were fixed when it was opened. Where a secret stands in them, they are those that the
 /// step has now, if they can be told.
 pub(super) fn listed_in(at: &Place, opening: &Opening, step: &Step) -> Option<Vec<Items>> {
     let (items, whole) = items_of(opening)?;
-    let now = || Items::of(step, &opening.hosts, &at.world).ok().flatten();
+    let now = || Items::of(step, &opening.hosts, &at.scope).ok().flatten();
     Some(if whole { items } else { now().filter(|now| now.len() == items.len()).unwrap_or(items) })
 }
 
@@ -151,7 +146,7 @@ pub(super) fn last_units<'a>(state: &'a RunState, at: &Place, step: &Step, hosts
         let next = Unit { attempt: unit.start.unit.attempt + 1, ..unit.start.unit.clone() };
         state.unit(&next.key()).is_none()
     };
-    let units = known.units_for(at.world.index()).iter().filter_map(|key| state.unit(key));
+    let units = known.units_for(at.scope.index()).iter().filter_map(|key| state.unit(key));
     units.filter(meant).filter(last).collect()
 }
 
@@ -161,6 +156,13 @@ impl Memory {
     pub(super) fn stands(&self, at: &Place, step: &Step, hosts: &[String]) -> bool {
         let anew = self.again.skip.contains(&step.path) || at.redo.steps.contains(&step.path);
         !anew && !self.retries_inside(at, step) && self.ended_well(&step.path, &at.pass, hosts)
+    }
+
+    /// Whether it has ended well in every pass within this place, and that is to stand.
+    pub(super) fn is_finished(&self, at: &Place, step: &Step) -> bool {
+        let openings = self.state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
+        let mut here = openings.filter(|it| it.pass.starts_with(&at.pass) || at.pass.starts_with(&it.pass)).peekable();
+        here.peek().is_some() && here.all(|opening| self.ended_well(&step.path, &opening.pass, &opening.hosts))
     }
 
     /// Whether a host is retried that failed inside a step, and so left a group around it.
@@ -196,17 +198,15 @@ impl Memory {
 
     /// What a person answered to a question of it in this pass, which went on; of each item of a `for_each` it is asked
     /// anew.
-    pub(super) fn answered(&self, at: &Place, step: &Step, message: &Redacted) -> Option<String> {
-        if step.flow.for_each.is_none() { self.said(at, step, message) } else { None }
+    pub(super) fn answered(&self, at: &Place, step: &Step, due: &Question) -> Option<&str> {
+        self.said(at, due).filter(|_| step.flow.for_each.is_none()).map(|(_, text)| text)
     }
 
-    /// The same of a question that names the item.
-    pub(super) fn said(&self, at: &Place, step: &Step, message: &Redacted) -> Option<String> {
-        let openings = &self.state.step(&step.path, Phase::Apply)?.openings;
+    /// The same of a question that names the item, and who answered.
+    pub(super) fn said(&self, at: &Place, due: &Question) -> Option<(&str, &str)> {
+        let openings = &self.state.step(&due.step, Phase::Apply)?.openings;
         let here = openings.iter().filter(|opening| at.pass.starts_with(&opening.pass) && opening.outcome.is_none());
-        let answers: Vec<_> = here.flat_map(|opening| &opening.answers).collect();
-        let same = answers.into_iter().rev().find(|(asked, ..)| same_question(asked, message));
-        same.map(|(_, _, text)| text.as_str().to_owned())
+        here.flat_map(|opening| &opening.answers).rev().filter(|asked| asked.is_same(due)).find_map(Question::accepted)
     }
 
     /// The hosts that were picked in its opening, which was interrupted.
@@ -215,7 +215,7 @@ impl Memory {
         let opening = openings.iter().rev().find(|opening| at.pass.starts_with(&opening.pass))?;
         // one that failed is looked at anew
         let open = opening.outcome.is_none() && step.flow.for_each.is_none();
-        let name = at.world.qualified(name);
+        let name = at.scope.qualified(name);
         opening.picked.iter().filter(|_| open).find(|(of, _)| *of == name).map(|(_, hosts)| hosts.clone())
     }
 
@@ -235,7 +235,8 @@ impl Memory {
     pub(super) fn has_noted(&self, at: &Place, step: &Step, text: &Redacted) -> bool {
         let known = self.state.step(&step.path, Phase::Apply);
         let mut openings = known.into_iter().flat_map(|known| &known.openings);
-        openings.any(|opening| at.pass.starts_with(&opening.pass) && opening.notes.contains(text))
+        openings
+            .any(|opening| at.pass.starts_with(&opening.pass) && opening.notes.iter().any(|(_, noted)| noted == text))
     }
 }
 

@@ -1,6 +1,6 @@
 //! The executor: goes through the steps of a plan, writes down what it intends and what came of it, and stops where it must.
 //!
-//! [`run::Run`] is what all steps share, [`place::Place`] is where the walk is, and [`mode::Mode`] is what a run and a dry run
+//! [`run::Run`] is what all steps share, [`place::Place`] is where the walk is, and [`driver::Driver`] is what a run and a dry run
 //! do differently. `docs/architecture.md` shows the way of one step.
 //!
 //! Order, for every step that changes hosts: all its texts are rendered; its units' starts are committed in one batch;
@@ -10,12 +10,16 @@
 mod act;
 mod answer;
 mod approval;
+pub mod approval_socket;
 mod attempt;
 mod branch;
 mod cancel;
 mod check;
+mod components;
 mod controller;
+mod driver;
 mod duty;
+mod engine;
 mod evidence;
 mod execute;
 mod fleet;
@@ -31,17 +35,21 @@ mod host_locks;
 mod host_records;
 mod hosts;
 mod last_line;
+mod late_guards;
 mod live;
 mod look_ahead;
 mod memory;
-mod mode;
+mod next;
 mod operator;
 mod outputs;
 mod parallel;
 mod pick;
 mod place;
+mod preflight;
 mod privilege;
+mod progress;
 mod prompts;
+mod proof;
 mod recorder;
 mod remote;
 mod replay;
@@ -49,21 +57,27 @@ mod requirements;
 mod resume;
 mod run;
 mod runbook_lock;
+mod sensitive;
+mod skip;
+mod survey;
+mod symptom;
 mod undo;
 mod wait;
 mod walk;
 mod watching;
-mod wording;
+mod when;
 
-pub use answer::{ASKED_TO_CANCEL, answer};
-pub use cancel::{Cancel, Canceller, Grade};
-pub use duty::{Served, close_duties, serve_duties};
-pub use execute::{Broken, execute};
+pub use cancel::{Cancel, CancelLevel, Canceller};
+pub use duty::Served;
+pub use engine::{
+    Claimed, Engine, EngineError, Mark, NewRun, Resumable, ResumeRequest, Resumption, Session, StoredRun, Wiring,
+};
+pub use execute::Broken;
 pub use hook::{Hook, Idle};
 pub use hosts::address;
-pub use memory::{Again, SKIPPED_BY};
-pub use operator::{Asking, Ballot, Call, Calls, Expects, Operator, Person, Question, Reply};
-pub use remote::Remote;
-pub use run::{Dry, Setup};
-pub use runbook_lock::{RunbookLock, lock, locked};
-pub use undo::{Undone, can_be_undone, undo_run};
+pub use operator::{
+    AnswerError, Asking, Ballot, Call, Calls, Expects, NoApprovers, Operator, Person, Question, Reply, VoteError,
+};
+pub use run::Dry;
+pub use survey::{SurveyError, Surveyed, survey};
+pub use undo::{Undone, can_be_undone};

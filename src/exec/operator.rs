@@ -1,20 +1,15 @@
 //! The person at the gates, a seam: a terminal, options of the command line, a test.
 
-use std::sync::Arc;
-
 use futures_util::stream::BoxStream;
 use serde::{Deserialize, Serialize};
 
 use crate::base::BoxFuture;
-use crate::runbook::{Approvers, Limits};
+use crate::base::digest::Digest;
+use crate::base::secret::Redactor;
+use crate::event::{self, QuestionKey, QuestionKind};
+use crate::runbook::{Approvers, Limits, Runbook, ValueError};
 use crate::template::Value;
 use crate::view::ApprovalView;
-
-/// How people are asked.
-pub(super) struct Prompts {
-    pub(super) operator: Arc<dyn Operator>,
-    pub(super) asking: Asking,
-}
 
 /// Where a person is asked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -29,12 +24,34 @@ pub enum Asking {
 /// What a person is asked.
 #[derive(Clone, Debug)]
 pub struct Question {
-    /// The step.
     pub step: String,
-    /// What the person reads.
+    pub kind: QuestionKind,
+    /// The values that the answer rests on, without any wording of refloat's. If they change, it is asked again.
+    pub values: serde_json::Value,
     pub message: String,
     /// Which answers go on.
     pub expects: Expects,
+}
+
+impl Question {
+    /// The question as the journal keeps it, in this pass of the loops around it.
+    pub(super) fn stored(&self, pass: &[u32], redactor: &Redactor) -> event::Question {
+        // a secret could be guessed from its digest
+        let values = Digest::of(redactor.redact_json(self.values.clone()).as_value().to_string());
+        event::Question {
+            step: self.step.clone(),
+            key: Some(QuestionKey { kind: self.kind, pass: pass.to_vec(), values }),
+            message: redactor.redact(&self.message),
+            expects: redactor.redact(self.expects.words()),
+            answer: None,
+        }
+    }
+
+    /// Whether it is a sensitive `ask` of this runbook.
+    #[must_use]
+    pub fn is_sensitive(&self, book: &Runbook) -> bool {
+        matches!(self.expects, Expects::Answer { .. }) && book.sensitive_asks().any(|step| step.path == self.step)
+    }
 }
 
 /// Which answers to a question go on.
@@ -74,7 +91,7 @@ impl Expects {
         match self {
             Self::Consent(text) => text.clone(),
             Self::Answer { limits, default: None } => limits.in_words(),
-            Self::Answer { limits, default: Some(default) } => format!("{}; by default {default}", limits.in_words()),
+            Self::Answer { limits, default: Some(default) } => format!("{}; default {default}", limits.in_words()),
             Self::Deed => Self::DONE.to_owned(),
             Self::Way { skip: true } => format!("{}, {} or {}", Self::GO, Self::SKIP, Self::STOP),
             Self::Way { skip: false } => format!("{} or {}", Self::GO, Self::STOP),
@@ -82,26 +99,25 @@ impl Expects {
     }
 
     /// The value of an answer that goes on, if it has one. The error says why another does not.
-    pub fn accepts(&self, text: &str) -> Result<Option<Value>, String> {
-        let exactly = |wanted: &str| {
-            if text == wanted { Ok(None) } else { Err(format!("expected `{wanted}`, got `{text}`")) }
-        };
+    pub fn accepts(&self, text: &str) -> Result<Option<Value>, AnswerError> {
+        let unexpected = |expected| AnswerError::Unexpected { expected, got: text.to_owned() };
+        let exactly = |wanted: &str| if text == wanted { Ok(None) } else { Err(unexpected(format!("`{wanted}`"))) };
         match self {
             Self::Consent(wanted) => exactly(wanted),
             Self::Deed => exactly(Self::DONE),
-            Self::Answer { .. } if text.is_empty() => Err("no answer was typed".to_owned()),
-            Self::Answer { limits, .. } => limits.typed(&Value::str(text)).map(Some),
+            Self::Answer { .. } if text.is_empty() => Err(AnswerError::Empty),
+            Self::Answer { limits, .. } => Ok(Some(limits.typed(&Value::str(text))?)),
             Self::Way { skip } => match text {
                 Self::GO | Self::STOP => Ok(None),
                 Self::SKIP if *skip => Ok(None),
-                _ => Err(format!("expected {}, got `{text}`", self.words())),
+                _ => Err(unexpected(self.words())),
             },
         }
     }
 
     /// The reply that a person means by what they typed. The error says what is wrong with a text that neither continues
     /// nor stops the run: a typo must not end a recovery.
-    pub fn typed(&self, text: &str) -> Result<String, String> {
+    pub fn typed(&self, text: &str) -> Result<String, AnswerError> {
         let is_no = ["no", "n", Self::STOP].iter().any(|word| text.trim().eq_ignore_ascii_case(word));
         match (self, self.accepts(text)) {
             (_, Ok(_)) => Ok(text.to_owned()),
@@ -109,7 +125,7 @@ impl Expects {
             (Self::Answer { default: Some(default), .. }, _) if text.is_empty() => {
                 self.accepts(default).map(|_| default.clone())
             }
-            _ if text.is_empty() => Err("no answer was typed".to_owned()),
+            _ if text.is_empty() => Err(AnswerError::Empty),
             (_, Err(why)) => Err(why),
         }
     }
@@ -125,16 +141,22 @@ impl Expects {
     }
 }
 
+/// Why a text does not answer a question.
+#[derive(Debug, thiserror::Error)]
+pub enum AnswerError {
+    #[error("no answer was typed")]
+    Empty,
+    #[error("expected {expected}, got `{got}`")]
+    Unexpected { expected: String, got: String },
+    #[error(transparent)]
+    Limits(#[from] ValueError),
+}
+
 /// What came back.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
     /// This was typed, by this person.
-    Typed {
-        /// The text.
-        text: String,
-        /// Who.
-        by: String,
-    },
+    Typed { text: String, by: String },
     /// There is nobody to ask; why, and what to do.
     Nobody(String),
 }
@@ -143,6 +165,11 @@ pub enum Reply {
 pub trait Operator: Send + Sync {
     /// Asks. A refusal is a text that is not the expected one. The question is withdrawn when the future is dropped.
     fn ask<'a>(&'a self, question: &'a Question) -> BoxFuture<'a, Reply>;
+
+    /// Whether the answer was given before the run began, so that no person is asked.
+    fn has_answer(&self, _question: &Question) -> bool {
+        false
+    }
 
     /// Lets the approvers of a gate call about one question, until the stream is dropped. It must establish who they are,
     /// and pass on no ballot of anybody else.
@@ -154,12 +181,21 @@ pub trait Operator: Send + Sync {
     }
 }
 
-/// The calls of approvers. An error says why no more can come.
-pub type Calls<'a> = BoxStream<'a, Result<Call, String>>;
+pub type Calls<'a> = BoxStream<'a, Result<Call, NoApprovers>>;
+
+/// Why no more approvers can call.
+#[derive(Debug, thiserror::Error)]
+pub enum NoApprovers {
+    #[error("nobody is left to ask")]
+    Closed,
+    #[error("cannot listen for approvers: {0}")]
+    Listen(#[from] std::io::Error),
+    #[error("{file} has too few approvals; add `approvals: {{ {step}: {{ NAME: approve }} }}`")]
+    TooFewSimulated { file: String, step: String },
+}
 
 /// An approver wants to read the question, or to vote on it.
 pub struct Call {
-    /// Who.
     pub person: Person,
     /// The ID of the question that they have read. None if the call can reach no other.
     pub question: Option<String>,
@@ -169,7 +205,22 @@ pub struct Call {
     pub reply: Respond,
 }
 
-type Respond = Box<dyn FnOnce(Result<ApprovalView, String>) -> BoxFuture<'static, ()> + Send>;
+type Respond = Box<dyn FnOnce(Result<ApprovalView, VoteError>) -> BoxFuture<'static, ()> + Send>;
+
+/// Why a vote does not count.
+#[derive(Debug, thiserror::Error)]
+pub enum VoteError {
+    #[error("the run now asks another question; read that first")]
+    Outdated,
+    #[error("expected a reason of 1 to {} characters", Ballot::MAX_REASON)]
+    Reason,
+    #[error("{0} started or resumed this run; another person must approve it")]
+    Operator(String),
+    #[error("{0} answered this gate; another person must approve it")]
+    Answered(String),
+    #[error("{0} has approved this already; another person must approve it too")]
+    Twice(String),
+}
 
 /// Somebody whose identity is established.
 #[derive(Debug)]
@@ -183,9 +234,7 @@ pub struct Person {
 /// A vote before it is counted.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Ballot {
-    /// Approved, or refused.
     pub approved: bool,
-    /// Why.
     pub reason: String,
 }
 
@@ -194,9 +243,9 @@ impl Ballot {
     pub const MAX_REASON: usize = 1000;
 
     /// Refuses a reason that is empty or too long.
-    pub fn check_reason(reason: &str) -> Result<(), String> {
+    pub fn check_reason(reason: &str) -> Result<(), VoteError> {
         if reason.trim().is_empty() || reason.chars().count() > Self::MAX_REASON {
-            return Err(format!("expected a reason of 1 to {} characters", Self::MAX_REASON));
+            return Err(VoteError::Reason);
         }
         Ok(())
     }

@@ -4,14 +4,27 @@
 use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
+use secrecy::{ExposeSecret as _, SecretString};
 use serde_json::Value as Json;
 
 use crate::base::secret::{MASK, Redacted, RedactedJson, Redactor};
 use crate::event::{Outputs, UnitEnd};
-use crate::template::{Gap, Value};
+use crate::runbook::{Body, Step};
+use crate::template::{UnknownReason, Value};
+
+use super::halt::Stop;
+use super::place::Place;
 
 /// Why a value cannot be read by a process that takes the run over.
 pub(super) const HIDDEN: &str = "it holds a secret, and secrets are not kept";
+
+/// Shorter texts would be masked in ordinary words.
+const SHORTEST: usize = 4;
+
+/// The outputs of a unit that found nothing.
+pub(super) fn none(redactor: &Redactor) -> RedactedJson {
+    redactor.redact_json(serde_json::json!({}))
+}
 
 /// All that a unit found, for the journal.
 pub(super) fn written<'a>(values: impl IntoIterator<Item = (&'a String, &'a Value)>, redactor: &Redactor) -> Outputs {
@@ -40,11 +53,11 @@ pub(super) fn untold(why: &str, redactor: &Redactor) -> Outputs {
 fn write(value: &Value, place: &str, redactor: &Redactor, unknown: &mut BTreeMap<String, Redacted>) -> Json {
     let mut note = |reason: &str| unknown.insert(place.to_owned(), redactor.redact(reason));
     match value {
-        Value::Unknown(Gap::Unasked(reason)) => {
+        Value::Unknown(UnknownReason::Unasked(reason)) => {
             note(reason);
             Json::Null
         }
-        Value::Unknown(Gap::Cut { reason, left }) => {
+        Value::Unknown(UnknownReason::Cut { reason, left }) => {
             note(reason);
             Json::String(left.to_string())
         }
@@ -64,18 +77,20 @@ fn write(value: &Value, place: &str, redactor: &Redactor, unknown: &mut BTreeMap
     }
 }
 
-/// The named values that a unit found, as they were; or why they cannot be told.
-pub(super) fn read(end: &UnitEnd) -> Result<IndexMap<String, Value>, &str> {
-    if let Some(why) = end.unknown.get("") {
-        return Err(why.as_str());
-    }
+/// Why none of the values of a unit can be told, if that is so.
+pub(super) fn why_untold(end: &UnitEnd) -> Option<&str> {
+    Some(end.unknown.get("")?.as_str())
+}
+
+/// The named values that a unit found, as they were.
+pub(super) fn read(end: &UnitEnd) -> IndexMap<String, Value> {
     let values = end.outputs.as_value().as_object().into_iter().flatten();
     let restore = |name: &String, json: &Json| match restore(json, &below("", name), &end.unknown) {
         // earlier versions did not say what was hidden, so the mask alone tells
         _ if !end.whole && json.to_string().contains(MASK) => Value::unasked(HIDDEN),
         value => value,
     };
-    Ok(values.map(|(name, json)| (name.clone(), restore(name, json))).collect())
+    values.map(|(name, json)| (name.clone(), restore(name, json))).collect()
 }
 
 /// A value of the journal as it was; `place` is its JSON pointer.
@@ -83,8 +98,8 @@ pub(super) fn restore(json: &Json, place: &str, unknown: &BTreeMap<String, Redac
     if let Some(reason) = unknown.get(place) {
         let reason: std::sync::Arc<str> = reason.as_str().into();
         return Value::Unknown(match json {
-            Json::String(left) if *reason != *HIDDEN => Gap::Cut { reason, left: left.as_str().into() },
-            _ => Gap::Unasked(reason),
+            Json::String(left) if *reason != *HIDDEN => UnknownReason::Cut { reason, left: left.as_str().into() },
+            _ => UnknownReason::Unasked(reason),
         });
     }
     match json {
@@ -104,6 +119,39 @@ pub(super) fn below(place: &str, key: &str) -> String {
     format!("{place}/{}", key.replace('~', "~0").replace('/', "~1"))
 }
 
+/// What a step found on a host is an output; of a sensitive one a secret, which is masked wherever it comes up.
+pub(super) fn found(redactor: &Redactor, at: &Place, step: &Step, host: &str, name: &str, value: Value) {
+    let value = if step.sensitive { value.concealed() } else { value };
+    mask(redactor, &value);
+    at.scope.output(&step.id.value, host, name, value);
+}
+
+/// Masks the secrets in a value from now on.
+pub(super) fn mask(redactor: &Redactor, value: &Value) {
+    value.secrets(&mut |secret| {
+        let text = secret.expose_secret().trim();
+        if text.len() >= SHORTEST {
+            redactor.learn(&SecretString::from(text.to_owned()));
+        }
+    });
+}
+
+/// Later steps read that a step failed on its hosts.
+pub(super) fn keep_failure(redactor: &Redactor, at: &Place, step: &Step, stop: &Stop) {
+    let why = redactor.redact(&stop.reason.text);
+    for host in &stop.hosts {
+        at.scope.failed(&step.id.value, host, why.as_str());
+    }
+}
+
+/// Nothing is known of what a step, or one inside of it, finds on a host.
+pub(super) fn lose(at: &Place, step: &Step, host: &str, why: &str) {
+    at.scope.lose(&step.id.value, host, why);
+    for member in if let Body::Group(members) = &step.body { &members[..] } else { &[] } {
+        lose(at, member, host, why);
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use secrecy::SecretString;
@@ -120,7 +168,7 @@ mod tests {
 
     #[test]
     fn what_is_not_known_is_not_known_after_the_journal_either() {
-        let cut = Value::Unknown(Gap::Cut { reason: "too long".into(), left: "head".into() });
+        let cut = Value::Unknown(UnknownReason::Cut { reason: "too long".into(), left: "head".into() });
         let port = Value::map([("open", Value::unasked("no answer")), ("a/b~c", vec![cut.clone(), 1.into()].into())]);
         let found = IndexMap::from([
             ("leader".to_owned(), Value::unasked("no permission")),
@@ -132,10 +180,10 @@ mod tests {
         let end = ended(written(&found, &Redactor::default()));
         assert_eq!(end.outputs.as_value()["leader"], Json::Null);
         assert_eq!(end.unknown.len(), 4, "{:?}", end.unknown);
-        assert_eq!(read(&end), Ok(found));
+        assert_eq!((why_untold(&end), read(&end)), (None, found));
         // an earlier version would have written the same for a secret
         let earlier = UnitEnd { whole: false, ..end };
-        assert_eq!(read(&earlier).expect("told")["mask"], Value::unasked(HIDDEN));
+        assert_eq!(read(&earlier)["mask"], Value::unasked(HIDDEN));
     }
 
     #[test]
@@ -150,6 +198,6 @@ mod tests {
         assert_eq!(end.outputs.as_value()["said"]["line"], format!("it is {MASK}"));
         let said = Value::map([("line", Value::unasked(HIDDEN)), ("exit", 0.into())]);
         let token = ("token".to_owned(), Value::unasked(HIDDEN));
-        assert_eq!(read(&end), Ok(IndexMap::from([("said".to_owned(), said), token])));
+        assert_eq!((why_untold(&end), read(&end)), (None, IndexMap::from([("said".to_owned(), said), token])));
     }
 }

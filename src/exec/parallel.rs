@@ -26,7 +26,7 @@ impl Run {
     pub(super) async fn parallel(&self, at: &Place, group: &Step) -> Result<(), Failed> {
         let members = group.members();
         // a person answers one question at a time
-        let overlap = self.mode.overlaps() && self.prompts.asking != Asking::AtEachChange;
+        let overlap = self.driver.overlaps() && self.asking != Asking::AtEachChange;
         let memory = self.memory.as_ref().filter(|memory| overlap && !memory.again.retry_failed);
         let behind = (0..members.len()).filter(|n| memory.is_some_and(|memory| memory.had_failure(at, &members[*n])));
         let fork = &Fork::new(&group.path, behind.collect());
@@ -67,7 +67,7 @@ impl Run {
     pub(super) async fn may_continue(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Stop> {
         // a group stops before its next step
         if step.members().is_empty() && self.cancel.ends().await {
-            return Err(Stop::new(StopKind::Cancelled, "cancelled before its remaining items or hosts"));
+            return Err(Stop::cancelled("cancelled before its remaining items or hosts"));
         }
         let begun = |memory: &Memory| {
             !last_units(&memory.state, at, step, hosts).is_empty()
@@ -112,18 +112,6 @@ impl Run {
             }
         }
     }
-
-    /// Looks ahead before the first change. What one branch finds missing refuses the others as well.
-    pub(super) async fn look_ahead_for_all(&self, at: &Place) -> Result<(), Halt> {
-        let Some(branch) = at.branches.first() else { return self.look_ahead(at).await };
-        if let Some(stop) = branch.fork.unready.get() {
-            return Err(stop.clone().into());
-        }
-        match self.look_ahead(at).await {
-            Err(Halt::Stop(stop)) => Err(branch.fork.unready.get_or_init(|| stop).clone().into()),
-            other => other,
-        }
-    }
 }
 
 /// Waits until a step in another branch has failed; for ever, where there is none.
@@ -156,7 +144,7 @@ impl Memory {
             redo.steps.insert(step.path.clone());
         }
         let left = if self.again.retry_failed { at.left_beside() } else { before };
-        let own = step.hosts.as_ref().and_then(|hosts| at.world.resolve(hosts).ok()).unwrap_or_default();
+        let own = step.hosts.as_ref().and_then(|hosts| at.scope.resolve(hosts).ok()).unwrap_or_default();
         at.doing_again(redo)
             .without(own.into_iter().filter(|host| left.contains(host) && !opening.hosts.contains(host)))
     }
@@ -198,7 +186,7 @@ fn merge(branches: Vec<Result<(), Failed>>) -> Result<(), Failed> {
     for (other, stop) in stops.filter(|(_, stop)| !unready && stop.kind != StopKind::Sibling) {
         let reason = format!("{}; `{other}`: {}", all.reason, stop.reason);
         let of_all_hosts = all.hosts.is_empty() || stop.hosts.is_empty();
-        all = Stop { reason, ..worse(all, stop) };
+        all = worse(all, stop).saying(reason);
         let mut seen = HashSet::new();
         all.hosts.retain(|host| !of_all_hosts && seen.insert(host.clone()));
     }

@@ -2,6 +2,7 @@
 
 use std::cmp::Ordering;
 
+use crate::base::reason::{Code, Reason};
 use crate::base::secret::RedactedJson;
 use crate::event::EventKind;
 use crate::inventory::HostName;
@@ -9,6 +10,7 @@ use crate::plan::View;
 use crate::runbook::{Pick, Ranking, Step};
 use crate::template::{EvalError, Value};
 
+use super::evidence;
 use super::halt::{Halt, Stop, StopKind};
 use super::place::Place;
 use super::run::Run;
@@ -18,32 +20,44 @@ impl Run {
         for pick in picks {
             let picked = self.memory.as_ref().and_then(|memory| memory.picked(at, step, &pick.name.value));
             if let Some(hosts) = picked {
-                at.world.pick(&pick.name.value, hosts.into_iter().map(HostName::from).collect());
+                at.scope.pick(&pick.name.value, hosts.into_iter().map(HostName::from).collect());
                 continue;
             }
-            let (hosts, why) = self.choose(at, pick).map_err(|why| Stop::new(StopKind::Refused, why))?;
-            let reads = if step.sensitive { RedactedJson::default() } else { self.read_by(at, pick) };
+            let (hosts, why) = self.choose(at, pick)?;
+            let reads =
+                if step.sensitive { RedactedJson::default() } else { evidence::read_by(self.redactor(), at, pick) };
             self.record([EventKind::TargetPicked {
-                name: at.world.qualified(&pick.name.value),
+                name: at.scope.qualified(&pick.name.value),
                 hosts: hosts.clone(),
                 why: self.log.redactor().redact(why),
                 reads,
             }])
             .await?;
-            at.world.pick(&pick.name.value, hosts.into_iter().map(HostName::from).collect());
+            at.scope.pick(&pick.name.value, hosts.into_iter().map(HostName::from).collect());
         }
         Ok(())
     }
 
     /// The hosts, and why they are these.
-    pub(super) fn choose(&self, at: &Place, pick: &Pick) -> Result<(Vec<String>, String), String> {
+    pub(super) fn choose(&self, at: &Place, pick: &Pick) -> Result<(Vec<String>, String), Stop> {
+        self.candidates(at, pick).map_err(|why| {
+            let (from, mut unreachable) = (at.scope.resolve(&pick.from).unwrap_or_default(), self.hosts.unreachable());
+            // only `where` and a ranking read values of hosts
+            let reads = !pick.r#where.is_empty() || pick.ranking.is_some();
+            unreachable.retain(|host| reads && pick.reachable != Some(true) && from.contains(host));
+            let why = Reason::new(Code::PickFailed, why).about(&pick.name.value);
+            Stop::of(StopKind::Refused, Reason { unreachable, ..why })
+        })
+    }
+
+    fn candidates(&self, at: &Place, pick: &Pick) -> Result<(Vec<String>, String), String> {
         let name = &pick.name.value;
-        let all = at.world.resolve(&pick.from)?;
+        let all = at.scope.resolve(&pick.from).map_err(|why| why.message)?;
         let mut hosts = all.clone();
-        let mut why = vec![format!("{} of {}", pick.from.text(), all.len())];
+        let mut why = vec![format!("{} in {}", all.len(), pick.from.text())];
         if let Some(wanted) = pick.reachable {
             hosts.retain(|host| matches!(self.hosts.links.get(host), Some(Ok(_))) == wanted);
-            why.push(format!("{} {}", hosts.len(), if wanted { "reachable" } else { "not reachable" }));
+            why.push(format!("{} {}", hosts.len(), if wanted { "reachable" } else { "unreachable" }));
         }
         let mut kept = Vec::new();
         for host in hosts {
@@ -70,7 +84,7 @@ impl Run {
 
 fn all_true(at: &Place, pick: &Pick, host: &str) -> Result<bool, String> {
     for expression in &pick.r#where {
-        let view = View::new(&at.world, Some(host), None);
+        let view = View::new(&at.scope, Some(host), None);
         match expression.eval(&view).map_err(|error| format!("{host}: {error}"))? {
             Value::Bool(true) => {}
             Value::Bool(false) => return Ok(false),
@@ -91,7 +105,7 @@ fn rank(
     mut why: Vec<String>,
 ) -> Result<(Vec<String>, Vec<String>), String> {
     let value = |host: &String| -> Result<Vec<Value>, EvalError> {
-        let view = View::new(&at.world, Some(host), None);
+        let view = View::new(&at.scope, Some(host), None);
         ranking.expressions().iter().map(|expression| expression.eval(&view)).collect()
     };
     let mut best: Option<(String, Vec<Value>)> = None;
@@ -119,7 +133,7 @@ fn rank(
     let shown: Vec<String> = values.iter().map(|value| value.to_json().to_string()).collect();
     why.push(format!("{host} has {}", shown.join(", ")));
     if ties > 0 {
-        why.push(format!("{ties} more are equal, the first in the inventory is taken"));
+        why.push(format!("{ties} more are equal; took the first in the inventory"));
     }
     Ok((vec![host], why))
 }

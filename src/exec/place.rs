@@ -2,26 +2,28 @@
 //! set and put back.
 
 use std::collections::{HashMap, HashSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
 
 use crate::action::fleet::Placement;
-use crate::action::{Action, Holes, Ready};
-use crate::base::ids::UnitKey;
+use crate::action::{Action, Holes, Login, Ready};
+use crate::base::ids::{RunId, UnitKey};
 use crate::event::{Phase, Unit};
-use crate::plan::{self, Items, World};
+use crate::plan::{self, Items, RunScope};
 use crate::runbook::Step;
+use crate::template::EvalError;
 use crate::text::Amount;
 
 use super::branch::{Branch, Fork};
-use super::halt::{Halt, Stop, StopKind};
+use super::halt::{Halt, Stop};
+use crate::base::sync::Mutex;
 
 /// Where the walk is.
 #[derive(Debug)]
 pub(super) struct Place {
     /// What texts read here.
-    pub(super) world: World,
+    pub(super) scope: RunScope,
     /// The numbers of the items and batches around, from the outside in.
     pub(super) pass: Vec<u32>,
     /// Whether steps are applied or undone.
@@ -34,6 +36,8 @@ pub(super) struct Place {
     pub(super) batch: Option<Arc<[String]>>,
     /// The branches of `parallel_steps` around, from the outside in.
     pub(super) branches: Vec<Branch>,
+    /// The run is over, and this is a duty or its proof: values are set anew, and nobody expects the symptom.
+    pub(super) late: bool,
     /// Hosts that take no part.
     excluded: Arc<IndexSet<String>>,
     /// The groups around, from the outside in.
@@ -53,24 +57,24 @@ pub(super) struct Redo {
 
 impl Place {
     /// At the first step.
-    pub(super) fn start(world: World) -> Self {
+    pub(super) fn start(scope: RunScope) -> Self {
         Self {
-            world,
+            scope,
             pass: Vec::new(),
             phase: Phase::Apply,
             entry: None,
             redo: Arc::default(),
             batch: None,
             branches: Vec::new(),
+            late: false,
             excluded: Arc::default(),
             groups: Vec::new(),
         }
     }
 
-    /// The same place.
     pub(super) fn same(&self) -> Self {
         Self {
-            world: self.world.same(),
+            scope: self.scope.same(),
             pass: self.pass.clone(),
             redo: Arc::clone(&self.redo),
             batch: self.batch.clone(),
@@ -82,14 +86,19 @@ impl Place {
     }
 
     /// With other names or items.
-    pub(super) fn with(&self, world: World) -> Self {
-        Self { world, ..self.same() }
+    pub(super) fn with(&self, scope: RunScope) -> Self {
+        Self { scope, ..self.same() }
+    }
+
+    /// In the names of a step, after the end of the run.
+    pub(super) fn later_at(&self, step: &Step) -> Self {
+        Self { late: true, ..self.with(self.scope.around(&step.path)) }
     }
 
     /// For one of the items of a step.
     pub(super) fn of_item(&self, items: Items) -> Self {
         let pass = [&self.pass[..], &[items.index]].concat();
-        Self { pass, ..self.with(self.world.of_items(Some(items))) }
+        Self { pass, ..self.with(self.scope.of_items(Some(items))) }
     }
 
     /// In one of the batches of a step.
@@ -119,14 +128,14 @@ impl Place {
     /// The branches of the innermost group have ended: who left one of them has left the group.
     pub(super) fn join(&self, branches: &[Self]) {
         if let Some(group) = self.groups.last() {
-            group.lock().gone.extend(branches.iter().flat_map(Self::gone));
+            group.state.lock().gone.extend(branches.iter().flat_map(Self::gone));
         }
     }
 
     /// Who has left a group with `parallel_steps` around, in any of its branches.
     pub(super) fn left_beside(&self) -> Vec<String> {
         let groups = self.branches.iter().filter_map(|branch| self.groups[..branch.depth].last());
-        groups.flat_map(|group| group.lock().gone.clone()).collect()
+        groups.flat_map(|group| group.state.lock().gone.clone()).collect()
     }
 
     /// Where steps run whatever happens in other branches.
@@ -134,7 +143,6 @@ impl Place {
         Self { branches: Vec::new(), ..self.same() }
     }
 
-    /// Without these hosts.
     pub(super) fn without(&self, hosts: impl IntoIterator<Item = String>) -> Self {
         Self { excluded: Arc::new(self.excluded.iter().cloned().chain(hosts).collect()), ..self.same() }
     }
@@ -159,9 +167,9 @@ impl Place {
         let Some(run_on) = &step.flow.run_on else {
             return Ok(hosts.iter().map(|host| Placement::at(host.as_str())).collect());
         };
-        let runners = self.world.resolve(run_on).map_err(|why| Stop::new(StopKind::Failed, why))?;
+        let runners = self.scope.resolve(run_on).map_err(|why| Stop::bad_expression(why.message))?;
         if runners.is_empty() && !hosts.is_empty() {
-            return Err(Stop::new(StopKind::Failed, format!("`run_on: {}` matches no host", run_on.text())));
+            return Err(Stop::bad_expression(format!("`run_on: {}` matches no host", run_on.text())));
         }
         let on_each = |subject: &String| {
             let on = |executor: &String| Placement { subject: subject.clone(), executor: executor.clone() };
@@ -178,27 +186,50 @@ impl Place {
         placements: impl IntoIterator<Item = &'a Placement>,
     ) -> Result<Vec<Box<dyn Ready>>, Halt> {
         let one = |placement: &Placement| {
-            plan::prepare(action, step, placement, &self.world, Holes::No).map_err(|error| {
-                let stop = Stop::new(StopKind::Failed, format!("{placement}: {error}"));
+            plan::prepare(action, step, placement, &self.scope, Holes::No).map_err(|error| {
+                let stop = Stop::bad_expression(format!("{placement}: {error}"));
                 stop.on([placement.subject.as_str()]).into()
             })
         };
         placements.into_iter().map(one).collect()
     }
 
-    /// Whether a host takes part.
+    /// The first attempt of a step at a placement, for the item of this place.
+    pub(super) fn unit(&self, run: &RunId, step: &Step, placement: &Placement) -> Unit {
+        Unit {
+            run: run.clone(),
+            step: step.path.clone(),
+            item: self.scope.index(),
+            about: Some(placement.subject.clone()),
+            on: Some(placement.executor.clone()),
+            phase: self.phase,
+            attempt: 1,
+            entry: self.entry,
+        }
+    }
+
+    /// The user, folder and environment of a step at a placement.
+    pub(super) fn login(&self, step: &Step, placement: &Placement) -> Result<Login, EvalError> {
+        plan::surroundings(step, placement, &self.scope)
+    }
+
+    /// The user that a step runs as; `None` for the login user.
+    pub(super) fn user(&self, step: &Step, placement: &Placement) -> Option<String> {
+        self.login(step, placement).ok()?.user
+    }
+
     pub(super) fn includes(&self, host: &str) -> bool {
-        !self.excluded.contains(host) && self.groups.last().is_none_or(|group| !group.lock().gone.contains(host))
+        !self.excluded.contains(host) && self.groups.last().is_none_or(|group| !group.state.lock().gone.contains(host))
     }
 
     /// Who has left the innermost group.
     fn gone(&self) -> IndexSet<String> {
-        self.groups.last().map(|group| group.lock().gone.clone()).unwrap_or_default()
+        self.groups.last().map(|group| group.state.lock().gone.clone()).unwrap_or_default()
     }
 
     /// What has become of the innermost group, when it is over.
     pub(super) fn leaving(&self) -> Leaving {
-        self.groups.last().map(|group| std::mem::take(&mut *group.lock())).unwrap_or_default()
+        self.groups.last().map(|group| std::mem::take(&mut *group.state.lock())).unwrap_or_default()
     }
 
     /// Whether a group around might go on without one of these hosts.
@@ -216,7 +247,7 @@ impl Place {
         if tolerated {
             let from = around.unwrap_or(self.groups.len().saturating_sub(1));
             for group in &self.groups[from..] {
-                group.lock().gone.extend(hosts.iter().cloned());
+                group.state.lock().gone.extend(hosts.iter().cloned());
             }
         }
         tolerated
@@ -261,12 +292,8 @@ impl Group {
         Self { hosts: batch.to_vec(), to_the_end: step.flow.rolling.is_some(), state: Mutex::new(state) }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Leaving> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn tolerates(&self, step: &Step, own: bool, hosts: &[String], why: &str) -> bool {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         if !own {
             state.tally.fail(hosts, why);
         }

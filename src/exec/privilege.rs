@@ -5,28 +5,29 @@ use std::collections::HashMap;
 use futures_util::future::join_all;
 use indexmap::IndexSet;
 
+use crate::base::reason::Reason;
 use crate::event::{RunState, UnitState};
-use crate::plan::{self, Coming};
+use crate::plan::{self, PlacedStep};
 use crate::transport::LinkError;
 
-use super::cancel::Grade;
+use super::cancel::CancelLevel;
 use super::halt::{Halt, Stop, StopKind};
 use super::place::Place;
-use super::run::Run;
+use super::preflight::Preflight;
 
 /// A step for whose user a host has no password that works.
 pub(super) struct Denied<'a> {
-    pub(super) of: Coming<'a>,
+    pub(super) of: PlacedStep<'a>,
     pub(super) error: LinkError,
 }
 
-impl Run {
+impl<'a> Preflight<'a> {
     /// Becomes the users of all steps on the hosts that are connected. Other failures than those of passwords are left to
     /// the steps: an earlier one may create the user.
-    pub(super) async fn become_users(&self, at: &Place) -> Result<Vec<Denied<'_>>, Halt> {
-        let skipped = |step: &_| self.skipped(step).is_some();
-        let steps = plan::as_other_users(&self.plan.runbook.steps, &mut at.world.ahead(), &skipped);
-        let key = |one: &Coming<'_>| (one.placement.executor.clone(), one.user.clone().unwrap_or_default());
+    pub(super) async fn become_users(&self, at: &Place) -> Result<Vec<Denied<'a>>, Halt> {
+        let skipped = |step: &_| self.skips.reason(step).is_some();
+        let steps = plan::as_other_users(&self.plan.runbook.steps, &mut at.scope.ahead(), &skipped);
+        let key = |one: &PlacedStep<'_>| (one.placement.executor.clone(), one.user.clone().unwrap_or_default());
         let users: IndexSet<(String, String)> = steps.iter().map(key).collect();
         let tried = join_all(users.into_iter().map(|(host, user)| async move {
             let error = self.hosts.link(&host)?.become_user(&user).await.err()?;
@@ -35,35 +36,32 @@ impl Run {
         let errors: HashMap<_, _> = tokio::select! {
             biased;
             tried = tried => tried.into_iter().flatten().collect(),
-            () = self.cancel.reached(Grade::NoNewWork) => return Err(Stop::new(StopKind::Cancelled, "cancelled").into()),
+            () = self.cancel.reached(CancelLevel::NoNewWork) => return Err(Stop::cancelled("cancelled").into()),
         };
         if !errors.is_empty() {
-            self.note(None, "to give a password, use -K or set `become_password` in the inventory").await?;
+            self.log.note(None, "to give a password, use -K or set `become_password` in the inventory").await?;
         }
         Ok(steps.into_iter().filter_map(|of| Some(Denied { error: errors.get(&key(&of))?.clone(), of })).collect())
     }
 
     /// Refuses a run that lacks a password for a change that is still to come, or for a host that has to say what became
     /// of one.
-    pub(super) fn needs_no_more_passwords(&self, at: &Place, denied: &[Denied<'_>]) -> Result<(), Stop> {
-        let is_needed = |of: &Coming<'_>| {
+    pub(super) fn require_passwords(&self, at: &Place, denied: &[Denied<'_>]) -> Result<(), Stop> {
+        let is_needed = |of: &PlacedStep<'_>| {
             let is_it = |unit: &UnitState| {
                 unit.start.unit.step == of.step.path && unit.start.unit.on.as_ref() == Some(&of.placement.executor)
             };
             let is_open = |state: &RunState| state.units().filter(|unit| unit.is_unresolved()).any(is_it);
-            let comes = of.certain && of.unless.is_empty() && !of.reads && !self.is_behind(at, of.step);
+            let comes = of.certain && of.unless.is_empty() && !of.reads && !self.is_over(at, of.step);
             comes || self.log.with_state(is_open)
         };
         let mut told = IndexSet::new();
-        let against: Vec<String> = denied
+        let against = denied
             .iter()
             .filter(|Denied { of, error }| is_needed(of) && told.insert((&of.placement.executor, error.to_string())))
-            .map(|Denied { of, error }| format!("{}, {}: {error}", of.step.path, of.placement))
-            .collect();
-        if against.is_empty() {
-            return Ok(());
-        }
-        let stop = Stop::new(StopKind::Unready, format!("not ready: {}", against.join("; ")));
+            .map(|Denied { of, error }| error.reason().prefixed(format!("{}, {}", of.step.path, of.placement)));
+        let Some(why) = Reason::join(against) else { return Ok(()) };
+        let stop = Stop::of(StopKind::Unready, why.prefixed("not ready"));
         Err(match self.memory {
             Some(_) => stop.next(format!("to continue with the password: refloat resume {} -K", self.log.run())),
             None => stop.next("to see everything that is missing: `refloat check` with the same arguments"),

@@ -1,24 +1,29 @@
 //! Questions that no step of the runbook asks: whether a step is to run (`run --step`), and what a failure does
 //! (`on_failure: ask`). They are written down with their answers, and not asked again by a process that takes the run over.
 
+use std::collections::BTreeSet;
+
 use indexmap::IndexMap;
+use serde_json::json;
 
 use crate::action::{Action, Effect};
+use crate::base::reason::Code;
 use crate::base::span::Span;
-use crate::event::{Answer, EventKind, Unit};
-use crate::journal::JournalError;
+use crate::event::{Answer, EventKind, QuestionKind, Unit};
+use crate::journal::{JournalError, RunLog};
 use crate::plan;
-use crate::runbook::{Body, Limits, OnFailure, Runbook, Step, ValueType};
+use crate::runbook::{Body, Limits, OnFailure, Step, ValueType};
 use crate::template::Value;
 use crate::text::Sp;
+use crate::transport::silences::Silences;
 
 use super::attempt::Attempt;
-use super::cancel::Grade;
+use super::cancel::{Cancel, CancelLevel};
 use super::halt::{Halt, Stop, StopKind};
-use super::memory::SKIPPED_BY;
-use super::operator::{Asking, Expects, Question, Reply};
+use super::memory::Memory;
+use super::operator::{Asking, Expects, Operator, Question, Reply};
 use super::place::Place;
-use super::run::Run;
+use super::skip::Skip;
 
 /// At most so many commands are shown; the report has them all.
 const SHOWN: usize = 12;
@@ -33,13 +38,22 @@ pub(super) enum Way {
     /// It is done.
     Go,
     /// It is left out, and why.
-    Skip(String),
+    Skip(Skip),
 }
 
-impl Run {
-    /// Asks about what is to begin at these placements. `whole`: nothing of the step has begun elsewhere, so that it can be
-    /// left out as a whole.
-    pub(super) async fn way(
+/// Asks the operator the questions of `--step` and `on_failure: ask`.
+pub(super) struct Prompts<'a> {
+    pub(super) log: &'a RunLog,
+    pub(super) operator: &'a dyn Operator,
+    pub(super) asking: Asking,
+    pub(super) cancel: &'a Cancel,
+    pub(super) memory: Option<&'a Memory>,
+    pub(super) silences: &'a Silences,
+}
+
+impl Prompts<'_> {
+    /// Asks whether to start these attempts. `whole`: the step has begun nowhere else, so it can still be skipped.
+    pub(super) async fn confirm_step(
         &self,
         at: &Place,
         action: &dyn Action,
@@ -47,30 +61,29 @@ impl Run {
         fresh: &[Attempt],
         whole: bool,
     ) -> Result<Way, Halt> {
-        let by_step = self.prompts.asking == Asking::AtEachChange;
+        let by_step = self.asking == Asking::AtEachChange;
         // what was answered counts, also when this process was not told to ask
-        let asked = self.memory.as_ref().is_some_and(|memory| memory.was_asked(&step.path));
-        if fresh.is_empty() || action.effect() == Effect::Reads || !(by_step || asked) || self.tries(fresh) {
+        let asked = self.memory.is_some_and(|memory| memory.was_asked(&step.path));
+        if fresh.is_empty() || action.effect() == Effect::Reads || !(by_step || asked) || self.is_retry(fresh) {
             return Ok(Way::Go);
         }
         let question = shall_it(at, action, step, fresh, whole)?;
-        let redact = |text: &str| self.redactor().redact(text);
-        let message = redact(&question.message);
-        let said = self.memory.as_ref().and_then(|memory| memory.said(at, step, &message));
-        match said.as_deref() {
-            Some(Expects::SKIP) => return Ok(Way::Skip("skipped when asked".to_owned())),
+        let redact = |text: &str| self.log.redactor().redact(text);
+        let due = question.stored(&at.pass, self.log.redactor());
+        match self.memory.and_then(|memory| memory.said(at, &due)) {
+            Some((by, Expects::SKIP)) => return Ok(Way::Skip(Skip::ByOperator(by.to_owned()))),
             Some(_) => return Ok(Way::Go),
             None if !by_step => return Ok(Way::Go),
             None => {}
         }
-        let expects = redact(&question.expects.words());
-        self.record([EventKind::Asked { step: step.path.clone(), message, expects }]).await?;
+        self.log.write([due.into()]).await?;
         let reply = tokio::select! {
-            reply = self.prompts.operator.ask(&question) => reply,
-            () = self.cancel.reached(Grade::NoNewWork) => {
-                return Err(Stop::new(StopKind::Cancelled, "cancelled at the question").into());
+            reply = self.operator.ask(&question) => reply,
+            () = self.cancel.reached(CancelLevel::NoNewWork) => {
+                return Err(Stop::cancelled("cancelled at the question").into());
             }
         };
+        self.silences.forget();
         let (text, by) = match reply {
             Reply::Typed { text, by } => (text, by),
             Reply::Nobody(why) => (why, "nobody".to_owned()),
@@ -78,78 +91,32 @@ impl Run {
         let goes_on = question.expects.accepts(&text).is_ok() && text != Expects::STOP;
         let answer = if goes_on { Answer::Accepted } else { Answer::Refused };
         let answered = EventKind::Answered { step: step.path.clone(), by: by.clone(), answer, text: redact(&text) };
-        self.record([answered]).await?;
+        self.log.write([answered]).await?;
         match text.as_str() {
-            Expects::SKIP if goes_on => Ok(Way::Skip(format!("{SKIPPED_BY}{by}"))),
+            Expects::SKIP if goes_on => Ok(Way::Skip(Skip::ByOperator(by))),
             _ if goes_on => Ok(Way::Go),
             _ => {
                 let run = self.log.run();
-                let stop = Stop::new(StopKind::Cancelled, format!("stopped by {by} before this step"));
+                let stop = Stop::cancelled(format!("stopped by {by} before this step"));
                 Err(stop.next(format!("to resume step by step: refloat resume {run} --step")).into())
             }
         }
     }
 
-    /// Whether it is another attempt of what this process has begun.
-    fn tries(&self, fresh: &[Attempt]) -> bool {
-        let before = |unit: &Unit| self.memory.as_ref().is_some_and(|memory| memory.state.unit(&unit.key()).is_some());
+    /// Whether these attempts retry what this process has begun.
+    fn is_retry(&self, fresh: &[Attempt]) -> bool {
+        let before = |unit: &Unit| self.memory.is_some_and(|memory| memory.state.unit(&unit.key()).is_some());
         fresh.iter().all(|attempt| attempt.unit.previous_attempt().is_some_and(|former| !before(&former)))
-    }
-}
-
-fn shall_it(at: &Place, action: &dyn Action, step: &Step, fresh: &[Attempt], whole: bool) -> Result<Question, Halt> {
-    let ready = at.prepare(action, step, fresh.iter().map(|attempt| &attempt.placement))?;
-    let mut what: IndexMap<String, Vec<String>> = IndexMap::new();
-    for (attempt, ready) in fresh.iter().zip(ready) {
-        what.entry(ready.summary()).or_default().push(attempt.placement.to_string());
-    }
-    let item = at.world.index().map_or_else(String::new, |index| format!(" (item {index})"));
-    let mut lines = vec![format!("Run this step{item}?")];
-    lines.extend(what.iter().take(SHOWN).map(|(what, placements)| format!("{}: {what}", placements.join(", "))));
-    if what.len() > SHOWN {
-        lines.push(format!("and {} more", what.len() - SHOWN));
-    }
-    let readers = plan::readers(&at.world, step);
-    if !readers.is_empty() {
-        let readers: Vec<String> = readers.iter().map(|reader| format!("`{reader}`")).collect();
-        lines.push(format!("It cannot be skipped: {} reads its outputs.", readers.join(", ")));
-    }
-    let expects = Expects::Way { skip: whole && readers.is_empty() };
-    Ok(Question { step: step.path.clone(), message: lines.join("\n"), expects })
-}
-
-/// What a failure of a step does: what is written on it, else on the runbook that it uses.
-pub(super) fn on_failure(step: &Step) -> Option<OnFailure> {
-    let of_part = || match &step.body {
-        Body::Use(uses) => uses.book.as_ref().map(|book| book.on_failure),
-        _ => None,
-    };
-    step.on_failure.as_ref().map(|on_failure| on_failure.value).or_else(of_part)
-}
-
-impl Run {
-    /// What a failure does to the whole run.
-    pub(super) async fn on_failure_of_all(
-        &self,
-        at: &Place,
-        runbook: &Runbook,
-        path: &str,
-        stop: Stop,
-    ) -> Result<Stop, JournalError> {
-        if stop.kind == StopKind::Unready {
-            return Ok(stop);
-        }
-        match self.decide(Some(runbook.on_failure), path, &stop, true).await? {
-            Some(OnFailure::Undo) => self.undo(at, &runbook.steps.iter().collect::<Vec<_>>(), None, stop).await,
-            _ => Ok(stop),
-        }
     }
 
     /// Asks what a failure does, where that is wanted. Without an answer the run stops. `last`: the user cannot choose to
-    /// continue, since nothing follows, or since that would go around approvers.
-    pub(super) async fn decide(
+    /// continue, since nothing follows, or since that would go around approvers. `owner` is the step that has the
+    /// `on_failure`, and none for the runbook's.
+    pub(super) async fn ask_on_failure(
         &self,
+        at: &Place,
         wanted: Option<OnFailure>,
+        owner: Option<&str>,
         path: &str,
         stop: &Stop,
         last: bool,
@@ -163,23 +130,25 @@ impl Run {
         let limits = Box::new(Limits { kind, values, min: None, max: None, pattern: None, optional: false });
         let question = Question {
             step: path.to_owned(),
+            kind: QuestionKind::Failure,
+            values: json!([owner, stop.reason.code, stop.reason.subject, BTreeSet::from_iter(&stop.hosts)]),
             message: format!("{path}: {}\nWhat now?", stop.reason),
             expects: Expects::Answer { limits, default: Some(STOP.to_owned()) },
         };
-        let redact = |text: &str| self.log.redactor().redact(text);
-        let message = redact(&question.message);
-        // who stopped then may want something else now
-        match self.memory.as_ref().and_then(|memory| memory.decided(path, &message)) {
+        let due = question.stored(&at.pass, self.log.redactor());
+        // A resumed run judges guards again, and may find more than the person saw. Who stopped may want something else now.
+        let is_judged = matches!(stop.reason.code, Some(Code::GuardFailed | Code::GuardUnknown | Code::SymptomAbsent));
+        match self.memory.filter(|_| !is_judged).and_then(|memory| memory.decided(&due)) {
             Some(UNDO) => return Ok(Some(OnFailure::Undo)),
             Some(CONTINUE) => return Ok(Some(OnFailure::Continue)),
             _ => {}
         }
-        let asked = EventKind::Asked { step: path.to_owned(), message, expects: redact(&question.expects.words()) };
-        self.record([asked]).await?;
+        self.log.write([due.into()]).await?;
         let reply = tokio::select! {
-            reply = self.prompts.operator.ask(&question) => reply,
-            () = self.cancel.reached(Grade::NoNewWork) => Reply::Nobody("cancelled at the question".to_owned()),
+            reply = self.operator.ask(&question) => reply,
+            () = self.cancel.reached(CancelLevel::NoNewWork) => Reply::Nobody("cancelled at the question".to_owned()),
         };
+        self.silences.forget();
         let (answer, by, text) = match reply {
             Reply::Typed { text, by } if question.expects.accepts(&text).is_ok() => (Answer::Accepted, by, text),
             Reply::Typed { text, by } => (Answer::Refused, by, text),
@@ -190,8 +159,46 @@ impl Run {
             (Answer::Accepted, CONTINUE) => OnFailure::Continue,
             _ => OnFailure::Stop,
         };
-        let text = redact(&text);
-        self.record([EventKind::Answered { step: path.to_owned(), by, answer, text }]).await?;
+        let text = self.log.redactor().redact(text);
+        self.log.write([EventKind::Answered { step: path.to_owned(), by, answer, text }]).await?;
         Ok(Some(decision))
     }
+}
+
+fn shall_it(at: &Place, action: &dyn Action, step: &Step, fresh: &[Attempt], whole: bool) -> Result<Question, Halt> {
+    let ready = at.prepare(action, step, fresh.iter().map(|attempt| &attempt.placement))?;
+    let mut what: IndexMap<String, Vec<String>> = IndexMap::new();
+    let mut bodies = Vec::new();
+    for (attempt, ready) in fresh.iter().zip(ready) {
+        bodies.push(json!([attempt.placement.subject, attempt.placement.executor, ready.body()]));
+        what.entry(ready.summary()).or_default().push(attempt.placement.to_string());
+    }
+    let item = at.scope.index().map_or_else(String::new, |index| format!(" (item {index})"));
+    let mut lines = vec![format!("Run this step{item}?")];
+    lines.extend(what.iter().take(SHOWN).map(|(what, placements)| format!("{}: {what}", placements.join(", "))));
+    if what.len() > SHOWN {
+        lines.push(format!("and {} more", what.len() - SHOWN));
+    }
+    let readers = plan::readers(&at.scope, step);
+    if !readers.is_empty() {
+        let readers: Vec<String> = readers.iter().map(|reader| format!("`{reader}`")).collect();
+        lines.push(format!("It cannot be skipped: {} reads its outputs.", readers.join(", ")));
+    }
+    let expects = Expects::Way { skip: whole && readers.is_empty() };
+    Ok(Question {
+        step: step.path.clone(),
+        kind: QuestionKind::Step,
+        values: bodies.into(),
+        message: lines.join("\n"),
+        expects,
+    })
+}
+
+/// What a failure of a step does: what is written on it, else on the runbook that it uses.
+pub(super) fn on_failure(step: &Step) -> Option<OnFailure> {
+    let of_part = || match &step.body {
+        Body::Use(uses) => uses.book.as_ref().map(|book| book.on_failure),
+        _ => None,
+    };
+    step.on_failure.as_ref().map(|on_failure| on_failure.value).or_else(of_part)
 }

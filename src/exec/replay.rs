@@ -7,18 +7,18 @@
 
 use std::collections::BTreeSet;
 
-use indexmap::{IndexMap, IndexSet};
+use indexmap::IndexSet;
 
 use crate::action::fleet::Placement;
+use crate::base::reason::{Code, Reason};
 use crate::base::secret::Redacted;
-use crate::event::{Opening, Outcome, Phase, RunState, StepOutcome, UnitState};
+use crate::event::{Note, Opening, Outcome, Phase, RunState, StepOutcome, UnitState};
 use crate::plan::Items;
 use crate::runbook::{Body, OnFailure, Step, Use};
 use crate::template::Value;
 
 use super::attempt::named_outputs;
 use super::halt::{Stop, StopKind};
-use super::live::LEFT_OUT;
 use super::memory::{again, last_units, listed_in};
 use super::outputs::{self, HIDDEN};
 use super::place::{Group, Place, Tally, is_within};
@@ -44,34 +44,34 @@ impl Run {
         let hosts: Vec<String> = hosts.into_iter().cloned().collect();
         let id = &step.id.value;
         // what a part gives is the same for every host
-        at.world.open(id, if matches!(step.body, Body::Use(_)) { &[] } else { &hosts });
+        at.scope.open(id, if matches!(step.body, Body::Use(_)) { &[] } else { &hosts });
         let away = openings.iter().flat_map(|opening| left_out(opening));
         let owed = state.open_duties().filter(|duty| duty.step == step.path);
         for (host, why) in away.chain(owed.map(|duty| (&*duty.host, duty.reason.as_str()))) {
-            Self::lose(at, step, host, why);
+            outputs::lose(at, step, host, why);
         }
         if matches!(last.outcome, Some(StepOutcome::Skipped { .. })) {
             nobody_picked(at, step);
         } else if let Some(lists) = lists_of(at, &openings, step) {
-            self.progress().loops.insert(step.path.clone(), lists.clone());
+            self.progress.loops.insert(step.path.clone(), lists.clone());
             let ids = ids_within(at, step);
             for items in lists {
                 let (index, meant) = (items.index, hosts_with(step, &hosts, &items));
                 self.replay_batches(&at.of_item(items), state, step, &meant);
                 for id in &ids {
-                    at.world.end_item(id, index);
+                    at.scope.end_item(id, index);
                 }
             }
             for id in &ids {
-                at.world.end_items(id);
+                at.scope.end_items(id);
             }
         } else {
             self.replay_batches(at, state, step, &hosts);
         }
         if let Some(outcome) = &last.outcome {
-            at.world.outcome(id, "", outcome.name());
+            at.scope.outcome(id, "", outcome.name());
             if let (StepOutcome::Failed { reason }, Some(OnFailure::Continue)) = (outcome, on_failure(step)) {
-                self.progress().went_on.push((step.path.clone(), Stop::new(StopKind::Failed, reason.as_str())));
+                self.progress.went_on.lock().push((step.path.clone(), Stop::of(StopKind::Failed, reason.draft())));
             }
         }
     }
@@ -105,9 +105,9 @@ impl Run {
         let meant = |host: &&String| self.when(at, step, Some(host)).unwrap_or(true);
         let meant: Vec<String> = hosts.iter().filter(meant).cloned().collect();
         // what cannot be worked out now could not be then
-        let _ = at.world.begin(&step.path, uses.hosts.map(|_| meant));
-        self.replay(&at.with(at.world.inside(&step.path)), state, uses.steps());
-        let _ = at.world.end(&step.path, &step.id.value);
+        let _ = at.scope.begin(&step.path, uses.hosts.map(|_| meant));
+        self.replay(&at.with(at.scope.inside(&step.path)), state, uses.steps());
+        let _ = at.scope.end(&step.path, &step.id.value);
     }
 
     /// A step that is no group, for the item that is done now.
@@ -117,10 +117,10 @@ impl Run {
         for unit in last_units(state, at, step, hosts).into_iter().rev() {
             if let Err(stop) = replay_unit(at, step, unit) {
                 let host = unit.start.unit.about.as_deref().unwrap_or_default();
-                at.world.lose(id, host, &stop.reason);
+                at.scope.lose(id, host, &stop.reason.text);
             }
         }
-        let item = at.world.index();
+        let item = at.scope.index();
         let known = state.step(&step.path, Phase::Apply);
         // a leaf is opened once for all of its own items and batches
         let around = if step.flow.for_each.is_some() { at.pass.len().saturating_sub(1) } else { at.pass.len() };
@@ -128,18 +128,18 @@ impl Run {
         for opening in known.into_iter().flat_map(|step| step.openings_in(&around)) {
             for (name, hosts) in &opening.picked {
                 let name = name.rsplit('/').next().unwrap_or(name);
-                at.world.pick(name, hosts.iter().map(|host| host.as_str().into()).collect());
+                at.scope.pick(name, hosts.iter().map(|host| host.as_str().into()).collect());
             }
             match step.body {
-                Body::Gate(_) => self.progress().silent.clear(),
-                _ => self.progress().silent.extend(opening.silent.iter().cloned()),
+                Body::Gate(_) => self.progress.silent.lock().clear(),
+                _ => self.progress.silent.lock().extend(opening.silent.iter().cloned()),
             }
             groups_of(at, step, opening.matched.iter().filter(|matched| item.is_none() || matched.item == item));
         }
         if matches!(step.body, Body::Controller(_)) {
             let nobody = [String::new()];
             for host in if step.hosts.is_none() { &nobody[..] } else { hosts } {
-                at.world.outcome(id, host, "ok");
+                at.scope.outcome(id, host, "ok");
             }
         }
     }
@@ -147,7 +147,8 @@ impl Run {
     /// How the attempt of a unit that failed before this process stands as a stop: as if it had failed now.
     pub(super) fn failed_before(&self, step: &Step, unit: &UnitState, outcome: &Outcome) -> Stop {
         let of = &unit.start.unit;
-        let why = outcome.reason().map_or("it failed", Redacted::as_str);
+        let cancelled = || Reason::new(Code::Cancelled, outcome.reason().map_or("it failed", Redacted::as_str));
+        let why = outcome.failure().map_or_else(cancelled, Reason::draft);
         let placement = Placement {
             subject: of.host().to_owned(),
             executor: of.on.clone().unwrap_or_else(|| of.host().to_owned()),
@@ -158,9 +159,18 @@ impl Run {
             exits: vec![exit.and_then(|exit| i32::try_from(exit).ok())],
             // a step that was closed had all of its tries
             tried: if interrupted { of.attempt } else { u32::MAX },
-            ..Stop::new(StopKind::Failed, format!("{placement}: {why}"))
+            ..Stop::of(StopKind::Failed, why.prefixed(placement))
         }
         .on([of.host()])
+    }
+
+    /// Hosts that left a step before leave it again, and nothing is written down.
+    pub(super) fn leave_again(&self, at: &Place, step: &Step, tally: &mut Tally, left: &[Stop]) {
+        for stop in left {
+            if at.tolerates(step, tally, &stop.hosts, &stop.reason.text) {
+                outputs::keep_failure(self.redactor(), at, step, stop);
+            }
+        }
     }
 }
 
@@ -172,21 +182,23 @@ pub(super) fn replay_unit(at: &Place, step: &Step, unit: &UnitState) -> Result<(
     let host = of.about.clone().unwrap_or_default();
     if !end.outcome.is_good() {
         let why = end.outcome.reason().map_or("the step failed there", Redacted::as_str);
-        at.world.failed(id, &host, why);
+        at.scope.failed(id, &host, why);
         return Ok(());
     }
     let changed = end.outcome == Outcome::Changed;
-    at.world.outcome(id, &host, if changed { "changed" } else { "ok" });
+    at.scope.outcome(id, &host, if changed { "changed" } else { "ok" });
     if step.sensitive {
-        at.world.lose(id, &host, HIDDEN);
+        at.scope.lose(id, &host, HIDDEN);
         return Ok(());
     }
-    let found = outputs::read(end).map_err(|why| Stop::new(StopKind::Failed, why).on([host.as_str()]))?;
-    let mut found: IndexMap<String, Value> = found;
+    if let Some(why) = outputs::why_untold(end) {
+        return Err(Stop::new(StopKind::Failed, Code::BadOutput, why).on([host.as_str()]));
+    }
+    let mut found = outputs::read(end);
     // earlier versions kept neither this nor what the author named
     if let (Body::Action(_), false) = (&step.body, end.whole) {
         if let (true, Some(by)) = (found.is_empty() && step.done_when.is_empty(), &end.marked_by) {
-            at.world.lose(id, &host, &format!("{by} set its outcome, so its outputs are unknown"));
+            at.scope.lose(id, &host, &format!("{by} set its outcome, so its outputs are unknown"));
             return Ok(());
         }
         found.insert("changed".to_owned(), Value::Bool(changed));
@@ -194,7 +206,7 @@ pub(super) fn replay_unit(at: &Place, step: &Step, unit: &UnitState) -> Result<(
         found.extend(named);
     }
     for (name, value) in found {
-        at.world.output(id, &host, &name, value);
+        at.scope.output(id, &host, &name, value);
     }
     Ok(())
 }
@@ -226,6 +238,8 @@ fn batches(state: &RunState, step: &Step, around: &[u32]) -> BTreeSet<Option<u32
 
 /// The hosts that an opening went on without, since they could not be reached, and why.
 fn left_out(opening: &Opening) -> impl Iterator<Item = (&str, &str)> {
-    let noted = opening.notes.iter().filter_map(|note| note.as_str().strip_prefix(LEFT_OUT)?.split_once(": "));
-    noted.filter(|(host, _)| opening.hosts.iter().any(|known| known == host))
+    opening.notes.iter().filter_map(|(note, _)| match note {
+        Note::HostSkipped { host, reason } if opening.hosts.contains(host) => Some((host.as_str(), reason.as_str())),
+        _ => None,
+    })
 }

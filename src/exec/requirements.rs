@@ -7,12 +7,13 @@ use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 
 use crate::action::check::Missing;
+use crate::base::reason::{Code, Reason};
 use crate::inventory::HostName;
 use crate::plan::{Need, Needed};
-use crate::transport::{Command, Link, LinkError, LogSource, Look, log};
+use crate::transport::{Command, HostReader, Link, LinkError, LogSource, log};
 
 use super::halt::Stop;
-use super::run::Run;
+use super::preflight::Preflight;
 
 const SCRIPT: &str = include_str!("requirements.sh");
 
@@ -20,7 +21,7 @@ const SCRIPT: &str = include_str!("requirements.sh");
 const SKEW: u64 = 30;
 
 /// Which step lacks what, by its path and the host on which it is carried out.
-pub(super) type Lacks = HashMap<(String, String), IndexMap<Needed, String>>;
+pub(super) type Lacks = HashMap<(String, String), IndexMap<Needed, Reason<String>>>;
 
 /// What one host says of everything that is needed there as one user.
 struct Asked {
@@ -46,14 +47,14 @@ pub(super) struct Said {
 
 /// Why a host did not say what it has.
 struct Unheard {
-    why: String,
+    why: Reason<String>,
     /// It will say so again: that user may not log in.
     refused: bool,
 }
 
-impl Run {
+impl Preflight<'_> {
     /// Asks all hosts that answer whether they have what is needed: once for each user.
-    pub(super) async fn ask_for(&self, needs: Vec<Need>) -> Result<Said, Stop> {
+    pub(super) async fn check_requirements(&self, needs: Vec<Need>) -> Result<Said, Stop> {
         let mut wanted: IndexMap<(String, Option<String>), IndexMap<Needed, Vec<String>>> = IndexMap::new();
         for need in needs {
             let steps = wanted.entry((need.on, need.user)).or_default().entry(need.what).or_default();
@@ -84,7 +85,7 @@ impl Run {
                 Asked { host, needs, said, ahead, session }
             })
         }));
-        let asked = self.unless_stopped(asked).await?;
+        let asked = self.cancel.unless_stopped(asked).await?;
         let mut lacks = Lacks::new();
         let (mut notes, mut silent) = (IndexSet::new(), HashSet::new());
         for Asked { host, needs, said, ahead, session } in asked {
@@ -99,7 +100,7 @@ impl Run {
                 let line = match &said {
                     _ if need == Needed::Session => session.as_deref().unwrap_or("ok"),
                     Ok(lines) => lines[n].as_str(),
-                    Err(Unheard { why, .. }) => why,
+                    Err(Unheard { why, .. }) => &why.text,
                 };
                 match (line, line.strip_prefix('?')) {
                     ("ok", _) => {}
@@ -108,8 +109,12 @@ impl Run {
                         notes.insert(format!("{host}: its log cannot be shown: {lack}"));
                     }
                     (lack, None) => {
+                        let why = match &said {
+                            Err(unheard) if need != Needed::Session => unheard.why.clone(),
+                            _ => unmet(&need, lack),
+                        };
                         for step in steps {
-                            lacks.entry((step, host.clone())).or_default().insert(need.clone(), lack.to_owned());
+                            lacks.entry((step, host.clone())).or_default().insert(need.clone(), why.clone());
                         }
                     }
                 }
@@ -117,6 +122,22 @@ impl Run {
         }
         Ok(Said { lacks, notes, silent })
     }
+}
+
+/// The reason for a need that is not met.
+fn unmet(need: &Needed, text: &str) -> Reason<String> {
+    let (code, subject) = match need {
+        Needed::Program(name) => (Code::MissingProgram, Some(name)),
+        Needed::Folder(path) => (Code::MissingFolder, Some(path)),
+        Needed::Log(LogSource::File(name) | LogSource::Journal(name)) => (Code::LogUnreadable, Some(name)),
+        Needed::Log(LogSource::Container(_)) | Needed::Evidence(_) => (Code::LogUnreadable, None),
+        Needed::User | Needed::Unrecorded(_) => (Code::BecomeRefused, None),
+        Needed::Spool => (Code::NoRecords, None),
+        Needed::Unlocked => (Code::Locked, None),
+        Needed::Session => (Code::NoSession, None),
+        Needed::Address(_) => (Code::Conflict, None),
+    };
+    Reason { subject: subject.cloned(), ..Reason::new(code, text) }
 }
 
 /// What it means that a need is not met; none: nothing that a step does on the host changes it.
@@ -141,7 +162,7 @@ pub(super) fn missing(need: &Needed) -> Option<Missing<'_>> {
 }
 
 /// Why the log of a container cannot be read, in the words of its engine.
-async fn unreadable(controller: &dyn Look, need: &Needed) -> Option<String> {
+async fn unreadable(controller: &dyn HostReader, need: &Needed) -> Option<String> {
     let (Needed::Log(log @ LogSource::Container(_)) | Needed::Evidence(log @ LogSource::Container(_))) = need else {
         return None;
     };
@@ -197,10 +218,10 @@ async fn ask(
     let answer = link.look().ask(&ask).await.map_err(|error| {
         let refused =
             matches!(error, LinkError::SudoRefused { .. } | LinkError::Password { .. } | LinkError::NotStarted { .. });
-        Unheard { why: error.to_string(), refused }
+        Unheard { why: error.reason(), refused }
     })?;
     if answer.timed_out {
-        return Err(Unheard { why: "no answer within 20 s".to_owned(), refused: false });
+        return Err(Unheard { why: Reason::new(Code::TimedOut, "no answer within 20 s"), refused: false });
     }
     let said = String::from_utf8_lossy(&answer.stdout).into_owned();
     let mut lines = said.lines().map(str::to_owned);
@@ -208,7 +229,7 @@ async fn ask(
     let lines: Vec<String> = lines.collect();
     if lines.len() < needs.len() {
         let why = format!("the check for requirements failed: {}", String::from_utf8_lossy(&answer.stderr).trim());
-        return Err(Unheard { why, refused: false });
+        return Err(Unheard { why: Reason::new(Code::LoginUnusable, why), refused: false });
     }
     Ok((time, lines))
 }

@@ -60,8 +60,8 @@ while [ $# -gt 1 ]; do
     ''|"$2") echo ok ;;
     *) echo "?the inventory has the address $2, but the host has $rf_at" ;;
     esac ;;
-  unrecorded)
-    case $(sudo -n -l 2>/dev/null) in
+  unrecorded) # sudo-rs records no input, and may count -n as a failed login
+    case $(sudo -V 2>&1 | grep -q '^sudo-rs ' || sudo -n -l 2>/dev/null) in
     *[' ,']log_input* | *[' ,']log_stdin*)
       echo "?sudo records what commands read (log_input), so secrets for $2 are written to its log there; sudoers can leave them out: Defaults:$(id -un) !log_input" ;;
     *) echo ok ;;

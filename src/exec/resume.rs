@@ -3,20 +3,22 @@
 
 use crate::action::Effect;
 use crate::action::fleet::Placement;
+use crate::base::reason::Code;
 use crate::event::{EventKind, Outcome, RunState, Unit};
 use crate::runbook::Step;
 use crate::transport::Record;
 
-use super::attempt::Attempt;
+use super::attempt::{Attempt, Units};
 use super::halt::{Halt, Stop, StopKind, worse};
 use super::memory::Memory;
+use super::outputs;
 use super::place::{Place, Redo};
 use super::replay::replay_unit;
 use super::run::Run;
 
 /// What to do about a unit, by what became of its attempts.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Turn {
+pub(super) enum ResumeDecision {
     /// It is started, as this attempt.
     Start(u32),
     /// It was started, and nobody wrote down what became of it: the host is asked under the same key.
@@ -30,23 +32,22 @@ pub(super) enum Turn {
 }
 
 /// Decides by the last attempt. `first` is the unit in its first.
-pub(super) fn turn(state: &RunState, first: &Unit, effect: Effect) -> Turn {
-    let attempts = (1..).map(|attempt| Unit { attempt, ..first.clone() });
-    let known = attempts.map_while(|unit| Some((unit.attempt, state.unit(&unit.key())?)));
-    let Some((attempt, unit)) = known.last() else { return Turn::Start(1) };
+pub(super) fn turn(state: &RunState, first: &Unit, effect: Effect) -> ResumeDecision {
+    let Some(unit) = state.last_attempt(first) else { return ResumeDecision::Start(1) };
+    let attempt = unit.start.unit.attempt;
     match unit.end.as_ref().map(|end| &end.outcome) {
-        None => Turn::Ask(attempt),
-        Some(_) if state.is_undone(&unit.start.unit) => Turn::Start(attempt + 1),
+        None => ResumeDecision::Ask(attempt),
+        Some(_) if state.is_undone(&unit.start.unit) => ResumeDecision::Start(attempt + 1),
         Some(good @ (Outcome::Ok | Outcome::Changed | Outcome::Skipped { .. })) => match effect {
-            Effect::Reads => Turn::Start(attempt + 1),
-            Effect::Idempotent | Effect::Once => Turn::Done(good.name()),
+            Effect::Reads => ResumeDecision::Start(attempt + 1),
+            Effect::Idempotent | Effect::Once => ResumeDecision::Done(good.name()),
         },
         Some(
             Outcome::Failed { .. } | Outcome::TimedOut { .. } | Outcome::Unreachable { .. } | Outcome::Cancelled { .. },
-        ) => Turn::Start(attempt + 1),
+        ) => ResumeDecision::Start(attempt + 1),
         Some(Outcome::Unknown { .. }) => match effect {
-            Effect::Reads => Turn::Start(attempt + 1),
-            Effect::Idempotent | Effect::Once => Turn::Doubt(attempt),
+            Effect::Reads => ResumeDecision::Start(attempt + 1),
+            Effect::Idempotent | Effect::Once => ResumeDecision::Doubt(attempt),
         },
     }
 }
@@ -75,39 +76,31 @@ impl Run {
     ) -> Result<Turns, Halt> {
         let mut turns = Turns::default();
         for placement in placements {
-            let first = self.unit(at, step, &placement);
-            let turn = self.turn(at, &first, effect);
+            let first = at.unit(self.log.run(), step, &placement);
+            let turn = self.units().decide(at, &first, effect);
             let nth = |attempt| Attempt { placement: placement.clone(), unit: Unit { attempt, ..first.clone() } };
             match turn {
-                Turn::Start(attempt) => turns.fresh.push(nth(attempt)),
-                Turn::Ask(attempt) => turns.asked.push(nth(attempt)),
-                Turn::Done(outcome) => {
+                ResumeDecision::Start(attempt) => turns.fresh.push(nth(attempt)),
+                ResumeDecision::Ask(attempt) => turns.asked.push(nth(attempt)),
+                ResumeDecision::Done(outcome) => {
                     turns.changed |= outcome == "changed";
                     if let Some(unit) = self.log.with_state(|state| state.last_attempt(&first).cloned()) {
                         replay_unit(at, step, &unit)?;
                     }
                 }
-                Turn::Failed(attempt) => {
+                ResumeDecision::Failed(attempt) => {
                     let unit = self.log.with_state(|state| state.unit(&nth(attempt).unit.key()).cloned());
                     let Some((unit, end)) = unit.as_ref().and_then(|unit| Some((unit, unit.end.as_ref()?))) else {
                         continue;
                     };
-                    let mut stop = self.failed_before(step, unit, &end.outcome);
-                    self.keep_failure(at, step, &stop);
-                    let run = self.log.run();
-                    stop.next = vec![format!(
-                        "to retry it: refloat resume {run} --retry-failed; to continue without it: refloat resume {run} --skip {}",
-                        step.path
-                    )];
+                    let stop = self.failed_before(step, unit, &end.outcome);
+                    outputs::keep_failure(self.redactor(), at, step, &stop);
                     turns.failed = Some(match turns.failed.take() {
                         None => stop,
-                        Some(first) => Stop {
-                            tried: first.tried.max(stop.tried),
-                            ..worse(first, Stop { next: Vec::new(), ..stop })
-                        },
+                        Some(first) => Stop { tried: first.tried.max(stop.tried), ..worse(first, stop) },
                     });
                 }
-                Turn::Doubt(attempt) => match self.record_of(at, step, &nth(attempt)).await {
+                ResumeDecision::Doubt(attempt) => match self.units().host_record(at, step, &nth(attempt)).await {
                     Some(Record::Running | Record::Ended { .. }) => turns.asked.push(nth(attempt)),
                     Some(Record::Never) => turns.fresh.push(nth(attempt + 1)),
                     Some(Record::Lost) | None if effect == Effect::Idempotent => turns.fresh.push(nth(attempt + 1)),
@@ -122,27 +115,85 @@ impl Run {
         Ok(turns)
     }
 
+    /// Whether `done_when` says that a unit of which nobody knows was carried out; then that is written down.
+    async fn is_seen_done(&self, at: &Place, step: &Step, attempt: &Attempt) -> Result<bool, Halt> {
+        if step.done_when.is_empty() {
+            return Ok(false);
+        }
+        let host = &attempt.placement.subject;
+        let Some(judgements) = self.guards().done_on(at, step, host).await? else { return Ok(false) };
+        self.guards().write_judgements(&step.path, &judgements).await?;
+        let by = "its `done_when`".to_owned();
+        let key = attempt.unit.key();
+        self.record([EventKind::UnitMarked { key, outcome: Outcome::Changed, by }]).await?;
+        at.scope.outcome(&step.id.value, host, "changed");
+        Ok(true)
+    }
+
+    /// Whether `done_when` says of what was lost sight of just now that it was carried out. The truth may lag.
+    pub(super) async fn turns_out_done(&self, at: &Place, step: &Step, attempt: &Attempt) -> Result<bool, Halt> {
+        if step.done_when.is_empty() {
+            return Ok(false);
+        }
+        match self.guards().wait_until_done(at, step, std::slice::from_ref(&attempt.placement.subject)).await {
+            Ok(()) => self.is_seen_done(at, step, attempt).await,
+            Err(Halt::Stop(stop)) if stop.kind == StopKind::Failed => Ok(false),
+            Err(halt) => Err(halt),
+        }
+    }
+
+    /// It may have run, and only a person can tell.
+    fn doubt(&self, step: &Step, placement: &Placement, attempt: u32) -> Stop {
+        let why = format!("{placement}: attempt {attempt} may have run; retrying could apply it twice");
+        let seen = if step.done_when.is_empty() { "" } else { "; its `done_when` does not hold now" };
+        let stop = Stop::new(StopKind::Unknown, Code::OutcomeUnknown, format!("{why}{seen}"));
+        Stop { next: self.ways_on(step, placement, Effect::Once), ..stop }.on([placement.subject.clone()])
+    }
+
+    /// What to do about a unit of which nobody knows.
+    pub(super) fn ways_on(&self, step: &Step, placement: &Placement, effect: Effect) -> Vec<String> {
+        let (path, run) = (&step.path, self.log.run());
+        if effect != Effect::Once {
+            return vec![format!("running it again is safe: refloat resume {run}")];
+        }
+        let unit = if placement.is_elsewhere() {
+            format!("{path}@{}:{}", placement.subject, placement.executor)
+        } else {
+            format!("{path}@{}", placement.subject)
+        };
+        vec![
+            format!("check on {} whether `{path}` took effect", placement.executor),
+            format!("if it did: refloat resume {run} --mark {unit}=ok"),
+            format!("if not, and it no longer runs: refloat resume {run} --mark {unit}=failed --retry-failed"),
+        ]
+    }
+}
+
+impl Units<'_> {
     /// The next attempt of what may be done any number of times, or the one that has not ended.
     pub(super) fn next_attempt(&self, at: &Place, step: &Step, placement: &Placement) -> Attempt {
-        let first = self.unit(at, step, placement);
-        let attempt = match self.turn(at, &first, Effect::Reads) {
-            Turn::Start(attempt) | Turn::Ask(attempt) | Turn::Failed(attempt) | Turn::Doubt(attempt) => attempt,
-            Turn::Done(_) => first.attempt,
+        let first = at.unit(self.log.run(), step, placement);
+        let attempt = match self.decide(at, &first, Effect::Reads) {
+            ResumeDecision::Start(attempt)
+            | ResumeDecision::Ask(attempt)
+            | ResumeDecision::Failed(attempt)
+            | ResumeDecision::Doubt(attempt) => attempt,
+            ResumeDecision::Done(_) => first.attempt,
         };
         Attempt { placement: placement.clone(), unit: Unit { attempt, ..first } }
     }
 
-    fn turn(&self, at: &Place, first: &Unit, effect: Effect) -> Turn {
+    fn decide(&self, at: &Place, first: &Unit, effect: Effect) -> ResumeDecision {
         let turn = self.log.with_state(|state| turn(state, first, effect));
         match turn {
-            Turn::Start(_) | Turn::Done(_) if self.was_for_another_batch(at, first) => {
-                Turn::Start(self.last_attempt(first) + 1)
+            ResumeDecision::Start(_) | ResumeDecision::Done(_) if self.was_for_another_batch(at, first) => {
+                ResumeDecision::Start(self.last_attempt(first) + 1)
             }
-            Turn::Start(now) if now > 1 && effect != Effect::Reads => {
-                self.as_before(at, first, now - 1).unwrap_or(turn)
+            ResumeDecision::Start(now) if now > 1 && effect != Effect::Reads => {
+                self.earlier_decision(at, first, now - 1).unwrap_or(turn)
             }
-            Turn::Done(_) => match (at.redo.units.get(first), self.last_attempt(first)) {
-                (Some(in_vain), last) if *in_vain == last => Turn::Start(last + 1),
+            ResumeDecision::Done(_) => match (at.redo.units.get(first), self.last_attempt(first)) {
+                (Some(ended), last) if *ended == last => ResumeDecision::Start(last + 1),
                 _ => turn,
             },
             other => other,
@@ -167,86 +218,32 @@ impl Run {
         self.log.with_state(|state| state.last_attempt(first).map_or(0, |unit| unit.start.unit.attempt))
     }
 
-    /// What became of the last attempt, where it ended before this process and nothing is done anew without a word.
-    fn as_before(&self, at: &Place, first: &Unit, attempt: u32) -> Option<Turn> {
-        let Memory { state, again } = self.memory.as_ref()?;
+    /// The decision that stands if an earlier process ended the attempt and nobody asked for a retry.
+    fn earlier_decision(&self, at: &Place, first: &Unit, attempt: u32) -> Option<ResumeDecision> {
+        let Memory { state, again } = self.memory?;
         let unit = state.unit(&Unit { attempt, ..first.clone() }.key())?;
         let outcome = &unit.end.as_ref()?.outcome;
         match outcome {
             // put back since: that stays so, unless the run goes on from there
-            good if good.is_good() => (!again.goes_on()).then(|| Turn::Done(good.name())),
+            good if good.is_good() => (!again.goes_on()).then(|| ResumeDecision::Done(good.name())),
             // it never began
             Outcome::Unreachable { .. } => None,
             _ if again.retry_failed || at.redo.failed.contains(&unit.start.key) => None,
-            _ => Some(Turn::Failed(attempt)),
+            _ => Some(ResumeDecision::Failed(attempt)),
         }
     }
 
-    /// Another attempt is made: of what failed before this process, and where the step was carried out and did not come
-    /// to what it is for.
-    pub(super) fn in_vain(&self, at: &Place, step: &Step, stop: &Stop) -> Result<Redo, Halt> {
+    /// What a retry repeats: units that failed in an earlier process, and units that ended well while their step failed.
+    pub(super) fn units_to_retry(&self, at: &Place, step: &Step, stop: &Stop) -> Result<Redo, Halt> {
         let mut again = Redo::clone(&at.redo);
         for placement in at.placements(step, &stop.hosts)? {
-            let first = self.unit(at, step, &placement);
+            let first = at.unit(self.log.run(), step, &placement);
             let last = self.last_attempt(&first);
             again.units.insert(first, last);
         }
-        let known = self.memory.as_ref().and_then(|memory| memory.state.step(&step.path, at.phase));
+        let known = self.memory.and_then(|memory| memory.state.step(&step.path, at.phase));
         again.failed.extend(known.into_iter().flat_map(|known| known.units.iter().copied()));
         Ok(again)
-    }
-
-    /// Whether `done_when` says that a unit of which nobody knows was carried out; then that is written down.
-    async fn is_seen_done(&self, at: &Place, step: &Step, attempt: &Attempt) -> Result<bool, Halt> {
-        if step.done_when.is_empty() {
-            return Ok(false);
-        }
-        let host = &attempt.placement.subject;
-        let Some(judgements) = self.is_done(at, step, host).await? else { return Ok(false) };
-        self.write_judgements(&step.path, &judgements).await?;
-        let by = "its `done_when`".to_owned();
-        let key = attempt.unit.key();
-        self.record([EventKind::UnitMarked { key, outcome: Outcome::Changed, by }]).await?;
-        at.world.outcome(&step.id.value, host, "changed");
-        Ok(true)
-    }
-
-    /// Whether `done_when` says of what was lost sight of just now that it was carried out. The truth may lag.
-    pub(super) async fn turns_out_done(&self, at: &Place, step: &Step, attempt: &Attempt) -> Result<bool, Halt> {
-        if step.done_when.is_empty() {
-            return Ok(false);
-        }
-        match self.becomes_done(at, step, std::slice::from_ref(&attempt.placement.subject)).await {
-            Ok(()) => self.is_seen_done(at, step, attempt).await,
-            Err(Halt::Stop(stop)) if stop.kind == StopKind::Failed => Ok(false),
-            Err(halt) => Err(halt),
-        }
-    }
-
-    /// It may have run, and only a person can tell.
-    fn doubt(&self, step: &Step, placement: &Placement, attempt: u32) -> Stop {
-        let why = format!("{placement}: attempt {attempt} may have run; retrying could apply it twice");
-        let seen = if step.done_when.is_empty() { "" } else { "; its `done_when` does not hold now" };
-        let stop = Stop::new(StopKind::Unknown, format!("{why}{seen}"));
-        Stop { next: self.ways_on(step, placement, Effect::Once), ..stop }.on([placement.subject.clone()])
-    }
-
-    /// What to do about a unit of which nobody knows.
-    pub(super) fn ways_on(&self, step: &Step, placement: &Placement, effect: Effect) -> Vec<String> {
-        let (path, run) = (&step.path, self.log.run());
-        if effect != Effect::Once {
-            return vec![format!("running it again is safe: refloat resume {run}")];
-        }
-        let unit = if placement.is_elsewhere() {
-            format!("{path}@{}:{}", placement.subject, placement.executor)
-        } else {
-            format!("{path}@{}", placement.subject)
-        };
-        vec![
-            format!("check on {} whether `{path}` took effect", placement.executor),
-            format!("if it did: refloat resume {run} --mark {unit}=ok"),
-            format!("if not, and it no longer runs: refloat resume {run} --mark {unit}=failed --retry-failed"),
-        ]
     }
 }
 
@@ -259,7 +256,7 @@ mod tests {
 
     use super::*;
 
-    fn after(outcomes: &[Option<Outcome>], effect: Effect) -> Turn {
+    fn after(outcomes: &[Option<Outcome>], effect: Effect) -> ResumeDecision {
         let mut history = History::opened();
         history.step("fence", Phase::Apply, &["a"]);
         for (n, outcome) in (1..).zip(outcomes) {
@@ -275,20 +272,20 @@ mod tests {
 
     #[test]
     fn nothing_runs_a_second_time_that_may_have_run_unless_that_is_harmless() {
-        let why = || Redactor::default().redact("why");
+        let why = || Redactor::default().reason(Code::ActionFailed, "why");
         let failed = || Some(Outcome::Failed { reason: why() });
         let unknown = || Some(Outcome::Unknown { reason: why() });
         let rows = [
-            (vec![], Effect::Once, Turn::Start(1)),
-            (vec![None], Effect::Once, Turn::Ask(1)),
-            (vec![Some(Outcome::Changed)], Effect::Once, Turn::Done("changed")),
-            (vec![Some(Outcome::Ok)], Effect::Idempotent, Turn::Done("ok")),
-            (vec![Some(Outcome::Ok)], Effect::Reads, Turn::Start(2)),
-            (vec![failed()], Effect::Once, Turn::Start(2)),
-            (vec![failed(), None], Effect::Once, Turn::Ask(2)),
-            (vec![failed(), failed()], Effect::Once, Turn::Start(3)),
-            (vec![unknown()], Effect::Idempotent, Turn::Doubt(1)),
-            (vec![unknown()], Effect::Once, Turn::Doubt(1)),
+            (vec![], Effect::Once, ResumeDecision::Start(1)),
+            (vec![None], Effect::Once, ResumeDecision::Ask(1)),
+            (vec![Some(Outcome::Changed)], Effect::Once, ResumeDecision::Done("changed")),
+            (vec![Some(Outcome::Ok)], Effect::Idempotent, ResumeDecision::Done("ok")),
+            (vec![Some(Outcome::Ok)], Effect::Reads, ResumeDecision::Start(2)),
+            (vec![failed()], Effect::Once, ResumeDecision::Start(2)),
+            (vec![failed(), None], Effect::Once, ResumeDecision::Ask(2)),
+            (vec![failed(), failed()], Effect::Once, ResumeDecision::Start(3)),
+            (vec![unknown()], Effect::Idempotent, ResumeDecision::Doubt(1)),
+            (vec![unknown()], Effect::Once, ResumeDecision::Doubt(1)),
         ];
         for (outcomes, effect, expected) in rows {
             assert_eq!(after(&outcomes, effect), expected, "{outcomes:?} {effect:?}");

@@ -6,8 +6,10 @@ use std::sync::Arc;
 use indexmap::IndexSet;
 
 use crate::base::ids::RunId;
+use crate::base::reason::{Code, Reason};
 use crate::journal::{Journal, JournalError, Lock, LockName};
-use crate::plan::{Plan, View, World};
+use crate::plan::{Plan, RunScope, View};
+use crate::template::EvalError;
 
 /// The locks of a run. Dropped, they are free.
 pub struct RunbookLock {
@@ -15,25 +17,26 @@ pub struct RunbookLock {
 }
 
 /// Takes every lock that the runbook names, or says who has one.
-pub async fn lock(plan: &Arc<Plan>, journal: &Journal, run: &RunId) -> Result<RunbookLock, String> {
+pub async fn lock(plan: &Arc<Plan>, journal: &Journal, run: &RunId) -> Result<RunbookLock, Box<Reason<String>>> {
     let mut locks = Vec::new();
-    for name in names(plan)? {
+    for name in names(plan).map_err(|why| Reason::new(Code::BadExpression, format!("lock: {why}")))? {
         match journal.try_lock(LockName::Runbook(&name), run.as_str()).await {
             Ok(Some(lock)) => locks.push(lock),
             Ok(None) => {
-                return Err(held(journal, &name).await.unwrap_or_else(|| format!("`{name}` was locked; try again")));
+                let freed = || Reason::new(Code::Locked, format!("`{name}` was locked; try again")).about(&name);
+                return Err(held(journal, &name).await.unwrap_or_else(freed).into());
             }
-            Err(error) => return Err(failed(&name, &error)),
+            Err(error) => return Err(failed(&name, &error).into()),
         }
     }
     Ok(RunbookLock { _locks: locks })
 }
 
 /// Says which of its locks another run has, and takes none.
-pub async fn locked(plan: &Arc<Plan>, journal: &Journal) -> Vec<String> {
+pub async fn locked(plan: &Arc<Plan>, journal: &Journal) -> Vec<Reason<String>> {
     let names = match names(plan) {
         Ok(names) => names,
-        Err(why) => return vec![why],
+        Err(why) => return vec![Reason::new(Code::BadExpression, format!("lock: {why}"))],
     };
     let mut all = Vec::new();
     for name in names {
@@ -42,26 +45,28 @@ pub async fn locked(plan: &Arc<Plan>, journal: &Journal) -> Vec<String> {
     all
 }
 
-async fn held(journal: &Journal, name: &str) -> Option<String> {
+async fn held(journal: &Journal, name: &str) -> Option<Reason<String>> {
     match journal.holder(LockName::Runbook(name)).await {
-        Ok(run) => run.map(|run| format!("`{name}` is locked by run {run}; wait for it, or cancel it there")),
+        Ok(run) => run.map(|run| {
+            let text = format!("`{name}` is locked by run {run}; wait for it, or cancel it there");
+            Reason { found: Some(run), ..Reason::new(Code::Locked, text).about(name) }
+        }),
         Err(error) => Some(failed(name, &error)),
     }
 }
 
-fn failed(name: &str, error: &JournalError) -> String {
-    format!("lock `{name}`: {error}")
+fn failed(name: &str, error: &JournalError) -> Reason<String> {
+    Reason::new(Code::NoJournal, format!("lock `{name}`: {error}"))
 }
 
-fn names(plan: &Arc<Plan>) -> Result<IndexSet<String>, String> {
-    let mut world = World::offline_parts(plan);
+fn names(plan: &Arc<Plan>) -> Result<IndexSet<String>, EvalError> {
+    let mut scope = RunScope::offline_parts(plan);
     let mut names = IndexSet::new();
     let parts = plan.runbook.parts().map(|(step, ..)| step.path.as_str());
     for part in std::iter::once("").chain(parts) {
-        world.enter(part);
-        for text in &world.book().lock {
-            let rendered = text.render(&View::new(&world, None, None)).map_err(|error| format!("lock: {error}"))?;
-            names.insert(crate::action::known(rendered).map_err(|error| format!("lock: {error}"))?);
+        scope.enter(part);
+        for text in &scope.book().lock {
+            names.insert(crate::action::known(text.render(&View::new(&scope, None, None))?)?);
         }
     }
     Ok(names)

@@ -6,13 +6,14 @@ use futures_util::future::join_all;
 use tokio::time::Instant;
 
 use crate::action::guard::{Guard, Judgement, Truth};
+use crate::base::reason::{Code, Reason};
 use crate::runbook::{Step, Wait};
 
-use super::cancel::Grade;
-use super::guards::{against, failures};
+use super::cancel::CancelLevel;
+use super::guards::{Guards, against, failures};
 use super::halt::{Halt, Stop, StopKind};
 use super::place::Place;
-use super::run::Run;
+use crate::action::seconds;
 
 /// How often `done_when` is asked after an action.
 const DONE_EVERY: Duration = Duration::from_millis(500);
@@ -24,74 +25,53 @@ struct Patience {
     hold: Duration,
 }
 
-/// How a wait ended.
-enum Ended {
-    Held(Vec<Judgement>),
-    TimedOut(Vec<Judgement>),
-    Cancelled,
-}
-
-impl Run {
-    /// A `wait` step.
+impl Guards<'_> {
     pub(super) async fn wait(&self, at: &Place, wait: &Wait, step: &Step, hosts: &[String]) -> Result<(), Halt> {
-        let judgements = self.comes_to_hold(at, wait, step, hosts).await?;
+        let judgements = self.wait_until(at, wait, step, hosts).await?;
         self.note_silent(&judgements);
         Ok(())
     }
 
-    /// Waits until guards hold, and gives how they were judged then.
-    pub(super) async fn comes_to_hold(
+    /// Waits until the guards hold, and returns their last judgements.
+    pub(super) async fn wait_until(
         &self,
         at: &Place,
         wait: &Wait,
         step: &Step,
         hosts: &[String],
     ) -> Result<Vec<Judgement>, Halt> {
-        match self
-            .until(at, &wait.until, step, hosts, Patience { within: wait.within, every: wait.every, hold: wait.hold })
-            .await
-        {
-            Ended::Held(judgements) => {
-                self.write_judgements(&step.path, &judgements).await?;
-                Ok(judgements)
-            }
-            Ended::TimedOut(judgements) => {
-                self.write_judgements(&step.path, &judgements).await?;
-                let within = crate::action::seconds(wait.within);
-                let why = failures(&judgements, self.clock.now())
-                    .unwrap_or_else(|| format!("it did not hold for {}", crate::action::seconds(wait.hold)));
-                Err(Stop::new(StopKind::Failed, format!("not met within {within}: {why}"))
-                    .on(against(&judgements))
-                    .into())
-            }
-            Ended::Cancelled => Err(Stop::new(StopKind::Cancelled, "cancelled while waiting").into()),
+        let patience = Patience { within: wait.within, every: wait.every, hold: wait.hold };
+        let (judgements, held) = self.poll(at, &wait.until, step, hosts, patience).await?;
+        self.write_judgements(&step.path, &judgements).await?;
+        if held {
+            return Ok(judgements);
         }
+        let brief = || Reason::new(Code::WaitUnmet, format!("it did not hold for {}", seconds(wait.hold)));
+        let why = failures(&judgements, Code::WaitUnmet, self.clock.now()).unwrap_or_else(brief);
+        Err(unmet(why.prefixed(format!("not met within {}", seconds(wait.within))), &judgements))
     }
 
-    /// Whether `done_when` holds now on a host.
-    pub(super) async fn is_done(&self, at: &Place, step: &Step, host: &str) -> Result<Option<Vec<Judgement>>, Stop> {
+    /// The judgements of `done_when`, if it holds on a host now.
+    pub(super) async fn done_on(&self, at: &Place, step: &Step, host: &str) -> Result<Option<Vec<Judgement>>, Stop> {
         let judgements = self.judge(at, &step.done_when, step, &[host.to_owned()]).await?;
         Ok(judgements.iter().all(|j| j.verdict == Truth::Holds).then_some(judgements))
     }
 
-    /// After the action `done_when` is asked until the step's timeout, since the truth may lag.
-    pub(super) async fn becomes_done(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Halt> {
+    /// Waits for `done_when` after an action, up to the step's timeout, since the effect may lag.
+    pub(super) async fn wait_until_done(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Halt> {
         let patience = Patience { within: step.surroundings.timeout(), every: DONE_EVERY, hold: Duration::ZERO };
-        match self.until(at, &step.done_when, step, hosts, patience).await {
-            Ended::Held(judgements) => Ok(self.write_judgements(&step.path, &judgements).await?),
-            Ended::TimedOut(judgements) => {
-                self.write_judgements(&step.path, &judgements).await?;
-                let why = failures(&judgements, self.clock.now()).unwrap_or_default();
-                Err(Stop::new(StopKind::Failed, format!("ran, but `done_when` does not hold: {why}"))
-                    .on(against(&judgements))
-                    .into())
-            }
-            Ended::Cancelled => Err(Stop::new(StopKind::Cancelled, "cancelled while waiting").into()),
+        let (judgements, held) = self.poll(at, &step.done_when, step, hosts, patience).await?;
+        self.write_judgements(&step.path, &judgements).await?;
+        if held {
+            return Ok(());
         }
+        let why = failures(&judgements, Code::VerifyFailed, self.clock.now());
+        let why = why.unwrap_or_else(|| Reason::new(Code::VerifyFailed, ""));
+        Err(unmet(why.prefixed("ran, but `done_when` does not hold"), &judgements))
     }
 
-    /// The hosts on which `done_when` holds already, and the others.
-    pub(super) async fn already_done(
+    /// Splits hosts into those where `done_when` already holds and the others.
+    pub(super) async fn partition_done(
         &self,
         at: &Place,
         step: &Step,
@@ -100,7 +80,7 @@ impl Run {
         if step.done_when.is_empty() {
             return Ok((Vec::new(), hosts));
         }
-        let asked = join_all(hosts.iter().map(|host| self.is_done(at, step, host))).await;
+        let asked = join_all(hosts.iter().map(|host| self.done_on(at, step, host))).await;
         let (mut done, mut open) = (Vec::new(), Vec::new());
         for (host, judgements) in hosts.into_iter().zip(asked) {
             match judgements? {
@@ -120,15 +100,11 @@ impl Run {
         }
         let judgements = self.judge(at, &step.verify, step, hosts).await?;
         self.write_judgements(&step.path, &judgements).await?;
-        match failures(&judgements, self.clock.now()) {
-            None => Ok(()),
-            Some(why) => Err(Stop::new(StopKind::Failed, format!("ran, but `verify` does not hold: {why}"))
-                .on(against(&judgements))
-                .into()),
-        }
+        let Some(why) = failures(&judgements, Code::VerifyFailed, self.clock.now()) else { return Ok(()) };
+        Err(unmet(why.prefixed("ran, but `verify` does not hold"), &judgements))
     }
 
-    /// What must be so after the action: `done_when` where it was carried out, `verify` everywhere.
+    /// Checks the result of a step: `done_when` where it ran, `verify` everywhere.
     pub(super) async fn follow_up(
         &self,
         at: &Place,
@@ -137,29 +113,38 @@ impl Run {
         hosts: Vec<String>,
     ) -> Result<(), Halt> {
         if !step.done_when.is_empty() && (step.hosts.is_none() || !hosts.is_empty()) {
-            self.becomes_done(at, step, &hosts).await?;
+            self.wait_until_done(at, step, &hosts).await?;
         }
         self.verify(at, step, &[done, hosts].concat()).await
     }
 
-    async fn until(&self, at: &Place, guards: &[Guard], step: &Step, hosts: &[String], patience: Patience) -> Ended {
+    /// The last judgements, and whether the guards held in time.
+    async fn poll(
+        &self,
+        at: &Place,
+        guards: &[Guard],
+        step: &Step,
+        hosts: &[String],
+        patience: Patience,
+    ) -> Result<(Vec<Judgement>, bool), Stop> {
+        let cancelled = || Stop::cancelled("cancelled while waiting");
         let Patience { within, every, hold } = patience;
         let deadline = Instant::now() + within;
         let mut since: Option<Instant> = None;
         let mut said = false;
         loop {
             let asked = Instant::now();
-            let Ok(judgements) = self.judge(at, guards, step, hosts).await else { return Ended::Cancelled };
+            let judgements = self.judge(at, guards, step, hosts).await.map_err(|_| cancelled())?;
             if judgements.iter().all(|j| j.verdict == Truth::Holds) {
                 // it is known to hold from the moment of the answer, not of the question
                 let held_since = *since.get_or_insert_with(Instant::now);
                 if asked.saturating_duration_since(held_since) >= hold || hold.is_zero() {
-                    return Ended::Held(judgements);
+                    return Ok((judgements, true));
                 }
             } else {
                 since = None;
                 if !std::mem::replace(&mut said, true) {
-                    self.waits(step, within, &judgements).await;
+                    self.note_waiting(step, within, &judgements).await;
                 }
             }
             let next = match since {
@@ -168,18 +153,36 @@ impl Run {
             };
             // a question that is asked after the deadline proves nothing within it
             if next.max(Instant::now()) > deadline {
-                return Ended::TimedOut(judgements);
+                return Ok((judgements, false));
             }
             tokio::select! {
                 () = tokio::time::sleep_until(next) => {}
-                () = self.cancel.reached(Grade::NoNewWork) => return Ended::Cancelled,
+                () = self.cancel.reached(CancelLevel::NoNewWork) => return Err(cancelled()),
             }
         }
     }
 
-    /// Says what is waited for. A journal that cannot be written shows with the next event.
-    async fn waits(&self, step: &Step, within: Duration, judgements: &[Judgement]) {
-        let why = failures(judgements, self.clock.now()).unwrap_or_default();
-        let _ = self.note(Some(step), format!("waiting up to {}: {why}", crate::action::seconds(within))).await;
+    /// Notes what the run waits for. A journal error shows with the next event.
+    async fn note_waiting(&self, step: &Step, within: Duration, judgements: &[Judgement]) {
+        let why = failures(judgements, Code::WaitUnmet, self.clock.now()).unwrap_or_default();
+        let _ = self.log.note(Some(&step.path), format!("waiting up to {}: {why}", seconds(within))).await;
     }
+
+    /// The judgements of `done_when`, if the step has one and it holds on all hosts now.
+    pub(super) async fn done_on_all(
+        &self,
+        at: &Place,
+        step: &Step,
+        hosts: &[String],
+    ) -> Result<Option<Vec<Judgement>>, Halt> {
+        if step.done_when.is_empty() {
+            return Ok(None);
+        }
+        let judgements = self.judge(at, &step.done_when, step, hosts).await?;
+        Ok(judgements.iter().all(|judgement| judgement.verdict == Truth::Holds).then_some(judgements))
+    }
+}
+
+fn unmet(why: Reason<String>, judgements: &[Judgement]) -> Halt {
+    Stop::of(StopKind::Failed, why).on(against(judgements)).into()
 }

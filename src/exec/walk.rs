@@ -5,30 +5,31 @@
 //! going on without a host that failed is the same as asking for the rest once more.
 
 use indexmap::IndexSet;
+use tracing::{Instrument as _, debug_span};
 
 use crate::base::BoxFuture;
+use crate::base::reason::Code;
 use crate::base::secret::RedactedJson;
 use crate::event::{EventKind, Phase, StepOutcome};
-use crate::plan::{Items, View};
+use crate::plan::Items;
 use crate::runbook::{Body, OnFailure, Step};
-use crate::template::{Gap, Value};
+use crate::template::Value;
 
-use super::cancel::Grade;
+use super::cancel::CancelLevel;
+use super::driver::{Batches, Ended, Unreachable};
+use super::evidence;
 use super::halt::{Failed, Halt, Stop, StopKind};
-use super::mode::{Batches, Ended, Unreachable};
 use super::outputs;
 use super::parallel::sibling_failed;
 use super::place::{Group, Place, Tally, is_within};
 use super::prompts::on_failure;
 use super::run::Run;
-
-/// Why a step is skipped whose `when` does not hold.
-pub(super) const UNWANTED: &str = "`when` is false";
+use super::skip::Skip;
 
 /// Whom a step is carried out for.
 pub(super) enum Wanted {
     Yes(Vec<String>),
-    No(String),
+    No(Skip),
 }
 
 impl Run {
@@ -39,10 +40,11 @@ impl Run {
                 let at = &self.admit(at, step).await.map_err(|stop| (step.path.clone(), stop.into()))?;
                 self.hook.before(&step.path).await;
                 if self.cancel.ends().await {
-                    let stop = Stop::new(StopKind::Cancelled, "cancelled before this step");
+                    let stop = Stop::cancelled("cancelled before this step");
                     return Err((step.path.clone(), stop.into()));
                 }
-                let ended = self.step(at, step).await.inspect_err(|failed| self.stop_siblings(at, step, failed));
+                let ended = Box::pin(self.step(at, step)).instrument(debug_span!("step", path = %step.path)).await;
+                let ended = ended.inspect_err(|failed| self.stop_siblings(at, step, failed));
                 self.hook.after(&step.path).await;
                 ended?;
             }
@@ -52,19 +54,20 @@ impl Run {
 
     pub(super) async fn step(&self, at: &Place, step: &Step) -> Result<(), Failed> {
         let here = |halt: Halt| (step.path.clone(), halt);
-        let failed = |why: String| here(Stop::new(StopKind::Failed, why).into());
-        let picked_later = self.mode.picked_later(at, step).is_some();
-        let hosts = step.hosts.as_ref().filter(|_| !picked_later).map(|hosts| at.world.subjects(hosts));
-        let mut hosts = hosts.transpose().map_err(failed)?.unwrap_or_default();
+        let failed = |why: String| here(Stop::bad_expression(why).into());
+        let picked_later = self.driver.picked_later(at, step).is_some();
+        let hosts = step.hosts.as_ref().filter(|_| !picked_later).map(|hosts| at.scope.subjects(hosts));
+        let mut hosts = hosts.transpose().map_err(|why| failed(why.message))?.unwrap_or_default();
         hosts.retain(|host| at.includes(host));
         let memory = self.memory.as_ref();
-        if let Some(memory) = memory.filter(|memory| memory.stands(at, step, &hosts)) {
+        if let Some(memory) = memory.filter(|memory| memory.stands(at, step, &hosts) && !self.is_needed_again(at, step))
+        {
             self.replay_step(at, &memory.state, step);
             return Ok(());
         }
         let lists = match memory.and_then(|memory| memory.items(at, step, &hosts)) {
             Some(lists) => Ok(Some(lists)),
-            None => Items::of(step, &hosts, &at.world),
+            None => Items::of(step, &hosts, &at.scope),
         };
         let known = lists.as_ref().ok().and_then(Option::as_ref);
         let (list, unknown) = known.map(|lists| outputs::kept(&as_value(lists), self.redactor())).unzip();
@@ -83,34 +86,37 @@ impl Run {
         self.record([opened]).await.map_err(|error| here(error.into()))?;
         // what a part gives is the same for every host
         let own = if matches!(step.body, Body::Use(_)) { Vec::new() } else { hosts.clone() };
-        at.world.open(&step.id.value, &own);
-        let ended = match (self.mode.begin(self, at, step).await, self.skipped(step), lists) {
+        at.scope.open(&step.id.value, &own);
+        let ended = match (self.driver.begin(self, at, step).await, self.skips.reason(step), lists) {
             (_, Some(why), _) => Ok(Ended::Skipped(why)),
-            _ if picked_later => Err(here(Stop::new(StopKind::Refused, "its hosts are picked later").into())),
+            _ if picked_later => {
+                Err(here(Stop::new(StopKind::Refused, Code::BadExpression, "its hosts are picked later").into()))
+            }
             (Err(halt), ..) => Err(here(halt)),
-            (_, _, Err(none)) => Err(here(Stop::new(StopKind::Failed, none.to_string()).on(none.host).into())),
+            (_, _, Err(none)) => Err(here(Stop::bad_expression(none.to_string()).on(none.host).into())),
             (Ok(()), None, Ok(lists)) => {
                 let _secret = step.sensitive.then(|| self.log.conceal());
                 self.items(at, step, hosts, lists).await
             }
         };
-        let ended = self.mode.end(self, at, step, ended).await;
+        let ended = self.driver.end(self, at, step, ended).await;
         let outcome = match &ended {
             Ok(Ended::Ok) => StepOutcome::Ok,
             Ok(Ended::Changed) => StepOutcome::Changed,
             Ok(Ended::Skipped(why)) => {
                 nobody_picked(at, step);
-                StepOutcome::Skipped { reason: self.redactor().redact(why.clone()) }
+                why.outcome(self.redactor())
             }
             Err((_, Halt::Stop(stop))) => stop.outcome(self.redactor()),
             // nothing can be written any more
             Err((_, Halt::Journal(_))) => return ended.map(|_| ()),
         };
-        self.mode.keep(at, step, &own, &outcome);
+        self.driver.keep(at, step, &own, &outcome);
         // one of which a process before this one began a part, that this one did not come to, is not over
         if !self.log.with_state(|state| state.open_units().any(|unit| unit.start.unit.step == step.path)) {
-            let unwanted = matches!(&ended, Ok(Ended::Skipped(why)) if why == UNWANTED);
-            let reads = if unwanted { self.read_when(at, step, &own) } else { RedactedJson::default() };
+            let unwanted = matches!(&ended, Ok(Ended::Skipped(Skip::WhenFalse)));
+            let reads =
+                if unwanted { evidence::read_when(self.redactor(), at, step, &own) } else { RedactedJson::default() };
             let closed = EventKind::StepClosed { step: step.path.clone(), phase: Phase::Apply, outcome, reads };
             self.record([closed]).await.map_err(|error| here(error.into()))?;
         }
@@ -126,7 +132,8 @@ impl Run {
             return Err((path, stop.into()));
         }
         let written = on_failure(step);
-        let decided = self.decide(written, &path, &stop, step.needs_approval()).await;
+        let decided =
+            self.prompts().ask_on_failure(at, written, Some(&step.path), &path, &stop, step.needs_approval()).await;
         let decided = decided.map_err(|error| (path.clone(), error.into()))?;
         let group = matches!(step.body, Body::Group(_));
         let about_hosts = group && step.hosts.is_some();
@@ -134,16 +141,16 @@ impl Run {
             // a group that is about hosts was put back batch by batch, but for what a person decides only now
             Some(OnFailure::Undo) if !about_hosts || written != decided => {
                 let only = (about_hosts && !stop.hosts.is_empty()).then(|| stop.hosts.clone());
-                match self.undo(at, &[step], only.as_deref(), stop).await {
+                match self.undoer().undo(at, &[step], only.as_deref(), stop).await {
                     Ok(stop) => Err((path, stop.into())),
                     Err(error) => Err((path, error.into())),
                 }
             }
             Some(OnFailure::Continue) if stop.kind != StopKind::Cancelled => {
                 if !matches!(step.body, Body::Gather(_)) {
-                    self.keep_failure(at, step, &stop);
+                    outputs::keep_failure(self.redactor(), at, step, &stop);
                 }
-                self.progress().went_on.push((path, stop));
+                self.progress.went_on.lock().push((path, stop));
                 Ok(())
             }
             // of any other step it was asked host by host
@@ -166,9 +173,9 @@ impl Run {
     ) -> Result<Ended, Failed> {
         let Some(lists) = lists else { return self.batches(at, step, hosts).await };
         if lists.is_empty() {
-            return Ok(Ended::Skipped("no items".to_owned()));
+            return Ok(Ended::Skipped(Skip::NoItems));
         }
-        self.progress().loops.insert(step.path.clone(), lists.clone());
+        self.progress.loops.insert(step.path.clone(), lists.clone());
         let ids = ids_within(at, step);
         let mut ended: Result<Option<Ended>, Failed> = Ok(None);
         for items in lists {
@@ -182,7 +189,7 @@ impl Run {
             }
             let now = self.batches(&item, step, meant).await;
             for id in &ids {
-                at.world.end_item(id, index);
+                at.scope.end_item(id, index);
             }
             ended = now.and_then(|now| Ok(Some(now.after(ended?))));
             if ended.is_err() {
@@ -190,7 +197,7 @@ impl Run {
             }
         }
         for id in &ids {
-            at.world.end_items(id);
+            at.scope.end_items(id);
         }
         Ok(ended?.unwrap_or(Ended::Ok))
     }
@@ -211,7 +218,7 @@ impl Run {
             // who cannot be reached has failed before the first batch
             Err(Halt::Stop(stop)) if self.tolerates(&at, step, &mut tally, &stop).await.map_err(here)? => {
                 let reached = hosts.iter().filter(|host| !stop.hosts.contains(host)).cloned().collect();
-                self.meant(&at, step, reached).map_err(here)?
+                self.filter_by_when(&at, step, reached).map_err(here)?
             }
             Err(halt) => return Err(here(halt)),
         };
@@ -229,7 +236,7 @@ impl Run {
         for (n, size) in sizes.iter().enumerate() {
             if n > 0 {
                 let batches = Batches { done: n, all: sizes.len(), rest };
-                self.mode.pause(self, at, step, batches).await.map_err(here)?;
+                self.driver.pause(self, at, step, batches).await.map_err(here)?;
             }
             let (batch, later) = rest.split_at(*size);
             rest = later;
@@ -269,11 +276,11 @@ impl Run {
         let mut at = at.same();
         let mut attempt = 1;
         loop {
-            match self.mode.step(self, &at, step, hosts.clone()).await {
+            match self.driver.step(self, &at, step, hosts.clone()).await {
                 // where it went well it is done, and not tried again
                 Err(Halt::Stop(stop)) if self.tries_again(&at, step, attempt.max(stop.tried), &stop).await? => {
                     attempt = attempt.max(stop.tried) + 1;
-                    at = at.doing_again(self.in_vain(&at, step, &stop)?);
+                    at = at.doing_again(self.units().units_to_retry(&at, step, &stop)?);
                 }
                 Err(Halt::Stop(stop)) if self.tolerates(&at, step, tally, &stop).await? => {
                     hosts.retain(|host| !stop.hosts.contains(host));
@@ -305,23 +312,24 @@ impl Run {
         tokio::select! {
             () = tokio::time::sleep(pause) => Ok(true),
             () = sibling_failed(at) => Ok(false),
-            () = self.cancel.reached(Grade::NoNewWork) => {
-                Err(Stop::new(StopKind::Cancelled, "cancelled between attempts").into())
+            () = self.cancel.reached(CancelLevel::NoNewWork) => {
+                Err(Stop::cancelled("cancelled between attempts").into())
             }
         }
     }
 
     /// Whether a step is wanted, and for which of its hosts: `when`, an empty target, and hosts that cannot be reached.
     pub(super) async fn wanted(&self, at: &Place, step: &Step, hosts: Vec<String>) -> Result<Wanted, Halt> {
+        self.guards().require_reachable(at, step, &hosts)?;
         if step.hosts.is_none() {
-            return Ok(if self.when(at, step, None)? { Wanted::Yes(hosts) } else { Wanted::No(UNWANTED.to_owned()) });
+            return Ok(if self.when(at, step, None)? { Wanted::Yes(hosts) } else { Wanted::No(Skip::WhenFalse) });
         }
         if hosts.is_empty() {
-            return Ok(Wanted::No("no such hosts".to_owned()));
+            return Ok(Wanted::No(Skip::NoHosts));
         }
-        let meant = self.meant(at, step, hosts)?;
+        let meant = self.filter_by_when(at, step, hosts)?;
         if meant.is_empty() {
-            return Ok(Wanted::No(UNWANTED.to_owned()));
+            return Ok(Wanted::No(Skip::WhenFalse));
         }
         let mut missing = Unreachable::new();
         for placement in at.placements(step, &meant)? {
@@ -331,63 +339,13 @@ impl Run {
         }
         let reached: Vec<String> = meant.into_iter().filter(|host| !missing.contains_key(host)).collect();
         if !missing.is_empty() {
-            self.mode.unreachable(self, at, step, &missing).await?;
+            self.driver.unreachable(self, at, step, &missing).await?;
         }
         if reached.is_empty() {
-            let on: IndexSet<&str> = missing.values().flatten().map(String::as_str).collect();
-            let on: Vec<&str> = on.into_iter().collect();
-            return Ok(Wanted::No(format!("unreachable: {}", on.join(", "))));
+            let on: IndexSet<String> = missing.into_values().flatten().collect();
+            return Ok(Wanted::No(Skip::Unreachable(on.into_iter().collect())));
         }
         Ok(Wanted::Yes(reached))
-    }
-
-    /// The hosts for which `when` holds.
-    pub(super) fn meant(&self, at: &Place, step: &Step, hosts: Vec<String>) -> Result<Vec<String>, Halt> {
-        let mut meant = Vec::new();
-        for host in hosts {
-            if self.when(at, step, Some(&host))? {
-                meant.push(host);
-            }
-        }
-        Ok(meant)
-    }
-
-    /// Whether `when` holds.
-    pub(super) fn when(&self, at: &Place, step: &Step, host: Option<&str>) -> Result<bool, Halt> {
-        let mut unknown: Option<Gap> = None;
-        for expression in &step.when {
-            match expression.eval(&View::new(&at.world, host, None)) {
-                Ok(Value::Bool(true)) => {}
-                Ok(Value::Bool(false)) => return Ok(false),
-                Ok(Value::Unknown(gap @ Gap::Until(_))) => unknown = unknown.or(Some(gap)),
-                Ok(Value::Unknown(gap)) => {
-                    return Err(Stop::new(StopKind::Failed, format!("`when` is {gap}")).into());
-                }
-                Ok(other) => {
-                    let why = format!("`when` must be true or false, found {}", other.kind());
-                    return Err(Stop::new(StopKind::Failed, why).into());
-                }
-                Err(error) => return Err(Stop::new(StopKind::Failed, format!("`when`: {error}")).into()),
-            }
-        }
-        self.mode.wanted(step, host, unknown.as_ref())?;
-        Ok(true)
-    }
-
-    /// Nothing is known of what a step, or one inside of it, finds on a host.
-    pub(super) fn lose(at: &Place, step: &Step, host: &str, why: &str) {
-        at.world.lose(&step.id.value, host, why);
-        for member in if let Body::Group(members) = &step.body { &members[..] } else { &[] } {
-            Self::lose(at, member, host, why);
-        }
-    }
-
-    /// Later steps read that a step failed on its hosts.
-    pub(super) fn keep_failure(&self, at: &Place, step: &Step, stop: &Stop) {
-        let why = self.redactor().redact(stop.reason.clone());
-        for host in &stop.hosts {
-            at.world.failed(&step.id.value, host, why.as_str());
-        }
     }
 }
 
@@ -395,14 +353,14 @@ impl Run {
 pub(super) fn nobody_picked(at: &Place, step: &Step) {
     if let Body::Pick(picks) = &step.body {
         for pick in picks {
-            at.world.pick(&pick.name.value, Vec::new());
+            at.scope.pick(&pick.name.value, Vec::new());
         }
     }
 }
 
 /// The steps that find something for each item of a step.
 pub(super) fn ids_within<'a>(at: &'a Place, step: &Step) -> Vec<&'a str> {
-    let within = at.world.book().own_steps().into_iter().filter(|other| is_within(&other.path, &step.path));
+    let within = at.scope.book().own_steps().into_iter().filter(|other| is_within(&other.path, &step.path));
     within.map(|other| other.id.value.as_str()).collect()
 }
 

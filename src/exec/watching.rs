@@ -10,29 +10,29 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use crate::action::fleet::Placement;
-use crate::action::{Logs, known};
+use crate::action::{Logs, Output, known};
 use crate::base::BoxFuture;
 use crate::base::clock::Timestamp;
 use crate::base::ids::RunId;
+use crate::base::reason::Code;
 use crate::base::secret::MASK;
-use crate::event::{EventKind, Matched, Phase};
+use crate::event::{EventKind, Matched, Note, Phase};
 use crate::inventory::HostName;
 use crate::journal::JournalError;
 use crate::plan::{self, View};
 use crate::runbook::{self, LogName, Step, Watch};
-use crate::template::Value;
-use crate::transport::log;
-use crate::transport::{self, Cursor, Link, LogSource, Look, Started};
+use crate::template::{EvalError, Value};
+use crate::transport::{self, Cursor, HostReader, Link, LogSource, Started, log};
 use crate::watch::matcher::{self, Matcher, Progress};
 use crate::watch::{Followed, Follower};
 
 use super::attempt::Part;
-use super::cancel::Grade;
-use super::fleet::Surface;
+use super::cancel::CancelLevel;
 use super::halt::{Halt, Stop, StopKind};
 use super::memory::Memory;
 use super::outputs::HIDDEN;
 use super::place::Place;
+use super::progress::CursorError;
 use super::run::Run;
 
 mod until;
@@ -93,16 +93,16 @@ impl Run {
         acting: &[String],
     ) -> Result<Watching, Halt> {
         let Some(watch) = &step.watch else { return Ok(Watching::default()) };
-        let failed = |error: String| Halt::from(Stop::new(StopKind::Failed, error));
+        let failed = |error: String| Halt::from(Stop::bad_expression(error));
         let hosts = watched(at, watch, about).map_err(failed)?;
-        let spec = plan::watch_spec(watch, &hosts, &at.world).map_err(|error| failed(error.to_string()))?;
+        let spec = plan::watch_spec(watch, &hosts, &at.scope).map_err(|error| failed(error.to_string()))?;
         let entries = watch.expect.iter().map(|entry| (name(entry), entry.no_return)).collect::<Vec<_>>();
         let (sender, lines) = mpsc::channel(QUEUE);
         let (mut logs, mut log, mut tasks) = (HashMap::new(), HashMap::new(), JoinSet::new());
         let matcher = Matcher::new(spec, hosts.iter().cloned(), self.moment());
-        let mut marked = self.progress().marked_logs.remove(&step.path).unwrap_or_default();
+        let mut marked = self.progress.marked_logs.lock().remove(&step.path).unwrap_or_default();
         for host in &hosts {
-            let from = self.log_of(at, step, watch, host).map_err(|error| failed(format!("{host}: {error}")))?;
+            let from = log_of(at, step, watch, host).map_err(|error| failed(format!("{host}: {error}")))?;
             log.insert(host.clone(), from.text.clone());
             let link = match self.hosts.links.get(&from.at) {
                 Some(Ok(link)) => Arc::clone(link),
@@ -159,20 +159,20 @@ impl Run {
     }
 
     /// Where a host's log stood when the action began there, if that is over.
-    fn taken(&self, at: &Place, step: &Step, host: &str) -> Option<Result<Cursor, String>> {
-        let unit = self.unit(at, step, &Placement::at(host));
+    fn taken(&self, at: &Place, step: &Step, host: &str) -> Option<Result<Cursor, CursorError>> {
+        let unit = at.unit(self.log.run(), step, &Placement::at(host));
         let cursor =
             self.log.with_state(|state| state.last_attempt(&unit)?.cursors.first().map(|(_, at)| at.clone()))?;
-        Some(serde_json::from_value(cursor.as_value().clone()).map_err(|error| error.to_string()))
+        Some(serde_json::from_value(cursor.as_value().clone()).map_err(CursorError::Stored))
     }
 
     /// The run that has changed a host since a watch began there, before this process.
     fn changed_by(&self, at: &Place, step: &Step, watch: &Watch, host: &str) -> Option<&RunId> {
         let Memory { state, again } = self.memory.as_ref()?;
         let (changed, run) = again.changed.get(host)?;
-        let unit = || Some(state.last_attempt(&self.unit(at, step, &Placement::at(host)))?.started);
+        let unit = || Some(state.last_attempt(&at.unit(self.log.run(), step, &Placement::at(host)))?.started);
         let opened = |step: &Step| Some(state.step(&step.path, Phase::Apply)?.opened);
-        let since = || opened(at.world.book().step(&watch.since.as_ref()?.value)?);
+        let since = || opened(at.scope.book().step(&watch.since.as_ref()?.value)?);
         let began = unit().or_else(|| opened(step)).or_else(since)?;
         (*changed > began).then_some(run)
     }
@@ -186,15 +186,17 @@ impl Run {
         host: &str,
         link: &dyn Link,
         from: &Log,
-    ) -> Result<Result<Cursor, String>, JournalError> {
+    ) -> Result<Result<Cursor, CursorError>, JournalError> {
         let memory = self.memory.as_ref().filter(|_| self.changed_by(at, step, watch, host).is_none());
         let before = memory.and_then(|memory| memory.state.noted_log(&step.path, &at.pass, host));
         if let Some(before) = before {
-            return Ok(serde_json::from_value(before.as_value().clone()).map_err(|error| error.to_string()));
+            return Ok(serde_json::from_value(before.as_value().clone()).map_err(CursorError::Stored));
         }
         let cursor = match (memory.and_then(|_| self.began_before(at, step, host)), from.source.clone()) {
             // it could not be read when the step began, and its engine finds the place by the time
-            (Some(began), source @ LogSource::Container(_)) => Ok(Cursor { source, at: log::Place::Container(began) }),
+            (Some(began), source @ LogSource::Container(_)) => {
+                Ok(Cursor { source, at: log::LogPosition::Container(began) })
+            }
             (_, source) => stands(link.look(), from.user.as_deref(), source).await,
         };
         if let Ok(cursor) = &cursor {
@@ -207,7 +209,7 @@ impl Run {
 
     /// When a process before this one began the step on a host.
     fn began_before(&self, at: &Place, step: &Step, host: &str) -> Option<String> {
-        let unit = self.unit(at, step, &Placement::at(host));
+        let unit = at.unit(self.log.run(), step, &Placement::at(host));
         Some(self.memory.as_ref()?.state.last_attempt(&unit)?.started.rfc3339())
     }
 
@@ -217,17 +219,18 @@ impl Run {
             let since = step.watch.as_ref().and_then(|watch| watch.since.as_ref());
             since.is_some_and(|since| since.value == began.id.value)
         };
-        for step in at.world.book().own_steps().into_iter().filter(since) {
+        for step in at.scope.book().own_steps().into_iter().filter(since) {
             let Some(watch) = &step.watch else { continue };
             let failed = |why: String| {
                 let why = format!("cannot mark the log of `{}` when `{}` starts: {why}", step.path, began.path);
-                Halt::from(Stop::new(StopKind::Failed, why))
+                Halt::from(Stop::bad_expression(why))
             };
-            let about = step.hosts.as_ref().map(|selector| at.world.subjects(selector)).transpose().map_err(failed)?;
+            let about = step.hosts.as_ref().map(|selector| at.scope.subjects(selector));
+            let about = about.transpose().map_err(|why| failed(why.message))?;
             let hosts = watched(at, watch, &about.unwrap_or_default()).map_err(failed)?;
             let mut asked = Vec::new();
             for host in hosts {
-                let from = self.log_of(at, step, watch, &host).map_err(|error| failed(format!("{host}: {error}")))?;
+                let from = log_of(at, step, watch, &host).map_err(|error| failed(format!("{host}: {error}")))?;
                 if let Some(link) = self.hosts.link(&from.at) {
                     let link = Arc::clone(link);
                     asked.push(async move {
@@ -237,7 +240,7 @@ impl Run {
                 }
             }
             let cursors = futures_util::future::join_all(asked).await.into_iter().collect::<Result<_, _>>()?;
-            self.progress().marked_logs.insert(step.path.clone(), cursors);
+            self.progress.marked_logs.lock().insert(step.path.clone(), cursors);
         }
         Ok(())
     }
@@ -248,22 +251,12 @@ impl Run {
         watching.until_settled(self, at, step, hosts).await
     }
 
-    fn log_of(&self, at: &Place, step: &Step, watch: &Watch, host: &str) -> Result<Log, String> {
-        let (text, source) = plan::log_of(watch, host, &at.world).map_err(|error| error.to_string())?;
-        if matches!(source, LogSource::Container(_)) {
-            return Ok(Log { text, source, at: HostName::CONTROLLER.to_owned(), user: None });
-        }
-        let user =
-            Surface { run: self, at, step }.surroundings(&Placement::at(host)).map_err(|error| error.to_string())?.user;
-        Ok(Log { text, source, at: host.to_owned(), user })
-    }
-
     /// The logs of a part with their ends written down before anybody reads on from there: whatever happens to this
     /// process, they are known when the part has ended.
     pub(super) fn noting<'a>(&'a self, part: &Part<'_>, logs: Logs) -> (Logs, BoxFuture<'a, ()>) {
         let Logs { sources, noted: Some(reader) } = logs else { return (logs, Box::pin(std::future::ready(()))) };
         let (noted, told) = oneshot::channel::<Started>();
-        let key = *part.hands.key();
+        let key = *part.writer.key();
         let noting = async move {
             let Ok(started) = told.await else { return };
             let redactor = self.redactor();
@@ -339,7 +332,12 @@ impl Watching {
             Ok(()) => {
                 for (_, found) in active.matcher.matches().filter(|(_, found)| !found.revoked) {
                     for (name, value) in &found.groups {
-                        at.world.output(&step.id.value, &found.host, name, Value::str(value.clone()));
+                        at.scope.output(
+                            &step.id.value,
+                            &found.host,
+                            name,
+                            Output::unless_replaced(value.as_str().into()),
+                        );
                     }
                 }
                 Ok(())
@@ -354,7 +352,7 @@ impl Watching {
             }
             other => other,
         };
-        run.progress().no_return.extend(active.no_return.drain(..));
+        run.progress.no_return.lock().extend(active.no_return.drain(..));
         decided
     }
 
@@ -367,7 +365,7 @@ impl Watching {
         }
         let deadline = tokio::time::Instant::now() + watch.within;
         active.no_way_back(run, step, &started, deadline).await?;
-        run.progress().no_return.extend(active.no_return.drain(..));
+        run.progress.no_return.lock().extend(active.no_return.drain(..));
         active.show_last(run, step).await
     }
 }
@@ -404,18 +402,21 @@ impl Active {
                         break self.matcher.at_deadline(run.moment());
                     }
                 }
-                () = run.cancel.reached(Grade::NoNewWork) => {
-                    return Err(Stop::new(StopKind::Cancelled, "cancelled while waiting for log lines").into());
+                () = run.cancel.reached(CancelLevel::NoNewWork) => {
+                    return Err(Stop::cancelled("cancelled while waiting for log lines").into());
                 }
             }
         };
-        let (kind, why) = match verdict {
+        let unmet = if self.matcher.never().next().is_some() { Code::LogForbidden } else { Code::LogUnmatched };
+        let (kind, code, why) = match verdict {
             Progress::Passed => return Ok(()),
-            Progress::Failed { why } => (StopKind::Failed, format!("not in the log within {within}: {why}")),
-            Progress::Unknown { why } => (StopKind::Unknown, format!("cannot tell what the log said: {why}")),
-            Progress::Pending { .. } => (StopKind::Failed, format!("undecided after {within}")),
+            Progress::Failed { why } => (StopKind::Failed, unmet, format!("not in the log within {within}: {why}")),
+            Progress::Unknown { why } => {
+                (StopKind::Unknown, Code::LogUnreadable, format!("cannot tell what the log said: {why}"))
+            }
+            Progress::Pending { .. } => (StopKind::Failed, unmet, format!("undecided after {within}")),
         };
-        Err(Stop::new(kind, why).into())
+        Err(Stop::new(kind, code, why).into())
     }
 
     /// Reads on, until every host of these is past a point of no return, or has said what it must never say, or the time
@@ -437,7 +438,7 @@ impl Active {
             tokio::select! {
                 Some((host, message)) = self.lines.recv() => self.take(run, step, &host, message).await?,
                 () = tokio::time::sleep_until(deadline) => break,
-                () = run.cancel.reached(Grade::NoNewWork) => break,
+                () = run.cancel.reached(CancelLevel::NoNewWork) => break,
             }
         }
         Ok(())
@@ -509,21 +510,33 @@ impl Active {
         hosts.sort();
         for host in hosts {
             let lines: Vec<&str> = self.last[host].iter().map(|line| line.trim()).collect();
-            run.note(Some(step), format!("{host}: last lines of the log:\n{}", lines.join("\n"))).await?;
+            let lines = run.redactor().redact(lines.join("\n"));
+            let text = run.redactor().redact(format!("{host}: last lines of the log:\n{lines}"));
+            run.record([Note::LogTail { host: host.clone(), lines }.in_step(Some(&step.path), text)]).await?;
         }
         Ok(())
     }
 }
 
+fn log_of(at: &Place, step: &Step, watch: &Watch, host: &str) -> Result<Log, EvalError> {
+    let (text, source) = plan::log_of(watch, host, &at.scope)?;
+    if matches!(source, LogSource::Container(_)) {
+        return Ok(Log { text, source, at: HostName::CONTROLLER.to_owned(), user: None });
+    }
+    let user = at.login(step, &Placement::at(host))?.user;
+    Ok(Log { text, source, at: host.to_owned(), user })
+}
+
 fn watched(at: &Place, watch: &Watch, about: &[String]) -> Result<Vec<String>, String> {
-    watch.hosts.as_ref().map_or_else(|| Ok(about.to_vec()), |selector| at.world.resolve(selector))
+    let Some(selector) = &watch.hosts else { return Ok(about.to_vec()) };
+    at.scope.resolve(selector).map_err(|why| why.message)
 }
 
 /// The named groups of a step's watch, from lines that were written down before.
 pub(super) fn groups_of<'a>(at: &Place, step: &Step, lines: impl IntoIterator<Item = &'a Matched>) {
     let Some(watch) = &step.watch else { return };
     for matched in lines {
-        let view = View::new(&at.world, Some(&matched.host), None);
+        let view = View::new(&at.scope, Some(&matched.host), None);
         let of = watch.expect.iter().find(|entry| name(entry) == matched.entry.as_str());
         let Some(runbook::Pattern::Matches(text)) = of.map(|entry| &entry.pattern) else { continue };
         let Some(regex) = text.render(&view).and_then(known).ok().and_then(|text| regex::Regex::new(&text).ok()) else {
@@ -534,16 +547,16 @@ pub(super) fn groups_of<'a>(at: &Place, step: &Step, lines: impl IntoIterator<It
             let Some(value) = found.name(group) else { continue };
             // a line is redacted as a whole, and does not say where
             let hidden = value.as_str().contains(MASK);
-            let value = if hidden { Value::unasked(HIDDEN) } else { Value::str(value.as_str()) };
-            at.world.output(&step.id.value, &matched.host, group, value);
+            let value = if hidden { Value::unasked(HIDDEN) } else { Output::unless_replaced(value.as_str().into()) };
+            at.scope.output(&step.id.value, &matched.host, group, value);
         }
     }
 }
 
 /// Where a log stands now.
-async fn stands(look: &dyn Look, user: Option<&str>, source: LogSource) -> Result<Cursor, String> {
-    let cursors = transport::log::cursors(look, user, &[source]).await.map_err(|error| error.to_string())?;
-    cursors.into_iter().next().ok_or_else(|| "the host reported no position".to_owned())
+async fn stands(look: &dyn HostReader, user: Option<&str>, source: LogSource) -> Result<Cursor, CursorError> {
+    let cursors = transport::log::cursors(look, user, &[source]).await?;
+    cursors.into_iter().next().ok_or(CursorError::Missing)
 }
 
 /// Follows one log, from the place that the host has noted, until nobody listens. After a lost link it goes on where it

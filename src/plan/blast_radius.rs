@@ -1,12 +1,11 @@
 //! How far a runbook reaches: whose hosts it may change, and what of that cannot be taken back. One function for whoever
 //! reads about a runbook and for whoever is asked to agree to a run of it.
 
-use crate::action::Effect;
 use crate::action::guard::Guard;
 use crate::inventory::Selector;
 use crate::runbook::{Body, OnFailure, Pattern, Step, Undo};
 
-use super::World;
+use super::RunScope;
 use super::target_resolver::{RunTargets, TargetResolver};
 use crate::view::{Affected, BlastRadius};
 
@@ -26,14 +25,14 @@ pub fn blast_radius<'a>(steps: &'a [Step], targets: &mut dyn TargetResolver<'a>)
     walk.done()
 }
 
-impl World {
+impl RunScope {
     /// How far the steps reach that come after one of them; in a loop, all that go round with it.
     #[must_use]
     pub fn blast_after(&self, path: &str) -> BlastRadius {
         let runbook = &self.plan().runbook;
-        let inside = |step: &&Step| path.strip_prefix(&step.path).is_some_and(|rest| rest.starts_with('/'));
         let loops = |step: &&Step| step.flow.rolling.is_some() || step.flow.for_each.is_some();
-        let from = runbook.all_steps().into_iter().filter(inside).find(loops).map_or(path, |step| &step.path);
+        let from = runbook.all_steps().into_iter().filter(loops).find(|step| step.encloses(path));
+        let from = from.map_or(path, |step| &step.path);
         let mut walk = Walk { blast: BlastRadius::default(), from: Some(from.to_owned()) };
         walk.steps(&runbook.steps, &mut RunTargets::new(self));
         walk.done()
@@ -76,15 +75,19 @@ impl Walk {
     }
 
     fn step(&mut self, step: &Step, targets: &dyn TargetResolver<'_>) {
-        let changes = may_change(step);
-        if let Some(on) = step.flow.run_on.as_ref().or(step.hosts.as_ref())
+        let changes = step.changes_hosts();
+        let on = step.flow.run_on.as_ref().or(step.hosts.as_ref());
+        let idle = on.and_then(|on| targets.hosts(on)).is_some_and(|hosts| hosts.is_empty());
+        if let Some(on) = on
             && !matches!(step.body, Body::Group(_) | Body::Use(_))
         {
             add(if changes { &mut self.blast.changes } else { &mut self.blast.looks_at }, step, on, targets);
         }
         if changes && !can_be_undone(step) {
             self.blast.for_good.push(step.path.clone());
+            self.blast.for_good_words.extend((!idle).then(|| step.title.as_ref().unwrap_or(&step.path).clone()));
         }
+        self.blast.no_return_words.extend(no_return_words(step).filter(|_| !idle));
         let told =
             |guard: &Guard| guard.message.as_ref().map_or_else(|| guard.sentence(), |text| text.source().value.clone());
         let guards = step.no_return.iter().map(|guard| (step.path.clone(), told(guard)));
@@ -100,9 +103,22 @@ impl Walk {
     }
 }
 
-/// Whether a step may change a host.
-pub(super) fn may_change(step: &Step) -> bool {
-    matches!(&step.body, Body::Action(action) if action.effect() != Effect::Reads)
+/// The point of no return of a step, if it has one: in its author's words, or by a line of its log.
+fn no_return_words(step: &Step) -> Option<String> {
+    let entries = step.watch.iter().flat_map(|watch| watch.expect.iter().chain(&watch.never));
+    let patterns: Vec<&Pattern> = entries.filter(|entry| entry.no_return).map(|entry| &entry.pattern).collect();
+    if patterns.is_empty() && step.no_return.is_empty() {
+        return None;
+    }
+    let messages = step.no_return.iter().map(|guard| Some(guard.message.as_ref()?.source().value.trim().to_owned()));
+    let lines = patterns.iter().map(|pattern| match pattern {
+        Pattern::Line(text) => Some(format!("the log says \"{}\"", text.source().value)),
+        Pattern::Matches(_) => None,
+    });
+    let path = &step.path;
+    // each of them ends the undo, so none may be left out
+    let plain: Option<Vec<String>> = messages.chain(lines).map(|words| words.filter(|w| !w.contains("{{"))).collect();
+    Some(plain.map_or_else(|| format!("{path} takes effect"), |all| format!("{} ({path})", all.join(", or "))))
 }
 
 /// Whether what a step changed can be undone, when something asks for that.

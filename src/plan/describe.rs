@@ -10,7 +10,7 @@ use crate::runbook::{Body, Gate, OnFailure, Param, Risk, Runbook, Step, ValueTyp
 use crate::template::Value;
 use crate::view::{Named, RunbookView};
 
-use super::blast_radius::{asks_for_undo, blast_radius, can_be_undone, may_change};
+use super::blast_radius::{asks_for_undo, blast_radius, can_be_undone};
 use super::part::default_hosts;
 use super::target_resolver::{TargetResolver, names};
 
@@ -38,23 +38,32 @@ pub fn describe<'a>(book: &'a Runbook, targets: &mut dyn TargetResolver<'a>) -> 
         owner: book.owner.clone(),
         risk: book.risk.value.word(),
         risk_words: match book.risk.value {
-            Risk::ReadOnly => "it only looks",
-            Risk::Reversible => "what it changes can be changed back",
-            Risk::Destructive => {
-                "what it changes cannot all be changed back; it never runs unless a person agrees to this very plan"
-            }
+            Risk::ReadOnly => "it changes nothing",
+            Risk::Reversible => "its changes can be undone",
+            Risk::Destructive => "some of its changes cannot be undone; it only runs after you confirm this exact plan",
         },
         locks: book.lock.iter().map(|lock| lock.source().value.clone()).collect(),
         hosts,
         reach_words: reach.words(),
         reach,
         values: book.params.values().map(|param| Named::new(&param.name.value, value(param, targets))).collect(),
+        required: book
+            .params
+            .values()
+            .filter(|param| is_required(param))
+            .map(|param| param.name.value.clone())
+            .collect(),
         people: people.collect(),
         undo: undo(book),
         steps,
         outputs: book.outputs.iter().map(|(name, output)| Named::new(name, output.words())).collect(),
         past: Vec::new(),
     }
+}
+
+fn is_required(param: &Param) -> bool {
+    let hosts = default_hosts(param).filter(|_| param.limits.kind.is_target());
+    param.default.is_none() && hosts.is_none() && !param.limits.optional
 }
 
 /// A param: what it may be, where it comes from, what it is for.
@@ -64,19 +73,18 @@ fn value(param: &Param, targets: &dyn TargetResolver<'_>) -> String {
         (ValueType::Host, None) => "a host".to_owned(),
         (ValueType::Hosts, None) => "hosts".to_owned(),
         (ValueType::Secret, None) => "a secret".to_owned(),
-        (ValueType::String, None) => "a text".to_owned(),
         _ => limits.in_words(),
     };
     let of = param.of.as_ref().map(|of| format!(" of {}", of.words())).unwrap_or_default();
     let bound = |word: &str, bound: Option<f64>| bound.map(|n| format!(", {word} {n}")).unwrap_or_default();
     let default = match (&param.default, default_hosts(param).filter(|_| limits.kind.is_target())) {
-        (_, Some(hosts)) => format!("{}, unless others are given", targets.whom(&hosts)),
-        (Some(tree), None) => format!("`{}`, unless another is given", as_typed(&Value::as_written(tree))),
-        (None, None) if limits.optional => "need not be given".to_owned(),
-        (None, None) => "must be given".to_owned(),
+        (_, Some(hosts)) => format!("default {}", targets.whom(&hosts)),
+        (Some(tree), None) => format!("default `{}`", as_typed(&Value::as_written(tree))),
+        (None, None) if is_required(param) => "required".to_owned(),
+        (None, None) => "optional".to_owned(),
     };
-    let env = param.env.as_ref().map(|env| format!(", also by the variable {env}")).unwrap_or_default();
-    let from = param.from.as_ref().map_or("", |_| ", else taken from where the runbook says");
+    let env = param.env.as_ref().map(|env| format!(", or set {env}")).unwrap_or_default();
+    let from = param.from.as_ref().map_or("", |_| ", or read from its `from`");
     let about = param.description.as_ref().map(|about| format!(". {}", about.trim())).unwrap_or_default();
     let example = param.example.as_ref().map(|example| format!(". For example `{example}`")).unwrap_or_default();
     let (min, max) = (bound("at least", limits.min), bound("at most", limits.max));
@@ -101,7 +109,7 @@ fn expected(gate: &Gate) -> String {
 /// What is undone, when, and what is not.
 fn undo(book: &Runbook) -> Vec<String> {
     let all = book.all_steps();
-    let mut left: Vec<&Step> = all.iter().copied().filter(|step| may_change(step)).collect();
+    let mut left: Vec<&Step> = all.iter().copied().filter(|step| step.changes_hosts()).collect();
     if left.is_empty() {
         return vec!["There is nothing to undo.".to_owned()];
     }

@@ -23,14 +23,11 @@ pub struct Now<'a> {
     pub text: &'a str,
     /// The runbook and what lies beside it.
     pub runbook: Option<(&'a Runbook, &'a Templates)>,
-    /// The inventory.
     pub inventory: Option<&'a Inventory>,
 }
 
-/// One text that is another one now.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Drift {
-    /// What it is.
     pub what: String,
     /// The lines that went, after a `-`, and those that came, after a `+`.
     pub lines: Vec<String>,

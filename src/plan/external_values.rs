@@ -3,7 +3,7 @@
 
 use indexmap::IndexMap;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::runbook::{Limits, Param, Runbook, SecretFrom, ValueType, Var};
 use crate::template::Value;
 use crate::text::{Node, Sp, Tree};
@@ -34,11 +34,10 @@ pub(super) fn of_parts(
                     if let Some(variable) = &param.env {
                         help = format!("{help}, or set {variable}");
                     }
-                    diags.push(
-                        Diagnostic::error("missing-param", uses.runbook.span, message)
-                            .and(param.name.span, "declared here")
-                            .help(help),
-                    );
+                    diags
+                        .error("missing-param", uses.runbook.span, message)
+                        .and(param.name.span, "declared here")
+                        .help(help);
                 }
             }
         }
@@ -72,7 +71,7 @@ fn secret(
             Ok(None) => return Some(Value::secret("not asked before the run".to_owned())),
             Err(why) => {
                 let message = format!("cannot get the secret `{}`: {why}", name.value);
-                diags.push(Diagnostic::error("no-secret", name.span, message));
+                diags.error("no-secret", name.span, message);
                 // it is said
                 return Some(Value::Null);
             }
@@ -90,8 +89,7 @@ fn said(text: String, limits: &Limits, name: &Sp<String>, diags: &Diagnostics) -
 /// since the others are kept with a run.
 pub(super) fn of_vars(book: &Runbook, secrets: bool, given: &Given<'_>, diags: &Diagnostics) -> Vec<(VarName, Value)> {
     let from = |(name, var): (&String, &Var)| {
-        let text = (given.env)(var.env.as_deref().unwrap_or_default()).filter(|text| !text.is_empty());
-        let value = match text.filter(|_| var.env.is_some()) {
+        let value = match var.env.as_deref().and_then(given.env).filter(|text| !text.is_empty()) {
             Some(text) => said(text, &var.limits, &var.name, diags),
             None => secret(var.from.as_ref()?, &var.limits, &var.name, given, diags)?,
         };

@@ -3,9 +3,9 @@
 use indexmap::IndexMap;
 
 use crate::runbook::Step;
-use crate::template::{Gap, Value};
+use crate::template::{UnknownReason, Value};
 
-use super::{Items, View, World};
+use super::{Items, RunScope, View};
 
 /// Why a `for_each` gives no items, and on which host.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -19,7 +19,7 @@ pub struct NoItems {
 
 impl Items {
     /// The items of a step, in order; `None`: it has no `for_each`. What is not known yet is one unknown item.
-    pub fn of(step: &Step, hosts: &[String], world: &World) -> Result<Option<Vec<Self>>, NoItems> {
+    pub fn of(step: &Step, hosts: &[String], scope: &RunScope) -> Result<Option<Vec<Self>>, NoItems> {
         let Some(expression) = &step.flow.for_each else { return Ok(None) };
         let places: Vec<Option<&str>> =
             if step.hosts.is_none() { vec![None] } else { hosts.iter().map(|host| Some(host.as_str())).collect() };
@@ -29,9 +29,9 @@ impl Items {
                 let list = expression.source().value.clone();
                 NoItems { list, why, host: place.map(str::to_owned) }
             };
-            let list = match expression.eval(&View::new(world, place, None)) {
+            let list = match expression.eval(&View::new(scope, place, None)) {
                 Ok(Value::List(list)) => list.to_vec(),
-                Ok(unknown @ Value::Unknown(Gap::Until(_))) => vec![unknown],
+                Ok(unknown @ Value::Unknown(UnknownReason::Until(_))) => vec![unknown],
                 Ok(Value::Unknown(gap)) => return Err(wrong(format!("is {gap}"))),
                 Ok(other) => return Err(wrong(format!("is {}, not a list", other.kind()))),
                 Err(error) => return Err(wrong(format!("fails: {error}"))),

@@ -1,6 +1,6 @@
 //! From a runbook, an inventory and parameters to a plan: everything that can be known before anything connects. Pure.
 //!
-//! [`Plan`] holds what is fixed for the run; [`World`] is what is known while it runs, and what expressions read.
+//! [`Plan`] holds what is fixed for the run; [`RunScope`] is what is known while it runs, and what expressions read.
 
 mod blast_radius;
 mod build;
@@ -22,13 +22,13 @@ mod preview;
 mod render;
 mod rendered_fields;
 mod restore;
+mod run_scope;
 mod secrets;
 mod start_from;
 mod stored;
 mod target_resolver;
 pub mod unsupported;
 mod view;
-mod world;
 
 pub use build::build;
 pub use describe::describe;
@@ -37,15 +37,16 @@ pub use hosts::{asked_by, touched};
 pub use items::NoItems;
 pub use limit::Limit;
 pub use model::{Given, Plan, Secrets};
-pub use needs::{Coming, Need, Needed, as_other_users, coming, needs, needs_now};
+pub use needs::{Choice, Need, Needed, PlacedStep, as_other_users, coming, needs, needs_now};
 pub use outline::outline;
+pub use part::PartError;
 pub use plan_diff::differences;
 pub use plan_file::{PlanFile, PlanFileError};
 pub use preview::{preview, refuse};
 pub use render::{log_of, prepare, surroundings, watch_spec};
-pub use restore::{restore, restore_shown};
-pub use start_from::{NotFrom, from, readers};
+pub use restore::{keeps_param, restore, restore_shown};
+pub use run_scope::{Items, RunFacts, RunScope};
+pub use start_from::{StartStepError, from, readers};
 pub use stored::Stored;
-pub use target_resolver::{InventoryTargets, TargetResolver};
+pub use target_resolver::InventoryTargets;
 pub use view::View;
-pub use world::{Items, RunFacts, World};

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use indexmap::IndexMap;
 
 use crate::base::digest::Digest;
-use crate::base::secret::Redactor;
+use crate::base::secret::{Redactor, SecretError};
 use crate::base::span::Span;
 use crate::inventory::{HostName, Inventory};
 use crate::runbook::{Runbook, SecretFrom};
@@ -14,9 +14,8 @@ use crate::text::{Sp, Tree};
 
 use super::limit::Limit;
 
-/// Where secrets come from that nobody gives. `Ok(None)`: it is not asked now, since nothing may be started. The error
-/// says why there is none.
-pub type Secrets<'a> = dyn Fn(&SecretFrom) -> Result<Option<String>, String> + 'a;
+/// Where secrets come from that nobody gives. `Ok(None)`: it is not asked now, since nothing may be started.
+pub type Secrets<'a> = dyn Fn(&SecretFrom) -> Result<Option<String>, SecretError> + 'a;
 
 /// What a person gave for this run.
 pub struct Given<'a> {
@@ -35,9 +34,7 @@ pub struct Given<'a> {
 /// What a run works on: fixed when it begins, stored with it, never made anew.
 #[derive(Debug)]
 pub struct Plan {
-    /// The runbook.
     pub runbook: Runbook,
-    /// The inventory.
     pub inventory: Inventory,
     /// The values of the params that are no targets.
     pub params: IndexMap<String, Value>,

@@ -1,21 +1,22 @@
 //! What the steps that are still to come need to find on hosts, as far as that is known: before a run by their texts alone,
 //! in a run by all that it has read. Where it is picked later whom a step is about, everybody counts who may be picked.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use indexmap::IndexMap;
 
 use crate::action::fleet::Placement;
 use crate::action::{Action, Effect, Holes, Ready};
-use crate::inventory::{HostName, Selector};
-use crate::runbook::{Body, OnFailure, Step, Undo, UndoEntry, Use};
-use crate::template::Value;
-use crate::transport::LogSource;
+use crate::inventory::Selector;
+use crate::runbook::{Body, OnFailure, Pick, Step, Use};
+use crate::template::{Context, EvalErrorKind, Value};
+use crate::transport::{LogSource, MAX_SCRIPT};
 
 use super::condition::{Condition, condition};
 use super::render::{cwd, log_of, prepare, user};
-use super::{Items, Plan, World};
+use super::{Items, Plan, RunScope};
 
 /// What a step needs on a host.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -26,11 +27,9 @@ pub struct Need {
     pub on: String,
     /// As which user; none: the login user.
     pub user: Option<String>,
-    /// What it is.
     pub what: Needed,
 }
 
-/// What can be needed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Needed {
     /// To be that user.
@@ -60,28 +59,41 @@ const ITEMS: usize = 20;
 
 /// A step at one of its placements.
 #[derive(Debug)]
-pub struct Coming<'a> {
-    /// The step.
+pub struct PlacedStep<'a> {
     pub step: &'a Step,
-    /// Where.
+    /// For which items, inside a `for_each`.
+    pub items: Option<Items>,
     pub placement: Placement,
     /// As which user; none: the login user.
     pub user: Option<String>,
     /// It will be carried out there unless a `done_when` holds, and the run ends where it fails.
     pub certain: bool,
+    /// The same holds if a `pick` that is still to come chooses this host.
+    pub if_picked: Option<Arc<Choice>>,
+    /// Why it cannot be sent to any host.
+    pub unsendable: Option<String>,
     /// The steps whose `done_when` says whether there is anything to do.
     pub unless: Vec<&'a Step>,
-    /// What it needs there.
     pub needs: Vec<Needed>,
     /// What it would do there, where all of it is known.
     pub action: Option<Box<dyn Ready>>,
-    /// It only reads.
     pub reads: bool,
+}
+
+/// A `pick` to come, which chooses at least one of these hosts or ends the run.
+#[derive(Debug, PartialEq, Eq, Hash)]
+pub struct Choice {
+    /// The target's name, with that of its part.
+    pub name: String,
+    /// The candidates.
+    pub hosts: Vec<String>,
+    /// Whether it passes over those that are unreachable.
+    pub only_reachable: bool,
 }
 
 /// Everything that is needed, in the order of the steps.
 #[must_use]
-pub fn needs<'a>(plan: &Plan, coming: impl Iterator<Item = &'a Coming<'a>>) -> Vec<Need> {
+pub fn needs<'a>(plan: &Plan, coming: impl Iterator<Item = &'a PlacedStep<'a>>) -> Vec<Need> {
     let mut all: Vec<Need> = coming.flat_map(each).collect();
     all.extend(unlocked(&all));
     all.extend(of_the_login(plan, &all));
@@ -104,7 +116,7 @@ fn of_the_login(plan: &Plan, all: &[Need]) -> Vec<Need> {
     found
 }
 
-fn each(one: &Coming<'_>) -> Vec<Need> {
+fn each(one: &PlacedStep<'_>) -> Vec<Need> {
     let need = |what: &Needed| Need {
         step: one.step.path.clone(),
         on: one.placement.executor.clone(),
@@ -123,25 +135,27 @@ fn unlocked(all: &[Need]) -> Vec<Need> {
 
 /// The steps as `world` knows them, from the first one on; `left_out` are not carried out.
 #[must_use]
-pub fn coming<'a>(steps: &'a [Step], world: &mut World, left_out: &dyn Fn(&Step) -> bool) -> Vec<Coming<'a>> {
-    let mut walk = Walk { world, left_out, renders: true, guessed: HashSet::new(), all: Vec::new() };
+pub fn coming<'a>(steps: &'a [Step], scope: &mut RunScope, left_out: &dyn Fn(&Step) -> bool) -> Vec<PlacedStep<'a>> {
+    let mut walk = Walk { scope, left_out, renders: true, guessed: HashMap::new(), all: Vec::new() };
     walk.steps(steps, &Around { certain: true, unless: Vec::new() });
     walk.all
 }
 
 /// The steps that run as another user than the login, and again for each such user of their `undo`.
 #[must_use]
-pub fn as_other_users<'a>(steps: &'a [Step], world: &mut World, left_out: &dyn Fn(&Step) -> bool) -> Vec<Coming<'a>> {
-    let mut walk = Walk { world, left_out, renders: false, guessed: HashSet::new(), all: Vec::new() };
+pub fn as_other_users<'a>(
+    steps: &'a [Step],
+    scope: &mut RunScope,
+    left_out: &dyn Fn(&Step) -> bool,
+) -> Vec<PlacedStep<'a>> {
+    let mut walk = Walk { scope, left_out, renders: false, guessed: HashMap::new(), all: Vec::new() };
     walk.steps(steps, &Around { certain: true, unless: Vec::new() });
     let mut undos = Vec::new();
     for one in &walk.all {
-        let Undo::List(entries) = &one.step.undo else { continue };
-        for entry in entries {
-            let UndoEntry::Step(entry) = entry else { continue };
-            let user = user(entry, &one.placement, &walk.world.around(&one.step.path));
+        for entry in one.step.undo.steps() {
+            let user = user(entry, &one.placement, &walk.scope.around(&one.step.path));
             let perhaps = Around { certain: false, unless: Vec::new() };
-            undos.push(Coming { user, ..walk.one(one.step, one.placement.clone(), &perhaps) });
+            undos.push(PlacedStep { user, ..walk.one(one.step, one.placement.clone(), &perhaps) });
         }
     }
     walk.all.into_iter().chain(undos).filter(|one| one.user.is_some()).collect()
@@ -149,8 +163,8 @@ pub fn as_other_users<'a>(steps: &'a [Step], world: &mut World, left_out: &dyn F
 
 /// What a step that is carried out next needs for these hosts, and the items that are done now.
 #[must_use]
-pub fn needs_now(step: &Step, hosts: &[String], world: &mut World) -> Vec<Need> {
-    let mut walk = Walk { world, left_out: &|_| false, renders: false, guessed: HashSet::new(), all: Vec::new() };
+pub fn needs_now(step: &Step, hosts: &[String], scope: &mut RunScope) -> Vec<Need> {
+    let mut walk = Walk { scope, left_out: &|_| false, renders: false, guessed: HashMap::new(), all: Vec::new() };
     let around = Around { certain: true, unless: Vec::new() };
     walk.at(step, hosts, &around);
     walk.log(step, hosts, &around);
@@ -165,13 +179,13 @@ struct Around<'a> {
 }
 
 struct Walk<'a, 'w> {
-    world: &'w mut World,
+    scope: &'w mut RunScope,
     left_out: &'w dyn Fn(&Step) -> bool,
     /// Whether it is worked out what actions would do.
     renders: bool,
     /// Targets that are picked later, as the world tells them apart: all hosts that can be picked stand for them.
-    guessed: HashSet<String>,
-    all: Vec<Coming<'a>>,
+    guessed: HashMap<String, Option<Arc<Choice>>>,
+    all: Vec<PlacedStep<'a>>,
 }
 
 impl<'a> Walk<'a, '_> {
@@ -188,15 +202,12 @@ impl<'a> Walk<'a, '_> {
             }
             match &step.body {
                 Body::Pick(picks) => {
-                    for pick in picks.iter().map(|pick| (&pick.name.value, &pick.from)) {
-                        if self.world.target(pick.0).is_none_or(|known| known.is_err()) {
-                            let from = self.resolve(pick.1);
-                            self.guessed.insert(self.world.qualified(pick.0));
-                            self.world.pick(pick.0, from.into_iter().map(HostName::from).collect());
-                        }
+                    let certain = here.certain && matches!(condition(step, None, self.scope), Condition::Holds);
+                    for pick in picks {
+                        self.guess(pick, certain);
                     }
                 }
-                Body::Use(_) | Body::Group(_) => match condition(step, None, self.world) {
+                Body::Use(_) | Body::Group(_) => match condition(step, None, self.scope) {
                     Condition::Fails(_) => continue,
                     Condition::Unknown(_) => here.certain = false,
                     Condition::Holds => {}
@@ -214,48 +225,70 @@ impl<'a> Walk<'a, '_> {
     }
 
     fn part(&mut self, step: &Step, uses: &'a Use, around: &Around<'a>) {
-        let hosts = uses.hosts.and(step.hosts.as_ref()).map(|hosts| self.world.subjects(hosts).unwrap_or_default());
+        let hosts = uses.hosts.and(step.hosts.as_ref()).map(|hosts| self.scope.subjects(hosts).unwrap_or_default());
         // what cannot be worked out yet is unknown in it
-        let _ = self.world.begin(&step.path, hosts);
-        let before = self.world.enter(&step.path);
+        let _ = self.scope.begin(&step.path, hosts);
+        let before = self.scope.enter(&step.path);
         self.steps(uses.steps(), around);
-        self.world.enter(&before);
-        let _ = self.world.end(&step.path, &step.id.value);
+        self.scope.enter(&before);
+        let _ = self.scope.end(&step.path, &step.id.value);
+    }
+
+    /// All candidates stand for a target that is not picked yet.
+    fn guess(&mut self, pick: &Pick, certain: bool) {
+        if self.scope.target(&pick.name.value).is_some_and(|known| known.is_ok()) {
+            return;
+        }
+        let (name, hosts) = (self.scope.qualified(&pick.name.value), self.resolve(&pick.from));
+        self.scope.pick(&pick.name.value, hosts.iter().map(|host| host.as_str().into()).collect());
+        // a share of hosts that are guessed themselves may be none
+        let fewest = if self.is_guessed(&pick.from) { 0 } else { hosts.len() };
+        let some = certain && !pick.amount.holds(0, fewest);
+        self.guessed.insert(
+            name.clone(),
+            some.then(|| Arc::new(Choice { name, hosts, only_reachable: pick.reachable == Some(true) })),
+        );
     }
 
     fn resolve(&self, selector: &Selector) -> Vec<String> {
-        self.world.resolve(selector).unwrap_or_default()
+        self.scope.resolve(selector).unwrap_or_default()
     }
 
     fn is_guessed(&self, selector: &Selector) -> bool {
-        selector.names().into_iter().any(|name| self.guessed.contains(&self.world.qualified(&name.value)))
+        selector.names().into_iter().any(|name| self.guessed.contains_key(&self.scope.qualified(&name.value)))
     }
 
     fn leaf(&mut self, step: &'a Step, around: &Around<'a>) {
-        let about = step.hosts.as_ref().and_then(|hosts| self.world.subjects(hosts).ok()).unwrap_or_default();
+        let about = step.hosts.as_ref().and_then(|hosts| self.scope.subjects(hosts).ok()).unwrap_or_default();
         let guessed = step.hosts.iter().chain(&step.flow.run_on).any(|hosts| self.is_guessed(hosts));
-        let items = match Items::of(step, &about, self.world) {
-            Ok(None) => vec![self.world.items().cloned()],
+        let items = match Items::of(step, &about, self.scope) {
+            Ok(None) => vec![self.scope.items().cloned()],
             Ok(Some(items)) => items.into_iter().map(Some).collect(),
             Err(_) if self.renders => return,
             // its user may be known though its items are not
             Err(_) => return self.at(step, &about, &Around { certain: false, ..around.clone() }),
         };
-        let around = Around { certain: around.certain && !guessed, ..around.clone() };
-        let around_it = self.world.items().cloned();
+        let target = step.hosts.as_ref().and_then(Selector::single_name).filter(|_| step.flow.run_on.is_none());
+        let choice = target.and_then(|name| self.guessed.get(&self.scope.qualified(name))?.clone());
+        let first = self.all.len();
+        let around_it = self.scope.items().cloned();
         for items in items.into_iter().take(ITEMS) {
-            self.world.each(items);
-            self.at(step, &about, &around);
+            self.scope.each(items);
+            self.at(step, &about, around);
         }
-        self.world.each(around_it);
-        self.log(step, &about, &around);
+        self.scope.each(around_it);
+        self.log(step, &about, around);
+        for one in self.all[first..].iter_mut().filter(|_| guessed) {
+            one.if_picked = choice.clone().filter(|_| one.certain && about.contains(&one.placement.subject));
+            one.certain = false;
+        }
     }
 
     /// A step at all placements of these hosts, for the items that are done now.
     fn at(&mut self, step: &'a Step, about: &[String], around: &Around<'a>) {
         let elsewhere = step.flow.run_on.as_ref().map(|selector| self.resolve(selector));
         for host in about {
-            let certain = match condition(step, Some(host), self.world) {
+            let certain = match condition(step, Some(host), self.scope) {
                 Condition::Fails(_) => continue,
                 Condition::Unknown(_) => false,
                 Condition::Holds => around.certain,
@@ -268,10 +301,10 @@ impl<'a> Walk<'a, '_> {
         }
     }
 
-    fn one(&self, step: &'a Step, placement: Placement, around: &Around<'a>) -> Coming<'a> {
-        let user = user(step, &placement, self.world);
+    fn one(&self, step: &'a Step, placement: Placement, around: &Around<'a>) -> PlacedStep<'a> {
+        let user = user(step, &placement, self.scope);
         let mut needs = vec![Needed::User];
-        needs.extend(cwd(step, &placement.subject, self.world).map(Needed::Folder));
+        needs.extend(cwd(step, &placement.subject, self.scope).map(Needed::Folder));
         let action: Option<&dyn Action> = if let Body::Action(action) = &step.body { Some(&**action) } else { None };
         let reads = action.is_none_or(|action| action.effect() == Effect::Reads);
         if !reads {
@@ -281,29 +314,69 @@ impl<'a> Walk<'a, '_> {
         let programs = action.filter(|_| !step.surroundings.env.contains_key("PATH")).map(Action::programs);
         needs.extend(programs.unwrap_or_default().into_iter().map(Needed::Program));
         let action = action.filter(|_| self.renders);
-        let action = action.and_then(|action| prepare(action, step, &placement, self.world, Holes::No).ok());
+        let render = |holes| action.map(|action| prepare(action, step, &placement, self.scope, holes));
+        let (action, unsendable) = match render(Holes::No) {
+            Some(Ok(ready)) => {
+                let unsendable = ready.unsendable();
+                (Some(ready), unsendable)
+            }
+            Some(Err(error)) if matches!(*error.kind, EvalErrorKind::TooLarge { .. }) => {
+                (None, Some(error.to_string()))
+            }
+            // what is too large without the values of later steps is too large with them
+            Some(Err(_)) => (None, render(Holes::Anywhere).and_then(|ready| ready.ok()?.unsendable())),
+            None => (None, None),
+        };
+        let unsendable = unsendable.or_else(|| oversized_probe(step));
         let Around { certain, unless } = around.clone();
-        Coming { step, placement, user, certain, unless, needs, action, reads }
+        let items = self.scope.items().cloned();
+        PlacedStep { step, items, placement, user, certain, if_picked: None, unsendable, unless, needs, action, reads }
     }
 
     /// The log of a step's watch, on each host where it is followed.
     fn log(&mut self, step: &'a Step, about: &[String], around: &Around<'a>) {
         let Some(watch) = &step.watch else { return };
-        let wishes: Vec<Condition> = about.iter().map(|host| condition(step, Some(host), self.world)).collect();
+        let wishes: Vec<Condition> = about.iter().map(|host| condition(step, Some(host), self.scope)).collect();
         if !wishes.is_empty() && wishes.iter().all(|wish| matches!(wish, Condition::Fails(_))) {
             return;
         }
         let certain = around.certain && wishes.iter().all(|wish| matches!(wish, Condition::Holds));
         for host in watch.hosts.as_ref().map_or_else(|| about.to_vec(), |hosts| self.resolve(hosts)) {
-            let Ok((_, log)) = log_of(watch, &host, self.world) else { continue };
+            let Ok((_, log)) = log_of(watch, &host, self.scope) else { continue };
             let placement = Placement::at(host);
-            let user = user(step, &placement, self.world);
+            let user = user(step, &placement, self.scope);
             let needs = match watch.until {
                 Some(_) => vec![Needed::Evidence(log)],
                 None => vec![Needed::Log(log), Needed::Session],
             };
             let unless = around.unless.clone();
-            self.all.push(Coming { step, placement, user, certain, unless, needs, action: None, reads: true });
+            let (if_picked, unsendable, action) = (None, None, None);
+            self.all.push(PlacedStep {
+                step,
+                items: self.scope.items().cloned(),
+                placement,
+                user,
+                certain,
+                if_picked,
+                unsendable,
+                unless,
+                needs,
+                action,
+                reads: true,
+            });
         }
     }
+}
+
+/// Why a command that a step asks, and that is written out, cannot be sent.
+fn oversized_probe(step: &Step) -> Option<String> {
+    let mut longest = 0;
+    for probe in step.probes() {
+        probe.texts(&mut |text| {
+            if text.context() == Some(Context::Shell) && text.references().is_empty() {
+                longest = longest.max(text.source().value.len());
+            }
+        });
+    }
+    (longest > MAX_SCRIPT).then(|| format!("a script of {longest} bytes; the limit is {MAX_SCRIPT}"))
 }

@@ -13,7 +13,6 @@ use crate::text::{Node, Tree};
 use super::Given;
 use super::external_values::external_value;
 
-/// What was resolved.
 #[derive(Debug, Default)]
 pub(super) struct Resolved {
     pub(super) params: IndexMap<String, Value>,
@@ -28,26 +27,17 @@ pub(super) struct GivenValue {
     how: fn(&str) -> String,
 }
 
-fn option(name: &str) -> String {
-    format!("`-p {name}=…`")
-}
-
-fn entry(name: &str) -> String {
-    format!("`{name}`")
-}
-
 /// Gives each text of the command line a place, so that a diagnostic can point into it.
 pub(super) fn place(given: &Given<'_>, sources: &mut Sources) -> IndexMap<String, GivenValue> {
-    let written =
-        given.written.iter().flat_map(|(params, _)| *params).map(|(name, value)| {
-            (name.value.clone(), GivenValue { value: value.clone(), name: name.span, how: entry })
-        });
+    let written = given.written.iter().flat_map(|(params, _)| *params).map(|(name, value)| {
+        (name.value.clone(), GivenValue { value: value.clone(), name: name.span, how: |name| format!("`{name}`") })
+    });
     let mut all: IndexMap<String, GivenValue> = written.collect();
     for (name, text) in given.params {
         let source = sources.add(format!("-p {name}"), text.as_str());
         let span = Span::new(source, 0..text.len());
         let value = Tree::new(Node::Str(text.clone()), span);
-        all.insert(name.clone(), GivenValue { value, name: span, how: option });
+        all.insert(name.clone(), GivenValue { value, name: span, how: |name| format!("`-p {name}=…`") });
     }
     all
 }
@@ -68,7 +58,7 @@ pub(super) fn resolve(
                 |near| format!("did you mean {}?", (value.how)(near)),
             );
             let message = format!("runbook `{}` has no param `{name}`", runbook.name.value);
-            diags.push(Diagnostic::error("unknown-param", value.name, message).help(help));
+            diags.error("unknown-param", value.name, message).help(help);
         }
     }
     let mut resolved = Resolved::default();
@@ -183,7 +173,7 @@ fn hosts_of(
         resolve(&Selector::decode(&text, diags)?)?
     };
     let wrong = |message: String| {
-        diags.push(Diagnostic::error("wrong-hosts", tree.span, message).and(param.name.span, "declared here"));
+        diags.error("wrong-hosts", tree.span, message).and(param.name.span, "declared here");
     };
     if let Some(of) = &param.of {
         let allowed = resolve(of)?;

@@ -6,11 +6,39 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
+use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::inventory::{HostName, Selector};
-use crate::runbook::{Argument, Body, HOSTS, Param, Runbook, Templates, Use, ValueType};
-use crate::template::Value;
+use crate::runbook::{Argument, HOSTS, Param, Runbook, Templates, Use, ValueError, ValueType};
+use crate::template::{EvalError, Value};
 
-use super::{Plan, View, World};
+use super::{Plan, RunScope, View};
+
+#[derive(Debug, thiserror::Error)]
+pub enum PartError {
+    #[error("param `{name}` of `{runbook}`: {why}")]
+    Param { name: String, runbook: String, why: Box<ArgumentError> },
+    #[error("target `{name}` of `{runbook}`: {why}")]
+    Target { name: String, runbook: String, why: Box<Diagnostic> },
+    #[error("output `{name}`: {why}")]
+    Output { name: String, why: EvalError },
+    #[error("output `{name}` of {host}: {why}")]
+    HostOutput { name: String, host: String, why: EvalError },
+}
+
+/// Why an argument does not fit the param of a part.
+#[derive(Debug, thiserror::Error)]
+pub enum ArgumentError {
+    #[error(transparent)]
+    Eval(#[from] EvalError),
+    #[error(transparent)]
+    Value(#[from] ValueError),
+    #[error(transparent)]
+    Selector(#[from] Diagnostic),
+    #[error("{} is not allowed for it", .0.join(", "))]
+    NotAllowed(Vec<String>),
+    #[error("it cannot be {0} hosts")]
+    Count(usize),
+}
 
 /// What a part was given.
 #[derive(Clone, Debug, Default)]
@@ -21,19 +49,19 @@ pub(super) struct Part {
     about: Vec<String>,
 }
 
-impl World {
+impl RunScope {
     /// Before any run, with every part begun as far as it can be.
     #[must_use]
     pub fn offline_parts(plan: &Arc<Plan>) -> Self {
-        let mut world = Self::offline(Arc::clone(plan));
+        let mut scope = Self::offline(Arc::clone(plan));
         for (step, uses, _) in plan.runbook.parts() {
-            let before = world.enter_part_of(&step.path);
-            let hosts = uses.hosts.and(step.hosts.as_ref()).and_then(|hosts| world.subjects(hosts).ok());
+            let before = scope.enter(&scope.part_of(&step.path));
+            let hosts = uses.hosts.and(step.hosts.as_ref()).and_then(|hosts| scope.subjects(hosts).ok());
             // what is wrong with it is told where the plan is shown
-            let _ = world.begin(&step.path, hosts);
-            world.enter(&before);
+            let _ = scope.begin(&step.path, hosts);
+            scope.enter(&before);
         }
-        world
+        scope
     }
 
     /// The runbook whose names are read: that of the part that was entered, or of the run.
@@ -42,19 +70,10 @@ impl World {
         self.book.as_deref().unwrap_or(&self.plan().runbook)
     }
 
-    /// The runbook of the part that was entered.
-    #[must_use]
-    pub fn part_book(&self) -> Option<Arc<Runbook>> {
-        self.book.clone()
-    }
-
     /// The targets that are known now, those of the part that was entered.
     #[must_use]
     pub fn known_targets(&self) -> IndexMap<String, Vec<HostName>> {
-        let picks = self.book().own_steps().into_iter().flat_map(|step| match &step.body {
-            Body::Pick(picks) => picks.as_slice(),
-            _ => &[],
-        });
+        let picks = self.book().picks().map(|(_, pick)| pick);
         let picked = picks.filter_map(|pick| Some((pick.name.value.clone(), self.target(&pick.name.value)?.ok()?)));
         self.static_targets().clone().into_iter().chain(picked).collect()
     }
@@ -83,17 +102,10 @@ impl World {
         std::mem::replace(&mut self.part, part.to_owned())
     }
 
-    /// The same with the part that a step belongs to, by its path.
-    pub fn enter_part_of(&mut self, path: &str) -> String {
-        let part = self.part_of(path);
-        self.enter(&part)
-    }
-
     /// The innermost part that a step belongs to.
     fn part_of(&self, path: &str) -> String {
-        let inside = |part: &&str| path.strip_prefix(*part).is_some_and(|rest| rest.starts_with('/'));
-        let parts = self.plan().runbook.parts().map(|(step, ..)| step.path.as_str());
-        parts.filter(inside).max_by_key(|part| part.len()).unwrap_or_default().to_owned()
+        let around = self.plan().runbook.parts().filter(|(step, ..)| step.encloses(path));
+        around.map(|(step, ..)| step.path.as_str()).max_by_key(|part| part.len()).unwrap_or_default().to_owned()
     }
 
     /// A name, as it is told apart from the same name of another part.
@@ -104,7 +116,7 @@ impl World {
 
     /// Fixes the params and targets of a part. `hosts`: the hosts of the step that uses it, when it says so itself. The
     /// error names what cannot be worked out; before a run, what is chosen later is left open instead.
-    pub fn begin(&self, path: &str, hosts: Option<Vec<String>>) -> Result<(), String> {
+    pub fn begin(&self, path: &str, hosts: Option<Vec<String>>) -> Result<(), PartError> {
         let plan = Arc::clone(self.plan());
         let Some((_, uses, book)) = plan.runbook.parts().find(|(step, ..)| step.path == path) else { return Ok(()) };
         let mut part = self.around(path).given(path, uses, book, hosts)?;
@@ -113,16 +125,17 @@ impl World {
         done
     }
 
-    fn given(&self, path: &str, uses: &Use, book: &Runbook, hosts: Option<Vec<String>>) -> Result<Part, String> {
+    fn given(&self, path: &str, uses: &Use, book: &Runbook, hosts: Option<Vec<String>>) -> Result<Part, PartError> {
         let mut part = Part::default();
         let fixed = self.plan().parts.get(path);
         for (name, param) in &book.params {
-            let named = |why: String| format!("param `{name}` of `{}`: {why}", book.name.value);
+            let named =
+                |why| PartError::Param { name: name.clone(), runbook: book.name.value.clone(), why: Box::new(why) };
             if param.limits.kind.value.is_target() {
                 let selector = uses.params.get(name).and_then(|argument| argument.hosts.clone());
                 let selector = selector.or_else(|| default_hosts(param));
                 if let Some(found) = selector.and_then(|selector| self.settled(&selector).transpose()) {
-                    let found = found.and_then(|found| self.within(param, found));
+                    let found = found.map_err(ArgumentError::from).and_then(|found| self.within(param, found));
                     part.targets.insert(name.clone(), found.map_err(named)?);
                 }
             } else if let Some(argument) = uses.params.get(name) {
@@ -138,26 +151,26 @@ impl World {
         Ok(part)
     }
 
-    fn argument(&self, param: &Param, argument: &Argument) -> Result<Value, String> {
-        let value = argument.data.value(&View::new(self, None, None)).map_err(|error| error.to_string())?;
-        if value.gap().is_some() { Ok(value) } else { param.limits.typed(&value) }
+    fn argument(&self, param: &Param, argument: &Argument) -> Result<Value, ArgumentError> {
+        let value = argument.data.value(&View::new(self, None, None))?;
+        if value.gap().is_some() { Ok(value) } else { Ok(param.limits.typed(&value)?) }
     }
 
     /// The hosts of a selector; `None`: before a run, some of them are chosen later.
-    fn settled(&self, selector: &Selector) -> Result<Option<Vec<HostName>>, String> {
+    fn settled(&self, selector: &Selector) -> Result<Option<Vec<HostName>>, Diagnostic> {
         match selector.resolve(self) {
             Ok(hosts) => Ok(Some(hosts)),
             Err(_) if self.is_offline() => Ok(None),
-            Err(why) => Err(why.message),
+            Err(why) => Err(why),
         }
     }
 
-    fn within(&self, param: &Param, hosts: Vec<HostName>) -> Result<Vec<HostName>, String> {
+    fn within(&self, param: &Param, hosts: Vec<HostName>) -> Result<Vec<HostName>, ArgumentError> {
         if let Some(Ok(allowed)) = param.of.as_ref().map(|of| of.resolve(self)) {
-            let strangers: Vec<&str> =
-                hosts.iter().filter(|host| !allowed.contains(host)).map(HostName::as_str).collect();
+            let strangers: Vec<String> =
+                hosts.iter().filter(|host| !allowed.contains(host)).map(HostName::to_string).collect();
             if !strangers.is_empty() {
-                return Err(format!("{} is not allowed for it", strangers.join(", ")));
+                return Err(ArgumentError::NotAllowed(strangers));
             }
         }
         #[expect(clippy::cast_precision_loss, reason = "an inventory has far fewer hosts than 2^52")]
@@ -165,19 +178,20 @@ impl World {
         let limits = &param.limits;
         let one = limits.kind.value == ValueType::Host && hosts.len() != 1;
         if one || limits.min.is_some_and(|min| count < min) || limits.max.is_some_and(|max| count > max) {
-            return Err(format!("it cannot be {} hosts", hosts.len()));
+            return Err(ArgumentError::Count(hosts.len()));
         }
         Ok(hosts)
     }
 
     /// The targets that the part declares, one after the other.
-    fn own_targets(&self, path: &str, book: &Runbook, part: &mut Part) -> Result<(), String> {
+    fn own_targets(&self, path: &str, book: &Runbook, part: &mut Part) -> Result<(), PartError> {
         let mut inside = self.inside(path);
         for (name, target) in &book.targets {
             if part.targets.contains_key(name) {
                 continue;
             }
-            let named = |why| format!("target `{name}` of `{}`: {why}", book.name.value);
+            let named =
+                |why| PartError::Target { name: name.clone(), runbook: book.name.value.clone(), why: Box::new(why) };
             // each may name those before it
             inside.given = Some(Arc::new(part.clone()));
             if let Some(hosts) = inside.settled(&target.selector).map_err(named)? {
@@ -188,8 +202,8 @@ impl World {
     }
 
     /// Works out the outputs of a part that has ended, and gives them to whoever used it: to each host of its step those
-    /// in its eyes, and once those that are about no host. The error names the output.
-    pub fn end(&self, path: &str, id: &str) -> Result<(), String> {
+    /// in its eyes, and once those that are about no host.
+    pub fn end(&self, path: &str, id: &str) -> Result<(), PartError> {
         let inside = self.inside(path);
         let about = inside.given.as_ref().map(|part| part.about.clone()).unwrap_or_default();
         let around = self.around(path);
@@ -200,17 +214,18 @@ impl World {
     }
 
     /// The outputs of the part that was entered, by host (`""`: of none) and name.
-    fn outputs_of(&self, about: &[String]) -> Result<Vec<(String, String, Value)>, String> {
+    fn outputs_of(&self, about: &[String]) -> Result<Vec<(String, String, Value)>, PartError> {
         let mut all = Vec::new();
         for (name, expression) in &self.book().outputs {
             let of = |host| expression.eval(&View::new(self, host, None));
             let mut put = |host: &str, value| all.push((host.to_owned(), name.clone(), value));
             for host in about {
-                put(host, of(Some(host)).map_err(|error| format!("output `{name}` of {host}: {error}"))?);
+                let failed = |why| PartError::HostOutput { name: name.clone(), host: host.clone(), why };
+                put(host, of(Some(host)).map_err(failed)?);
             }
             match (about, of(about.first().filter(|_| about.len() == 1).map(String::as_str))) {
                 (_, Ok(value)) => put("", value),
-                ([], Err(error)) => return Err(format!("output `{name}`: {error}")),
+                ([], Err(why)) => return Err(PartError::Output { name: name.clone(), why }),
                 // it is one of each host
                 (_, Err(_)) => {}
             }
@@ -218,12 +233,10 @@ impl World {
         Ok(all)
     }
 
-    /// The values of the params.
     pub(super) fn params(&self) -> &IndexMap<String, Value> {
         self.given.as_ref().map_or(&self.plan().params, |part| &part.params)
     }
 
-    /// The static targets.
     #[must_use]
     pub fn static_targets(&self) -> &IndexMap<String, Vec<HostName>> {
         self.given.as_ref().map_or(&self.plan().targets, |part| &part.targets)
@@ -246,8 +259,7 @@ impl World {
     }
 }
 
-/// The default of a param that is hosts.
 pub(super) fn default_hosts(param: &Param) -> Option<Selector> {
     // what is wrong with it was said when it was read
-    Selector::decode(param.default.as_ref()?, &crate::base::diag::Diagnostics::new())
+    Selector::decode(param.default.as_ref()?, &Diagnostics::new())
 }

@@ -11,7 +11,6 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 
 use crate::base::diag::Diagnostics;
-use crate::base::secret::Redactor;
 use crate::base::span::{SourceId, Span};
 use crate::inventory::HostName;
 use crate::runbook::{Body, Runbook, Step, Use};
@@ -22,7 +21,7 @@ use super::drift::{Drift, flattened, shown};
 use super::hosts::touched;
 use super::rendered_fields::{Fields, Hosts, hosts, prefixed};
 use super::target_resolver::enter_part;
-use super::{Plan, World};
+use super::{Plan, RunScope};
 
 /// Keys of a step that are for readers, or told otherwise.
 const NOT_OF_A_STEP: [&str; 7] = ["id", "title", "why", "hosts", "run_on", "steps", "always"];
@@ -33,9 +32,8 @@ const OF_A_BOOK: [&str; 5] = ["risk", "lock", "defaults", "on_failure", "outputs
 /// What would be done otherwise by `now` than by `then`.
 #[must_use]
 pub fn differences(then: &Arc<Plan>, now: &Arc<Plan>) -> Vec<Drift> {
-    let redactor = Redactor::default();
-    then.teach(&redactor);
-    now.teach(&redactor);
+    let redactor = then.redactor();
+    now.register_secrets(&redactor);
     let (before, after) = (Effects::of(then), Effects::of(now));
     // who is no longer touched, or is now, is told by the targets and steps
     let reached = before.reached.keys().filter(|name| after.reached.contains_key(*name));
@@ -103,8 +101,8 @@ impl Effects {
             (!plan.limit.is_none()).then(|| ("the hosts of --limit".to_owned(), limit.collect::<Vec<_>>().join("\n")));
         let done = targets.chain(limit).collect::<BTreeMap<_, _>>().into_iter().collect();
         let hosts: Hosts = touched.iter().map(|host| Some(host.to_string())).collect();
-        let world = World::offline(Arc::clone(plan));
-        let mut walk = Walk { trees: &trees, maps, touched: hosts, world, done };
+        let scope = RunScope::offline(Arc::clone(plan));
+        let mut walk = Walk { trees: &trees, maps, touched: hosts, scope, done };
         walk.book(&plan.runbook, "the runbook");
         walk.steps(&plan.runbook.steps, None);
         let done = walk.done;
@@ -138,14 +136,14 @@ struct Walk<'a> {
     trees: &'a HashMap<SourceId, Tree>,
     maps: HashMap<Span, &'a Tree>,
     touched: Hosts,
-    world: World,
+    scope: RunScope,
     done: Lines,
 }
 
 impl Walk<'_> {
     fn book(&mut self, book: &Runbook, name: &str) {
         let Some(tree) = self.trees.get(&book.name.span.source) else { return };
-        let mut text = Text { fields: Fields::of_book(book), world: &self.world, lines: Vec::new() };
+        let mut text = Text { fields: Fields::of_book(book), scope: &self.scope, lines: Vec::new() };
         for key in OF_A_BOOK {
             tree.get(key).into_iter().for_each(|tree| text.add(key, tree));
         }
@@ -168,17 +166,17 @@ impl Walk<'_> {
     }
 
     fn step(&mut self, step: &Step, each: Option<&Expr>) {
-        let world = &self.world;
-        let mut text = Text { fields: Fields::of_step(step, each, world, &self.touched), world, lines: Vec::new() };
+        let scope = &self.scope;
+        let mut text = Text { fields: Fields::of_step(step, each, scope, &self.touched), scope, lines: Vec::new() };
         for (key, selector) in [("hosts", &step.hosts), ("run_on", &step.flow.run_on)] {
-            text.lines.extend(selector.iter().flat_map(|selector| prefixed(key, &hosts(selector, world))));
+            text.lines.extend(selector.iter().flat_map(|selector| prefixed(key, &hosts(selector, scope))));
         }
         if let Some(Tree { value: Node::Map(entries), .. }) = self.maps.get(&step.span) {
             for (key, tree) in entries.iter().filter(|(key, _)| !NOT_OF_A_STEP.contains(&key.as_str())) {
                 text.add(key, tree);
             }
         }
-        text.lines.extend(text.fields.rest(world));
+        text.lines.extend(text.fields.rest(scope));
         let lines = text.lines.join("\n");
         self.done.insert(format!("step {}", step.path), lines);
     }
@@ -187,24 +185,24 @@ impl Walk<'_> {
     fn part(&mut self, step: &Step, uses: &Use) {
         let Some(book) = &uses.book else { return };
         // what is wrong with it is told where the plan is made
-        let (before, _) = enter_part(&mut self.world, step, uses);
+        let (before, _) = enter_part(&mut self.scope, step, uses);
         self.book(book, &format!("the runbook {} at {}", book.name.value, step.path));
         self.steps(uses.steps(), None);
-        self.world.enter(&before);
+        self.scope.enter(&before);
     }
 }
 
 /// A text as it would be carried out, line by line.
 struct Text<'a, 'w> {
     fields: Fields<'a>,
-    world: &'w World,
+    scope: &'w RunScope,
     lines: Vec<String>,
 }
 
 impl Text<'_, '_> {
     fn add(&mut self, key: &str, tree: &Tree) {
         if !matches!(tree.value, Node::Map(_))
-            && let Some(lines) = self.fields.take(tree.span, key, self.world)
+            && let Some(lines) = self.fields.take(tree.span, key, self.scope)
         {
             self.lines.extend(lines);
             return;

@@ -23,7 +23,6 @@ const FORM: u64 = 1;
 /// The key that says what the file is, and in which form.
 const TITLE: &str = "refloat_plan";
 
-/// A plan that is kept in a file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlanFile {
     refloat_plan: u64,
@@ -37,7 +36,6 @@ pub struct PlanFile {
     pub params: BTreeMap<String, String>,
     /// The variables of the environment that counted, without secrets; those that were not set, too.
     pub env: BTreeMap<String, Option<String>>,
-    /// The plan.
     pub stored: Stored,
     sum: Digest,
 }
@@ -52,10 +50,7 @@ pub enum PlanFileError {
     #[error(
         "refloat {version} wrote it in a format that this version cannot read; make the plan again with this version, or run it with refloat {version}"
     )]
-    Form {
-        /// The version that wrote it.
-        version: String,
-    },
+    Form { version: String },
     /// Not what was written.
     #[error("it was edited or damaged: its digest does not match; make the plan again")]
     Damaged,

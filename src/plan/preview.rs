@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use crate::action::ControllerAction;
 use crate::action::fleet::Placement;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::secret::Redactor;
+use crate::base::diag::Diagnostics;
 use crate::inventory::Selector;
 use crate::runbook::{Body, Step, Use};
 use crate::view::{HostState, HostView, StepView};
@@ -15,17 +14,16 @@ use super::condition::{Condition, condition, excluded_hosts, unknown_condition};
 use super::describe::{how, named};
 use super::render::{hole, log_of, picked_later, user, watch_spec, what};
 use super::target_resolver::enter_part;
-use super::{Items, Plan, View, World};
+use super::{Items, Plan, RunScope, View};
 
 /// The steps of a plan, in order.
 #[must_use]
 pub fn preview(plan: &Arc<Plan>) -> Vec<StepView> {
-    let redactor = Redactor::default();
-    plan.teach(&redactor);
-    let mut world = World::offline(Arc::clone(plan));
+    let redactor = plan.redactor();
+    let mut scope = RunScope::offline(Arc::clone(plan));
     let mut steps = Vec::new();
     let around = Around { number: "", perhaps: false, each: &[None], without: &[] };
-    walk(&plan.runbook.steps, 1, around, &mut world, &mut steps);
+    walk(&plan.runbook.steps, 1, around, &mut scope, &mut steps);
     let clean = |text: &mut String| *text = redactor.redact(std::mem::take(text)).to_string();
     for step in &mut steps {
         clean(&mut step.title);
@@ -46,7 +44,7 @@ pub fn refuse(steps: &[StepView], diags: &Diagnostics) {
         let Some(first) = broken.first() else { continue };
         let hosts: Vec<&str> = broken.iter().filter_map(|host| host.host.as_deref()).collect();
         let on = if hosts.is_empty() { String::new() } else { format!(" on {}", hosts.join(", ")) };
-        diags.push(Diagnostic::error("not-renderable", step.at, format!("`{}`{on} {}", step.step, first.what)));
+        diags.error("not-renderable", step.at, format!("`{}`{on} {}", step.step, first.what));
     }
 }
 
@@ -63,10 +61,10 @@ struct Around<'a> {
 }
 
 /// `first`: the number of the first step in what is around them.
-fn walk(steps: &[Step], first: usize, around: Around<'_>, world: &mut World, into: &mut Vec<StepView>) {
+fn walk(steps: &[Step], first: usize, around: Around<'_>, scope: &mut RunScope, into: &mut Vec<StepView>) {
     for (at, step) in (first..).zip(steps) {
         let perhaps = around.perhaps || !step.when.is_empty() || !step.done_when.is_empty();
-        let (mut shown, own) = one(step, at, around, world);
+        let (mut shown, own) = one(step, at, around, scope);
         let each = own.as_deref().unwrap_or(around.each);
         if perhaps {
             shown.hosts.iter_mut().for_each(|host| host.state = HostState::Planned);
@@ -74,16 +72,16 @@ fn walk(steps: &[Step], first: usize, around: Around<'_>, world: &mut World, int
         let number = shown.number.clone();
         into.push(shown);
         if let (Body::Controller(action), false, [None]) = (&step.body, perhaps, each) {
-            foresee(&**action, step, world);
+            foresee(&**action, step, scope);
         }
         let mut inner = Around { number: &number, perhaps, each, ..around };
         let without;
         let mut members = 0;
         if matches!(step.body, Body::Group(_) | Body::Use(_)) {
-            let hosts = step.hosts.as_ref().and_then(|hosts| world.subjects(hosts).ok()).unwrap_or_default();
-            let skipped = excluded_hosts(step, &hosts, world);
+            let hosts = step.hosts.as_ref().and_then(|hosts| scope.subjects(hosts).ok()).unwrap_or_default();
+            let skipped = excluded_hosts(step, &hosts, scope);
             let nobody = !hosts.is_empty() && skipped.len() == hosts.len();
-            if nobody || matches!(condition(step, None, world), Condition::Fails(_)) {
+            if nobody || matches!(condition(step, None, scope), Condition::Fails(_)) {
                 // nothing of it is carried out
                 continue;
             }
@@ -91,63 +89,63 @@ fn walk(steps: &[Step], first: usize, around: Around<'_>, world: &mut World, int
             inner.without = &without;
         }
         match &step.body {
-            Body::Use(uses) => part(step, uses, inner, world, into),
+            Body::Use(uses) => part(step, uses, inner, scope, into),
             Body::Group(steps) => {
-                walk(steps, 1, inner, world, into);
+                walk(steps, 1, inner, scope, into);
                 members = steps.len();
             }
             _ => {}
         }
-        walk(&step.flow.always, members + 1, inner, world, into);
+        walk(&step.flow.always, members + 1, inner, scope, into);
     }
 }
 
 /// The steps of a part, in its own names. What is not known yet when it begins is not known in it.
-fn part(step: &Step, uses: &Use, inner: Around<'_>, world: &mut World, into: &mut Vec<StepView>) {
-    let (before, begun) = enter_part(world, step, uses);
+fn part(step: &Step, uses: &Use, inner: Around<'_>, scope: &mut RunScope, into: &mut Vec<StepView>) {
+    let (before, begun) = enter_part(scope, step, uses);
     if let Err(why) = begun
         && let Some(shown) = into.last_mut()
     {
         let what = format!("cannot start: {why}");
         shown.hosts = vec![on(None, what, !inner.perhaps)];
     }
-    walk(uses.steps(), 1, inner, world, into);
-    world.enter(&before);
+    walk(uses.steps(), 1, inner, scope, into);
+    scope.enter(&before);
     // what is not known yet is unknown in it, and what cannot be worked out is told by the run
-    let _ = world.end(&step.path, &step.id.value);
+    let _ = scope.end(&step.path, &step.id.value);
 }
 
 /// What an action sets is known now where all that it is made of is, so that the plan shows it in later steps. Only for one
 /// that is certainly carried out: a skipped one sets nothing.
-fn foresee(action: &dyn ControllerAction, step: &Step, world: &mut World) {
-    let Ok(hosts) = step.hosts.as_ref().map_or(Ok(Vec::new()), |hosts| world.subjects(hosts)) else { return };
+fn foresee(action: &dyn ControllerAction, step: &Step, scope: &mut RunScope) {
+    let Ok(hosts) = step.hosts.as_ref().map_or(Ok(Vec::new()), |hosts| scope.subjects(hosts)) else { return };
     let places: Vec<Option<&str>> = match hosts.as_slice() {
         [] => vec![None],
         hosts => hosts.iter().map(|host| Some(host.as_str())).collect(),
     };
-    let said = places.iter().map(|place| action.render(&View::new(world, *place, None)));
+    let said = places.iter().map(|place| action.render(&View::new(scope, *place, None)));
     let Ok(said) = said.collect::<Result<Vec<_>, _>>() else { return };
-    world.open(&step.id.value, &hosts);
+    scope.open(&step.id.value, &hosts);
     for (place, said) in places.iter().zip(said) {
         for (name, value) in said.outputs {
-            world.output(&step.id.value, place.unwrap_or_default(), &name, value);
+            scope.output(&step.id.value, place.unwrap_or_default(), &name, value);
         }
     }
 }
 
 /// A step, and the items that it goes over itself.
-fn one(step: &Step, at: usize, around: Around<'_>, world: &mut World) -> (StepView, Option<Vec<Option<Items>>>) {
+fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (StepView, Option<Vec<Option<Items>>>) {
     let (mut hosts, later) = match &step.hosts {
         None => (Vec::new(), None),
-        Some(selector) => match world.subjects(selector) {
+        Some(selector) => match scope.subjects(selector) {
             Ok(hosts) => (hosts, None),
-            Err(_) => (Vec::new(), Some(picked_later(selector, world))),
+            Err(_) => (Vec::new(), Some(picked_later(selector, scope))),
         },
     };
     let some = !hosts.is_empty();
     hosts.retain(|host| !around.without.contains(host));
     let nobody = some && hosts.is_empty();
-    let (own, wrong) = match Items::of(step, &hosts, world) {
+    let (own, wrong) = match Items::of(step, &hosts, scope) {
         Ok(items) => (items.map(|items| items.into_iter().map(Some).collect::<Vec<_>>()), None),
         Err(wrong) => (Some(Vec::new()), Some(wrong)),
     };
@@ -161,28 +159,28 @@ fn one(step: &Step, at: usize, around: Around<'_>, world: &mut World) -> (StepVi
     }
     for items in own.as_deref().unwrap_or(around.each).iter().filter(|_| !nobody) {
         if matches!(step.body, Body::Group(_)) {
-            match skipped(step, None, world) {
+            match skipped(step, None, scope) {
                 Some(skipped) => rows.push(skipped),
-                None => rows.extend(hosts.iter().filter_map(|host| skipped(step, Some(host), world))),
+                None => rows.extend(hosts.iter().filter_map(|host| skipped(step, Some(host), scope))),
             }
             break;
         }
-        world.each(items.clone());
+        scope.each(items.clone());
         let about = |host: &&String| items.as_ref().is_none_or(|items| items.of.contains_key(*host));
         if hosts.is_empty() || matches!(step.body, Body::Use(_)) {
-            rows.push(row(step, None, world));
+            rows.push(row(step, None, scope));
             continue;
         }
-        rows.extend(hosts.iter().filter(about).map(|host| row(step, Some(host), world)));
+        rows.extend(hosts.iter().filter(about).map(|host| row(step, Some(host), scope)));
     }
     if !rows.is_empty() {
-        rows.extend(unwatchable(step, &hosts, world));
+        rows.extend(unwatchable(step, &hosts, scope));
     }
-    world.each(None);
+    scope.each(None);
     let whom = |run_on: &Selector| {
-        world.resolve(run_on).map_or_else(|_| picked_later(run_on, world), |hosts| hosts.join(", "))
+        scope.resolve(run_on).map_or_else(|_| picked_later(run_on, scope), |hosts| hosts.join(", "))
     };
-    let mut how = [unknown_condition(step, &hosts, world), how(step, hosts.len(), &whom)].concat();
+    let mut how = [unknown_condition(step, &hosts, scope), how(step, hosts.len(), &whom)].concat();
     how.extend(step.flow.parallel_steps.then(|| "its steps run at the same time".to_owned()));
     let shown = StepView { on: later, how, hosts: rows, ..named(step, around.number, at) };
     (shown, own)
@@ -195,35 +193,35 @@ fn on(host: Option<&str>, what: String, broken: bool) -> HostView {
 }
 
 /// Why the logs of a watch can never be read, or what is watched for is nothing that can be.
-fn unwatchable(step: &Step, about: &[String], world: &World) -> Option<HostView> {
+fn unwatchable(step: &Step, about: &[String], scope: &RunScope) -> Option<HostView> {
     let watch = step.watch.as_ref()?;
-    let hosts = watch.hosts.as_ref().map_or_else(|| Ok(about.to_vec()), |selector| world.resolve(selector)).ok()?;
+    let hosts = watch.hosts.as_ref().map_or_else(|| Ok(about.to_vec()), |selector| scope.resolve(selector)).ok()?;
     if hosts.is_empty() {
         return None;
     }
-    let log = |host: &String| log_of(watch, host, world).err().map(|error| (Some(host.clone()), error));
-    let spec = || watch_spec(watch, &hosts, world).err().map(|error| (None, error));
+    let log = |host: &String| log_of(watch, host, scope).err().map(|error| (Some(host.clone()), error));
+    let spec = || watch_spec(watch, &hosts, scope).err().map(|error| (None, error));
     let (host, error) = hosts.iter().find_map(log).or_else(spec)?;
     let (what, broken) = hole(&error, false);
     broken.then(|| on(host.as_deref(), format!("watches a log: {what}"), true))
 }
 
 /// What is known to be skipped.
-fn skipped(step: &Step, host: Option<&str>, world: &World) -> Option<HostView> {
-    let Condition::Fails(when) = condition(step, host, world) else { return None };
+fn skipped(step: &Step, host: Option<&str>, scope: &RunScope) -> Option<HostView> {
+    let Condition::Fails(when) = condition(step, host, scope) else { return None };
     Some(on(host, format!("skipped: `{when}` is false"), false))
 }
 
-fn row(step: &Step, host: Option<&str>, world: &World) -> HostView {
-    if let Some(skipped) = skipped(step, host, world) {
+fn row(step: &Step, host: Option<&str>, scope: &RunScope) -> HostView {
+    if let Some(skipped) = skipped(step, host, scope) {
         return skipped;
     }
-    let elsewhere = step.flow.run_on.as_ref().and_then(|on| world.resolve(on).ok()?.into_iter().next());
+    let elsewhere = step.flow.run_on.as_ref().and_then(|on| scope.resolve(on).ok()?.into_iter().next());
     let user = host.and_then(|host| {
         let executor = elsewhere.unwrap_or_else(|| host.to_owned());
-        user(step, &Placement { subject: host.to_owned(), executor }, world)
+        user(step, &Placement { subject: host.to_owned(), executor }, scope)
     });
-    let (what, broken) = match what(step, host, world) {
+    let (what, broken) = match what(step, host, scope) {
         Ok(what) => (what, false),
         Err(error) => hole(&error, host.is_none() && step.hosts.is_some()),
     };

@@ -11,44 +11,44 @@ use crate::template::{EvalError, Text};
 use crate::transport::LogSource;
 use crate::watch::matcher;
 
-use super::{View, World};
+use super::{RunScope, View};
 
-pub(super) fn picked_later(selector: &Selector, world: &World) -> String {
-    match world.waits_for(selector) {
+pub(super) fn picked_later(selector: &Selector, scope: &RunScope) -> String {
+    match scope.waits_for(selector) {
         Some(step) => format!("{} (picked at `{step}`)", selector.text()),
         None => selector.text(),
     }
 }
 
-pub(super) fn user(step: &Step, placement: &Placement, world: &World) -> Option<String> {
-    let view = View::new(world, Some(&placement.subject), None);
+pub(super) fn user(step: &Step, placement: &Placement, scope: &RunScope) -> Option<String> {
+    let view = View::new(scope, Some(&placement.subject), None);
     match &step.surroundings.sudo {
         Some(Sudo::User(user)) => user.render(&view).ok().map(|rendered| rendered.text),
         Some(Sudo::No) => None,
-        None => default_user(placement, world),
+        None => default_user(placement, scope),
     }
 }
 
 /// The user of a step without `sudo`, by `become` of the host on which it runs.
-fn default_user(placement: &Placement, world: &World) -> Option<String> {
-    world.plan().inventory.host(&placement.executor)?.connect.privilege.default_user().map(str::to_owned)
+fn default_user(placement: &Placement, scope: &RunScope) -> Option<String> {
+    scope.plan().inventory.host(&placement.executor)?.connect.privilege.default_user().map(str::to_owned)
 }
 
-pub(super) fn cwd(step: &Step, host: &str, world: &World) -> Option<String> {
-    let view = View::new(world, Some(host), None);
+pub(super) fn cwd(step: &Step, host: &str, scope: &RunScope) -> Option<String> {
+    let view = View::new(scope, Some(host), None);
     step.surroundings.cwd.as_ref()?.render(&view).ok().map(|rendered| rendered.text)
 }
 
 /// The surroundings of a step at a placement: texts in the eyes of the host it is about, what the inventory says of the one on
 /// which it happens.
-pub fn surroundings(step: &Step, placement: &Placement, world: &World) -> Result<Login, EvalError> {
-    let view = View::new(world, Some(&placement.subject), None);
+pub fn surroundings(step: &Step, placement: &Placement, scope: &RunScope) -> Result<Login, EvalError> {
+    let view = View::new(scope, Some(&placement.subject), None);
     let text = |text: &Text| known(text.render(&view)?);
     let written = &step.surroundings;
     let user = match &written.sudo {
         Some(Sudo::User(user)) => Some(text(user)?),
         Some(Sudo::No) => None,
-        None => default_user(placement, world),
+        None => default_user(placement, scope),
     };
     let mut login = Login { user, ..Login::default() };
     for (name, value) in &written.env {
@@ -57,7 +57,7 @@ pub fn surroundings(step: &Step, placement: &Placement, world: &World) -> Result
         }
     }
     login.cwd = written.cwd.as_ref().map(text).transpose()?;
-    if let Some(host) = world.plan().inventory.host(&placement.executor) {
+    if let Some(host) = scope.plan().inventory.host(&placement.executor) {
         login.shell.clone_from(&host.connect.shell);
         login.service_manager.clone_from(&host.connect.service_manager);
     }
@@ -69,43 +69,43 @@ pub fn prepare(
     action: &dyn Action,
     step: &Step,
     placement: &Placement,
-    world: &World,
+    scope: &RunScope,
     holes: Holes,
 ) -> Result<Box<dyn Ready>, EvalError> {
-    let login = surroundings(step, placement, world)?;
-    ready(action, step, &View::new(world, Some(&placement.subject), None), &login, world, holes)
+    let login = surroundings(step, placement, scope)?;
+    ready(action, step, &View::new(scope, Some(&placement.subject), None), &login, scope, holes)
 }
 
 fn ready(
     action: &dyn Action,
     step: &Step,
-    scope: &View<'_>,
+    view: &View<'_>,
     login: &Login,
-    world: &World,
+    scope: &RunScope,
     holes: Holes,
 ) -> Result<Box<dyn Ready>, EvalError> {
     action.prepare(&Cx {
-        scope,
+        scope: view,
         login,
         timeout: step.surroundings.timeout(),
         idle_timeout: step.surroundings.idle_timeout,
-        run: &world.run().id,
-        template: &|name: &str| world.template(name),
-        files: &|name: &str| world.file(name),
+        run: &scope.run().id,
+        template: &|name: &str| scope.template(name),
+        files: &|name: &str| scope.file(name),
         holes,
     })
 }
 
 /// What a step does on a host, in one line.
-pub(super) fn what(step: &Step, host: Option<&str>, world: &World) -> Result<String, EvalError> {
-    let view = View::new(world, host, None);
+pub(super) fn what(step: &Step, host: Option<&str>, scope: &RunScope) -> Result<String, EvalError> {
+    let view = View::new(scope, host, None);
     Ok(match &step.body {
-        Body::Action(action) => ready(&**action, step, &view, &Login::default(), world, Holes::No)?.summary(),
+        Body::Action(action) => ready(&**action, step, &view, &Login::default(), scope, Holes::No)?.summary(),
         Body::Controller(action) => action.render(&view)?.summary,
         Body::Gather(probes) => format!("reads {}", probes.keys().cloned().collect::<Vec<_>>().join(", ")),
         Body::Pick(picks) => {
             let names: Vec<&str> = picks.iter().map(|pick| pick.name.value.as_str()).collect();
-            format!("chooses {}", names.join(", "))
+            format!("picks {}", names.join(", "))
         }
         Body::Judge(_, guards) => format!("{} guard{}", guards.len(), if guards.len() == 1 { "" } else { "s" }),
         Body::Wait(wait) => {
@@ -141,24 +141,27 @@ pub(super) fn hole(error: &EvalError, later: bool) -> (String, bool) {
 }
 
 /// The log of a host: what it is called, and where it is read.
-pub fn log_of(watch: &Watch, host: &str, world: &World) -> Result<(String, LogSource), EvalError> {
-    let text = watch.log.render(&View::new(world, Some(host), None)).and_then(known)?;
-    let enter = world.plan().inventory.host(&HostName::new(host)).map(|host| host.connect.command.as_slice());
+pub fn log_of(watch: &Watch, host: &str, scope: &RunScope) -> Result<(String, LogSource), EvalError> {
+    let text = watch.log.render(&View::new(scope, Some(host), None)).and_then(known)?;
+    let enter = scope.plan().inventory.host(&HostName::new(host)).map(|host| host.connect.command.as_slice());
     let source = text.parse::<LogName>().and_then(|name| name.source(enter.unwrap_or_default()));
     Ok((text, source.map_err(invalid)?))
 }
 
 /// What is watched for on these hosts.
-pub fn watch_spec(watch: &Watch, hosts: &[String], world: &World) -> Result<matcher::Spec, EvalError> {
+pub fn watch_spec(watch: &Watch, hosts: &[String], scope: &RunScope) -> Result<matcher::Spec, EvalError> {
     // patterns are the same for all hosts, so they are rendered in the eyes of the first
-    let view = View::new(world, hosts.first().map(String::as_str), None);
-    let text = |text: &Text| known(text.render(&view)?);
+    let view = View::new(scope, hosts.first().map(String::as_str), None);
+    let some = |pattern: String| {
+        if pattern.is_empty() { Err(invalid("a line to watch for is empty".to_owned())) } else { Ok(pattern) }
+    };
+    let text = |text: &Text| some(known(text.render(&view)?)?);
     let entry = |entry: &Entry| {
         let pattern = match &entry.pattern {
             Pattern::Line(line) => matcher::Pattern::Line(text(line)?),
             Pattern::Matches(regex) => {
-                let regex =
-                    regex::Regex::new(&known(regex.render(&view)?)?).map_err(|error| invalid(error.to_string()))?;
+                let regex = regex::Regex::new(&some(known(regex.render(&view)?)?)?)
+                    .map_err(|error| invalid(error.to_string()))?;
                 matcher::Pattern::Matches(regex)
             }
         };
@@ -169,7 +172,7 @@ pub fn watch_spec(watch: &Watch, hosts: &[String], world: &World) -> Result<matc
             Some(Amount::AtLeast(n)) => matcher::Amount::AtLeast(n.of_rounded_up(hosts.len())),
             Some(Amount::AtMost(n)) => matcher::Amount::AtMost(n.of(hosts.len())),
         };
-        Ok(matcher::Entry { pattern, amount, revoked_by, no_return: entry.no_return })
+        Ok(matcher::Entry { pattern, amount, revoked_by })
     };
     Ok(matcher::Spec {
         expect: watch.expect.iter().map(entry).collect::<Result<_, EvalError>>()?,

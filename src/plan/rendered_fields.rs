@@ -17,7 +17,7 @@ use crate::template::{AnyText, Base, Compiled, EvalError, Expr, Read, ReadError,
 use crate::text::Sp;
 
 use super::drift::content;
-use super::{View, World};
+use super::{RunScope, View};
 
 /// The hosts for which something is rendered, or none.
 pub(super) type Hosts = Rc<[Option<String>]>;
@@ -56,7 +56,6 @@ impl Field<'_> {
         }
     }
 
-    /// What it reads.
     fn references(&self) -> &[Reference] {
         match self {
             Self::Text(text) => text.references(),
@@ -67,8 +66,8 @@ impl Field<'_> {
     }
 
     /// What it is for a host, for items of `each`.
-    fn render(&self, world: &World, host: Option<&str>, each: Option<&Expr>) -> String {
-        let view = View::new(world, host, None);
+    fn render(&self, scope: &RunScope, host: Option<&str>, each: Option<&Expr>) -> String {
+        let view = View::new(scope, host, None);
         let reads = || read(self.references(), each, &view);
         let template = |compiled: &Compiled| {
             let rendered = |scope: &dyn Scope| compiled.render(scope).map(|rendered| rendered.text.into());
@@ -78,8 +77,8 @@ impl Field<'_> {
             Self::Text(text) => value_or_source(&text.source().value, reads(), &|scope| text.try_out(scope), &view),
             Self::Inline(_, compiled) => template(compiled),
             Self::Template(_, compiled) => template(compiled),
-            Self::File(name) => format!("{}\n{}", name.value, content(&world.file(&name.value).unwrap_or_default())),
-            Self::Hosts(selector) => hosts(selector, world),
+            Self::File(name) => format!("{}\n{}", name.value, content(&scope.file(&name.value).unwrap_or_default())),
+            Self::Hosts(selector) => hosts(selector, scope),
             Self::Message(_) => String::new(),
         }
     }
@@ -92,8 +91,8 @@ impl Field<'_> {
 }
 
 /// The hosts of a selector; as it is written, where they are chosen later.
-pub(super) fn hosts(selector: &Selector, world: &World) -> String {
-    match world.resolve(selector) {
+pub(super) fn hosts(selector: &Selector, scope: &RunScope) -> String {
+    match scope.resolve(selector) {
         Ok(hosts) if hosts.is_empty() => "none".to_owned(),
         Ok(hosts) => hosts.join(", "),
         Err(_) => selector.text(),
@@ -187,8 +186,8 @@ pub(super) struct Fields<'a> {
 
 impl<'a> Fields<'a> {
     /// Those of a step. `touched`: for whom what is about hosts is rendered that are chosen later.
-    pub(super) fn of_step(step: &'a Step, each: Option<&'a Expr>, world: &World, touched: &Hosts) -> Self {
-        let mut finder = Finder { world, touched, all: Vec::new() };
+    pub(super) fn of_step(step: &'a Step, each: Option<&'a Expr>, scope: &RunScope, touched: &Hosts) -> Self {
+        let mut finder = Finder { scope, touched, all: Vec::new() };
         finder.step(step);
         Self::new(finder.all, each)
     }
@@ -219,23 +218,23 @@ impl<'a> Fields<'a> {
     }
 
     /// The lines of what stands at a place. None: nothing that has a value of its own.
-    pub(super) fn take(&mut self, place: Span, key: &str, world: &World) -> Option<Vec<String>> {
+    pub(super) fn take(&mut self, place: Span, key: &str, scope: &RunScope) -> Option<Vec<String>> {
         // what an alias repeats has the place of its definition, and need not be a message here
         let counts = |n: &usize| key.ends_with("message") || !matches!(self.all[*n].0, Field::Message(_));
         let found: Vec<usize> = self.at.get(&place)?.iter().copied().filter(counts).collect();
         for n in &found {
             self.used[*n] = true;
         }
-        (!found.is_empty()).then(|| found.into_iter().flat_map(|n| self.lines(n, key, world)).collect())
+        (!found.is_empty()).then(|| found.into_iter().flat_map(|n| self.lines(n, key, scope)).collect())
     }
 
     /// The lines of what stands elsewhere and counts here as well.
-    pub(super) fn rest(&self, world: &World) -> Vec<String> {
+    pub(super) fn rest(&self, scope: &RunScope) -> Vec<String> {
         let rest = (0..self.all.len()).filter(|n| !self.used[*n] && !self.all[*n].0.span().is_nowhere());
-        rest.flat_map(|n| self.lines(n, "from around it", world)).collect()
+        rest.flat_map(|n| self.lines(n, "from around it", scope)).collect()
     }
 
-    fn lines(&self, n: usize, key: &str, world: &World) -> Vec<String> {
+    fn lines(&self, n: usize, key: &str, scope: &RunScope) -> Vec<String> {
         let (field, hosts) = &self.all[n];
         if matches!(field, Field::Message(_)) {
             return Vec::new();
@@ -243,7 +242,7 @@ impl<'a> Fields<'a> {
         let hosts = if field.is_of_a_host() { &hosts[..] } else { &hosts[..hosts.len().min(1)] };
         let mut said: IndexMap<String, Vec<&str>> = IndexMap::new();
         for host in hosts.iter().map(Option::as_deref) {
-            said.entry(field.render(world, host, self.each)).or_default().extend(host);
+            said.entry(field.render(scope, host, self.each)).or_default().extend(host);
         }
         let alike = said.len() == 1;
         let lines = said.iter().flat_map(|(text, names)| {
@@ -260,7 +259,7 @@ pub(super) fn prefixed(key: &str, text: &str) -> Vec<String> {
 
 /// Finds what is written in a step.
 struct Finder<'a, 'w> {
-    world: &'w World,
+    scope: &'w RunScope,
     touched: &'w Hosts,
     all: Vec<(Field<'a>, Hosts)>,
 }
@@ -269,13 +268,11 @@ impl<'a> Finder<'a, '_> {
     /// The hosts of a selector; of those that are chosen later, whoever may be chosen. Where that is not all that a
     /// selector says, whoever may be touched.
     fn whom(&self, selector: &Selector) -> Hosts {
-        if let Ok(hosts) = self.world.resolve(selector) {
+        if let Ok(hosts) = self.scope.resolve(selector) {
             return hosts.into_iter().map(Some).collect();
         }
-        let steps = self.world.book().own_steps();
-        let picks =
-            || steps.iter().filter_map(|step| if let Body::Pick(picks) = &step.body { Some(picks) } else { None });
-        let named = |name: &Sp<String>| picks().flatten().find(|pick| pick.name.value == name.value);
+        let picks = || self.scope.book().picks().map(|(_, pick)| pick);
+        let named = |name: &Sp<String>| picks().find(|pick| pick.name.value == name.value);
         let chosen: Option<Vec<&Pick>> = selector.names().iter().map(named).collect();
         let from = chosen.map(|picks| picks.into_iter().flat_map(|pick| self.whom(&pick.from).to_vec()));
         from.map_or_else(|| Rc::clone(self.touched), |hosts| hosts.collect::<IndexSet<_>>().into_iter().collect())
@@ -327,7 +324,7 @@ impl<'a> Finder<'a, '_> {
                 action.texts(&mut |text| self.text(text, own));
                 let files = action.files().into_iter().map(Field::File);
                 let templates = action.templates().into_iter().map(|(name, context)| {
-                    let text = self.world.template(&name.value).unwrap_or_default();
+                    let text = self.scope.template(&name.value).unwrap_or_default();
                     Field::Template(name, Compiled::new(&text, context))
                 });
                 let inline = action.inline().map(|(source, text)| Field::Inline(source, text));

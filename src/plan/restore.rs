@@ -9,7 +9,7 @@ use indexmap::IndexMap;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::digest::Digest;
 use crate::base::span::{SourceId, Sources, Span};
-use crate::inventory::{Details, Host, HostName, Inventory};
+use crate::inventory::{Details, Host, HostName, Inventory, Selector};
 use crate::runbook::{self, Runbook};
 use crate::template::Value;
 use crate::text::{Node, Sp, Tree};
@@ -39,6 +39,7 @@ pub fn restore(
         diags.push(Diagnostic::placeless("stored-plan", message).help(OTHER_VERSION));
         return None;
     }
+    diags.tolerate_slips();
     let source = sources.add(format!("{} (as it was planned)", stored.runbook), stored.text.as_str());
     let mut runbook = runbook::parse(source, sources, diags)?;
     let mut read: IndexMap<String, SourceId> = IndexMap::new();
@@ -114,6 +115,22 @@ pub fn restore_shown(bytes: &[u8], digest: Digest) -> Option<Plan> {
     restore(bytes, digest, &given, &mut Sources::default(), &Diagnostics::new())
 }
 
+/// Whether `-p NAME=TEXT` agrees with a restored plan: it gives a secret again, or the value that the plan has.
+#[must_use]
+pub fn keeps_param(plan: &Plan, name: &str, text: &str) -> bool {
+    if let Some((_, var)) = name.split_once('/') {
+        return plan.runbook.var_is_secret(var) == Some(true);
+    }
+    if let Some(hosts) = plan.targets.get(name).filter(|_| plan.runbook.params.contains_key(name)) {
+        let selector = Selector::parse(&Sp::new(Selector::normalize(text), Span::NOWHERE), &Diagnostics::new());
+        let meant = selector.and_then(|selector| selector.resolve(&plan.inventory).ok());
+        return meant.is_some_and(|meant| meant.len() == hosts.len() && meant.iter().all(|host| hosts.contains(host)));
+    }
+    let mut values = plan.params.get(name).into_iter().chain(plan.parts.values().filter_map(|part| part.get(name)));
+    let given = plan.runbook.params.get(name).and_then(|param| param.limits.typed(&Value::str(text)).ok());
+    values.any(|value| matches!(value, Value::Secret(_)) || Some(value) == given.as_ref())
+}
+
 const OTHER_VERSION: &str = "use the version of refloat that made the run; `refloat report` names it";
 
 fn params(
@@ -134,7 +151,7 @@ fn params(
                     Some(variable) => format!("pass it again: -p {name}=…, or set {variable}"),
                     None => format!("pass it again: -p {name}=…"),
                 };
-                diags.push(Diagnostic::error("missing-param", param.name.span, message).help(help));
+                diags.error("missing-param", param.name.span, message).help(help);
                 continue;
             };
             value
@@ -145,7 +162,7 @@ fn params(
             Ok(value) => {
                 params.insert(name.clone(), value);
             }
-            Err(why) => diags.push(Diagnostic::error("wrong-value", param.name.span, why)),
+            Err(why) => diags.push(Diagnostic::error("wrong-value", param.name.span, why.to_string())),
         }
     }
     params

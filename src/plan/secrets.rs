@@ -9,11 +9,18 @@ use crate::base::secret::Redactor;
 use crate::runbook::ValueType;
 use crate::template::{Base, Scope as _, Value};
 
-use super::{Plan, View, World};
+use super::{Plan, RunScope, View};
 
 impl Plan {
+    #[must_use]
+    pub fn redactor(self: &Arc<Self>) -> Redactor {
+        let redactor = Redactor::default();
+        self.register_secrets(&redactor);
+        redactor
+    }
+
     /// Teaches a redactor every secret of this plan, its parts, and what is made of one from now on.
-    pub fn teach(self: &Arc<Self>, redactor: &Redactor) {
+    pub fn register_secrets(self: &Arc<Self>, redactor: &Redactor) {
         let secrets = self.secrets();
         for secret in &secrets {
             redactor.learn(secret);
@@ -27,7 +34,6 @@ impl Plan {
         self.redactors.lock().unwrap_or_else(PoisonError::into_inner).push(redactor.clone());
     }
 
-    /// Every secret of this plan.
     #[must_use]
     pub fn secrets(self: &Arc<Self>) -> Vec<Arc<SecretString>> {
         let mut secrets: Vec<Arc<SecretString>> = Vec::new();
@@ -37,15 +43,15 @@ impl Plan {
             }
         };
         self.params.values().chain(self.parts.values().flat_map(IndexMap::values)).for_each(&mut learn);
-        let mut world = World::offline_parts(self);
+        let mut scope = RunScope::offline_parts(self);
         let parts = self.runbook.parts().map(|(step, ..)| step.path.as_str());
         for part in std::iter::once("").chain(parts) {
-            world.enter(part);
-            world.params().values().for_each(&mut learn);
+            scope.enter(part);
+            scope.params().values().for_each(&mut learn);
             let secret = |(_, var): &(&String, &crate::runbook::Var)| var.limits.kind.value == ValueType::Secret;
-            for (name, _) in world.book().vars.iter().filter(secret) {
+            for (name, _) in scope.book().vars.iter().filter(secret) {
                 for host in self.inventory.hosts() {
-                    let view = View::new(&world, Some(host.name.as_str()), None);
+                    let view = View::new(&scope, Some(host.name.as_str()), None);
                     // a host that has no such value has nothing to hide
                     if let Ok(read) = view.read(Base::Root, &["vars", name]) {
                         learn(&read.value);

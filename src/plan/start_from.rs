@@ -8,45 +8,28 @@ use indexmap::IndexSet;
 
 use crate::base::nearest::nearest;
 use crate::inventory::Selector;
-use crate::runbook::{Body, Step, Wants};
+use crate::runbook::{Body, Gate, Step, Wants};
 use crate::template::RefBase;
 
 use super::rendered_fields::{Fields, no_host};
-use super::{Plan, World};
+use super::{Plan, RunScope};
 
 /// Why a run cannot begin there.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NotFrom {
+pub enum StartStepError {
     /// There is no such step.
     #[error("there is no step `{wanted}`{}", near.as_ref().map_or_else(String::new, |near| format!("; did you mean `{near}`?")))]
-    NoStep {
-        /// What was asked for.
-        wanted: String,
-        /// What is called almost so.
-        near: Option<String>,
-    },
+    NoStep { wanted: String, near: Option<String> },
     /// It is a piece of something that is carried out as a whole.
     #[error("`{wanted}` is inside `{whole}`, which {why}; start at `{whole}`")]
-    Piece {
-        /// The step.
-        wanted: String,
-        /// What it is a piece of.
-        whole: String,
-        /// Why it is a whole.
-        why: &'static str,
-    },
+    Piece { wanted: String, whole: String, why: &'static str },
     /// Something that is carried out needs what is left out.
     #[error("cannot start at `{wanted}`: {}", needs.join("; "))]
-    Needs {
-        /// The step.
-        wanted: String,
-        /// Who needs what.
-        needs: Vec<String>,
-    },
+    Needs { wanted: String, needs: Vec<String> },
 }
 
 /// The paths of the steps that are left out when a run begins at this one, by its path or its id.
-pub fn from(plan: &Arc<Plan>, wanted: &str) -> Result<IndexSet<String>, NotFrom> {
+pub fn from(plan: &Arc<Plan>, wanted: &str) -> Result<IndexSet<String>, StartStepError> {
     let steps = &plan.runbook.steps;
     let Some(chain) = chain(steps, wanted) else { return Err(elsewhere(plan, wanted)) };
     let target = chain[chain.len() - 1];
@@ -54,7 +37,7 @@ pub fn from(plan: &Arc<Plan>, wanted: &str) -> Result<IndexSet<String>, NotFrom>
     let loops = |step: &Step| step.flow.rolling.is_some() || step.flow.for_each.is_some();
     if let Some(whole) = around.iter().find(|step| loops(step) || step.flow.parallel_steps) {
         let why = if loops(whole) { "loops over its hosts or items" } else { "runs its steps at the same time" };
-        return Err(NotFrom::Piece { wanted: wanted.to_owned(), whole: whole.path.clone(), why });
+        return Err(StartStepError::Piece { wanted: wanted.to_owned(), whole: whole.path.clone(), why });
     }
     let mut walk = Walk { target, before: true, left_out: Vec::new(), kept: Vec::new(), asking: Vec::new() };
     walk.steps(steps, around);
@@ -62,7 +45,7 @@ pub fn from(plan: &Arc<Plan>, wanted: &str) -> Result<IndexSet<String>, NotFrom>
     if needs.is_empty() {
         Ok(walk.left_out.iter().map(|step| step.path.clone()).collect())
     } else {
-        Err(NotFrom::Needs { wanted: wanted.to_owned(), needs })
+        Err(StartStepError::Needs { wanted: wanted.to_owned(), needs })
     }
 }
 
@@ -83,20 +66,20 @@ fn chain<'a>(steps: &'a [Step], wanted: &str) -> Option<Vec<&'a Step>> {
 }
 
 /// A step that is none of the run's own, or none at all.
-fn elsewhere(plan: &Plan, wanted: &str) -> NotFrom {
+fn elsewhere(plan: &Plan, wanted: &str) -> StartStepError {
     let all = plan.runbook.all_steps();
     let Some(step) = all.iter().find(|step| step.path == wanted || step.id.value == wanted) else {
         let names = all.iter().flat_map(|step| [step.path.as_str(), step.id.value.as_str()]);
         let near = nearest(wanted, names).map(str::to_owned);
-        return NotFrom::NoStep { wanted: wanted.to_owned(), near };
+        return StartStepError::NoStep { wanted: wanted.to_owned(), near };
     };
-    let holds = |whole: &&&Step| step.path.strip_prefix(&whole.path).is_some_and(|rest| rest.starts_with('/'));
+    let holds = |whole: &&&Step| whole.encloses(&step.path);
     let part = all.iter().filter(holds).find(|whole| matches!(whole.body, Body::Use(_)));
     let (whole, why) = match (part, all.iter().rfind(holds)) {
         (Some(part), _) => (part.path.clone(), "is another runbook"),
         (None, group) => (group.map_or_else(String::new, |group| group.path.clone()), "always runs it"),
     };
-    NotFrom::Piece { wanted: wanted.to_owned(), whole, why }
+    StartStepError::Piece { wanted: wanted.to_owned(), whole, why }
 }
 
 struct Walk<'a> {
@@ -132,20 +115,15 @@ impl<'a> Walk<'a> {
     /// Who of those that are carried out needs what is left out.
     fn needs(&self, plan: &Arc<Plan>) -> Vec<String> {
         let mut gone = Vec::new();
-        self.left_out.iter().for_each(|step| own(step, &mut gone));
+        self.left_out.iter().for_each(|step| step.walk(false, &mut gone));
         let step_called = |id: &str| gone.iter().any(|step| step.id.value == id);
-        let chosen = |name: &str| {
-            gone.iter().find(|step| match &step.body {
-                Body::Pick(picks) => picks.iter().any(|pick| pick.name.value == name),
-                _ => false,
-            })
-        };
-        let world = World::offline(Arc::clone(plan));
+        let chosen = |name: &str| gone.iter().find(|step| step.picks().iter().any(|pick| pick.name.value == name));
+        let scope = RunScope::offline(Arc::clone(plan));
         let asks = |step: &&Step| format!("`{}` asks a question inside another runbook", step.path);
         let mut needs: IndexSet<String> = self.asking.iter().map(asks).collect();
         let asked_again = self.kept.iter().flat_map(|step| &step.still).filter_map(|id| plan.runbook.step(&id.value));
         for step in self.kept.iter().copied().chain(asked_again) {
-            let words = Fields::of_step(step, step.flow.for_each.as_ref(), &world, &no_host());
+            let words = Fields::of_step(step, step.flow.for_each.as_ref(), &scope, &no_host());
             // what is left out is null, and some can do with that
             for read in words.reads().filter(|read| !read.allows_null) {
                 let path = match &read.base {
@@ -183,40 +161,21 @@ impl<'a> Walk<'a> {
 
 /// The steps of the same runbook that read an output of this one and cannot do without it, by their paths.
 #[must_use]
-pub fn readers(world: &World, step: &Step) -> Vec<String> {
-    let holds =
-        |other: &Step| step.path.strip_prefix(&other.path).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
+pub fn readers(scope: &RunScope, step: &Step) -> Vec<String> {
+    let holds = |other: &Step| other.path == step.path || other.encloses(&step.path);
     let reads = |other: &&Step| {
-        let words = Fields::of_step(other, other.flow.for_each.as_ref(), world, &no_host());
+        let words = Fields::of_step(other, other.flow.for_each.as_ref(), scope, &no_host());
         words
             .reads()
             .filter(|read| !read.allows_null)
             .any(|read| matches!(read.path.as_slice(), [root, id, ..] if root == "outputs" && *id == step.id.value))
     };
-    let others = world.book().own_steps().into_iter().filter(|other| !holds(other));
+    let others = scope.book().own_steps().into_iter().filter(|other| !holds(other));
     others.filter(reads).map(|other| other.path.clone()).collect()
 }
 
 /// Whether a person agrees somewhere in it.
 fn asks(step: &Step) -> bool {
-    let inside = match &step.body {
-        Body::Gate(gate) => matches!(gate.wants, Wants::Consent(_)) || gate.approvers.is_some(),
-        Body::Group(members) => members.iter().any(asks),
-        Body::Use(uses) => uses.steps().iter().any(asks),
-        _ => false,
-    };
-    inside || step.flow.always.iter().any(asks)
-}
-
-/// A step with those of its group, that have the same names.
-fn own<'a>(step: &'a Step, into: &mut Vec<&'a Step>) {
-    into.push(step);
-    if let Body::Group(members) = &step.body {
-        for member in members {
-            own(member, into);
-        }
-    }
-    for member in &step.flow.always {
-        own(member, into);
-    }
+    let consents = |step: &&Step| matches!(&step.body, Body::Gate(Gate { wants: Wants::Consent(_), .. }));
+    step.needs_approval() || step.and_inside().iter().any(consents)
 }

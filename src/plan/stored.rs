@@ -1,14 +1,13 @@
 //! What is stored of a plan: enough to go on with it on another machine, and to prove that it is the same.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
-use crate::base::digest::Digest;
+use crate::base::digest::{Digest, hex};
 use crate::base::span::Sources;
 use crate::inventory::{ConnectSettings, Host, Inventory};
 use crate::runbook::Runbook;
@@ -28,7 +27,6 @@ pub(super) const VERSION: u32 = 2;
 pub struct Stored {
     /// The form of this struct.
     pub version: u32,
-    /// The runbook's name.
     pub runbook: String,
     /// Its whole text.
     pub text: String,
@@ -46,14 +44,11 @@ pub struct Stored {
     /// The files that are sent as they are, by name.
     #[serde(default)]
     pub files: BTreeMap<String, StoredFile>,
-    /// The params.
     pub params: BTreeMap<String, serde_json::Value>,
-    /// The static targets.
     pub targets: BTreeMap<String, Vec<String>>,
     /// The hosts that steps may be about.
     #[serde(default, skip_serializing_if = "Limit::is_none")]
     pub limit: Limit,
-    /// The inventory's name.
     pub inventory: String,
     /// What the inventory says of the hosts that the plan may touch or read, in its order; and that there are those which
     /// selectors name.
@@ -63,7 +58,6 @@ pub struct Stored {
     pub empty: Vec<String>,
 }
 
-/// The bytes of a file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum StoredFile {
@@ -78,14 +72,7 @@ pub enum StoredFile {
 
 impl StoredFile {
     fn new(bytes: &[u8]) -> Self {
-        let hex = |mut hex: String, byte: &u8| {
-            let _ = write!(hex, "{byte:02x}");
-            hex
-        };
-        std::str::from_utf8(bytes).map_or_else(
-            |_| Self::Bytes { hex: bytes.iter().fold(String::new(), hex) },
-            |text| Self::Text(text.to_owned()),
-        )
+        std::str::from_utf8(bytes).map_or_else(|_| Self::Bytes { hex: hex(bytes) }, |text| Self::Text(text.to_owned()))
     }
 
     /// The bytes again. `None`: they are not what was stored.
@@ -104,15 +91,10 @@ impl StoredFile {
 /// A host as the inventory had it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredHost {
-    /// Where to connect.
     pub address: String,
-    /// As whom.
     pub user: Option<String>,
-    /// On which port.
     pub port: Option<u16>,
-    /// The engine's settings for it.
     pub connect: ConnectSettings,
-    /// Its groups.
     pub groups: Vec<String>,
     /// Its values of the vars that the runbook declares.
     pub vars: BTreeMap<String, serde_json::Value>,
@@ -150,7 +132,6 @@ impl StoredHost {
 
 /// What params of parts have by themselves, by the path of the step and the param.
 type PartParams = IndexMap<String, IndexMap<String, Value>>;
-/// Template files, by name.
 type Texts = IndexMap<String, Arc<str>>;
 /// Files that are sent as they are, by name.
 type Files = IndexMap<String, Arc<[u8]>>;
@@ -224,7 +205,6 @@ impl Stored {
 }
 
 impl Plan {
-    /// What is stored of it.
     pub(super) fn kept(&self) -> Stored {
         serde_json::from_slice(&self.stored).expect("it was made of that, or that of it")
     }

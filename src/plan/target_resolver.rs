@@ -4,11 +4,11 @@
 use indexmap::IndexMap;
 
 use crate::inventory::{HostName, Inventory, Selector};
-use crate::runbook::{Body, HOSTS, Runbook, Step, Use};
+use crate::runbook::{HOSTS, Runbook, Step, Use};
 
-use super::World;
+use super::RunScope;
 use super::params::Static;
-use super::part::default_hosts;
+use super::part::{PartError, default_hosts};
 
 /// Whom selectors mean.
 pub trait TargetResolver<'a> {
@@ -34,18 +34,12 @@ pub trait TargetResolver<'a> {
     /// The same of one whose hosts are not known.
     fn later(&self, selector: &Selector) -> String {
         let words = selector.words();
-        let steps = self.book().own_steps();
-        let chosen = steps.iter().find(|step| match &step.body {
-            Body::Pick(picks) => {
-                picks.iter().any(|pick| selector.names().iter().any(|name| name.value == pick.name.value))
-            }
-            _ => false,
-        });
-        chosen.map_or_else(|| words.clone(), |step| format!("{words} (picked at `{}`)", step.id.value))
+        let names = selector.names();
+        let chosen = self.book().picks().find(|(_, pick)| names.iter().any(|name| name.value == pick.name.value));
+        chosen.map_or_else(|| words.clone(), |(step, _)| format!("{words} (picked at `{}`)", step.id.value))
     }
 }
 
-/// Hosts by name.
 pub(super) fn names(hosts: &[String]) -> String {
     if hosts.is_empty() { "no host".to_owned() } else { hosts.join(", ") }
 }
@@ -125,7 +119,7 @@ impl<'a> TargetResolver<'a> for InventoryTargets<'a> {
 
 /// The hosts that a run knows now.
 pub struct RunTargets {
-    world: World,
+    scope: RunScope,
     /// The parts around the one whose names are read, and whether what it was given is known.
     around: Vec<(String, bool)>,
 }
@@ -133,42 +127,42 @@ pub struct RunTargets {
 impl RunTargets {
     /// As a run sees it.
     #[must_use]
-    pub fn new(world: &World) -> Self {
-        let mut world = world.clone();
-        world.enter("");
-        Self { world, around: Vec::new() }
+    pub fn new(scope: &RunScope) -> Self {
+        let mut scope = scope.clone();
+        scope.enter("");
+        Self { scope, around: Vec::new() }
     }
 }
 
 impl TargetResolver<'_> for RunTargets {
     fn hosts(&self, selector: &Selector) -> Option<Vec<String>> {
         let known = self.around.iter().all(|(_, known)| *known);
-        known.then(|| self.world.resolve(selector).ok()).flatten()
+        known.then(|| self.scope.resolve(selector).ok()).flatten()
     }
 
     fn admits(&self, host: &str) -> bool {
-        self.world.plan().limit.admits(host)
+        self.scope.plan().limit.admits(host)
     }
 
     fn book(&self) -> &Runbook {
-        self.world.book()
+        self.scope.book()
     }
 
     fn enter(&mut self, step: &Step, uses: &Use) {
-        let (before, begun) = enter_part(&mut self.world, step, uses);
+        let (before, begun) = enter_part(&mut self.scope, step, uses);
         self.around.push((before, begun.is_ok()));
     }
 
     fn leave(&mut self) {
         if let Some((before, _)) = self.around.pop() {
-            self.world.enter(&before);
+            self.scope.enter(&before);
         }
     }
 }
 
 /// From here on names are those of a part. Returns whose they were before, and why the part cannot start.
-pub(super) fn enter_part(world: &mut World, step: &Step, uses: &Use) -> (String, Result<(), String>) {
-    let hosts = uses.hosts.and(step.hosts.as_ref()).and_then(|hosts| world.subjects(hosts).ok());
-    let begun = world.begin(&step.path, hosts);
-    (world.enter(&step.path), begun)
+pub(super) fn enter_part(scope: &mut RunScope, step: &Step, uses: &Use) -> (String, Result<(), PartError>) {
+    let hosts = uses.hosts.and(step.hosts.as_ref()).and_then(|hosts| scope.subjects(hosts).ok());
+    let begun = scope.begin(&step.path, hosts);
+    (scope.enter(&step.path), begun)
 }

@@ -1,16 +1,16 @@
-//! The names that expressions use (LANGUAGE section 6), read lazily out of a [`World`].
+//! The names that expressions use (LANGUAGE section 6), read lazily out of a [`RunScope`].
 
 use std::sync::Arc;
 
 use crate::runbook::VarValue;
 use crate::template::{Base, Read, ReadError, Scope, Value};
 
-use super::World;
+use super::RunScope;
 
 /// A world in the eyes of one host (or none), perhaps with a result.
 #[derive(Debug)]
 pub struct View<'a> {
-    world: &'a World,
+    scope: &'a RunScope,
     host: Option<&'a str>,
     result: Option<Value>,
     /// The var that this is read for.
@@ -26,19 +26,17 @@ struct Reader<'a> {
 }
 
 impl<'a> View<'a> {
-    /// A view.
     #[must_use]
-    pub fn new(world: &'a World, host: Option<&'a str>, result: Option<Value>) -> Self {
-        Self { world, host, result, reader: None }
+    pub fn new(scope: &'a RunScope, host: Option<&'a str>, result: Option<Value>) -> Self {
+        Self { scope, host, result, reader: None }
     }
 
     fn host_or(&self, path: &str) -> Result<&'a str, ReadError> {
         self.host.ok_or_else(|| ReadError::NeedsHost { path: path.to_owned() })
     }
 
-    /// A field of a host.
     fn of_host(&self, host: &str, path: &[&str]) -> Result<Read, ReadError> {
-        let inventory = &self.world.plan().inventory;
+        let inventory = &self.scope.plan().inventory;
         let field = path.first().copied().unwrap_or("name");
         match field {
             "name" => Ok(Read::new(Value::str(host), 1)),
@@ -54,7 +52,7 @@ impl<'a> View<'a> {
             "outputs" => Ok(self.output(Some(host), &path[1..])),
             "outcomes" => {
                 let step = path.get(1).copied().unwrap_or_default();
-                Ok(Read::new(self.world.read_outcome(step, Some(host)), 2))
+                Ok(Read::new(self.scope.read_outcome(step, Some(host)), 2))
             }
             other => Err(ReadError::Missing {
                 path: other.to_owned(),
@@ -67,21 +65,21 @@ impl<'a> View<'a> {
         let step = path.first().copied().unwrap_or_default();
         let name = path.get(1).copied();
         // `outputs` itself is one part, the step one, the name one if it is there
-        Read::new(self.world.read_output(step, host, name), 2 + usize::from(name.is_some()))
+        Read::new(self.scope.read_output(step, host, name), 2 + usize::from(name.is_some()))
     }
 
     fn var(&self, host: &str, name: Option<&str>) -> Result<Read, ReadError> {
         let name = name.unwrap_or_default();
         let missing = |known: Vec<String>| ReadError::Missing { path: format!("vars.{name}"), known };
-        let runbook = self.world.book();
+        let runbook = self.scope.book();
         let Some(var) = runbook.vars.get(name) else { return Err(missing(runbook.vars.keys().cloned().collect())) };
         let wrong = |why: &dyn std::fmt::Display| ReadError::Missing {
             path: format!("vars.{name} of host {host} ({why})"),
             known: Vec::new(),
         };
-        let written = self.world.plan().inventory.host(host).and_then(|h| h.vars.get(name));
+        let written = self.scope.plan().inventory.host(host).and_then(|h| h.vars.get(name));
         let written = written.map(|tree| VarValue::new(&var.limits.converted(tree)));
-        let elsewhere = || self.world.plan().vars.get(&(runbook.name.value.clone(), name.to_owned())).cloned();
+        let elsewhere = || self.scope.plan().vars.get(&(runbook.name.value.clone(), name.to_owned())).cloned();
         let readers = || std::iter::successors(self.reader, |reader| reader.around);
         let said = written.or_else(|| elsewhere().map(VarValue::Value));
         let value = match said.as_ref().or(var.default.as_ref().map(|default| &default.value)) {
@@ -92,7 +90,7 @@ impl<'a> View<'a> {
             Some(VarValue::Data(data)) => {
                 // it may use the host, other vars and what steps found, in the eyes of its own host
                 let reader = Reader { host, name, around: self.reader };
-                let view = View { reader: Some(&reader), ..View::new(self.world, Some(host), None) };
+                let view = View { reader: Some(&reader), ..View::new(self.scope, Some(host), None) };
                 let value = data.value(&view).map_err(|error| wrong(&error))?;
                 if value.gap().is_some() {
                     return Ok(Read::new(value, 2));
@@ -109,12 +107,14 @@ impl<'a> View<'a> {
 
     fn target(&self, path: &[&str]) -> Result<Read, ReadError> {
         let name = path.first().copied().unwrap_or_default();
-        let hosts = match self.world.target(name) {
+        let hosts = match self.scope.target(name) {
             Some(Ok(hosts)) => hosts,
-            Some(Err(step)) if self.world.is_open(name) => return Ok(Read::new(Value::unknown(step), 1 + path.len())),
+            Some(Err(open)) if self.scope.is_open(name) => {
+                return Ok(Read::new(Value::unknown(open.step), 1 + path.len()));
+            }
             Some(Err(_)) => Vec::new(),
             None => {
-                let known = self.world.static_targets().keys().cloned().collect();
+                let known = self.scope.static_targets().keys().cloned().collect();
                 return Err(ReadError::Missing { path: format!("targets.{name}"), known });
             }
         };
@@ -131,11 +131,11 @@ impl<'a> View<'a> {
 
 impl Scope for View<'_> {
     fn derived(&self, value: &Value) {
-        self.world.plan().derived(value);
+        self.scope.plan().derived(value);
     }
 
     fn file(&self, name: &str) -> Option<Arc<[u8]>> {
-        self.world.file(name)
+        self.scope.file(name)
     }
 
     fn read(&self, base: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {
@@ -146,7 +146,7 @@ impl Scope for View<'_> {
         let name = path.get(1).copied().unwrap_or_default();
         match root {
             "params" => {
-                let params = self.world.params();
+                let params = self.scope.params();
                 params.get(name).map(|value| Read::new(value.clone(), 2)).ok_or_else(|| ReadError::Missing {
                     path: format!("params.{name}"),
                     known: params.keys().cloned().collect(),
@@ -159,8 +159,8 @@ impl Scope for View<'_> {
                 Ok(Read::new(value, used + 1))
             }
             "run" => {
-                let run = self.world.run();
-                if name == "started_at" && self.world.is_offline() {
+                let run = self.scope.run();
+                if name == "started_at" && self.scope.is_offline() {
                     return Ok(Read::new(Value::unknown("the run begins"), 2));
                 }
                 let value = match name {
@@ -176,20 +176,17 @@ impl Scope for View<'_> {
                 Ok(Read::new(Value::str(value), 2))
             }
             "outputs" => Ok(self.output(self.host, &path[1..])),
-            "outcomes" => Ok(Read::new(self.world.read_outcome(name, self.host), 2)),
+            "outcomes" => Ok(Read::new(self.scope.read_outcome(name, self.host), 2)),
             "targets" => self.target(&path[1..]),
-            "result" => match &self.result {
-                Some(result) => Ok(Read::new(result.clone(), 1)),
-                None => Err(ReadError::Missing { path: "result".to_owned(), known: Vec::new() }),
-            },
-            "item" => match self.world.item(self.host) {
-                Some(item) => Ok(Read::new(item, 1)),
-                None => Err(ReadError::Missing { path: "item".to_owned(), known: Vec::new() }),
-            },
-            "index" => match self.world.index() {
-                Some(index) => Ok(Read::new(Value::Int(i128::from(index)), 1)),
-                None => Err(ReadError::Missing { path: "index".to_owned(), known: Vec::new() }),
-            },
+            "result" | "item" | "index" => {
+                let value = match root {
+                    "result" => self.result.clone(),
+                    "item" => self.scope.item(self.host),
+                    _ => self.scope.index().map(Value::from),
+                };
+                let missing = || ReadError::Missing { path: root.to_owned(), known: Vec::new() };
+                value.map(|value| Read::new(value, 1)).ok_or_else(missing)
+            }
             other => Err(ReadError::Missing {
                 path: other.to_owned(),
                 known: ["params", "vars", "host", "run", "outputs", "outcomes", "targets"].map(str::to_owned).to_vec(),

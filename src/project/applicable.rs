@@ -2,13 +2,14 @@
 
 use std::path::Path;
 
+use super::catalog::Listed;
 use super::files::find;
 use super::runbook::runbook;
 use crate::base::diag::Diagnostics;
 use crate::base::span::Sources;
 use crate::inventory::Inventory;
 use crate::runbook::Runbook;
-use crate::text;
+use crate::text::{self, built_in};
 
 /// A runbook that does not apply to an inventory, and why. One with errors is never left out, and neither is one for which `params`
 /// name hosts. The inventory is asked for only if it matters.
@@ -18,7 +19,12 @@ pub fn left_out<'a>(
     inventory: impl FnOnce() -> Option<&'a Inventory>,
 ) -> Option<(Runbook, String)> {
     let diags = Diagnostics::new();
-    let book = runbook(file, None, &mut Sources::default(), &diags)?.runbook;
+    let book = if built_in::is_below(file) {
+        // it is valid, and validating takes time
+        Listed::read(file.to_owned()).book?
+    } else {
+        runbook(file, None, &mut Sources::default(), &diags)?.runbook
+    };
     let names_hosts =
         params.iter().filter_map(|(name, _)| book.params.get(name)).any(|param| param.limits.kind.is_target());
     if book.applies_to.is_empty() || diags.has_errors() || names_hosts {

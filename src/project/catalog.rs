@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use super::files::{FileKind, built_in_runbook, files_of};
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::digest::Digest;
 use crate::base::span::{Sources, Span};
 use crate::runbook::{self, Runbook};
@@ -11,7 +11,6 @@ use crate::text::{self, built_in};
 
 /// A runbook that can be run by its name.
 pub struct Listed {
-    /// Its file.
     pub file: PathBuf,
     /// None: it cannot be listed. With Some it may still be invalid; [`super::runbook()`] tells.
     pub book: Option<Runbook>,
@@ -27,7 +26,6 @@ impl Listed {
         Self { file, book }
     }
 
-    /// Whether it is built into the program.
     #[must_use]
     pub fn is_built_in(&self) -> bool {
         built_in::is_below(&self.file)
@@ -40,7 +38,6 @@ impl Listed {
     }
 }
 
-/// The built-in runbooks.
 pub fn built_in() -> impl Iterator<Item = Listed> {
     built_in::texts().into_iter().filter(|file| FileKind::of(file) == FileKind::Runbook).map(Listed::read)
 }
@@ -54,6 +51,12 @@ pub fn catalog() -> Vec<Listed> {
     all.extend(built_in().filter(|one| !taken.contains(&one.name())));
     all.sort_by_key(Listed::name);
     all
+}
+
+/// Whether a runbook has this name, or is in this area.
+#[must_use]
+pub fn is_in_area(name: &str, area: &str) -> bool {
+    name.strip_prefix(area.trim_end_matches('/')).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
 /// The vars that the runbooks of the folder `runbooks` declare as secrets.
@@ -88,6 +91,6 @@ pub fn warn_of_old_copy(file: &Path, sources: &mut Sources, diags: &Diagnostics)
         let help = format!(
             "compare it with `refloat runbooks copy {name} --to FOLDER`; after merging, copy the first line as well"
         );
-        diags.push(Diagnostic::warning("copy-is-old", Span::new(source, span), message).help(help));
+        diags.warning("copy-is-old", Span::new(source, span), message).help(help);
     }
 }

@@ -156,7 +156,7 @@ pub fn find_runbook(from: &Path, name: &Sp<String>, what: &str, diags: &Diagnost
         let help = format!(
             "refloat looks in the folders above {what}, in their `runbooks` folders, and among the built-in runbooks"
         );
-        diags.push(Diagnostic::error("no-runbook", name.span, message).help(help));
+        diags.error("no-runbook", name.span, message).help(help);
     }
     found
 }

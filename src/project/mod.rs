@@ -9,9 +9,11 @@ mod catalog;
 mod files;
 mod plan;
 mod runbook;
+mod surveys;
 
 pub use applicable::{left_out, runbook_name};
-pub use catalog::{COPY_OF, Listed, built_in, catalog, secret_vars, warn_of_old_copy};
+pub use catalog::{COPY_OF, Listed, built_in, catalog, is_in_area, secret_vars, warn_of_old_copy};
 pub use files::{FileKind, built_in_runbook, config, files, files_of, find, find_runbook, server_settings};
-pub use plan::{Inputs, Made, given_once, inventory, plan};
+pub use plan::{DuplicateParam, Inputs, Made, given_once, inventory, plan, plan_for};
 pub use runbook::{Loaded, complete, own_files, read, runbook};
+pub use surveys::{Recovery, Survey, surveys, validate_surveys};

@@ -49,6 +49,16 @@ pub struct Made {
 /// Makes a plan. `None` if there are errors.
 pub fn plan(inputs: Inputs<'_>, sources: &mut Sources, diags: &Diagnostics) -> Option<Made> {
     let inventory = inventory(inputs.inventory, inputs.read, sources, diags);
+    plan_for(inventory, inputs, sources, diags)
+}
+
+/// The same for an inventory that was read into `sources` before.
+pub fn plan_for(
+    inventory: Option<Inventory>,
+    inputs: Inputs<'_>,
+    sources: &mut Sources,
+    diags: &Diagnostics,
+) -> Option<Made> {
     let loaded = runbook(inputs.runbook, inventory.as_ref(), sources, diags);
     let (Some(loaded), Some(inventory), false) = (loaded, inventory, diags.has_errors()) else { return None };
     let mut files = loaded.files;
@@ -86,16 +96,20 @@ fn rehearsed(book: &Runbook, inputs: Inputs<'_>) -> IndexMap<Sp<String>, Tree> {
     all.map(|(name, value)| (name.clone(), value.clone())).collect()
 }
 
+/// A param that is set twice. The values may be secrets, so it has their positions, from 1.
+#[derive(Debug, thiserror::Error)]
+#[error("param `{name}` is set twice, by -p number {first} and number {second}; remove one")]
+pub struct DuplicateParam {
+    name: String,
+    first: usize,
+    second: usize,
+}
+
 /// Refuses a param that is set twice.
-pub fn given_once(params: &[(String, String)]) -> Result<(), String> {
+pub fn given_once(params: &[(String, String)]) -> Result<(), DuplicateParam> {
     for (at, (name, _)) in params.iter().enumerate() {
         if let Some(before) = params[..at].iter().position(|(other, _)| other == name) {
-            // the values may be secrets
-            return Err(format!(
-                "param `{name}` is set twice, by -p number {} and number {}; remove one",
-                before + 1,
-                at + 1
-            ));
+            return Err(DuplicateParam { name: name.clone(), first: before + 1, second: at + 1 });
         }
     }
     Ok(())

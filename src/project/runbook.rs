@@ -19,7 +19,6 @@ use crate::transport::MAX_STDIN;
 pub struct Loaded {
     /// The runbook, linked to those that it uses.
     pub runbook: Runbook,
-    /// Its templates and files.
     pub templates: Templates,
     /// Every file that was read, first the runbook's own.
     pub files: Vec<PathBuf>,
@@ -115,7 +114,9 @@ fn templates(
         for name in actions(book).flat_map(|action| action.files()).chain(scripts) {
             if let Some((file, content)) = beside(&from, name, diags) {
                 templates.files.insert(kept_as(&name.value), content);
-                files.push(file);
+                if !files.contains(&file) {
+                    files.push(file);
+                }
             }
         }
     }
@@ -160,6 +161,6 @@ fn beside(runbook: &Path, name: &Sp<String>, diags: &Diagnostics) -> Option<(Pat
 
 /// Reports why a file of a runbook cannot be used, and suppresses the finding that it is missing.
 fn unreadable(name: &Sp<String>, why: String, diags: &Diagnostics) {
-    diags.push(Diagnostic::error("unreadable", name.span, why));
+    diags.error("unreadable", name.span, why);
     diags.settle(name.span);
 }

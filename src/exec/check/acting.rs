@@ -8,6 +8,7 @@ use crate::action::check::{Makes, Missing, Observes, Prediction};
 use crate::action::fleet::Placement;
 use crate::action::{Action, ActionError, Effect, Holes, Ready};
 use crate::base::digest::Digest;
+use crate::base::reason::{Code, Reason};
 use crate::event::Forecast;
 use crate::plan;
 use crate::runbook::Step;
@@ -16,9 +17,8 @@ use crate::template::{EvalError, Value};
 use super::super::act::identical;
 use super::super::guards::NOT_SHOWN;
 use super::super::halt::Halt;
-use super::Change;
-use super::Check;
 use super::asking::Asked;
+use super::{Change, Check};
 
 /// An action at a placement, as far as it can be rendered.
 enum Rendered {
@@ -32,7 +32,7 @@ enum Rendered {
 
 impl Check<'_> {
     pub(super) async fn check_action(&self, action: &dyn Action, step: &Step, hosts: &[String]) -> Result<(), Halt> {
-        let (done, open) = self.run.already_done(self.at, step, hosts.to_vec()).await?;
+        let (done, open) = self.run.guards().partition_done(self.at, step, hosts.to_vec()).await?;
         for host in &done {
             self.check_done(step, host, action.effect()).await?;
         }
@@ -48,10 +48,10 @@ impl Check<'_> {
         let links = &self.run.hosts.links;
         let verdicts = join_all(placements.iter().zip(&rendered).map(|(placement, rendered)| async move {
             let Rendered::Ready(ready, _) = rendered else { return None };
-            let link = links.get(&placement.executor)?.as_ref().ok()?;
+            let link = links.get(&placement.executor)?.as_ref().ok().filter(|_| ready.unsendable().is_none())?;
             Some(ready.check(link.look()).await)
         }));
-        let verdicts = self.run.unless_stopped(verdicts).await?;
+        let verdicts = self.run.cancel.unless_stopped(verdicts).await?;
         let acting: Vec<String> = placements.iter().map(|placement| placement.executor.clone()).collect();
         let mut held = Vec::new();
         for ((placement, rendered), verdict) in placements.iter().zip(rendered).zip(verdicts) {
@@ -89,7 +89,7 @@ impl Check<'_> {
     }
 
     fn rendered(&self, action: &dyn Action, step: &Step, placement: &Placement) -> Rendered {
-        let prepare = |holes| plan::prepare(action, step, placement, &self.at.world, holes);
+        let prepare = |holes| plan::prepare(action, step, placement, &self.at.scope, holes);
         let error = match prepare(Holes::No) {
             Ok(ready) => return Rendered::Ready(ready, None),
             Err(error) => error,
@@ -97,6 +97,7 @@ impl Check<'_> {
         let Some(until) = error.waits_for().map(ToString::to_string) else { return Rendered::Wrong(error) };
         match (prepare(Holes::Contents), prepare(Holes::Anywhere)) {
             (Ok(ready), _) => Rendered::Ready(ready, Some(until)),
+            (_, Ok(ready)) if ready.unsendable().is_some() => Rendered::Ready(ready, Some(until)),
             (_, Ok(ready)) => Rendered::Shown(until, ready.summary()),
             _ => Rendered::Shown(until, action.key().to_owned()),
         }
@@ -121,7 +122,10 @@ impl Check<'_> {
         };
         let (forecast, makes, body) = match (rendered, verdict) {
             (Rendered::Wrong(error), _) => {
-                (Forecast::Blocked { reason: redact(format!("cannot be rendered: {error}")) }, None, None)
+                (self.blocked(&Reason::new(Code::BadExpression, format!("cannot be rendered: {error}"))), None, None)
+            }
+            (Rendered::Ready(ready, _), _) if let Some(why) = ready.unsendable() => {
+                (self.blocked(&Reason::new(Code::Unsendable, why)), None, None)
             }
             (Rendered::Shown(until, what), _) => {
                 let forecast = Forecast::UnknownUntil { step: until, reason: redact(format!("would do: {what}")) };
@@ -132,12 +136,10 @@ impl Check<'_> {
                 let forecast = self.forecast(step, placement, &*ready, hole, verdict);
                 (forecast, Some(makes), Some(body))
             }
-            (Rendered::Ready(..), Some(Err(error))) => {
-                (Forecast::Blocked { reason: redact(error.to_string()) }, None, None)
-            }
+            (Rendered::Ready(..), Some(Err(error))) => (self.blocked(&error.reason()), None, None),
             (Rendered::Ready(..), None) => {
-                let reason = redact(format!("not connected to {}", placement.executor));
-                (Forecast::Blocked { reason }, None, None)
+                let why = Reason::new(Code::Unreachable, format!("not connected to {}", placement.executor));
+                (self.blocked(&Reason { unreachable: vec![placement.executor.clone()], ..why }), None, None)
             }
         };
         let forecast = match (forecast, self.lacking(step, &placement.executor)) {
@@ -193,7 +195,7 @@ impl Check<'_> {
             (Prediction::WouldRun(command), ..) => Forecast::WouldRun { command: redact(command) },
             (Prediction::Blocked(why, missing), ..) => match changes().find(able(missing)) {
                 Some(before) => unknown(&before.step, "not possible now: ", why),
-                None => Forecast::Blocked { reason: redact(why) },
+                None => self.blocked(&makes.blocked(missing, why)),
             },
             (Prediction::WouldChange(text) | Prediction::Holds(text), Some(step), _) => unknown(&step, "", text),
             (_, None, Some(same)) if alike && !same.perhaps => Forecast::Holds,
@@ -220,23 +222,23 @@ impl Check<'_> {
     }
 
     fn by_root(&self, step: &Step, placement: &Placement) -> bool {
-        let user = plan::surroundings(step, placement, &self.at.world).ok().and_then(|login| login.user);
-        self.run.is_root(user.as_deref(), &placement.executor)
+        let user = plan::surroundings(step, placement, &self.at.scope).ok().and_then(|login| login.user);
+        self.run.preflight().is_root(user.as_deref(), &placement.executor)
     }
 
     /// Its state is there: nothing would be done.
     fn held(&self, step: &Step, host: &str) {
         let id = &step.id.value;
-        self.at.world.foresee(id, host);
+        self.at.scope.foresee(id, host);
         if !self.is_perhaps(step, host) {
-            self.at.world.output(id, host, "changed", Value::Bool(false));
-            self.at.world.outcome(id, host, "ok");
+            self.at.scope.output(id, host, "changed", Value::Bool(false));
+            self.at.scope.outcome(id, host, "ok");
         }
     }
 
     /// It would be carried out: what it finds is unknown, and so is what is seen there from then on.
     fn would_act(&self, placement: &Placement, change: &Change, effect: Effect) {
-        self.at.world.foresee(&change.step, &placement.subject);
+        self.at.scope.foresee(&change.step, &placement.subject);
         if effect != Effect::Reads {
             self.would_change(placement, change);
         }
@@ -246,13 +248,13 @@ impl Check<'_> {
     fn check_log(&self, step: &Step, about: &[String]) -> Result<(), Halt> {
         let Some(watch) = &step.watch else { return Ok(()) };
         let hosts = match &watch.hosts {
-            Some(selector) if self.at.world.waits_for(selector).is_some() => return Ok(()),
-            Some(selector) => self.at.world.resolve(selector).map_err(super::stop)?,
+            Some(selector) if self.at.scope.waits_for(selector).is_some() => return Ok(()),
+            Some(selector) => self.at.scope.resolve(selector).map_err(|why| super::stop(why.message))?,
             None => about.to_vec(),
         };
         let log =
-            |host: &String| plan::log_of(watch, host, &self.at.world).err().map(|error| (Some(host.clone()), error));
-        let spec = || plan::watch_spec(watch, &hosts, &self.at.world).err().map(|error| (None, error));
+            |host: &String| plan::log_of(watch, host, &self.at.scope).err().map(|error| (Some(host.clone()), error));
+        let spec = || plan::watch_spec(watch, &hosts, &self.at.scope).err().map(|error| (None, error));
         match hosts.iter().find_map(log).or_else(spec) {
             Some((host, error)) if error.waits_for().is_none() => {
                 let host = host.map_or_else(String::new, |host| format!("{host}: "));
@@ -267,10 +269,10 @@ impl Check<'_> {
         let since = step.watch.as_ref().and_then(|watch| watch.since.as_ref());
         let until = since.map_or_else(|| step.id.value.clone(), |since| since.value.clone());
         for host in hosts {
-            self.at.world.foresee(&step.id.value, host);
+            self.at.scope.foresee(&step.id.value, host);
         }
         self.check_elsewhere(step, &[]).await?;
-        self.at.world.foresee(&step.id.value, "");
+        self.at.scope.foresee(&step.id.value, "");
         let reason = self.run.redactor().redact("waits for lines of the log");
         Ok(self.foresee(step, None, Forecast::UnknownUntil { step: until, reason }).await?)
     }

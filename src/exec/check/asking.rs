@@ -9,15 +9,16 @@ use indexmap::IndexMap;
 use crate::action::check::Observes;
 use crate::action::clip;
 use crate::action::fleet::Placement;
-use crate::action::guard::{Guard, Judgement, Seen, Truth, sentence};
+use crate::action::guard::{Guard, GuardKind, Judgement, Seen, Truth, sentence};
 use crate::action::probe::Probe;
+use crate::base::reason::{Code, Reason};
 use crate::event::Forecast;
 use crate::runbook::{Judge, Step};
 use crate::template::Value;
 
-use super::super::fleet::Surface;
 use super::super::guards::{NOT_SHOWN, led};
 use super::super::halt::Halt;
+use super::super::outputs;
 use super::Check;
 
 /// For what guards are asked.
@@ -42,18 +43,18 @@ impl Check<'_> {
     ) -> Result<(), Halt> {
         let mut found: Vec<(Option<String>, Forecast)> = Vec::new();
         for guard in guards {
-            let selectors = guard.kinds().flat_map(|kind| kind.selectors());
-            let later = selectors.into_iter().find_map(|selector| self.at.world.waits_for(selector));
+            let selectors = guard.kinds().flat_map(GuardKind::selectors);
+            let later = selectors.into_iter().find_map(|selector| self.at.scope.waits_for(selector));
             if let Some(step) = later {
                 let reason = self.run.redactor().redact("its hosts are picked there");
                 found.push((None, Forecast::UnknownUntil { step, reason }));
                 continue;
             }
-            let judgements = self.run.judge(self.at, std::slice::from_ref(guard), step, hosts).await?;
-            self.run.write_judgements(&step.path, &judgements).await?;
-            self.run.note_silent(&judgements);
+            let judgements = self.run.guards().judge(self.at, std::slice::from_ref(guard), step, hosts).await?;
+            self.run.guards().write_judgements(&step.path, &judgements).await?;
+            self.run.guards().note_silent(&judgements);
             for judgement in &judgements {
-                found.extend(self.judged(judgement, asked));
+                found.extend(self.judged(guard, judgement, asked));
             }
         }
         let symptom = asked == Asked::Judge(Judge::Symptom);
@@ -72,7 +73,7 @@ impl Check<'_> {
     }
 
     /// What speaks against a guard, or may do so when it is asked in a run.
-    fn judged(&self, judgement: &Judgement, asked: Asked) -> Vec<(Option<String>, Forecast)> {
+    fn judged(&self, guard: &Guard, judgement: &Judgement, asked: Asked) -> Vec<(Option<String>, Forecast)> {
         let redact = |text: String| self.run.redactor().redact(text);
         let all: Vec<&str> = judgement.seen.iter().filter_map(|seen| seen.host.as_deref()).collect();
         if judgement.verdict == Truth::Holds {
@@ -92,26 +93,50 @@ impl Check<'_> {
                 Some(message) if !seen.unheard && until.is_none() => led(message, &seen.what.to_string()),
                 _ => seen.what.to_string(),
             };
+            let reason = |code, text| {
+                let unreachable = self.unheard_for(guard, judgement, seen);
+                Reason { unreachable, ..judgement.reason(seen, code, text) }.redact(self.run.redactor())
+            };
             let forecast = match (until.clone().or_else(changed), asked) {
                 (Some(step), _) if until.is_some() => Forecast::UnknownUntil { step, reason: redact(why) },
                 (Some(step), _) => Forecast::UnknownUntil { step, reason: redact(format!("fails now: {why}")) },
                 (None, Asked::Judge(Judge::Symptom)) if seen.verdict == Truth::Fails => {
-                    Forecast::Absent { reason: redact(why) }
+                    Forecast::Absent { reason: reason(Code::SymptomAbsent, why) }
                 }
-                (None, _) if seen.unheard => Forecast::Blocked { reason: redact(why) },
+                (None, _) if seen.unheard => Forecast::Blocked { reason: reason(Code::GuardUnknown, why) },
                 (None, Asked::Wait(within)) => {
                     let within = crate::action::seconds(within);
                     let words = "not met, and no earlier step changes it";
-                    Forecast::Blocked { reason: redact(format!("{words} (a run waits {within}): {why}")) }
+                    Forecast::Blocked {
+                        reason: reason(Code::WaitUnmet, format!("{words} (a run waits {within}): {why}")),
+                    }
                 }
-                (None, Asked::Afterwards) => {
-                    Forecast::Blocked { reason: redact(format!("no change needed, but `verify` fails: {why}")) }
-                }
-                (None, Asked::Judge(_)) => Forecast::Blocked { reason: redact(why) },
+                (None, Asked::Afterwards) => Forecast::Blocked {
+                    reason: reason(Code::VerifyFailed, format!("no change needed, but `verify` fails: {why}")),
+                },
+                (None, Asked::Judge(_)) => Forecast::Blocked { reason: reason(Code::GuardFailed, why) },
             };
             (seen.host.clone(), forecast)
         };
         against.map(one).collect()
+    }
+
+    /// The unreachable hosts whose answers a guard lacks.
+    fn unheard_for(&self, guard: &Guard, judgement: &Judgement, seen: &Seen) -> Vec<String> {
+        let selectors = guard.kinds().flat_map(GuardKind::selectors);
+        let asked: Vec<String> = selectors.filter_map(|hosts| self.at.scope.resolve(hosts).ok()).flatten().collect();
+        let is_unheard =
+            |host: &String| judgement.seen.iter().any(|one| one.unheard && one.host.as_ref() == Some(host));
+        let mut hosts = self.run.hosts.unreachable();
+        hosts.retain(|host| match (&seen.host, seen.unheard) {
+            (Some(_), false) => false,
+            // a count, or another verdict on several hosts
+            (None, false) => is_unheard(host),
+            // it reads what earlier steps could not find out
+            (None, true) if asked.is_empty() => true,
+            (_, true) => asked.contains(host),
+        });
+        hosts
     }
 
     pub(super) async fn check_gather(
@@ -129,12 +154,12 @@ impl Check<'_> {
                 let until = run.decided_by(hosts, probe.kind.observes());
                 let value = match &until {
                     Some(_) => None,
-                    None => Some(Surface { run: self.run, at: self.at, step }.value(probe, placement).await),
+                    None => Some(self.run.guards().surface(self.at, step).value(name, probe, placement).await),
                 };
                 (name.as_str(), until, value)
             }))
         }));
-        let found = self.run.unless_stopped(found).await?;
+        let found = self.run.cancel.unless_stopped(found).await?;
         let mut kept: Option<&str> = None;
         for (placement, found) in placements.iter().zip(found) {
             let (host, id) = (placement.subject.as_str(), &step.id.value);
@@ -142,7 +167,7 @@ impl Check<'_> {
             let counts = kept.replace(host) != Some(host);
             let (mut read, mut against) = (Vec::new(), Vec::new());
             if counts {
-                self.at.world.foresee(id, host);
+                self.at.scope.foresee(id, host);
             }
             for (name, until, value) in found {
                 match (until, value) {
@@ -150,25 +175,22 @@ impl Check<'_> {
                         let told = || clip(&value.to_json().to_string());
                         read.push(format!("{name} = {}", if step.sensitive { NOT_SHOWN.to_owned() } else { told() }));
                         if counts {
-                            self.run.found(self.at, step, host, name, value);
+                            outputs::found(self.run.redactor(), self.at, step, host, name, value);
                         }
                     }
                     (None, Some(Err(error))) => {
-                        let told = match &error {
-                            error if error.is_of_the_link() => error.to_string(),
-                            _ if step.sensitive => format!("{name}: {NOT_SHOWN}"),
-                            error => format!("{name}: {error}"),
-                        };
-                        let reason = self.run.redactor().redact(told);
+                        let why = self.run.guards().surface(self.at, step).failure(&probes[name], &error, host);
+                        let why = if error.is_of_the_link() { why } else { why.prefixed(name) };
+                        let reason = why.redact(self.run.redactor());
                         against.push(match error.waits_for() {
-                            Some(step) => Forecast::UnknownUntil { step: step.to_string(), reason },
+                            Some(step) => Forecast::UnknownUntil { step: step.to_string(), reason: reason.text },
                             None => Forecast::Blocked { reason },
                         });
                     }
                     (until, _) => {
                         let until = until.unwrap_or_else(|| id.clone());
                         if counts {
-                            self.at.world.output(id, host, name, Value::unknown(until.as_str()));
+                            self.at.scope.output(id, host, name, Value::unknown(until.as_str()));
                         }
                         let reason = self.run.redactor().redact(format!("{name} is read there"));
                         against.push(Forecast::UnknownUntil { step: until, reason });
@@ -176,7 +198,7 @@ impl Check<'_> {
                 }
             }
             if against.is_empty() && counts {
-                self.at.world.outcome(id, host, "ok");
+                self.at.scope.outcome(id, host, "ok");
             }
             if !read.is_empty() {
                 let what = self.run.redactor().redact(read.join("\n"));

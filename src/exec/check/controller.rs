@@ -1,15 +1,17 @@
 //! Steps at the controller: picks are made, asides are worked out, gates are shown and not asked.
 
-use crate::action::ControllerAction;
-use crate::action::Holes;
 use crate::action::fleet::Placement;
+use crate::action::{ControllerAction, Holes};
+use crate::base::reason::Code;
 use crate::event::{EventKind, Forecast};
 use crate::inventory::HostName;
 use crate::plan::View;
 use crate::runbook::{Gate, Pick, Ranking, Step};
 
+use super::super::evidence;
 use super::super::guards::NOT_SHOWN;
 use super::super::halt::Halt;
+use super::super::outputs;
 use super::Check;
 
 impl Check<'_> {
@@ -22,23 +24,23 @@ impl Check<'_> {
                     let reason = text(format!("`{name}` is picked by what it finds"));
                     Forecast::UnknownUntil { step: until, reason }
                 }
-                (None, Err(why)) => Forecast::Blocked { reason: text(why) },
+                (None, Err(stop)) => self.blocked(&stop.reason),
                 (None, Ok((hosts, why))) => {
                     let picked = EventKind::TargetPicked {
-                        name: self.at.world.qualified(name),
+                        name: self.at.scope.qualified(name),
                         hosts: hosts.clone(),
                         why: text(why.clone()),
-                        reads: self.run.read_by(self.at, pick),
+                        reads: evidence::read_by(self.run.redactor(), self.at, pick),
                     };
                     let whom = if hosts.is_empty() { "no host".to_owned() } else { hosts.join(", ") };
                     let what = text(format!("{name} = {whom} ({why})"));
                     self.run.record([picked]).await?;
-                    self.at.world.pick(name, hosts.into_iter().map(HostName::from).collect());
+                    self.at.scope.pick(name, hosts.into_iter().map(HostName::from).collect());
                     Forecast::Known { what }
                 }
             };
             if !matches!(against, Forecast::Known { .. }) {
-                self.at.world.leave_open(name);
+                self.at.scope.leave_open(name);
             }
             self.foresee(step, None, against).await?;
         }
@@ -47,14 +49,14 @@ impl Check<'_> {
 
     /// The step before which nobody can choose.
     fn picked_later(&self, pick: &Pick) -> Option<String> {
-        if let Some(step) = self.at.world.waits_for(&pick.from) {
+        if let Some(step) = self.at.scope.waits_for(&pick.from) {
             return Some(step);
         }
         let ranking = pick.ranking.iter().flat_map(Ranking::expressions);
         let expressions: Vec<_> = pick.r#where.iter().chain(ranking).collect();
-        let hosts = self.at.world.resolve(&pick.from).ok()?;
+        let hosts = self.at.scope.resolve(&pick.from).ok()?;
         hosts.iter().find_map(|host| {
-            let view = View::new(&self.at.world, Some(host), None);
+            let view = View::new(&self.at.scope, Some(host), None);
             expressions
                 .iter()
                 .find_map(|expression| expression.eval(&view).ok()?.gap()?.step().map(ToString::to_string))
@@ -70,22 +72,22 @@ impl Check<'_> {
         let places: Vec<Option<&str>> =
             if step.hosts.is_none() { vec![None] } else { hosts.iter().map(|host| Some(host.as_str())).collect() };
         for place in places {
-            let said = action.render(&View::new(&self.at.world, place, None));
+            let said = action.render(&View::new(&self.at.scope, place, None));
             let (id, host) = (&step.id.value, place.unwrap_or_default());
             let forecast = match said {
                 Ok(said) => {
-                    self.at.world.outcome(id, host, "ok");
+                    self.at.scope.outcome(id, host, "ok");
                     let what = if step.sensitive { NOT_SHOWN.to_owned() } else { said.note.unwrap_or(said.summary) };
                     for (name, value) in said.outputs {
-                        self.run.found(self.at, step, host, &name, value);
+                        outputs::found(self.run.redactor(), self.at, step, host, &name, value);
                     }
                     Forecast::Known { what: self.run.redactor().redact(what) }
                 }
                 Err(error) => {
-                    self.at.world.foresee(id, host);
-                    let reason = self.run.redactor().redact(error.to_string());
+                    self.at.scope.foresee(id, host);
+                    let reason = self.run.redactor().reason(Code::BadExpression, error.to_string());
                     match error.waits_for() {
-                        Some(step) => Forecast::UnknownUntil { step: step.to_string(), reason },
+                        Some(step) => Forecast::UnknownUntil { step: step.to_string(), reason: reason.text },
                         None => Forecast::Blocked { reason },
                     }
                 }
@@ -96,12 +98,13 @@ impl Check<'_> {
     }
 
     pub(super) async fn check_gate(&self, gate: &Gate, step: &Step, hosts: &[String]) -> Result<(), Halt> {
-        let opened = self.run.seen_done(self.at, step, hosts).await?;
-        let question = self.run.question(self.at, gate, step, Holes::Anywhere).map_err(super::stop)?;
-        self.run.progress().silent.clear();
-        self.at.world.foresee(&step.id.value, "");
+        let opened = self.run.guards().done_on_all(self.at, step, hosts).await?;
+        let question = self.run.gates().question(self.at, gate, step, Holes::Anywhere);
+        let question = question.map_err(|why| super::stop(why.to_string()))?;
+        self.run.progress.silent.lock().clear();
+        self.at.scope.foresee(&step.id.value, "");
         if let Some(judgements) = opened {
-            self.run.write_judgements(&step.path, &judgements).await?;
+            self.run.guards().write_judgements(&step.path, &judgements).await?;
             if gate.approvers.is_none() && self.gate_decided_by(&step.done_when, hosts).is_none() {
                 return Ok(self.foresee(step, None, Forecast::Holds).await?);
             }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use indexmap::IndexSet;
+use indexmap::IndexMap;
 
 use crate::action::fleet::Placement;
+use crate::base::reason::Reason;
 use crate::event::Forecast;
 use crate::plan::{self, Need, Needed};
 use crate::runbook::Step;
@@ -17,13 +18,13 @@ impl Check<'_> {
     /// What is lacking is known from then on.
     pub(super) async fn look_around(&self) -> Result<(), Halt> {
         let plan = &self.run.plan;
-        let coming = plan::coming(&plan.runbook.steps, &mut self.at.world.ahead(), &|_| false);
+        let coming = plan::coming(&plan.runbook.steps, &mut self.at.scope.ahead(), &|_| false);
         self.find_out(plan::needs(plan, coming.iter())).await
     }
 
     /// The same for what a step needs that is only known now, from what steps before it have read.
     pub(super) async fn look_closer(&self, step: &Step, hosts: &[String]) -> Result<(), Halt> {
-        let needs = plan::needs_now(step, hosts, &mut self.at.world.same());
+        let needs = plan::needs_now(step, hosts, &mut self.at.scope.same());
         self.find_out(needs).await
     }
 
@@ -33,7 +34,7 @@ impl Check<'_> {
         if needs.is_empty() {
             return Ok(());
         }
-        let Said { lacks, notes, .. } = self.run.ask_for(needs).await?;
+        let Said { lacks, notes, .. } = self.run.preflight().check_requirements(needs).await?;
         for note in notes {
             self.run.note(None, note).await?;
         }
@@ -54,16 +55,19 @@ impl Check<'_> {
             changes().filter(|(_, change)| !change.blocked && may(change)).last()
         };
         let (open, blocked): (Vec<_>, Vec<_>) =
-            lacks.iter().map(|(need, why)| (provided(need), why.as_str())).partition(|(by, _)| by.is_some());
-        let reason = |all: &[(_, &str)]| {
+            lacks.iter().map(|(need, why)| (provided(need), why)).partition(|(by, _)| by.is_some());
+        let reason = |all: &[(_, &Reason<String>)]| {
             // two needs may be lacking in the same words
-            let words: IndexSet<&str> = all.iter().map(|(_, why)| *why).collect();
-            self.run.redactor().redact(words.into_iter().collect::<Vec<_>>().join("; "))
+            let distinct: IndexMap<_, _> = all.iter().map(|&(_, why)| (&why.text, why)).collect();
+            let subjects: Vec<&str> = distinct.values().filter_map(|why| why.subject.as_deref()).collect();
+            let subject = (!subjects.is_empty()).then(|| subjects.join(", "));
+            Reason { subject, ..Reason::join(distinct.into_values().cloned()).unwrap_or_default() }
+                .redact(self.run.redactor())
         };
         let last = open.iter().filter_map(|(by, _)| *by).max_by_key(|(n, _)| *n);
         Some(match last {
             Some((_, change)) if blocked.is_empty() => {
-                Forecast::UnknownUntil { step: change.step.clone(), reason: reason(&open) }
+                Forecast::UnknownUntil { step: change.step.clone(), reason: reason(&open).text }
             }
             _ => Forecast::Blocked { reason: reason(&blocked) },
         })

@@ -10,7 +10,7 @@ mod controller;
 mod lacking;
 
 use std::collections::{HashMap, HashSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use indexmap::IndexMap;
 
@@ -18,20 +18,26 @@ use crate::action::check::{Makes, Observes};
 use crate::action::fleet::Placement;
 use crate::base::BoxFuture;
 use crate::base::digest::Digest;
+use crate::base::reason::{Code, Reason};
 use crate::base::secret::Redacted;
-use crate::event::{Closed, EventKind, Forecast, StepOutcome, Unit, Verdict};
+use crate::event::{Closed, EventKind, Forecast, SkipReason, StepOutcome, Unit, Verdict};
 use crate::journal::JournalError;
-use crate::plan::Need;
+use crate::plan::{Need, View};
 use crate::runbook::{Body, Reach, Step};
-use crate::template::Gap;
+use crate::template::{UnknownReason, Value};
 use crate::transport::Claims;
 
+use super::driver::{Driver, Ended, Unreachable};
 use super::halt::{Failed, Halt, Stop, StopKind};
-use super::mode::{Ended, Mode, Unreachable};
+use super::outputs;
 use super::place::{Place, is_within};
 use super::requirements::Lacks;
 use super::run::{Dry, Run};
 use super::walk::Wanted;
+
+/// The codes whose subject is the step, unless they have another.
+const OF_ONE_STEP: [Code; 5] =
+    [Code::BadExpression, Code::Unsendable, Code::NotIdentical, Code::ActionBlocked, Code::ActionFailed];
 
 /// What a dry run has foreseen so far, as far as it decides what is said of later steps.
 #[derive(Debug, Default)]
@@ -44,7 +50,7 @@ pub(super) struct Foresight {
     asked: HashSet<Need>,
     lacks: Lacks,
     /// Why a run would be refused on this machine.
-    refused: Vec<String>,
+    refused: Vec<Reason<String>>,
 }
 
 /// What a step would change on a host.
@@ -81,13 +87,14 @@ impl Foresight {
 pub(super) struct DryRun {
     now: bool,
     explain: bool,
+    outputs: Arc<OnceLock<Value>>,
     foresight: Mutex<Foresight>,
 }
 
 impl DryRun {
     pub(super) fn new(dry: Dry) -> Self {
         let foresight = Foresight { refused: dry.refused, ..Foresight::default() };
-        Self { now: dry.now, explain: dry.explain, foresight: Mutex::new(foresight) }
+        Self { now: dry.now, explain: dry.explain, outputs: dry.outputs, foresight: Mutex::new(foresight) }
     }
 
     fn check<'a>(&'a self, run: &'a Run, at: &'a Place) -> Check<'a> {
@@ -107,7 +114,7 @@ struct Check<'a> {
     dry: &'a DryRun,
 }
 
-impl Mode for DryRun {
+impl Driver for DryRun {
     fn start<'a>(&'a self, run: &'a Run, at: &'a Place) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async move { self.check(run, at).look_around().await })
     }
@@ -117,7 +124,7 @@ impl Mode for DryRun {
             Body::Use(uses) => uses.params.values().filter_map(|argument| argument.hosts.as_ref()).collect(),
             _ => Vec::new(),
         };
-        step.hosts.iter().chain(given).find_map(|selector| at.world.waits_for(selector))
+        step.hosts.iter().chain(given).find_map(|selector| at.scope.waits_for(selector))
     }
 
     fn step<'a>(
@@ -142,9 +149,9 @@ impl Mode for DryRun {
             let (check, here) = (self.check(run, at), |halt: Halt| (step.path.clone(), halt));
             match ended {
                 Ok(Ended::Skipped(why)) => {
-                    let reason = run.redactor().redact(why.clone());
+                    let (code, reason) = why.explain(run.redactor());
                     check
-                        .foresee(step, None, Forecast::Skipped { reason })
+                        .foresee(step, None, Forecast::Skipped { code, reason })
                         .await
                         .map_err(|error| here(error.into()))?;
                     Ok(Ended::Skipped(why))
@@ -160,16 +167,16 @@ impl Mode for DryRun {
     /// What becomes of what would act as a whole is not known; nor of what holds such steps.
     fn keep(&self, at: &Place, step: &Step, hosts: &[String], outcome: &StepOutcome) {
         let id = &step.id.value;
-        at.world.outcome(id, "", outcome.name());
+        at.scope.outcome(id, "", outcome.name());
         if *outcome != StepOutcome::Ok {
             return;
         }
         match step.body {
-            Body::Action(_) => at.world.foresee(id, ""),
+            Body::Action(_) => at.scope.foresee(id, ""),
             Body::Group(_) | Body::Use(_) => {
-                at.world.foresee(id, "");
+                at.scope.foresee(id, "");
                 for host in hosts {
-                    at.world.foresee(id, host);
+                    at.scope.foresee(id, host);
                 }
             }
             _ => {}
@@ -184,12 +191,12 @@ impl Mode for DryRun {
         missing: &'a Unreachable,
     ) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async move {
-            let whys: IndexMap<&String, String> =
+            let whys: IndexMap<&String, Reason<String>> =
                 missing.iter().map(|(host, on)| (host, run.hosts.why_not(host, on))).collect();
             let check = self.check(run, at);
             let events = whys.iter().map(|(host, why)| check.foreseen_unreachable(step, host, why));
-            match step.reach {
-                Reach::Required => missing.keys().for_each(|host| at.world.foresee(&step.id.value, host)),
+            match run.reach(step) {
+                Reach::Required => missing.keys().for_each(|host| at.scope.foresee(&step.id.value, host)),
                 Reach::BestEffort | Reach::Later => run.lose_unreachable(at, step, &whys),
             }
             Ok(run.record(events.collect::<Vec<_>>()).await?)
@@ -197,10 +204,10 @@ impl Mode for DryRun {
     }
 
     /// What is not known yet is looked at as if it were wanted.
-    fn wanted(&self, step: &Step, host: Option<&str>, unknown: Option<&Gap>) -> Result<(), Stop> {
+    fn wanted(&self, step: &Step, host: Option<&str>, unknown: Option<&UnknownReason>) -> Result<(), Stop> {
         let key = (step.path.clone(), host.unwrap_or_default().to_owned());
         let perhaps = &mut self.known().perhaps;
-        match unknown.and_then(Gap::step) {
+        match unknown.and_then(UnknownReason::step) {
             Some(until) => perhaps.insert(key, until.to_string()),
             None => perhaps.remove(&key),
         };
@@ -208,7 +215,9 @@ impl Mode for DryRun {
     }
 
     fn closed(&self, run: &Run, at: &Place) -> Closed {
-        self.check(run, at).closed()
+        let check = self.check(run, at);
+        self.outputs.get_or_init(|| check.outputs());
+        check.closed()
     }
 
     /// Who only looks has nothing to free or remove, and others may look over the same links.
@@ -223,8 +232,7 @@ impl Check<'_> {
         // it would not even come to its first step
         let refused = std::mem::take(&mut self.dry.known().refused);
         for reason in refused {
-            let reason = self.run.redactor().redact(reason);
-            self.foresee(step, None, Forecast::Blocked { reason }).await?;
+            self.foresee(step, None, self.blocked(&reason)).await?;
         }
         let checked = match self.run.wanted(self.at, step, hosts).await {
             Ok(Wanted::No(why)) => return Ok(Ended::Skipped(why)),
@@ -238,9 +246,9 @@ impl Check<'_> {
     }
 
     async fn check_step(&self, step: &Step, hosts: &[String]) -> Result<(), Halt> {
-        if let Some(until) = step.flow.run_on.as_ref().and_then(|selector| self.at.world.waits_for(selector)) {
+        if let Some(until) = step.flow.run_on.as_ref().and_then(|selector| self.at.scope.waits_for(selector)) {
             let reason = self.run.redactor().redact("its `run_on` hosts are picked there");
-            self.at.world.foresee(&step.id.value, "");
+            self.at.scope.foresee(&step.id.value, "");
             return Ok(self.foresee(step, None, Forecast::UnknownUntil { step: until, reason }).await?);
         }
         self.look_closer(step, hosts).await?;
@@ -257,13 +265,23 @@ impl Check<'_> {
         }
     }
 
+    /// The outputs of the runbook. One that cannot be evaluated, or holds a secret, is unknown.
+    fn outputs(&self) -> Value {
+        let view = View::new(&self.at.scope, None, None);
+        let all = self.run.plan.runbook.outputs.iter().map(|(name, expression)| {
+            (name.clone(), expression.eval(&view).unwrap_or_else(|error| Value::unasked(error.to_string())))
+        });
+        let (json, unknown) = outputs::kept(&Value::map(all), self.run.redactor());
+        outputs::restore(json.as_value(), "", &unknown)
+    }
+
     /// Whether a run could start now, or everything that stands in its way.
     fn closed(&self) -> Closed {
         let done = self.run.done(self.at);
         let now = self.dry.now;
-        let end = |verdict, reason: String, step| Closed {
+        let end = |verdict, reason: Reason<String>, step| Closed {
             verdict,
-            reason: self.run.redactor().redact(reason),
+            reason: reason.redact(self.run.redactor()),
             step,
             ..done.clone()
         };
@@ -273,18 +291,19 @@ impl Check<'_> {
                 _ => None,
             });
             if let (true, Some((why, step))) = (now, absent) {
-                let reason = format!("there is no outage, so a run would be refused: {why}");
+                let reason = why.draft().prefixed("there is no outage, so a run would be refused");
                 return end(Verdict::Refused, reason, Some(step));
             }
             let obstacles = state.obstacles();
             let Some(first) = obstacles.first() else {
-                return end(Verdict::Ready, "a run can start".to_owned(), None);
+                return end(Verdict::Ready, Reason::new(Code::Ready, "a run can start"), None);
             };
             let words = obstacles.iter().map(|obstacle| {
                 let host = obstacle.host.map_or_else(String::new, |host| format!("{host}: "));
                 format!("{}: {host}{}", obstacle.step, obstacle.reason)
             });
-            end(Verdict::NotReady, words.collect::<Vec<_>>().join("\n"), Some(first.step.to_owned()))
+            let text = words.collect::<Vec<_>>().join("\n");
+            end(Verdict::NotReady, Reason { text, ..first.reason.draft() }, Some(first.step.to_owned()))
         })
     }
 
@@ -296,7 +315,7 @@ impl Check<'_> {
         }
         if let Body::Pick(picks) = &step.body {
             for pick in picks {
-                self.at.world.leave_open(&pick.name.value);
+                self.at.scope.leave_open(&pick.name.value);
             }
         }
         let places: Vec<Option<&str>> = match stop.hosts.as_slice() {
@@ -304,10 +323,10 @@ impl Check<'_> {
             hosts => hosts.iter().map(|host| Some(host.as_str())).collect(),
         };
         for place in places {
-            self.at.world.foresee(&step.id.value, place.unwrap_or_default());
+            self.at.scope.foresee(&step.id.value, place.unwrap_or_default());
             let forecast = match self.dry.picked_later(self.at, step) {
-                Some(step) => Forecast::UnknownUntil { step, reason: self.run.redactor().redact(stop.reason.clone()) },
-                None => Forecast::Blocked { reason: self.run.redactor().redact(stop.reason.clone()) },
+                Some(step) => Forecast::UnknownUntil { step, reason: self.run.redactor().redact(&stop.reason.text) },
+                None => self.blocked(&stop.reason),
             };
             self.foresee(step, place.map(Placement::at).as_ref(), forecast).await?;
         }
@@ -343,8 +362,8 @@ impl Check<'_> {
         sends: Option<Redacted>,
     ) -> EventKind {
         let unit = match placement {
-            Some(placement) => self.run.unit(self.at, step, placement),
-            None => Unit { about: None, on: None, ..self.run.unit(self.at, step, &Placement::at("")) },
+            Some(placement) => self.at.unit(self.run.log.run(), step, placement),
+            None => Unit { about: None, on: None, ..self.at.unit(self.run.log.run(), step, &Placement::at("")) },
         };
         let perhaps = self.dry.known().perhaps(&step.path, unit.about.as_deref()).map(str::to_owned);
         let forecast = match (forecast, &perhaps) {
@@ -353,18 +372,30 @@ impl Check<'_> {
                 step: until.clone(),
                 reason: self.run.redactor().redact(format!("not possible now: {reason}")),
             },
+            // no cause that other steps share
+            (Forecast::Blocked { mut reason }, None) if reason.code.is_some_and(|code| OF_ONE_STEP.contains(&code)) => {
+                reason.subject.get_or_insert_with(|| self.run.redactor().redact(&step.path));
+                Forecast::Blocked { reason }
+            }
             (forecast, _) => forecast,
         };
         EventKind::UnitForeseen { unit, forecast, perhaps, sends }
     }
 
+    fn blocked(&self, reason: &Reason<String>) -> Forecast {
+        Forecast::Blocked { reason: reason.redact(self.run.redactor()) }
+    }
+
     /// A host that cannot be reached, by what that means for the step.
-    pub(super) fn foreseen_unreachable(&self, step: &Step, host: &str, why: &str) -> EventKind {
+    pub(super) fn foreseen_unreachable(&self, step: &Step, host: &str, why: &Reason<String>) -> EventKind {
         let text = |words: &str| self.run.redactor().redact(format!("{words}{why}"));
-        let forecast = match step.reach {
-            Reach::Required => Forecast::Blocked { reason: text("") },
-            Reach::BestEffort => Forecast::Skipped { reason: text("") },
-            Reach::Later => Forecast::Skipped { reason: text("a duty until the host is reachable: ") },
+        let forecast = match self.run.reach(step) {
+            Reach::Required => self.blocked(why),
+            Reach::BestEffort => Forecast::Skipped { code: SkipReason::Unreachable, reason: text("") },
+            Reach::Later => Forecast::Skipped {
+                code: SkipReason::Unreachable,
+                reason: text("a duty until the host is reachable: "),
+            },
         };
         self.foreseen(step, Some(&Placement::at(host)), forecast, None)
     }
@@ -397,5 +428,5 @@ impl Check<'_> {
 
 /// A stop of a check, for what cannot even be asked.
 fn stop(reason: impl Into<String>) -> Halt {
-    Stop::new(StopKind::Refused, reason).into()
+    Stop::new(StopKind::Refused, Code::BadExpression, reason).into()
 }

@@ -3,16 +3,17 @@
 
 use std::sync::Arc;
 
+use crate::base::reason::Code;
 use crate::event::RunState;
 use crate::runbook::Step;
 
 use super::super::halt::{Halt, Stop, StopKind};
 use super::super::place::Place;
 use super::super::run::Run;
-use super::order::{Back, unwind};
+use super::order::{UndoBatch, unwind};
 
 /// What was put back in part, and where.
-fn half_way<'a>(state: &RunState, steps: &[&'a Step]) -> Vec<Back<'a>> {
+fn half_way<'a>(state: &RunState, steps: &[&'a Step]) -> Vec<UndoBatch<'a>> {
     let mut backs = unwind(state, steps, None);
     for back in &mut backs {
         back.placements.retain(|_, keys| {
@@ -34,15 +35,18 @@ impl Run {
             return Ok(());
         }
         // its texts may read what steps have found; the walk finds that for itself
-        let there = at.with(at.world.clone());
+        let there = at.with(at.scope.clone());
         self.replay(&there, &memory.state, &plan.runbook.steps);
-        self.progress().went_on.clear();
-        self.progress().silent.clear();
+        self.progress.went_on.lock().clear();
+        self.progress.silent.lock().clear();
         for back in &backs {
             let path = &back.step.path;
             let hosts: Vec<String> = back.hosts().into_iter().map(str::to_owned).collect();
             let why = format!("`{path}` was only partly undone, so the run cannot continue from there");
-            let stop = self.undo(&there, &[back.step], Some(&hosts), Stop::new(StopKind::Unknown, why)).await?;
+            let stop = self
+                .undoer()
+                .undo(&there, &[back.step], Some(&hosts), Stop::new(StopKind::Unknown, Code::UndoFailed, why))
+                .await?;
             if !half_way(&self.log.state(), &[back.step]).is_empty() {
                 return Err(Stop { kind: StopKind::Unknown, ..stop }.into());
             }

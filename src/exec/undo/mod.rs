@@ -14,30 +14,50 @@ mod requested;
 use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 use tokio_util::sync::CancellationToken;
+use tracing::{Instrument as _, debug_span};
 
 use crate::action::Action;
 use crate::action::fleet::Placement;
 use crate::base::digest::Digest;
 use crate::base::ids::UnitKey;
+use crate::base::reason::Code;
 use crate::base::secret::RedactedJson;
 use crate::event::{EventKind, Phase, StepOutcome, Unit, UnitStart, UnitState};
-use crate::journal::JournalError;
+use crate::journal::{JournalError, RunLog};
+use crate::plan::Plan;
 use crate::runbook::{Body, Step, Undo, UndoEntry};
-use crate::transport::Hands;
+use crate::transport::HostWriter;
 
-use super::attempt::Part;
+use super::attempt::{Part, Units};
+use super::guards::Guards;
 use super::halt::{Halt, Stop, StopKind};
-pub use requested::{Undone, can_be_undone, undo_run};
-
+use super::hosts::Hosts;
+use super::memory::Memory;
 use super::place::{Place, is_within};
-use super::run::Run;
-use order::{Back, named, undone, unwind};
+use super::progress::{HostSet, Loops};
+use super::skip::Skip;
+use order::{UndoBatch, named, undone, unwind};
+
+pub use requested::{Undone, can_be_undone, undo_run};
 
 /// Hosts on which something is left, and why.
 pub(super) type Left = IndexMap<String, String>;
 
-impl Run {
-    /// Undoes what these steps did, on all hosts or only on some, and says how the run stands then.
+/// Undoes steps, newest first.
+pub(super) struct Undoer<'a> {
+    pub(super) plan: &'a Plan,
+    pub(super) log: &'a RunLog,
+    pub(super) hosts: &'a Hosts,
+    pub(super) memory: Option<&'a Memory>,
+    pub(super) loops: &'a Loops,
+    pub(super) no_return: &'a HostSet,
+    pub(super) bare: &'a HostSet,
+    pub(super) guards: Guards<'a>,
+    pub(super) units: Units<'a>,
+}
+
+impl Undoer<'_> {
+    /// Undoes these steps, on all hosts or `only` on some, and adds the result to `stop`.
     pub(super) async fn undo(
         &self,
         at: &Place,
@@ -48,7 +68,7 @@ impl Run {
         self.undo_except(at, steps, only, Left::new(), stop).await
     }
 
-    /// The same, and nothing on the hosts that are `left` as they are.
+    /// Like [`Self::undo`], but leaves the hosts in `left` alone.
     pub(super) async fn undo_except(
         &self,
         at: &Place,
@@ -58,7 +78,6 @@ impl Run {
         mut stop: Stop,
     ) -> Result<Stop, JournalError> {
         if stop.kind == StopKind::Cancelled {
-            self.left_to_a_person(at, steps, only, &mut stop);
             return Ok(stop);
         }
         let state = self.log.state();
@@ -67,9 +86,9 @@ impl Run {
             // it may run at this moment
             return Ok(stop);
         }
-        let past = self.past_return(at, steps).await?;
+        let past = self.check_no_return(at, steps).await?;
         if !past.is_empty() {
-            self.no_way_back(at, &state, steps, &past, &mut stop);
+            self.refuse_past_return(at, &state, steps, &past, &mut stop);
             return Ok(stop);
         }
         let backs = unwind(&state, steps, only);
@@ -80,21 +99,22 @@ impl Run {
         }
         let mut by_hand = Vec::new();
         for back in &backs {
-            let place = self.place_of(at, back.step, back.item);
+            let place = self.loops.place_of(at, back.step, back.item);
             let secret = back.step.sensitive.then(|| self.log.conceal());
-            self.undo_step(&place.undoing(), back, &mut left).await?;
+            let span = debug_span!("undo", path = %back.step.path);
+            Box::pin(self.undo_step(&place.undoing(), back, &mut left)).instrument(span).await?;
             drop(secret);
             for placement in back.placements.keys().filter(|placement| left.contains_key(&placement.subject)) {
-                by_hand.extend(self.by_hand(&place, &state, back.step, placement));
+                by_hand.extend(self.manual_step(&place, &state, back.step, placement));
             }
-            let past = self.went_past(at, back).await?;
+            let past = self.recheck_no_return(at, back).await?;
             if !past.is_empty() {
-                return Ok(self.no_further_back(back, &past, stop));
+                return Ok(self.stop_past_return(back, &past, stop));
             }
         }
         if left.is_empty() {
-            let none = |back: &&Back<'_>| matches!(back.step.undo, Undo::None);
-            let (kept, backs): (Vec<&Back<'_>>, Vec<_>) = before.iter().chain(&backs).partition(none);
+            let none = |back: &&UndoBatch<'_>| matches!(back.step.undo, Undo::None);
+            let (kept, backs): (Vec<&UndoBatch<'_>>, Vec<_>) = before.iter().chain(&backs).partition(none);
             if stop.kind == StopKind::Unknown && kept.is_empty() {
                 // whatever it was, it is as it was before
                 stop.kind = StopKind::Failed;
@@ -102,29 +122,44 @@ impl Run {
             let mut told = Vec::new();
             if !backs.is_empty() {
                 let (steps, hosts) = named(&backs);
-                let whole = if kept.is_empty() { ": it is as it was before" } else { "" };
-                told.push(format!("{steps} put back on {hosts}{whole}"));
+                told.push(format!("{steps} undone on {hosts}"));
             }
             if !kept.is_empty() {
                 let (steps, hosts) = named(&kept);
-                told.push(format!("what {steps} did on {hosts} stands: `undo: none` says so"));
+                told.push(format!("{steps} on {hosts} not undone (`undo: none`)"));
             }
             return Ok(told.into_iter().fold(stop, Stop::next));
         }
         let why: Vec<String> = left.iter().map(|(host, why)| format!("{host}: {why}")).collect();
         stop.kind = StopKind::Unknown;
-        stop.reason = format!("{}; not everything could be undone: {}", stop.reason, why.join("; "));
+        stop.reason.text = format!("{}; not everything could be undone: {}", stop.reason, why.join("; "));
         stop.next.push(format!("when that is fixed, to undo the rest: refloat undo {}", self.log.run()));
         stop.next.push("or by hand, in this order:".to_owned());
         stop.next.extend(by_hand);
         Ok(stop)
     }
 
-    /// One step, on the hosts where nothing newer is left.
-    async fn undo_step(&self, at: &Place, back: &Back<'_>, left: &mut Left) -> Result<(), JournalError> {
+    /// Whether `refloat undo` would undo something, as far as that is known without trying.
+    pub(super) async fn would_work(&self, at: &Place) -> bool {
+        let (state, steps) = (self.log.state(), self.plan.runbook.steps.iter().collect::<Vec<_>>());
+        // a host on which one step cannot be undone is left as it is
+        let mut hosts: IndexMap<String, bool> = IndexMap::new();
+        for back in unwind(&state, &steps, None).iter().filter(|back| !matches!(back.step.undo, Undo::None)) {
+            let can = !back.step.undo.has_auto() || matches!(&back.step.body, Body::Action(it) if it.undoes_itself());
+            for host in back.hosts() {
+                *hosts.entry(host.to_owned()).or_insert(true) &= can;
+            }
+        }
+        hosts.iter().any(|(host, can)| *can && !self.bare.lock().contains(host))
+            && self.no_return.lock().is_empty()
+            && !self.seems_past_return(at, &state, &steps).await
+    }
+
+    /// Undoes one step on the hosts where everything newer is undone.
+    async fn undo_step(&self, at: &Place, back: &UndoBatch<'_>, left: &mut Left) -> Result<(), JournalError> {
         let step = back.step;
         for placement in back.placements.keys() {
-            if let Some(why) = self.failed_to_undo(at, step, placement) {
+            if let Some(why) = self.earlier_failure(at, step, placement) {
                 left.entry(placement.subject.clone()).or_insert(why);
             }
         }
@@ -141,7 +176,7 @@ impl Run {
         let opened = EventKind::StepOpened {
             step: step.path.clone(),
             phase: Phase::Undo,
-            title: self.redactor().redact(step.heading()),
+            title: self.log.redactor().redact(step.heading()),
             why: None,
             action: step.body.key().to_owned(),
             hosts: names.clone(),
@@ -150,12 +185,10 @@ impl Run {
             list: None,
             unknown: None,
         };
-        self.record([opened]).await?;
+        self.log.write([opened]).await?;
         let before = left.len();
         let outcome = match &step.undo {
-            Undo::None => StepOutcome::Skipped {
-                reason: self.redactor().redact(format!("undo: none. {}", step.why.as_deref().unwrap_or_default())),
-            },
+            Undo::None => Skip::NoUndo(step.why.clone().unwrap_or_default()).outcome(self.log.redactor()),
             Undo::List(entries) => {
                 self.undo_list(at, step, entries, placements, left).await?;
                 StepOutcome::Changed
@@ -165,15 +198,15 @@ impl Run {
             outcome
         } else {
             let why: Vec<String> = left.iter().skip(before).map(|(host, why)| format!("{host}: {why}")).collect();
-            StepOutcome::Failed { reason: self.redactor().redact(why.join("; ")) }
+            StepOutcome::Failed { reason: self.log.redactor().reason(Code::UndoFailed, why.join("; ")) }
         };
         let (path, reads) = (step.path.clone(), RedactedJson::default());
         let closed = EventKind::StepClosed { step: path, phase: Phase::Undo, outcome, reads };
-        self.record([closed]).await
+        self.log.write([closed]).await
     }
 
-    /// By what the action knows.
-    async fn put_back(
+    /// Runs the action's own undo.
+    async fn undo_action(
         &self,
         at: &Place,
         action: &dyn Action,
@@ -183,40 +216,40 @@ impl Run {
     ) -> Result<(), JournalError> {
         let (mut ready, mut starts) = (Vec::new(), Vec::new());
         for (placement, keys) in placements {
-            if self.is_put_back(at, step, placement, at.entry, keys) {
+            if self.is_undone(at, step, placement, at.entry, keys) {
                 continue;
             }
-            match self.ready_to_undo(at, action, step, placement, keys) {
+            match self.prepare(at, action, step, placement, keys) {
                 Ok((one, what)) => {
-                    let unit = self.next_attempt(at, step, placement).unit;
+                    let unit = self.units.next_attempt(at, step, placement).unit;
                     let body = Digest::of_parts(["undo", &one.body()]);
-                    starts.push(UnitStart::new(unit, body, self.redactor().redact(what)));
+                    starts.push(UnitStart::new(unit, body, self.log.redactor().redact(what)));
                     ready.push((placement, keys, one));
                 }
-                Err(why) => drop(left.insert(placement.subject.clone(), why)),
+                Err(why) => drop(left.insert(placement.subject.clone(), format!("{}: {why}", step.path))),
             }
         }
-        let permits = match self.lock_hosts(at).await {
-            Ok(()) => self.permits(step, starts).await,
+        let permits = match self.units.locks.acquire(at).await {
+            Ok(()) => self.units.permits(step, starts).await,
             Err(halt) => Err(halt),
         };
         let permits = match permits {
             Ok(permits) => permits,
             Err(Halt::Journal(error)) => return Err(error),
             Err(Halt::Stop(stop)) => {
-                left.extend(ready.iter().map(|(placement, ..)| (placement.subject.clone(), stop.reason.clone())));
+                left.extend(ready.iter().map(|(placement, ..)| (placement.subject.clone(), stop.reason.to_string())));
                 return Ok(());
             }
         };
         let links = ready.iter().filter_map(|(placement, ..)| self.hosts.link(&placement.executor));
-        let hands: Vec<Hands<'_>> =
-            permits.into_iter().zip(links).map(|(permit, link)| Hands::new(&**link, permit)).collect();
-        let part = |((placement, keys, ready), hands): ((_, &'_ Vec<UnitKey>, _), _)| {
-            (keys.clone(), Part { placement, ready, hands, begun: false })
+        let writers: Vec<HostWriter<'_>> =
+            permits.into_iter().zip(links).map(|(permit, link)| HostWriter::new(&**link, permit)).collect();
+        let part = |((placement, keys, ready), writer): ((_, &'_ Vec<UnitKey>, _), _)| {
+            (keys.clone(), Part { placement, ready, writer, begun: false })
         };
-        let parts: Vec<(Vec<UnitKey>, Part<'_>)> = ready.into_iter().zip(hands).map(part).collect();
+        let parts: Vec<(Vec<UnitKey>, Part<'_>)> = ready.into_iter().zip(writers).map(part).collect();
         let work = parts.iter().map(|(keys, part)| {
-            self.carry(at, step, part, part.ready.undo(&part.hands, keys), CancellationToken::new())
+            self.units.perform(at, step, part, part.ready.undo(&part.writer, keys), CancellationToken::new())
         });
         let ended = join_all(work).await;
         for ((_, part), done) in parts.iter().zip(ended) {
@@ -227,7 +260,7 @@ impl Run {
         Ok(())
     }
 
-    /// By what the action knows and what the author wrote.
+    /// Runs the entries of a step's `undo` in order.
     async fn undo_list(
         &self,
         at: &Place,
@@ -245,18 +278,18 @@ impl Run {
             let entry = match (entry, &step.body) {
                 (UndoEntry::Step(entry), _) => entry,
                 (UndoEntry::Auto, Body::Action(action)) => {
-                    self.put_back(at, &**action, step, &placements, left).await?;
+                    self.undo_action(at, &**action, step, &placements, left).await?;
                     continue;
                 }
                 (UndoEntry::Auto, _) => continue,
             };
             let hosts = abouts(placements.iter().map(|(placement, _)| placement));
-            let open = placements.iter().filter(|(one, keys)| !self.is_put_back(at, entry, one, number, keys));
+            let open = placements.iter().filter(|(one, keys)| !self.is_undone(at, entry, one, number, keys));
             let open: Vec<Placement> = open.map(|(placement, _)| placement.clone()).collect();
             let done = match &entry.body {
                 Body::Action(_) if open.is_empty() => Ok(()),
-                Body::Action(action) => self.carry_out(at, &**action, entry, &open).await,
-                Body::Wait(wait) => self.wait(at, wait, entry, &hosts).await,
+                Body::Action(action) => self.units.apply(at, &**action, entry, &open).await,
+                Body::Wait(wait) => self.guards.wait(at, wait, entry, &hosts).await,
                 _ => Ok(()),
             };
             match done {
@@ -271,15 +304,15 @@ impl Run {
         Ok(())
     }
 
-    /// Why it was not put back by a process before this one. That stays so until somebody wants it anew: a person may
-    /// have done it by hand since.
-    fn failed_to_undo(&self, at: &Place, step: &Step, placement: &Placement) -> Option<String> {
-        let memory = self.memory.as_ref().filter(|memory| !memory.again.retry_failed)?;
+    /// Why an earlier process failed to undo the step. Only `--retry-failed` tries again: a person may have undone it
+    /// by hand.
+    fn earlier_failure(&self, at: &Place, step: &Step, placement: &Placement) -> Option<String> {
+        let memory = self.memory.filter(|memory| !memory.again.retry_failed)?;
         let of = |unit: &&UnitState| {
             let of = &unit.start.unit;
             of.phase == Phase::Undo
                 && is_within(&of.step, &step.path)
-                && of.item == at.world.index()
+                && of.item == at.scope.index()
                 && of.host() == placement.subject
         };
         let end = memory.state.units().filter(of).last()?.end.as_ref()?;
@@ -289,8 +322,8 @@ impl Run {
         })
     }
 
-    /// Whether this entry of an undo was done already since, by a process before this one.
-    pub(super) fn is_put_back(
+    /// Whether this entry of an undo has succeeded since the units in `since`.
+    pub(super) fn is_undone(
         &self,
         at: &Place,
         step: &Step,
@@ -298,7 +331,7 @@ impl Run {
         entry: Option<u32>,
         since: &[UnitKey],
     ) -> bool {
-        let first = Unit { phase: Phase::Undo, entry, ..self.unit(at, step, placement) };
+        let first = Unit { phase: Phase::Undo, entry, ..at.unit(self.log.run(), step, placement) };
         self.log.with_state(|state| state.is_done_since(&first, since))
     }
 }

@@ -9,8 +9,8 @@ use crate::journal::JournalError;
 use crate::runbook::{Body, Step};
 
 use super::super::place::Place;
-use super::super::run::Run;
-use super::order::{Back, Point, past, points};
+use super::Undoer;
+use super::order::{Point, UndoBatch, past, points};
 
 /// Why nothing can be undone, by host.
 #[derive(Debug, Default)]
@@ -37,7 +37,6 @@ impl Past {
         self.gone.keys().chain(unknown).cloned().collect()
     }
 
-    /// In a sentence.
     pub(super) fn words(&self) -> String {
         let gone = self.gone.iter().map(|(host, found)| match found.as_str() {
             "" => host.clone(),
@@ -51,62 +50,82 @@ impl Past {
     }
 }
 
-impl Run {
-    /// Which hosts are past a point of no return of these steps, or may be: asked now, where a step has guards for it and
-    /// has begun. Who is past it stays so, also for a later `refloat undo`.
-    pub(super) async fn past_return(&self, at: &Place, steps: &[&Step]) -> Result<Past, JournalError> {
+impl Undoer<'_> {
+    /// Judges the `no_return` guards of the steps that have begun. A host that is past the point stays so, also for a
+    /// later `refloat undo`.
+    pub(super) async fn check_no_return(&self, at: &Place, steps: &[&Step]) -> Result<Past, JournalError> {
         let state = self.log.state();
         let mut found = Past::known(&state, steps);
         for point in points(&state, steps) {
-            self.ask_point(at, &point, &mut found).await?;
+            self.judge_point(at, &point, &mut found).await?;
         }
-        self.progress().no_return.extend(found.hosts());
+        self.no_return.lock().extend(found.hosts());
         Ok(found)
     }
 
-    /// Who went past the point of no return after it was asked, now that a service is stopped that ran on until then.
-    pub(super) async fn went_past(&self, at: &Place, back: &Back<'_>) -> Result<Past, JournalError> {
+    /// Whether an undo of these steps would be refused now at a point of no return. Nothing is written down.
+    pub(super) async fn seems_past_return(&self, at: &Place, state: &RunState, steps: &[&Step]) -> bool {
+        if !Past::known(state, steps).is_empty() {
+            return true;
+        }
+        let points = points(state, steps);
+        let asked = points.iter().flat_map(|point| point.hosts.iter().map(move |host| (point, host)));
+        let asked = asked.map(|(Point { step, item, .. }, host)| async move {
+            let at = self.loops.place_of(at, step, *item);
+            let judgements = self.guards.judge(&at, &step.no_return, step, std::slice::from_ref(host)).await;
+            judgements.is_ok_and(|judgements| worst(&judgements) == Truth::Holds)
+        });
+        futures_util::future::join_all(asked.collect::<Vec<_>>()).await.contains(&true)
+    }
+
+    /// Judges the guards again after a service was stopped, since it ran on after the first check.
+    pub(super) async fn recheck_no_return(&self, at: &Place, back: &UndoBatch<'_>) -> Result<Past, JournalError> {
         let mut found = Past::default();
         let stopped = matches!(&back.step.body, Body::Action(action) if action.key() == "service");
         if stopped && back.step.undo.is_auto() && !back.step.no_return.is_empty() {
             let hosts = back.hosts().into_iter().map(str::to_owned).collect();
-            self.ask_point(at, &Point { step: back.step, item: back.item, hosts }, &mut found).await?;
+            self.judge_point(at, &Point { step: back.step, item: back.item, hosts }, &mut found).await?;
             // it was answered before; what is silent now was stopped
             found.unknown.clear();
-            self.progress().no_return.extend(found.hosts());
+            self.no_return.lock().extend(found.hosts());
         }
         Ok(found)
     }
 
-    async fn ask_point(&self, at: &Place, point: &Point<'_>, found: &mut Past) -> Result<(), JournalError> {
+    async fn judge_point(&self, at: &Place, point: &Point<'_>, found: &mut Past) -> Result<(), JournalError> {
         let step = point.step;
-        let at = &self.place_of(at, step, point.item);
+        let at = &self.loops.place_of(at, step, point.item);
         let mut events = Vec::new();
-        let asked =
-            point.hosts.iter().filter(|host| !found.gone.contains_key(*host)).map(|host| async move {
-                (host, self.judge(at, &step.no_return, step, std::slice::from_ref(host)).await)
-            });
+        let asked = point.hosts.iter().filter(|host| !found.gone.contains_key(*host)).map(|host| async move {
+            (host, self.guards.judge(at, &step.no_return, step, std::slice::from_ref(host)).await)
+        });
         for (host, judgements) in futures_util::future::join_all(asked).await {
             let judgements = match judgements {
                 Ok(judgements) => judgements,
                 Err(stop) => {
-                    found.unknown.insert(host.clone(), stop.reason);
+                    found.unknown.insert(host.clone(), stop.reason.text);
                     continue;
                 }
             };
-            self.write_judgements(&step.path, &judgements).await?;
+            if worst(&judgements) != Truth::Fails {
+                self.guards.write_judgements(&step.path, &judgements).await?;
+            }
             match worst(&judgements) {
-                Truth::Fails => {}
+                // good news, and the author's message would say the opposite
+                Truth::Fails => {
+                    self.log.note(Some(&step.path), format!("{host}: not past the point of no return")).await?;
+                }
                 Truth::Unknown => drop(found.unknown.insert(host.clone(), seen(&judgements, Truth::Unknown))),
                 Truth::Holds => {
                     let what = seen(&judgements, Truth::Holds);
-                    let (step, host, seen) = (step.path.clone(), host.clone(), self.redactor().redact(what.clone()));
+                    let (step, host, seen) =
+                        (step.path.clone(), host.clone(), self.log.redactor().redact(what.clone()));
                     found.gone.insert(host.clone(), what);
                     events.push(EventKind::NoReturn { step, host, seen });
                 }
             }
         }
-        self.record(events).await
+        self.log.write(events).await
     }
 }
 

@@ -17,49 +17,48 @@ use super::super::place::is_within;
 
 /// A step to be put back, for one item or without, on hosts that did it one after the other.
 #[derive(Debug)]
-pub(super) struct Back<'a> {
+pub(super) struct UndoBatch<'a> {
     pub(super) step: &'a Step,
     pub(super) item: Option<u32>,
     /// Where: the attempts that count there, the oldest first.
     pub(super) placements: IndexMap<Placement, Vec<UnitKey>>,
 }
 
-impl Back<'_> {
-    /// The hosts that it is about.
+impl UndoBatch<'_> {
     pub(super) fn hosts(&self) -> IndexSet<&str> {
         self.placements.keys().map(|placement| placement.subject.as_str()).collect()
     }
 }
 
 /// What is to be put back of these steps, on all hosts or only on some.
-pub(super) fn unwind<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>) -> Vec<Back<'a>> {
+pub(super) fn unwind<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>) -> Vec<UndoBatch<'a>> {
     going_back(state, steps, only, false)
 }
 
 /// What was put back of them.
-pub(super) fn undone<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>) -> Vec<Back<'a>> {
+pub(super) fn undone<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>) -> Vec<UndoBatch<'a>> {
     going_back(state, steps, only, true)
 }
 
-fn going_back<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>, undone: bool) -> Vec<Back<'a>> {
+fn going_back<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>, undone: bool) -> Vec<UndoBatch<'a>> {
     let order: HashMap<UnitKey, usize> = state.units().enumerate().map(|(n, unit)| (unit.start.key, n)).collect();
     let mut parts: Vec<Part<'a>> =
         leaves(steps).into_iter().flat_map(|step| parts(state, step, only, undone)).collect();
     let newest = |part: &Part<'_>| part.keys.iter().filter_map(|key| order.get(key).copied()).max();
     parts.sort_by_cached_key(|part| std::cmp::Reverse(newest(part)));
-    let mut backs: Vec<Back<'a>> = Vec::new();
+    let mut backs: Vec<UndoBatch<'a>> = Vec::new();
     for Part { step, item, placement, keys } in parts {
         match backs.last_mut().filter(|back| std::ptr::eq(back.step, step) && back.item == item) {
             // in the order in which it was done
             Some(back) => drop(back.placements.shift_insert(0, placement, keys)),
-            None => backs.push(Back { step, item, placements: IndexMap::from([(placement, keys)]) }),
+            None => backs.push(UndoBatch { step, item, placements: IndexMap::from([(placement, keys)]) }),
         }
     }
     backs
 }
 
 /// The steps, and the hosts, each once.
-pub(super) fn named(backs: &[&Back<'_>]) -> (String, String) {
+pub(super) fn named(backs: &[&UndoBatch<'_>]) -> (String, String) {
     let steps: IndexSet<&str> = backs.iter().map(|back| back.step.id.value.as_str()).collect();
     let mut hosts: Vec<&str> = backs.iter().flat_map(|back| back.hosts()).collect();
     hosts.sort_unstable();
@@ -139,7 +138,6 @@ fn leaves<'a>(steps: &[&'a Step]) -> Vec<&'a Step> {
 #[cfg(test)]
 mod tests {
     use crate::base::diag::Diagnostics;
-    use crate::base::secret::Redactor;
     use crate::base::span::Sources;
     use crate::event::{EventKind, Outcome, Unit};
     use crate::exec::history::{History, unit};
@@ -169,8 +167,8 @@ steps:
         runbook::parse(source, &sources, &diags).expect("a runbook")
     }
 
-    fn why() -> crate::base::secret::Redacted {
-        Redactor::default().redact("why")
+    fn why<T: Default>() -> T {
+        T::default()
     }
 
     /// A step in a phase, and what became of it on hosts.
@@ -200,7 +198,7 @@ steps:
         let only = only.map(|only| only.iter().map(|&host| host.to_owned()).collect::<Vec<_>>());
         let group = runbook.step("recover").expect("there");
         let backs = unwind(history.state(), &[group], only.as_deref());
-        let words = |back: &Back<'_>| {
+        let words = |back: &UndoBatch<'_>| {
             let hosts: Vec<&str> = back.hosts().into_iter().collect();
             format!("{} {}", back.step.id.value, hosts.join(" "))
         };

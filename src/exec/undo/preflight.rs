@@ -8,16 +8,17 @@ use crate::action::fleet::Placement;
 use crate::action::{Action, Ready};
 use crate::base::digest::Digest;
 use crate::base::ids::UnitKey;
+use crate::base::reason::Code;
 use crate::event::{Outcome, Phase, RunState, UnitState};
 use crate::journal::JournalError;
 use crate::runbook::{Body, Step, Undo, UndoEntry};
-use crate::transport::{Command, Record};
+use crate::transport::{Command, LinkError, Record};
 
 use super::super::halt::Halt;
+use super::super::outputs;
 use super::super::place::Place;
-use super::super::run::Run;
-use super::order::Back;
-use super::{Left, numbered};
+use super::order::UndoBatch;
+use super::{Left, Undoer, numbered};
 
 /// What is stopped has so long to end by itself.
 const GRACE: Duration = Duration::from_secs(5);
@@ -25,27 +26,40 @@ const GRACE: Duration = Duration::from_secs(5);
 /// Whether one of these units of a run keeps something of what was there before, in the folder that the runner has chosen.
 const KEPT: &str = r#"r=$_root/$1; shift; for k; do [ ! -e "$r/$k.kept" ] || exit 0; done; exit 1"#;
 
+/// Why a step cannot be undone on a host.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum UndoError {
+    #[error("the host is unreachable")]
+    Unreachable,
+    #[error("nothing was prepared")]
+    Unprepared,
+    #[error("{0}")]
+    Render(String),
+    #[error("the step has changed since it ran")]
+    Changed,
+    #[error("`{0}` cannot be undone automatically")]
+    NotAutomatic(&'static str),
+    #[error(transparent)]
+    Link(#[from] LinkError),
+    #[error(transparent)]
+    Journal(#[from] JournalError),
+}
+
 /// The units that were to do something and of which nobody knows the end.
 pub(super) fn open(state: &RunState) -> impl Iterator<Item = &UnitState> {
     let applied = state.units().filter(|unit| unit.start.unit.phase == Phase::Apply && unit.is_unresolved());
     applied.filter(|unit| !state.is_undone(&unit.start.unit))
 }
 
-impl Run {
-    /// What undoing a step means at a placement, in words, but for what was put back since these units; none: it stays.
-    pub(super) fn undone_by(
-        &self,
-        at: &Place,
-        step: &Step,
-        placement: &Placement,
-        since: &[UnitKey],
-    ) -> Option<String> {
+impl Undoer<'_> {
+    /// Describes what remains to undo at a placement; `None` if the step stays as it is.
+    pub(super) fn describe(&self, at: &Place, step: &Step, placement: &Placement, since: &[UnitKey]) -> Option<String> {
         let Undo::List(entries) = &step.undo else { return None };
         let ready = |step: &Step| match &step.body {
             Body::Action(action) => at.prepare(&**action, step, std::slice::from_ref(placement)).ok()?.pop(),
             _ => None,
         };
-        let open = numbered(entries).filter(|(number, _)| !self.is_put_back(at, step, placement, *number, since));
+        let open = numbered(entries).filter(|(number, _)| !self.is_undone(at, step, placement, *number, since));
         let lines = open.filter_map(|(_, entry)| match entry {
             UndoEntry::Auto => ready(step)?.undoes(),
             UndoEntry::Step(entry) => Some(ready(entry)?.summary()),
@@ -54,42 +68,41 @@ impl Run {
         (!lines.is_empty() || !step.undo.is_auto()).then(|| lines.join("; then "))
     }
 
-    /// What undoes a host's part, and in one line what that means; or why it cannot be undone.
-    pub(super) fn ready_to_undo(
+    /// Renders the action's own undo, with its summary.
+    pub(super) fn prepare(
         &self,
         at: &Place,
         action: &dyn Action,
         step: &Step,
         placement: &Placement,
         keys: &[UnitKey],
-    ) -> Result<(Box<dyn Ready>, String), String> {
-        let of = |why: String| format!("{}: {why}", step.path);
+    ) -> Result<(Box<dyn Ready>, String), UndoError> {
         if let Some(Err(error)) = self.hosts.links.get(&placement.executor) {
-            return Err(of(error.to_string()));
+            return Err(error.clone().into());
         }
         let prepared = at.prepare(action, step, std::slice::from_ref(placement));
         let ready = match prepared.map(|mut all| all.pop()) {
             Ok(Some(ready)) => ready,
-            Ok(None) => return Err(of("nothing was prepared".to_owned())),
-            Err(Halt::Stop(stop)) => return Err(of(stop.reason)),
-            Err(Halt::Journal(error)) => return Err(of(error.to_string())),
+            Ok(None) => return Err(UndoError::Unprepared),
+            Err(Halt::Stop(stop)) => return Err(UndoError::Render(stop.reason.text)),
+            Err(Halt::Journal(error)) => return Err(error.into()),
         };
         let now = Digest::of(ready.body());
         let same = |state: &RunState| keys.iter().filter_map(|key| state.unit(key)).all(|unit| unit.start.body == now);
         if !self.log.with_state(same) {
-            return Err(of("the step has changed since it ran".to_owned()));
+            return Err(UndoError::Changed);
         }
         match ready.undoes() {
             Some(what) => Ok((ready, what)),
-            None => Err(of(format!("`{}` cannot be undone automatically", action.key()))),
+            None => Err(UndoError::NotAutomatic(action.key())),
         }
     }
 
-    /// The hosts on which something cannot be put back, and why.
-    pub(super) async fn in_the_way(&self, at: &Place, backs: &[Back<'_>]) -> Left {
+    /// The hosts on which something cannot be undone, and why.
+    pub(super) async fn obstacles(&self, at: &Place, backs: &[UndoBatch<'_>]) -> Left {
         let mut left = Left::new();
-        for Back { step, item, placements, .. } in backs {
-            let (step, at) = (*step, &self.place_of(at, step, *item));
+        for UndoBatch { step, item, placements, .. } in backs {
+            let (step, at) = (*step, &self.loops.place_of(at, step, *item));
             let mut copies = Vec::new();
             for (placement, keys) in placements {
                 let Undo::List(entries) = &step.undo else { continue };
@@ -97,37 +110,37 @@ impl Run {
                 let why = match &step.body {
                     // an undo that was cut off may have come as far as that
                     Body::Action(action)
-                        if auto.is_some_and(|(n, _)| !self.is_put_back(at, step, placement, n, keys)) =>
+                        if auto.is_some_and(|(n, _)| !self.is_undone(at, step, placement, n, keys)) =>
                     {
                         copies.push((placement, keys));
-                        self.ready_to_undo(at, &**action, step, placement, keys).err()
+                        self.prepare(at, &**action, step, placement, keys).err()
                     }
                     _ => match self.hosts.links.get(&placement.executor) {
-                        Some(Err(error)) => Some(format!("{}: {error}", step.path)),
+                        Some(Err(error)) => Some(error.clone().into()),
                         _ => None,
                     },
                 };
                 if let Some(why) = why {
-                    left.entry(placement.subject.clone()).or_insert(why);
+                    left.entry(placement.subject.clone()).or_insert_with(|| format!("{}: {why}", step.path));
                 }
             }
             copies.retain(|(placement, _)| !left.contains_key(&placement.subject));
             let asked = copies.iter().map(|(placement, keys)| {
-                let user = self.user_at(at, step, placement);
-                self.keeps(placement, keys, user)
+                let user = at.user(step, placement);
+                self.has_backup(placement, keys, user)
             });
             let asked = join_all(asked).await;
             for ((placement, _), _) in copies.iter().zip(asked).filter(|(_, keeps)| !keeps) {
                 let why = format!("{}: the host no longer has the backup", step.path);
                 left.entry(placement.subject.clone()).or_insert(why);
-                self.progress().bare.insert(placement.subject.clone());
+                self.bare.lock().insert(placement.subject.clone());
             }
         }
         left
     }
 
-    /// Whether a host still has what units kept there of what they changed.
-    async fn keeps(&self, placement: &Placement, keys: &[UnitKey], user: Option<String>) -> bool {
+    /// Whether a host still has the backups of these units.
+    async fn has_backup(&self, placement: &Placement, keys: &[UnitKey], user: Option<String>) -> bool {
         let changed = |key: &&UnitKey| {
             let end = |state: &RunState| Some(state.unit(key)?.end.as_ref()?.outcome == Outcome::Changed);
             self.log.with_state(end).unwrap_or_default()
@@ -141,8 +154,8 @@ impl Run {
         link.ask(&ask).await.is_ok_and(|answer| answer.exit == 0)
     }
 
-    /// Ends what nobody knows the end of, on its host and in the journal, so that nothing runs where it is put back. Who is
-    /// left as it is is left alone.
+    /// Ends units with an unknown outcome, on their hosts and in the journal, so that none runs during the undo. Skips
+    /// the hosts in `left`.
     pub(super) async fn settle(&self, at: &Place, state: &RunState, left: &mut Left) -> Result<(), JournalError> {
         let all = self.plan.runbook.all_steps();
         for unit in open(state) {
@@ -152,46 +165,44 @@ impl Run {
             }
             let Some(step) = all.iter().find(|step| step.path == of.step) else { continue };
             let placement = Placement { subject: of.host().to_owned(), executor: of.on.clone().unwrap_or_default() };
-            let user = self.user_at(&self.place_of(at, step, of.item), step, &placement);
-            let outcome = self.ended_there(unit, &placement, user.as_deref()).await.unwrap_or_else(|why| {
-                let reason = self.redactor().redact(&*why);
+            let user = self.loops.place_of(at, step, of.item).user(step, &placement);
+            let outcome = self.fence(unit, &placement, user.as_deref()).await.unwrap_or_else(|why| {
+                let reason = self.log.redactor().reason(Code::OutcomeUnknown, why.to_string());
                 // it may still run there
                 left.entry(placement.subject.clone()).or_insert(format!("{}: {why}", step.path));
                 Outcome::Unknown { reason }
             });
-            self.log.end(unit.start.key, outcome, self.no_outputs(), 0).await?;
+            self.log.end(unit.start.key, outcome, outputs::none(self.log.redactor()), 0).await?;
         }
         Ok(())
     }
 
-    /// How a unit has ended on its host, where it is stopped when it has not. The error says why it may still run.
-    async fn ended_there(
-        &self,
-        unit: &UnitState,
-        placement: &Placement,
-        user: Option<&str>,
-    ) -> Result<Outcome, String> {
-        let reason = |text: &str| self.redactor().redact(text);
+    /// Stops a unit on its host and returns its outcome. After an error it may still run.
+    async fn fence(&self, unit: &UnitState, placement: &Placement, user: Option<&str>) -> Result<Outcome, UndoError> {
+        let reason = |text: &str| self.log.redactor().redact(text);
+        let failure = |code, text: &str| self.log.redactor().reason(code, text);
         let key = &unit.start.key;
         if unit.start.unit.on.is_none() {
             return Ok(Outcome::Skipped { reason: reason("the run is undone") });
         }
         let Some(link) = self.hosts.link(&placement.executor) else {
-            return Err("the host is unreachable".to_owned());
+            return Err(UndoError::Unreachable);
         };
         link.worked_as(user);
         let restarted = unit.boot.as_ref().is_some_and(|boot| *boot != link.facts().boot_id);
-        Ok(match link.fence(key, user).await.map_err(|error| error.to_string())? {
+        Ok(match link.fence(key, user).await? {
             Record::Running => {
-                link.cancel(key, GRACE).await.map_err(|error| error.to_string())?;
+                link.cancel(key, GRACE).await?;
                 Outcome::Cancelled { reason: reason("stopped for the undo of the run") }
             }
             Record::Ended { exit: 0 } => Outcome::Changed,
-            Record::Ended { exit } => Outcome::Failed { reason: reason(&format!("exit {exit}")) },
+            Record::Ended { exit } => Outcome::Failed { reason: failure(Code::ActionFailed, &format!("exit {exit}")) },
             // the record may have gone with the power
-            Record::Never if !restarted => Outcome::Unreachable { reason: reason("it never started there") },
+            Record::Never if !restarted => {
+                Outcome::Unreachable { reason: failure(Code::NotStarted, "it never started there") }
+            }
             Record::Never | Record::Lost => {
-                Outcome::Unknown { reason: reason("the host has no record of how it ended") }
+                Outcome::Unknown { reason: failure(Code::OutcomeUnknown, "the host has no record of how it ended") }
             }
         })
     }

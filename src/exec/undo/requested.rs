@@ -9,30 +9,34 @@ use std::sync::Arc;
 use indexmap::{IndexMap, IndexSet};
 
 use crate::action::fleet::Placement;
-use crate::event::{Closed, EventKind, RunState, UnitStart, Verdict};
+use crate::base::reason::Code;
+use crate::event::{Closed, EventKind, QuestionKind, RunState, UnitStart, Verdict};
 use crate::inventory::HostName;
-use crate::journal::JournalError;
-use crate::plan::{self, Plan, World};
+use crate::journal::{JournalError, RunLog};
+use crate::plan::{self, Plan, RunScope};
 use crate::runbook::{Step, Undo};
 use crate::transport::Claims;
 
-use super::super::cancel::Grade;
+use super::super::cancel::CancelLevel;
 use super::super::duty::as_before;
 use super::super::execute::Broken;
+use super::super::gate::Gates;
 use super::super::halt::{Halt, Stop, StopKind};
 use super::super::host_locks;
+use super::super::host_locks::HostLocks;
 use super::super::live::Live;
 use super::super::operator::{Expects, Question};
+use super::super::outputs;
 use super::super::place::Place;
+use super::super::preflight::Preflight;
 use super::super::privilege::Denied;
 use super::super::run::{Run, Setup};
-use super::Left;
-use super::order::{Back, past, points, undone, unwind};
+use super::order::{UndoBatch, past, points, undone, unwind};
+use super::{Left, Undoer};
 
 /// What is typed, so that a run is put back.
 const UNDO: &str = "undo";
 
-/// What came of it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Undone {
     /// It is as it was before, but for what `undo: none` leaves.
@@ -43,7 +47,6 @@ pub enum Undone {
     Untouched {
         /// As what that counts.
         verdict: Verdict,
-        /// Why.
         why: String,
         /// What to type or do instead.
         next: Vec<String>,
@@ -67,20 +70,22 @@ pub async fn undo_run(setup: Setup, before: Option<Closed>) -> Result<Undone, Br
     run.replay(&at, &state, &plan.runbook.steps);
     // who is past the point of no return is not even asked
     let all = || unwind(&state, &steps, None).into_iter().chain(undone(&state, &steps, None)).collect();
-    let backs: Vec<Back<'_>> = if past(&state, &steps).is_empty() { all() } else { Vec::new() };
+    let backs: Vec<UndoBatch<'_>> = if past(&state, &steps).is_empty() { all() } else { Vec::new() };
     let asking = points(&state, &steps).into_iter().map(|point| point.step);
-    let hosts = needed(&plan, &backs, asking, &at.world);
+    let hosts = needed(&plan, &backs, asking, &at.scope);
     run.connect(&at, &hosts).await.map_err(|error| Broken { error, changed: false })?;
     let over = before.as_ref().map(|closed| host_locks::claims(&state, closed.verdict, true));
     if over == Some(Claims::Remove) {
-        run.progress().bare.extend(state.units().map(|unit| unit.start.unit.host().to_owned()));
+        run.progress.bare.lock().extend(state.units().map(|unit| unit.start.unit.host().to_owned()));
     }
     let cancel = run.cancel.clone();
+    let (undoer, gates, preflight, locks) = (run.undoer(), run.gates(), run.preflight(), run.locks());
+    let request = UndoRequest { log: &log, undoer, gates, preflight, locks };
     let ended = tokio::select! {
         // first: who leaves stops nothing on the hosts any more
         biased;
-        () = cancel.reached(Grade::Leave) => None,
-        ended = run.undo_all(&at, &steps, &state, before.clone()) => Some(ended),
+        () = cancel.reached(CancelLevel::Leave) => None,
+        ended = request.execute(&at, &steps, &state, before.clone()) => Some(ended),
     };
     let ended = ended.unwrap_or_else(|| {
         run.hosts.links.clear();
@@ -91,11 +96,7 @@ pub async fn undo_run(setup: Setup, before: Option<Closed>) -> Result<Undone, Br
         Ok((_, Undone::Whole)) => Claims::Remove,
         Ok((closed, _)) => run.log.with_state(|state| host_locks::claims(state, closed.verdict, true)),
     };
-    let ended = match run.leave(claims).await {
-        Ok(()) => ended,
-        Err(error) => Err(error),
-    };
-    let result = match ended {
+    let result = match run.locks().release(claims).await.and(ended) {
         Ok((closed, undone)) => run.record([EventKind::RunClosed(Box::new(closed))]).await.map(|()| undone),
         Err(error) => Err(error),
     };
@@ -103,76 +104,93 @@ pub async fn undo_run(setup: Setup, before: Option<Closed>) -> Result<Undone, Br
 }
 
 /// Where it is put back, and whom that asks, as the `no_return` guards of `asking` do.
-fn needed<'a>(plan: &Plan, backs: &[Back<'a>], asking: impl Iterator<Item = &'a Step>, world: &World) -> Vec<HostName> {
+fn needed<'a>(
+    plan: &Plan,
+    backs: &[UndoBatch<'a>],
+    asking: impl Iterator<Item = &'a Step>,
+    scope: &RunScope,
+) -> Vec<HostName> {
     let mut hosts: IndexSet<HostName> = backs
         .iter()
         .flat_map(|back| back.placements.keys())
         .map(|placement| placement.executor.as_str().into())
         .collect();
     for step in backs.iter().map(|back| back.step).chain(asking) {
-        hosts.extend(plan::asked_by([step], &plan.inventory, &world.around(&step.path).known_targets()));
+        hosts.extend(plan::asked_by([step], &plan.inventory, &scope.around(&step.path).known_targets()));
     }
     hosts.into_iter().collect()
 }
 
-impl Run {
-    async fn undo_all(
+/// A run of `refloat undo`.
+struct UndoRequest<'a> {
+    log: &'a RunLog,
+    undoer: Undoer<'a>,
+    gates: Gates<'a>,
+    preflight: Preflight<'a>,
+    locks: HostLocks<'a>,
+}
+
+impl UndoRequest<'_> {
+    async fn execute(
         &self,
         at: &Place,
         steps: &[&Step],
         state: &RunState,
         before: Option<Closed>,
     ) -> Result<(Closed, Undone), JournalError> {
-        let left = match self.may_undo(at, steps, state).await {
+        let left = match self.approve(at, steps, state).await {
             Ok(left) => left,
             Err(Halt::Journal(error)) => return Err(error),
             Err(Halt::Stop(stop)) => {
-                let (verdict, why, next) = (stop.verdict(false, false), stop.reason, stop.next);
-                return Ok((self.as_it_was(before), Undone::Untouched { verdict, why, next }));
+                let (verdict, why, next) = (stop.verdict(false, false), stop.reason.text, stop.next);
+                return Ok((unchanged(self.log, before), Undone::Untouched { verdict, why, next }));
             }
         };
-        let by = self.by();
-        let stop =
-            self.undo_except(at, steps, None, left, Stop::new(StopKind::Failed, format!("undone by {by}"))).await?;
-        if !self.progress().no_return.is_empty() && stop.kind != StopKind::Unknown {
+        let by = self.operator();
+        let stop = self
+            .undoer
+            .undo_except(at, steps, None, left, Stop::new(StopKind::Failed, Code::Undone, format!("undone by {by}")))
+            .await?;
+        if !self.undoer.no_return.lock().is_empty() && stop.kind != StopKind::Unknown {
             // past the point of no return since a person was asked
-            let (verdict, why, next) = (Verdict::NeedsAttention, stop.reason, stop.next);
-            return Ok((self.as_it_was(before), Undone::Untouched { verdict, why, next }));
+            let (verdict, why, next) = (Verdict::NeedsAttention, stop.reason.text, stop.next);
+            return Ok((unchanged(self.log, before), Undone::Untouched { verdict, why, next }));
         }
-        let redact = |text: &str| self.redactor().redact(text);
+        let redact = |text: &str| self.log.redactor().redact(text);
         let whole = stop.kind != StopKind::Unknown;
-        let (verdict, reason, next) = if whole {
-            (Verdict::Cancelled, format!("{}: {}", stop.reason, stop.next.join("; ")), Vec::new())
+        let (verdict, code, reason, next) = if whole {
+            (Verdict::Cancelled, Code::Undone, format!("{}: {}", stop.reason, stop.next.join("; ")), Vec::new())
         } else {
-            (Verdict::NeedsAttention, stop.reason, stop.next)
+            (Verdict::NeedsAttention, Code::UndoFailed, stop.reason.text, stop.next)
         };
         let closed = Closed {
             verdict,
-            reason: redact(&reason),
+            reason: self.log.redactor().reason(code, reason),
             step: None,
             next: next.iter().map(|line| redact(line)).collect(),
-            outputs: self.no_outputs(),
+            outputs: outputs::none(self.log.redactor()),
         };
         if whole {
-            self.owes_nothing(&by).await?;
+            self.close_duties(&by).await?;
         }
         Ok((closed, if whole { Undone::Whole } else { Undone::Partly }))
     }
 
-    /// Everything that can stand in the way, up to the person who must agree.
-    async fn may_undo(&self, at: &Place, steps: &[&Step], state: &RunState) -> Result<Left, Halt> {
+    /// Checks all obstacles, asks the operator, and locks the hosts. Returns the hosts to leave alone.
+    async fn approve(&self, at: &Place, steps: &[&Step], state: &RunState) -> Result<Left, Halt> {
         let backs = unwind(state, steps, None);
-        for Denied { of, error } in self.become_users(at).await? {
-            let is_it = |back: &Back<'_>| back.step.path == of.step.path && back.placements.contains_key(&of.placement);
+        for Denied { of, error } in self.preflight.become_users(at).await? {
+            let is_it =
+                |back: &UndoBatch<'_>| back.step.path == of.step.path && back.placements.contains_key(&of.placement);
             if !matches!(of.step.undo, Undo::None) && backs.iter().any(is_it) {
-                return Err(Stop::new(StopKind::Unready, format!("{}: {error}", of.placement)).into());
+                return Err(Stop::of(StopKind::Unready, error.reason().prefixed(&of.placement)).into());
             }
         }
-        let past = self.past_return(at, steps).await?;
+        let past = self.undoer.check_no_return(at, steps).await?;
         if !past.is_empty() {
-            return Err(self.not_back_from(at, state, &backs, &past).into());
+            return Err(self.undoer.refuse_request(at, state, &backs, &past).into());
         }
-        let mut left = self.in_the_way(at, &backs).await;
+        let mut left = self.undoer.obstacles(at, &backs).await;
         let meant = backs.iter().filter(|back| !matches!(back.step.undo, Undo::None));
         let placements: Vec<&Placement> = meant.flat_map(|back| back.placements.keys()).collect();
         if placements.is_empty() {
@@ -181,31 +199,31 @@ impl Run {
         }
         if placements.iter().all(|placement| left.contains_key(&placement.subject)) {
             let out_of_reach =
-                |placement: &&Placement| matches!(self.hosts.links.get(&placement.executor), Some(Err(_)));
+                |placement: &&Placement| matches!(self.undoer.hosts.links.get(&placement.executor), Some(Err(_)));
             let kind = if placements.iter().all(out_of_reach) { StopKind::Unreachable } else { StopKind::Refused };
             let why: Vec<String> = left.iter().map(|(host, why)| format!("{host}: {why}")).collect();
-            let mut stop = Stop::new(kind, why.join("; ")).next("to undo by hand, in this order:");
-            stop.next.extend(self.all_by_hand(at, state, &backs));
+            let mut stop = Stop::new(kind, Code::UndoFailed, why.join("; ")).next("to undo by hand, in this order:");
+            stop.next.extend(self.undoer.manual_steps(at, state, &backs));
             return Err(stop.into());
         }
         let Some(newest) = backs.first() else { return Ok(Left::new()) };
-        let question = self.may_it_be_undone(at, state, &backs, &left);
-        self.put(at, &question, newest.step).await?;
-        self.lock_hosts(at).await?;
-        self.settle(at, state, &mut left).await?;
+        let question = self.question(at, state, &backs, &left);
+        self.gates.confirm(at, &question, newest.step).await?;
+        self.locks.acquire(at).await?;
+        self.undoer.settle(at, state, &mut left).await?;
         Ok(left)
     }
 
-    fn may_it_be_undone(&self, at: &Place, state: &RunState, backs: &[Back<'_>], left: &Left) -> Question {
-        let mut lines = vec!["This is put back, the newest first:".to_owned()];
+    fn question(&self, at: &Place, state: &RunState, backs: &[UndoBatch<'_>], left: &Left) -> Question {
+        let mut lines = vec!["This is undone, newest first:".to_owned()];
         let mut stays = Vec::new();
         for back in backs {
-            let at = &self.place_of(at, back.step, back.item);
+            let at = &self.undoer.loops.place_of(at, back.step, back.item);
             let mut what: IndexMap<String, Vec<String>> = IndexMap::new();
             for (placement, keys) in
                 back.placements.iter().filter(|(placement, _)| !left.contains_key(&placement.subject))
             {
-                match self.undone_by(at, back.step, placement, keys) {
+                match self.undoer.describe(at, back.step, placement, keys) {
                     Some(text) => what.entry(text).or_default().push(placement.to_string()),
                     None => stays.push(format!("{} on {placement}", back.step.path)),
                 }
@@ -216,7 +234,7 @@ impl Run {
             lines.extend(what.into_iter().map(line));
         }
         if !stays.is_empty() {
-            lines.push(format!("What these did stays, `undo: none` says so: {}", stays.join(", ")));
+            lines.push(format!("Not undone (`undo: none`): {}", stays.join(", ")));
         }
         let open: Vec<String> = super::preflight::open(state)
             .filter(|unit| !left.contains_key(unit.start.unit.host()))
@@ -237,46 +255,55 @@ impl Run {
             lines.push(format!("Nothing is undone on {host}: {why}"));
         }
         let step = backs.first().map_or_else(String::new, |back| back.step.path.clone());
-        Question { step, message: lines.join("\n"), expects: Expects::Consent(UNDO.to_owned()) }
+        let values =
+            backs.iter().flat_map(|back| back.placements.values().flatten()).map(ToString::to_string).collect();
+        Question {
+            step,
+            kind: QuestionKind::Undo,
+            values,
+            message: lines.join("\n"),
+            expects: Expects::Consent(UNDO.to_owned()),
+        }
     }
 
-    /// What is owed to hosts need not be done any more.
-    async fn owes_nothing(&self, by: &str) -> Result<(), JournalError> {
+    /// Closes the open duties, which an undone run no longer needs.
+    async fn close_duties(&self, by: &str) -> Result<(), JournalError> {
         let open = self.log.with_state(|state| state.open_duties().cloned().collect::<Vec<_>>());
         let closed = open.into_iter().map(|duty| EventKind::DutyClosed {
             step: duty.step,
             host: duty.host,
             by: by.to_owned(),
-            reason: self.redactor().redact("the run was undone"),
+            reason: self.log.redactor().redact("the run was undone"),
             done: false,
         });
         let closed: Vec<EventKind> = closed.collect();
-        self.record(closed).await
+        self.log.write(closed).await
     }
 
-    /// Who does this.
-    fn by(&self) -> String {
+    fn operator(&self) -> String {
         let operator = |state: &RunState| state.sessions().last().map(|(_, resumed)| resumed.operator.clone());
         self.log.with_state(operator).unwrap_or_default()
     }
+}
 
-    fn as_it_was(&self, before: Option<Closed>) -> Closed {
-        as_before(&self.log, before, "an undo was requested, and changed nothing")
-    }
-
+impl Run {
     /// This process leaves before the end.
     fn left_undoing(&self, before: Option<Closed>) -> (Closed, Undone) {
         let next = format!("to continue the undo: refloat undo {}", self.log.run());
         let why = "detached before everything was undone".to_owned();
         let closed = if self.log.with_state(RunState::was_undone) {
             Closed {
-                reason: self.redactor().redact(&*why),
+                reason: self.redactor().reason(Code::Detached, &why),
                 next: vec![self.redactor().redact(&*next)],
                 ..self.detached()
             }
         } else {
-            self.as_it_was(before)
+            unchanged(&self.log, before)
         };
         (closed, Undone::Untouched { verdict: Verdict::Detached, why, next: vec![next] })
     }
+}
+
+fn unchanged(log: &RunLog, before: Option<Closed>) -> Closed {
+    as_before(log, before, "an undo was requested, and changed nothing")
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use crate::base::reason::Code;
 use crate::journal::JournalError;
 use crate::runbook::{Step, Wait};
 use crate::watch::Followed;
@@ -29,7 +30,8 @@ impl Active {
         hosts: &[String],
     ) -> Result<(), Halt> {
         let judgements = {
-            let holds = run.comes_to_hold(at, until, step, hosts);
+            let guards = run.guards();
+            let holds = guards.wait_until(at, until, step, hosts);
             tokio::pin!(holds);
             loop {
                 tokio::select! {
@@ -47,7 +49,7 @@ impl Active {
         // what the log says explains a failure, too
         self.catch_up(run, step).await?;
         self.said_never()?;
-        run.note_silent(&judgements?);
+        run.guards().note_silent(&judgements?);
         for line in self.matcher.unseen_lines() {
             run.note(Some(step), format!("not seen in the log: {line}")).await?;
         }
@@ -56,7 +58,7 @@ impl Active {
 
     fn said_never(&self) -> Result<(), Halt> {
         let Some((_, found)) = self.matcher.never().next() else { return Ok(()) };
-        Err(Stop::new(StopKind::Failed, format!("{}: {}", found.host, found.forbidden())).into())
+        Err(Stop::new(StopKind::Failed, Code::LogForbidden, format!("{}: {}", found.host, found.forbidden())).into())
     }
 
     /// Reads on until the logs that can be read have shown all that they had at this moment.

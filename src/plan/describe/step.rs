@@ -10,7 +10,7 @@ use crate::runbook::{
 use crate::template::{Expr, Value};
 use crate::view::{Line, StepView};
 
-use super::super::blast_radius::{can_be_undone, may_change};
+use super::super::blast_radius::can_be_undone;
 use super::super::target_resolver::TargetResolver;
 
 /// Describes steps, groups before their members and those of parts with them. `around`: the number of what holds these
@@ -85,7 +85,7 @@ fn lines(step: &Step, group: Option<&Step>, targets: &dyn TargetResolver<'_>) ->
         lines.push(say(format!("On {}{user}.", targets.whom(hosts))));
     }
     if let Some(each) = &step.flow.for_each {
-        lines.push(say(format!("Done for each item of `{}`, in order.", each.words())));
+        lines.push(say(format!("Runs for each item of `{}`, in order.", each.words())));
     }
     if !step.when.is_empty() {
         lines.push(say(format!("Only if {}.", quoted(&step.when, " and "))));
@@ -128,18 +128,18 @@ fn body(step: &Step, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line>) {
         Body::Action(action) => told(action.describe(), lines),
         Body::Controller(action) => told(action.describe(), lines),
         Body::Gather(probes) => {
-            lines.push(say("Reads, and keeps for later steps:"));
+            lines.push(say("Reads for later steps:"));
             lines.extend(probes.iter().map(|(name, probe)| {
                 let value = probe.value.as_ref().map(|value| format!(", value `{}`", value.words()));
                 Line::Point(format!("{name}: {}{}", probe.asked(), value.unwrap_or_default()))
             }));
         }
         Body::Pick(picks) => {
-            lines.push(say("Chooses:"));
+            lines.push(say("Picks:"));
             lines.extend(picks.iter().map(|pick| Line::Point(picked(pick, targets))));
         }
         Body::Judge(Judge::Symptom, list) => guards("Continues only if:", list, lines),
-        Body::Judge(Judge::Require, list) => guards("Goes on only if all of this is so:", list, lines),
+        Body::Judge(Judge::Require, list) => guards("Requires:", list, lines),
         Body::Wait(Wait { until, within, hold, every: _ }) => {
             let hold = if hold.is_zero() { String::new() } else { format!(" for {}", seconds(*hold)) };
             guards(&format!("Waits up to {} until this holds{hold}:", seconds(*within)), until, lines);
@@ -264,8 +264,8 @@ fn ends(step: &Step, group: Option<&Step>) -> impl Iterator<Item = &'static str>
     let failure = match step.on_failure.as_ref().map(|on_failure| on_failure.value) {
         None | Some(OnFailure::Stop) => None,
         Some(OnFailure::Continue) => Some("A failure here does not stop the run."),
-        Some(OnFailure::Undo) => Some("When this fails it is undone, newest first."),
-        Some(OnFailure::Ask) => Some("When this fails you are asked what to do."),
+        Some(OnFailure::Undo) => Some("When this fails, it is undone, newest first."),
+        Some(OnFailure::Ask) => Some("When this fails, you are asked what to do."),
     };
     let hidden = step.sensitive.then_some("Its output is not shown or kept.");
     reach.into_iter().chain(failure).chain(hidden)
@@ -273,15 +273,15 @@ fn ends(step: &Step, group: Option<&Step>) -> impl Iterator<Item = &'static str>
 
 /// How it can be undone.
 fn undo(step: &Step, lines: &mut Vec<Line>) {
-    if !may_change(step) {
+    if !step.changes_hosts() {
         return;
     }
     match &step.undo {
         Undo::List(entries) if !step.undo.is_auto() => {
-            lines.push(say("It is undone so:"));
+            lines.push(say("Undo:"));
             for entry in entries {
                 match entry {
-                    UndoEntry::Auto => lines.push(say("Puts back what was there before.")),
+                    UndoEntry::Auto => lines.push(say("Restores what was there before.")),
                     UndoEntry::Step(entry) => match &entry.body {
                         Body::Action(action) => told(action.describe(), lines),
                         Body::Controller(action) => told(action.describe(), lines),
@@ -291,7 +291,7 @@ fn undo(step: &Step, lines: &mut Vec<Line>) {
                 }
             }
         }
-        _ if can_be_undone(step) => lines.push(say("It can be undone: what was there before is kept, and put back.")),
-        _ => lines.push(say("It cannot be undone.")),
+        _ if can_be_undone(step) => lines.push(say("Can be undone: restores what was there before.")),
+        _ => lines.push(say("Cannot be undone.")),
     }
 }

@@ -252,7 +252,7 @@ fn secrets_are_neither_compared_nor_told() {
 }
 
 #[test]
-fn what_comes_of_the_time_is_the_same_at_another() {
+fn diff_ignores_current_time() {
     let timed = BOOK.replace("note: \"done with {{params.word}}\"", "note: \"done {{ago params.idle}}\"");
     let timed = timed.replace("default: idle }\n  token", "default: \"2020-01-01T00:00:00Z\" }\n  token");
     let [then, now] = [(); 2].map(|()| planned([&timed, INVENTORY, TEMPLATE], "s3cret").expect("a plan"));

@@ -5,20 +5,21 @@ use indexmap::IndexMap;
 use crate::base::BoxFuture;
 use crate::event::{Closed, StepOutcome};
 use crate::runbook::Step;
-use crate::template::Gap;
+use crate::template::UnknownReason;
 use crate::transport::Claims;
 
 use super::halt::{Failed, Halt, Stop};
 use super::place::Place;
 use super::privilege::Denied;
 use super::run::Run;
+use super::skip::Skip;
 
 /// How a step ended well.
 #[derive(Clone, Debug)]
 pub(super) enum Ended {
     Ok,
     Changed,
-    Skipped(String),
+    Skipped(Skip),
 }
 
 impl Ended {
@@ -37,7 +38,7 @@ impl Ended {
 pub(super) type Unreachable = IndexMap<String, Vec<String>>;
 
 /// What happens where the walk arrives.
-pub(super) trait Mode: Send + Sync {
+pub(super) trait Driver: Send + Sync {
     /// Steps lack a password. A dry run goes on, and reports it at each of them.
     fn denied(&self, _run: &Run, _at: &Place, _denied: &[Denied<'_>]) -> Result<(), Stop> {
         Ok(())
@@ -85,7 +86,7 @@ pub(super) trait Mode: Send + Sync {
 
     /// What later steps read of how a step ended.
     fn keep(&self, at: &Place, step: &Step, _hosts: &[String], outcome: &StepOutcome) {
-        at.world.outcome(&step.id.value, "", outcome.name());
+        at.scope.outcome(&step.id.value, "", outcome.name());
     }
 
     /// Some hosts of a step cannot be reached.
@@ -98,7 +99,7 @@ pub(super) trait Mode: Send + Sync {
     ) -> BoxFuture<'a, Result<(), Halt>>;
 
     /// Whether a step is wanted for a host: no condition speaks against it, and this one is unknown before another step.
-    fn wanted(&self, step: &Step, host: Option<&str>, unknown: Option<&Gap>) -> Result<(), Stop>;
+    fn wanted(&self, step: &Step, host: Option<&str>, unknown: Option<&UnknownReason>) -> Result<(), Stop>;
 
     /// Between two batches, of which `done` are over and `next` is about to begin.
     fn pause<'a>(

@@ -1,10 +1,10 @@
 //! What a dry run does not know yet.
 
-use super::World;
+use super::RunScope;
 use crate::inventory::Selector;
 use crate::template::Value;
 
-impl World {
+impl RunScope {
     /// A step would act on a host (`""`: on none): what it finds and what becomes of it are unknown until then.
     pub fn foresee(&self, step: &str, host: &str) {
         self.forget(step, host);
@@ -19,7 +19,7 @@ impl World {
     /// The step that picks whom a selector means, where that is not known yet.
     #[must_use]
     pub fn waits_for(&self, selector: &Selector) -> Option<String> {
-        selector.names().into_iter().find_map(|name| self.target(&name.value)?.err())
+        selector.names().into_iter().find_map(|name| self.target(&name.value)?.err()).map(|open| open.step)
     }
 
     /// Whether it is not known whom a target means, which is picked.

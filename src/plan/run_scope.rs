@@ -1,6 +1,6 @@
 //! What is known while a run goes on: picks, outputs, outcomes. Expressions read it through a [`View`](super::View).
 //!
-//! A [`World`] is a place to read from: the names of a part, and an item. All places of a run share what it knows.
+//! A [`RunScope`] is a place to read from: the names of a part, and an item. All places of a run share what it knows.
 
 mod foresight;
 
@@ -9,17 +9,23 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use indexmap::IndexMap;
 
+use crate::base::diag::Diagnostic;
 use crate::inventory::{HostName, Name, Names, Selector};
-use crate::runbook::{Body, Param, Runbook};
+use crate::runbook::{Param, Runbook};
 use crate::template::Value;
 
 use super::Plan;
 use super::part::Part;
 
+/// A target has no hosts yet.
+pub(super) struct NotPicked {
+    /// The step that picks them.
+    pub(super) step: String,
+}
+
 /// What `run.*` is.
 #[derive(Clone, Debug, Default)]
 pub struct RunFacts {
-    /// The run's id.
     pub id: String,
     /// When it began, RFC 3339.
     pub started_at: String,
@@ -29,19 +35,19 @@ pub struct RunFacts {
     pub operator: String,
 }
 
-/// The results of one step.
 #[derive(Clone, Debug, Default)]
 pub struct Results {
     /// The hosts that it ran on; empty for a step without hosts.
     hosts: Vec<String>,
     /// The outputs of each host; under "" those of a step without hosts.
     outputs: HashMap<String, IndexMap<String, Value>>,
-    /// The outcome of each host.
     outcomes: HashMap<String, Value>,
     /// The hosts whose outputs were found by a process before this one and are kept nowhere.
     forgotten: HashSet<String>,
     /// The hosts on which it failed, or that it could not reach, and why: nothing is known of them.
     lost: HashMap<String, Arc<str>>,
+    /// The hosts and outputs that are null because a query got no answer.
+    unanswered: HashSet<(String, String)>,
     /// Of a step that is done for items: those of the items so far.
     past: Past,
 }
@@ -55,14 +61,10 @@ struct Past {
 
 /// The steps of a runbook that pick targets, by the target's name.
 fn pickers(book: &Runbook) -> HashMap<String, String> {
-    let picks = book.own_steps().into_iter().flat_map(|step| {
-        let picks = if let Body::Pick(picks) = &step.body { &picks[..] } else { &[] };
-        picks.iter().map(|pick| (pick.name.value.clone(), step.id.value.clone()))
-    });
     // of two the first one, as they are read
     let mut by_name = HashMap::new();
-    for (name, step) in picks {
-        by_name.entry(name).or_insert(step);
+    for (step, pick) in book.picks() {
+        by_name.entry(pick.name.value.clone()).or_insert_with(|| step.id.value.clone());
     }
     by_name
 }
@@ -108,7 +110,7 @@ pub(super) struct Known {
 
 /// What expressions can read at a place.
 #[derive(Debug)]
-pub struct World {
+pub struct RunScope {
     plan: Arc<Plan>,
     run: Arc<RunFacts>,
     /// The steps that pick targets, by the part and the target's name.
@@ -118,7 +120,6 @@ pub struct World {
     known: Arc<Mutex<Known>>,
     /// The part whose names are read: the path of the step that uses it.
     pub(super) part: String,
-    /// Its runbook.
     pub(super) book: Option<Arc<Runbook>>,
     /// What it was given.
     pub(super) given: Option<Arc<Part>>,
@@ -126,14 +127,14 @@ pub struct World {
 }
 
 /// A copy knows what the world knows now, and learns for itself.
-impl Clone for World {
+impl Clone for RunScope {
     fn clone(&self) -> Self {
         let known = self.lock().clone();
         Self { known: Arc::new(Mutex::new(known)), ..self.same() }
     }
 }
 
-impl World {
+impl RunScope {
     /// At the start of a run.
     #[must_use]
     pub fn new(plan: Arc<Plan>, run: RunFacts) -> Self {
@@ -197,13 +198,11 @@ impl World {
         Self { offline: true, items: None, part: String::new(), book: None, given: None, ..self.clone() }
     }
 
-    /// The plan.
     #[must_use]
     pub fn plan(&self) -> &Arc<Plan> {
         &self.plan
     }
 
-    /// What `run.*` is.
     #[must_use]
     pub fn run(&self) -> &RunFacts {
         &self.run
@@ -243,7 +242,7 @@ impl World {
         self.items.as_ref().and_then(|items| items.read(host))
     }
 
-    /// An item of a step is done. What was found for it is no longer read by itself, but in [`World::end_items`].
+    /// An item of a step is done. What was found for it is no longer read by itself, but in [`RunScope::end_items`].
     pub fn end_item(&self, step: &str, index: u32) {
         self.learn(step, |results| {
             for (host, values) in std::mem::take(&mut results.outputs) {
@@ -275,6 +274,19 @@ impl World {
         });
     }
 
+    /// Notes whether the query for an output got no answer on a host.
+    pub fn set_unanswered(&self, step: &str, host: &str, name: &str, unanswered: bool) {
+        let key = (host.to_owned(), name.to_owned());
+        self.learn(step, |all| if unanswered { all.unanswered.insert(key) } else { all.unanswered.remove(&key) });
+    }
+
+    /// Whether it got none.
+    #[must_use]
+    pub fn is_unanswered(&self, step: &str, host: &str, name: &str) -> bool {
+        let key = (host.to_owned(), name.to_owned());
+        self.lock().results.get(&self.qualified(step)).is_some_and(|results| results.unanswered.contains(&key))
+    }
+
     /// What a step found on a host is known no more: whoever reads it is told so.
     pub fn forget(&self, step: &str, host: &str) {
         self.learn(step, |results| results.forgotten.insert(host.to_owned()));
@@ -303,16 +315,13 @@ impl World {
         });
     }
 
-    /// The hosts that a selector means now. The error says why it means none.
-    pub fn resolve(&self, selector: &Selector) -> Result<Vec<String>, String> {
-        selector
-            .resolve(self)
-            .map(|hosts| hosts.iter().map(ToString::to_string).collect())
-            .map_err(|diagnostic| diagnostic.message)
+    /// The hosts that a selector means now.
+    pub fn resolve(&self, selector: &Selector) -> Result<Vec<String>, Diagnostic> {
+        Ok(selector.resolve(self)?.iter().map(ToString::to_string).collect())
     }
 
     /// The same for the `hosts` of a step, within the limit.
-    pub fn subjects(&self, selector: &Selector) -> Result<Vec<String>, String> {
+    pub fn subjects(&self, selector: &Selector) -> Result<Vec<String>, Diagnostic> {
         let mut hosts = self.resolve(selector)?;
         hosts.retain(|host| self.plan.limit.admits(host));
         Ok(hosts)
@@ -329,8 +338,8 @@ impl World {
         read.find(|host| !self.plan.limit.admits(host)).map(|host| Value::unasked(format!("--limit leaves out {host}")))
     }
 
-    /// A target's hosts: static, or picked. `Err` names the step that picks it, when it has not been picked yet.
-    pub(super) fn target(&self, name: &str) -> Option<Result<Vec<HostName>, String>> {
+    /// A target's hosts: static, or picked.
+    pub(super) fn target(&self, name: &str) -> Option<Result<Vec<HostName>, NotPicked>> {
         let picked = self.lock().picks.get(&self.qualified(name)).cloned();
         if let Some(hosts) = picked.or_else(|| self.static_targets().get(name).cloned()) {
             return Some(Ok(hosts));
@@ -339,9 +348,9 @@ impl World {
         let is_target = |param: &Param| param.limits.kind.value.is_target();
         if !self.part.is_empty() && (book.targets.contains_key(name) || book.params.get(name).is_some_and(is_target)) {
             // it rests on what is picked around the part
-            return Some(Err(self.part.clone()));
+            return Some(Err(NotPicked { step: self.part.clone() }));
         }
-        Some(Err(self.pickers.get(&self.part)?.get(name)?.clone()))
+        Some(Err(NotPicked { step: self.pickers.get(&self.part)?.get(name)?.clone() }))
     }
 
     pub(super) fn is_offline(&self) -> bool {
@@ -401,7 +410,7 @@ impl World {
     }
 }
 
-impl Names for World {
+impl Names for RunScope {
     fn look_up(&self, name: &str) -> Vec<Name> {
         let target = match self.target(name) {
             Some(Ok(hosts)) => Some(Name { kind: "target", hosts }),

@@ -1,0 +1,117 @@
+//! The environment of this process.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use crate::base::ids::RunId;
+use crate::transport::local::LocalTransport;
+use crate::transport::ssh::Options;
+use crate::transport::{Connect, HostAddr, Link, LinkError, Transport as _, Via};
+
+/// A variable that is set and not empty.
+#[must_use]
+pub fn var(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|value| !value.is_empty())
+}
+
+/// The user's home: `HOME`, else the one of the user database, as ssh has it. A systemd unit may set no `HOME`.
+#[must_use]
+pub fn home() -> Option<PathBuf> {
+    std::env::home_dir().filter(|home| home.is_absolute())
+}
+
+pub const SERVED_FOR: &str = "REFLOAT_SERVED_FOR";
+
+/// The state folder of the user.
+#[must_use]
+pub fn user_state() -> Option<PathBuf> {
+    user_folder("XDG_STATE_HOME", ".local/state")
+}
+
+/// Where things go that can be had again: refloat in `XDG_CACHE_HOME`, else in `~/.cache`.
+#[must_use]
+pub fn cache() -> Option<PathBuf> {
+    user_folder("XDG_CACHE_HOME", ".cache")
+}
+
+/// refloat's folder in that of a variable, else in a folder of the home.
+fn user_folder(variable: &str, of_home: &str) -> Option<PathBuf> {
+    let base = var(variable).map(PathBuf::from).filter(|path| path.is_absolute());
+    Some(base.or_else(|| Some(home()?.join(of_home)))?.join("refloat"))
+}
+
+/// Whether the user's shell runs no commands: `sudo -u` and systemd pass it on for users that nobody logs in as.
+pub fn is_no_shell(shell: &str) -> bool {
+    matches!(shell.rsplit('/').next(), Some("nologin" | "false" | "true"))
+}
+
+/// Where control sockets go: their paths must be short.
+fn control() -> PathBuf {
+    var("XDG_RUNTIME_DIR")
+        .map(PathBuf::from)
+        .filter(|path| path.is_dir() && path.as_os_str().len() < 48)
+        .unwrap_or_else(|| "/tmp".into())
+}
+
+/// The person for whom a server has started this process.
+#[must_use]
+pub fn served_for() -> Option<String> {
+    var(SERVED_FOR)
+}
+
+/// The user who runs refloat.
+#[must_use]
+pub fn operator() -> String {
+    served_for()
+        // under sudo, the user who called it
+        .or_else(|| var("SUDO_USER"))
+        .or_else(|| var("USER"))
+        .or_else(|| var("LOGNAME"))
+        .unwrap_or_else(|| format!("uid {}", rustix::process::getuid().as_raw()))
+}
+
+/// The name of this machine.
+#[must_use]
+pub fn name() -> String {
+    rustix::system::uname().nodename().to_string_lossy().into_owned()
+}
+
+/// The folders in which programs are looked up.
+#[must_use]
+pub fn path() -> OsString {
+    std::env::var_os("PATH").unwrap_or_default()
+}
+
+/// The settings for the connections of a run.
+#[must_use]
+pub fn ssh_options(run: RunId) -> Options {
+    Options { no_shell: var("SHELL").is_some_and(|shell| is_no_shell(&shell)), ..Options::new(run, control()) }
+}
+
+/// A link to this machine, for requests outside of a run.
+pub async fn local_link() -> Result<Arc<dyn Link>, LinkError> {
+    let here = HostAddr {
+        name: "controller".to_owned(),
+        address: "127.0.0.1".to_owned(),
+        user: None,
+        port: None,
+        connect: Connect { via: Via::Local, ..Connect::default() },
+    };
+    let transport = LocalTransport::new(ssh_options(RunId::generate()));
+    transport.connect(&here).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_no_shell;
+
+    #[test]
+    fn shells_that_run_nothing() {
+        for (shell, none) in
+            [("/usr/sbin/nologin", true), ("/bin/false", true), ("/bin/sh", false), ("/usr/bin/fish", false)]
+        {
+            assert_eq!(is_no_shell(shell), none, "{shell}");
+        }
+    }
+}

@@ -1,0 +1,11 @@
+//! The machine that refloat runs on: its environment, users, files and programs.
+
+pub mod files;
+pub mod login;
+pub mod program;
+pub mod secrets;
+pub mod trust;
+
+mod env;
+
+pub use env::{SERVED_FOR, cache, home, local_link, name, operator, path, served_for, ssh_options, user_state, var};

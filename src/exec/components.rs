@@ -1,0 +1,62 @@
+//! Lends each component of the executor what it needs from the [`Run`].
+
+use super::approval::Approvals;
+use super::attempt::Units;
+use super::gate::Gates;
+use super::guards::Guards;
+use super::host_locks::HostLocks;
+use super::preflight::Preflight;
+use super::progress::Progress;
+use super::prompts::Prompts;
+use super::run::Run;
+use super::undo::Undoer;
+
+impl Run {
+    pub(super) fn guards(&self) -> Guards<'_> {
+        let Self { plan, log, hosts, cancel, .. } = self;
+        Guards { plan, log, hosts, clock: &*self.clock, cancel, silent: &self.progress.silent }
+    }
+
+    pub(super) fn preflight(&self) -> Preflight<'_> {
+        let Self { plan, log, hosts, cancel, skips, .. } = self;
+        let Progress { loops, looked_at, bare, .. } = &self.progress;
+        let (clock, memory) = (&*self.clock, self.memory.as_ref());
+        Preflight { plan, log, hosts, clock, cancel, memory, skips, loops, looked_at, bare, guards: self.guards() }
+    }
+
+    pub(super) fn locks(&self) -> HostLocks<'_> {
+        let Self { plan, log, hosts, .. } = self;
+        HostLocks { plan, log, hosts, preflight: self.preflight() }
+    }
+
+    pub(super) fn units(&self) -> Units<'_> {
+        let Self { plan, log, hosts, cancel, .. } = self;
+        let (clock, memory) = (&*self.clock, self.memory.as_ref());
+        Units { plan, log, hosts, clock, cancel, memory, locks: self.locks() }
+    }
+
+    fn approvals(&self) -> Approvals<'_> {
+        let Self { plan, log, cancel, skips, .. } = self;
+        Approvals { plan, log, operator: &*self.operator, cancel, skips, loops: &self.progress.loops }
+    }
+
+    pub(super) fn gates(&self) -> Gates<'_> {
+        let Self { log, cancel, .. } = self;
+        let (operator, memory, silent) = (&*self.operator, self.memory.as_ref(), &self.progress.silent);
+        let (guards, preflight, approvals) = (self.guards(), self.preflight(), self.approvals());
+        Gates { log, operator, cancel, memory, silent, guards, preflight, approvals }
+    }
+
+    pub(super) fn prompts(&self) -> Prompts<'_> {
+        let Self { log, cancel, .. } = self;
+        let (operator, asking, memory) = (&*self.operator, self.asking, self.memory.as_ref());
+        Prompts { log, operator, asking, cancel, memory, silences: &self.hosts.silences }
+    }
+
+    pub(super) fn undoer(&self) -> Undoer<'_> {
+        let Self { plan, log, hosts, .. } = self;
+        let Progress { loops, no_return, bare, .. } = &self.progress;
+        let (guards, units) = (self.guards(), self.units());
+        Undoer { plan, log, hosts, memory: self.memory.as_ref(), loops, no_return, bare, guards, units }
+    }
+}

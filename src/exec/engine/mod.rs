@@ -1,0 +1,294 @@
+//! The entry to the executor. [`Engine`] opens a run in the journal, takes its locks, and returns a [`Session`] that
+//! executes it. The command line, tests and drills all go this way.
+
+mod error;
+mod resumable;
+mod resumption;
+mod session;
+
+use std::sync::Arc;
+
+pub use error::EngineError;
+pub use resumable::Resumable;
+pub use resumption::{Mark, ResumeRequest, Resumption};
+pub use session::{Claimed, Session, Wiring};
+
+use super::duty::{Served, Service, close_duties, serve_duties};
+use super::execute::execute;
+use super::memory::ResumeOptions;
+use super::run::{Dry, Setup};
+use super::runbook_lock::{self, RunbookLock};
+use super::undo::{Undone, undo_run};
+use crate::base::clock::{Clock, SystemClock};
+use crate::base::ids::RunId;
+use crate::base::secret::Redactor;
+use crate::controller::{self, login};
+use crate::event::{
+    BlobRef, Closed, Duty, Event, EventKind, Mode, Opened, Origin, PlannedStep, Resumed, RunState, WORDING,
+};
+use crate::journal::{Journal, JournalError, Location, RunStatus};
+use crate::plan::{Plan, RunFacts, RunScope};
+
+/// Starts and continues the runs of a journal.
+pub struct Engine {
+    journal: Journal,
+    /// The journal that holds the locks of runbooks, if they take any.
+    locks: Option<Journal>,
+    clock: Arc<dyn Clock>,
+    /// The job of a server that this process works for.
+    job: Option<String>,
+}
+
+#[derive(Default)]
+pub struct NewRun<'a> {
+    /// By default, the next ID of the journal.
+    pub id: Option<RunId>,
+    pub reason: Option<&'a str>,
+    pub origin: Option<Origin>,
+    pub from: Option<String>,
+    /// The run to take over hosts from.
+    pub takeover: Option<RunId>,
+    pub drill: bool,
+}
+
+/// A run as the last process left it.
+pub struct StoredRun {
+    pub id: RunId,
+    pub state: RunState,
+    /// How it ended, apart from later duties.
+    end: Option<Closed>,
+}
+
+impl StoredRun {
+    /// The open duties with these names or hosts; all of them without a name.
+    pub fn duties(&self, wanted: &[String]) -> Result<Vec<Duty>, EngineError> {
+        let open = || self.state.open_duties();
+        let is = |duty: &Duty, wanted: &String| duty.host == *wanted || duty.name() == *wanted;
+        if let Some(name) = wanted.iter().find(|wanted| !open().any(|duty| is(duty, wanted))) {
+            return Err(EngineError::NoDuty { name: name.clone(), open: open().map(Duty::name).collect() });
+        }
+        Ok(open().filter(|duty| wanted.is_empty() || wanted.iter().any(|name| is(duty, name))).cloned().collect())
+    }
+}
+
+impl Engine {
+    /// Opens the journal, and checks that it is safe and intact. Blocking.
+    pub fn open(location: &Location, job: Option<&str>) -> Result<Self, EngineError> {
+        let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());
+        let journal = Journal::open_at(location, Arc::clone(&clock), Redactor::default())?;
+        Ok(Self { job: job.map(str::to_owned), ..Self::new(journal, clock) })
+    }
+
+    #[must_use]
+    pub fn new(journal: Journal, clock: Arc<dyn Clock>) -> Self {
+        Self { locks: Some(journal.clone()), journal, clock, job: None }
+    }
+
+    /// Keeps the locks of runbooks in another journal, or takes none.
+    #[must_use]
+    pub fn with_locks(self, locks: Option<Journal>) -> Self {
+        Self { locks, ..self }
+    }
+
+    pub async fn start(&self, plan: Arc<Plan>, new: NewRun<'_>) -> Result<Session<Closed>, EngineError> {
+        let takeover = new.takeover.clone();
+        let claimed = self.begin(plan, new, None).await?;
+        Ok(claimed.session(Resumed::RESUME, |setup| Box::pin(execute(Setup { takeover, ..setup }))))
+    }
+
+    /// Starts a dry run. It takes no locks, but reports those that would refuse a run.
+    pub async fn check(&self, plan: Arc<Plan>, new: NewRun<'_>, mut dry: Dry) -> Result<Session<Closed>, EngineError> {
+        let claimed = self.begin(plan, new, Some(&mut dry)).await?;
+        Ok(claimed.session("check", |setup| Box::pin(execute(Setup { dry, ..setup }))))
+    }
+
+    /// Continues an interrupted or failed run.
+    pub async fn resume(
+        &self,
+        plan: Arc<Plan>,
+        run: StoredRun,
+        resumption: Resumption<'_>,
+    ) -> Result<Session<Closed>, EngineError> {
+        let Resumption { request: ResumeRequest { retry_failed, reason, takeover, .. }, options, marks } = resumption;
+        let claimed = self.reopen(plan, run.state, Resumed::RESUME, reason, retry_failed).await?;
+        if !marks.is_empty() {
+            claimed.log.record(marks).await?;
+        }
+        let again = Some(options);
+        Ok(claimed.session(Resumed::RESUME, |setup| Box::pin(execute(Setup { again, takeover, ..setup }))))
+    }
+
+    /// Undoes the changes of a run.
+    pub async fn undo(
+        &self,
+        plan: Arc<Plan>,
+        run: StoredRun,
+        reason: Option<&str>,
+        takeover: Option<RunId>,
+    ) -> Result<Session<Undone>, EngineError> {
+        let StoredRun { state, end, .. } = run;
+        let claimed = self.reopen(plan, state, Resumed::UNDO, reason, false).await?;
+        // retries what an earlier undo could not undo
+        let again = Some(ResumeOptions { retry_failed: true, ..ResumeOptions::default() });
+        Ok(claimed.session(Resumed::UNDO, |setup| Box::pin(undo_run(Setup { again, takeover, ..setup }, end))))
+    }
+
+    /// Finishes duties of a run. The session returns the result of each, and whether the run's proof is in doubt.
+    /// `attended` says whether a question would get an answer.
+    pub async fn duty(
+        &self,
+        plan: Arc<Plan>,
+        run: StoredRun,
+        duties: Vec<Duty>,
+        reason: Option<&str>,
+        attended: bool,
+    ) -> Result<Session<(Vec<(Duty, Served)>, bool)>, EngineError> {
+        let claimed = self.reopen(plan, run.state, Resumed::DUTY, reason, false).await?;
+        let service = Service { duties, before: run.end, attended };
+        Ok(claimed.session(Resumed::DUTY, |setup| Box::pin(serve_duties(setup, service))))
+    }
+
+    /// Closes duties without touching a host.
+    pub async fn close_duties(&self, run: StoredRun, duties: &[Duty], reason: &str) -> Result<(), EngineError> {
+        let resumed = self.resumed(Resumed::DUTY, Some(reason), &Redactor::default());
+        let log = self.journal.resume_from(&run.state, resumed).await?;
+        Ok(close_duties(&log, duties, &controller::operator(), reason, run.end).await?)
+    }
+
+    /// Reads a run, by its ID or number.
+    pub async fn load(&self, run: &str) -> Result<StoredRun, EngineError> {
+        self.read(self.journal.find(run).await?).await
+    }
+
+    /// Reads a run that belongs to this journal and that no process executes.
+    pub async fn load_idle(&self, run: &str) -> Result<StoredRun, EngineError> {
+        let run = self.journal.find(run).await?;
+        self.journal.is_ours(&run)?;
+        if self.journal.summary(&run).await?.status == RunStatus::Alive {
+            return Err(EngineError::CancelFirst(run));
+        }
+        self.read(run).await
+    }
+
+    /// Reads the run to resume: the named one, else the newest that can be resumed.
+    pub async fn load_resumable(&self, run: Option<&str>) -> Result<(StoredRun, Resumable), EngineError> {
+        let (id, found) = resumable::find(&self.journal, run).await?;
+        Ok((self.read(id).await?, found))
+    }
+
+    /// The stored plan of a run, unless it is missing or was changed.
+    pub async fn stored_plan(&self, run: &StoredRun) -> Result<Option<Vec<u8>>, JournalError> {
+        self.journal.blob(&run.id, &run.state.header().stored).await
+    }
+
+    async fn read(&self, id: RunId) -> Result<StoredRun, EngineError> {
+        let events = self.journal.events(&id).await?;
+        let state = RunState::fold(&events).map_err(JournalError::from)?;
+        Ok(StoredRun { id, state, end: own_end(&events) })
+    }
+
+    async fn lock(&self, plan: &Arc<Plan>, run: &RunId) -> Result<Option<RunbookLock>, EngineError> {
+        let Some(locks) = &self.locks else { return Ok(None) };
+        runbook_lock::lock(plan, locks, run).await.map(Some).map_err(EngineError::Lock)
+    }
+
+    /// Records the first event of a run, or of a dry run.
+    async fn begin(&self, plan: Arc<Plan>, new: NewRun<'_>, dry: Option<&mut Dry>) -> Result<Claimed, EngineError> {
+        let NewRun { id, reason, origin, from, drill, .. } = new;
+        let (redactor, clock) = (plan.redactor(), Arc::clone(&self.clock));
+        let mode = if dry.is_some() { Mode::Check } else { Mode::Run };
+        let diagnosis = dry.as_ref().and_then(|dry| dry.diagnosis.as_ref());
+        let diagnosis = diagnosis.map(|found| found.map(|text| redactor.redact(text)));
+        if let (Some(dry), Some(locks)) = (dry, &self.locks) {
+            dry.refused.extend(runbook_lock::locked(&plan, locks).await);
+        }
+        let run = match id {
+            Some(id) => id,
+            None => self.journal.new_run().await?,
+        };
+        // before the first event, so that a run that is refused here leaves none
+        let lock = if mode == Mode::Run { self.lock(&plan, &run).await? } else { None };
+        let facts = RunFacts {
+            id: run.to_string(),
+            started_at: clock.now().rfc3339(),
+            mode: if mode == Mode::Run { "run" } else { "check" },
+            operator: controller::operator(),
+        };
+        let scope = RunScope::new(Arc::clone(&plan), facts.clone());
+        let outline = plan.runbook.all_steps().into_iter().map(|step| PlannedStep {
+            step: step.path.clone(),
+            title: redactor.redact(step.heading()),
+            action: step.body.key().to_owned(),
+            hosts: step.hosts.as_ref().and_then(|selector| scope.subjects(selector).ok()).unwrap_or_default(),
+        });
+        let opened = Opened {
+            run,
+            runbook: plan.runbook.name.value.clone(),
+            title: redactor.redact(plan.runbook.title.clone().unwrap_or_default()),
+            risk: plan.runbook.risk.value.word().to_owned(),
+            plan: plan.digest,
+            stored: BlobRef { file: String::new(), offset: 0, len: 0, digest: plan.digest },
+            outline: outline.collect(),
+            operator: facts.operator.clone(),
+            uids: login::own_uids(),
+            controller: controller::name(),
+            mode,
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            wording: Some(WORDING),
+            reason: reason.map(|reason| redactor.redact(reason)),
+            origin,
+            from,
+            drill,
+            diagnosis,
+        };
+        let log = self.journal.with(redactor).begin(opened, &plan.stored).await?;
+        Ok(Claimed { plan, log, before: None, facts, clock, lock })
+    }
+
+    fn resumed(&self, verb: &str, reason: Option<&str>, redactor: &Redactor) -> Resumed {
+        Resumed {
+            operator: controller::operator(),
+            uids: login::own_uids(),
+            controller: controller::name(),
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            verb: verb.to_owned(),
+            retry_failed: false,
+            job: self.job.clone(),
+            reason: reason.map(|reason| redactor.redact(reason)),
+        }
+    }
+
+    /// Records that this process continues a run.
+    async fn reopen(
+        &self,
+        plan: Arc<Plan>,
+        state: RunState,
+        verb: &str,
+        reason: Option<&str>,
+        retry_failed: bool,
+    ) -> Result<Claimed, EngineError> {
+        let Opened { run, operator, .. } = state.header();
+        let redactor = plan.redactor();
+        let lock = self.lock(&plan, run).await?;
+        // templates see the same facts when another user resumes the run
+        let (started_at, operator) = (state.opened().rfc3339(), operator.clone());
+        let facts = RunFacts { id: run.to_string(), started_at, mode: "run", operator };
+        let resumed = Resumed { retry_failed, ..self.resumed(verb, reason, &redactor) };
+        let log = self.journal.with(redactor).resume_from(&state, resumed).await?;
+        Ok(Claimed { plan, log, before: Some(state), facts, clock: Arc::clone(&self.clock), lock })
+    }
+}
+
+/// How the run itself ended, before `refloat duty` resumed it.
+fn own_end(events: &[Event]) -> Option<Closed> {
+    let mut duty = false;
+    let mut end = None;
+    for event in events {
+        match &event.kind {
+            EventKind::RunResumed(resumed) => duty = resumed.verb == Resumed::DUTY,
+            EventKind::RunClosed(closed) if !duty => end = Some((**closed).clone()),
+            _ => {}
+        }
+    }
+    end
+}

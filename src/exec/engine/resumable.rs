@@ -1,0 +1,113 @@
+//! Chooses the run to resume: the given one, or the newest one that can be resumed, if no later
+//! run has changed its hosts.
+
+use std::collections::{BTreeSet, HashMap};
+
+use super::error::EngineError;
+use crate::base::clock::Timestamp;
+use crate::base::ids::RunId;
+use crate::event::{Mode, RunState, Verdict};
+use crate::inventory::HostName;
+use crate::journal::{Journal, RunStatus, RunSummary};
+
+/// Why a run can be resumed.
+pub struct Resumable {
+    /// How it ended; none if it was interrupted.
+    pub verdict: Option<Verdict>,
+    pub(super) changed: Changed,
+}
+
+pub async fn find(journal: &Journal, run: Option<&str>) -> Result<(RunId, Resumable), EngineError> {
+    let named = match run {
+        Some(run) => {
+            let summary = journal.summary(&journal.find(run).await?).await?;
+            can_resume(&summary)?;
+            journal.is_ours(summary.run())?;
+            Some(summary.run().clone())
+        }
+        None => None,
+    };
+    let (mut others, mut can) = (Vec::new(), None);
+    // skips dry runs, which cannot be resumed
+    for run in journal.openings(|opened| (opened.mode == Mode::Run).then(|| opened.run.clone())).await? {
+        let Ok(summary) = journal.summary(&run).await else { continue };
+        // a refused run is resumed only by its ID
+        let refused = summary.status == RunStatus::Closed(Verdict::Refused);
+        let meant = named.as_ref().map_or_else(|| !refused && journal.is_ours(&run).is_ok(), |named| *named == run);
+        match can_resume(&summary) {
+            Ok(verdict) if meant => {
+                can = Some((summary, verdict));
+                break;
+            }
+            _ => others.push(summary),
+        }
+    }
+    let (summary, verdict) = can.ok_or(EngineError::NoneResumable)?;
+    // older runs may have been resumed since
+    others.extend(journal.resumed().await?);
+    let run = summary.run();
+    let changed = changed_since(&summary.state, &others);
+    if named.is_some() {
+        return Ok((run.clone(), Resumable { verdict, changed }));
+    }
+    let named = |other: &RunSummary| format!("run {} ({})", other.run(), other.state.header().runbook.escape_debug());
+    let later = others.iter().find(|other| changed.values().any(|(_, run)| run == other.run()));
+    let since = later.map(|later| {
+        let hosts = changed.iter().filter(|(_, (_, run))| run == later.run()).map(|(host, _)| host.as_str());
+        let hosts: Vec<&str> = hosts.collect::<BTreeSet<&str>>().into_iter().collect();
+        format!("{} has changed {} since", named(later), hosts.join(", "))
+    });
+    let over = || others.iter().find(|other| other.state.has_taken_over(run));
+    if let Some(since) = since.or_else(|| Some(format!("{} has taken over its hosts", named(over()?)))) {
+        let runbook = summary.state.header().runbook.escape_debug().to_string();
+        return Err(EngineError::Superseded { run: run.clone(), runbook, since });
+    }
+    Ok((run.clone(), Resumable { verdict, changed }))
+}
+
+/// Hosts that another run has changed, with the start of its last change and its ID.
+type Changed = HashMap<String, (Timestamp, RunId)>;
+
+/// The hosts of a run that other runs have changed after it. A run that started later counts as later whatever the
+/// clock says, unless this one was resumed since.
+fn changed_since(of: &RunState, others: &[RunSummary]) -> Changed {
+    let (ours, run, went_on) = (changed(of), &of.header().run, !of.sessions().is_empty());
+    let mut since = Changed::new();
+    for other in others.iter().filter(|other| other.run() != run) {
+        let began_later = !went_on && other.run() > run;
+        for (host, at) in changed(&other.state) {
+            let later = ours.get(host).is_some_and(|ours| began_later || at > *ours);
+            if later && since.get(host).is_none_or(|(known, _)| at > *known) {
+                since.insert(host.to_owned(), (at, other.run().clone()));
+            }
+        }
+    }
+    since
+}
+
+/// The hosts that a run may have changed, with the start of its last change.
+fn changed(state: &RunState) -> HashMap<&str, Timestamp> {
+    let units = state.units().filter(|unit| unit.may_have_had_an_effect());
+    let hosts = units.flat_map(|unit| {
+        let of = &unit.start.unit;
+        [of.about.as_deref(), of.on.as_deref()].into_iter().flatten().map(|host| (host, unit.started))
+    });
+    hosts.filter(|(host, _)| *host != HostName::CONTROLLER).collect()
+}
+
+/// The verdict of a run that can be resumed, if it has one.
+fn can_resume(summary: &RunSummary) -> Result<Option<Verdict>, EngineError> {
+    let state = &summary.state;
+    let error = match summary.status {
+        _ if state.header().mode == Mode::Check => EngineError::WasCheck,
+        RunStatus::Alive => EngineError::Running,
+        RunStatus::Closed(Verdict::Cancelled) if state.was_undone() => EngineError::WasUndone,
+        _ if state.was_undone() => EngineError::UndoIncomplete,
+        RunStatus::CutOff => return Ok(None),
+        RunStatus::Closed(Verdict::Recovered | Verdict::Ready | Verdict::NotReady) => {
+            if state.open_duties().next().is_some() { EngineError::OnlyDuties } else { EngineError::Done }
+        }
+        RunStatus::Closed(verdict) => return Ok(Some(verdict)),
+    };
+    Err(error(summary.run().clone()))
+}

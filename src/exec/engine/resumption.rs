@@ -1,0 +1,108 @@
+//! Checks a request to resume a run against the state of that run.
+
+use super::error::EngineError;
+use super::resumable::Resumable;
+use crate::base::ids::RunId;
+use crate::base::reason::Code;
+use crate::base::secret::Redactor;
+use crate::controller;
+use crate::event::{EventKind, Outcome, Phase, RunState, UnitState};
+use crate::exec::memory::ResumeOptions;
+use crate::plan::Plan;
+
+/// The outcome that a user found for an unknown unit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mark {
+    /// It took effect.
+    Ok,
+    /// It had no effect, and nothing of it still runs.
+    Failed,
+}
+
+/// How the user wants a run to continue.
+pub struct ResumeRequest<'a> {
+    pub retry_failed: bool,
+    /// The paths of steps to skip.
+    pub skip: &'a [String],
+    /// Outcomes for unknown units, by name or key.
+    pub marks: &'a [(String, Mark)],
+    pub reason: Option<&'a str>,
+    /// The run to take over hosts from.
+    pub takeover: Option<RunId>,
+}
+
+/// A request that fits the state of its run.
+pub struct Resumption<'a> {
+    pub(super) request: ResumeRequest<'a>,
+    pub(super) options: ResumeOptions,
+    pub(super) marks: Vec<EventKind>,
+}
+
+impl<'a> Resumption<'a> {
+    pub fn new(request: ResumeRequest<'a>, state: &RunState, found: Resumable) -> Result<Self, EngineError> {
+        let unfinished = || state.units().filter(|unit| unit.end.is_none());
+        let name = |unit: &UnitState| format!("{} on {}", unit.start.unit.step, unit.start.unit.host());
+        if request.retry_failed || !request.skip.is_empty() {
+            let run = state.header().run.clone();
+            if let Some(undo) = unfinished().find(|unit| unit.start.unit.phase == Phase::Undo) {
+                return Err(EngineError::UndoInterrupted { run, unit: name(undo) });
+            }
+            if let Some(undo) = state.doubtful_undos().next() {
+                return Err(EngineError::UndoUnknown { run, unit: name(undo) });
+            }
+        }
+        for step in request.skip {
+            if let Some(open) = unfinished().find(|unit| unit.start.unit.step == *step) {
+                return Err(EngineError::SkipsUnknown { step: step.clone(), host: open.start.unit.host().to_owned() });
+            }
+        }
+        let why = request.reason.map_or_else(String::new, |reason| format!(": {reason}"));
+        let options = ResumeOptions {
+            retry_failed: request.retry_failed,
+            skip: request.skip.iter().cloned().collect(),
+            skipped_by: format!("{}{why}", controller::operator()),
+            changed: found.changed,
+        };
+        let marks = request.marks.iter().map(|(name, mark)| marked(state, name, *mark)).collect::<Result<_, _>>()?;
+        Ok(Self { request, options, marks })
+    }
+
+    /// Refuses to skip a step that the plan lacks, or one that needs approvers.
+    pub fn check_skips(&self, plan: &Plan, run: &RunId) -> Result<(), EngineError> {
+        let (steps, skip, run) = (plan.runbook.all_steps(), self.request.skip, run.clone());
+        if let Some(step) = skip.iter().find(|path| !steps.iter().any(|step| step.path == **path)) {
+            return Err(EngineError::NoStep { run, step: step.clone() });
+        }
+        match steps.iter().find(|step| skip.contains(&step.path) && step.needs_approval()) {
+            Some(gate) => Err(EngineError::SkipsApproval { run, step: gate.path.clone() }),
+            None => Ok(()),
+        }
+    }
+}
+
+/// The event that sets the outcome of an unknown unit.
+fn marked(state: &RunState, name: &str, mark: Mark) -> Result<EventKind, EngineError> {
+    let unknown = || state.units().filter(|unit| unit.is_unresolved());
+    let mut keys = unknown().filter(|unit| has_name(unit, name)).map(|unit| unit.start.key);
+    let key = match (keys.next(), keys.next()) {
+        (Some(key), None) => key,
+        (Some(one), Some(other)) => return Err(EngineError::AmbiguousMark { name: name.to_owned(), one, other }),
+        (None, _) => {
+            let unknown = unknown().map(|unit| unit.start.unit.name()).collect();
+            return Err(EngineError::NoUnknownStep { name: name.to_owned(), unknown });
+        }
+    };
+    let by = controller::operator();
+    let outcome = match mark {
+        Mark::Ok => Outcome::Changed,
+        Mark::Failed => Outcome::Failed {
+            reason: Redactor::default().reason(Code::MarkedFailed, format!("{by} marked it as failed")),
+        },
+    };
+    Ok(EventKind::UnitMarked { key, outcome, by })
+}
+
+fn has_name(unit: &UnitState, name: &str) -> bool {
+    let key = unit.start.key.to_string();
+    unit.start.unit.name() == name || (name.len() >= 4 && key.starts_with(name))
+}

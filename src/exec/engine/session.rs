@@ -1,0 +1,105 @@
+//! A run that this process has opened and locked, and its execution.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio_util::sync::CancellationToken;
+use tracing::{Instrument as _, debug_span};
+
+use crate::base::clock::Clock;
+use crate::base::{BoxFuture, task};
+use crate::controller;
+use crate::event::RunState;
+use crate::exec::answer::answer;
+use crate::exec::cancel::{Cancel, Canceller};
+use crate::exec::execute::Broken;
+use crate::exec::hook::{Hook, Idle};
+use crate::exec::operator::{Asking, Operator};
+use crate::exec::remote::Remote;
+use crate::exec::run::{Dry, Setup};
+use crate::exec::runbook_lock::RunbookLock;
+use crate::journal::RunLog;
+use crate::plan::{Plan, RunFacts};
+use crate::transport::Transport;
+
+/// How long the answer to a request may take after the run has ended.
+const LAST_ANSWER: Duration = Duration::from_secs(5);
+
+/// The hosts and people that a session talks to.
+pub struct Wiring {
+    pub transport: Arc<dyn Transport>,
+    /// Answers questions.
+    pub operator: Arc<dyn Operator>,
+    pub cancel: Cancel,
+    /// Awaited before and after each step.
+    pub hook: Arc<dyn Hook>,
+    pub asking: Asking,
+    /// With a canceller, other processes can cancel the run, add notes, answer and vote.
+    pub requests: Option<Canceller>,
+}
+
+impl Wiring {
+    /// Asks only at gates, and takes no requests.
+    pub fn new(transport: Arc<dyn Transport>, operator: Arc<dyn Operator>, cancel: Cancel) -> Self {
+        Self { transport, operator, cancel, hook: Arc::new(Idle), asking: Asking::AtGates, requests: None }
+    }
+}
+
+/// A run that this process holds.
+pub struct Claimed {
+    pub plan: Arc<Plan>,
+    pub log: RunLog,
+    /// The state in which an earlier process left the run.
+    pub before: Option<RunState>,
+    pub clock: Arc<dyn Clock>,
+    pub(super) facts: RunFacts,
+    pub(super) lock: Option<RunbookLock>,
+}
+
+type Work<T> = BoxFuture<'static, Result<T, Broken>>;
+
+/// A run and the work to do on it. No host is touched before [`Session::execute`].
+pub struct Session<T> {
+    pub run: Claimed,
+    /// The verb that continues the work if it is interrupted.
+    pub verb: &'static str,
+    work: Box<dyn FnOnce(Setup) -> Work<T> + Send>,
+}
+
+impl Claimed {
+    pub(super) fn session<T>(
+        self,
+        verb: &'static str,
+        work: impl FnOnce(Setup) -> Work<T> + Send + 'static,
+    ) -> Session<T> {
+        Session { run: self, verb, work: Box::new(work) }
+    }
+}
+
+impl<T> Session<T> {
+    /// Does the work, and releases the locks.
+    pub async fn execute(self, wiring: Wiring) -> Result<T, Broken> {
+        let Claimed { plan, log, facts, clock, lock: _lock, .. } = self.run;
+        let Wiring { transport, mut operator, cancel, hook, asking, requests } = wiring;
+        let done = CancellationToken::new();
+        let mut answering = None;
+        if let Some(canceller) = requests {
+            let remote = Arc::new(Remote::new(operator, Arc::clone(&plan), controller::served_for().is_some()));
+            answering = Some(task::spawn_owned(answer(log.clone(), canceller, Arc::clone(&remote), done.clone())));
+            operator = remote;
+        }
+        let span = debug_span!("run", id = %log.run());
+        let (again, takeover, dry) = (None, None, Dry::default());
+        let setup = Setup { plan, log, transport, operator, clock, cancel, facts, hook, again, takeover, dry, asking };
+        let ended = (self.work)(setup).instrument(span).await;
+        done.cancel();
+        // until it has released the journal
+        if let Some(mut answering) = answering
+            && tokio::time::timeout(LAST_ANSWER, &mut answering).await.is_err()
+        {
+            answering.abort();
+            let _ = answering.await;
+        }
+        ended
+    }
+}

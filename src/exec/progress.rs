@@ -1,0 +1,80 @@
+//! The state that steps leave for later steps. Each field has its own lock, so that it can be lent alone.
+
+use std::collections::{HashMap, HashSet};
+
+use indexmap::IndexSet;
+
+use crate::action::Effect;
+use crate::event::{Phase, RunState, UnitState};
+use crate::plan::{Items, Plan};
+use crate::runbook::{Body, Step};
+use crate::transport::{Cursor, LinkError};
+
+use super::halt::Stop;
+use super::place::{Place, is_within};
+use crate::base::sync::Mutex;
+
+#[derive(Debug, Default)]
+pub(super) struct Progress {
+    /// The failures that the run continued after.
+    pub(super) went_on: Mutex<Vec<(String, Stop)>>,
+    /// Hosts that are, or may be, past a point of no return.
+    pub(super) no_return: HostSet,
+    /// Hosts that were silent since the last confirmation: not proved dead.
+    pub(super) silent: HostSet,
+    /// Hosts that no longer have the backups of this run.
+    pub(super) bare: HostSet,
+    pub(super) loops: Loops,
+    /// Where logs stood when the step of a watch's `since` began.
+    pub(super) marked_logs: Mutex<MarkedLogs>,
+    /// What the look-ahead has already checked; `None` if it is off or running.
+    pub(super) looked_at: Mutex<Option<HashSet<String>>>,
+}
+
+pub(super) type HostSet = Mutex<IndexSet<String>>;
+
+/// Where logs stood, or why that is not known: by the path of the watch's step and the host.
+pub(super) type MarkedLogs = HashMap<String, HashMap<String, Result<Cursor, CursorError>>>;
+
+/// Why the position of a log is unknown.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum CursorError {
+    #[error("the host reported no position")]
+    Missing,
+    #[error(transparent)]
+    Link(#[from] LinkError),
+    #[error(transparent)]
+    Stored(#[from] serde_json::Error),
+}
+
+/// The items of each `for_each` so far, by the path of its step.
+#[derive(Debug, Default)]
+pub(super) struct Loops(Mutex<HashMap<String, Vec<Items>>>);
+
+impl Loops {
+    pub(super) fn insert(&self, path: String, lists: Vec<Items>) {
+        self.0.lock().insert(path, lists);
+    }
+
+    /// The place in the names of a step, and for one of its items.
+    pub(super) fn place_of(&self, at: &Place, step: &Step, item: Option<u32>) -> Place {
+        at.with(at.scope.around(&step.path).of_items(self.items_of(step, item)))
+    }
+
+    /// The items at a place of the list around a step.
+    pub(super) fn items_of(&self, step: &Step, item: Option<u32>) -> Option<Items> {
+        let loops = self.0.lock();
+        let around = loops.iter().filter(|(path, _)| is_within(&step.path, path));
+        let (_, lists) = around.max_by_key(|(path, _)| path.len())?;
+        lists.get(usize::try_from(item?).ok()?).cloned()
+    }
+}
+
+/// The units that have changed a host, or may have.
+pub(super) fn changes<'a>(plan: &Plan, state: &'a RunState) -> impl Iterator<Item = &'a UnitState> {
+    let acts = |step: &&Step| matches!(&step.body, Body::Action(action) if action.effect() != Effect::Reads);
+    let acting = plan.runbook.all_steps().into_iter().filter(acts);
+    let known: Vec<_> = acting.filter_map(|step| state.step(&step.path, Phase::Apply)).collect();
+    let units = known.into_iter().flat_map(|known| &known.units).filter_map(|key| state.unit(key));
+    units.filter(|unit| unit.may_have_had_an_effect())
+}

@@ -1,0 +1,145 @@
+//! Which surveys the runbooks of a project name, what their outputs mean, and which recoveries follow from them.
+
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+
+use indexmap::IndexMap;
+use serde_json::{Map, Value as Json};
+
+use super::catalog::Listed;
+use super::files::{find, find_runbook};
+use crate::base::diag::Diagnostics;
+use crate::base::health::Health;
+use crate::base::span::Sources;
+use crate::inventory::Inventory;
+use crate::runbook::{self, Proposal, Runbook};
+use crate::template::{UnknownReason, Value};
+use crate::text;
+use crate::view::{Cause, Findings};
+
+/// A runbook with `diagnose`. It is parsed, but not yet validated.
+pub struct Recovery {
+    pub file: PathBuf,
+    pub book: Runbook,
+}
+
+impl Recovery {
+    /// What `refloat run` takes for it: its name, if that leads to its file.
+    #[must_use]
+    pub fn argument(&self) -> String {
+        let name = &self.book.name.value;
+        let whole = |file: &Path| std::path::absolute(file).ok();
+        let is_found = whole(&find(Path::new(name), ".yaml")) == whole(&self.file);
+        if is_found { name.clone() } else { self.file.display().to_string() }
+    }
+}
+
+/// A survey, and the proposals that read it.
+pub struct Survey {
+    pub name: String,
+    pub listed: Listed,
+    /// Each is a runbook and a position in its `diagnose`.
+    pub proposals: Vec<(Rc<Recovery>, usize)>,
+}
+
+impl Survey {
+    /// What the inventory lacks for it. Nothing, if a param names its hosts.
+    #[must_use]
+    pub fn unmet(&self, inventory: &Inventory, params: &[(String, String)]) -> Option<String> {
+        let book = self.listed.book.as_ref()?;
+        let mut given = params.iter().filter_map(|(name, _)| book.params.get(name));
+        if given.any(|param| param.limits.kind.is_target()) {
+            return None;
+        }
+        book.applies_to.iter().find_map(|needed| needed.unmet(inventory))
+    }
+
+    /// Whether the survey or one of its recoveries has this param.
+    #[must_use]
+    pub fn has_param(&self, name: &str) -> bool {
+        let recoveries = self.proposals.iter().map(|(recovery, _)| &recovery.book);
+        self.listed.book.iter().chain(recoveries).any(|book| book.params.contains_key(name))
+    }
+
+    /// The findings in its outputs. With a `failure`, or without a valid state, the state is unknown.
+    #[must_use]
+    pub fn findings(&self, outputs: &Value, failure: Option<&str>) -> Findings {
+        let output = |name: &str| entries(outputs).find(|(key, _)| *key == name).map(|(_, value)| value);
+        let unknown = |why: &str| (Health::Unknown, format!("The survey {} failed: {why}", self.name));
+        let word = output("state").and_then(Value::as_str).map(str::trim);
+        let (state, summary) = match (failure, Health::ALL.into_iter().find(|state| word == Some(state.word()))) {
+            (Some(why), _) => unknown(why.lines().next().unwrap_or_default()),
+            (None, Some(state)) => (state, output("summary").and_then(sentence).unwrap_or_default()),
+            (None, None) => {
+                let found = output("state").map_or(Json::Null, Value::to_json);
+                unknown(&format!("expected healthy, degraded, outage or unknown as its `state`, found {found}"))
+            }
+        };
+        let row = |row: &Value| entries(row).map(|(key, value)| (key.clone(), cell(value))).collect::<Map<_, _>>();
+        let hosts = output("hosts").and_then(Value::as_list).unwrap_or_default().iter().map(row);
+        let causes = output("causes").into_iter().flat_map(entries);
+        let causes = causes.filter_map(|(code, text)| Some(Cause { code: code.clone(), message: sentence(text)? }));
+        Findings {
+            survey: self.name.clone(),
+            state,
+            summary,
+            hosts: hosts.filter(|row| !row.is_empty()).collect(),
+            causes: causes.collect(),
+        }
+    }
+}
+
+fn entries(value: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    let map = if let Value::Map(map) = value { Some(&**map) } else { None };
+    map.into_iter().flatten()
+}
+
+fn sentence(value: &Value) -> Option<String> {
+    let words: Vec<&str> = value.as_str()?.split_whitespace().collect();
+    (!words.is_empty()).then(|| words.join(" "))
+}
+
+fn cell(value: &Value) -> Json {
+    match value {
+        Value::Unknown(UnknownReason::Cut { left, .. }) => Json::from(&**left),
+        Value::Unknown(_) => Json::Null,
+        known => known.to_json(),
+    }
+}
+
+/// The surveys that these runbooks name, each once, and warnings about the runbooks that cannot take part.
+#[must_use]
+pub fn surveys(runbooks: Vec<Listed>) -> (Vec<Survey>, Vec<String>) {
+    let (mut all, mut warnings) = (IndexMap::<(String, Option<String>), Survey>::new(), Vec::new());
+    for Listed { file, book } in runbooks {
+        let Some(book) = book else {
+            warnings.push(format!("{0} is invalid; for details: refloat validate {0}", file.display()));
+            continue;
+        };
+        let recovery = Rc::new(Recovery { file, book });
+        for (position, Proposal { survey: name, .. }) in recovery.book.diagnose.iter().enumerate() {
+            let Some(file) = find_runbook(&recovery.file, name, "the runbook", &Diagnostics::new()) else {
+                warnings.push(format!("{}: there is no survey `{}`", recovery.book.name.value, name.value));
+                continue;
+            };
+            // an unchanged copy of a built-in survey is the same survey
+            let key = (name.value.clone(), text::read(&file).ok());
+            let new = || Survey { name: name.value.clone(), listed: Listed::read(file), proposals: Vec::new() };
+            all.entry(key).or_insert_with(new).proposals.push((Rc::clone(&recovery), position));
+        }
+    }
+    (all.into_values().collect(), warnings)
+}
+
+/// Checks the proposals of a runbook against their surveys.
+pub fn validate_surveys(file: &Path, book: &Runbook, sources: &mut Sources, diags: &Diagnostics) {
+    for proposal in &book.diagnose {
+        let Some(file) = find_runbook(file, &proposal.survey, "the runbook", diags) else { continue };
+        let source = super::runbook::read(&file, sources, diags);
+        // the survey's own mistakes are reported when it is validated
+        match source.and_then(|source| runbook::parse(source, sources, &Diagnostics::new())) {
+            Some(survey) => runbook::validate_survey(proposal, &survey, sources, diags),
+            None => drop(diags.error("not-a-runbook", proposal.survey.span, format!("{} is invalid", file.display()))),
+        }
+    }
+}
