@@ -10,15 +10,15 @@ use crate::base::process;
 
 use super::error::LabError;
 use super::files::{read, run, write};
-use super::record::{Place, Record};
+use super::record::{Endpoint, Record};
 use super::secure;
-use super::spec::Mode;
+use super::spec::Isolation;
 
 /// Keys for the operator and each host.
-pub(super) fn write_keys(dir: &Path, places: &[Place]) -> Result<(), LabError> {
+pub(super) fn write_keys(dir: &Path, places: &[Endpoint]) -> Result<(), LabError> {
     keygen(&dir.join("id"), "refloat lab")?;
     let mut known = String::new();
-    for Place { name, address, port } in places {
+    for Endpoint { name, address, port } in places {
         let key = dir.join("key").join(name);
         keygen(&key, name)?;
         let public = read(&key.with_extension("pub"))?;
@@ -39,9 +39,9 @@ fn keygen(path: &Path, comment: &str) -> Result<(), LabError> {
 }
 
 /// The file for ssh's `-F`.
-pub(super) fn ssh_config(dir: &Path, places: &[Place], user: &str) -> String {
+pub(super) fn ssh_config(dir: &Path, places: &[Endpoint], user: &str) -> String {
     let mut text = String::new();
-    for Place { name, address, port } in places {
+    for Endpoint { name, address, port } in places {
         let _ = writeln!(text, "Host {name} {address}\n  HostName {address}\n  Port {port}");
     }
     let _ = write!(
@@ -61,11 +61,11 @@ fn ssh_path(path: &Path) -> String {
 }
 
 /// The lab's inventory, in refloat's own form. Values are written as JSON, which YAML contains.
-pub(super) fn inventory(record: &Record, places: &[Place]) -> String {
+pub(super) fn inventory(record: &Record, places: &[Endpoint]) -> String {
     let spec = &record.spec;
     let manager = spec.class.name();
     let mut text = String::from("# Written by `refloat lab up`.\ninventory: lab\n");
-    if let Some(kit) = spec.kit.consul().filter(|_| record.mode != Mode::Loopback) {
+    if let Some(kit) = spec.kit.consul().filter(|_| record.mode != Isolation::Loopback) {
         let _ = writeln!(text, "vars:\n  consul_log: {}", spec.class.log_of("consul"));
         for (name, value) in secure::VARS.iter().filter(|_| kit.secure) {
             let _ = writeln!(text, "  {name}: {value}");

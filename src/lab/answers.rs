@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::base::BoxFuture;
-use crate::exec::{Ballot, Call, Calls, Expects, Operator, Person, Question, Reply};
+use crate::exec::{Ballot, Call, Calls, Expects, NoApprovers, Operator, Person, Question, Reply};
 use crate::runbook::Approvers;
 use crate::text::Sp;
 
@@ -52,7 +52,7 @@ impl Operator for Answers {
             reply: Box::new(|_| Box::pin(async {})),
         };
         let id = step.rsplit('/').next().unwrap_or_default();
-        let end = format!("{} has too few approvals; add `approvals: {{ {id}: {{ NAME: approve }} }}`", self.by);
+        let end = NoApprovers::TooFewSimulated { file: self.by.to_owned(), step: id.to_owned() };
         let calls = self.approvals.get(step).into_iter().flatten().map(call).map(Ok);
         stream::iter(calls.chain([Err(end)]).collect::<Vec<_>>()).boxed()
     }

@@ -3,110 +3,114 @@
 //! Limits: slow links need a kernel with `netem`. The clock of a host cannot be skewed: Linux has no namespace for the
 //! time of day.
 
-use crate::base::process;
-
 use super::error::LabError;
 use super::fault::Fault;
-use super::files;
 use super::kit::Kit;
-use super::spec::Mode;
-use super::{Lab, up};
+use super::power::{self, inside};
+use super::spec::Isolation;
+use super::timed::Limit;
+use super::{Lab, address, files};
 
 /// The file in the lab's folder that lists which host cannot reach which addresses.
 const WALLS: &str = "walls.list";
-const KILL: &str = include_str!("assets/kill.sh");
 
-pub(super) fn apply(lab: &Lab, fault: &Fault) -> Result<(), LabError> {
-    if lab.mode() == Mode::Loopback {
+pub(super) fn apply(lab: &Lab, fault: &Fault, cancelled: &dyn Fn() -> bool) -> Result<(), LabError> {
+    if lab.mode() == Isolation::Loopback {
         return Err(LabError::NoFaultsHere { fault: fault.name() });
     }
+    // hosts may have moved since the caller opened it
+    let lab = &Lab::open(lab.dir())?;
     match fault {
-        Fault::Kill { host, process, keep_down } => {
-            let keep = if *keep_down { "keep" } else { "" };
-            inside(lab, host, &["bash", "-c", KILL, "kill.sh", process, keep])
+        Fault::Kill { host, process, keep_down } => kill(lab, host, process, *keep_down),
+        Fault::Stop { host, service } | Fault::Start { host, service } | Fault::Restart { host, service } => {
+            manage(lab, host, fault.name(), service)
         }
-        Fault::PowerOff { host } => {
-            init_of(lab, host)?;
-            lab.script("power-off.sh", &[host]).map(drop)
-        }
-        Fault::PowerOn { host } => {
-            let place = lab.place(host)?.clone();
-            lab.script("power-on.sh", &[host])?;
-            up::wait_banners(lab, &[place])
-        }
+        Fault::PowerOff { host } => power::off(lab, host),
+        Fault::PowerOn { host } => power::on(lab, host),
+        Fault::Reboot { host } => power::reboot(lab, host),
+        Fault::NewAddress { host, address } => address::change(lab, host, *address),
         Fault::CutLink { host } => link(lab, host, "down"),
-        Fault::MendLink { host } => link(lab, host, "up"),
-        Fault::Partition { a, b } => {
-            let mut walls = Vec::new();
-            for (here, there) in [(a, b), (b, a)] {
-                for host in here {
-                    lab.place(host)?;
-                    for other in there {
-                        walls.push((host, lab.place(other)?.address));
-                    }
-                }
-            }
-            // a host without power reads the list when it starts, before anything runs there
-            let lines = walls.iter().fold(String::new(), |all, (host, to)| all + &format!("{host} {to}\n"));
-            let list = lab.dir().join(WALLS);
-            let before = std::fs::read_to_string(&list).unwrap_or_default();
-            files::write(&list, 0o644, &(before + &lines))?;
-            for (host, to) in walls {
-                if init_of(lab, host).is_ok() {
-                    inside(lab, host, &["ip", "route", "replace", "unreachable", &format!("{to}/32")])?;
-                }
-            }
-            Ok(())
-        }
+        Fault::MendLink { host } => unless_off(link(lab, host, "up")),
+        Fault::Partition { a, b } => partition(lab, a, b),
         Fault::Heal => {
             files::write(&lab.dir().join(WALLS), 0o644, "")?;
-            for place in lab.hosts() {
-                if init_of(lab, &place.name).is_ok() {
-                    inside(lab, &place.name, &["ip", "route", "flush", "type", "unreachable"])?;
-                }
-            }
-            Ok(())
+            let flush = ["ip", "route", "flush", "type", "unreachable"];
+            lab.hosts().iter().try_for_each(|place| unless_off(inside(lab, &place.name, &flush).map(drop)))
         }
         Fault::Slow { host, millis, loss } => slow(lab, host, *millis, loss),
         Fault::KeepData { host } => data(lab, host, "keep"),
         Fault::StaleData { host } => {
             let (_, service) = kit_data(lab)?;
-            let runs = init_of(lab, host).is_ok() && inside(lab, host, &["pgrep", "-x", service]).is_ok();
-            if runs {
-                inside(lab, host, &["bash", "-c", KILL, "kill.sh", service, "keep"])?;
+            match kill(lab, host, service, true) {
+                Ok(()) => data(lab, host, "back").and_then(|()| manage(lab, host, "start", service)),
+                Err(LabError::NoPower { .. } | LabError::NotRunning { .. }) => data(lab, host, "back"),
+                Err(error) => Err(error),
             }
-            data(lab, host, "back")?;
-            if runs {
-                inside(lab, host, &["bash", "-c", include_str!("assets/start-again.sh"), "start-again.sh", service])?;
-            }
-            Ok(())
         }
-        Fault::Run { host, command } => {
-            let path = format!("PATH=/opt/lab/bin:{}", up::PATH);
-            inside(lab, host, &["env", &path, "bash", "-c", command])
-        }
+        Fault::WipeData { host, path } => spoil(lab, host, path, "wipe"),
+        Fault::DamageData { host, path } => spoil(lab, host, path, "damage"),
+        Fault::Run { host, command, timeout } => Limit::new(*timeout, cancelled).run(lab, host, command),
+        Fault::WaitUntil { host, command, timeout } => Limit::new(*timeout, cancelled).until(lab, host, command),
+        Fault::Wait { time } => Limit::new(*time, cancelled).sleep(),
         Fault::FillDisk { host, path } => disk(lab, host, path, "full"),
         Fault::FreeDisk { host, path } => disk(lab, host, path, "free"),
     }
 }
 
-/// The lab's end of a host's network link.
+/// Ignores that a host has no power, for a change that its next boot makes anyway.
+fn unless_off(result: Result<(), LabError>) -> Result<(), LabError> {
+    match result {
+        Err(LabError::NoPower { .. }) => Ok(()),
+        other => other,
+    }
+}
+
+fn kill(lab: &Lab, host: &str, process: &str, keep_down: bool) -> Result<(), LabError> {
+    let keep = if keep_down { "keep" } else { "" };
+    match inside(lab, host, &["bash", "-c", include_str!("assets/kill.sh"), "kill.sh", process, keep])?.trim() {
+        "none" => Err(LabError::NotRunning { host: host.to_owned(), process: process.to_owned() }),
+        _ => Ok(()),
+    }
+}
+
+fn manage(lab: &Lab, host: &str, verb: &str, service: &str) -> Result<(), LabError> {
+    inside(lab, host, &["bash", "-c", include_str!("assets/service.sh"), "service.sh", verb, service]).map(drop)
+}
+
+fn partition(lab: &Lab, a: &[String], b: &[String]) -> Result<(), LabError> {
+    let mut walls = Vec::new();
+    for (here, there) in [(a, b), (b, a)] {
+        for host in here {
+            lab.place(host)?;
+            for other in there {
+                walls.push((host, lab.place(other)?.address));
+            }
+        }
+    }
+    // a host without power reads the list when it starts, before anything runs there
+    let lines = walls.iter().fold(String::new(), |all, (host, to)| all + &format!("{host} {to}\n"));
+    let list = lab.dir().join(WALLS);
+    let before = std::fs::read_to_string(&list).unwrap_or_default();
+    files::write(&list, 0o644, &(before + &lines))?;
+    walls.into_iter().try_for_each(|(host, to)| {
+        unless_off(inside(lab, host, &["ip", "route", "replace", "unreachable", &format!("{to}/32")]).map(drop))
+    })
+}
+
+/// The lab's end of a host's network link, which exists while the host has power.
 fn card(lab: &Lab, host: &str) -> Result<String, LabError> {
-    lab.place(host)?;
+    power::init_of(lab, host)?;
     let index = lab.hosts().iter().position(|p| p.name == host).map_or(0, |i| i + 1);
     Ok(format!("v{index}"))
 }
 
 fn link(lab: &Lab, host: &str, state: &str) -> Result<(), LabError> {
-    let mut words = lab.enter();
-    words.extend(["ip", "link", "set", &card(lab, host)?, state].map(str::to_owned));
-    run(&words)
+    files::run(&mut power::command(&lab.enter(), &["ip", "link", "set", &card(lab, host)?, state])).map(drop)
 }
 
 fn slow(lab: &Lab, host: &str, millis: u64, loss: &str) -> Result<(), LabError> {
-    let mut words = lab.enter();
-    words.extend(netem(&card(lab, host)?, millis, loss));
-    run(&words).map_err(without_netem)
+    let words = netem(&card(lab, host)?, millis, loss);
+    files::run(power::command(&lab.enter(), &[]).args(words)).map(drop).map_err(without_netem)
 }
 
 /// The command that sets the delay and loss of a link; it replaces earlier settings.
@@ -150,30 +154,12 @@ fn disk(lab: &Lab, host: &str, path: &str, what: &str) -> Result<(), LabError> {
     lab.script("fill-disk.sh", &[host, mount, what]).map(drop)
 }
 
-/// The ID of a host's first process, as seen in the lab's process namespace.
-fn init_of(lab: &Lab, host: &str) -> Result<String, LabError> {
+fn spoil(lab: &Lab, host: &str, path: &str, how: &str) -> Result<(), LabError> {
     lab.place(host)?;
-    let file = lab.dir().join("run").join(host).join("init.pid");
-    let pid = files::read(&file).map_err(|_| LabError::NoPower { host: host.to_owned() })?;
-    Ok(pid.trim().to_owned())
-}
-
-/// Runs a command in a host's namespaces, as root.
-fn inside(lab: &Lab, host: &str, argv: &[&str]) -> Result<(), LabError> {
-    let init = init_of(lab, host)?;
-    let mut words = lab.enter_all();
-    words.extend(["nsenter", "-t", &init, "-n", "-m", "-p", "-u", "-i", "--"].map(str::to_owned));
-    words.extend(argv.iter().map(|&w| w.to_owned()));
-    run(&words).map_err(|error| match error {
-        LabError::Program { stderr, .. } => LabError::Program { program: format!("{} on {host}", argv[0]), stderr },
-        other => other,
-    })
-}
-
-fn run(words: &[String]) -> Result<(), LabError> {
-    let mut command = process::blocking(&words[0]);
-    command.args(&words[1..]).env("PATH", up::PATH).env("LC_ALL", "C");
-    files::run(&mut command).map(drop)
+    match lab.script("spoil.sh", &[host, path, how])?.trim() {
+        "none" => Err(LabError::NoFile { host: host.to_owned(), path: path.to_owned() }),
+        _ => Ok(()),
+    }
 }
 
 #[cfg(test)]

@@ -48,6 +48,28 @@ pub enum LabError {
         /// The host.
         host: String,
     },
+    /// A host that has power already.
+    #[error("{host} is already powered on")]
+    HasPower {
+        /// The host.
+        host: String,
+    },
+    /// No process to kill.
+    #[error("no process named {process} is running on {host}")]
+    NotRunning {
+        /// The host.
+        host: String,
+        /// The name of the process.
+        process: String,
+    },
+    /// No data to wipe or damage.
+    #[error("the disks of {host} have no {path}")]
+    NoFile {
+        /// The host.
+        host: String,
+        /// The path.
+        path: String,
+    },
     /// Invalid words for a fault.
     #[error("{why}")]
     Fault {
@@ -96,6 +118,9 @@ pub enum LabError {
         #[source]
         source: serde_json::Error,
     },
+    /// The thread that causes faults has died.
+    #[error(transparent)]
+    Thread(#[from] tokio::task::JoinError),
     /// Consul cannot be found or fetched.
     #[error("cannot get Consul for the lab")]
     Consul(#[from] ConsulError),

@@ -1,6 +1,11 @@
 //! Faults that can be caused in a lab, and their repair.
 //!
-//! A new one is a variant here, a row in [`Fault::parse`] and an arm in `breaks`.
+//! A new one is a variant here, a row in [`Fault::parse`], an arm in `breaks`, and a key in `drill/fault.rs`.
+
+use std::net::Ipv4Addr;
+use std::time::Duration;
+
+use crate::text::Dur;
 
 use super::error::LabError;
 
@@ -16,7 +21,28 @@ pub enum Fault {
         /// Whether to keep them down until the service is started or the host is powered on.
         keep_down: bool,
     },
-    /// Powers a host off: all its processes end at once. Its disks keep their data.
+    /// Stops a service cleanly, if it runs. It starts again with its host.
+    Stop {
+        /// The host.
+        host: String,
+        /// The name of the service.
+        service: String,
+    },
+    /// Starts a service, unless it runs. A service that then crashes is no error.
+    Start {
+        /// The host.
+        host: String,
+        /// The name of the service.
+        service: String,
+    },
+    /// Stops a service, and starts it.
+    Restart {
+        /// The host.
+        host: String,
+        /// The name of the service.
+        service: String,
+    },
+    /// Powers a host off: it goes silent, and all its processes end at once. Its disks keep their data.
     PowerOff {
         /// The host.
         host: String,
@@ -25,6 +51,18 @@ pub enum Fault {
     PowerOn {
         /// The host.
         host: String,
+    },
+    /// Shuts the host down cleanly, starts it, and waits for its sshd.
+    Reboot {
+        /// The host.
+        host: String,
+    },
+    /// Moves the host to another address, with or without power. Its services are not restarted.
+    NewAddress {
+        /// The host.
+        host: String,
+        /// The address; `None` takes a free one.
+        address: Option<Ipv4Addr>,
     },
     /// Cuts the host's network link, also for SSH.
     CutLink {
@@ -64,12 +102,42 @@ pub enum Fault {
         /// The host.
         host: String,
     },
+    /// Deletes a file, or all that is in a folder, with or without power. No service is stopped.
+    WipeData {
+        /// The host.
+        host: String,
+        /// An absolute path on the host.
+        path: String,
+    },
+    /// Overwrites the start of a file, or of all files in a folder, with or without power. No service is stopped.
+    DamageData {
+        /// The host.
+        host: String,
+        /// An absolute path on the host.
+        path: String,
+    },
+    /// Lets time pass.
+    Wait {
+        /// How long.
+        time: Duration,
+    },
+    /// Repeats a bash command on the host, as root, until it succeeds.
+    WaitUntil {
+        /// The host.
+        host: String,
+        /// The command.
+        command: String,
+        /// The time limit for all attempts.
+        timeout: Duration,
+    },
     /// Runs a bash command on the host, as root.
     Run {
         /// The host.
         host: String,
         /// The command.
         command: String,
+        /// Its time limit.
+        timeout: Duration,
     },
     /// Fills the disk of a path.
     FillDisk {
@@ -88,11 +156,23 @@ pub enum Fault {
 }
 
 /// All forms of `refloat lab break`, for help texts.
-pub const USAGE: &str = "kill HOST PROCESS [keep-down] | power-off HOST | power-on HOST | cut-link HOST | mend-link HOST | \
-                         partition HOST.. / HOST.. | heal | slow HOST MILLISECONDS [LOSS] | fill-disk HOST PATH | \
-                         free-disk HOST PATH | keep-data HOST | stale-data HOST | run HOST COMMAND";
+pub const USAGE: &str = "kill HOST PROCESS [keep-down] | stop HOST SERVICE | start HOST SERVICE | restart HOST SERVICE | \
+                         power-off HOST | power-on HOST | reboot HOST | new-address HOST [ADDRESS] | cut-link HOST | \
+                         mend-link HOST | partition HOST.. / HOST.. | heal | slow HOST MILLISECONDS [LOSS] | \
+                         fill-disk HOST PATH | free-disk HOST PATH | wipe-data HOST PATH | damage-data HOST PATH | \
+                         keep-data HOST | stale-data HOST | run HOST [timeout=DURATION] COMMAND | \
+                         wait HOST [timeout=DURATION] COMMAND | wait DURATION";
 
 impl Fault {
+    /// The default time limit of [`Fault::Run`] and [`Fault::WaitUntil`].
+    pub const TIMEOUT: Duration = Duration::from_mins(2);
+
+    /// Runs a bash command on a host as root, with the default time limit.
+    #[must_use]
+    pub fn run(host: &str, command: &str) -> Self {
+        Self::Run { host: host.to_owned(), command: command.to_owned(), timeout: Self::TIMEOUT }
+    }
+
     /// Reads a fault from words, as in `refloat lab break power-off consul-1`.
     pub fn parse<S: AsRef<str>>(words: &[S]) -> Result<Self, LabError> {
         let words: Vec<&str> = words.iter().map(AsRef::as_ref).collect();
@@ -101,6 +181,15 @@ impl Fault {
             ["kill", host, process] => Self::Kill { host: own(host), process: own(process), keep_down: false },
             ["kill", host, process, "keep-down"] => {
                 Self::Kill { host: own(host), process: own(process), keep_down: true }
+            }
+            ["stop", host, service] => Self::Stop { host: own(host), service: own(service) },
+            ["start", host, service] => Self::Start { host: own(host), service: own(service) },
+            ["restart", host, service] => Self::Restart { host: own(host), service: own(service) },
+            ["reboot", host] => Self::Reboot { host: own(host) },
+            ["new-address", host] => Self::NewAddress { host: own(host), address: None },
+            ["new-address", host, address] => {
+                let wrong = |_| LabError::Fault { why: format!("`{address}` is not an IPv4 address") };
+                Self::NewAddress { host: own(host), address: Some(address.parse().map_err(wrong)?) }
             }
             ["power-off", host] => Self::PowerOff { host: own(host) },
             ["power-on", host] => Self::PowerOn { host: own(host) },
@@ -122,8 +211,16 @@ impl Fault {
             }
             ["keep-data", host] => Self::KeepData { host: own(host) },
             ["stale-data", host] => Self::StaleData { host: own(host) },
-            ["run", host, command @ ..] if !command.is_empty() => {
-                Self::Run { host: own(host), command: command.join(" ") }
+            ["wipe-data", host, path] => Self::WipeData { host: own(host), path: own(path) },
+            ["damage-data", host, path] => Self::DamageData { host: own(host), path: own(path) },
+            ["run", host, rest @ ..] => {
+                let (command, timeout) = timed_command(rest)?;
+                Self::Run { host: own(host), command, timeout }
+            }
+            ["wait", time] => Self::Wait { time: duration(time)? },
+            ["wait", host, rest @ ..] => {
+                let (command, timeout) = timed_command(rest)?;
+                Self::WaitUntil { host: own(host), command, timeout }
             }
             ["fill-disk", host, path] => Self::FillDisk { host: own(host), path: own(path) },
             ["free-disk", host, path] => Self::FreeDisk { host: own(host), path: own(path) },
@@ -152,6 +249,14 @@ impl Fault {
     pub(super) fn name(&self) -> &'static str {
         match self {
             Self::Kill { .. } => "kill",
+            Self::Stop { .. } => "stop",
+            Self::Start { .. } => "start",
+            Self::Restart { .. } => "restart",
+            Self::Reboot { .. } => "reboot",
+            Self::NewAddress { .. } => "new-address",
+            Self::WipeData { .. } => "wipe-data",
+            Self::DamageData { .. } => "damage-data",
+            Self::Wait { .. } | Self::WaitUntil { .. } => "wait",
             Self::PowerOff { .. } => "power-off",
             Self::PowerOn { .. } => "power-on",
             Self::CutLink { .. } => "cut-link",
@@ -168,6 +273,22 @@ impl Fault {
     }
 }
 
+fn duration(text: &str) -> Result<Duration, LabError> {
+    text.parse::<Dur>().map(Duration::from).map_err(|why| LabError::Fault { why: why.to_string() })
+}
+
+/// Reads `[timeout=DURATION] COMMAND`.
+fn timed_command(words: &[&str]) -> Result<(String, Duration), LabError> {
+    let (timeout, command) = match words.first().and_then(|first| first.strip_prefix("timeout=")) {
+        Some(limit) => (duration(limit)?, &words[1..]),
+        None => (Fault::TIMEOUT, words),
+    };
+    if command.is_empty() {
+        return Err(LabError::Fault { why: "expected a command after the host".to_owned() });
+    }
+    Ok((command.join(" "), timeout))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -182,6 +303,7 @@ mod tests {
         for form in USAGE.split(" | ") {
             let line = form.replace(['[', ']'], "").replace("HOST.. / HOST..", "a b / c");
             let line = line.replace("MILLISECONDS", "10").replace("LOSS", "1.5%");
+            let line = line.replace("DURATION", "5s").replace("ADDRESS", "10.66.0.99");
             let fault = parse(&line).unwrap_or_else(|e| panic!("{line}: {e}"));
             assert_eq!(Some(fault.name()), line.split(' ').next());
         }
@@ -192,6 +314,15 @@ mod tests {
         let kill = |keep_down| Fault::Kill { host: "a".into(), process: "consul".into(), keep_down };
         assert_eq!(parse("kill a consul"), Ok(kill(false)));
         assert_eq!(parse("kill a consul keep-down"), Ok(kill(true)));
+    }
+
+    #[test]
+    fn commands_have_a_time_limit() {
+        assert_eq!(parse("run a echo hi"), Ok(Fault::run("a", "echo hi")));
+        let until = Fault::WaitUntil { host: "a".into(), command: "true".into(), timeout: Duration::from_secs(5) };
+        assert_eq!(parse("wait a timeout=5s true"), Ok(until));
+        assert!(parse("run a timeout=5 true").unwrap_err().contains("missing unit"));
+        assert!(parse("run a timeout=5s").unwrap_err().contains("expected a command"));
     }
 
     #[test]

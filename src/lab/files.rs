@@ -20,6 +20,13 @@ pub(super) fn write(path: &Path, mode: u32, text: &str) -> Result<(), LabError> 
     attempt().map_err(at(path))
 }
 
+/// Writes a public file so that readers see all of the old text or all of the new.
+pub(super) fn replace(path: &Path, text: &str) -> Result<(), LabError> {
+    let new = path.with_extension("new");
+    write(&new, 0o644, text)?;
+    fs::rename(&new, path).map_err(at(path))
+}
+
 /// Makes a folder with exactly this mode.
 pub(super) fn folder(path: &Path, mode: u32) -> Result<(), LabError> {
     fs::create_dir_all(path)

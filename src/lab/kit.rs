@@ -18,6 +18,8 @@ const WEB_NEEDS: &[(&str, &str)] = &[("nginx", "nginx-light"), ("haproxy", "hapr
 
 /// The variable from which Consul's tools and the runbooks read the token.
 pub(super) const TOKEN_VARIABLE: &str = "CONSUL_HTTP_TOKEN";
+/// The variable from which the runbooks read the token that a server knows without a leader.
+pub(super) const RECOVERY_VARIABLE: &str = "CONSUL_RECOVERY_TOKEN";
 
 /// What the hosts of a lab run beside sshd.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -43,7 +45,7 @@ pub struct ConsulKit {
     pub raft_multiplier: u8,
     /// Whether the servers start with their hosts. If so, `up` waits for a leader.
     pub autostart: bool,
-    /// ACLs that deny by default, a management token, and TLS between the servers and for the API.
+    /// ACLs that deny by default, three tokens, and TLS between the servers and for the API.
     pub secure: bool,
 }
 
@@ -91,7 +93,7 @@ impl Kit {
     /// The variables that open the APIs of its hosts; a lab that is up knows their values.
     #[must_use]
     pub fn variables(&self) -> &'static [&'static str] {
-        if self.consul().is_some_and(|kit| kit.secure) { &[TOKEN_VARIABLE] } else { &[] }
+        if self.consul().is_some_and(|kit| kit.secure) { &[RECOVERY_VARIABLE, TOKEN_VARIABLE] } else { &[] }
     }
 
     /// Its Consul settings, if it runs Consul.

@@ -18,7 +18,7 @@ use super::Lab;
 use super::error::LabError;
 use super::files::{self, at, folder, write};
 use super::needs;
-use super::record::{self, Place, Record, wait_for};
+use super::record::{self, Endpoint, Record, wait_for};
 use super::spec::Spec;
 use super::up;
 
@@ -28,15 +28,15 @@ const PRIVSEP: &str = "/run/sshd";
 const MADE: &str = "refloat-made-this-folder";
 
 /// Addresses for all hosts, from a block in which all are free.
-pub(super) fn places(spec: &Spec) -> Result<Vec<Place>, LabError> {
+pub(super) fn places(spec: &Spec) -> Result<Vec<Endpoint>, LabError> {
     let first = std::process::id();
     for k in (0..250).map(|i| u8::try_from((first + i) % 250).unwrap_or(0)) {
-        let place = |name: &str, address: Ipv4Addr| Place {
+        let place = |name: &str, address: Ipv4Addr| Endpoint {
             name: name.to_owned(),
             address: Ipv4Addr::new(127, 66, k, address.octets()[3]),
             port: PORT,
         };
-        let places: Vec<Place> = spec.hosts.iter().map(|h| place(&h.name, h.address)).collect();
+        let places: Vec<Endpoint> = spec.hosts.iter().map(|h| place(&h.name, h.address)).collect();
         if places.iter().all(|p| TcpListener::bind((p.address, p.port)).is_ok()) {
             return Ok(places);
         }
@@ -73,12 +73,12 @@ pub(super) fn start(lab: &Lab) -> Result<(), LabError> {
 }
 
 /// The folder of a host's services, for `sv`.
-fn services(dir: &Path, record: &Record, place: &Place) -> std::path::PathBuf {
+fn services(dir: &Path, record: &Record, place: &Endpoint) -> std::path::PathBuf {
     dir.join("sv").join(&record.id).join(&place.name)
 }
 
-fn sshd_config(dir: &Path, record: &Record, place: &Place) -> String {
-    let Place { name, address, port } = place;
+fn sshd_config(dir: &Path, record: &Record, place: &Endpoint) -> String {
+    let Endpoint { name, address, port } = place;
     let quoted = |path: std::path::PathBuf| format!("\"{}\"", path.display());
     format!(
         "ListenAddress {address}\nPort {port}\nHostKey {key}\nPidFile none\nUsePAM no\nStrictModes no\n\

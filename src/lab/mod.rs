@@ -17,10 +17,11 @@
 //! process is killed only if it carries the lab's id.
 //!
 //! Limits: disks are in memory. They survive the power-off of a host, but not the end of the lab. Where namespaces are
-//! forbidden, [`Mode::Loopback`] runs one sshd per host on a loopback address; [`Mode::lost`] lists what is then
+//! forbidden, [`Isolation::Loopback`] runs one sshd per host on a loopback address; [`Isolation::lost`] lists what is then
 //! missing.
 
 mod access;
+mod address;
 mod answers;
 mod breaks;
 mod consul;
@@ -28,15 +29,19 @@ pub mod drill;
 mod error;
 mod fault;
 mod files;
+pub mod job_labs;
 mod kit;
 mod loopback;
 mod needs;
+mod power;
+pub mod random;
 mod record;
 mod secure;
 mod seed;
 pub mod sim;
 mod spec;
 pub mod test;
+mod timed;
 mod up;
 mod web;
 
@@ -49,10 +54,10 @@ use crate::base::process;
 pub use consul::{Machine, obtain as obtain_consul, origin as origin_of_consul};
 pub use error::{ConsulError, LabError, Missing, packages, words as missing_words};
 pub use fault::{Fault, USAGE as FAULT_USAGE};
-pub use kit::{CONSUL_GROUP, ConsulKit, Kit};
+pub use kit::{ConsulKit, Kit};
 pub use needs::{best_mode, is_root, needs, programs};
-pub use record::Place;
-pub use spec::{Class, Disk, HostSpec, Mode, Spec};
+pub use record::Endpoint;
+pub use spec::{Class, HostSpec, Isolation, Spec};
 
 use record::Record;
 
@@ -106,7 +111,7 @@ impl Lab {
             || pids.iter().all(|&pid| record::is_over(pid)),
             || format!("processes {pids:?}"),
         )?;
-        if record.mode == Mode::Loopback {
+        if record.mode == Isolation::Loopback {
             loopback::clean(&record)?;
         }
         if record.spec.class == Class::Systemd {
@@ -128,24 +133,24 @@ impl Lab {
     }
 
     fn nsenter(&self, which: &[&str]) -> Vec<String> {
-        let Some(outer) = self.record.outer(&self.dir).filter(|_| self.record.mode != Mode::Loopback) else {
+        let Some(outer) = self.record.outer(&self.dir).filter(|_| self.record.mode != Isolation::Loopback) else {
             return Vec::new();
         };
         let mut words = vec!["nsenter".to_owned(), format!("--target={outer}")];
         words.extend(which.iter().map(|&w| w.to_owned()));
         // a process cannot enter its own user namespace, for example under `refloat lab run`
         let own = std::fs::read_link("/proc/self/ns/user").ok();
-        if self.record.mode == Mode::User && own != std::fs::read_link(format!("/proc/{outer}/ns/user")).ok() {
+        if self.record.mode == Isolation::User && own != std::fs::read_link(format!("/proc/{outer}/ns/user")).ok() {
             words.extend(["--user".to_owned(), "--preserve-credentials".to_owned()]);
         }
         words.push("--".to_owned());
         words
     }
 
-    /// Variables for programs inside its network: for a secure kit, the token of its API.
+    /// Variables for programs inside its network: for a secure kit, the tokens of its API.
     pub fn env(&self) -> Result<Vec<(&'static str, String)>, LabError> {
-        let names = self.record.spec.kit.variables().iter().filter(|_| self.record.mode != Mode::Loopback);
-        names.map(|name| Ok((*name, secure::token(&self.dir)?))).collect()
+        let names = self.record.spec.kit.variables().iter().filter(|_| self.record.mode != Isolation::Loopback);
+        names.map(|name| Ok((*name, secure::variable(&self.dir, name)?))).collect()
     }
 
     /// The lab's folder.
@@ -166,15 +171,15 @@ impl Lab {
         self.dir.join("ssh_config")
     }
 
-    /// Its hosts, with their addresses for connections.
+    /// Its hosts, with their addresses for connections. After [`Fault::NewAddress`], open the lab again.
     #[must_use]
-    pub fn hosts(&self) -> &[Place] {
+    pub fn hosts(&self) -> &[Endpoint] {
         &self.record.places
     }
 
     /// How its hosts are isolated.
     #[must_use]
-    pub fn mode(&self) -> Mode {
+    pub fn mode(&self) -> Isolation {
         self.record.mode
     }
 
@@ -211,20 +216,26 @@ impl Lab {
 
     /// Causes a fault, or repairs it.
     pub fn fault(&self, fault: &Fault) -> Result<(), LabError> {
-        breaks::apply(self, fault)
+        breaks::apply(self, fault, &|| false)
     }
 
     /// Causes several faults at the same time. Returns the first error when all are done.
     pub fn faults(&self, faults: &[Fault]) -> Result<(), LabError> {
+        self.faults_unless(faults, &|| false)
+    }
+
+    /// The same; commands and waits end with an error as soon as `cancelled` holds.
+    pub fn faults_unless(&self, faults: &[Fault], cancelled: &(dyn Fn() -> bool + Sync)) -> Result<(), LabError> {
         std::thread::scope(|scope| {
-            let running: Vec<_> = faults.iter().map(|fault| scope.spawn(|| self.fault(fault))).collect();
+            let running: Vec<_> =
+                faults.iter().map(|fault| scope.spawn(move || breaks::apply(self, fault, cancelled))).collect();
             let ended: Vec<_> =
                 running.into_iter().map(|one| one.join().unwrap_or_else(|p| std::panic::resume_unwind(p))).collect();
             ended.into_iter().collect()
         })
     }
 
-    fn place(&self, host: &str) -> Result<&Place, LabError> {
+    fn place(&self, host: &str) -> Result<&Endpoint, LabError> {
         self.record.places.iter().find(|p| p.name == host).ok_or_else(|| LabError::NoSuchHost {
             name: host.to_owned(),
             known: self.record.places.iter().map(|p| p.name.as_str()).collect::<Vec<_>>().join(", "),

@@ -5,7 +5,7 @@ use std::ffi::OsStr;
 use crate::base::process;
 
 use super::error::Missing;
-use super::spec::{Class, Mode};
+use super::spec::{Class, Isolation};
 
 const COMMON: &[(&str, &str)] = &[
     ("bash", "bash"),
@@ -26,18 +26,18 @@ const RUNIT: &[(&str, &str)] = &[("runsvdir", "runit"), ("sv", "runit"), ("svlog
 
 /// What is missing for a lab of this mode and class; empty when it can be made.
 #[must_use]
-pub fn needs(path: &OsStr, mode: Mode, class: Class) -> Vec<Missing> {
+pub fn needs(path: &OsStr, mode: Isolation, class: Class) -> Vec<Missing> {
     let mut wanted = COMMON.to_vec();
     if class == Class::Runit {
         wanted.extend(RUNIT);
     }
     match mode {
-        Mode::Root => wanted.extend(NAMESPACES.iter().chain(&[("sudo", "sudo"), ("setpriv", "util-linux")])),
-        Mode::User => wanted.extend(NAMESPACES),
-        Mode::Loopback => wanted.push(("setpriv", "util-linux")),
+        Isolation::Root => wanted.extend(NAMESPACES.iter().chain(&[("sudo", "sudo"), ("setpriv", "util-linux")])),
+        Isolation::User => wanted.extend(NAMESPACES),
+        Isolation::Loopback => wanted.push(("setpriv", "util-linux")),
     }
     let mut missing = programs(path, &wanted);
-    if mode != Mode::Loopback
+    if mode != Isolation::Loopback
         && let Err(said) = namespaces(mode)
     {
         missing.push(Missing::Namespaces { said });
@@ -46,7 +46,7 @@ pub fn needs(path: &OsStr, mode: Mode, class: Class) -> Vec<Missing> {
         if !std::path::Path::new("/usr/lib/systemd/systemd").exists() {
             missing.push(Missing::Program { program: "systemd", package: "systemd" });
         }
-        if mode != Mode::Root {
+        if mode != Isolation::Root {
             missing.push(Missing::Root);
         }
         if !["/sys/fs/cgroup/cgroup.controllers", "/sys/fs/cgroup/systemd"]
@@ -69,15 +69,15 @@ pub fn programs(path: &OsStr, wanted: &[(&'static str, &'static str)]) -> Vec<Mi
 
 /// The best mode that this machine allows this user. A root without rights may still make what every user may.
 #[must_use]
-pub fn best_mode() -> Mode {
-    let modes: &[Mode] = if is_root() { &[Mode::Root, Mode::User] } else { &[Mode::User] };
-    modes.iter().copied().find(|&mode| namespaces(mode).is_ok()).unwrap_or(Mode::Loopback)
+pub fn best_mode() -> Isolation {
+    let modes: &[Isolation] = if is_root() { &[Isolation::Root, Isolation::User] } else { &[Isolation::User] };
+    modes.iter().copied().find(|&mode| namespaces(mode).is_ok()).unwrap_or(Isolation::Loopback)
 }
 
 /// Whether namespaces can be made, by making some.
-fn namespaces(mode: Mode) -> Result<(), String> {
+fn namespaces(mode: Isolation) -> Result<(), String> {
     let mut probe = process::blocking("unshare");
-    if mode == Mode::User {
+    if mode == Isolation::User {
         probe.args(["--user", "--map-root-user"]);
     }
     probe.args([

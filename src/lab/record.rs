@@ -14,17 +14,24 @@ use crate::base::ids::RunId;
 
 use super::error::LabError;
 use super::files::{self, at};
-use super::spec::{Mode, Spec};
+use super::spec::{Isolation, Spec};
 
 /// The address of a host for connections. On loopback it differs from the specification.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-pub struct Place {
+pub struct Endpoint {
     /// Host name.
     pub name: String,
     /// Address.
     pub address: std::net::Ipv4Addr,
     /// Port of sshd.
     pub port: u16,
+}
+
+impl Endpoint {
+    /// The hosts of a lab with namespaces, at their first addresses.
+    pub(super) fn of(spec: &Spec) -> Vec<Self> {
+        spec.hosts.iter().map(|host| Self { name: host.name.clone(), address: host.address, port: 22 }).collect()
+    }
 }
 
 /// The file `lab.json`.
@@ -35,11 +42,11 @@ pub(super) struct Record {
     /// Its specification.
     pub spec: Spec,
     /// How its hosts are isolated.
-    pub mode: Mode,
+    pub mode: Isolation,
     /// Who logs in.
     pub user: String,
-    /// The addresses of its hosts.
-    pub places: Vec<Place>,
+    /// The present addresses of its hosts.
+    pub places: Vec<Endpoint>,
 }
 
 impl Record {
@@ -64,7 +71,7 @@ impl Record {
         let path = Self::path(dir);
         let text =
             serde_json::to_string_pretty(self).map_err(|source| LabError::Record { path: path.clone(), source })?;
-        files::write(&path, 0o644, &text)
+        files::replace(&path, &text)
     }
 
     /// The outer process, if it is running.

@@ -11,7 +11,7 @@ use super::files::{folder, link, read, write};
 use super::kit::{ConsulKit, Kit};
 use super::record::Record;
 use super::secure;
-use super::spec::{Class, HostSpec, Mode, Spec};
+use super::spec::{Class, HostSpec, Isolation, Spec};
 use super::web;
 
 const PATH: &str = "/opt/lab/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -23,7 +23,10 @@ pub(super) fn write_seeds(dir: &Path, record: &Record) -> Result<(), LabError> {
     base(&seed, record)?;
     login(dir, &seed, record.mode)?;
     match spec.class {
-        Class::Runit => runit(&seed, spec, record.mode)?,
+        Class::Runit => {
+            write(&dir.join("bin/reboot"), 0o755, "#!/bin/sh\nkill -s USR1 1\n")?;
+            runit(&seed, spec, record.mode)?;
+        }
         Class::Systemd => systemd(&seed, spec)?,
     }
     for host in &spec.hosts {
@@ -41,7 +44,7 @@ fn lists(dir: &Path, record: &Record) -> Result<(), LabError> {
             let _ = writeln!(disks, "{} {} {}m", host.name, disk.path, disk.mib);
         }
     }
-    if record.mode == Mode::Root {
+    if record.mode == Isolation::Root {
         owners.push_str("1000:1000 /home/ops\n");
         if matches!(record.spec.kit, Kit::Consul(_)) {
             owners.push_str("101:101 /var/lib/consul\n101:101 /etc/consul.d\n");
@@ -76,7 +79,7 @@ fn base(seed: &Path, record: &Record) -> Result<(), LabError> {
     }
     link("../run", &seed.join("var/run"))?;
     let etc = seed.join("etc");
-    let (ops, consul) = (1000, if record.mode == Mode::Root { 101 } else { 1000 });
+    let (ops, consul) = (1000, if record.mode == Isolation::Root { 101 } else { 1000 });
     let passwd = format!(
         "root:x:0:0:root:/root:/bin/bash\nsshd:x:100:65534::/run/sshd:/usr/sbin/nologin\n\
          ops:x:{ops}:{ops}::/home/ops:/bin/bash\nconsul:x:{consul}:{consul}::/var/lib/consul:/usr/sbin/nologin\n\
@@ -102,8 +105,8 @@ fn base(seed: &Path, record: &Record) -> Result<(), LabError> {
     write(&etc.join("hosts"), 0o644, &hosts)
 }
 
-fn login(dir: &Path, seed: &Path, mode: Mode) -> Result<(), LabError> {
-    let strict = if mode == Mode::Root { "yes" } else { "no" };
+fn login(dir: &Path, seed: &Path, mode: Isolation) -> Result<(), LabError> {
+    let strict = if mode == Isolation::Root { "yes" } else { "no" };
     let config = format!(
         "Port 22\nHostKey /etc/ssh/host_key\nPidFile /run/sshd.pid\nUsePAM no\nStrictModes {strict}\nAllowUsers ops\n\
          PermitRootLogin no\nPasswordAuthentication no\nKbdInteractiveAuthentication no\nPrintMotd no\nPrintLastLog no\n\
@@ -113,7 +116,7 @@ fn login(dir: &Path, seed: &Path, mode: Mode) -> Result<(), LabError> {
     folder(&seed.join("home/ops"), 0o755)?;
     folder(&seed.join("home/ops/.ssh"), 0o700)?;
     write(&seed.join("home/ops/.ssh/authorized_keys"), 0o600, &read(&dir.join("id.pub"))?)?;
-    if mode != Mode::Root {
+    if mode != Isolation::Root {
         return write(&dir.join("bin/sudo"), 0o755, include_str!("assets/sudo.sh"));
     }
     let sudoers = format!("Defaults secure_path=\"{PATH}\"\nroot ALL=(ALL:ALL) ALL\nops ALL=(ALL:ALL) NOPASSWD: ALL\n");
@@ -129,7 +132,7 @@ fn consul_command(user: &str) -> String {
     format!("exec {user}/opt/lab/bin/consul agent -config-dir=/etc/consul.d -data-dir=/var/lib/consul\n")
 }
 
-fn runit(seed: &Path, spec: &Spec, mode: Mode) -> Result<(), LabError> {
+fn runit(seed: &Path, spec: &Spec, mode: Isolation) -> Result<(), LabError> {
     write(&seed.join("opt/lab/init"), 0o755, include_str!("assets/init.sh"))?;
     let service = |name: &str, run: &str| -> Result<(), LabError> {
         let folder = seed.join("etc/sv").join(name);
@@ -141,7 +144,7 @@ fn runit(seed: &Path, spec: &Spec, mode: Mode) -> Result<(), LabError> {
     service("sshd", "#!/bin/sh\nexec /usr/sbin/sshd -D -e 2>>/var/log/sshd.log\n")?;
     link("../sv/sshd", &seed.join("etc/service/sshd"))?;
     if let Kit::Consul(kit) = &spec.kit {
-        let user = if mode == Mode::Root { "chpst -u consul " } else { "" };
+        let user = if mode == Isolation::Root { "chpst -u consul " } else { "" };
         service("consul", &format!("#!/bin/sh\nexec 2>&1\n{}", consul_command(user)))?;
         service("consul/log", "#!/bin/sh\nexec svlogd /var/log/consul\n")?;
         link("../sv/consul", &seed.join("etc/service/consul"))?;
@@ -158,16 +161,21 @@ fn runit(seed: &Path, spec: &Spec, mode: Mode) -> Result<(), LabError> {
 fn systemd(seed: &Path, spec: &Spec) -> Result<(), LabError> {
     let units = seed.join("etc/systemd/system");
     let target = "[Unit]\nDescription=A host of a lab\nRequires=systemd-journald.service\nAfter=systemd-journald.service\n\
-                  Wants=dbus.socket\nAllowIsolate=yes\n";
+                  Wants=dbus.socket multi-user.target\nAllowIsolate=yes\n";
     write(&units.join("lab.target"), 0o644, target)?;
     link("lab.target", &units.join("default.target"))?;
+    // a host without a console need not start these at boot
+    for unit in ["getty.target", "systemd-logind.service", "systemd-update-utmp-runlevel.service"] {
+        link("/dev/null", &units.join("multi-user.target.wants").join(unit))?;
+    }
     write(&seed.join("etc/machine-id"), 0o444, "")?;
     folder(&seed.join("var/log/journal"), 0o755)?;
     let unit = |name: &str, autostart: bool, service: &str| -> Result<(), LabError> {
-        let text = format!("[Unit]\nDescription={name}\n\n[Service]\n{service}\n[Install]\nWantedBy=lab.target\n");
+        let text =
+            format!("[Unit]\nDescription={name}\n\n[Service]\n{service}\n[Install]\nWantedBy=multi-user.target\n");
         write(&units.join(format!("{name}.service")), 0o644, &text)?;
         if autostart {
-            link(&format!("../{name}.service"), &units.join(format!("lab.target.wants/{name}.service")))?;
+            link(&format!("../{name}.service"), &units.join(format!("multi-user.target.wants/{name}.service")))?;
         }
         Ok(())
     };

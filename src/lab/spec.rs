@@ -22,7 +22,7 @@ pub struct Spec {
     /// Their service manager.
     pub class: Class,
     /// How they are isolated; `None` selects the best mode of this machine.
-    pub mode: Option<Mode>,
+    pub mode: Option<Isolation>,
     /// Separate file systems on every host, which [`super::Fault::FillDisk`] can fill. They survive a power-off.
     pub disks: Vec<Disk>,
 }
@@ -71,7 +71,7 @@ impl Class {
 /// How the hosts are isolated from this machine and from each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Mode {
+pub enum Isolation {
     /// Namespaces made by root: real users, real sudo.
     Root,
     /// Namespaces made by an ordinary user: one user per host.
@@ -80,7 +80,7 @@ pub enum Mode {
     Loopback,
 }
 
-impl Mode {
+impl Isolation {
     /// The limits of a lab of this mode, for the operator.
     #[must_use]
     pub fn lost(self) -> &'static [&'static str] {
@@ -185,16 +185,21 @@ impl Spec {
         Ipv4Addr::new(a, b, 0, 1)
     }
 
+    /// Whether a host can have this address in the lab's network.
+    pub(super) fn has_address(&self, address: Ipv4Addr) -> bool {
+        let octets = address.octets();
+        octets[..2] == self.gateway().octets()[..2] && !matches!(octets[3], 0 | 1 | 255)
+    }
+
     /// Checks the specification.
     pub fn check(&self) -> Result<(), LabError> {
         let refuse = |why: String| Err(LabError::Spec { why });
         if self.hosts.is_empty() || self.hosts.len() > MOST {
             return refuse(format!("a lab can have 1 to {MOST} hosts, not {}", self.hosts.len()));
         }
-        if self.mode == Some(Mode::Loopback) && self.hosts.len() > usize::from(ROW) {
+        if self.mode == Some(Isolation::Loopback) && self.hosts.len() > usize::from(ROW) {
             return refuse(format!("a lab without namespaces can have 1 to {ROW} hosts, not {}", self.hosts.len()));
         }
-        let network = self.gateway().octets();
         let mut names = BTreeSet::new();
         let mut addresses = BTreeSet::new();
         for HostSpec { name, address, groups, .. } in &self.hosts {
@@ -204,8 +209,7 @@ impl Spec {
             if let Some(group) = groups.iter().find(|g| !is_group(g)) {
                 return refuse(format!("`{group}` is not a group name; use letters, digits, `_` and `-`"));
             }
-            let octets = address.octets();
-            if octets[..2] != network[..2] || matches!(octets[3], 0 | 1 | 255) {
+            if !self.has_address(*address) {
                 return refuse(format!("{name}: {address} is not a host address in the network of {}", self.gateway()));
             }
             if !names.insert(name) || !addresses.insert(address) {
@@ -229,7 +233,7 @@ impl Spec {
         if self.kit == Kit::Web && self.class == Class::Systemd {
             return refuse("the web kit supports only runit hosts".to_owned());
         }
-        if self.class == Class::Systemd && matches!(self.mode, Some(Mode::User | Mode::Loopback)) {
+        if self.class == Class::Systemd && matches!(self.mode, Some(Isolation::User | Isolation::Loopback)) {
             return refuse("systemd hosts need root and namespaces".to_owned());
         }
         Ok(())
@@ -286,7 +290,7 @@ mod tests {
             (|s| s.hosts[1].address = Ipv4Addr::new(10, 66, 0, 1), "in the network of"),
             (|s| s.disks[0].path = "/usr/../etc".into(), "cannot be a disk"),
             (|s| s.hosts.iter_mut().for_each(|h| h.groups.clear()), "needs hosts in the group"),
-            (|s| (s.class, s.mode) = (Class::Systemd, Some(Mode::User)), "need root"),
+            (|s| (s.class, s.mode) = (Class::Systemd, Some(Isolation::User)), "need root"),
         ];
         for (damage, expected) in broken {
             let mut spec = Spec::consul(3);

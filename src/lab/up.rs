@@ -11,22 +11,26 @@ use super::error::LabError;
 use super::files::{self, at};
 use super::kit::Kit;
 use super::needs::{self, needs};
-use super::record::{self, Place, Record, wait_for};
+use super::record::{self, Endpoint, Record, wait_for};
 use super::secure;
 use super::seed;
-use super::spec::{Class, Mode, Spec};
+use super::spec::{Class, Isolation, Spec};
 use super::{Lab, access, loopback};
 
 const SCRIPTS: &[(&str, &str)] = &[
     ("start.sh", include_str!("assets/start.sh")),
     ("outer.sh", include_str!("assets/outer.sh")),
     ("host.sh", include_str!("assets/host.sh")),
+    ("machine.sh", include_str!("assets/machine.sh")),
+    ("address.sh", include_str!("assets/address.sh")),
+    ("spoil.sh", include_str!("assets/spoil.sh")),
     ("power-on.sh", include_str!("assets/power-on.sh")),
     ("power-off.sh", include_str!("assets/power-off.sh")),
     ("data.sh", include_str!("assets/data.sh")),
     ("fill-disk.sh", include_str!("assets/fill-disk.sh")),
     ("wait-banner.sh", include_str!("assets/wait-banner.sh")),
     ("wait-leader.sh", include_str!("assets/wait-leader.sh")),
+    ("agent-token.sh", include_str!("assets/agent-token.sh")),
 ];
 
 /// The search path of the lab's own scripts and hosts.
@@ -43,28 +47,28 @@ pub(super) fn up(dir: &Path, spec: Spec, machine: &Machine, progress: &mut dyn F
     let dir = std::path::absolute(dir).map_err(at(dir))?;
     let mode = match (spec.mode, spec.class) {
         (Some(mode), _) => mode,
-        (None, Class::Systemd) if needs::is_root() => Mode::Root,
+        (None, Class::Systemd) if needs::is_root() => Isolation::Root,
         (None, _) => needs::best_mode(),
     };
     let mut missing = needs(&machine.path, mode, spec.class);
-    if mode != Mode::Loopback {
+    if mode != Isolation::Loopback {
         missing.extend(needs::programs(&machine.path, spec.kit.programs()));
     }
     if !missing.is_empty() {
         return Err(LabError::Missing(missing));
     }
     make_way(&dir)?;
-    let kit = matches!(spec.kit, Kit::Consul(_)) && mode != Mode::Loopback;
+    let kit = matches!(spec.kit, Kit::Consul(_)) && mode != Isolation::Loopback;
     let consul = if kit { Some(consul::obtain(machine, progress)?) } else { None };
     for lost in mode.lost() {
         progress(&format!("note: {lost}"));
     }
     files::folder(&dir, 0o700)?;
     let places = match mode {
-        Mode::Loopback => loopback::places(&spec)?,
-        _ => spec.hosts.iter().map(|h| Place { name: h.name.clone(), address: h.address, port: 22 }).collect(),
+        Isolation::Loopback => loopback::places(&spec)?,
+        _ => Endpoint::of(&spec),
     };
-    let user = if mode == Mode::Loopback { loopback::login()? } else { "ops".to_owned() };
+    let user = if mode == Isolation::Loopback { loopback::login()? } else { "ops".to_owned() };
     let record = Record { id: Record::new_id(), spec, mode, user, places };
     record.store(&dir)?;
     let lab = Lab { dir, record };
@@ -100,7 +104,7 @@ fn make(lab: &Lab, consul: Option<&Path>, progress: &mut dyn FnMut(&str)) -> Res
     for (name, text) in SCRIPTS {
         files::write(&dir.join("script").join(name), 0o644, text)?;
     }
-    if record.mode == Mode::Loopback {
+    if record.mode == Isolation::Loopback {
         progress(&format!("starting {} sshd on loopback addresses", spec.hosts.len()));
         loopback::start(lab)?;
     } else {
@@ -127,6 +131,9 @@ fn make(lab: &Lab, consul: Option<&Path>, progress: &mut dyn FnMut(&str)) -> Res
             args.extend(servers.iter().map(|s| s.name.clone()));
             let args: Vec<&str> = args.iter().map(String::as_str).collect();
             lab.script("wait-leader.sh", &args).map_err(late("a Consul leader", LEADER))?;
+            if kit.secure {
+                lab.script("agent-token.sh", &args[..2]).map_err(late("the ACLs of Consul", LEADER))?;
+            }
         }
     }
     Ok(())
@@ -145,7 +152,7 @@ fn start(lab: &Lab, consul: Option<&Path>) -> Result<(), LabError> {
     let mut command = process::blocking("setsid");
     command.args(["--fork", "bash"]).arg(dir.join("script/start.sh")).arg(dir).arg(&record.id);
     command.args(["--net", "--mount", "--pid"]);
-    if record.mode == Mode::User {
+    if record.mode == Isolation::User {
         command.args(["--user", "--map-root-user"]);
     }
     environment(&mut command, dir, record, consul);
@@ -167,7 +174,7 @@ fn has_failed(lab: &Lab) -> bool {
 }
 
 /// Waits until sshd answers at each place.
-pub(super) fn wait_banners(lab: &Lab, places: &[Place]) -> Result<(), LabError> {
+pub(super) fn wait_banners(lab: &Lab, places: &[Endpoint]) -> Result<(), LabError> {
     let mut words = lab.enter();
     words.push("bash".to_owned());
     words.push(lab.dir.join("script/wait-banner.sh").display().to_string());
@@ -180,7 +187,7 @@ pub(super) fn wait_banners(lab: &Lab, places: &[Place]) -> Result<(), LabError> 
 /// Adds the log of the first host that has one.
 fn with_log(lab: &Lab, mut error: LabError) -> LabError {
     let log =
-        |place: &Place| fs::read(lab.dir.join("run").join(&place.name).join("log")).ok().filter(|l| !l.is_empty());
+        |place: &Endpoint| fs::read(lab.dir.join("run").join(&place.name).join("log")).ok().filter(|l| !l.is_empty());
     if let (LabError::Late { detail, .. }, Some(said)) = (&mut error, lab.record.places.iter().find_map(log)) {
         *detail = format!("{detail}; log of a host: {}", files::tail(&said));
     }
@@ -191,9 +198,9 @@ fn with_log(lab: &Lab, mut error: LabError) -> LabError {
 pub(super) fn environment(command: &mut std::process::Command, dir: &Path, record: &Record, consul: Option<&Path>) {
     let gateway = record.spec.gateway();
     let mode = match record.mode {
-        Mode::Root => "root",
-        Mode::User => "user",
-        Mode::Loopback => "loopback",
+        Isolation::Root => "root",
+        Isolation::User => "user",
+        Isolation::Loopback => "loopback",
     };
     command
         .env("REFLOAT_LAB_DIR", dir)

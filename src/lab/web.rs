@@ -10,10 +10,10 @@ use std::path::Path;
 use super::error::LabError;
 use super::files::{folder, link, write};
 use super::kit::{BALANCER_GROUP, WEB_GROUP};
-use super::spec::{HostSpec, Mode, Spec};
+use super::spec::{HostSpec, Isolation, Spec};
 
 /// Writes the files of the kit to the seed of a host.
-pub(super) fn seed(seed: &Path, host: &HostSpec, spec: &Spec, mode: Mode) -> Result<(), LabError> {
+pub(super) fn seed(seed: &Path, host: &HostSpec, spec: &Spec, mode: Isolation) -> Result<(), LabError> {
     let is = |group: &str| host.groups.iter().any(|own| own == group);
     if is(WEB_GROUP) {
         let site = seed.join("srv/web");
@@ -42,9 +42,9 @@ fn service(seed: &Path, name: &str, run: &str) -> Result<(), LabError> {
     link("/usr/bin/sv", &seed.join("etc/init.d").join(name))
 }
 
-fn nginx(mode: Mode) -> String {
+fn nginx(mode: Isolation) -> String {
     // without real users, nginx cannot switch to another one
-    let user = if mode == Mode::Root { "user nobody nogroup;\n" } else { "" };
+    let user = if mode == Isolation::Root { "user nobody nogroup;\n" } else { "" };
     let mut text = format!(
         "{user}worker_processes 1;\npid /run/web/pid;\nerror_log /var/log/web/error.log;\nevents {{ worker_connections 64; }}\n\
          http {{\n  access_log off;\n  default_type text/plain;\n"

@@ -1,13 +1,14 @@
 #!/bin/bash
 # The first process of a host: mounts its file systems, waits for its network card, becomes its init.
+# Its input and output lead to machine.sh.
 set -eu
+exec 3<&0 4>&1 </dev/null >&2
 name=$1
 cd "$REFLOAT_LAB_DIR"
 read -r address < <(awk -v name="$name" '$1 == name { print $2 }' hosts.list)
 mount --make-rprivate /
 mount --rbind "disk/$name" "disk/$name"
-exec 3<>"run/$name/wired"
-made=$PWD/run/$name/made bin=$PWD/bin
+bin=$PWD/bin
 walls=$(awk -v name="$name" '$1 == name { print $2 }' walls.list 2>/dev/null || true)
 cd "disk/$name"
 mount --rbind -o ro /usr usr
@@ -31,9 +32,8 @@ done
 mount -t proc proc proc
 hostname "$name"
 ip link set lo up
-echo made >"$made"
-read -r -t 20 _ <&3
-exec 3<&-
+echo made >&4
+read -r _ <&3
 ip addr add "$address/16" dev eth0
 ip link set eth0 up
 ip route add default via "$REFLOAT_LAB_GATEWAY"
@@ -49,6 +49,9 @@ for path in proc/sys proc/sysrq-trigger; do
     mount --bind "$path" "$path"
     mount -o remount,bind,ro "$path"
 done
+read -r boot <proc/sys/kernel/random/uuid
+echo "$boot" >dev/.boot_id
+mount --bind dev/.boot_id proc/sys/kernel/random/boot_id
 if [ "$REFLOAT_LAB_CLASS" = systemd ]; then
     # mounted here and read-only: otherwise systemd would mount that of the machine, and write to it
     mount -t sysfs -o ro sysfs sys
@@ -66,6 +69,8 @@ pivot_root . old
 cd /
 umount -l /old
 rmdir /old
+echo booted >&4
+exec 3<&- 4>&-
 clean=(env -i PATH=/opt/lab/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8 container=lab)
 # Drops the capabilities by which a real root could change the machine's clock, kernel and hardware.
 guard=(setpriv --bounding-set="-sys_time,-sys_module,-sys_rawio,-mknod")

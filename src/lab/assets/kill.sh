@@ -1,11 +1,11 @@
 #!/bin/bash
 # Kills all processes with a name on this host, and waits until they have ended.
-# Arguments: the name; `keep` to keep their service manager from restarting them.
+# Arguments: the name; `keep` to keep their service manager from restarting them. Prints `none` if none runs.
 set -eu
 name=$1
 pids=$(pgrep -x "$name") || {
-    echo "no process named $name is running" >&2
-    exit 1
+    echo none
+    exit
 }
 
 # Prints the service that a process belongs to; nothing if it belongs to none.
@@ -31,8 +31,8 @@ service_of() { # PID
 until_runsv_says() { # SERVICE PATTERN
     for _ in $(seq 1000); do
         status=$(sv status "$1") || true
-        # shellcheck disable=SC2254  # it is a pattern
-        case $status in $2) return ;; esac
+        # shellcheck disable=SC2053  # it is a pattern
+        [[ $status != $2 ]] || return 0
         sleep 0.02
     done
     echo "runsv does not keep it down: $status" >&2
@@ -42,6 +42,11 @@ until_runsv_says() { # SERVICE PATTERN
 services=
 if [ "${2:-}" = keep ]; then
     services=$(for pid in $pids; do service_of "$pid"; done | sort -u)
+    # a process that crashes at its start may be gone by now
+    if [ -z "$services" ] && ! ps -p "${pids//$'\n'/,}" >/dev/null; then
+        echo none
+        exit
+    fi
 fi
 for service in $services; do
     if [ -d /run/systemd/system ]; then
@@ -51,7 +56,7 @@ for service in $services; do
     else
         sv once "$service" >/dev/null
         # runsv must have read this order before the kill, or it restarts the process
-        until_runsv_says "$service" '*want down*'
+        until_runsv_says "$service" '@(*want down*|down:*)'
     fi
 done
 for pid in $pids; do

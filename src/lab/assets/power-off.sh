@@ -1,8 +1,7 @@
 #!/bin/bash
-# Powers a host off: kills all its processes. Runs in the lab's namespaces.
+# Powers a host off, and waits until its processes have ended. Runs in the lab's namespaces.
 set -eu
 cd "$REFLOAT_LAB_DIR"
-outer=$(cat "run/$1/outer.pid")
-kill -KILL "$(cat "run/$1/init.pid")"
-timeout 20 tail -s 0.02 --pid="$outer" -f /dev/null
-rm -f "run/$1/init.pid" "run/$1/outer.pid"
+read -r machine <"run/$1/machine.pid"
+kill -TERM "$machine"
+timeout 20 tail -s 0.02 --pid="$machine" -f /dev/null

@@ -8,7 +8,7 @@ cd "$REFLOAT_LAB_DIR" || exit 1
 ask='exec 3<>/dev/tcp/127.0.0.1/8500 && printf "GET /v1/status/leader HTTP/1.0\r\n\r\n" >&3 && cat <&3'
 if [ -e token ]; then
     export CONSUL_HTTP_ADDR=https://127.0.0.1:8501 CONSUL_CACERT=tls/ca.pem CONSUL_HTTP_TOKEN
-    CONSUL_HTTP_TOKEN=$(<token)
+    CONSUL_HTTP_TOKEN=$(<recovery-token)
     # shellcheck disable=SC2016
     ask='bin/consul info | sed -n "s/.*leader_addr = \(.*\)/\"\1\"/p"'
 fi
@@ -23,5 +23,5 @@ do
         echo "$said" >&2
         exit 1
     fi
-    sleep 0.05
+    sleep 0.25
 done

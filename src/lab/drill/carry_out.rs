@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 
 use crate::base::clock::Clock;
 use crate::event::{Closed, Event, Mode, RunState, Verdict};
-use crate::exec::{Asking, Cancel, Canceller, Dry, Grade, Hook, Idle, Operator, Setup, execute};
+use crate::exec::{Cancel, CancelLevel, Canceller, Dry, Hook, Idle, Operator, Wiring};
 use crate::journal::JournalError;
 use crate::lab::answers::Answers;
 use crate::lab::{Fault, Lab};
@@ -41,7 +41,7 @@ pub async fn carry_out(
     if let Err(why) = ended {
         outcome.unmet.push(why);
     }
-    outcome.interrupted = drill.cancel.grade() >= Grade::StopHosts;
+    outcome.interrupted = drill.cancel.level() >= CancelLevel::StopHosts;
     outcome.as_expected = outcome.unmet.is_empty() && !outcome.interrupted;
     outcome
 }
@@ -69,7 +69,7 @@ impl RunningDrill<'_> {
         let Ready { setup, night, recover, verify, faults } = ready;
         let copies: Vec<Fault> = faults.iter().flat_map(|(_, _, faults)| faults).filter_map(copy).collect();
         if !copies.is_empty() {
-            apply(self.lab, copies).await?;
+            apply(self.lab, copies, &self.cancel).await.map_err(|error| error.to_string())?;
         }
         let ran = self.steps(Part::Setup, setup).await?;
         if let Some(ran) = ran {
@@ -104,7 +104,7 @@ impl RunningDrill<'_> {
         let mut all = Vec::new();
         for (_, words, faults) in faults {
             self.observer.phase(&Phase::Broken { words: words.clone() });
-            apply(self.lab, faults).await.map_err(|why| format!("break: {words}: {why}"))?;
+            apply(self.lab, faults, &self.cancel).await.map_err(|why| format!("break: {words}: {why}"))?;
             all.push(words);
         }
         self.done("break", &all.join(", "), began);
@@ -121,6 +121,7 @@ impl RunningDrill<'_> {
             lab: self.lab.clone(),
             observer: Arc::clone(&self.observer),
             canceller: Arc::clone(&self.canceller),
+            cancel: self.cancel.clone(),
             todo: Mutex::new(PendingFaults { waiting: later, failed: Vec::new() }),
         });
         let operator = Arc::new(answers);
@@ -148,17 +149,12 @@ impl RunningDrill<'_> {
         outcome.run = Some(ran.state.header().run.to_string());
         outcome.verdict = Some(verdict.words().to_owned());
         outcome.reason = Some(reason.as_str().to_owned());
+        outcome.code = reason.code;
         outcome.outputs = outputs.as_value().clone();
         outcome.recovery_seconds = Some(ran.took.as_secs_f64());
         outcome.steps = step_times(&ran.state);
         outcome.events.clone_from(&ran.events);
-        let seen = Seen {
-            verdict: *verdict,
-            reason: reason.as_str(),
-            step: step.as_deref(),
-            took: ran.took,
-            state: &ran.state,
-        };
+        let seen = Seen { verdict: *verdict, reason, step: step.as_deref(), took: ran.took, state: &ran.state };
         let unmet =
             tokio::task::block_in_place(|| case.expect.unmet(&seen, &mut |host, path| self.lab.file(host, path)));
         self.outcome.unmet.extend(unmet);
@@ -166,7 +162,11 @@ impl RunningDrill<'_> {
         let asked =
             outline.iter().any(|known| Some(&known.step) == ran.closed.step.as_ref() && known.action == "confirm");
         if let Some(broken) = &self.outcome.broken {
-            let came = RunResult { verdict: ran.closed.verdict, surprised: surprised || asked };
+            let came = RunResult {
+                verdict: ran.closed.verdict,
+                step: ran.closed.step.as_deref(),
+                surprised: surprised || asked,
+            };
             let wrong = wrong(self.outcome.whole.as_ref(), broken, came);
             self.outcome.unmet.extend(wrong);
         }
@@ -195,25 +195,12 @@ impl RunningDrill<'_> {
         let began = self.clock.elapsed();
         let what: Vec<&str> = plan.runbook.steps.iter().map(|step| step.id.value.as_str()).collect();
         let what = what.join(", ");
-        let Begin { log, facts, transport, shown, held } = self.observer.begin(part, mode, &plan).await?;
-        let mut events = log.subscribe(1);
-        let setup = Setup {
-            dry: dry.unwrap_or_default(),
-            asking: Asking::default(),
-            plan,
-            log,
-            transport,
-            operator,
-            clock: Arc::clone(&self.clock),
-            cancel: self.cancel.clone(),
-            facts,
-            hook,
-            again: None,
-            takeover: None,
-        };
-        let closed = execute(setup).await.map_err(|broken| format!("{}: {}", part.word(), broken.error))?;
+        let begun = self.observer.begin(part, dry, plan).await;
+        let Begin { session, transport, shown } = begun.map_err(|error| error.to_string())?;
+        let mut events = session.run.log.subscribe(1);
+        let wiring = Wiring { hook, ..Wiring::new(transport, operator, self.cancel.clone()) };
+        let closed = session.execute(wiring).await.map_err(|broken| format!("{}: {}", part.word(), broken.error))?;
         let took = self.clock.elapsed().saturating_sub(began);
-        drop(held);
         if let Some(shown) = shown {
             let _ = shown.await;
         }
@@ -228,7 +215,7 @@ impl RunningDrill<'_> {
 
     /// An error if the drill was cancelled.
     fn go_on(&self) -> Result<(), String> {
-        if self.cancel.grade() == Grade::Go { Ok(()) } else { Err("cancelled".to_owned()) }
+        if self.cancel.level() == CancelLevel::Go { Ok(()) } else { Err("cancelled".to_owned()) }
     }
 
     fn done(&mut self, name: &str, what: &str, began: Duration) {

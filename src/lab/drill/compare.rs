@@ -3,8 +3,11 @@
 use std::time::Duration;
 
 use indexmap::IndexSet;
+use serde_json::Value;
 
 use super::expect::{Expect, Wanted};
+use crate::base::reason::Reason;
+use crate::base::words::last_segment;
 use crate::event::{Forecast, Foreseen, Phase, RunState, Stage, StepOutcome, Verdict};
 use crate::lab::sim::fits;
 use crate::text::Sp;
@@ -15,7 +18,7 @@ pub struct Seen<'a> {
     /// Its verdict.
     pub verdict: Verdict,
     /// Its reason.
-    pub reason: &'a str,
+    pub reason: &'a Reason,
     /// The step at which it ended, if it did not succeed.
     pub step: Option<&'a str>,
     /// Its duration.
@@ -62,8 +65,15 @@ impl Expect {
             let at = seen.step.unwrap_or("no step");
             unmet.push(format!("expected the run to end at `{}`, but it ended at {at}: {}", step.value, seen.reason));
         }
+        let mut reasons = seen.state.obstacles().into_iter().map(|obstacle| obstacle.reason).chain([seen.reason]);
+        if let Some(code) = self.code
+            && !reasons.any(|reason| reason.code == Some(code))
+        {
+            let got = seen.reason.code.map(|code| code.to_string()).unwrap_or_default();
+            unmet.push(format!("expected the code `{code}`, got `{got}`: {}", seen.reason));
+        }
         if let Some(message) = &self.message
-            && !seen.reason.contains(message.as_str())
+            && !seen.reason.as_str().contains(message.as_str())
         {
             unmet.push(format!("expected a reason with `{message}`, got: {}", seen.reason));
         }
@@ -85,7 +95,7 @@ impl Expect {
         }
         unmet.extend(self.unforeseen(seen.state));
         let open = seen.state.duties().iter().filter(|duty| duty.end.is_none());
-        let open: Vec<String> = open.map(|duty| format!("{}/{}", duty.host, id(&duty.step))).collect();
+        let open: Vec<String> = open.map(|duty| format!("{}/{}", duty.host, last_segment(&duty.step))).collect();
         let open: Vec<&str> = open.iter().map(String::as_str).collect();
         let same = |had: &str, wanted: &Sp<String>| had == wanted.value;
         unmet.extend(self.duties.as_ref().and_then(|duties| among("duties", duties, &open, same)));
@@ -97,6 +107,12 @@ impl Expect {
                     host.value,
                     touched.join(", ")
                 ));
+            }
+        }
+        for (name, wanted) in &self.outputs {
+            let found = seen.state.closed().map_or(&Value::Null, |(_, closed)| &closed.outputs.as_value()[&name.value]);
+            if !agrees(wanted, found) {
+                unmet.push(format!("output `{}`: expected {wanted}, found {found}", name.value));
             }
         }
         for (host, files) in &self.files {
@@ -148,6 +164,18 @@ impl Expect {
     }
 }
 
+/// Whether a value is as expected. A map may have more keys, and `*` in a string matches anything.
+fn agrees(wanted: &Value, found: &Value) -> bool {
+    match (wanted, found) {
+        (Value::Object(wanted), Value::Object(_)) => wanted.iter().all(|(key, wanted)| agrees(wanted, &found[key])),
+        (Value::Array(wanted), Value::Array(found)) => {
+            wanted.len() == found.len() && wanted.iter().zip(found).all(|(wanted, found)| agrees(wanted, found))
+        }
+        (Value::String(wanted), Value::String(found)) => fits(wanted, found),
+        _ => wanted == found,
+    }
+}
+
 /// The step that makes an unknown result known.
 fn open_until(foreseen: &Foreseen) -> Option<&str> {
     match &foreseen.forecast {
@@ -156,14 +184,9 @@ fn open_until(foreseen: &Foreseen) -> Option<&str> {
     }
 }
 
-/// The last part of a step's path.
-pub(super) fn id(path: &str) -> &str {
-    path.rsplit('/').next().unwrap_or(path)
-}
-
 /// Whether a step is meant by its id or path.
 fn is(path: &str, wanted: &Sp<String>) -> bool {
-    path == wanted.value || id(path) == wanted.value
+    path == wanted.value || last_segment(path) == wanted.value
 }
 
 fn among(what: &str, wanted: &[Sp<String>], had: &[&str], same: impl Fn(&str, &Sp<String>) -> bool) -> Option<String> {
@@ -173,4 +196,25 @@ fn among(what: &str, wanted: &[Sp<String>], had: &[&str], same: impl Fn(&str, &S
     let wrong = if wanted.is_empty() { !had.is_empty() } else { !missing.is_empty() };
     let expected = if wanted.is_empty() { "none" } else { &words(&missing) };
     wrong.then(|| format!("{what}: expected {expected}, got: {}", words(had)))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::agrees;
+
+    #[test]
+    fn outputs_match_by_the_given_keys() {
+        let found = json!({ "state": "no leader", "hosts": [{ "name": "a", "up": true }], "more": 1 });
+        assert!(agrees(&json!({ "state": "no *", "hosts": [{ "up": true }] }), &found));
+        for wanted in [
+            json!({ "state": "no" }),
+            json!({ "hosts": [] }),
+            json!({ "hosts": [{ "up": false }] }),
+            json!({ "less": 1 }),
+        ] {
+            assert!(!agrees(&wanted, &found), "{wanted}");
+        }
+    }
 }

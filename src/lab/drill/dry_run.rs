@@ -14,6 +14,9 @@ pub struct DryRun {
     pub symptom: Option<Symptom>,
     /// Why a run could not start.
     pub reason: String,
+    /// The `wait` steps whose conditions were not met.
+    #[serde(skip)]
+    pub unmet_waits: Vec<String>,
 }
 
 impl DryRun {
@@ -22,7 +25,9 @@ impl DryRun {
         let waits = |step: &str| outline.iter().any(|known| known.step == step && known.action == "wait");
         let in_time = closed.verdict == Verdict::NotReady && state.obstacles().iter().all(|one| waits(one.step));
         let ready = closed.verdict == Verdict::Ready || in_time;
-        Self { ready, symptom: state.symptom(), reason: closed.reason.as_str().to_owned() }
+        let unmet_waits =
+            state.obstacles().iter().filter(|one| waits(one.step)).map(|one| one.step.to_owned()).collect();
+        Self { ready, symptom: state.symptom(), reason: closed.reason.as_str().to_owned(), unmet_waits }
     }
 
     /// One line about a dry run that ended with this verdict.
@@ -40,14 +45,16 @@ impl DryRun {
 
 /// The result of the run after the dry run.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct RunResult {
+pub(super) struct RunResult<'a> {
     pub verdict: Verdict,
+    /// The step at which it ended.
+    pub step: Option<&'a str>,
     /// Whether an answer or a later fault affected it, which no dry run can predict.
     pub surprised: bool,
 }
 
 /// What the dry runs predicted wrongly. `whole` is the one before the faults.
-pub(super) fn wrong(whole: Option<&DryRun>, broken: &DryRun, came: RunResult) -> Vec<String> {
+pub(super) fn wrong(whole: Option<&DryRun>, broken: &DryRun, came: RunResult<'_>) -> Vec<String> {
     let mut wrong = Vec::new();
     let mut say = |is: bool, text: String| wrong.extend(is.then_some(text));
     match came.verdict {
@@ -60,7 +67,11 @@ pub(super) fn wrong(whole: Option<&DryRun>, broken: &DryRun, came: RunResult) ->
             say(!broken.ready, format!("the check was not ready, but the run succeeded: {}", broken.reason));
         }
         Verdict::Refused => {
-            say(broken.ready && !came.surprised, "the check was ready, but the run was refused".to_owned());
+            let foreseen = broken.unmet_waits.iter().any(|wait| came.step == Some(wait.as_str()));
+            say(
+                broken.ready && !foreseen && !came.surprised,
+                "the check was ready, but the run was refused".to_owned(),
+            );
         }
         _ => {}
     }
@@ -73,7 +84,9 @@ mod tests {
 
     #[test]
     fn a_missing_outage_is_not_called_unready() {
-        let line = |ready, symptom, verdict| DryRun { ready, symptom, reason: String::new() }.line(verdict);
+        let line = |ready, symptom, verdict| {
+            DryRun { ready, symptom, reason: String::new(), unmet_waits: Vec::new() }.line(verdict)
+        };
         let (absent, present) = (Some(Symptom::Absent), Some(Symptom::Present));
         assert_eq!(line(false, absent, Verdict::Refused), "the outage is absent, so a run would be refused");
         assert_eq!(line(false, absent, Verdict::NotReady), "not ready, the outage is absent");
@@ -83,16 +96,19 @@ mod tests {
 
     #[test]
     fn what_did_not_come_true_is_told() {
-        let said = |ready, symptom| DryRun { ready, symptom, reason: "no sudo".to_owned() };
+        let said = |ready, symptom| DryRun { ready, symptom, reason: "no sudo".to_owned(), unmet_waits: Vec::new() };
         let (absent, present) = (Some(Symptom::Absent), Some(Symptom::Present));
-        let well = |verdict| RunResult { verdict, surprised: false };
+        let well = |verdict| RunResult { verdict, step: Some("leader"), surprised: false };
+        let unmet = |wait: &str| DryRun { unmet_waits: vec![wait.to_owned()], ..said(true, None) };
         let none: [&str; 0] = [];
         for (whole, broken, came, expected) in [
             (Some(said(true, absent)), said(true, present), well(Verdict::Recovered), &none[..]),
             (Some(said(true, None)), said(true, None), well(Verdict::Recovered), &none),
             (None, said(false, present), well(Verdict::Refused), &none),
-            (None, said(true, present), RunResult { verdict: Verdict::Refused, surprised: true }, &none),
+            (None, said(true, present), RunResult { surprised: true, ..well(Verdict::Refused) }, &none),
             (None, said(true, present), well(Verdict::Failed), &none),
+            (None, unmet("leader"), well(Verdict::Refused), &none),
+            (None, unmet("voters"), well(Verdict::Refused), &["but the run was refused"]),
             (
                 Some(said(false, absent)),
                 said(true, present),

@@ -7,10 +7,11 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::nearest::nearest;
+use crate::base::reason::Code;
 use crate::event::Verdict;
 use crate::inventory::Inventory;
 use crate::runbook::Runbook;
+use crate::template::Value;
 use crate::text::{self, Dur, Sp, Tree};
 
 use super::content::Content;
@@ -63,6 +64,7 @@ impl Wanted {
 pub struct Expect {
     pub(super) outcome: Wanted,
     pub(super) step: Option<Sp<String>>,
+    pub(super) code: Option<Code>,
     pub(super) message: Option<String>,
     /// The maximum duration of the recovery.
     pub within: Option<Duration>,
@@ -71,6 +73,7 @@ pub struct Expect {
     pub(super) undone: Option<Vec<Sp<String>>>,
     pub(super) unchanged: Vec<Sp<String>>,
     pub(super) duties: Option<Vec<Sp<String>>>,
+    pub(super) outputs: IndexMap<Sp<String>, serde_json::Value>,
     pub(super) files: IndexMap<Sp<String>, IndexMap<String, Content>>,
     pub(super) commands: IndexMap<Sp<String>, Vec<String>>,
     pub(super) absent: Option<Vec<Sp<String>>>,
@@ -80,7 +83,7 @@ pub struct Expect {
 
 /// The kind of file with the expectation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum FileKind {
     /// A run on hosts of a lab.
     Drill,
     /// A run or a dry run on simulated hosts.
@@ -96,6 +99,8 @@ pub struct Fields {
     outcome: Wanted,
     /// The step at which the run ends.
     step: Option<Sp<String>>,
+    /// The code of the reason; for a dry run, of any of its reasons.
+    code: Option<Code>,
     /// A part of the reason.
     message: Option<String>,
     /// The maximum duration of the run.
@@ -111,6 +116,9 @@ pub struct Fields {
     unchanged: Vec<Sp<String>>,
     /// Duties that are left, as HOST/STEP.
     duties: Option<Vec<Sp<String>>>,
+    /// Outputs of the runbook. Of a map, only the keys that are given count; `*` in a string matches anything.
+    #[serde(default)]
+    outputs: IndexMap<Sp<String>, Tree>,
     /// The content of files by host: a string, `{ json: … }`, or null for no file.
     #[serde(default)]
     #[schemars(with = "IndexMap<String, IndexMap<String, super::content::ContentForm>>")]
@@ -129,9 +137,9 @@ pub struct Fields {
 
 impl Expect {
     /// Decodes `expect`.
-    pub fn decode(tree: &Tree, place: Place, diags: &Diagnostics) -> Option<Self> {
+    pub fn decode(tree: &Tree, place: FileKind, diags: &Diagnostics) -> Option<Self> {
         let fields: Fields = text::decode(tree, diags)?;
-        if place == Place::Drill {
+        if place == FileKind::Drill {
             refuse_in_a_drill(tree, diags);
         }
         let mut files = IndexMap::new();
@@ -142,6 +150,7 @@ impl Expect {
         Some(Self {
             outcome: fields.outcome,
             step: fields.step,
+            code: fields.code,
             message: fields.message,
             within: fields.within.map(|d| d.0),
             changed: fields.changed,
@@ -149,6 +158,7 @@ impl Expect {
             undone: fields.undone,
             unchanged: fields.unchanged,
             duties: fields.duties,
+            outputs: fields.outputs.into_iter().map(|(name, tree)| (name, Value::from_tree(&tree).to_json())).collect(),
             files,
             commands: fields.commands,
             absent: fields.absent,
@@ -166,6 +176,9 @@ impl Expect {
         }
         for host in self.unchanged.iter().chain(self.files.keys()).chain(self.commands.keys()) {
             super::prepare::host(host, inventory, diags);
+        }
+        for name in self.outputs.keys().filter(|name| !runbook.outputs.contains_key(&name.value)) {
+            diags.error("unknown-name", name.span, format!("the runbook has no output `{}`", name.value));
         }
         for duty in self.duties.iter().flatten() {
             match duty.value.split_once('/') {
@@ -186,21 +199,14 @@ impl Expect {
 fn refuse_in_a_drill(tree: &Tree, diags: &Diagnostics) {
     for key in ["absent", "unknown", "would_change"] {
         if let Some(span) = text::key_span(tree, key) {
-            diags.push(
-                Diagnostic::error("only-in-check", span, format!("`{key}` is only for tests of `check`"))
-                    .help("in a drill, use `outcome`, `step`, `changed`, `skipped`, `undone` or `duties`"),
-            );
+            diags
+                .error("only-in-check", span, format!("`{key}` is only for tests of `check`"))
+                .help("in a drill, use `outcome`, `step`, `changed`, `skipped`, `undone` or `duties`");
         }
     }
     if let Some(span) = text::key_span(tree, "commands") {
-        diags.push(
-            Diagnostic::error("not-yet", span, "`commands` is not supported by this version")
-                .help("use `verify` steps, which run in the lab"),
-        );
+        diags
+            .error("not-yet", span, "`commands` is not supported by this version")
+            .help("use `verify` steps, which run in the lab");
     }
-}
-
-/// The nearest of some names, as help.
-pub(super) fn near<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Option<String> {
-    nearest(wrong, known).map(|near| format!("did you mean `{near}`?"))
 }

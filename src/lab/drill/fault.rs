@@ -1,14 +1,17 @@
 //! The faults of a drill: which, where and when.
 
+use std::fmt;
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::Span;
 use crate::inventory::Selector;
 use crate::lab::Fault;
-use crate::text::{self, Node, Sp, Tree};
+use crate::plan::RunScope;
+use crate::text::{self, Dur, Node, Sp, Tree};
 
-use super::fault_fields::{FillDisk, Hosts, Kill, Run, SkewClock, Slow, Times};
+use super::fault_fields::{Data, FillDisk, Hosts, Kill, NewAddress, RunFields, Service, SkewClock, Slow, Times, Wait};
 
 /// When a fault happens.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,27 +36,55 @@ pub struct Moment {
     what: What,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 enum What {
-    Kill { hosts: Selector, process: String, keep_down: bool },
-    PowerOff(Selector),
-    PowerOn(Selector),
-    CutLink(Selector),
+    /// One fault for each host.
+    Each(Selector, Arc<dyn Fn(String) -> Fault + Send + Sync>),
     Partition(Selector, Selector),
-    Slow { hosts: Selector, delay: Duration, loss: f64 },
-    FillDisk { hosts: Selector, path: String },
-    StaleData(Selector),
-    Run { hosts: Selector, command: String },
+    /// A fault that names no host.
+    Whole(Fault),
 }
 
-pub(super) const KINDS: &[&str] =
-    &["kill", "power_off", "power_on", "cut_link", "partition", "slow", "fill_disk", "stale_data", "skew_clock", "run"];
+impl fmt::Debug for What {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Each(hosts, make) => make(hosts.text()).fmt(f),
+            Self::Partition(a, b) => f.debug_tuple("Partition").field(a).field(b).finish(),
+            Self::Whole(fault) => fault.fmt(f),
+        }
+    }
+}
+
+pub(super) const KINDS: &[&str] = &[
+    "kill",
+    "stop",
+    "start",
+    "restart",
+    "power_off",
+    "power_on",
+    "reboot",
+    "new_address",
+    "cut_link",
+    "mend_link",
+    "partition",
+    "heal",
+    "slow",
+    "fill_disk",
+    "free_disk",
+    "wipe_data",
+    "damage_data",
+    "keep_data",
+    "stale_data",
+    "skew_clock",
+    "run",
+    "wait",
+];
 
 impl Moment {
     pub(super) fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         let Node::Map(entries) = &tree.value else {
             let message = format!("expected a map, found {}", tree.value.kind());
-            diags.push(Diagnostic::error("wrong-type", tree.span, message).help("for example `- power_off: web-1`"));
+            diags.error("wrong-type", tree.span, message).help("for example `- power_off: web-1`");
             return None;
         };
         let (_, rest) = text::split(tree, KINDS);
@@ -64,20 +95,18 @@ impl Moment {
             [] => {
                 // an unknown key was reported already, and may be the intended fault
                 if !diags.has_errors_within(tree.span) {
-                    diags.push(
-                        Diagnostic::error("no-fault", text::head(tree), "this entry has no fault")
-                            .help(format!("add one of {}", KINDS.join(", "))),
-                    );
+                    diags
+                        .error("no-fault", text::head(tree), "this entry has no fault")
+                        .help(format!("add one of {}", KINDS.join(", ")));
                 }
                 return None;
             }
             [(first, _), (second, _), ..] => {
                 let message = format!("an entry has one fault, found `{}` and `{}`", first.value, second.value);
-                diags.push(
-                    Diagnostic::error("two-faults", second.span, message)
-                        .and(first.span, "the first one")
-                        .help("write two entries"),
-                );
+                diags
+                    .error("two-faults", second.span, message)
+                    .and(first.span, "the first one")
+                    .help("write two entries");
                 return None;
             }
         };
@@ -88,61 +117,34 @@ impl Moment {
             (None, Some(step)) => When::After(step),
             (Some(_), Some(step)) => {
                 let message = "a fault cannot have both `before` and `after`";
-                diags.push(Diagnostic::error("two-times", step.span, message).help("write two entries"));
+                diags.error("two-times", step.span, message).help("write two entries");
                 return None;
             }
         };
-        let what = what?;
-        Some(Self { span: tree.span, words: format!("{} {}", key.value.replace('_', "-"), what.words()), when, what })
+        let (what, words) = what?;
+        Some(Self { span: tree.span, words: format!("{} {words}", key.value.replace('_', "-")), when, what })
     }
 
     /// The selectors of its hosts.
     pub(super) fn selectors(&self) -> Vec<&Selector> {
         match &self.what {
-            What::Kill { hosts, .. }
-            | What::Slow { hosts, .. }
-            | What::FillDisk { hosts, .. }
-            | What::Run { hosts, .. }
-            | What::PowerOff(hosts)
-            | What::PowerOn(hosts)
-            | What::CutLink(hosts)
-            | What::StaleData(hosts) => vec![hosts],
+            What::Each(hosts, _) => vec![hosts],
+            What::Whole(_) => Vec::new(),
             What::Partition(a, b) => vec![a, b],
         }
     }
 
-    /// Whether the data must be copied before the drill changes anything.
-    #[must_use]
-    pub fn needs_copy(&self) -> bool {
-        matches!(self.what, What::StaleData(_))
-    }
-
     /// The faults to cause in the lab, which can be done at the same time.
-    pub(super) fn faults(
-        &self,
-        resolve: &mut dyn FnMut(&Selector) -> Result<Vec<String>, String>,
-    ) -> Result<Vec<Fault>, String> {
-        let mut each = |hosts: &Selector, make: &dyn Fn(String) -> Fault| {
-            resolve(hosts).map(|hosts| hosts.into_iter().map(make).collect::<Vec<_>>())
-        };
+    pub(super) fn faults(&self, world: &RunScope) -> Result<Vec<Fault>, Diagnostic> {
+        let wrong = |message| Diagnostic::error("wrong-hosts", self.span, message);
+        let resolve = |hosts: &Selector| world.resolve(hosts).map_err(|why| wrong(why.message));
         match &self.what {
-            What::Kill { hosts, process, keep_down } => {
-                each(hosts, &|host| Fault::Kill { host, process: process.clone(), keep_down: *keep_down })
-            }
-            What::PowerOff(hosts) => each(hosts, &|host| Fault::PowerOff { host }),
-            What::PowerOn(hosts) => each(hosts, &|host| Fault::PowerOn { host }),
-            What::CutLink(hosts) => each(hosts, &|host| Fault::CutLink { host }),
-            What::Slow { hosts, delay, loss } => {
-                let millis = u64::try_from(delay.as_millis()).unwrap_or(u64::MAX);
-                each(hosts, &|host| Fault::Slow { host, millis, loss: loss.to_string() })
-            }
-            What::FillDisk { hosts, path } => each(hosts, &|host| Fault::FillDisk { host, path: path.clone() }),
-            What::StaleData(hosts) => each(hosts, &|host| Fault::StaleData { host }),
-            What::Run { hosts, command } => each(hosts, &|host| Fault::Run { host, command: command.clone() }),
+            What::Each(hosts, make) => Ok(resolve(hosts)?.into_iter().map(&**make).collect()),
+            What::Whole(fault) => Ok(vec![fault.clone()]),
             What::Partition(a, b) => {
                 let (a, b) = (resolve(a)?, resolve(b)?);
                 match a.iter().find(|host| b.contains(host)) {
-                    Some(both) => Err(format!("{both} is on both sides of the partition")),
+                    Some(both) => Err(wrong(format!("{both} is on both sides of the partition"))),
                     None => Ok(vec![Fault::Partition { a, b }]),
                 }
             }
@@ -150,86 +152,145 @@ impl Moment {
     }
 }
 
+/// A fault, and the words that follow its name.
+type Described = Option<(What, String)>;
+
+/// A fault for each host of a selector. `detail` follows the hosts in its description.
+fn each(
+    hosts: &Tree,
+    detail: &str,
+    diags: &Diagnostics,
+    make: impl Fn(String) -> Fault + Send + Sync + 'static,
+) -> Described {
+    let hosts = Selector::decode(hosts, diags)?;
+    let words = format!("{}{detail}", hosts.text());
+    Some((What::Each(hosts, Arc::new(make)), words))
+}
+
 impl What {
-    fn decode(key: &Sp<String>, tree: &Tree, diags: &Diagnostics) -> Option<Self> {
-        let hosts = |tree: &Tree| Selector::decode(tree, diags);
-        Some(match key.value.as_str() {
+    fn decode(key: &Sp<String>, tree: &Tree, diags: &Diagnostics) -> Described {
+        let plain = |make: fn(String) -> Fault| each(tree, "", diags, make);
+        let named = |hosts: &Tree, name: String, make: fn(String, String) -> Fault| {
+            each(hosts, &format!(" {name}"), diags, move |host| make(host, name.clone()))
+        };
+        let service = |make: fn(String, String) -> Fault| {
+            text::decode::<Service>(tree, diags).and_then(|it| named(&it.hosts, it.service, make))
+        };
+        let disk = |make: fn(String, String) -> Fault| {
+            text::decode::<FillDisk>(tree, diags).and_then(|it| named(&it.hosts, it.path, make))
+        };
+        let data = |make: fn(String, String) -> Fault| {
+            text::decode::<Data>(tree, diags).and_then(|it| named(&it.hosts, it.path, make))
+        };
+        let copy = |make: fn(String) -> Fault| each(&text::decode::<Hosts>(tree, diags)?.hosts, "", diags, make);
+        match key.value.as_str() {
             "kill" => {
-                let kill: Kill = text::decode(tree, diags)?;
-                Self::Kill { hosts: hosts(&kill.hosts)?, process: kill.process, keep_down: kill.keep_down }
+                let Kill { hosts, process, keep_down } = text::decode(tree, diags)?;
+                let detail = format!(" {process}{}", if keep_down { ", kept down" } else { "" });
+                each(&hosts, &detail, diags, move |host| Fault::Kill { host, process: process.clone(), keep_down })
             }
-            "power_off" => Self::PowerOff(hosts(tree)?),
-            "power_on" => Self::PowerOn(hosts(tree)?),
-            "cut_link" => Self::CutLink(hosts(tree)?),
-            "partition" => match &tree.value {
-                Node::List(sides) if sides.len() == 2 => {
-                    let (a, b) = (hosts(&sides[0]), hosts(&sides[1]));
-                    Self::Partition(a?, b?)
-                }
-                _ => {
-                    diags.push(
-                        Diagnostic::error("wrong-type", tree.span, "expected a list of two sides")
-                            .help("for example `partition: [ \"web-[1:2]\", web-3 ]`"),
-                    );
-                    return None;
-                }
-            },
-            "slow" => {
-                let slow: Slow = text::decode(tree, diags)?;
-                let loss = match &slow.loss {
-                    Some(text) => percent(text, diags)?,
-                    None => 0.0,
-                };
-                let delay = slow.delay.map_or(Duration::ZERO, |delay| delay.0);
-                if delay.is_zero() && loss == 0.0 {
-                    let message = "`slow` needs a `delay`, a `loss` or both";
-                    diags.push(Diagnostic::error("missing-key", text::head(tree), message));
-                    return None;
-                }
-                Self::Slow { hosts: hosts(&slow.hosts)?, delay, loss }
+            "stop" => service(|host, service| Fault::Stop { host, service }),
+            "start" => service(|host, service| Fault::Start { host, service }),
+            "restart" => service(|host, service| Fault::Restart { host, service }),
+            "power_off" => plain(|host| Fault::PowerOff { host }),
+            "power_on" => plain(|host| Fault::PowerOn { host }),
+            "reboot" => plain(|host| Fault::Reboot { host }),
+            "new_address" => new_address(tree, diags),
+            "cut_link" => plain(|host| Fault::CutLink { host }),
+            "mend_link" => plain(|host| Fault::MendLink { host }),
+            "partition" => partition(tree, diags),
+            "heal" if tree.value.text() == Some("partitions") => {
+                Some((Self::Whole(Fault::Heal), "partitions".to_owned()))
             }
-            "fill_disk" => {
-                let fill: FillDisk = text::decode(tree, diags)?;
-                Self::FillDisk { hosts: hosts(&fill.hosts)?, path: fill.path }
+            "heal" => {
+                diags
+                    .error("wrong-value", tree.span, "expected `partitions`")
+                    .help("other faults end with `power_on`, `start`, `mend_link` and `free_disk`");
+                None
             }
-            "stale_data" => {
-                let stale: Hosts = text::decode(tree, diags)?;
-                Self::StaleData(hosts(&stale.hosts)?)
-            }
+            "slow" => slow(tree, diags),
+            "fill_disk" => disk(|host, path| Fault::FillDisk { host, path }),
+            "free_disk" => disk(|host, path| Fault::FreeDisk { host, path }),
+            "wipe_data" => data(|host, path| Fault::WipeData { host, path }),
+            "damage_data" => data(|host, path| Fault::DamageData { host, path }),
+            "keep_data" => copy(|host| Fault::KeepData { host }),
+            "stale_data" => copy(|host| Fault::StaleData { host }),
             "skew_clock" => {
                 let _: Option<SkewClock> = text::decode(tree, diags);
-                diags.push(
-                    Diagnostic::error("no-such-fault", key.span, "a lab cannot change the clock of a host")
-                        .label("all hosts of a lab share this machine's clock")
-                        .help(
-                            "Linux has no namespace for the clock, and a preloaded library does not reach programs that \
+                diags
+                    .error("no-such-fault", key.span, "a lab cannot change the clock of a host")
+                    .label("all hosts of a lab share this machine's clock")
+                    .help(
+                        "Linux has no namespace for the clock, and a preloaded library does not reach programs that \
                              ask the kernel directly, such as Consul",
-                        ),
-                );
-                return None;
+                    );
+                None
+            }
+            "wait" if matches!(tree.value, Node::Map(_)) => {
+                let Wait { hosts, until, timeout } = text::decode(tree, diags)?;
+                let timeout = timeout.map_or(Fault::TIMEOUT, Duration::from);
+                let detail = first_line(&until);
+                each(&hosts, &detail, diags, move |host| Fault::WaitUntil { host, command: until.clone(), timeout })
+            }
+            "wait" => {
+                let time: Dur = text::decode(tree, diags)?;
+                Some((Self::Whole(Fault::Wait { time: time.0 }), time.to_string()))
             }
             _ => {
-                let run: Run = text::decode(tree, diags)?;
-                Self::Run { hosts: hosts(&run.hosts)?, command: run.command }
+                let RunFields { hosts, command, timeout } = text::decode(tree, diags)?;
+                let timeout = timeout.map_or(Fault::TIMEOUT, Duration::from);
+                let detail = first_line(&command);
+                each(&hosts, &detail, diags, move |host| Fault::Run { host, command: command.clone(), timeout })
             }
-        })
-    }
-
-    fn words(&self) -> String {
-        match self {
-            Self::Kill { hosts, process, keep_down } => {
-                let keep = if *keep_down { ", kept down" } else { "" };
-                format!("{} {process}{keep}", hosts.text())
-            }
-            Self::PowerOff(hosts) | Self::PowerOn(hosts) | Self::CutLink(hosts) | Self::StaleData(hosts) => {
-                hosts.text()
-            }
-            Self::Partition(a, b) => format!("{} / {}", a.text(), b.text()),
-            Self::Slow { hosts, delay, loss } => format!("{} by {} ms, loss {loss} %", hosts.text(), delay.as_millis()),
-            Self::FillDisk { hosts, path } => format!("{} {path}", hosts.text()),
-            Self::Run { hosts, command } => format!("{}: {}", hosts.text(), command.lines().next().unwrap_or_default()),
         }
     }
+}
+
+fn first_line(command: &str) -> String {
+    format!(": {}", command.lines().next().unwrap_or_default())
+}
+
+fn new_address(tree: &Tree, diags: &Diagnostics) -> Described {
+    let NewAddress { hosts, address } = text::decode(tree, diags)?;
+    let Some(written) = address else {
+        return each(&hosts, "", diags, |host| Fault::NewAddress { host, address: None });
+    };
+    let Ok(address) = written.value.parse() else {
+        diags.error("wrong-value", written.span, format!("`{}` is not an IPv4 address", written.value));
+        return None;
+    };
+    each(&hosts, &format!(" {}", written.value), diags, move |host| Fault::NewAddress { host, address: Some(address) })
+}
+
+fn partition(tree: &Tree, diags: &Diagnostics) -> Described {
+    match &tree.value {
+        Node::List(sides) if sides.len() == 2 => {
+            let (a, b) = Selector::decode(&sides[0], diags).zip(Selector::decode(&sides[1], diags))?;
+            let words = format!("{} / {}", a.text(), b.text());
+            Some((What::Partition(a, b), words))
+        }
+        _ => {
+            diags
+                .error("wrong-type", tree.span, "expected a list of two sides")
+                .help("for example `partition: [ \"web-[1:2]\", web-3 ]`");
+            None
+        }
+    }
+}
+
+fn slow(tree: &Tree, diags: &Diagnostics) -> Described {
+    let slow: Slow = text::decode(tree, diags)?;
+    let loss = match &slow.loss {
+        Some(text) => percent(text, diags)?,
+        None => 0.0,
+    };
+    let millis = slow.delay.map_or(0, |delay| u64::try_from(delay.0.as_millis()).unwrap_or(u64::MAX));
+    if millis == 0 && loss == 0.0 {
+        diags.error("missing-key", text::head(tree), "`slow` needs a `delay`, a `loss` or both");
+        return None;
+    }
+    let detail = format!(" by {millis} ms, loss {loss} %");
+    each(&slow.hosts, &detail, diags, move |host| Fault::Slow { host, millis, loss: loss.to_string() })
 }
 
 fn percent(text: &Sp<String>, diags: &Diagnostics) -> Option<f64> {
@@ -237,7 +298,32 @@ fn percent(text: &Sp<String>, diags: &Diagnostics) -> Option<f64> {
     let value = value.filter(|value| (0.0..=100.0).contains(value));
     if value.is_none() && !text.span.is_nowhere() {
         let message = format!("expected a percentage such as 10%, found `{}`", text.value);
-        diags.push(Diagnostic::error("wrong-value", text.span, message));
+        diags.error("wrong-value", text.span, message);
     }
     value
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::span::Sources;
+    use crate::lab::FAULT_USAGE;
+
+    #[test]
+    fn printed_faults_read_back() {
+        for form in FAULT_USAGE.split(" | ") {
+            let line = form.replace(['[', ']'], "").replace("HOST.. / HOST..", "a / b").replace("HOST", "a");
+            let line = line.replace("MILLISECONDS", "10").replace("LOSS", "1.5%").replace("DURATION", "5s");
+            let line = line.replace("ADDRESS", "10.66.0.99").replace("COMMAND", "echo \"a: #b\"\n}");
+            let fault = Fault::parse(&line.split(' ').collect::<Vec<_>>()).unwrap();
+            let (yaml, diags) = (fault.yaml(), Diagnostics::new());
+            let tree = text::parse(Sources::default().add("fault", yaml.as_str()), &yaml, &diags).unwrap();
+            let read = match Moment::decode(&tree, &diags).unwrap_or_else(|| panic!("{yaml}")).what {
+                What::Each(hosts, make) => make(hosts.text()),
+                What::Partition(a, b) => Fault::Partition { a: vec![a.text()], b: vec![b.text()] },
+                What::Whole(fault) => fault,
+            };
+            assert_eq!(read, fault, "{yaml}");
+        }
+    }
 }

@@ -43,14 +43,14 @@ pub(super) struct Slow {
     pub(super) loss: Option<Sp<String>>,
 }
 
-/// Disks to fill.
+/// Disks to fill or free.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "fault-filldisk", deny_unknown_fields)]
 pub(super) struct FillDisk {
     /// Hosts, as a selector.
     #[schemars(with = "Selector")]
     pub(super) hosts: Tree,
-    /// A path on the disk to fill.
+    /// A path on the disk.
     pub(super) path: String,
 }
 
@@ -79,10 +79,58 @@ pub(super) struct SkewClock {
 /// A command to run.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "fault-run", deny_unknown_fields)]
-pub(super) struct Run {
+pub(super) struct RunFields {
     /// Hosts, as a selector.
     #[schemars(with = "Selector")]
     pub(super) hosts: Tree,
     /// Bash command to run as root.
     pub(super) command: String,
+    /// Time limit; 2m by default.
+    pub(super) timeout: Option<Dur>,
+}
+
+/// A command to wait for.
+#[derive(Deserialize, JsonSchema)]
+#[schemars(rename = "fault-wait", deny_unknown_fields)]
+pub(super) struct Wait {
+    /// Hosts, as a selector.
+    #[schemars(with = "Selector")]
+    pub(super) hosts: Tree,
+    /// Bash command to repeat as root until it succeeds.
+    pub(super) until: String,
+    /// Time limit for all attempts; 2m by default.
+    pub(super) timeout: Option<Dur>,
+}
+
+/// A service to stop or start.
+#[derive(Deserialize, JsonSchema)]
+#[schemars(rename = "fault-service", deny_unknown_fields)]
+pub(super) struct Service {
+    /// Hosts, as a selector.
+    #[schemars(with = "Selector")]
+    pub(super) hosts: Tree,
+    /// Name of the service.
+    pub(super) service: String,
+}
+
+/// Data to wipe or damage.
+#[derive(Deserialize, JsonSchema)]
+#[schemars(rename = "fault-data", deny_unknown_fields)]
+pub(super) struct Data {
+    /// Hosts, as a selector.
+    #[schemars(with = "Selector")]
+    pub(super) hosts: Tree,
+    /// Absolute path of a file or folder.
+    pub(super) path: String,
+}
+
+/// Hosts to move.
+#[derive(Deserialize, JsonSchema)]
+#[schemars(rename = "fault-address", deny_unknown_fields)]
+pub(super) struct NewAddress {
+    /// Hosts, as a selector.
+    #[schemars(with = "Selector")]
+    pub(super) hosts: Tree,
+    /// The new IPv4 address of one host; by default a free one.
+    pub(super) address: Option<Sp<String>>,
 }

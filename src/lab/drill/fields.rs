@@ -6,6 +6,7 @@ use serde::Deserialize;
 
 use crate::inventory::SimpleHost;
 use crate::lab::answers::Decisions;
+use crate::lab::random;
 use crate::text::{Sp, Tree};
 
 /// A drill: an outage in a lab, and its recovery by a runbook.
@@ -46,14 +47,19 @@ pub(super) struct Fields {
     /// Variants of the drill.
     #[serde(default)]
     pub(super) variants: Vec<VariantFields>,
+    /// What `refloat drill --random` generates outages from.
+    pub(super) random: Option<random::Fields>,
 }
 
 /// A lab.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "lab", deny_unknown_fields)]
-pub(super) struct LabFields {
+pub(in crate::lab) struct LabFields {
     /// What the hosts run; see `refloat lab up --help`.
     pub(super) kit: Sp<String>,
+    /// Run systemd on the hosts instead of runit; needs root.
+    #[serde(default)]
+    pub(super) systemd: bool,
     /// Hosts, by name or range.
     pub(super) hosts: IndexMap<Sp<String>, Option<SimpleHost>>,
 }

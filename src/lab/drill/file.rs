@@ -2,15 +2,17 @@
 
 use indexmap::IndexMap;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
+use crate::base::nearest::suggest;
 use crate::base::span::{SourceId, Sources, Span};
 use crate::inventory::Inventory;
 use crate::lab::answers::Decisions;
-use crate::lab::{HostSpec, Kit, Spec};
+use crate::lab::random::Random;
+use crate::lab::{Class, HostSpec, Kit, Spec};
 use crate::template::Value;
 use crate::text::{self, Sp, Tree};
 
-use super::expect::{Expect, Place};
+use super::expect::{Expect, FileKind};
 use super::fault::Moment;
 use super::fields::{Fields, LabFields};
 
@@ -26,6 +28,8 @@ pub struct Drill {
     pub runbook: Sp<String>,
     /// The drill itself, then its variants.
     pub cases: Vec<Case>,
+    /// What its outages are generated from.
+    pub random: Option<Random>,
 }
 
 /// A drill or one of its variants.
@@ -62,14 +66,13 @@ impl Drill {
         let fields: Fields = text::decode(&tree, diags)?;
         for name in [&fields.drill, &fields.runbook] {
             if !name.span.is_nowhere() && !name.value.split('/').all(text::is_kebab) {
-                diags.push(
-                    Diagnostic::error("name", name.span, format!("`{}` is not a valid name", name.value))
-                        .help("use kebab-case with slashes, such as `consul/quorum-loss`"),
-                );
+                diags
+                    .error("name", name.span, format!("`{}` is not a valid name", name.value))
+                    .help("use kebab-case with slashes, such as `consul/quorum-loss`");
             }
         }
         let moments = |trees: &[Tree]| trees.iter().filter_map(|tree| Moment::decode(tree, diags)).collect::<Vec<_>>();
-        let expect = |tree: &Option<Tree>| tree.as_ref().and_then(|tree| Expect::decode(tree, Place::Drill, diags));
+        let expect = |tree: &Option<Tree>| tree.as_ref().and_then(|tree| Expect::decode(tree, FileKind::Drill, diags));
         let main = Case {
             name: Sp::new(MAIN.to_owned(), fields.drill.span),
             title: fields.title,
@@ -89,7 +92,7 @@ impl Drill {
                 let message = format!("duplicate variant `{}`", variant.name.value);
                 let what =
                     if before.name.value == MAIN { "this is the name of the drill itself" } else { "first used here" };
-                diags.push(Diagnostic::error("same-variant", variant.name.span, message).and(before.name.span, what));
+                diags.error("same-variant", variant.name.span, message).and(before.name.span, what);
             }
             let mut case = main.clone();
             case.title = None;
@@ -115,7 +118,9 @@ impl Drill {
             case.name = variant.name;
             cases.push(case);
         }
-        Some(Self { name: fields.drill, runbook: fields.runbook, cases })
+        let spec = |lab: &Tree| text::decode::<LabFields>(lab, diags)?.spec(&fields.drill.value, lab.span, diags);
+        let random = fields.random.map(|random| Random::new(random, &spec, diags));
+        Some(Self { name: fields.drill, runbook: fields.runbook, cases, random })
     }
 }
 
@@ -146,17 +151,18 @@ impl LabFields {
             let address = if given { host.address.parse().ok() } else { Some([10, 66, 0, last].into()) };
             let Some(address) = address else {
                 let message = format!("`{}` is not an IPv4 address", host.address);
-                diags.push(Diagnostic::error("lab", host.span, message).help("remove it, or use one in 10.66.0.0/24"));
+                diags.error("lab", host.span, message).help("remove it, or use one in 10.66.0.0/24");
                 return None;
             };
             let vars = host.vars.iter().map(|(name, tree)| (name.clone(), Value::as_written(tree).to_json())).collect();
             all.push(HostSpec { name: host.name.to_string(), address, groups: host.groups.clone(), vars });
         }
-        let spec = Spec { hosts: all, kit: kit?, ..Spec::consul(1) };
+        let class = if self.systemd { Class::Systemd } else { Class::Runit };
+        let spec = Spec { hosts: all, kit: kit?, class, ..Spec::consul(1) };
         match spec.check() {
             Ok(()) => Some(spec),
             Err(why) => {
-                diags.push(Diagnostic::error("lab", span, why.to_string()));
+                diags.error("lab", span, why.to_string());
                 None
             }
         }
@@ -166,10 +172,10 @@ impl LabFields {
 fn kit(name: &Sp<String>, diags: &Diagnostics) -> Option<Kit> {
     let kit = Kit::named(&name.value);
     if kit.is_none() && !name.span.is_nowhere() {
-        let near = crate::base::nearest::nearest(&name.value, Kit::ALL.iter().map(|(name, _)| *name));
         let known: Vec<&str> = Kit::ALL.iter().map(|(name, _)| *name).collect();
-        let help = near.map_or_else(|| format!("available: {}", known.join(", ")), |n| format!("did you mean `{n}`?"));
-        diags.push(Diagnostic::error("unknown-kit", name.span, format!("no kit `{}`", name.value)).help(help));
+        let help =
+            suggest(&name.value, known.iter().copied()).unwrap_or_else(|| format!("available: {}", known.join(", ")));
+        diags.error("unknown-kit", name.span, format!("no kit `{}`", name.value)).help(help);
     }
     kit
 }
@@ -239,6 +245,7 @@ variants:
             ("{ kit: consul, hosts: { a: } }", "needs hosts in the group consul_servers"),
             ("{ kit: bare, hosts: { a: { address: nowhere } } }", "not an IPv4 address"),
             ("{ kit: bare, hosts: { A: } }", "not a host name"),
+            ("{ kit: web, systemd: true, hosts: { a: } }", "only runit hosts"),
             ("{ kit: bare, hosts: {} }", "1 to 600 hosts"),
         ] {
             let (_, findings) = parse(&format!("drill: a\nrunbook: b\nlab: {lab}\nfaults: []\n"));

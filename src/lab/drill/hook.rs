@@ -3,8 +3,8 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use crate::base::BoxFuture;
-use crate::exec::{Canceller, Hook};
-use crate::lab::{Fault, Lab};
+use crate::exec::{Cancel, CancelLevel, Canceller, Hook};
+use crate::lab::{Fault, Lab, LabError};
 
 use super::fault::When;
 use super::observer::{DrillObserver, Phase};
@@ -14,6 +14,7 @@ pub(super) struct Breaker {
     pub lab: Lab,
     pub observer: Arc<dyn DrillObserver>,
     pub canceller: Arc<Canceller>,
+    pub cancel: Cancel,
     pub todo: Mutex<PendingFaults>,
 }
 
@@ -34,7 +35,7 @@ impl Breaker {
         };
         for (_, words, faults) in due {
             self.observer.phase(&Phase::Broken { words: words.clone() });
-            if let Err(why) = apply(&self.lab, faults).await {
+            if let Err(why) = apply(&self.lab, faults, &self.cancel).await {
                 self.todo.lock().unwrap_or_else(PoisonError::into_inner).failed.push(format!("{words}: {why}"));
                 let _ = self.canceller.more();
             }
@@ -52,9 +53,8 @@ impl Hook for Breaker {
     }
 }
 
-/// Causes faults, and waits for them.
-pub(super) async fn apply(lab: &Lab, faults: Vec<Fault>) -> Result<(), String> {
-    let lab = lab.clone();
-    let done = tokio::task::spawn_blocking(move || lab.faults(&faults)).await;
-    done.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
+/// Causes faults, and waits for them. Commands and waits end when the drill is cancelled.
+pub(super) async fn apply(lab: &Lab, faults: Vec<Fault>, cancel: &Cancel) -> Result<(), LabError> {
+    let (lab, cancel) = (lab.clone(), cancel.clone());
+    tokio::task::spawn_blocking(move || lab.faults_unless(&faults, &|| cancel.level() != CancelLevel::Go)).await?
 }

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::{Case, Drill, LabAccess, Part, Ready, inventory_text, prepare};
+use super::{Case, Drill, LabAccess, Part, Ready, inventory_text, moves, prepare};
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::{SourceId, Sources};
 use crate::lab::{Lab, LabError};
@@ -52,6 +52,27 @@ impl LoadedDrill {
             let env = spec.kit.variables().iter().map(|name| (*name, format!("{name} of the lab"))).collect();
             LabAccess { inventory: sources.add(name, inventory_text(spec)), folder: PathBuf::new(), env }
         };
+        let LabAccess { inventory, folder, env } = from_lab;
+        let access = |inventory| LabAccess { inventory, folder: folder.clone(), env: env.clone() };
+        let mut ready = self.plans(case, access(inventory), sources, diags)?;
+        let first = sources.get(inventory).text.to_string();
+        let failed = |error: LabError| diags.push(Diagnostic::error("lab", case.name.span, error.to_string()));
+        let moved = moves::settle(case.lab.as_ref()?, &first, &mut ready.faults).map_err(failed).ok()?;
+        // only addresses differ, so there are no new findings
+        let mut with = |text: String| {
+            let inventory = sources.add(format!("{} (its lab)", self.path.display()), text);
+            self.plans(case, access(inventory), sources, &Diagnostics::new())
+        };
+        if moved.at_run != first {
+            ready.recover = with(moved.at_run)?.recover;
+        }
+        if moved.at_end != first {
+            ready.verify = with(moved.at_end)?.verify;
+        }
+        Some(ready)
+    }
+
+    fn plans(&mut self, case: &Case, from_lab: LabAccess, sources: &mut Sources, diags: &Diagnostics) -> Option<Ready> {
         let (path, runbook_path, files) = (&self.path, &self.runbook_path, &mut self.files);
         let mut complete = |part, book: &mut Runbook, sources: &mut Sources| {
             let from = if part == Part::Recover { runbook_path } else { path };

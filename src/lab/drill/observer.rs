@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use super::prepare::Part;
 use crate::base::BoxFuture;
-use crate::event::Mode;
-use crate::journal::RunLog;
-use crate::plan::{Plan, RunFacts};
+use crate::event::{Closed, Mode};
+use crate::exec::{Dry, EngineError, Session};
+use crate::plan::Plan;
 use crate::transport::Transport;
 
 /// The progress of a drill.
@@ -33,22 +33,17 @@ pub enum Phase {
 
 /// What the executor needs for one part.
 pub struct Begin {
-    /// Its journal.
-    pub log: RunLog,
-    /// The values of `run.*` in templates.
-    pub facts: RunFacts,
+    pub session: Session<Closed>,
     /// The connections to hosts.
     pub transport: Arc<dyn Transport>,
     /// The task that shows the run, until its last event.
     pub shown: Option<tokio::task::JoinHandle<()>>,
-    /// The lock to hold during the run.
-    pub held: Option<crate::exec::RunbookLock>,
 }
 
 /// The caller of a drill.
 pub trait DrillObserver: Send + Sync {
-    /// Starts the run of a part.
-    fn begin<'a>(&'a self, part: Part, mode: Mode, plan: &'a Arc<Plan>) -> BoxFuture<'a, Result<Begin, String>>;
+    /// Starts the run of a part, or its dry run.
+    fn begin(&self, part: Part, dry: Option<Dry>, plan: Arc<Plan>) -> BoxFuture<'_, Result<Begin, EngineError>>;
     /// Shows the progress.
     fn phase(&self, phase: &Phase);
 }

@@ -6,10 +6,11 @@ use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
 use super::dry_run::DryRun;
+use crate::base::reason::Code;
 use crate::event::{Event, EventKind, Phase, RunState, Stage};
 
 /// The result of a drill, also of one that stopped early.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Outcome {
     /// The drill.
     pub drill: String,
@@ -37,6 +38,8 @@ pub struct Outcome {
     pub verdict: Option<String>,
     /// Its reason.
     pub reason: Option<String>,
+    /// The code of that reason.
+    pub code: Option<Code>,
     /// The dry run before the faults, if there are any and the run is expected to succeed.
     pub whole: Option<DryRun>,
     /// The dry run in the outage.
@@ -78,22 +81,7 @@ impl Outcome {
             runbook: drill.runbook.value.clone(),
             kit: case.kit.clone(),
             hosts: case.lab.as_ref().map_or(0, |lab| lab.hosts.len()),
-            as_expected: false,
-            unmet: Vec::new(),
-            interrupted: false,
-            recovered: false,
-            recovery_seconds: None,
-            run: None,
-            verdict: None,
-            reason: None,
-            whole: None,
-            broken: None,
-            phases: Vec::new(),
-            steps: Vec::new(),
-            before: BTreeMap::new(),
-            after: BTreeMap::new(),
-            outputs: serde_json::Value::Null,
-            events: Vec::new(),
+            ..Self::default()
         }
     }
 }

@@ -6,17 +6,18 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 
 use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::nearest::suggest;
+use crate::base::secret::SecretError;
 use crate::base::span::{SourceId, Sources};
 use crate::inventory::{HostName, Inventory, Name, Names, Selector};
 use crate::lab::access;
 use crate::lab::answers::Decisions;
 use crate::lab::record::Record;
-use crate::lab::{Fault, Mode, Place, Spec};
-use crate::plan::{self, Given, Plan, World};
+use crate::lab::{Endpoint, Fault, Isolation, Spec};
+use crate::plan::{self, Given, Plan, RunScope};
 use crate::runbook::{self, Body, OnFailure, Runbook, SecretFrom, Templates};
 use crate::text::{Sp, Tree};
 
-use super::expect::near;
 use super::fault::When;
 use super::file::{Case, Drill};
 
@@ -61,12 +62,11 @@ pub struct Ready {
 /// The inventory that a lab would write, to check a drill without a lab.
 #[must_use]
 pub fn inventory_text(spec: &Spec) -> String {
-    let place = |host: &crate::lab::HostSpec| Place { name: host.name.clone(), address: host.address, port: 22 };
-    let places: Vec<Place> = spec.hosts.iter().map(place).collect();
+    let places = Endpoint::of(spec);
     let record = Record {
         id: String::new(),
         spec: spec.clone(),
-        mode: Mode::Root,
+        mode: Isolation::Root,
         user: "ops".to_owned(),
         places: places.clone(),
     };
@@ -101,7 +101,7 @@ pub fn prepare(
     let mut main = runbook::parse(runbook, sources, diags)?;
     if main.name.value != drill.runbook.value {
         let message = format!("the name of this runbook is `{}`", main.name.value);
-        diags.push(Diagnostic::error("name", drill.runbook.span, message).and(main.name.span, "named here"));
+        diags.error("name", drill.runbook.span, message).and(main.name.span, "named here");
     }
     let mut main_files = Some(templates(Part::Recover, &mut main, sources));
     look(case, &main, &inventory, diags);
@@ -119,7 +119,7 @@ pub fn prepare(
     ];
     let mut plans = Vec::new();
     // the user's own secrets are not used
-    let secrets = |_: &SecretFrom| Err("set it below `params:` in the drill".to_owned());
+    let secrets = |_: &SecretFrom| Err(SecretError::NotGiven("drill"));
     for (part, mut book) in books {
         let found = if part == Part::Recover { main_files.take() } else { None };
         let files = found.unwrap_or_else(|| templates(part, &mut book, sources));
@@ -149,7 +149,7 @@ pub fn prepare(
     };
     let known = params.len() == case.params.len();
     let night = if known { None } else { rehearsed() }.unwrap_or_else(|| Arc::clone(&recover));
-    let world = World::offline(Arc::clone(&recover));
+    let world = RunScope::offline(Arc::clone(&recover));
     let mut faults = Vec::new();
     for moment in &case.faults {
         let path = |step: &Sp<String>| step.clone().map(|step| path_of(&step, &recover.runbook).unwrap_or(step));
@@ -158,9 +158,9 @@ pub fn prepare(
             When::Before(step) => When::Before(path(step)),
             When::After(step) => When::After(path(step)),
         };
-        match moment.faults(&mut |selector| world.resolve(selector)) {
+        match moment.faults(&world) {
             Ok(all) => faults.push((when, moment.words.clone(), all)),
-            Err(why) => diags.push(Diagnostic::error("wrong-hosts", moment.span, why)),
+            Err(why) => diags.push(why),
         }
     }
     (!diags.has_errors()).then_some(Ready { setup, night, recover, verify, faults })
@@ -226,10 +226,9 @@ pub fn check_answers(answers: &IndexMap<Sp<String>, Sp<String>>, runbook: &Runbo
         let gate = asked.is_none_or(asks);
         if !gate {
             let message = format!("step `{}` asks no question", id.value);
-            diags.push(
-                Diagnostic::error("no-question", id.span, message)
-                    .help("answers are for `confirm`, `ask` and `manual`, and for `rolling` with `confirm_after`"),
-            );
+            diags
+                .error("no-question", id.span, message)
+                .help("answers are for `confirm`, `ask` and `manual`, and for `rolling` with `confirm_after`");
         }
     }
 }
@@ -246,16 +245,16 @@ pub fn step(name: &Sp<String>, runbook: &Runbook, diags: &Diagnostics) {
     {
         let known: Vec<String> = runbook.all_steps().iter().map(|step| step.id.value.clone()).collect();
         let message = format!("runbook `{}` has no step `{}`", runbook.name.value, name.value);
-        let help = near(&name.value, known.iter().map(String::as_str));
-        diags.push(Diagnostic::error("unknown-step", name.span, message).maybe_help(help));
+        let help = suggest(&name.value, known.iter().map(String::as_str));
+        diags.error("unknown-step", name.span, message).maybe_help(help);
     }
 }
 
 pub(super) fn host(name: &Sp<String>, inventory: &Inventory, diags: &Diagnostics) {
     if inventory.host(&name.value).is_none() && !name.span.is_nowhere() {
         let message = format!("no host `{}`", name.value);
-        let help = near(&name.value, inventory.hosts().map(|host| host.name.as_str()));
-        diags.push(Diagnostic::error("unknown-hosts", name.span, message).maybe_help(help));
+        let help = suggest(&name.value, inventory.hosts().map(|host| host.name.as_str()));
+        diags.error("unknown-hosts", name.span, message).maybe_help(help);
     }
 }
 
@@ -272,7 +271,7 @@ fn not_the_controller(selector: &Selector, what: &str, diags: &Diagnostics) {
     for name in selector.names() {
         if name.value == HostName::CONTROLLER {
             let message = format!("{what} can run only on hosts of the lab, not on the controller");
-            diags.push(Diagnostic::error("not-in-the-lab", name.span, message));
+            diags.error("not-in-the-lab", name.span, message);
         }
     }
 }

@@ -4,9 +4,10 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::{Value, json};
 
 use super::fault::KINDS;
-use super::fault_fields::{FillDisk, Hosts, Kill, Run, SkewClock, Slow, Times};
+use super::fault_fields::{Data, FillDisk, Hosts, Kill, NewAddress, RunFields, Service, SkewClock, Slow, Times, Wait};
 use super::fields::Fields;
 use crate::inventory::Selector;
+use crate::text::Dur;
 use crate::text::schema::{self, forms};
 
 /// The schema of a drill.
@@ -36,14 +37,29 @@ fn form(kind: &str, g: &mut SchemaGenerator) -> (Schema, &'static str) {
     }
     match kind {
         "kill" => (of::<Kill>(g), "Kill a process; its service manager restarts it, unless `keep_down` is set."),
+        "stop" => (of::<Service>(g), "Stop a service cleanly."),
+        "start" => (of::<Service>(g), "Start a service."),
+        "restart" => (of::<Service>(g), "Stop a service, and start it."),
+        "reboot" => (of::<Selector>(g), "Shut hosts down cleanly, and start them."),
+        "new_address" => (of::<NewAddress>(g), "Move hosts to other addresses; their services are not restarted."),
+        "mend_link" => (of::<Selector>(g), "Restore the network links of hosts."),
+        "heal" => (json_schema!({ "const": "partitions" }), "End all partitions."),
+        "free_disk" => (of::<FillDisk>(g), "Free a disk that was filled."),
+        "wipe_data" => (of::<Data>(g), "Delete a file, or all that is in a folder."),
+        "damage_data" => (of::<Data>(g), "Overwrite the start of a file, or of all files in a folder."),
+        "keep_data" => (of::<Hosts>(g), "Copy the data for a later `stale_data`."),
+        "wait" => {
+            let (time, until) = (of::<Dur>(g), of::<Wait>(g));
+            (json_schema!({ "anyOf": [time, until] }), "Wait for a duration, or until a command succeeds.")
+        }
         "power_off" => (of::<Selector>(g), "Power hosts off; their disks keep their data."),
         "power_on" => (of::<Selector>(g), "Power hosts on."),
         "cut_link" => (of::<Selector>(g), "Cut the network links of hosts, also for SSH."),
         "slow" => (of::<Slow>(g), "Delay or drop packets to hosts."),
         "fill_disk" => (of::<FillDisk>(g), "Fill the disk of a path."),
-        "stale_data" => (of::<Hosts>(g), "Restore the data from before `setup`."),
+        "stale_data" => (of::<Hosts>(g), "Restore the data from before `setup`, or from `keep_data`."),
         "skew_clock" => (of::<SkewClock>(g), "Not possible in a lab."),
-        "run" => (of::<Run>(g), "Run a command as root."),
+        "run" => (of::<RunFields>(g), "Run a command as root."),
         _ => {
             let side = of::<Selector>(g);
             let words = "Separate two sets of hosts from each other, but not from the operator.";

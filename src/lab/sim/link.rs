@@ -19,9 +19,9 @@ use crate::base::clock::Clock as _;
 use crate::base::ids::UnitKey;
 use crate::base::permit::Permit;
 use crate::event::Phase;
-use crate::transport::log::Place;
+use crate::transport::log::LogPosition;
 use crate::transport::{
-    Answer, Bulk, Claims, Command, Cursor, Dialed, Done, Facts, Link, LinkError, Locked, LogSource, Look, Record,
+    Answer, Bulk, Claims, Command, Cursor, Dialed, Done, Facts, HostReader, Link, LinkError, Locked, LogSource, Record,
     Started, Ticket, Work,
 };
 
@@ -72,9 +72,9 @@ impl SimLink {
                     _ => LogSource::File(line.get(2..).unwrap_or_default().to_owned()),
                 };
                 let place = |line| match cursor(&host, &source(line)).at {
-                    Place::File { inode, size, fingerprint } => format!("F {inode} {size} {fingerprint}\n"),
-                    Place::Journal(at) | Place::Container(at) => format!("J {at}\n"),
-                    Place::Absent => "A\n".to_owned(),
+                    LogPosition::File { inode, size, fingerprint } => format!("F {inode} {size} {fingerprint}\n"),
+                    LogPosition::Journal(at) | LogPosition::Container(at) => format!("J {at}\n"),
+                    LogPosition::Absent => "A\n".to_owned(),
                 };
                 Answer { stdout: lines.map(place).collect::<String>().into_bytes(), ..Answer::default() }
             }
@@ -191,13 +191,11 @@ fn said(host: &mut Host, script: &str, argv: Option<&Vec<String>>) -> Answer {
 /// The current end of a log.
 fn cursor(host: &Host, source: &LogSource) -> Cursor {
     let at = match source {
-        LogSource::File(path) => host.machine.files.read(path).map_or(Place::Absent, |content| Place::File {
-            inode: 1,
-            size: content.len() as u64,
-            fingerprint: "0:0".to_owned(),
+        LogSource::File(path) => host.machine.files.read(path).map_or(LogPosition::Absent, |content| {
+            LogPosition::File { inode: 1, size: content.len() as u64, fingerprint: "0:0".to_owned() }
         }),
-        LogSource::Journal(unit) => Place::Journal(format!("s={}", host.journal.get(unit).map_or(0, Vec::len))),
-        LogSource::Container(_) => Place::Absent,
+        LogSource::Journal(unit) => LogPosition::Journal(format!("s={}", host.journal.get(unit).map_or(0, Vec::len))),
+        LogSource::Container(_) => LogPosition::Absent,
     };
     Cursor { source: source.clone(), at }
 }
@@ -207,7 +205,7 @@ fn now<'a, T: Send + 'a>(value: T) -> BoxFuture<'a, T> {
     Box::pin(std::future::ready(value))
 }
 
-impl Look for SimLink {
+impl HostReader for SimLink {
     fn ask<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>> {
         now(self.answer(ask))
     }
@@ -232,7 +230,7 @@ impl Link for SimLink {
         &self.facts
     }
 
-    fn look(&self) -> &dyn Look {
+    fn look(&self) -> &dyn HostReader {
         self
     }
 

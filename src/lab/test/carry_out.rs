@@ -1,19 +1,23 @@
 //! Runs a case with the usual executor, but on simulated hosts and in simulated time.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use tokio::task::JoinHandle;
+
 use super::prepare::Ready;
-use crate::event::{Closed, RunState};
-use crate::exec::{Asking, Cancel, Dry, Setup, execute};
-use crate::journal::RunLog;
+use crate::base::clock::Clock;
+use crate::base::secret::Redactor;
+use crate::event::{Closed, Mode, RunState};
+use crate::exec::{Broken, Cancel, Dry, Engine, EngineError, NewRun, Wiring};
+use crate::journal::{Journal, RunLog};
 use crate::lab::drill::Seen;
 use crate::lab::sim::{Hosts, Simulated};
-use crate::plan::RunFacts;
 
 /// The result of a case.
 #[derive(Debug)]
-pub struct Ended {
+pub struct CaseResult {
     /// How the run ended.
     pub closed: Closed,
     /// The state of the run.
@@ -26,45 +30,54 @@ pub struct Ended {
     pub unknown: Vec<(String, Vec<String>)>,
 }
 
-/// The hosts of a case. Call it in the runtime of the run, whose time they use.
-#[must_use]
-pub fn hosts(ready: &mut Ready) -> Arc<Hosts> {
-    Arc::new(Hosts::new(&ready.plan.inventory, std::mem::take(&mut ready.world)))
+/// Why a case has no result.
+#[derive(Debug, thiserror::Error)]
+pub enum CaseError {
+    #[error(transparent)]
+    Io(#[from] std::io::Error),
+    #[error(transparent)]
+    Engine(#[from] EngineError),
+    #[error(transparent)]
+    Broken(#[from] Broken),
 }
 
-/// Runs a case whose run was started in the journal. The error is that of the journal.
-pub async fn carry_out(ready: Ready, log: RunLog, facts: RunFacts, hosts: Arc<Hosts>) -> Result<Ended, String> {
-    let Ready { plan, answers, expect, .. } = ready;
+/// Starts a task that shows a run until its last event.
+pub type Show = fn(&RunLog, Arc<dyn Clock>) -> JoinHandle<()>;
+
+/// Runs a case in simulated time, which passes only while all tasks wait.
+pub fn carry_out(ready: Ready, show: Option<Show>) -> Result<CaseResult, CaseError> {
+    let folder = tempfile::Builder::new().prefix("refloat-test-").tempdir()?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build()?;
+    runtime.block_on(simulate(ready, &folder.path().join("journal"), show))
+}
+
+async fn simulate(ready: Ready, journal: &Path, show: Option<Show>) -> Result<CaseResult, CaseError> {
+    let Ready { plan, answers, expect, world, mode, run, .. } = ready;
+    let hosts = Arc::new(Hosts::new(&plan.inventory, world));
+    let clock: Arc<dyn Clock> = Arc::clone(&hosts) as _;
+    let journal = Journal::simulated(journal, Arc::clone(&clock), Redactor::default()).map_err(EngineError::from)?;
+    let engine = Engine::new(journal, Arc::clone(&clock)).with_locks(None);
+    let new = NewRun { id: Some(run), ..NewRun::default() };
+    let session = match mode.into() {
+        Mode::Run => engine.start(plan, new).await?,
+        Mode::Check => engine.check(plan, new, Dry::default()).await?,
+    };
+    let log = session.run.log.clone();
+    let shown = show.map(|show| show(&log, clock));
     hosts.attach(log.clone());
     // kept until the end, so that nothing cancels the run
-    let (canceller, cancel) = Cancel::pair();
-    let setup = Setup {
-        plan,
-        log: log.clone(),
-        transport: Arc::new(Simulated(Arc::clone(&hosts))),
-        operator: Arc::new(answers),
-        clock: Arc::clone(&hosts) as _,
-        cancel,
-        facts,
-        hook: Arc::clone(&hosts) as _,
-        again: None,
-        takeover: None,
-        asking: Asking::default(),
-        dry: Dry::default(),
-    };
-    let closed = execute(setup).await.map_err(|broken| broken.to_string())?;
-    drop(canceller);
+    let (_canceller, cancel) = Cancel::pair();
+    let wiring = Wiring::new(Arc::new(Simulated(Arc::clone(&hosts))), Arc::new(answers), cancel);
+    let closed = session.execute(Wiring { hook: Arc::clone(&hosts) as _, ..wiring }).await?;
     hosts.detach();
     let state = log.state();
-    let took = crate::base::clock::Clock::elapsed(&*hosts);
-    let seen = Seen {
-        verdict: closed.verdict,
-        reason: closed.reason.as_str(),
-        step: closed.step.as_deref(),
-        took,
-        state: &state,
-    };
+    let took = Clock::elapsed(&*hosts);
+    let seen =
+        Seen { verdict: closed.verdict, reason: &closed.reason, step: closed.step.as_deref(), took, state: &state };
     let mut unmet = expect.unmet(&seen, &mut |host, path| hosts.file(host, path));
     unmet.extend(expect.unmet_commands(&|host| hosts.ran(host)));
-    Ok(Ended { unknown: hosts.unknown(), closed, state, took, unmet })
+    if let Some(shown) = shown {
+        let _ = shown.await;
+    }
+    Ok(CaseResult { unknown: hosts.unknown(), closed, state, took, unmet })
 }

@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::ids::RunId;
 use crate::base::span::{SourceId, Sources};
 use crate::event;
@@ -47,7 +47,7 @@ struct CaseFields {
     inventory: IndexMap<Sp<String>, Option<SimpleHost>>,
     /// Whether to run or to check the runbook.
     #[serde(default)]
-    mode: Mode,
+    mode: TestMode,
     /// Params of the run.
     #[serde(default)]
     params: IndexMap<Sp<String>, Tree>,
@@ -69,7 +69,7 @@ struct CaseFields {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "test-mode")]
-pub enum Mode {
+pub enum TestMode {
     /// `refloat run`.
     #[default]
     Run,
@@ -77,11 +77,11 @@ pub enum Mode {
     Check,
 }
 
-impl From<Mode> for event::Mode {
-    fn from(mode: Mode) -> Self {
+impl From<TestMode> for event::Mode {
+    fn from(mode: TestMode) -> Self {
         match mode {
-            Mode::Run => Self::Run,
-            Mode::Check => Self::Check,
+            TestMode::Run => Self::Run,
+            TestMode::Check => Self::Check,
         }
     }
 }
@@ -103,7 +103,7 @@ pub struct Case {
     /// The hosts.
     pub hosts: IndexMap<Sp<String>, SimpleHost>,
     /// Whether it is a run or a dry run.
-    pub mode: Mode,
+    pub mode: TestMode,
     /// The params of the run.
     pub params: IndexMap<Sp<String>, Tree>,
     /// The answers to questions, by step.
@@ -126,9 +126,7 @@ impl Test {
         for case in fields.cases {
             if let Some(before) = cases.iter().find(|other| other.name.value == case.name.value) {
                 let message = format!("duplicate case `{}`", case.name.value);
-                diags.push(
-                    Diagnostic::error("same-variant", case.name.span, message).and(before.name.span, "first used here"),
-                );
+                diags.error("same-variant", case.name.span, message).and(before.name.span, "first used here");
             }
             // a null param is kept, so that `rehearse` does not set it
             let params = case.params.into_iter().map(|(name, value)| (name, Some(value))).collect();
@@ -145,7 +143,7 @@ impl Test {
         }
         if cases.is_empty() && !diags.has_errors_within(tree.span) {
             let message = "this test has no cases";
-            diags.push(Diagnostic::error("no-case", fields.test.span, message).help("add `cases: [ { name: … } ]`"));
+            diags.error("no-case", fields.test.span, message).help("add `cases: [ { name: … } ]`");
         }
         Some(Self { runbook: fields.test, cases })
     }

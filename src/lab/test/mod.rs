@@ -13,9 +13,9 @@ mod recorded;
 mod update;
 mod world;
 
-pub use carry_out::{Ended, carry_out, hosts};
+pub use carry_out::{CaseError, CaseResult, Show, carry_out};
 pub use differs::differences;
-pub use file::{Case, Mode, Test};
+pub use file::{Case, Test, TestMode};
 pub use load::{LoadedTest, load_test, load_test_text};
 pub use prepare::{Ready, prepare};
 pub use recorded::{Recorded, own};

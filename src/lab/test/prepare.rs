@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use super::file::{Case, Mode, Test, of_run};
-use crate::base::diag::{Diagnostic, Diagnostics};
+use super::file::{Case, Test, TestMode, of_run};
+use crate::base::diag::Diagnostics;
 use crate::base::ids::RunId;
+use crate::base::secret::SecretError;
 use crate::base::span::{SourceId, Sources};
 use crate::inventory::{HostName, Inventory, Selector};
 use crate::lab::answers::Answers;
-use crate::lab::drill::{self, Expect, Place};
+use crate::lab::drill::{self, Expect, FileKind};
 use crate::lab::sim::{self, HostDescription};
 use crate::plan::{self, Given, Plan};
 use crate::runbook::{self, Runbook, SecretFrom, Templates};
@@ -22,7 +23,7 @@ pub struct Ready {
     /// The id of its run.
     pub run: RunId,
     /// Whether it is a run or a dry run.
-    pub mode: Mode,
+    pub mode: TestMode,
     /// Its plan.
     pub plan: Arc<Plan>,
     /// The state of the hosts.
@@ -47,7 +48,7 @@ pub fn prepare(
     let mut book = runbook::parse(runbook, sources, diags)?;
     if book.name.value != test.runbook.value {
         let message = format!("the name of this runbook is `{}`", book.name.value);
-        diags.push(Diagnostic::error("name", test.runbook.span, message).and(book.name.span, "named here"));
+        diags.error("name", test.runbook.span, message).and(book.name.span, "named here");
     }
     let templates = files(&mut book, sources);
     // findings for the same hosts were reported with an earlier case
@@ -58,7 +59,7 @@ pub fn prepare(
     drill::check_answers(&case.answers, &book, diags);
     drill::check_approvals(&case.approvals, &book, diags);
     let world = world(case, &run, &book, &inventory, diags);
-    let expect = case.expect.as_ref().and_then(|tree| Expect::decode(&of_run(tree, &run), Place::Test, diags));
+    let expect = case.expect.as_ref().and_then(|tree| Expect::decode(&of_run(tree, &run), FileKind::Test, diags));
     let expect = expect.unwrap_or_default();
     expect.check(&book, &inventory, diags);
     let answers = Answers::new(drill::answers(&case.answers, &book), "the test")
@@ -66,7 +67,7 @@ pub fn prepare(
     let params = given(case, &book);
     // a test must not depend on the user's environment
     let env = |_: &str| None;
-    let secrets = |_: &SecretFrom| Err("set it below `params:` in the test".to_owned());
+    let secrets = |_: &SecretFrom| Err(SecretError::NotGiven("test"));
     let given =
         Given { params: &[], written: Some((&params, case.name.span)), limit: None, env: &env, secrets: &secrets };
     let plan = plan::build(book, inventory, &templates, &given, sources, diags)?;
@@ -76,7 +77,7 @@ pub fn prepare(
 
 /// The params of a case, without null values. In a dry run, `rehearse` sets the others.
 fn given(case: &Case, book: &Runbook) -> IndexMap<Sp<String>, Tree> {
-    let all = if case.mode == Mode::Check { book.rehearsed(&case.params) } else { case.params.clone() };
+    let all = if case.mode == TestMode::Check { book.rehearsed(&case.params) } else { case.params.clone() };
     all.into_iter().filter(|(_, value)| value.value != Node::Null).collect()
 }
 

@@ -5,11 +5,11 @@ use crate::event::{Forecast, Phase, RunState, Stage, StepOutcome};
 use crate::lab::drill::Wanted;
 use crate::text::{Node, Tree, yaml};
 
-use super::Ended;
+use super::CaseResult;
 
 /// The content of a test file with an updated `expect`.
 #[must_use]
-pub fn updated(text: &str, expect: &Tree, ended: &Ended) -> String {
+pub fn updated(text: &str, expect: &Tree, ended: &CaseResult) -> String {
     let Node::Map(entries) = &expect.value else { return text.to_owned() };
     let mut text = text.to_owned();
     // from the end, so that earlier positions stay valid
@@ -60,12 +60,13 @@ impl Seen {
 }
 
 /// The actual value of a key; none if the key is not updated.
-fn seen(key: &str, ended: &Ended) -> Option<Seen> {
+fn seen(key: &str, ended: &CaseResult) -> Option<Seen> {
     let state = &ended.state;
     let (word, list) = (Seen::Word, Seen::List);
     Some(match key {
         "outcome" => word(Wanted::of(ended.closed.verdict)?.word().to_owned()),
         "step" => word(ended.closed.step.as_deref().map_or("null".to_owned(), id)),
+        "code" => word(ended.closed.reason.code?.to_string()),
         "message" => Seen::Words(ended.closed.reason.as_str().lines().next().unwrap_or_default().to_owned()),
         "changed" => list(steps(state, Phase::Apply, |outcome| matches!(outcome, StepOutcome::Changed))),
         "skipped" => list(steps(state, Phase::Apply, |outcome| matches!(outcome, StepOutcome::Skipped { .. }))),

@@ -1,0 +1,17 @@
+#!/bin/bash
+# Wipes or damages data of a host. Runs in the lab's namespaces, where the disks are mounted.
+# Arguments: host, path, `wipe` or `damage`. Prints `none` if the host's disks do not have the path.
+set -eu
+disk=$(realpath "$REFLOAT_LAB_DIR/disk/$1")
+# `..` and absolute links lead to the files of this machine
+if ! path=$(realpath -eq "$disk/$2") || [[ $path != "$disk"/* ]]; then
+    echo none
+elif [ "$3" = damage ]; then
+    find "$path" -type f -size +0 -printf '%s %p\0' | while read -r -d '' size file; do
+        yes damaged | head -c $((size < 65536 ? size : 65536)) 1<>"$file"
+    done
+elif [ -d "$path" ]; then
+    find "$path" -mindepth 1 -delete
+else
+    rm "$path"
+fi

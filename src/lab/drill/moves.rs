@@ -1,0 +1,36 @@
+//! Where the faults of a drill move its hosts, so that the run and `verify` find them there.
+
+use crate::lab::{Endpoint, Fault, LabError, Spec, address};
+
+use super::fault::When;
+
+/// The texts of a lab's inventory.
+pub(super) struct Inventories {
+    /// When the run starts.
+    pub(super) at_run: String,
+    /// After all faults.
+    pub(super) at_end: String,
+}
+
+/// Gives each [`Fault::NewAddress`] its address, and follows the moves in the inventory.
+pub(super) fn settle(
+    spec: &Spec,
+    inventory: &str,
+    faults: &mut [(When, String, Vec<Fault>)],
+) -> Result<Inventories, LabError> {
+    let mut places = Endpoint::of(spec);
+    let mut text = inventory.to_owned();
+    let mut follow = |first: bool| -> Result<String, LabError> {
+        let due = faults.iter_mut().filter(|(when, ..)| (*when == When::First) == first);
+        for fault in due.flat_map(|(_, _, faults)| faults) {
+            let Fault::NewAddress { host, address: wish } = fault else { continue };
+            let Some(index) = places.iter().position(|place| place.name == *host) else { continue };
+            let new = address::choose(spec, &places, &places[index], *wish)?;
+            text = address::in_inventory(&text, places[index].address, new);
+            places[index].address = new;
+            *wish = Some(new);
+        }
+        Ok(text.clone())
+    };
+    Ok(Inventories { at_run: follow(true)?, at_end: follow(false)? })
+}

@@ -1,0 +1,137 @@
+//! The client of the service: it keeps writing unique values, and looks at the service for the judge.
+
+use std::collections::BTreeSet;
+use std::sync::mpsc::{Receiver, RecvTimeoutError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use crate::base::clock::{Clock as _, SystemClock};
+use crate::lab::{Lab, LabError, power, up};
+
+use super::file::Random;
+use super::record::{Disks, Look};
+
+/// The pause between writes.
+const PACE: Duration = Duration::from_millis(600);
+/// The time limit of a background write.
+const WRITE: Duration = Duration::from_secs(2);
+/// The time limit of the judge's commands.
+const LOOK: Duration = Duration::from_secs(15);
+
+pub(super) struct Client<'a> {
+    lab: &'a Lab,
+    random: &'a Random,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    /// The hosts to write through.
+    hosts: Vec<String>,
+    last: u32,
+    acknowledged: Vec<u32>,
+}
+
+/// Works on all items at the same time.
+pub(super) fn at_once<I: Sync, T: Send>(items: &[I], work: impl Fn(&I) -> T + Sync) -> Vec<T> {
+    let work = &work;
+    std::thread::scope(|scope| {
+        let running: Vec<_> = items.iter().map(|item| scope.spawn(move || work(item))).collect();
+        running.into_iter().map(|one| one.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))).collect()
+    })
+}
+
+impl<'a> Client<'a> {
+    pub(super) fn new(lab: &'a Lab, random: &'a Random) -> Self {
+        Self { lab, random, state: Mutex::default() }
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Writes and looks through these hosts from now on.
+    pub(super) fn use_hosts(&self, hosts: Vec<String>) {
+        self.state().hosts = hosts;
+    }
+
+    /// Writes through each host in turn, until the sender of `stop` is dropped.
+    pub(super) fn keep_writing(&self, stop: &Receiver<()>) {
+        let mut turn = 0;
+        while stop.recv_timeout(PACE) == Err(RecvTimeoutError::Timeout) {
+            let host = self.state().hosts.iter().cycle().nth(turn).cloned();
+            if let Some(host) = host {
+                self.write(&host, WRITE);
+            }
+            turn += 1;
+        }
+    }
+
+    /// Runs a bash command on a host as root, without SSH, and returns its output.
+    pub(super) fn shell(&self, host: &str, command: &str, limit: Duration) -> Result<String, LabError> {
+        let (path, limit) = (format!("PATH=/opt/lab/bin:{}", up::PATH), limit.as_secs().to_string());
+        power::inside(self.lab, host, &["env", "-i", &path, "timeout", &limit, "bash", "-c", command])
+    }
+
+    pub(super) fn acknowledged(&self) -> Vec<u32> {
+        self.state().acknowledged.clone()
+    }
+
+    /// Writes a new value, and returns it if it is acknowledged.
+    fn write(&self, host: &str, limit: Duration) -> Option<u32> {
+        let value = {
+            let mut state = self.state();
+            state.last += 1;
+            state.last
+        };
+        self.shell(host, &format!("export VALUE={value}\n{}", self.random.commands.write), limit).ok()?;
+        self.state().acknowledged.push(value);
+        Some(value)
+    }
+
+    pub(super) fn runs_on(&self, host: &str) -> bool {
+        let name = shlex::try_quote(&self.random.process).unwrap_or_default();
+        self.shell(host, &format!("pgrep -x -- {name}"), LOOK).is_ok()
+    }
+
+    fn values(&self, host: &str, command: &str) -> Result<BTreeSet<u32>, LabError> {
+        let printed = self.shell(host, command, LOOK)?;
+        Ok(printed.lines().filter_map(|line| line.trim().parse().ok()).collect())
+    }
+
+    /// The values on the disks of hosts.
+    pub(super) fn disks(&self, hosts: &[String]) -> Result<Disks, LabError> {
+        let stored = |host: &String| self.values(host, &self.random.commands.stored).map(|all| (host.clone(), all));
+        at_once(hosts, stored).into_iter().collect()
+    }
+
+    /// Writes through each host where the service runs, again and again for `patience`. Then asks who leads, and reads.
+    pub(super) fn look(&self, patience: Duration) -> Look {
+        let (hosts, clock) = (self.state().hosts.clone(), SystemClock::default());
+        let write = |host: &String| {
+            loop {
+                let runs = self.runs_on(host);
+                let value = if runs { self.write(host, LOOK) } else { None };
+                // a service that was just started may have no process yet
+                let patience = if runs { patience } else { patience.min(PACE) };
+                if value.is_some() || clock.elapsed() >= patience {
+                    return (runs, value);
+                }
+                std::thread::sleep(PACE);
+            }
+        };
+        let mut look = Look::default();
+        for (host, (runs, value)) in hosts.iter().zip(at_once(&hosts, write)) {
+            look.running.extend(runs.then(|| host.clone()));
+            look.accepted.extend(value.map(|value| (host.clone(), value)));
+        }
+        let writers: Vec<String> = look.accepted.keys().cloned().collect();
+        let leads = |host: &String| self.shell(host, &self.random.commands.leads, LOOK).ok().map(|_| host.clone());
+        if look.works() {
+            look.leaders = at_once(&look.running, leads).into_iter().flatten().collect();
+        }
+        look.acknowledged = self.state().acknowledged.len();
+        look.values = writers.iter().find_map(|host| self.values(host, &self.random.commands.read).ok());
+        look
+    }
+}

@@ -1,0 +1,218 @@
+//! The key `random` of a drill: its labs, its faults, and what a fault does in a lab.
+
+use std::time::Duration;
+
+use indexmap::IndexMap;
+
+use crate::base::diag::Diagnostics;
+use crate::lab::{Fault, Spec};
+use crate::template::Value;
+use crate::text::{self, Tree};
+
+use super::fields::{Commands, Fields};
+use super::outage::{Hit, Kind, Outage};
+
+const SETTLE: Duration = Duration::from_secs(5);
+
+/// What outages are generated from.
+#[derive(Clone, Debug)]
+pub struct Random {
+    /// The labs to choose from, by name.
+    pub labs: IndexMap<String, World>,
+    pub(super) area: Option<String>,
+    pub(super) service: String,
+    pub(super) process: String,
+    pub(super) faults: IndexMap<Kind, Rule>,
+    pub(super) wait_on: Vec<String>,
+    pub(super) commands: Commands,
+}
+
+/// A lab to choose.
+#[derive(Clone, Debug)]
+pub struct World {
+    /// Its hosts.
+    pub spec: Spec,
+    /// The same, as the file has them.
+    pub(super) written: serde_json::Value,
+    pub(super) weight: u32,
+    pub(super) settle: Duration,
+}
+
+/// A kind of fault to choose.
+#[derive(Clone, Debug)]
+pub(super) struct Rule {
+    pub(super) weight: u32,
+    pub(super) causes: Vec<String>,
+    pub(super) path: String,
+}
+
+/// Why words are no outage of a drill.
+#[derive(Debug, thiserror::Error)]
+pub enum NoOutage {
+    #[error("no {what} `{name}`; available: {known}")]
+    Unknown { what: &'static str, name: String, known: String },
+    #[error("expected `LAB: FAULT HOST...; FAULT HOST...`, with `@N` before at most one fault")]
+    Form,
+    #[error("a partition needs hosts on its other side")]
+    OneSide,
+}
+
+fn unknown<S: AsRef<str>>(what: &'static str, name: &str, known: impl Iterator<Item = S>) -> NoOutage {
+    let known: Vec<String> = known.map(|name| name.as_ref().to_owned()).collect();
+    NoOutage::Unknown { what, name: name.to_owned(), known: known.join(", ") }
+}
+
+impl World {
+    pub(super) fn hosts(&self) -> Vec<String> {
+        self.spec.hosts.iter().map(|host| host.name.clone()).collect()
+    }
+}
+
+impl Random {
+    /// Checks the fields, and reports all findings. `spec` reads a lab.
+    pub(in crate::lab) fn new(fields: Fields, spec: &dyn Fn(&Tree) -> Option<Spec>, diags: &Diagnostics) -> Self {
+        let mut labs = IndexMap::new();
+        for (name, world) in fields.labs.value {
+            if !text::is_kebab(&name.value) {
+                diags.error("name", name.span, format!("`{}` is not a valid name", name.value)).help("use kebab-case");
+            }
+            let Some(spec) = spec(&world.lab) else { continue };
+            let (weight, settle) = (world.weight.unwrap_or(1), world.settle.map_or(SETTLE, Duration::from));
+            labs.insert(name.value, World { spec, written: Value::from_tree(&world.lab).to_json(), weight, settle });
+        }
+        let mut faults = IndexMap::new();
+        for (name, rule) in fields.faults.value {
+            let Some(kind) = Kind::named(&name.value) else {
+                let known = Kind::ALL.map(Kind::name).join(", ");
+                diags
+                    .error("wrong-value", name.span, format!("no fault `{}`", name.value))
+                    .help(format!("available: {known}"));
+                continue;
+            };
+            let rule = rule.unwrap_or_default();
+            let path = rule.path.unwrap_or_else(|| fields.data.clone());
+            faults.insert(kind, Rule { weight: rule.weight.unwrap_or(1), causes: rule.causes, path });
+        }
+        for (what, span, any) in [
+            ("lab", fields.labs.span, labs.values().any(|world| world.weight > 0)),
+            ("fault", fields.faults.span, faults.values().any(|rule| rule.weight > 0)),
+        ] {
+            if !any && !span.is_nowhere() && !diags.has_errors_within(span) {
+                diags.error("wrong-value", span, format!("expected at least one {what} with a weight above 0"));
+            }
+        }
+        let process = fields.process.unwrap_or_else(|| fields.service.clone());
+        let Fields { area, service, wait_on, commands, .. } = fields;
+        Self { labs, area, service, process, faults, wait_on, commands }
+    }
+
+    /// Reads an outage from the words in which it is shown.
+    pub fn outage(&self, words: &str) -> Result<Outage, NoOutage> {
+        let (lab, faults) = words.split_once(':').ok_or(NoOutage::Form)?;
+        let all = self.labs.get(lab).ok_or_else(|| unknown("lab", lab, self.labs.keys()))?.hosts();
+        let mut outage = Outage { lab: lab.to_owned(), before: Vec::new(), during: None };
+        for fault in faults.split(';').map(str::trim).filter(|fault| !fault.is_empty()) {
+            match fault.strip_prefix('@') {
+                None => outage.before.push(self.hit(fault, &all)?),
+                Some(rest) => {
+                    let (changes, fault) = rest.split_once(' ').ok_or(NoOutage::Form)?;
+                    let changes = changes.parse::<usize>().ok().filter(|n| *n > 0 && outage.during.is_none());
+                    outage.during = Some((changes.ok_or(NoOutage::Form)?, self.hit(fault, &all)?));
+                }
+            }
+        }
+        Ok(outage)
+    }
+
+    fn hit(&self, words: &str, all: &[String]) -> Result<Hit, NoOutage> {
+        let (name, named) = words.split_once(' ').ok_or(NoOutage::Form)?;
+        let kind = Kind::named(name).filter(|kind| self.faults.contains_key(kind));
+        let kind = kind.ok_or_else(|| unknown("fault", name, self.faults.keys().map(|kind| kind.name())))?;
+        let named: Vec<&str> = named.split_whitespace().collect();
+        if let Some(other) = named.iter().find(|name| !all.iter().any(|host| host == **name)) {
+            return Err(unknown("host", other, all.iter()));
+        }
+        let hosts: Vec<String> = all.iter().filter(|host| named.contains(&host.as_str())).cloned().collect();
+        if kind == Kind::Partition && hosts.len() == all.len() {
+            return Err(NoOutage::OneSide);
+        }
+        Ok(Hit { kind, hosts })
+    }
+
+    pub(super) fn path(&self, kind: Kind) -> String {
+        self.faults.get(&kind).map(|rule| rule.path.clone()).unwrap_or_default()
+    }
+
+    /// What a hit does in a lab with these hosts: groups of faults, one after the other.
+    pub(super) fn effects(&self, hit: &Hit, all: &[String]) -> Vec<Vec<Fault>> {
+        let each = |make: &dyn Fn(String) -> Fault| hit.hosts.iter().cloned().map(make).collect::<Vec<_>>();
+        let (service, path) = (|| self.service.clone(), || self.path(hit.kind));
+        let kill = each(&|host| Fault::Kill { host, process: self.process.clone(), keep_down: true });
+        let start = each(&|host| Fault::Start { host, service: service() });
+        let power_off = each(&|host| Fault::PowerOff { host });
+        match hit.kind {
+            Kind::Kill => vec![kill],
+            Kind::Stop => vec![each(&|host| Fault::Stop { host, service: service() })],
+            Kind::Restart => vec![each(&|host| Fault::Restart { host, service: service() })],
+            Kind::PowerOff => vec![power_off],
+            Kind::Reboot => vec![each(&|host| Fault::Reboot { host })],
+            Kind::Partition => {
+                let others = all.iter().filter(|host| !hit.hosts.contains(host)).cloned().collect();
+                vec![vec![Fault::Partition { a: hit.hosts.clone(), b: others }]]
+            }
+            Kind::WipeData => vec![kill, each(&|host| Fault::WipeData { host, path: path() }), start],
+            Kind::DamageData => vec![kill, each(&|host| Fault::DamageData { host, path: path() }), start],
+            Kind::FillDisk => vec![each(&|host| Fault::FillDisk { host, path: path() })],
+            Kind::NewAddress => {
+                // one by one, so that each takes another free address
+                let moves = hit.hosts.iter().map(|host| vec![Fault::NewAddress { host: host.clone(), address: None }]);
+                [power_off].into_iter().chain(moves).chain([each(&|host| Fault::PowerOn { host })]).collect()
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+impl Random {
+    /// The labs `one` and `three`, with hosts from `h-1` on, and all faults. A fault's name is its cause.
+    pub(super) fn example() -> Self {
+        let world = |n| World {
+            spec: Spec::numbered("h", n, "all-of-them"),
+            written: serde_json::json!({ "kit": "bare", "hosts": { format!("h-[1:{n}]"): null } }),
+            weight: 1,
+            settle: SETTLE,
+        };
+        let rule = |kind: Kind| Rule { weight: 1, causes: vec![kind.name().to_owned()], path: "/data".to_owned() };
+        Self {
+            labs: [("one".to_owned(), world(1)), ("three".to_owned(), world(3))].into(),
+            area: None,
+            service: "db".to_owned(),
+            process: "db".to_owned(),
+            faults: Kind::ALL.into_iter().map(|kind| (kind, rule(kind))).collect(),
+            wait_on: Vec::new(),
+            commands: Commands { write: "put".to_owned(), ..Commands::default() },
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn wrong_words_are_refused() {
+        for (words, why) in [
+            ("three", "expected `LAB:"),
+            ("two: kill h-1", "no lab `two`; available: one, three"),
+            ("one: kill", "expected `LAB:"),
+            ("one: melt h-1", "no fault `melt`"),
+            ("one: kill h-2", "no host `h-2`; available: h-1"),
+            ("one: partition h-1", "its other side"),
+            ("one: @0 kill h-1", "expected `LAB:"),
+            ("one: @1 kill h-1; @2 kill h-1", "at most one"),
+        ] {
+            let error = Random::example().outage(words).unwrap_err().to_string();
+            assert!(error.contains(why), "{words}: {error}");
+        }
+    }
+}

@@ -1,0 +1,36 @@
+//! Generated outages: random faults in a lab, a simulated person who follows `refloat diagnose`, and a judge.
+//!
+//! ```text
+//! seed → generate → Outage → play (lab, client, person) → Record → judge → Judgement
+//!                      ▲                                                      │
+//!                      └────────────────────── reduce ◄───────────────────────┘
+//! ```
+//!
+//! Only `play` has effects. The key `random` of a drill file ([`Random`]) has all that is known of the service. The judge
+//! reads it through the commands of that key, and never through a runbook.
+//!
+//! Limits: a seed fixes the faults, not their timing or who leads, so a replay can end differently.
+
+mod client;
+mod fields;
+mod file;
+mod generate;
+mod judge;
+mod ledger;
+mod outage;
+mod person;
+mod program;
+mod record;
+mod reduce;
+mod variant;
+
+pub(super) use fields::Fields;
+pub use file::{NoOutage, Random, World};
+pub use generate::generate;
+pub use judge::{Judgement, Verdict, judge};
+pub use outage::Outage;
+pub use person::play;
+pub use program::Program;
+pub use record::Record;
+pub use reduce::reduce;
+pub use variant::variant;

@@ -1,0 +1,82 @@
+//! Prints an outage as the variant of an ordinary drill.
+
+use serde_json::json;
+
+use crate::lab::Fault;
+
+use super::file::Random;
+use super::outage::Outage;
+use super::record::{Entry, Record};
+
+/// An entry for the `variants` of the drill of the first runbook that was run. It has the faults of the record, and a
+/// write wherever one was accepted between them.
+#[must_use]
+pub fn variant(random: &Random, outage: &Outage, record: &Record) -> String {
+    let world = &random.labs[&outage.lab];
+    let mut faults: Vec<String> = random.commands.setup.iter().map(|setup| Fault::run("all", setup).yaml()).collect();
+    let (mut run, mut is_called) = (None, false);
+    for entry in &record.entries {
+        match entry {
+            Entry::Hit { hit, after } => {
+                let after = after.as_ref().map(|step| format!(", after: {}", json!(step))).unwrap_or_default();
+                let wait = (!is_called).then_some(Fault::Wait { time: world.settle });
+                let all = random.effects(hit, &record.hosts).into_iter().flatten().chain(wait);
+                faults.extend(all.map(|fault| fault.yaml() + &after));
+            }
+            Entry::Looked(look) if !is_called => faults.extend(look.accepted.first().map(|(host, value)| {
+                Fault::run(host, &format!("export VALUE={value}\n{}", random.commands.write)).yaml()
+            })),
+            Entry::Diagnosed(..) => is_called = true,
+            Entry::Ran(Some(followed), ended) => {
+                run = Some((followed, ended));
+                break;
+            }
+            _ => {}
+        }
+    }
+    let mut lines = vec![format!("- name: {}", json!(outage.to_string()))];
+    if let Some((followed, ended)) = run {
+        lines.push(format!("  # for the drill of {}", json!(followed.runbook)));
+        lines.push(format!("  params: {}", json!(followed.params)));
+        lines.push(format!("  answers: {}", json!(ended.answers)));
+    }
+    lines.push(format!("  lab: {}", world.written));
+    lines.push(format!("  setup: []\n  faults:{}", if faults.is_empty() { " []" } else { "" }));
+    lines.extend(faults.iter().map(|fault| format!("    - {{ {fault} }}")));
+    lines.push("  expect: { outcome: ok }\n  verify: []\n".to_owned());
+    lines.join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::base::diag::Diagnostics;
+    use crate::base::span::Sources;
+    use crate::lab::drill::Drill;
+
+    use super::super::record::{Diagnosis, Ended, Look, Recommendation};
+    use super::*;
+
+    #[test]
+    fn variant_is_valid_drill() {
+        let random = Random::example();
+        let outage = random.outage("three: wipe_data h-1; @1 partition h-2").unwrap();
+        let followed = Recommendation { params: [("lost".to_owned(), "h-1".to_owned())].into(), ..Default::default() };
+        let entries = vec![
+            Entry::Hit { hit: outage.before[0].clone(), after: None },
+            Entry::Looked(Look { accepted: [("h-2".to_owned(), 7)].into(), ..Look::default() }),
+            Entry::Diagnosed(Diagnosis::default(), Ended::default()),
+            Entry::Hit { hit: outage.during.clone().unwrap().1, after: Some("stop".to_owned()) },
+            Entry::Ran(Some(followed), Ended::default()),
+        ];
+        let record = Record { hosts: random.labs["three"].hosts(), acknowledged: vec![7], entries };
+        let head = "drill: a\nrunbook: b\nlab: { kit: bare, hosts: { a: } }\nfaults: []\nvariants:\n";
+        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let source = sources.add("drill", format!("{head}{}", variant(&random, &outage, &record)));
+        let drill = Drill::parse(source, &sources, &diags);
+        assert!(!diags.has_errors(), "{:?}", diags.sorted());
+        let case = drill.unwrap().cases.remove(1);
+        let kinds: Vec<&str> = case.faults.iter().filter_map(|fault| fault.words.split(' ').next()).collect();
+        assert_eq!(kinds, ["kill", "wipe-data", "start", "wait", "run", "partition"]);
+        assert_eq!((case.params.len(), case.lab.unwrap().hosts.len()), (1, 3));
+    }
+}
