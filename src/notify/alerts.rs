@@ -6,10 +6,11 @@ use std::time::Duration;
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
-use super::findings::{Finding, Round, unreachable};
+use super::findings::{Finding, Round};
 use super::message::Topic;
 use crate::base::clock::Timestamp;
 use crate::base::digest::Digest;
+use crate::base::reason::{Code, stored_code};
 use crate::event::{RunState, Symptom};
 
 /// A finding that no check has repeated for so long is forgotten: its runbook may be gone.
@@ -22,6 +23,8 @@ pub(super) struct Alert {
     pub topic: Topic,
     pub since: Timestamp,
     pub reason: String,
+    #[serde(default, deserialize_with = "stored_code")]
+    pub code: Option<Code>,
     /// All that it has ever hit.
     pub hosts: BTreeSet<String>,
     pub runbooks: BTreeSet<String>,
@@ -50,7 +53,12 @@ pub(super) fn update(open: &mut Vec<Alert>, round: &Round<'_>, scope: &str) -> V
     let repeated: HashSet<_> = found.iter().map(|one| (identity(one), one.check)).collect();
     let mut known = HashMap::new();
     for (index, alert) in open.iter_mut().enumerate() {
-        known.extend(alert.findings.iter().map(|one| (identity(one), index)));
+        for old in &alert.findings {
+            known.insert(identity(old), index);
+            for new in found.iter().filter(|new| old.is_continued_by(new, &found)) {
+                known.entry(identity(new)).or_insert(index);
+            }
+        }
         alert.findings.retain(|one| !proof.ends(one) && !repeated.contains(&(identity(one), one.check)));
     }
     let mut new: IndexMap<_, Vec<&Finding>> = IndexMap::new();
@@ -94,6 +102,7 @@ impl Alert {
             topic: first.topic,
             since: first.seen,
             reason: first.reason.clone(),
+            code: first.code,
             hosts,
             symptoms: BTreeSet::new(),
             runbooks: findings.iter().map(|one| one.runbook.clone()).collect(),
@@ -123,7 +132,7 @@ impl<'a> Proof<'a> {
         let checks: HashMap<_, _> = round.checks.iter().filter_map(|one| Some((one.id(), one.complete()?))).collect();
         let hosts = checks.values().flat_map(|&state| state.hosts().keys().map(move |host| (state, host.as_str())));
         Self {
-            reached: hosts.filter(|(state, host)| unreachable(state, host).is_none()).map(|(_, host)| host).collect(),
+            reached: hosts.filter(|(state, host)| state.unreachable(host).is_none()).map(|(_, host)| host).collect(),
             files: round.checks.iter().map(|one| one.file.as_str()).collect(),
             partial: found.iter().filter(|one| one.topic == Topic::Unreachable).map(|one| one.check).collect(),
             left_out: &round.left_out,
@@ -131,22 +140,24 @@ impl<'a> Proof<'a> {
         }
     }
 
-    /// Whether the check of a finding could not reach one of these hosts.
+    /// Whether the check of a finding could not reach one of these hosts. A proposed recovery may not even try.
     fn lacks_any(&self, finding: &Finding, hosts: &HashSet<String>) -> bool {
-        self.checks.get(&finding.check).is_some_and(|state| hosts.iter().any(|host| unreachable(state, host).is_some()))
+        let Some(state) = self.checks.get(&finding.check) else { return false };
+        let proposed = state.header().diagnosis.as_ref().is_some_and(|found| found.proposed);
+        hosts.iter().any(|host| proposed || state.unreachable(host).is_some())
     }
 
     /// Whether the round would have found this again if it were still so.
     fn ends(&self, finding: &Finding) -> bool {
         let (state, host) = (self.checks.get(&finding.check), finding.host.as_deref().unwrap_or_default());
-        let looked = state.is_some_and(|state| unreachable(state, host).is_none());
+        let looked = state.is_some_and(|state| state.unreachable(host).is_none());
         match finding.topic {
             Topic::Invalid => self.files.contains(&*finding.file) || self.left_out.contains(&*finding.runbook),
             Topic::Outage => state.is_some_and(|state| match state.symptom() {
                 Some(symptom) => symptom != Symptom::Unknown,
                 // a group that is blocked, or has lost its hosts, does not come to its symptom
                 None => {
-                    state.obstacles().is_empty() && state.hosts().keys().all(|host| unreachable(state, host).is_none())
+                    state.obstacles().is_empty() && state.hosts().keys().all(|host| state.unreachable(host).is_none())
                 }
             }),
             Topic::Approval => false,

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use super::source::SettingError;
+
 /// How long a service may take for one message.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -19,8 +21,20 @@ pub enum Failure {
     RateLimited(Duration),
 }
 
+impl From<crate::http::Error> for Failure {
+    fn from(error: crate::http::Error) -> Self {
+        Self::Channel(error.to_string())
+    }
+}
+
 impl From<String> for Failure {
     fn from(why: String) -> Self {
         Self::Channel(why)
+    }
+}
+
+impl From<SettingError> for Failure {
+    fn from(error: SettingError) -> Self {
+        Self::Channel(error.to_string())
     }
 }

@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 use super::message::Topic;
 use crate::base::clock::Timestamp;
 use crate::base::digest::Digest;
-use crate::event::{HostStatus, RunState, Symptom, gist};
+use crate::base::reason::{Code, Reason, stored_code};
+use crate::event::{RunState, Symptom, legacy};
 
 /// Checks that were made together, with one inventory.
 #[derive(Debug)]
@@ -27,15 +28,18 @@ pub struct Check<'a> {
     /// The absolute path of the runbook.
     pub file: String,
     /// The dry run, or why the files are invalid. A dry run that was cut short counts for nothing.
-    pub result: Result<&'a RunState, &'a str>,
+    pub result: Result<&'a RunState, Reason<String>>,
 }
 
 /// One thing that one check has found, on one host at most.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Finding {
     pub topic: Topic,
-    /// The same for all findings of a topic that have the same cause.
+    /// The same for all findings of a topic that have the same cause: the code and the subject of their reason.
     pub cause: String,
+    /// `None` for an outage, and if a release without codes found it.
+    #[serde(default, deserialize_with = "stored_code")]
+    pub code: Option<Code>,
     pub host: Option<String>,
     pub reason: String,
     pub runbook: String,
@@ -50,58 +54,67 @@ pub(super) struct Finding {
 impl Check<'_> {
     /// The same for checks of the same runbook with the same params and limit.
     pub(super) fn id(&self) -> Digest {
-        let origin = self.result.ok().and_then(|state| state.header().origin.as_ref());
+        let origin = self.result.as_ref().ok().and_then(|state| state.header().origin.as_ref());
         Digest::of(serde_json::json!([self.file, origin.map(|origin| (&origin.params, &origin.limit))]).to_string())
     }
 
     pub(super) fn complete(&self) -> Option<&RunState> {
-        self.result.ok().filter(|state| state.ready().is_some())
+        self.result.as_ref().ok().copied().filter(|state| state.ready().is_some())
     }
 
     pub(super) fn findings(&self, seen: Timestamp) -> Vec<Finding> {
         let check = self.id();
-        let finding = |topic, cause: &str, host: Option<&str>, reason: &str| Finding {
+        let finding = |topic, host: Option<&str>, reason: Reason<String>| Finding {
             topic,
-            cause: cause.to_owned(),
+            cause: match (topic, reason.code) {
+                (Topic::Unreachable, _) => String::new(),
+                (Topic::Outage, _) => self.runbook.to_owned(),
+                (_, Some(code)) => format!("{code} {}", reason.subject.unwrap_or_default()),
+                (_, None) => legacy::gist(&reason.text),
+            },
+            code: reason.code,
             host: host.map(str::to_owned),
-            reason: reason.to_owned(),
+            reason: reason.text,
             runbook: self.runbook.to_owned(),
             file: self.file.clone(),
             check,
             leads: true,
             seen,
         };
-        if let Err(why) = self.result {
-            return vec![finding(Topic::Invalid, &gist(why), None, why)];
+        if let Err(why) = &self.result {
+            return vec![finding(Topic::Invalid, None, why.clone())];
         }
         let Some(state) = self.complete() else { return Vec::new() };
         let (mut found, mut blocked, mut dead) = (Vec::new(), Vec::new(), HashSet::new());
         for obstacle in state.obstacles() {
-            let reason = obstacle.reason.as_str();
-            let words = reason.split(|c: char| c.is_whitespace() || ",:;()`".contains(c));
-            let named = obstacle.host.into_iter().chain(words);
-            let missed: Vec<_> = named.filter_map(|host| Some((host, unreachable(state, host)?))).collect();
+            let missed = state.behind(&obstacle);
             if missed.is_empty() {
-                blocked.push(finding(Topic::Blocked, &gist(reason), obstacle.host, reason));
+                blocked.push(finding(Topic::Blocked, obstacle.host, obstacle.reason.draft()));
             }
             let new = missed.into_iter().filter(|(host, _)| dead.insert(*host));
-            found.extend(new.map(|(host, why)| finding(Topic::Unreachable, "", Some(host), why)));
+            found.extend(new.map(|(host, why)| finding(Topic::Unreachable, Some(host), why.draft())));
         }
         let first = blocked.first().filter(|_| dead.is_empty()).map(|first| first.cause.clone());
         found.extend(blocked.into_iter().map(|one| Finding { leads: Some(&one.cause) == first.as_ref(), ..one }));
         if state.symptom() == Some(Symptom::Present) {
             let ready = if found.is_empty() { "is ready to run" } else { "is not ready" };
-            let reason = format!("{} matches this outage and {ready}: {}", self.runbook, state.header().title);
-            found.push(finding(Topic::Outage, self.runbook, None, &reason));
+            let text = format!("{} matches this outage and {ready}: {}", self.runbook, state.header().title);
+            found.push(finding(Topic::Outage, None, Reason { text, ..Reason::default() }));
         }
         found
     }
 }
 
-/// Why a check could not reach a host.
-pub(super) fn unreachable<'a>(state: &'a RunState, host: &str) -> Option<&'a str> {
-    match state.hosts().get(host)? {
-        HostStatus::Unreachable(why) => Some(why.as_str().trim_start_matches("unreachable: ")),
-        HostStatus::Reached(_) => None,
+impl Finding {
+    /// Whether a release without codes stored this, and `new` is the same finding. If no sentence of the round is the
+    /// stored one, it may have been reworded, and the finding in the same place of the same check takes over.
+    pub(super) fn is_continued_by(&self, new: &Self, round: &[Self]) -> bool {
+        let is_here = |one: &Self| (one.topic, &one.host) == (self.topic, &self.host);
+        let says_the_same = |one: &Self| is_here(one) && legacy::gist(&one.reason) == self.cause;
+        let is_reworded =
+            || is_here(new) && (new.check, new.leads) == (self.check, self.leads) && !round.iter().any(says_the_same);
+        self.code.is_none()
+            && matches!(self.topic, Topic::Blocked | Topic::Invalid)
+            && (says_the_same(new) || is_reworded())
     }
 }

@@ -13,7 +13,7 @@ use super::failure::{Failure, TIMEOUT};
 use super::message::Message;
 use super::source::{Context, Secret, Source, validate_secret};
 use crate::base::address::with_port;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::span::Span;
 use crate::text::{OneOrMany, Sp};
 
@@ -52,7 +52,7 @@ impl Mail {
     pub(super) fn validate(&self, diags: &Diagnostics) {
         let error = |code, span: Span, message: &str| {
             if !span.is_nowhere() {
-                diags.push(Diagnostic::error(code, span, message));
+                diags.error(code, span, message);
             }
         };
         if self.host.parse::<std::net::IpAddr>().is_err() && url::Host::parse(&self.host).is_err() {
@@ -111,14 +111,14 @@ impl Mail {
         }
     }
 
-    fn trust(&self, ca: Option<&str>, context: &Context) -> Result<TlsParameters, String> {
+    fn trust(&self, ca: Option<&str>, context: &Context) -> Result<TlsParameters, Failure> {
         let mut tls = TlsParameters::builder(self.host.value.clone());
         if let Some(ca) = ca {
             let roots = Certificate::from_pem(context.read_file(ca)?.as_bytes());
             let roots = roots.map_err(|error| format!("{ca}: {error}"))?;
             tls = tls.certificate_store(CertificateStore::None).add_root_certificate(roots);
         }
-        tls.build().map_err(|error| error.to_string())
+        tls.build().map_err(|error| Failure::Channel(error.to_string()))
     }
 
     fn compose(&self, message: &Message) -> Result<lettre::Message, String> {

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::base::clock::Timestamp;
+use crate::base::reason::{Code, stored_code};
 
 /// A message for people, in plain text.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -13,6 +14,9 @@ pub struct Message {
     /// What it is about. Without a topic, every channel gets it.
     pub topics: Vec<Topic>,
     pub status: Status,
+    /// The code of the reason why runbooks are not ready.
+    #[serde(default, deserialize_with = "stored_code")]
+    pub code: Option<Code>,
     /// One line that is enough on a lock screen.
     pub subject: String,
     pub text: String,

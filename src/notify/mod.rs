@@ -25,6 +25,6 @@ pub use message::{Message, Status, Topic};
 pub use notifier::Notifier;
 pub use outbox::{Delivery, Outbox};
 pub use settings::{Config, Settings};
-pub use source::{Context, hide_secrets};
+pub use source::{Context, SettingError, hide_secrets};
 pub(crate) use source::{Source, validate_secret};
 pub use web::post_signed;

@@ -64,8 +64,17 @@ impl Notifier {
     /// Sends a message about refloat itself to every channel, without a journal.
     pub async fn announce(&self, status: Status, subject: String, text: String) -> Vec<(&str, Delivery)> {
         let (key, at) = (format!("refloat-{}", Digest::of(&subject).short()), SystemClock::default().now());
-        let message =
-            &Message { key, topics: Vec::new(), status, subject, text, at, hosts: Vec::new(), runbooks: Vec::new() };
+        let message = &Message {
+            key,
+            topics: Vec::new(),
+            status,
+            code: None,
+            subject,
+            text,
+            at,
+            hosts: Vec::new(),
+            runbooks: Vec::new(),
+        };
         let mut all = Vec::new();
         for (name, channel) in &self.settings.0 {
             all.push(async move {

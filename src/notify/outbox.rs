@@ -45,7 +45,6 @@ pub struct Outbox<'a, T> {
 }
 
 impl<'a, T: Clone + Serialize + DeserializeOwned> Outbox<'a, T> {
-    /// Opens the outbox of a channel.
     pub async fn open(journal: &'a Journal, channel: Digest) -> Result<Self, JournalError> {
         let key = channel.to_string();
         let lock = lock(journal, &key).await?;

@@ -9,7 +9,7 @@ use super::mail::Mail;
 use super::message::{Message, Topic};
 use super::source::{Context, hide_secrets};
 use super::web::{PagerDuty, Slack, Webhook};
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::span::{SourceId, Sources};
 use crate::text::{self, OneOrMany, Sp, schema};
 
@@ -31,7 +31,6 @@ impl Config {
         Some(config)
     }
 
-    /// The JSON Schema, for editors.
     #[must_use]
     pub fn schema() -> serde_json::Value {
         schema::whole(schema::fields::<Self>)
@@ -53,7 +52,7 @@ impl Settings {
             if services != 1 && !diags.has_errors_within(channel.span) {
                 let code = if services == 0 { "missing-key" } else { "not-together" };
                 let message = format!("`{name}` needs exactly one of `mail`, `slack`, `pagerduty` and `webhook`");
-                diags.push(Diagnostic::error(code, channel.span, message));
+                diags.error(code, channel.span, message);
             }
             mail.as_ref().inspect(|mail| mail.validate(diags));
             slack.as_ref().inspect(|slack| slack.validate(diags));
@@ -62,7 +61,6 @@ impl Settings {
         }
     }
 
-    /// The names of the channels.
     pub fn names(&self) -> impl Iterator<Item = &str> {
         self.0.keys().map(String::as_str)
     }

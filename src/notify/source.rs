@@ -8,10 +8,10 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use secrecy::{ExposeSecret as _, SecretString};
 use serde::{Deserialize, Deserializer};
 
-use crate::action::reach::{Variables, is_url};
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::secret::Redactor;
 use crate::base::span::{SourceId, Sources};
+use crate::http::{Variables, is_url};
 use crate::text::{self, Shape, Shaped, Sp, Tree, schema};
 
 /// What channels need to know of this process.
@@ -26,6 +26,17 @@ pub struct Context {
     pub redactor: Redactor,
 }
 
+/// Why a file or a variable that the settings name cannot be read.
+#[derive(Debug, thiserror::Error)]
+pub enum SettingError {
+    #[error("cannot read {path}: {error}")]
+    Unreadable { path: PathBuf, error: std::io::Error },
+    #[error("{0} is empty")]
+    Empty(PathBuf),
+    #[error("the environment variable {0} is not set")]
+    Unset(String),
+}
+
 impl Context {
     pub(crate) fn path(&self, written: &str) -> PathBuf {
         match (written.strip_prefix("~/"), (self.variables)("HOME")) {
@@ -34,24 +45,24 @@ impl Context {
         }
     }
 
-    pub(super) fn read_file(&self, written: &str) -> Result<String, String> {
+    pub(super) fn read_file(&self, written: &str) -> Result<String, SettingError> {
         let path = self.path(written);
-        text::read(&path).map_err(|error| format!("cannot read {}: {error}", path.display()))
+        text::read(&path).map_err(|error| SettingError::Unreadable { path, error })
     }
 
-    pub(crate) fn read(&self, source: &Source) -> Result<String, String> {
+    pub(crate) fn read(&self, source: &Source) -> Result<String, SettingError> {
         let value = match source {
             Source::Written(value) => value.expose_secret().to_owned(),
             Source::Secret(Secret { file: Some(file), .. }) => {
                 let text = self.read_file(file)?;
                 if text.trim().is_empty() {
-                    return Err(format!("{} is empty", self.path(file).display()));
+                    return Err(SettingError::Empty(self.path(file)));
                 }
                 text.trim_end_matches(['\r', '\n']).to_owned()
             }
             Source::Secret(Secret { env, .. }) => {
                 let name = env.as_deref().unwrap_or_default();
-                (self.variables)(name).ok_or_else(|| format!("the environment variable {name} is not set"))?
+                (self.variables)(name).ok_or_else(|| SettingError::Unset(name.to_owned()))?
             }
         };
         self.redactor.learn(&value.clone().into());
@@ -81,8 +92,8 @@ fn env_or_file(schema: &mut Schema) {
 }
 
 impl Shaped for Source {
-    fn from_shape<'de, D: Deserializer<'de>>(shape: &Shape, form: D) -> Result<Self, D::Error> {
-        if shape.is_map() {
+    fn from_shape<'de, D: Deserializer<'de>>(shape: Shape, form: D) -> Result<Self, D::Error> {
+        if shape == Shape::Map {
             return Secret::deserialize(form).map(Self::Secret);
         }
         // as a tree, so that no error of the decoder quotes it
@@ -113,7 +124,7 @@ pub(crate) fn validate_secret(source: &Sp<Source>, diags: &Diagnostics) {
         Source::Secret(_) => return,
     };
     if !source.span.is_nowhere() && !diags.has_errors_within(source.span) {
-        diags.push(Diagnostic::error("from", source.span, message).help("write `{ env: NAME }` or `{ file: PATH }`"));
+        diags.error("from", source.span, message).help("write `{ env: NAME }` or `{ file: PATH }`");
     }
 }
 
@@ -123,7 +134,7 @@ pub(super) fn validate_url(source: &Sp<Source>, diags: &Diagnostics) {
         Source::Written(url) if source.span.is_nowhere() || is_url(url.expose_secret()) => {}
         Source::Written(_) => {
             let help = "write `https://HOST/PATH`, `{ env: NAME }` or `{ file: PATH }`";
-            diags.push(Diagnostic::error("wrong-value", source.span, "invalid URL").help(help));
+            diags.error("wrong-value", source.span, "invalid URL").help(help);
         }
     }
 }

@@ -1,6 +1,5 @@
 //! The services that take JSON over HTTP.
 
-use std::fmt::Write as _;
 use std::time::Duration;
 
 use ring::hmac;
@@ -11,11 +10,12 @@ use serde_json::json;
 use super::failure::{Failure, TIMEOUT};
 use super::message::{Message, Status, Topic};
 use super::source::{Context, Secret, Source, validate_secret, validate_url};
-use crate::action::clip;
-use crate::action::reach::{Exchange, Request, fetch};
 use crate::base::clock::{Clock as _, SystemClock, Timestamp};
 use crate::base::diag::Diagnostics;
+use crate::base::digest::hex;
 use crate::base::secret::Redactor;
+use crate::base::words::clip;
+use crate::http::{Exchange, Request, fetch};
 use crate::text::Sp;
 
 const PAGERDUTY: &str = "https://events.pagerduty.com/v2/enqueue";
@@ -136,10 +136,7 @@ fn request<'a>(url: &'a str, body: String, key: Option<&str>) -> Request<'a> {
 
 fn signature(key: &str, body: &str) -> String {
     let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key.as_bytes()), body.as_bytes());
-    tag.as_ref().iter().fold("sha256=".to_owned(), |mut hex, byte| {
-        let _ = write!(hex, "{byte:02x}");
-        hex
-    })
+    format!("sha256={}", hex(tag.as_ref()))
 }
 
 fn accepted(answer: &Exchange, redactor: &Redactor) -> Result<(), Failure> {

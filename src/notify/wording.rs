@@ -2,19 +2,22 @@
 
 use std::collections::BTreeSet;
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 
 use super::alerts::{Alert, Change};
 use super::findings::{Finding, Round};
 use super::message::{Message, Status, Topic};
-use crate::action::clip;
 use crate::base::clock::Timestamp;
+use crate::base::health::Health;
+use crate::base::words::{clip, shorten};
 use crate::report::escape;
 
 /// How many of each a message names.
 const RUNBOOKS: usize = 8;
 const HOSTS: usize = 5;
 const REASONS: usize = 3;
+/// The longest summary of a survey, in characters.
+const SUMMARY: usize = 400;
 
 /// The message of a change. `open` are the alerts that remain.
 pub(super) fn message(change: &Change, open: &[Alert], round: &Round<'_>, controller: &str) -> Message {
@@ -55,16 +58,32 @@ pub(super) fn message(change: &Change, open: &[Alert], round: &Round<'_>, contro
     }
     paragraphs.push(footer);
     let lines = |lines: &Vec<String>| lines.iter().map(|text| line(text)).collect::<Vec<_>>().join("\n");
+    let mut text = if status == Status::Firing { findings(alert, round) } else { Vec::new() };
+    text.extend(paragraphs.iter().filter(|lines| !lines.is_empty()).map(lines));
     Message {
         key: alert.key.clone(),
         topics: [alert.topic].into_iter().chain(alert.symptoms.first().map(|_| Topic::Outage)).collect(),
         status,
+        code: alert.code,
         subject: line(&subject),
-        text: paragraphs.iter().filter(|lines| !lines.is_empty()).map(lines).collect::<Vec<_>>().join("\n\n"),
+        text: text.join("\n\n"),
         at: round.at,
         hosts: alert.hosts.iter().cloned().collect(),
         runbooks: alert.runbooks.union(&alert.symptoms).cloned().collect(),
     }
+}
+
+/// A paragraph for each survey behind the alert that found something wrong. Its command is never cut.
+fn findings(alert: &Alert, round: &Round<'_>) -> Vec<String> {
+    let area = |runbook: &str| runbook.split('/').next().map(str::to_owned);
+    let areas: BTreeSet<_> = alert.findings.iter().map(|one| area(&one.runbook)).collect();
+    let checks = round.checks.iter().filter(|check| areas.contains(&area(check.runbook)));
+    let found = checks.filter_map(|check| check.complete()?.diagnosis()).filter(|found| found.state != Health::Healthy);
+    let paragraphs = found.map(|found| {
+        let command = found.command.map(|command| format!("\nRecommended: {}", escape(&command)));
+        shorten(&escape(&found.summary), SUMMARY) + &command.unwrap_or_default()
+    });
+    paragraphs.collect::<IndexSet<_>>().into_iter().collect()
 }
 
 /// One short line without control characters.
@@ -108,7 +127,7 @@ fn headline(reason: &str) -> &str {
 fn reasons(findings: &[Finding], shorten: fn(&str) -> &str) -> Vec<String> {
     let mut hosts: IndexMap<&str, BTreeSet<String>> = IndexMap::new();
     for one in findings {
-        hosts.entry(shorten(&one.reason)).or_default().extend(one.host.clone());
+        hosts.entry(shorten(one.reason.trim_start_matches("unreachable: "))).or_default().extend(one.host.clone());
     }
     let lines = hosts.into_iter().map(|(reason, hosts)| match some(hosts.into_iter(), HOSTS).join(", ").as_str() {
         "" => reason.to_owned(),
@@ -131,7 +150,7 @@ fn aftermath(alert: &Alert, open: &[Alert]) -> Vec<Vec<String>> {
 /// The command that shows all of it.
 fn details(alert: &Alert, round: &Round<'_>) -> String {
     let check = round.checks.iter().find(|check| check.id() == alert.findings[0].check);
-    match check.and_then(|check| check.result.ok()) {
+    match check.and_then(|check| check.result.as_ref().ok()) {
         Some(state) => format!("Details: refloat report {}", state.header().run),
         None => "Details: refloat validate".to_owned(),
     }

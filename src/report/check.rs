@@ -67,6 +67,9 @@ impl<W: Write + Send> Checks<W> {
         let title = [header.runbook.as_str(), header.title.as_str()].map(escape).join(" · ");
         let title = title.trim_end_matches(" · ");
         self.line(&self.look.paint(BOLD, title));
+        if let Some(found) = header.diagnosis.as_ref().filter(|found| found.proposed) {
+            self.line(&format!("  params: as found by {}", escape(&found.survey)));
+        }
         if !self.detail.rehearsed.is_empty() {
             let names = escape(&self.detail.rehearsed.join(", "));
             self.line(&format!("  rehearsed: {names} from the runbook's `rehearse`"));
@@ -155,7 +158,7 @@ impl<W: Write + Send> Reporter for Checks<W> {
                 let text = escape_lines(&format!("{host}: {reason}{help}")).join("\n      ");
                 self.line(&format!("  {}", self.look.marked(Mark::Bad, &text)));
             }
-            EventKind::Noted { step: None, by: None, text } => {
+            EventKind::Noted { step: None, by: None, text, .. } => {
                 self.line(&format!("  {}", self.look.marked(Mark::Doubt, &escape(text.as_str()))));
             }
             EventKind::StepClosed { .. } => self.foreseen(state),
@@ -205,10 +208,7 @@ fn places(all: &[HostView]) -> String {
 pub fn check_json(state: &RunState) -> serde_json::Value {
     let header = state.header();
     let closed = state.closed().map(|(_, closed)| closed);
-    let reasons = state
-        .obstacles()
-        .into_iter()
-        .map(|obstacle| serde_json::json!({ "step": obstacle.step, "host": obstacle.host, "reason": obstacle.reason }));
+
     let foreseen = state.forecasts().iter().map(|foreseen| {
         let unit = &foreseen.unit;
         serde_json::json!({
@@ -226,8 +226,9 @@ pub fn check_json(state: &RunState) -> serde_json::Value {
         "runbook": header.runbook,
         "plan": header.plan.to_string(),
         "verdict": closed.map(|closed| closed.verdict),
+        "code": closed.and_then(|closed| closed.reason.code),
         "ready": state.ready(),
-        "reasons": reasons.collect::<Vec<_>>(),
+        "reasons": state.obstacles(),
         "symptom": state.symptom(),
         "millis": closed.map(|_| millis(state)),
         "foreseen": foreseen.collect::<Vec<_>>(),

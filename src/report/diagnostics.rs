@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::base::diag::{Diagnostic, Severity};
 use crate::base::span::{SourceId, Sources, Span};
 
-use self::text::{Text, Texts, harmless, label};
+use self::text::{Excerpt, Label, harmless, sentence};
 
 /// All findings as text, one after another, and a line that counts them. `width` is that of the terminal.
 #[must_use]
@@ -26,9 +26,8 @@ pub fn render(sources: &Sources, diagnostics: &[Diagnostic], width: usize, color
         .with_break_words(false)
         .without_cause_chain();
     let mut text = String::new();
-    let texts = Texts::new(sources);
     for diagnostic in diagnostics {
-        for snippet in Snippet::all(&texts, diagnostic) {
+        for snippet in Snippet::all(sources, diagnostic) {
             if handler.render_report(&mut text, &snippet).is_err() {
                 // the snippet could not be drawn: what is wrong is said all the same
                 let _ = writeln!(text, "{snippet}");
@@ -106,42 +105,33 @@ struct Snippet {
     words: String,
     severity: miette::Severity,
     help: Option<String>,
-    source: Option<Text>,
-    labels: Vec<LabeledSpan>,
+    source: Option<Excerpt>,
 }
 
 impl Snippet {
     /// A finding with the places in its text, then each place in another text.
-    fn all(texts: &Texts, diagnostic: &Diagnostic) -> Vec<Self> {
-        let mut finding = Self {
-            words: format!("{} [{}]", harmless(&diagnostic.message), diagnostic.code),
+    fn all(sources: &Sources, diagnostic: &Diagnostic) -> Vec<Self> {
+        let others = diagnostic.others.iter().map(|(at, words)| (*at, words.as_str(), false));
+        let (beside, elsewhere): (Vec<Label<'_>>, Vec<_>) =
+            others.partition(|(at, ..)| diagnostic.span.is_some_and(|span| span.source == at.source));
+        let finding = Self {
+            words: format!("{} [{}]", sentence(&diagnostic.message), diagnostic.code),
             severity: match diagnostic.severity {
                 Severity::Error => miette::Severity::Error,
                 Severity::Warning => miette::Severity::Warning,
             },
-            help: diagnostic.help.as_deref().map(harmless),
-            source: None,
-            labels: Vec::new(),
+            help: diagnostic.help.as_deref().map(sentence),
+            source: diagnostic.span.map(|span| {
+                let labels = [&[(span, diagnostic.label.as_str(), true)], beside.as_slice()].concat();
+                Excerpt::new(sources.get(span.source), &labels)
+            }),
         };
-        let mut elsewhere = Vec::new();
-        let label = |at: Span, word: &str, primary| label(&texts.sources.get(at.source).text, at, word, primary);
-        finding.labels.extend(diagnostic.span.map(|span| label(span, &diagnostic.label, true)));
-        for (at, word) in &diagnostic.others {
-            if diagnostic.span.is_some_and(|span| span.source == at.source) {
-                finding.labels.push(label(*at, word, false));
-                continue;
-            }
-            let labels = vec![label(*at, "", true)];
-            let source = Some(texts.named(at.source, &labels));
-            elsewhere.push(Self {
-                words: harmless(word),
-                severity: miette::Severity::Advice,
-                help: None,
-                source,
-                labels,
-            });
-        }
-        finding.source = diagnostic.span.map(|span| texts.named(span.source, &finding.labels));
+        let elsewhere = elsewhere.into_iter().map(|(at, words, _)| Self {
+            words: sentence(words),
+            severity: miette::Severity::Advice,
+            help: None,
+            source: Some(Excerpt::new(sources.get(at.source), &[(at, "", true)])),
+        });
         std::iter::once(finding).chain(elsewhere).collect()
     }
 }
@@ -168,7 +158,7 @@ impl miette::Diagnostic for Snippet {
     }
 
     fn labels(&self) -> Option<Box<dyn Iterator<Item = LabeledSpan> + '_>> {
-        (!self.labels.is_empty()).then(|| Box::new(self.labels.iter().cloned()) as Box<dyn Iterator<Item = _>>)
+        self.source.as_ref().map(|source| Box::new(source.labels.iter().cloned()) as Box<dyn Iterator<Item = _>>)
     }
 }
 

@@ -142,7 +142,7 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
         EventKind::TargetPicked { name, hosts, why, reads: _ } => {
             Words::new(Mark::Fact, "", "", format!("{name} = {}", list(hosts))).with(why)
         }
-        EventKind::Asked { step, message, expects } => {
+        EventKind::Asked { step, message, expects, .. } => {
             let mut lines = lines(message.as_str());
             let mut words = Words::new(Mark::Ask, step, "", lines.next().unwrap_or_default());
             words.0.more.extend(lines);
@@ -177,7 +177,7 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
         EventKind::NoReturn { step, host, seen } => {
             Words::new(Mark::Doubt, step, host, "past the point of no return: nothing is undone").with(seen)
         }
-        EventKind::Noted { step, by, text } => {
+        EventKind::Noted { step, by, text, .. } => {
             let by = by.as_ref().map_or_else(String::new, |by| format!(" by {by}"));
             Words::new(Mark::Fact, step.as_deref().unwrap_or(""), "", format!("note{by}")).with(text)
         }
@@ -186,7 +186,7 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
             Words::new(Mark::from(outcome), &step, "", outcome.name()).with(outcome.reason())
         }
         EventKind::HostLeft { step, host, reason, .. } => {
-            Words::new(Mark::Bad, step, host, "failed; left out of the next steps").with(reason)
+            Words::new(Mark::Bad, step, host, "failed; left out of the next steps").with(&reason.text)
         }
         EventKind::DutyOpened { step, host, reason } => {
             Words::new(Mark::Doubt, step, host, "left as a duty").with(reason)
@@ -203,7 +203,7 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
                 (verdict_mark(closed.verdict), closed.verdict.words())
             };
             let step = closed.step.as_deref().unwrap_or("");
-            Words::new(mark, step, "", format!("run ended: {ended}")).with(&closed.reason)
+            Words::new(mark, step, "", format!("run ended: {ended}")).with(&closed.reason.text)
         }
     }
 }
@@ -249,7 +249,7 @@ pub(super) fn forecast_words(forecast: &Forecast, perhaps: Option<&str>) -> (Str
         }
         Forecast::Absent { reason } => ("no outage: nothing to recover".to_owned(), reason.to_string()),
         Forecast::Blocked { reason } => ("blocked".to_owned(), reason.to_string()),
-        Forecast::Skipped { reason } => ("skipped".to_owned(), reason.to_string()),
+        Forecast::Skipped { reason, .. } => ("skipped".to_owned(), reason.to_string()),
         Forecast::UnknownUntil { step, reason } => (format!("unknown until {step}"), reason.to_string()),
     };
     let word = perhaps.map_or_else(|| word.clone(), |step| format!("{word}, if it runs (unknown until {step})"));

@@ -42,11 +42,11 @@ impl Evidence {
         places(true).filter(|place| steps.contains(place.0) && !failed.contains(place)).collect()
     }
 
-    /// The lines of evidence, the last ones first to be kept.
-    pub(super) fn lines(&self) -> Vec<String> {
-        let mut lines: Vec<String> = self.logs.iter().map(|(_, line)| line.clone()).collect();
-        let mut known: HashSet<String> = lines.iter().cloned().collect();
-        lines.extend(self.held().map(|(_, line)| line).filter(|line| known.insert(line.clone())));
+    /// The lines of evidence, each after its step, the last ones first to be kept.
+    pub(super) fn lines(&self) -> Vec<(String, String)> {
+        let mut lines = self.logs.clone();
+        let mut known: HashSet<String> = lines.iter().map(|(_, line)| line.clone()).collect();
+        lines.extend(self.held().filter(|(_, line)| known.insert(line.clone())));
         lines
     }
 

@@ -17,12 +17,12 @@ use crate::view::{HostState, HostView};
 pub(super) const CONTROLLER: &str = "controller";
 
 /// Where a unit belongs, whatever the attempt.
-type Place<'a> = (&'a str, Phase, Option<u32>, Option<u32>, Option<&'a str>, Option<&'a str>);
+type UnitSlot<'a> = (&'a str, Phase, Option<u32>, Option<u32>, Option<&'a str>, Option<&'a str>);
 
 /// The steps of a run on their hosts, by what became of them: in the order in which the steps began; what never began, in
 /// the order of the plan.
 pub(super) fn hosts(state: &RunState) -> Vec<HostView> {
-    let mut last: IndexMap<Place, &UnitState> = IndexMap::new();
+    let mut last: IndexMap<UnitSlot, &UnitState> = IndexMap::new();
     for unit in state.units() {
         let of = &unit.start.unit;
         last.insert((&of.step, of.phase, of.item, of.entry, of.about.as_deref(), of.on.as_deref()), unit);
@@ -146,7 +146,8 @@ pub(super) fn of_unit(unit: &UnitState) -> HostView {
     };
     let step = if state == HostState::Undone { of.step.clone() } else { unit_step(of) };
     let outcome = end.outcome.name().to_owned();
-    HostView { outcome, millis: Some(end.millis), ..row(&step, of.host(), state, &what) }
+    let code = end.outcome.failure().and_then(|reason| reason.code);
+    HostView { outcome, code, millis: Some(end.millis), ..row(&step, of.host(), state, &what) }
 }
 
 fn of_duty(duty: &Duty) -> HostView {
@@ -169,7 +170,7 @@ fn of_step(step: &StepState, state: &RunState, index: &Index<'_>, rows: &mut Vec
     for host in hosts.iter().filter(|host| !foreseen(host) && !index.is_owed(&step.step, host)) {
         let left = index.left.get(&(&*step.step, host.as_str())).filter(|_| step.phase == Phase::Apply);
         let (became, outcome, reason) = match (left, &step.stage) {
-            (Some(left), _) => (HostState::Failed, "failed", Some(&left.reason)),
+            (Some(left), _) => (HostState::Failed, "failed", Some(&left.reason.text)),
             (None, Stage::Open | Stage::Interrupted) => (HostState::NotStarted, "", None),
             // the step went on or stopped without this host
             (None, Stage::Closed { outcome, .. }) if !seen.is_empty() => {

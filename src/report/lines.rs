@@ -1,28 +1,35 @@
-//! One line an event, for pipes, logs and continuous integration: in words with the time, or as the journal holds it.
+//! Lines for pipes, logs and continuous integration: in words with the time, or each event as the journal holds it.
 
 use std::io::Write;
 
-use super::escape::inert;
+use super::escape::{escape, inert};
 use super::events::event_views;
 use super::leftovers::with_leftovers;
 use super::reporter::Reporter;
+use super::routine::Verbosity;
 use super::run::{event_words, when};
+use super::step_lines::StepLines;
 use super::style::Look;
 use super::summary::Summary;
-use crate::event::{Event, EventKind, RunState};
+use crate::base::clock::Timestamp;
+use crate::event::{Event, EventKind, Note, RunState};
 use crate::journal::Head;
+use crate::view::EventView;
 
 /// Writes plain lines. A pipe that nobody reads any more does not stop a run.
 pub struct Plain<W> {
     out: W,
+    /// None: every event has its line.
+    steps: Option<StepLines>,
     summary: Summary,
     terminal: Option<Look>,
 }
 
 impl<W: Write + Send> Plain<W> {
     /// Writes to `out`.
-    pub fn new(out: W) -> Self {
-        Self { out, summary: Summary::default(), terminal: None }
+    pub fn new(out: W, verbosity: Verbosity) -> Self {
+        let steps = (verbosity == Verbosity::Steps).then(StepLines::default);
+        Self { out, steps, summary: Summary::default(), terminal: None }
     }
 
     /// Fits the summary on the screen of a terminal.
@@ -30,19 +37,39 @@ impl<W: Write + Send> Plain<W> {
     pub fn on(self, terminal: Option<Look>) -> Self {
         Self { terminal, ..self }
     }
+
+    /// `apart`: what was seen keeps its own lines, as a question or a table needs.
+    fn write(&mut self, views: Vec<EventView>, apart: bool) {
+        for mut view in views {
+            let below = if apart && view.more.len() > 1 { std::mem::take(&mut view.more) } else { Vec::new() };
+            let _ = writeln!(self.out, "{} {}", when(&view), event_words(&view));
+            for line in below.iter().filter(|line| !line.trim().is_empty()) {
+                let _ = writeln!(self.out, "    {}", escape(line.trim_end()));
+            }
+        }
+        let _ = self.out.flush();
+    }
 }
 
 impl<W: Write + Send> Reporter for Plain<W> {
     fn event(&mut self, event: &Event, state: &RunState) {
-        self.summary.event(event, state);
+        self.summary.event(event);
         if matches!(event.kind, EventKind::RunClosed(_)) && state.undo_was_refused() {
             // how it ended before is no news
             return;
         }
-        for view in event_views(event, state).map(|view| with_leftovers(view, event, state)) {
-            let _ = writeln!(self.out, "{} {}", when(&view), event_words(&view));
+        let views = match &mut self.steps {
+            Some(steps) => steps.event(event, state),
+            None => event_views(event, state).map(|view| with_leftovers(view, event, state)).collect(),
+        };
+        let is_prose = matches!(event.kind, EventKind::Asked { .. } | EventKind::Noted { note: Some(Note::Plain), .. });
+        self.write(views, is_prose && self.steps.is_some());
+    }
+
+    fn tick(&mut self, now: Timestamp, state: &RunState) {
+        if let Some(views) = self.steps.as_mut().map(|steps| steps.tick(now, state)) {
+            self.write(views, false);
         }
-        let _ = self.out.flush();
     }
 
     fn finish(&mut self, state: &RunState, head: Option<Head>) {

@@ -18,6 +18,7 @@ use tokio::sync::watch;
 
 use super::progress::progress;
 use super::reporter::Reporter;
+use super::routine::Verbosity;
 use super::style::Look;
 use super::summary::Summary;
 use crate::base::clock::Timestamp;
@@ -46,8 +47,13 @@ pub struct Live<W: Write> {
 
 impl<W: Write> Live<W> {
     /// Writes to a terminal, which `look` measures for each frame.
-    pub fn new(out: W, look: impl Fn() -> Look + Send + 'static, activity: watch::Receiver<Activity>) -> Self {
-        let (history, summary) = Default::default();
+    pub fn new(
+        out: W,
+        look: impl Fn() -> Look + Send + 'static,
+        verbosity: Verbosity,
+        activity: watch::Receiver<Activity>,
+    ) -> Self {
+        let (history, summary) = (History::new(verbosity), Summary::default());
         Self { out, look: Box::new(look), activity, history, summary, panel: Vec::new(), asking: false }
     }
 
@@ -85,7 +91,7 @@ impl<W: Write + Send> Reporter for Live<W> {
     }
 
     fn event(&mut self, event: &Event, state: &RunState) {
-        self.summary.event(event, state);
+        self.summary.event(event);
         let is_due = self.history.add(event, state);
         if matches!(event.kind, EventKind::Noted { .. }) {
             if self.asking {

@@ -1,7 +1,7 @@
 //! What people and programs see of a run. Every reporter is a consumer of events; replay feeds the same ones. Nothing
 //! here decides anything, and a reporter that fails or lags never stops a run.
 //!
-//! - [`Live`]: a terminal, with the [`progress`] in its last lines. [`Plain`]: one line an event, for pipes and logs.
+//! - [`Live`]: a terminal, with the [`progress`] in its last lines. [`Plain`]: lines for pipes and logs.
 //!   [`JsonLines`]: one event a line, for programs. [`for_stdout`] chooses.
 //! - [`Report`]: a run afterwards, as text or one JSON document. [`load_view`]: all of it, for [`html`], [`markdown()`]
 //!   and [`run_junit`].
@@ -12,6 +12,7 @@
 mod check;
 mod check_files;
 mod columns;
+mod diagnosis;
 pub mod diagnostics;
 mod escape;
 mod events;
@@ -27,16 +28,19 @@ mod load;
 mod markdown;
 mod metrics;
 mod milestones;
+mod overview;
 mod progress;
 pub mod readiness;
 mod readiness_text;
 pub mod recovery_times;
 mod reporter;
+mod routine;
 mod run;
 pub mod run_list;
 mod run_view;
 mod runbook;
 mod sections;
+mod step_lines;
 mod steps;
 mod style;
 mod summary;
@@ -50,18 +54,20 @@ use crate::event::Activity;
 
 pub use check::{Checks, Detail, Silent, check_json};
 pub use check_files::{CheckedBook, Unchecked};
+pub use diagnosis::{INCOMPLETE, diagnosed_text, diagnosis_text};
 pub use escape::{escape, escape_lines, in_markdown, inert};
-pub use events::end_words;
 pub use junit::{junit, run_junit};
 pub use lines::{JsonLines, Plain};
 pub use live::{CLEAR, Live};
 pub use load::{Recorded, load_view};
 pub use markdown::markdown;
 pub use metrics::{Gauges, prometheus};
+pub use overview::runbook_overview;
 pub use progress::progress;
 pub use readiness_text::readiness_text;
 pub use reporter::Reporter;
-pub use run::{DRILL, Report, timeline};
+pub use routine::Verbosity;
+pub use run::{Report, timeline};
 pub use runbook::{runbook_json, runbook_markdown, runbook_text};
 pub use style::Look;
 pub use why::{NoUnit, why, why_json, why_text};
@@ -69,20 +75,25 @@ pub use why::{NoUnit, why, why_json, why_text};
 pub(crate) use events::verdict_mark;
 pub(crate) use readiness_text::ago;
 pub(crate) use runbook::{paragraphs, sections as runbook_sections};
-pub(crate) use style::took;
+pub(crate) use style::{took, wrap};
 
 /// The reporter that fits standard output: JSON lines when asked for, a live display on a terminal, else plain lines.
-/// `steerable`: the terminal can move its cursor. Colours follow `NO_COLOR`, `CLICOLOR_FORCE` and the terminal.
+/// `supports_cursor`: the terminal can move its cursor. Colours follow `NO_COLOR`, `CLICOLOR_FORCE` and the terminal.
 #[must_use]
-pub fn for_stdout(json: bool, steerable: bool, activity: &watch::Sender<Activity>) -> Box<dyn Reporter> {
+pub fn for_stdout(
+    json: bool,
+    supports_cursor: bool,
+    verbosity: Verbosity,
+    activity: &watch::Sender<Activity>,
+) -> Box<dyn Reporter> {
     let out = std::io::stdout();
     if json {
         Box::new(JsonLines::new(out))
-    } else if out.is_terminal() && steerable {
-        Box::new(Live::new(out, Look::of_stdout, activity.subscribe()))
+    } else if out.is_terminal() && supports_cursor {
+        Box::new(Live::new(out, Look::of_stdout, verbosity, activity.subscribe()))
     } else {
         let terminal = out.is_terminal().then(Look::of_stdout);
-        Box::new(Plain::new(out).on(terminal))
+        Box::new(Plain::new(out, verbosity).on(terminal))
     }
 }
 

@@ -8,6 +8,7 @@ use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use crate::base::reason::Code;
 use crate::event::{Mode, Symptom};
 use crate::journal::{DrillResult, Filter, Journal, JournalError, Listed};
 use crate::view::{LastDrill, Readiness, ReadinessRow, ReadinessView};
@@ -102,8 +103,10 @@ pub fn of_check(run: &Listed) -> ReadinessRow {
     };
     ReadinessRow {
         reason,
+        code: run.check.as_ref().and_then(|check| check.code),
         more_reasons: run.check.as_ref().map_or(0, |check| check.more),
         symptom: run.check.as_ref().and_then(|check| check.symptom).map(Symptom::word),
+        diagnosis: run.check.as_ref().and_then(|check| check.diagnosis.clone()),
         run: Some(run.run.to_string()),
         ..without_check(&run.runbook, &run.inventory, state, "", run.opened.into())
     }
@@ -123,8 +126,11 @@ pub fn without_check(
         inventory: inventory.to_vec(),
         state,
         reason: Some(reason.to_owned()),
+        code: (state == Readiness::Invalid).then_some(Code::Invalid),
+        subject: None,
         more_reasons: 0,
         symptom: None,
+        diagnosis: None,
         since: at,
         checked: at,
         outdated: false,

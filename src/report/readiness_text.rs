@@ -4,9 +4,10 @@ use indexmap::IndexMap;
 use jiff::Timestamp;
 
 use super::columns::columns;
+use super::diagnosis::diagnosed_lines;
 use super::escape::escape;
 use super::style::{BOLD, DIM, Look, cut, took};
-use crate::view::{LastDrill, Mark, Readiness, ReadinessRow, ReadinessView};
+use crate::view::{LastDrill, Mark, Readiness, ReadinessRow, ReadinessView, diagnoses};
 
 /// One table for each inventory.
 #[must_use]
@@ -22,6 +23,7 @@ fn inventory(all: &[ReadinessRow], now: Timestamp, look: Look) -> Vec<String> {
     let newest = all.iter().map(|row| row.checked).max().unwrap_or(now);
     let checked = ago(newest, now);
     let mut lines = vec![format!("{} · checked {checked}", look.paint(BOLD, &escape(&all[0].inventory.join(", "))))];
+    lines.extend(diagnoses(all).into_iter().flat_map(|(_, found)| diagnosed_lines(found, look)));
     let (head, table) = table(&rows, now, look.width);
     lines.extend((!rows.is_empty()).then(|| look.paint(DIM, &head)));
     let rows: Vec<_> = rows.into_iter().zip(table).collect();

@@ -15,7 +15,7 @@ use super::run_view::{kept, kept_on, kind, run_view, status};
 use super::steps::{Printed, matrix, steps};
 use super::style::{between, pad, time_of_day, took};
 use crate::base::clock::Timestamp;
-use crate::event::{Event, EventKind, HostStatus, Mode, Resumed, RunState, Verdict};
+use crate::event::{Event, EventKind, HostStatus, Mode, Note, Resumed, RunState, Verdict};
 use crate::journal::{Head, RunStatus};
 use crate::view::{EventView, HostState, HostView, Named, RunKind, RunView, host_list, only};
 
@@ -37,9 +37,6 @@ pub struct Report<'a> {
 pub fn timeline(events: &[Event], state: &RunState) -> String {
     Report { events, state, status: status(state), head: None }.text()
 }
-
-/// The author of the note that says why a drill was not as expected.
-pub const DRILL: &str = "the drill";
 
 impl<'a> Report<'a> {
     /// What people see of it, as far as its events say. [`super::load_view`] adds output, params and inventory.
@@ -74,9 +71,7 @@ impl<'a> Report<'a> {
         view.facts.extend(view.recovery_millis.map(|millis| Named::new("recovery", took(millis))));
         view.journal = self.head.map(|head| format!("{} after {} events", head.digest, head.seq));
         for event in self.events {
-            if let EventKind::Noted { by: Some(by), text, .. } = &event.kind
-                && by == DRILL
-            {
+            if let EventKind::Noted { note: Some(Note::DrillFailed), text, .. } = &event.kind {
                 view.warnings.push(text.to_string());
             }
         }
@@ -215,7 +210,8 @@ impl<'a> Report<'a> {
             },
             "verdict": closed.map(|closed| closed.verdict),
             "exit": closed.map(|closed| end_exit(self.state, closed.verdict)),
-            "reason": closed.map(|closed| &closed.reason),
+            "reason": closed.map(|closed| closed.reason.as_str()),
+            "code": closed.and_then(|closed| closed.reason.code),
             "outputs": closed.map(|closed| closed.outputs.as_value()),
             "opened": self.state.opened().rfc3339(),
             "last": self.state.last_at().rfc3339(),

@@ -8,8 +8,9 @@ use super::evidence::Evidence;
 use super::hosts::hosts;
 use super::leftovers::end_reason;
 use super::style::{between, time_of_day};
+use crate::base::health::Health;
 use crate::base::ids::RunId;
-use crate::event::{Closed, Forecast, Foreseen, Mode, Opened, RunState, Symptom, Verdict};
+use crate::event::{Closed, Forecast, Foreseen, HostStatus, Mode, Opened, RunState, Symptom, Verdict};
 use crate::journal::RunStatus;
 use crate::view::{Answer, HostView, Mark, Named, RunKind, RunView, TextKind};
 
@@ -29,12 +30,13 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
         step: closed.and_then(|closed| closed.step.clone()),
         exit: closed.map(|closed| end_exit(state, closed.verdict)),
         why: closed.map(|closed| end_reason(closed, state)).unwrap_or_default(),
+        code: closed.and_then(|closed| closed.reason.code),
         answers: closed.filter(|_| header.mode == Mode::Check).map(|closed| answers(state, closed)).unwrap_or_default(),
         kept: Vec::new(),
         outputs: Vec::new(),
         next: Vec::new(),
         hosts: state.forecasts().iter().map(foreseen).chain(hosts(state)).collect(),
-        evidence: evidence.lines(),
+        evidence: evidence.lines().into_iter().map(|(_, line)| line).collect(),
         kind: kind(header),
         started: state.opened(),
         ..RunView::default()
@@ -44,7 +46,8 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
         let outputs = closed.outputs.as_value().as_object().into_iter().flatten();
         view.outputs = outputs.map(|(name, value)| Named::new(name, shown(value))).collect();
         view.next.extend(closed.next.iter().map(ToString::to_string));
-        let goes_on = header.mode == Mode::Run && !state.was_undone();
+        let refuses = state.was_undone() || state.doubtful_undos().next().is_some();
+        let goes_on = header.mode == Mode::Run && !refuses && state.unproved().is_none();
         view.next.extend(way_on(&header.run, closed).filter(|_| goes_on));
     } else if status != RunStatus::Alive {
         (view.state, view.mark) = ("interrupted: the process that ran it has died", Mark::Doubt);
@@ -57,12 +60,10 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
     view
 }
 
-/// A drill names itself as the reason, and has no files as its origin.
 pub(super) fn kind(header: &Opened) -> RunKind {
-    let drill = header.reason.as_ref().is_some_and(|reason| reason.as_str().starts_with("drill "));
     match header.mode {
         Mode::Check => RunKind::Check,
-        Mode::Run if drill && header.origin.is_none() => RunKind::Drill,
+        Mode::Run if header.drill => RunKind::Drill,
         Mode::Run => RunKind::Run,
     }
 }
@@ -121,6 +122,9 @@ fn answers(state: &RunState, closed: &Closed) -> Vec<Answer> {
     let symptom = state.symptom().map(|symptom| {
         let (mark, words) = match symptom {
             Symptom::Present => (Mark::Doubt, "present"),
+            Symptom::Absent if state.diagnosis().is_some_and(|found| found.state != Health::Healthy) => {
+                (Mark::Good, "absent")
+            }
             Symptom::Absent => (Mark::Good, "absent: nothing to recover"),
             Symptom::Unknown => (Mark::Doubt, "unknown"),
         };
@@ -141,6 +145,10 @@ pub(super) fn foreseen(foreseen: &Foreseen) -> HostView {
         on: unit.on.clone().filter(|on| unit.about.as_ref() != Some(on)),
         mark: Mark::from(&foreseen.forecast),
         outcome,
+        code: match &foreseen.forecast {
+            Forecast::Blocked { reason } | Forecast::Absent { reason } => reason.code,
+            _ => None,
+        },
         what,
         text: match foreseen.forecast {
             Forecast::WouldChange { .. } | Forecast::UnknownUntil { .. } => TextKind::Diff,
@@ -166,9 +174,12 @@ fn after_a_cut(state: &RunState) -> Vec<String> {
     if state.header().mode == Mode::Check {
         return vec!["nothing was changed: check again".to_owned()];
     }
+    if state.is_in_duty() {
+        return vec![format!("to continue its duties: refloat duty {run}")];
+    }
     let how = "(finished steps are kept, unfinished ones are checked on their hosts)";
     let mut next = vec![format!("to resume: refloat resume {run}   {how}")];
-    if state.standing().next().is_some() {
+    if state.standing().next().is_some() && state.no_return().is_empty() {
         next.push(format!("or undo the changes: refloat undo {run}"));
     }
     next
@@ -177,14 +188,13 @@ fn after_a_cut(state: &RunState) -> Vec<String> {
 /// How a run goes on that has ended with something to do. None: it cannot, or its end says it.
 fn way_on(run: &RunId, closed: &Closed) -> Option<String> {
     let resume = format!("refloat resume {run}");
-    if closed.next.iter().any(|next| next.as_str().contains(&resume)) {
+    let duty = format!("refloat duty {run}");
+    if closed.next.iter().any(|next| next.as_str().contains(&resume) || next.as_str().contains(&duty)) {
         return None;
     }
     match closed.verdict {
         Verdict::Recovered | Verdict::Ready | Verdict::NotReady | Verdict::Refused | Verdict::Bug => None,
-        Verdict::Failed | Verdict::NeedsAttention => {
-            Some(format!("to resume: {resume}   (--retry-failed retries failed steps)"))
-        }
+        Verdict::Failed | Verdict::NeedsAttention => Some(format!("fix the cause, then: {resume} --retry-failed")),
         Verdict::Unreachable | Verdict::Detached | Verdict::Cancelled => Some(format!("to resume: {resume}")),
     }
 }
@@ -213,8 +223,12 @@ pub(super) fn kept_on(state: &RunState, list: impl Fn(&[String]) -> String) -> V
 fn duty_words(state: &RunState) -> Option<String> {
     let hosts: IndexSet<&str> = state.open_duties().map(|duty| duty.host.as_str()).collect();
     let run = &state.header().run;
+    let is_back = |host: &&str| matches!(state.hosts().get(*host), Some(HostStatus::Reached(_)));
     match hosts.len() {
         0 => None,
+        _ if state.is_in_duty() && hosts.iter().any(is_back) => {
+            Some(format!("to try its duties again: refloat duty {run}"))
+        }
         1 => Some(format!("when {} is back: refloat duty {run}", hosts[0])),
         _ => Some(format!("when one of these hosts is back: refloat duty {run}")),
     }

@@ -8,7 +8,7 @@ use super::{escape, escape_lines, in_markdown};
 use crate::view::{Line, Named, RunbookView, StepView, only};
 
 /// Columns of a line.
-const WIDTH: usize = 100;
+pub(super) const WIDTH: usize = 80;
 
 fn named(all: &[Named]) -> impl Iterator<Item = Line> {
     all.iter().map(|one| Line::Point(format!("{}: {}", one.name, one.words)))
@@ -42,9 +42,8 @@ pub(crate) fn sections(view: &RunbookView) -> impl Iterator<Item = (&'static str
     all.into_iter().filter(|(_, lines)| !lines.is_empty())
 }
 
-/// For a terminal.
-#[must_use]
-pub fn runbook_text(view: &RunbookView) -> String {
+/// The title, the risk and the description, for a terminal.
+pub(super) fn runbook_head(view: &RunbookView) -> String {
     let mut out = String::new();
     let title = view.title.as_deref().unwrap_or(&view.runbook);
     wrapped(&mut out, title, "", "");
@@ -57,6 +56,13 @@ pub fn runbook_text(view: &RunbookView) -> String {
             wrapped(&mut out, &words, "  ", "  ");
         }
     }
+    out
+}
+
+/// All of it, for a terminal.
+#[must_use]
+pub fn runbook_text(view: &RunbookView) -> String {
+    let mut out = runbook_head(view);
     for (title, lines) in sections(view) {
         let _ = writeln!(out, "\n{title}");
         for line in &lines {

@@ -154,7 +154,7 @@ pub(super) fn columns(text: &str) -> usize {
 }
 
 /// The text in lines of a width, broken at spaces. A suggested command stays in one line, so that it can be copied.
-pub(super) fn wrap(text: &str, width: usize) -> Vec<String> {
+pub(crate) fn wrap(text: &str, width: usize) -> Vec<String> {
     let (mut lines, mut line, mut used, mut rest) = (Vec::new(), String::new(), 0, text);
     while !rest.is_empty() {
         let is_ours = rest.starts_with("refloat ") && (line.is_empty() || line.ends_with(": "));

@@ -8,12 +8,12 @@ use indexmap::{IndexMap, IndexSet};
 
 use super::escape::{escape, escape_lines};
 use super::evidence::Evidence;
-use super::fold::{FEW, LIST, about, causes, similar};
+use super::fold::{FEW, LIST, causes, similar};
 use super::progress::is_group;
 use super::run_view::{run_view, status};
 use super::sections::{Keep, LABEL, Section, fit};
 use super::style::{BOLD, DIM, Look, cut, style, took};
-use crate::event::{Event, EventKind, Phase, RunState, Stream, UnitState};
+use crate::event::{Event, EventKind, Note, Phase, RunState, Stream, UnitState};
 use crate::journal::Head;
 use crate::view::{HostState, HostView, Mark, RunView, host_list};
 
@@ -33,13 +33,10 @@ pub(super) struct Summary {
 }
 
 impl Summary {
-    pub(super) fn event(&mut self, event: &Event, state: &RunState) {
+    pub(super) fn event(&mut self, event: &Event) {
         self.evidence.event(event);
-        if let EventKind::Noted { step: Some(step), by: None, text } = &event.kind
-            && let Some((host, text)) = about(text.as_str(), state)
-            && let Some(lines) = text.strip_prefix("last lines of the log:\n")
-        {
-            self.logs.insert((step.clone(), host.to_owned()), escape_lines(lines));
+        if let EventKind::Noted { step: Some(step), note: Some(Note::LogTail { host, lines }), .. } = &event.kind {
+            self.logs.insert((step.clone(), host.clone()), escape_lines(lines.as_str()));
         } else if let EventKind::StepOpened { step, phase: Phase::Apply, .. } = &event.kind {
             self.logs.retain(|(of, _), _| of != step);
         }
@@ -71,7 +68,9 @@ impl Summary {
         let kept = if terminal.is_some() && !view.kept.is_empty() { kept(state) } else { view.kept.clone() };
 
         let width = terminal.map_or(usize::MAX, |look| look.width.saturating_sub(LABEL + 1));
-        let evidence = fold(&view.evidence).into_iter().map(|line| cut(&escape(&line), width));
+        let evidence: Vec<String> =
+            self.evidence.lines().iter().map(|(step, line)| format!("{step}  {line}")).collect();
+        let evidence = fold(&evidence).into_iter().map(|line| cut(&escape(&line), width));
         // each may hold a command for its host
         let next = if view.next.len() > FEW { fold(&view.next) } else { view.next.chunks(1).flat_map(fold).collect() };
 

@@ -7,10 +7,11 @@ use super::*;
 use crate::base::clock::Timestamp;
 use crate::base::digest::Digest;
 use crate::base::ids::RunId;
+use crate::base::reason::{Code, Reason};
 use crate::base::secret::{Redacted, RedactedJson, Redactor};
 use crate::event::{
-    Answer, BlobRef, Closed, Event, EventKind, Forecast, GuardVerdict, Mode, Opened, Outcome, Phase, PlannedStep,
-    Resumed, RunState, StepOutcome, Stream, Unit, UnitStart, Verdict,
+    Answer, BlobRef, Closed, Event, EventKind, Forecast, GuardVerdict, Mode, Note, Opened, Outcome, Phase, PlannedStep,
+    Resumed, RunState, SkipReason, StepOutcome, Stream, Unit, UnitStart, Verdict,
 };
 use crate::journal::{Head, RunStatus};
 use crate::view::HostState;
@@ -34,6 +35,10 @@ impl Screen {
     fn text(&self) -> String {
         String::from_utf8(self.0.lock().expect("one thread").clone()).expect("text")
     }
+}
+
+fn failure(text: &str) -> Reason {
+    Redactor::default().reason(Code::ActionFailed, text)
 }
 
 fn text(text: &str) -> Redacted {
@@ -73,6 +78,8 @@ fn opened(mode: Mode) -> EventKind {
         reason: Some(text("INC-7")),
         origin: None,
         from: None,
+        diagnosis: None,
+        drill: false,
     }))
 }
 
@@ -128,7 +135,7 @@ fn end(step: &str, host: &str, outcome: Outcome, millis: u64) -> EventKind {
 fn end_run(verdict: Verdict, reason: &str, at: Option<&str>, next: &[&str]) -> EventKind {
     EventKind::RunClosed(Box::new(Closed {
         verdict,
-        reason: text(reason),
+        reason: failure(reason),
         step: at.map(str::to_owned),
         next: next.iter().map(|next| text(next)).collect(),
         outputs: Redactor::default().redact_json(serde_json::json!({"leader": "c-2", "servers": 3})),
@@ -160,13 +167,14 @@ fn half() -> Vec<EventKind> {
     vec![
         opened(Mode::Run),
         EventKind::HostReached { host: "c-1".into(), facts },
-        EventKind::HostUnreachable { host: "c-4".into(), reason: text("connect: timed out after 5 s"), help: None },
+        EventKind::HostUnreachable { host: "c-4".into(), reason: failure("connect: timed out after 5 s"), help: None },
         step("no-leader", "Is the leader gone?", None, &["c-1", "c-2"], Phase::Apply),
         guard("c-1", GuardVerdict::Holds, "\"\""),
         guard("c-2", GuardVerdict::Holds, "\"\""),
         close("no-leader", StepOutcome::Ok),
         step("agree", "Do we agree?", None, &[], Phase::Apply),
         EventKind::Asked {
+            question_key: None,
             step: "agree".into(),
             message: text("Data since the last snapshot is lost.\nNot proved dead: c-4"),
             expects: text("typing dc1"),
@@ -184,7 +192,7 @@ fn half() -> Vec<EventKind> {
         start("recover/stop", &["c-1", "c-2", "c-3"], "systemctl stop consul"),
         end("recover/stop", "c-1", Outcome::Changed, 1234),
         stderr,
-        end("recover/stop", "c-2", Outcome::Failed { reason: text("exit 1") }, 987),
+        end("recover/stop", "c-2", Outcome::Failed { reason: failure("exit 1") }, 987),
     ]
 }
 
@@ -195,10 +203,10 @@ fn number(kinds: Vec<EventKind>) -> Vec<Event> {
 
 fn failed() -> Vec<Event> {
     let mut kinds = half();
-    let link_lost = Outcome::Unknown { reason: text("the link was lost") };
+    let link_lost = Outcome::Unknown { reason: failure("the link was lost") };
     kinds.extend([
         end("recover/stop", "c-3", link_lost, 20_000),
-        close("recover/stop", StepOutcome::Failed { reason: text("failed on c-2, unknown on c-3") }),
+        close("recover/stop", StepOutcome::Failed { reason: failure("failed on c-2, unknown on c-3") }),
         EventKind::UnitMarked { key: unit("recover/stop", "c-3", 1).key(), outcome: Outcome::Ok, by: "ada".into() },
         EventKind::DutyOpened { step: "recover".into(), host: "c-4".into(), reason: text("unreachable") },
         end_run(
@@ -220,7 +228,7 @@ fn recovered() -> Vec<Event> {
         end("recover/stop", "c-3", Outcome::Changed, 61_000),
         close("recover/stop", StepOutcome::Changed),
         step("recover/write", "Write the peers", None, &["c-1", "c-2", "c-3"], Phase::Apply),
-        close("recover/write", StepOutcome::Skipped { reason: text("`when` is false") }),
+        close("recover/write", StepOutcome::Skipped { code: SkipReason::WhenFalse, reason: text("`when` is false") }),
         close("recover", StepOutcome::Changed),
         EventKind::TargetPicked {
             name: "leader".into(),
@@ -238,7 +246,12 @@ fn recovered() -> Vec<Event> {
             offset: Some(812),
             no_return: false,
         },
-        EventKind::Noted { step: None, by: Some("ada".into()), text: text("phoned the customer") },
+        EventKind::Noted {
+            step: None,
+            by: Some("ada".into()),
+            text: text("phoned the customer"),
+            note: Some(Note::Plain),
+        },
         close("prove", StepOutcome::Ok),
         end_run(Verdict::Recovered, "a leader was elected", None, &[]),
     ]);
@@ -281,7 +294,7 @@ fn shown(events: &[Event], mut reporter: impl Reporter, screen: &Screen) -> Stri
 
 fn plain(events: &[Event]) -> String {
     let screen = Screen::default();
-    shown(events, Plain::new(screen.clone()), &screen)
+    shown(events, Plain::new(screen.clone(), Verbosity::Events), &screen)
 }
 
 /// What a terminal shows in the end.
@@ -291,7 +304,7 @@ fn live(events: &[Event], look: Look) -> String {
 }
 
 fn terminal(screen: &Screen, look: Look) -> Live<Screen> {
-    Live::new(screen.clone(), move || look, tokio::sync::watch::Sender::default().subscribe())
+    Live::new(screen.clone(), move || look, Verbosity::Steps, tokio::sync::watch::Sender::default().subscribe())
 }
 
 fn report(events: &[Event], with: impl FnOnce(Report<'_>) -> String) -> String {
@@ -319,7 +332,7 @@ fn the_sections_of_a_run_that_was_cut_off_are_exact() {
     let mut kinds = half();
     kinds.extend([
         end("recover/stop", "c-3", Outcome::Changed, 5),
-        close("recover/stop", StepOutcome::Failed { reason: text("c-2") }),
+        close("recover/stop", StepOutcome::Failed { reason: failure("c-2") }),
         EventKind::RunResumed(Resumed {
             operator: "bob".into(),
             uids: Vec::new(),
@@ -327,6 +340,7 @@ fn the_sections_of_a_run_that_was_cut_off_are_exact() {
             version: "0.1.0".into(),
             verb: "resume".into(),
             retry_failed: false,
+            job: None,
             reason: None,
         }),
         step("recover/stop", "Stop the survivors", None, &["c-2"], Phase::Apply),
@@ -424,6 +438,31 @@ fn plain_lines() {
     insta::assert_snapshot!(plain(&failed()));
 }
 
+/// What plain lines add in the seconds after these events.
+fn in_silence(events: &[Event], seconds: i64) -> Vec<String> {
+    let (screen, state) = (Screen::default(), RunState::fold(events).expect("legal"));
+    let (mut plain, last) = (Plain::new(screen.clone(), Verbosity::Steps), &events[events.len() - 1]);
+    plain.event(last, &state);
+    let before = screen.text().len();
+    (0..=seconds).for_each(|second| plain.tick(Timestamp(last.at.0 + 1000 * second), &state));
+    screen.text()[before..].lines().map(str::to_owned).collect()
+}
+
+#[test]
+fn long_step_shows_life() {
+    let events = number(vec![opened(Mode::Run), step("prove", "Is there a leader?", None, &[], Phase::Apply)]);
+    assert_eq!(in_silence(&events, 4), [""; 0]);
+    assert_eq!(in_silence(&events, 5), ["14:00:05.500Z ▸ prove  still running (5.0 s) | Is there a leader?"]);
+    assert!((5..12).contains(&in_silence(&events, 600).len()));
+}
+
+#[test]
+fn prompt_is_not_interrupted() {
+    let events = number(half());
+    let asked = events.iter().position(|event| matches!(event.kind, EventKind::Asked { .. })).expect("a question");
+    assert_eq!(in_silence(&events[..=asked], 60), [""; 0]);
+}
+
 #[test]
 fn a_terminal_after_a_failed_and_a_recovered_run() {
     insta::assert_snapshot!("live_failed", live(&failed(), Look { width: 78, ..Look::PLAIN }));
@@ -455,7 +494,7 @@ fn colours_only_where_they_are_wanted_and_nothing_from_outside_steers_the_termin
 #[test]
 fn another_value_that_was_found_is_no_other_series() {
     let metrics = |found: &str| {
-        let reason = text(&format!("wrong version (expected alpha, found {found})"));
+        let reason = failure(&format!("wrong version (expected alpha, found {found})"));
         let events = number(vec![
             opened(Mode::Check),
             step("agree", "Do we agree?", None, &["c-1"], Phase::Apply),

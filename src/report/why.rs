@@ -11,6 +11,7 @@ use serde_json::Value;
 use crate::base::clock::Timestamp;
 use crate::base::nearest::nearest;
 use crate::base::secret::{Redacted, RedactedJson};
+use crate::base::words::last_segment;
 use crate::event::{Answer, Event, EventKind, GuardVerdict, Phase, RunState, Stage, StepState, Unit, UnitState};
 
 use super::escape::escape_lines;
@@ -83,11 +84,6 @@ fn name(unit: &Unit) -> String {
     format!("{}{item}{host}{}", unit.step, on.map(|on| format!(":{on}")).unwrap_or_default())
 }
 
-/// The last part of a path.
-fn last(path: &str) -> &str {
-    path.rsplit('/').next().unwrap_or(path)
-}
-
 fn reason(reason: Option<&Redacted>) -> String {
     reason.map(|reason| format!(": {reason}")).unwrap_or_default()
 }
@@ -100,7 +96,7 @@ pub fn why(wanted: &str, events: &[Event], state: &RunState) -> Result<Vec<Becau
         return Err(NoUnit { wanted: String::new(), near: None, all });
     }
     let chain = Chain { events, state };
-    let is_called = |name: &str| name == wanted || last(name) == wanted;
+    let is_called = |name: &str| name == wanted || last_segment(name) == wanted;
     let units: Vec<&UnitState> = state.units().filter(|unit| is_called(&name(&unit.start.unit))).collect();
     if !units.is_empty() {
         return Ok(units.into_iter().map(|unit| chain.unit(unit)).collect());
@@ -118,7 +114,7 @@ pub fn why(wanted: &str, events: &[Event], state: &RunState) -> Result<Vec<Becau
     }
     let units = state.units().map(|unit| name(&unit.start.unit));
     let all: IndexSet<String> = steps.into_iter().map(str::to_owned).chain(units).collect();
-    let near = nearest(wanted, all.iter().flat_map(|name| [name.as_str(), last(name)])).map(str::to_owned);
+    let near = nearest(wanted, all.iter().flat_map(|name| [name.as_str(), last_segment(name)])).map(str::to_owned);
     Err(NoUnit { wanted: wanted.to_owned(), near, all: all.into_iter().collect() })
 }
 
@@ -188,7 +184,7 @@ impl Chain<'_> {
 
     fn titled(&self, path: &str) -> Vec<Because> {
         let Some(step) = self.state.step(path, Phase::Apply) else { return Vec::new() };
-        let title = Some(step.title.to_string()).filter(|title| title != last(path));
+        let title = Some(step.title.to_string()).filter(|title| title != last_segment(path));
         let words: Vec<String> = title.into_iter().chain(step.why.as_ref().map(|why| format!("why: {why}"))).collect();
         if words.is_empty() { Vec::new() } else { vec![Because::new(None, words.join("\n"))] }
     }
@@ -214,7 +210,7 @@ impl Chain<'_> {
 
     fn questions(&self, path: &str) -> Vec<Because> {
         self.each(|event| match event {
-            EventKind::Asked { step, message, expects } if step == path => {
+            EventKind::Asked { step, message, expects, .. } if step == path => {
                 Some(format!("asked: {message}\nexpected answer: {expects}"))
             }
             _ => None,
@@ -265,7 +261,7 @@ impl Chain<'_> {
                 EventKind::NoReturn { step, host: of, seen } if step == path && wanted(of) => {
                     format!("{of} is past the point of no return: {seen}")
                 }
-                EventKind::Noted { step: Some(step), by: None, text } if step == path => text.to_string(),
+                EventKind::Noted { step: Some(step), by: None, text, .. } if step == path => text.to_string(),
                 EventKind::HostLeft { step, host: of, reason, .. } if step == path && wanted(of) => {
                     format!("{of} was left behind: {reason}")
                 }
@@ -281,9 +277,9 @@ impl Chain<'_> {
             return None;
         };
         let word = match verdict {
-            GuardVerdict::Holds => "it held",
-            GuardVerdict::Fails => "it did not hold",
-            GuardVerdict::Unknown => "it could not be decided",
+            GuardVerdict::Holds => "held",
+            GuardVerdict::Fails => "did not hold",
+            GuardVerdict::Unknown => "could not tell",
         };
         let (of, place) = host.as_ref().map(|of| (format!(" ({of})"), format!(" on {of}"))).unwrap_or_default();
         let message = message.as_ref().map(|message| format!("\n{message}")).unwrap_or_default();
@@ -347,14 +343,14 @@ impl Chain<'_> {
         // of `pluck targets.web "vars.x"` the list is what was chosen
         let path = path.strip_prefix("pluck ").and_then(|rest| rest.split(' ').next()).unwrap_or(path);
         let what = match path.split('.').collect::<Vec<_>>().as_slice() {
-            ["params", name, ..] => format!("{name} is a param: given for the run, or its default"),
+            ["params", name, ..] => format!("{name} is a param, set for the run or by default"),
             ["vars", name, ..] => {
                 let of = host.map(|host| format!(" of {host}")).unwrap_or_default();
-                format!("{name}{of} is a var: by the inventory, or its default")
+                format!("{name}{of} is a var, from the inventory or by default")
             }
             ["outputs" | "outcomes", id, rest @ ..] => return self.made(id, rest.first().copied(), host, depth),
             ["targets", name, ..] => {
-                let is_it = |picked: &String, _: &[String]| last(picked) == *name;
+                let is_it = |picked: &String, _: &[String]| last_segment(picked) == *name;
                 if let Some(picked) = self.events.iter().rev().find_map(|event| self.picked(event, depth, is_it)) {
                     return vec![picked];
                 }
@@ -367,10 +363,10 @@ impl Chain<'_> {
 
     /// The unit or person that gave an output.
     fn made(&self, id: &str, output: Option<&str>, host: Option<&str>, depth: usize) -> Vec<Because> {
-        let of_step = || self.state.units().filter(|unit| last(&unit.start.unit.step) == id);
+        let of_step = || self.state.units().filter(|unit| last_segment(&unit.start.unit.step) == id);
         let here = |unit: &&UnitState| host.is_some() && unit.start.unit.about.as_deref() == host;
         let Some(unit) = of_step().filter(here).last().or_else(|| of_step().last()) else {
-            let asked = self.state.steps().find(|step| last(&step.step) == id);
+            let asked = self.state.steps().find(|step| last_segment(&step.step) == id);
             return asked.map(|step| self.answers(&step.step)).unwrap_or_default();
         };
         let start = &unit.start;
@@ -388,7 +384,7 @@ fn found(unit: &UnitState) -> Vec<Because> {
     let Some(end) = &unit.end else { return Vec::new() };
     let given = end.outputs.as_value().as_object().into_iter().flatten().map(|(name, value)| {
         let by = unit.start.asks.get(name).map(|asked| format!(", by {asked}")).unwrap_or_default();
-        Because::new(end.at, format!("it gave {name} = {}{by}", shown(value)))
+        Because::new(end.at, format!("output {name} = {}{by}", shown(value)))
     });
     given.collect()
 }

@@ -15,7 +15,6 @@ use crate::project::{self, FileKind, Listed};
 /// How long the list of runbooks is used before the files are read again.
 const FRESH: Duration = Duration::from_secs(2);
 
-/// The working folder.
 pub struct Folder {
     /// The sources of each inventory, as runs record them.
     pub inventories: IndexMap<String, Vec<String>>,
@@ -47,7 +46,6 @@ impl Folder {
         Self { inventories, named, read: Mutex::default() }
     }
 
-    /// All runbooks, by name.
     pub async fn runbooks(&self) -> Result<Arc<[Entry]>, Problem> {
         let mut read = self.read.lock().await;
         if let Some((_, all)) = read.as_ref().filter(|(at, _)| at.elapsed() < FRESH) {

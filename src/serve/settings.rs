@@ -88,7 +88,6 @@ impl Settings {
         self.runbooks.iter().flatten().map(|named| PathBuf::from(&named.value)).collect()
     }
 
-    /// The JSON Schema, for editors.
     #[must_use]
     pub fn schema() -> serde_json::Value {
         schema::whole(schema::fields::<Self>)

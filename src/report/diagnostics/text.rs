@@ -1,98 +1,134 @@
-//! The texts that snippets are cut from: without control characters, and only the lines around a label are looked at.
+//! The excerpt of a text that a finding shows: the lines around its labels, without control characters, and of a long
+//! line only the parts around them.
 
-use std::cell::RefCell;
-use std::collections::HashMap;
-use std::sync::Arc;
+use std::ops::Range;
 
 use miette::{LabeledSpan, MietteError, MietteSpanContents, SourceCode, SourceSpan, SpanContents};
 
-use crate::base::span::{Source, SourceId, Sources, Span};
+use crate::base::span::{Source, Span};
 
-/// The texts that findings speak of. Each is made harmless once, not once for each finding.
-pub(super) struct Texts<'a> {
-    pub(super) sources: &'a Sources,
-    clean: RefCell<HashMap<SourceId, Arc<Clean>>>,
-}
+/// Lines up to so many bytes are shown whole.
+const LONG: usize = 400;
+/// Of a longer one, so many bytes are shown before a label, after it, and of the label itself.
+const BESIDE: usize = 30;
+/// So many lines around a label are kept: miette shows one, and those between two labels that are near.
+const AROUND: usize = 3;
+/// The most characters of a message, a label or a help.
+const WORDS: usize = 2_000;
 
-/// A harmless text, which has a line behind its last one.
+/// A place with its words, and whether it is the main one.
+pub(super) type Label<'a> = (Span, &'a str, bool);
+
+/// Lines of a text, and labels in them.
 #[derive(Debug)]
-struct Clean {
+pub(super) struct Excerpt {
     name: String,
     text: String,
-    source: Source,
+    /// The number of its first line in the whole text, from 0.
+    first: usize,
+    pub(super) labels: Vec<LabeledSpan>,
+    /// For each label its column in the whole text, in characters; miette's own are bytes.
+    columns: Vec<usize>,
 }
 
-impl<'a> Texts<'a> {
-    pub(super) fn new(sources: &'a Sources) -> Self {
-        Self { sources, clean: RefCell::default() }
-    }
-
-    /// The text that these labels are in.
-    pub(super) fn named(&self, id: SourceId, labels: &[LabeledSpan]) -> Text {
-        let make = || {
-            let source = self.sources.get(id).clone();
-            Arc::new(Clean { name: harmless(&source.name), text: harmless(&source.text) + "\n", source })
-        };
-        let clean = Arc::clone(self.clean.borrow_mut().entry(id).or_insert_with(make));
+impl Excerpt {
+    pub(super) fn new(source: &Source, labels: &[Label<'_>]) -> Self {
+        let whole = &*source.text;
+        let ranges: Vec<Range<usize>> = labels.iter().map(|(span, ..)| underlined(whole, *span)).collect();
+        let lines: Vec<usize> = ranges.iter().map(|range| source.line(range.start)).collect();
+        let first = lines.iter().min().map_or(0, |line| line.saturating_sub(AROUND));
+        let last = lines.iter().max().map_or(0, |line| line + AROUND).min(source.line(whole.len()));
+        let mut text = String::new();
+        let mut places = vec![(0, 0); labels.len()];
+        for line in first..=last {
+            if lines.iter().all(|other| other.abs_diff(line) > AROUND) {
+                text.push('\n');
+                continue;
+            }
+            let all = source.line_start(line)..source.line_start(line + 1);
+            let own = || (0..labels.len()).filter(|n| lines[*n] == line);
+            let mut end = all.start;
+            for part in parts(whole, all.clone(), own().map(|n| ranges[n].clone()).collect()) {
+                text.push_str(if part.start > end { "…" } else { "" });
+                for n in own().filter(|n| (part.start..=part.end).contains(&ranges[*n].start)) {
+                    places[n] =
+                        (text.len() + ranges[n].start - part.start, ranges[n].end.min(part.end) - ranges[n].start);
+                }
+                text.push_str(&harmless(&whole[part.clone()]));
+                end = part.end;
+            }
+            text.push_str(if end < all.end { "…\n" } else { "" });
+        }
         // a place behind the last line needs a line to stand in
-        let len = clean.source.text.len();
-        let len = len + usize::from(labels.iter().any(|label| label.offset() == len));
-        Text { clean, len }
+        if places.iter().any(|(at, _)| *at == text.len()) {
+            text.push('\n');
+        }
+        let label = |((_, words, primary), at): (&Label<'_>, (usize, usize))| {
+            let words = Some(sentence(words)).filter(|words| !words.is_empty());
+            if *primary { LabeledSpan::new_primary_with_span(words, at) } else { LabeledSpan::new_with_span(words, at) }
+        };
+        let column =
+            |(range, line): (&Range<usize>, &usize)| whole[source.line_start(*line)..range.start].chars().count();
+        let columns = ranges.iter().zip(&lines).map(column).collect();
+        let labels = labels.iter().zip(places).map(label).collect();
+        Self { name: harmless(&source.name), text, first, labels, columns }
     }
 }
 
-/// A text whose columns are counted in characters; miette's own are bytes.
-#[derive(Debug)]
-pub(super) struct Text {
-    clean: Arc<Clean>,
-    len: usize,
-}
-
-impl Text {
-    /// The lines of a span, with more before and after them: miette reads all that it is given, for each label.
-    fn around(&self, span: &SourceSpan, before: usize, after: usize) -> (usize, &str) {
-        let source = &self.clean.source;
-        let first = source.line(span.offset()).saturating_sub(before + 1);
-        let last = source.line(span.offset() + span.len()) + after + 2;
-        let start = source.line_start(first);
-        let end = source.line_start(last);
-        let end = if end == source.text.len() { self.len } else { end };
-        (first, &self.clean.text[start..end])
+/// The parts of a line that are shown, in order.
+fn parts(text: &str, line: Range<usize>, mut labels: Vec<Range<usize>>) -> Vec<Range<usize>> {
+    if line.len() <= LONG {
+        return vec![line];
     }
+    if labels.is_empty() {
+        labels.push(line.start..line.start + BESIDE);
+    }
+    labels.sort_by_key(|label| label.start);
+    let mut parts: Vec<Range<usize>> = Vec::new();
+    for label in labels {
+        let start = text.floor_char_boundary(label.start.saturating_sub(BESIDE).max(line.start));
+        let end = text.ceil_char_boundary((label.end.min(label.start + BESIDE) + BESIDE).min(line.end));
+        match parts.last_mut() {
+            Some(last) if start <= last.end => last.end = last.end.max(end),
+            _ => parts.push(start..end),
+        }
+    }
+    parts
 }
 
-impl SourceCode for Text {
+impl SourceCode for Excerpt {
     fn read_span<'a>(
         &'a self,
         span: &SourceSpan,
         before: usize,
         after: usize,
     ) -> Result<Box<dyn SpanContents<'a> + 'a>, MietteError> {
-        let (first, lines) = self.around(span, before, after);
-        let offset = self.clean.source.line_start(first);
-        let inner = lines.read_span(&(span.offset() - offset, span.len()).into(), before, after)?;
-        let start = inner.span().offset();
-        let line = lines[..start].rfind('\n').map_or(0, |n| n + 1);
-        let column = lines[line..start].chars().count();
-        let (data, count) = (inner.data(), inner.line_count());
-        let span = SourceSpan::from((offset + start, inner.span().len()));
-        let name = self.clean.name.clone();
-        Ok(Box::new(MietteSpanContents::new_named(name, data, span, first + inner.line(), column, count)))
+        let inner = self.text.read_span(span, before, after)?;
+        let label = self.labels.iter().position(|label| label.offset() == inner.span().offset());
+        let column = label.map_or(0, |n| self.columns[n]);
+        let (data, line, count) = (inner.data(), self.first + inner.line(), inner.line_count());
+        Ok(Box::new(MietteSpanContents::new_named(self.name.clone(), data, *inner.span(), line, column, count)))
     }
 }
 
-/// A label over the first line of a span; a place without length gets one character where there is one.
-pub(super) fn label(text: &str, span: Span, word: &str, primary: bool) -> LabeledSpan {
+/// The first line of a span; a place without length gets one character where there is one.
+fn underlined(text: &str, span: Span) -> Range<usize> {
     let start = text.floor_char_boundary((span.start as usize).min(text.len()));
     let end = text.ceil_char_boundary((span.end as usize).min(text.len())).max(start);
-    let line = text[start..end].split(['\n', '\r']).next().unwrap_or_default();
-    let mut len = line.len();
-    if len == 0 {
-        len = text[start..].chars().next().filter(|c| *c != '\n').map_or(0, char::len_utf8);
+    let len = match text[start..end].split(['\n', '\r']).next().unwrap_or_default().len() {
+        0 => text[start..].chars().next().filter(|c| *c != '\n').map_or(0, char::len_utf8),
+        len => len,
+    };
+    start..start + len
+}
+
+/// Words of a finding, harmless. They may quote a value of any length: then their middle is left out.
+pub(super) fn sentence(words: &str) -> String {
+    if words.chars().count() <= WORDS {
+        return harmless(words);
     }
-    let word = Some(harmless(word)).filter(|word| !word.is_empty());
-    let at = (start, len);
-    if primary { LabeledSpan::new_primary_with_span(word, at) } else { LabeledSpan::new_with_span(word, at) }
+    let (head, tail) = (words.floor_char_boundary(LONG), words.ceil_char_boundary(words.len() - LONG));
+    harmless(&format!("{}…{}", &words[..head], &words[tail..]))
 }
 
 /// Without control characters and directions; each is replaced by one of the same number of bytes, so that places stay.
@@ -114,34 +150,4 @@ pub(super) fn harmless(text: &str) -> String {
             c => c,
         })
         .collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Whatever is asked, the answer is that of a look at the whole text, and it costs no more than some lines.
-    #[test]
-    fn a_few_lines_are_as_good_as_the_whole_text() {
-        let lines: Vec<String> = (0..500).map(|n| format!("line {n} \u{1b}\r\n")).collect();
-        let whole = lines.concat();
-        let mut sources = Sources::default();
-        let id = sources.add("a.yaml", whole.as_str());
-        let texts = Texts::new(&sources);
-        let text = texts.named(id, &[]);
-        let clean = harmless(&whole);
-        let mut read = 0;
-        for start in (0..whole.len()).step_by(7) {
-            for (len, lines) in [(0, 0), (3, 1), (20, 2)] {
-                let span = SourceSpan::from((start, len.min(whole.len() - start)));
-                let (mine, theirs) = (text.read_span(&span, lines, lines), clean.read_span(&span, lines, lines));
-                let (Ok(mine), Ok(theirs)) = (mine, theirs) else { panic!("{span:?} cannot be read") };
-                assert_eq!(mine.data(), theirs.data(), "{span:?}");
-                assert_eq!((mine.span(), mine.line()), (theirs.span(), theirs.line()), "{span:?}");
-                read = read.max(text.around(&span, lines, lines).1.lines().count());
-            }
-        }
-        assert!(read <= 10, "{read} lines are read for one label");
-        assert!(Arc::ptr_eq(&text.clean, &texts.named(id, &[]).clean), "a text is made harmless once");
-    }
 }

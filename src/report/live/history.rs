@@ -1,13 +1,16 @@
 //! The lines of a live display that stay. In a run with many hosts, lines about hosts are held back until their step ends,
-//! and those that say the same become one.
+//! and those that say the same become one. Guards that hold share a line, and a part shows only what is no routine.
+
+use std::collections::HashSet;
 
 use indexmap::{IndexMap, IndexSet};
 
 use crate::base::ids::UnitKey;
-use crate::event::{Event, EventKind, Outcome, Phase, RunState, Vote};
+use crate::event::{Event, EventKind, GuardVerdict, Outcome, Phase, RunState, Vote};
 use crate::report::escape::{escape, escape_lines};
 use crate::report::events::event_views;
 use crate::report::fold::{FEW, LIST, about, causes, with_ranges, without_host};
+use crate::report::routine::{Verbosity, is_routine, shown_as};
 use crate::report::style::{BOLD, DIM, Look, columns, cut, outcome_words, time_of_day, took, wrap};
 use crate::report::summary::output_lines;
 use crate::view::{EventView, Mark, host_list};
@@ -15,6 +18,10 @@ use crate::view::{EventView, Mark, host_list};
 /// What is not written yet.
 #[derive(Default)]
 pub(super) struct History {
+    /// Whether routine events are folded.
+    folds: bool,
+    /// The open steps with guards that hold.
+    guarded: HashSet<String>,
     /// The title of the run, and what else names it.
     banner: Option<(String, String)>,
     held: IndexMap<Option<Heading>, Vec<Entry>>,
@@ -40,8 +47,15 @@ struct Entry {
 }
 
 impl History {
+    pub(super) fn new(verbosity: Verbosity) -> Self {
+        Self { folds: verbosity == Verbosity::Steps, ..Self::default() }
+    }
+
     /// Adds an event. Returns whether the lines so far are to be written now.
     pub(super) fn add(&mut self, event: &Event, state: &RunState) -> bool {
+        if self.folds && self.fold(event, state) {
+            return matches!(event.kind, EventKind::StepClosed { .. });
+        }
         let under = match &event.kind {
             EventKind::RunOpened(_) => {
                 self.banner = Some(banner(state));
@@ -73,9 +87,7 @@ impl History {
             | EventKind::NoReturn { step, .. }
             | EventKind::HostLeft { step, .. }
             | EventKind::DutyOpened { step, .. }
-            | EventKind::DutyClosed { step, .. } => {
-                Some(heading(step, if is_open(step, Phase::Undo, state) { Phase::Undo } else { Phase::Apply }, state))
-            }
+            | EventKind::DutyClosed { step, .. } => Some(heading(step, open_phase(step, state), state)),
             EventKind::Noted { step: Some(step), .. } if is_open(step, Phase::Apply, state) => {
                 Some(heading(step, Phase::Apply, state))
             }
@@ -100,6 +112,32 @@ impl History {
         self.urgent |= view.mark == Mark::Doubt || matches!(event.kind, EventKind::Noted { .. });
         self.held.entry(under).or_default().push(Entry { view, work: None });
         is_due
+    }
+
+    /// Gives the guards that hold one line when their step ends well. Returns whether the event needs no line.
+    fn fold(&mut self, event: &Event, state: &RunState) -> bool {
+        let in_part = |step: &str, phase| shown_as(step, phase, state) != step;
+        let folded = match &event.kind {
+            EventKind::GuardJudged { step, verdict: GuardVerdict::Holds, .. } => {
+                self.guarded.insert(shown_as(step, open_phase(step, state), state).to_owned());
+                true
+            }
+            EventKind::StepClosed { step, phase, outcome, .. } => {
+                if self.guarded.remove(step) && outcome.reason().is_none() {
+                    let (host, what, more) = (String::new(), "guards hold".to_owned(), Vec::new());
+                    let view = EventView { at: event.at, mark: Mark::Good, step: step.clone(), host, what, more };
+                    self.held.entry(Some(heading(step, *phase, state))).or_default().push(Entry { view, work: None });
+                }
+                in_part(step, *phase)
+            }
+            EventKind::StepOpened { step, phase, .. } => in_part(step, *phase),
+            EventKind::UnitEnded { key, outcome, .. } if *outcome != Outcome::Changed => {
+                state.unit(key).is_some_and(|unit| in_part(&unit.start.unit.step, unit.start.unit.phase))
+            }
+            EventKind::TargetPicked { name, hosts, .. } => hosts.is_empty() || in_part(name, Phase::Apply),
+            _ => false,
+        };
+        folded && is_routine(&event.kind)
     }
 
     fn unit(&mut self, event: &Event, key: &UnitKey, outcome: &Outcome, millis: u64, state: &RunState) {
@@ -148,6 +186,10 @@ fn banner(state: &RunState) -> (String, String) {
 
 fn is_open(step: &str, phase: Phase, state: &RunState) -> bool {
     state.step(step, phase).is_some_and(|step| step.stage.is_open())
+}
+
+fn open_phase(step: &str, state: &RunState) -> Phase {
+    if is_open(step, Phase::Undo, state) { Phase::Undo } else { Phase::Apply }
 }
 
 fn heading(step: &str, phase: Phase, state: &RunState) -> Heading {

@@ -12,12 +12,15 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::{Extension, Json};
 use futures_util::StreamExt as _;
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
+use tracing::{Instrument as _, info, info_span};
 
 use super::cookies::Cookies;
 use super::people::{forbidden, unauthorized};
 use super::state::{Access, Peer, Visitor};
 use super::{login, network, page, rate, secrets};
+use crate::base::clock::millis;
+use crate::base::task;
 use crate::serve::caller::Caller;
 use crate::serve::problem::Problem;
 use crate::text::Size;
@@ -46,14 +49,22 @@ pub async fn guard(
     next: Next,
 ) -> Response {
     let (mut parts, body) = request.into_parts();
-    let response = match admit(&access, peer, &mut parts, body).await {
+    // no query, header or body: they hold codes, tokens, cookies and passwords
+    let span = info_span!("request", method = %parts.method, path = %parts.uri.path(), %peer);
+    let started = Instant::now();
+    let admitted = admit(&access, peer, &mut parts, body).instrument(span.clone()).await;
+    let caller = parts.extensions.get::<Caller>().map(|caller| caller.name.clone());
+    let handle = |parts, body: Bytes| next.run(Request::from_parts(parts, body.into())).instrument(span.clone());
+    let response = match admitted {
         Err(problem) => refusal(&parts, &problem),
-        Ok(body) if parts.method.is_safe() => next.run(Request::from_parts(parts, body.into())).await,
+        Ok(body) if parts.method.is_safe() => handle(parts, body).await,
         // in a task of its own, so that a lost connection does not leave an act half done
-        Ok(body) => tokio::spawn(next.run(Request::from_parts(parts, body.into())))
-            .await
-            .unwrap_or_else(|_| StatusCode::INTERNAL_SERVER_ERROR.into_response()),
+        Ok(body) => {
+            task::spawn(handle(parts, body)).await.unwrap_or_else(|_| StatusCode::INTERNAL_SERVER_ERROR.into_response())
+        }
     };
+    let (status, millis) = (response.status().as_u16(), millis(started.elapsed()));
+    span.in_scope(|| info!(status, millis, caller = caller, "answered"));
     finish(&access, response)
 }
 

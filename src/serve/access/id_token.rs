@@ -23,6 +23,29 @@ pub struct Expected<'a> {
     pub now: i64,
 }
 
+/// Why a token is refused. The message completes "the ID token …".
+#[derive(Debug, thiserror::Error)]
+pub enum TokenError {
+    #[error("is no signed JWT")]
+    Malformed,
+    #[error("has an unsupported signature; set the provider to RS256")]
+    Algorithm,
+    #[error("is not signed by the provider")]
+    Signature,
+    #[error("is from another issuer")]
+    Issuer,
+    #[error("is for another client")]
+    Audience,
+    #[error("has expired; check the clocks")]
+    Expired,
+    #[error("is not valid yet; check the clocks")]
+    NotYetValid,
+    #[error("belongs to another login")]
+    Nonce,
+    #[error("names no subject")]
+    Subject,
+}
+
 enum Algorithm {
     Rsa(&'static RsaParameters),
     Curve(&'static str, &'static dyn VerificationAlgorithm),
@@ -60,31 +83,28 @@ impl Algorithm {
     }
 }
 
-/// Returns the claims. An error completes "the ID token …".
-pub fn verify(token: &str, keys: &Keys, expected: &Expected<'_>) -> Result<Value, &'static str> {
-    const MALFORMED: &str = "is no signed JWT";
-    let json =
-        |part: &str| decode(part).and_then(|bytes| serde_json::from_slice::<Value>(&bytes).ok()).ok_or(MALFORMED);
-    let (signed, signature) = token.rsplit_once('.').ok_or(MALFORMED)?;
-    let (header, claims) = signed.split_once('.').ok_or(MALFORMED)?;
-    let (header, claims, signature) = (json(header)?, json(claims)?, decode(signature).ok_or(MALFORMED)?);
+/// Returns the claims.
+pub fn verify(token: &str, keys: &Keys, expected: &Expected<'_>) -> Result<Value, TokenError> {
+    let json = |part: &str| serde_json::from_slice::<Value>(&decode(part)?).ok();
+    let (signed, signature) = token.rsplit_once('.').ok_or(TokenError::Malformed)?;
+    let (header, claims) = signed.split_once('.').ok_or(TokenError::Malformed)?;
+    let (Some(header), Some(claims), Some(signature)) = (json(header), json(claims), decode(signature)) else {
+        return Err(TokenError::Malformed);
+    };
     let algorithm = header["alg"].as_str().and_then(Algorithm::named).filter(|_| header["crit"].is_null());
-    let algorithm = algorithm.ok_or("has an unsupported signature; set the provider to RS256")?;
+    let algorithm = algorithm.ok_or(TokenError::Algorithm)?;
     let fits = |key: &&Value| key["use"] != "enc" && key.get("alg").is_none_or(|own| *own == header["alg"]);
     let is_signed = keys.keys.iter().filter(fits).any(|key| algorithm.verifies(key, signed.as_bytes(), &signature));
     let audience = strings(&claims["aud"]);
     let is_ours = claims.get("azp").map_or(audience.len() == 1, |party| *party == expected.client);
     let checks = [
-        (is_signed, "is not signed by the provider"),
-        (claims["iss"] == expected.issuer, "is from another issuer"),
-        (audience.contains(&expected.client) && is_ours, "is for another client"),
-        (claims["exp"].as_i64().is_some_and(|end| expected.now - LEEWAY < end), "has expired; check the clocks"),
-        (
-            claims["nbf"].as_i64().is_none_or(|start| start <= expected.now + LEEWAY),
-            "is not valid yet; check the clocks",
-        ),
-        (claims["nonce"] == expected.nonce, "belongs to another login"),
-        (claims["sub"].is_string(), "names no subject"),
+        (is_signed, TokenError::Signature),
+        (claims["iss"] == expected.issuer, TokenError::Issuer),
+        (audience.contains(&expected.client) && is_ours, TokenError::Audience),
+        (claims["exp"].as_i64().is_some_and(|end| expected.now - LEEWAY < end), TokenError::Expired),
+        (claims["nbf"].as_i64().is_none_or(|start| start <= expected.now + LEEWAY), TokenError::NotYetValid),
+        (claims["nonce"] == expected.nonce, TokenError::Nonce),
+        (claims["sub"].is_string(), TokenError::Subject),
     ];
     checks.into_iter().find(|(holds, _)| !holds).map_or(Ok(claims), |(_, why)| Err(why))
 }

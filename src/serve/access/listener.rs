@@ -17,12 +17,12 @@ use tokio::task::{Id, JoinSet};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::site::Site;
+use super::site::{Site, SiteError};
 use super::state::{Access, Peer};
 use super::{guard, login, network};
+use crate::base::Stream;
 use crate::journal::Journal;
 use crate::serve::folder::blocking;
-use crate::transport::Stream;
 
 const MAX_HEADERS: usize = 64 << 10;
 
@@ -39,13 +39,11 @@ pub struct Listener {
 }
 
 impl Listener {
-    pub async fn bind(mut site: Site) -> Result<Self, String> {
+    pub async fn bind(mut site: Site) -> Result<Self, SiteError> {
         let address = site.address;
         let failed = |error: std::io::Error| match error.kind() {
-            ErrorKind::AddrInUse => {
-                format!("{address} is in use; stop the other server, or choose a port with --listen")
-            }
-            _ => format!("cannot listen on {address}: {error}"),
+            ErrorKind::AddrInUse => SiteError::InUse(address),
+            _ => SiteError::Bind { address, error },
         };
         let socket = TcpListener::bind(address).await.map_err(failed)?;
         site.address = socket.local_addr().map_err(failed)?;

@@ -88,12 +88,8 @@ async fn by_password(
     Form(fields): Form<Fields>,
 ) -> Response {
     if !secrets::same(&fields.csrf, &secrets::csrf(&browser_secret(&visitor))) {
-        return form(
-            &access,
-            &visitor,
-            &fields,
-            Some(&forbidden("this form has expired, or cookies are off; try again")),
-        );
+        let expired = forbidden("this form has expired, or cookies are off; try again");
+        return form(&access, &visitor, &fields, Some(&expired));
     }
     let (people, name) = (&access.site.people, fields.name.trim());
     let claimed = if people.users.contains_key(name) { name } else { STRANGER };
@@ -140,12 +136,8 @@ async fn from_provider(
     Query(mut fields): Query<Fields>,
 ) -> Response {
     let Some(attempt) = Attempt::resume(&browser_secret(&visitor), &fields.state) else {
-        return form(
-            &access,
-            &visitor,
-            &fields,
-            Some(&forbidden("this login did not start in this browser; try again")),
-        );
+        let foreign = forbidden("this login did not start in this browser; try again");
+        return form(&access, &visitor, &fields, Some(&foreign));
     };
     fields.next.clone_from(&attempt.next);
     let login = async {

@@ -27,4 +27,5 @@ mod tls;
 pub(super) mod validate;
 
 pub use listener::Listener;
-pub use site::Site;
+pub(crate) use network::is_loopback;
+pub use site::{Site, SiteError};

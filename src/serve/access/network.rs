@@ -2,31 +2,19 @@
 
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
+use ipnet::IpNet;
 use url::{Host, Url};
 
 /// An address, or a range such as `10.0.4.0/24`.
-#[derive(Clone, Copy, Debug)]
-pub struct Network {
-    address: IpAddr,
-    host_bits: u32,
+pub fn parse(text: &str) -> Option<IpNet> {
+    text.parse().ok().or_else(|| text.parse::<IpAddr>().ok().map(IpNet::from))
 }
 
-impl Network {
-    pub fn parse(text: &str) -> Option<Self> {
-        let Some((address, prefix)) = text.split_once('/') else {
-            return Some(Self { address: text.parse().ok()?, host_bits: 0 });
-        };
-        let address: IpAddr = address.parse().ok()?;
-        let bits: u32 = if address.is_ipv4() { 32 } else { 128 };
-        Some(Self { address, host_bits: bits.checked_sub(prefix.parse().ok()?)? })
-    }
-
-    pub fn contains(self, other: IpAddr) -> bool {
-        let prefix = |address: IpAddr| match address {
-            IpAddr::V4(address) => address.to_ipv6_mapped().to_bits().checked_shr(self.host_bits),
-            IpAddr::V6(address) => address.to_bits().checked_shr(self.host_bits),
-        };
-        prefix(self.address) == prefix(other)
+/// An IPv4 address matches in either spelling: plain, or mapped to IPv6.
+pub fn contains(network: &IpNet, address: IpAddr) -> bool {
+    match address.to_canonical() {
+        IpAddr::V4(plain) => [IpAddr::V4(plain), plain.to_ipv6_mapped().into()].iter().any(|ip| network.contains(ip)),
+        IpAddr::V6(_) => network.contains(&address),
     }
 }
 
@@ -39,11 +27,11 @@ pub fn subscriber(address: IpAddr) -> IpAddr {
 }
 
 /// Who sent a request. `X-Forwarded-For` is believed from its end, and only as far as proxies wrote it.
-pub fn client(peer: IpAddr, forwarded_for: &str, proxies: &[Network]) -> IpAddr {
+pub fn client(peer: IpAddr, forwarded_for: &str, proxies: &[IpNet]) -> IpAddr {
     let parse = |hop: &str| hop.parse::<IpAddr>().or_else(|_| hop.parse::<SocketAddr>().map(|hop| hop.ip())).ok();
     let mut hops = forwarded_for.rsplit(',').map(str::trim).map_while(parse);
     let mut client = peer;
-    while proxies.iter().any(|proxy| proxy.contains(client))
+    while proxies.iter().any(|proxy| contains(proxy, client))
         && let Some(hop) = hops.next()
     {
         client = hop;
@@ -71,7 +59,7 @@ mod tests {
 
     #[test]
     fn only_proxies_say_who_the_client_is() {
-        let proxies = ["10.0.4.0/24", "fd00::/8"].map(|text| Network::parse(text).unwrap());
+        let proxies = ["10.0.4.0/24", "fd00::/8"].map(|text| parse(text).unwrap());
         for (peer, header, expected) in [
             ("10.0.5.1", "192.0.2.1", "10.0.5.1"),
             ("10.0.4.1", "192.0.2.9, 192.0.2.1", "192.0.2.1"),

@@ -2,7 +2,7 @@
 //!
 //! The provider is asked only when somebody logs in, so the server starts and local users get in while it is down.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use base64::Engine as _;
@@ -13,20 +13,48 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use url::{Url, form_urlencoded};
 
-use super::id_token::{self, Expected, Keys};
+use super::id_token::{self, Expected, Keys, TokenError};
 use super::sessions::{Login, Method};
 use super::settings::{NAME_RULE, Oidc, is_name};
 use super::{network, secrets};
-use crate::action::reach::{Request, fetch};
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::digest::Digest;
-use crate::notify::Context;
+use crate::base::sync::Mutex;
+use crate::http::{self, Request, fetch};
+use crate::notify::{Context, SettingError};
 
 /// Where the provider sends the browser back to.
 pub const CALLBACK: &str = "/login/oidc/callback";
 
 const TIMEOUT: Duration = Duration::from_secs(20);
 const DISCOVERY_LASTS: Duration = Duration::from_mins(5);
+
+/// Why single sign-on fails.
+#[derive(Debug, thiserror::Error)]
+pub enum OidcError {
+    #[error("`oidc.client_secret`: {0}")]
+    Secret(SettingError),
+    #[error("{0}")]
+    Http(http::Error),
+    #[error("the provider names {0}, which is no https URL")]
+    Insecure(String),
+    #[error("{url} answered {status} {code:.60}")]
+    Refused { url: String, status: u16, code: String },
+    #[error("{0} did not answer as OpenID Connect requires")]
+    Malformed(Url),
+    #[error("the provider calls itself {found}, but `oidc.issuer` is {expected}")]
+    OtherIssuer { expected: String, found: String },
+    #[error("the ID token {0}")]
+    Token(TokenError),
+    #[error("{url} describes another person than the ID token")]
+    OtherPerson { url: String },
+    #[error("the provider sent no claim `{0}`; check `oidc.scopes` and `oidc.name_claim`")]
+    NoClaim(String),
+    #[error("the claim `{0}` is no valid name: {NAME_RULE}")]
+    InvalidName(String),
+    #[error("the provider has not verified {0}; verify it there, or set `oidc.name_claim`")]
+    Unverified(String),
+}
 
 /// One visit to the provider. All of it derives from a secret of the browser, so any controller can finish it, and
 /// strangers make the server store nothing.
@@ -92,13 +120,13 @@ fn claim_names(settings: &Oidc) -> (&str, &str) {
 
 impl Provider {
     /// Fails if the secret cannot be read.
-    pub fn new(settings: Oidc, context: Context) -> Result<Self, String> {
+    pub fn new(settings: Oidc, context: Context) -> Result<Self, OidcError> {
         let provider = Self { settings, context, discovered: Mutex::default() };
         provider.secret().map(|_| provider)
     }
 
     /// Where the browser logs in.
-    pub async fn login_url(&self, own_url: &str, attempt: &Attempt) -> Result<Url, String> {
+    pub async fn login_url(&self, own_url: &str, attempt: &Attempt) -> Result<Url, OidcError> {
         let mut url = endpoint(&self.discover().await?.authorization_endpoint)?;
         let scopes = self.settings.scopes.as_ref().map_or_else(|| "profile email".to_owned(), |all| all.join(" "));
         url.query_pairs_mut()
@@ -114,7 +142,7 @@ impl Provider {
     }
 
     /// Who has logged in, by the code that the browser brought back.
-    pub async fn redeem(&self, own_url: &str, attempt: &Attempt, code: &str) -> Result<Login, String> {
+    pub async fn redeem(&self, own_url: &str, attempt: &Attempt, code: &str) -> Result<Login, OidcError> {
         let discovery = self.discover().await?;
         let (authorization, form) = self.token_request(&discovery, own_url, attempt, code)?;
         let tokens: Tokens = self.ask(&discovery.token_endpoint, authorization, Some(form)).await?;
@@ -123,14 +151,13 @@ impl Provider {
         let now = SystemClock::default().now().seconds();
         let expected =
             Expected { issuer: &discovery.issuer, client: &self.settings.client_id, nonce: &attempt.nonce, now };
-        let claims =
-            id_token::verify(&tokens.id_token, &keys, &expected).map_err(|why| format!("the ID token {why}"))?;
+        let claims = id_token::verify(&tokens.id_token, &keys, &expected).map_err(OidcError::Token)?;
         let (name_claim, groups_claim) = claim_names(&self.settings);
         let (mut name, mut groups) = (name_in(&claims, name_claim), groups_in(&claims, groups_claim));
         if let Some(url) = discovery.userinfo_endpoint.as_ref().filter(|_| name.is_err() || groups.is_none()) {
             let more: Value = self.ask(url, Some(format!("Bearer {}", tokens.access_token)), None).await?;
             if more["sub"] != claims["sub"] {
-                return Err(format!("{url} describes another person than the ID token"));
+                return Err(OidcError::OtherPerson { url: url.clone() });
             }
             name = name.or_else(|_| name_in(&more, name_claim));
             groups = groups.or_else(|| groups_in(&more, groups_claim));
@@ -148,7 +175,7 @@ impl Provider {
         own_url: &str,
         attempt: &Attempt,
         code: &str,
-    ) -> Result<(Option<String>, String), String> {
+    ) -> Result<(Option<String>, String), OidcError> {
         let mut form = form_urlencoded::Serializer::new(String::new());
         form.append_pair("grant_type", "authorization_code")
             .append_pair("code", code)
@@ -168,16 +195,15 @@ impl Provider {
         }
     }
 
-    fn secret(&self) -> Result<Option<String>, String> {
+    fn secret(&self) -> Result<Option<String>, OidcError> {
         let secret = self.settings.client_secret.as_ref().map(|source| self.context.read(&source.value));
-        secret.transpose().map_err(|why| format!("`oidc.client_secret`: {why}"))
+        secret.transpose().map_err(OidcError::Secret)
     }
 
-    async fn discover(&self) -> Result<Arc<Discovery>, String> {
+    async fn discover(&self) -> Result<Arc<Discovery>, OidcError> {
         let known = self
             .discovered
             .lock()
-            .unwrap_or_else(PoisonError::into_inner)
             .as_ref()
             .filter(|(since, _)| since.elapsed() < DISCOVERY_LASTS)
             .map(|(_, discovery)| Arc::clone(discovery));
@@ -188,10 +214,9 @@ impl Provider {
         let url = format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/'));
         let discovery: Arc<Discovery> = Arc::new(self.ask(&url, None, None).await?);
         if discovery.issuer != *issuer {
-            return Err(format!("the provider calls itself {}, but `oidc.issuer` is {issuer}", discovery.issuer));
+            return Err(OidcError::OtherIssuer { expected: issuer.clone(), found: discovery.issuer.clone() });
         }
-        *self.discovered.lock().unwrap_or_else(PoisonError::into_inner) =
-            Some((SystemClock::default(), Arc::clone(&discovery)));
+        *self.discovered.lock() = Some((SystemClock::default(), Arc::clone(&discovery)));
         Ok(discovery)
     }
 
@@ -201,7 +226,7 @@ impl Provider {
         url: &str,
         authorization: Option<String>,
         form: Option<String>,
-    ) -> Result<T, String> {
+    ) -> Result<T, OidcError> {
         let url = endpoint(url)?;
         let mut headers = Vec::new();
         headers.extend(authorization.map(|value| ("authorization".to_owned(), value)));
@@ -210,29 +235,28 @@ impl Provider {
         let method = if form.is_some() { "POST" } else { "GET" };
         let ca = self.settings.ca.as_ref().map(|file| self.context.path(file));
         let request = Request { method, url: url.as_str(), headers, body: form, ca: ca.as_deref(), timeout: TIMEOUT };
-        let answer = fetch(request, self.context.variables).await?;
+        let answer = fetch(request, self.context.variables).await.map_err(OidcError::Http)?;
         let json: Value = serde_json::from_str(&answer.body).unwrap_or_default();
         if answer.status != 200 {
             // only the code: a description may repeat the secret
-            let code = json["error"].as_str().unwrap_or("without a reason");
-            return Err(format!("{url} answered {} {code:.60}", answer.status));
+            let code = json["error"].as_str().unwrap_or("without a reason").to_owned();
+            return Err(OidcError::Refused { url: url.into(), status: answer.status, code });
         }
-        serde_json::from_value(json).map_err(|_| format!("{url} did not answer as OpenID Connect requires"))
+        serde_json::from_value(json).map_err(|_| OidcError::Malformed(url))
     }
 }
 
-fn endpoint(url: &str) -> Result<Url, String> {
-    network::secure_url(url).ok_or_else(|| format!("the provider names {url}, which is no https URL"))
+fn endpoint(url: &str) -> Result<Url, OidcError> {
+    network::secure_url(url).ok_or_else(|| OidcError::Insecure(url.to_owned()))
 }
 
-fn name_in(claims: &Value, claim: &str) -> Result<String, String> {
-    let missing = || format!("the provider sent no claim `{claim}`; check `oidc.scopes` and `oidc.name_claim`");
-    let name = claims[claim].as_str().ok_or_else(missing)?;
+fn name_in(claims: &Value, claim: &str) -> Result<String, OidcError> {
+    let name = claims[claim].as_str().ok_or_else(|| OidcError::NoClaim(claim.to_owned()))?;
     if !is_name(name) {
-        return Err(format!("the claim `{claim}` is no valid name: {NAME_RULE}"));
+        return Err(OidcError::InvalidName(claim.to_owned()));
     }
     if claim == "email" && claims["email_verified"] != true && claims["email_verified"] != "true" {
-        return Err(format!("the provider has not verified {name}; verify it there, or set `oidc.name_claim`"));
+        return Err(OidcError::Unverified(name.to_owned()));
     }
     Ok(name.to_owned())
 }

@@ -9,12 +9,21 @@ use crate::serve::problem::Problem;
 /// Each hash takes a core and 19 MiB.
 static HASHING: Semaphore = Semaphore::const_new(2);
 
+/// Why a password has no hash.
+#[derive(Debug, thiserror::Error)]
+pub enum HashError {
+    #[error("a password is one line of 8 to 1000 characters")]
+    Invalid,
+    #[error(transparent)]
+    Argon2(#[from] argon2::password_hash::Error),
+}
+
 /// A salted hash in the PHC format.
-pub fn hash(password: &str) -> Result<String, String> {
+pub fn hash(password: &str) -> Result<String, HashError> {
     if !(8..=1000).contains(&password.chars().count()) || password.contains(char::is_control) {
-        return Err("a password is one line of 8 to 1000 characters".to_owned());
+        return Err(HashError::Invalid);
     }
-    let hash: PasswordHash = Argon2::default().hash_password(password.as_bytes()).map_err(|error| error.to_string())?;
+    let hash: PasswordHash = Argon2::default().hash_password(password.as_bytes())?;
     Ok(hash.to_string())
 }
 

@@ -2,10 +2,10 @@
 
 use std::collections::HashMap;
 use std::hash::Hash;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use crate::base::clock::{Clock as _, SystemClock};
+use crate::base::sync::Mutex;
 
 pub const WINDOW: Duration = Duration::from_mins(1);
 
@@ -30,7 +30,7 @@ impl<K: Eq + Hash> Rate<K> {
     }
 
     fn take_at(&self, key: K, now: Duration) -> bool {
-        let mut window = self.window.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut window = self.window.lock();
         if window.0 <= now {
             *window = (now + WINDOW, HashMap::new());
         }
@@ -42,7 +42,7 @@ impl<K: Eq + Hash> Rate<K> {
     }
 
     pub fn give_back(&self, key: &K) {
-        if let Some(count) = self.window.lock().unwrap_or_else(PoisonError::into_inner).1.get_mut(key) {
+        if let Some(count) = self.window.lock().1.get_mut(key) {
             *count = count.saturating_sub(1);
         }
     }

@@ -3,25 +3,41 @@
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
+use ipnet::IpNet;
 use url::Url;
 
-use super::network::{self, Network};
-use super::oidc::Provider;
+use super::network;
+use super::oidc::{OidcError, Provider};
 use super::people::People;
 use super::settings::{Limits, each};
-use super::tls::Certificate;
-use super::validate;
+use super::tls::{Certificate, CertificateError};
+use super::validate::{self, Exposed};
 use crate::notify::Context;
 use crate::serve::settings::Settings;
 
 const DEFAULT_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 7380);
+
+/// Why a server cannot listen.
+#[derive(Debug, thiserror::Error)]
+pub enum SiteError {
+    #[error("{0}; or keep to loopback and use `ssh -L`")]
+    Exposed(Exposed),
+    #[error(transparent)]
+    Certificate(#[from] CertificateError),
+    #[error(transparent)]
+    Oidc(#[from] OidcError),
+    #[error("{0} is in use; stop the other server, or choose a port with --listen")]
+    InUse(SocketAddr),
+    #[error("cannot listen on {address}: {error}")]
+    Bind { address: SocketAddr, error: std::io::Error },
+}
 
 /// Settings that are safe to listen with.
 pub struct Site {
     pub(super) address: SocketAddr,
     url: Option<Url>,
     pub(super) certificate: Option<Arc<Certificate>>,
-    pub(super) proxies: Vec<Network>,
+    pub(super) proxies: Vec<IpNet>,
     pub(super) people: People,
     pub(super) provider: Option<Provider>,
     pub(super) limits: Limits,
@@ -29,16 +45,16 @@ pub struct Site {
 
 impl Site {
     /// From valid settings. `listen` counts more than their address.
-    pub fn new(settings: &Settings, listen: Option<SocketAddr>, context: &Context) -> Result<Self, String> {
+    pub fn new(settings: &Settings, listen: Option<SocketAddr>, context: &Context) -> Result<Self, SiteError> {
         let address = listen.or_else(|| settings.listen.as_ref()?.value.parse().ok()).unwrap_or(DEFAULT_ADDRESS);
-        validate::exposure(settings, address).map_err(|why| format!("{why}; or keep to loopback and use `ssh -L`"))?;
+        validate::exposure(settings, address).map_err(SiteError::Exposed)?;
         let certificate =
             settings.tls.as_ref().map(|tls| Certificate::load(context.path(&tls.cert), context.path(&tls.key)));
         Ok(Self {
             address,
             url: settings.url.as_ref().and_then(|url| network::secure_url(&url.value)),
             certificate: certificate.transpose()?.map(Arc::new),
-            proxies: each(settings.proxy.as_ref()).iter().filter_map(|proxy| Network::parse(&proxy.value)).collect(),
+            proxies: each(settings.proxy.as_ref()).iter().filter_map(|proxy| network::parse(&proxy.value)).collect(),
             people: People::new(settings, Self::allows_links(settings) && validate::is_private(settings, address)),
             provider: settings.oidc.as_ref().map(|oidc| Provider::new(oidc.clone(), context.clone())).transpose()?,
             limits: settings.limits.unwrap_or_default(),
@@ -73,7 +89,7 @@ impl Site {
     }
 
     pub(super) fn is_proxy(&self, peer: IpAddr) -> bool {
-        self.proxies.iter().any(|proxy| proxy.contains(peer))
+        self.proxies.iter().any(|proxy| network::contains(proxy, peer))
     }
 
     /// Where a proxy does the TLS, nobody goes around it.

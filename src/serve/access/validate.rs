@@ -4,10 +4,10 @@ use std::collections::{BTreeSet, HashMap};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::network::{self, Network};
+use super::network;
 use super::passwords;
 use super::settings::{Limits, NAME_RULE, Rule, each, is_name};
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::base::digest::Digest;
 use crate::base::nearest::nearest;
 use crate::base::span::Span;
@@ -25,7 +25,7 @@ pub fn validate(settings: &Settings, diags: &Diagnostics) {
         && let Ok(address) = listen.value.parse()
         && let Err(why) = exposure(settings, address)
     {
-        diags.push(Diagnostic::error("missing-key", listen.span, why));
+        diags.error("missing-key", listen.span, why.to_string());
     }
 }
 
@@ -41,8 +41,13 @@ pub(super) fn has_logins(settings: &Settings) -> bool {
     settings.oidc.is_some() || settings.users.as_ref().is_some_and(|users| !users.is_empty())
 }
 
+/// Other machines can reach the server, and these settings are missing.
+#[derive(Debug, thiserror::Error)]
+#[error("other machines can reach this server, so serve.yaml needs {}", .0.join(" and "))]
+pub struct Exposed(Vec<&'static str>);
+
 /// Refuses a server that other machines could reach without TLS or logins.
-pub(super) fn exposure(settings: &Settings, address: SocketAddr) -> Result<(), String> {
+pub(super) fn exposure(settings: &Settings, address: SocketAddr) -> Result<(), Exposed> {
     let has_tokens = settings.tokens.as_ref().is_some_and(|tokens| !tokens.is_empty());
     let is_encrypted = settings.tls.is_some() || !each(settings.proxy.as_ref()).is_empty();
     let needs = [
@@ -54,7 +59,7 @@ pub(super) fn exposure(settings: &Settings, address: SocketAddr) -> Result<(), S
     if missing.is_empty() || is_private(settings, address) {
         return Ok(());
     }
-    Err(format!("other machines can reach this server, so serve.yaml needs {}", missing.join(" and ")))
+    Err(Exposed(missing))
 }
 
 fn has_https_url(settings: &Settings) -> bool {
@@ -64,7 +69,7 @@ fn has_https_url(settings: &Settings) -> bool {
 /// Reports a value, unless the decoder has.
 fn wrong(span: Span, message: &str, help: &str, diags: &Diagnostics) {
     if !span.is_nowhere() && !diags.has_errors_within(span) {
-        diags.push(Diagnostic::error("wrong-value", span, message).help(help));
+        diags.error("wrong-value", span, message).help(help);
     }
 }
 
@@ -86,7 +91,7 @@ fn addresses(settings: &Settings, diags: &Diagnostics) {
         }
     }
     for proxy in each(settings.proxy.as_ref()) {
-        if Network::parse(&proxy.value).is_none() {
+        if network::parse(&proxy.value).is_none() {
             wrong(proxy.span, "expected an IP address or a network", "write `127.0.0.1` or `10.0.4.0/24`", diags);
         } else if settings.url.is_none() {
             wrong(proxy.span, "`proxy` needs `url`", "add the https address that people open", diags);
@@ -175,7 +180,7 @@ fn known(what: &str, name: &Sp<String>, all: &BTreeSet<&str>, diags: &Diagnostic
             || "add it under `users`, or remove it here".to_owned(),
             |near| format!("did you mean `{near}`?"),
         );
-        diags.push(Diagnostic::error("unknown-name", name.span, format!("unknown {what} `{}`", name.value)).help(help));
+        diags.error("unknown-name", name.span, format!("unknown {what} `{}`", name.value)).help(help);
     }
 }
 

@@ -48,7 +48,7 @@ pub struct RunFilter {
 
 impl RunFilter {
     fn resolve(self) -> Result<Filter, Problem> {
-        let states: Result<Vec<String>, String> =
+        let states: Result<Vec<String>, _> =
             self.status.iter().flat_map(|list| list.split(',')).map(Listed::parse_state).collect();
         let before = |id: String| RunId::parse(&id).ok_or_else(|| Problem::invalid("before: expected the ID of a run"));
         Ok(Filter {

@@ -18,6 +18,8 @@ use super::records::Record;
 use super::settings::JobSettings;
 use crate::base::ids::RunId;
 use crate::base::process;
+use crate::base::reason::{Code, Reason};
+use crate::base::task;
 use crate::serve::folder::Folder;
 use crate::serve::problem::Problem;
 
@@ -42,6 +44,12 @@ pub struct Assignment {
 impl Assignment {
     /// The environment variable that holds it, as JSON.
     pub const VARIABLE: &str = "REFLOAT_JOB";
+}
+
+/// An error of a job's process: one line of JSON on its standard error.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct ErrorLine {
+    pub error: Reason<String>,
 }
 
 /// What the processes of all jobs share.
@@ -118,32 +126,34 @@ impl Launcher {
         command.env(Assignment::VARIABLE, serde_json::to_string(&assignment)?).env("NO_COLOR", "1");
         let mut child = command.stdout(Stdio::null()).kill_on_drop(false).spawn()?;
         let (lifeline, stderr) = (child.stdin.take(), child.stderr.take());
-        let errors = tokio::spawn(errors(stderr, job.label()));
+        let errors = task::spawn(errors(stderr, job.label()));
         tokio::select! {
             _ = child.wait() => {}
             () = detach => drop(lifeline),
         }
         let status = child.wait().await?;
-        let Some(exit) = status.code() else { return Ok(End::error(format!("its process was killed ({status})"))) };
+        let Some(exit) = status.code() else {
+            return Ok(End::error(Code::ControllerError, format!("its process was killed ({status})")));
+        };
         // a program that it started may keep the pipe open
         let errors = tokio::time::timeout(Duration::from_secs(5), errors).await.ok().and_then(Result::ok);
-        Ok(End { exit: exit.try_into().ok(), error: errors.filter(|errors| exit != 0 && !errors.is_empty()) })
+        Ok(End { exit: exit.try_into().ok(), error: errors.flatten().filter(|_| exit != 0) })
     }
 }
 
-/// Logs the errors of a process, and returns them. The lines of files that they quote are not for everyone who sees a job.
-async fn errors(stderr: Option<tokio::process::ChildStderr>, label: String) -> String {
-    let Some(stderr) = stderr else { return String::new() };
-    let (mut lines, mut errors) = (BufReader::new(stderr).split(b'\n'), Vec::new());
+/// Logs the errors of a process. Returns the first, with the first line of each as its sentence.
+async fn errors(stderr: Option<tokio::process::ChildStderr>, label: String) -> Option<Reason<String>> {
+    let (mut lines, mut errors) = (BufReader::new(stderr?).split(b'\n'), Vec::new());
     while let Ok(Some(line)) = lines.next_segment().await {
-        let line = String::from_utf8_lossy(&line);
-        if let Some(message) = line.strip_prefix("error: ").or_else(|| line.strip_prefix("  × ")) {
-            tracing::warn!("{label}: {message}");
-            errors.push(message.to_owned());
+        if let Ok(ErrorLine { mut error }) = serde_json::from_slice(&line) {
+            // later lines may quote files, which are not for everyone who sees a job
+            error.text.truncate(error.text.find('\n').unwrap_or(error.text.len()));
+            tracing::warn!("{label}: {error}");
+            errors.push(error);
             errors.truncate(ERRORS);
         } else {
-            tracing::debug!("{label}: {line}");
+            tracing::debug!("{label}: {}", String::from_utf8_lossy(&line));
         }
     }
-    errors.join("\n")
+    errors.into_iter().reduce(|first, next| Reason { text: format!("{first}\n{next}"), ..first })
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::job::Lane;
 use super::progress::{Progress, Stage};
 use crate::base::exit::Exit;
+use crate::base::reason::{Code, Reason};
 use crate::text::Dur;
 
 /// How many processes in a row one server starts for a job.
@@ -13,17 +14,26 @@ const ATTEMPTS: usize = 5;
 /// How long a new run may wait for a server, at least.
 const START_WITHIN: Duration = Duration::from_mins(15);
 
+/// Why nothing is started for a job in a copy of its journal.
+const COPIED: &str =
+    "the journal was restored or moved since, so more may have run than it shows; check the hosts first";
+
 /// How a process or a job ended.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct End {
     /// None if it was killed, or never started.
     pub exit: Option<u8>,
-    pub error: Option<String>,
+    pub error: Option<Reason<String>>,
 }
 
 impl End {
-    pub fn error(why: impl Into<String>) -> Self {
-        Self { exit: None, error: Some(why.into()) }
+    pub fn error(code: Code, why: impl Into<String>) -> Self {
+        Self { exit: None, error: Some(Reason::new(code, why)) }
+    }
+
+    /// Whether the process found a lock that this run holds.
+    pub fn is_locked_by(&self, run: &str) -> bool {
+        self.error.as_ref().is_some_and(|error| error.code == Some(Code::Locked) && error.found.as_deref() == Some(run))
     }
 
     /// Whether a signal or a missing journal stopped the process.
@@ -44,26 +54,34 @@ pub(super) enum Next {
 
 /// `tried`: the processes of this delivery. `idle`: the time since the job was last seen in progress.
 pub(super) fn next(lane: Lane, progress: &Progress, tried: &[End], idle: Duration, resume_within: Duration) -> Next {
-    let leave = |why: &str| Next::End(End::error(format!("the server does not resume this run: {why}")));
+    let leave = |code, why: &str| Next::End(End::error(code, format!("the server does not resume this run: {why}")));
     match (&progress.stage, tried.last()) {
         (Stage::Alive, _) => Next::Wait,
         (Stage::Ended(verdict), _) => Next::End(End { exit: Some(verdict.exit().code()), error: None }),
-        (Stage::TakenOver(by), _) => Next::End(End::error(format!("{by} has taken over this run"))),
+        (Stage::TakenOver(by), _) => Next::End(End::error(Code::Conflict, format!("{by} has taken over this run"))),
         (Stage::Cancelling, _) => {
-            leave("it was being cancelled when it was interrupted; check the steps that were running")
+            leave(Code::Cancelled, "it was being cancelled when it was interrupted; check the steps that were running")
         }
-        (Stage::Interrupted, _) if idle >= resume_within => {
-            leave(&format!("it was interrupted more than {} ago; check the hosts, then resume it", Dur(resume_within)))
+        (Stage::Interrupted, _) if progress.copied => leave(Code::Conflict, COPIED),
+        (Stage::Idle, _) if progress.copied => {
+            Next::End(End::error(Code::Conflict, format!("the server does not start this job: {COPIED}")))
         }
+        (Stage::Interrupted, _) if idle >= resume_within => leave(
+            Code::Expired,
+            &format!("it was interrupted more than {} ago; check the hosts, then resume it", Dur(resume_within)),
+        ),
         (Stage::Interrupted, Some(last)) if tried.len() >= ATTEMPTS || last.exit == Some(Exit::Bug.code()) => {
-            leave(last.error.as_deref().unwrap_or("its process stops again and again"))
+            let error = last.error.as_ref();
+            let code = error.and_then(|error| error.code).unwrap_or(Code::ControllerError);
+            leave(code, error.map_or("its process stops again and again", |error| &error.text))
         }
         (Stage::Idle, Some(last)) if tried.len() >= ATTEMPTS || !last.is_interrupted() => {
             Next::End(End { exit: last.exit.map(|exit| exit.max(progress.failed.into())), error: last.error.clone() })
         }
-        (Stage::Idle, _) if lane == Lane::Runs && idle >= resume_within.max(START_WITHIN) => {
-            Next::End(End::error("no server was there to start this run in time; start it again if it is still needed"))
-        }
+        (Stage::Idle, _) if lane == Lane::Runs && idle >= resume_within.max(START_WITHIN) => Next::End(End::error(
+            Code::Expired,
+            "no server was there to start this run in time; start it again if it is still needed",
+        )),
         (Stage::Idle | Stage::Interrupted, _) => Next::Start,
     }
 }
@@ -72,6 +90,17 @@ pub(super) fn next(lane: Lane, progress: &Progress, tried: &[End], idle: Duratio
 mod tests {
     use super::*;
     use crate::event::Verdict;
+
+    #[test]
+    fn own_lock_is_found_by_code() {
+        let end = |code, holder: &str| {
+            let error = Reason { found: Some(holder.to_owned()), ..Reason::new(code, "is locked by run 01own") };
+            End { exit: Some(4), error: Some(error) }
+        };
+        assert!(end(Code::Locked, "01own").is_locked_by("01own"));
+        assert!(!end(Code::Locked, "01other").is_locked_by("01own"));
+        assert!(!end(Code::Conflict, "01own").is_locked_by("01own"));
+    }
 
     #[test]
     fn the_next_step_follows_from_the_journal_and_the_processes_so_far() {

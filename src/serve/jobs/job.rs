@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::ids::RunId;
+use crate::base::reason::{Code, stored_code};
 
 /// What a job does. Runbooks and inventories have the names that the server gives them. It holds no secret.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -58,12 +59,26 @@ pub struct Job {
     pub exit: Option<u8>,
     /// Why it could not start, or ended without a run that says so.
     pub error: Option<String>,
+    /// The code of that error.
+    #[serde(default, deserialize_with = "stored_code")]
+    #[schemars(with = "Option<Code>")]
+    pub code: Option<Code>,
 }
 
 impl Job {
     pub(super) fn new(work: Work, by: &str) -> Self {
         let (id, by) = (RunId::generate().to_string(), by.to_owned());
-        Self { id, work, by, queued: now(), state: JobState::Queued, runs: Vec::new(), exit: None, error: None }
+        Self {
+            id,
+            work,
+            by,
+            queued: now(),
+            state: JobState::Queued,
+            runs: Vec::new(),
+            exit: None,
+            error: None,
+            code: None,
+        }
     }
 
     /// The reason of the checks and resumed sessions that it starts, by which it finds them in the journal.

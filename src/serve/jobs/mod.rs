@@ -29,6 +29,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::problem::Problem;
 use crate::base::ids::RunId;
+use crate::base::task;
 use crate::journal::Journal;
 use job::Lane;
 use local::LocalQueue;
@@ -38,7 +39,7 @@ use records::{Record, Records};
 use schedule::Schedule;
 use worker::Worker;
 
-pub use child::{Assignment, Launcher};
+pub use child::{Assignment, ErrorLine, Launcher};
 pub use job::{Job, JobState, Work};
 pub use settings::JobSettings;
 
@@ -91,11 +92,11 @@ impl Jobs {
     /// Carries out jobs until the server stops, beginning with those that are open.
     pub fn start(&self) {
         let stopping = || self.worker.stopping.clone();
-        tokio::spawn(stopping().run_until_cancelled_owned(self.clone().feed()));
-        tokio::spawn(stopping().run_until_cancelled_owned(self.clone().prune()));
+        task::spawn(stopping().run_until_cancelled_owned(self.clone().feed()));
+        task::spawn(stopping().run_until_cancelled_owned(self.clone().prune()));
         if let Queue::Shared(queue) = &*self.queue {
             for lane in Lane::ALL {
-                tokio::spawn(stopping().run_until_cancelled_owned(queue.clone().consume(lane)));
+                task::spawn(stopping().run_until_cancelled_owned(queue.clone().consume(lane)));
             }
         }
     }
@@ -148,6 +149,9 @@ impl Jobs {
             return Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, message));
         }
         let mut record = Record::new(Job::new(work, by));
+        if lane == Lane::Runs {
+            record.journal = Some(records.journal.identity().await?);
+        }
         if let Work::Resume { run, .. } = &record.job.work {
             let run = records.journal.find(run).await?;
             record.sessions = records.journal.summary(&run).await?.state.sessions().len();

@@ -3,8 +3,7 @@
 use super::job::{Lane, Work};
 use super::records::Record;
 use crate::base::clock::Timestamp;
-use crate::event::{Event, EventKind, Mode, Verdict};
-use crate::exec::ASKED_TO_CANCEL;
+use crate::event::{Event, EventKind, Mode, Note, Verdict};
 use crate::journal::{Filter, Journal, JournalError, Listed};
 
 /// How far the clocks of two controllers may differ, in milliseconds.
@@ -21,6 +20,8 @@ pub(super) struct Progress {
     pub failed: bool,
     /// How often its run was resumed.
     pub sessions: usize,
+    /// Whether the journal is a copy of the one that accepted the job, so that it may lack what was done since.
+    pub copied: bool,
 }
 
 /// Where the run of a job stands. Checks and drills have only the first three.
@@ -41,7 +42,11 @@ pub(super) enum Stage {
 impl Progress {
     pub async fn read(journal: &Journal, record: &Record) -> Result<Self, JournalError> {
         match record.job.work.lane() {
-            Lane::Runs => Self::of_run(journal, record).await,
+            Lane::Runs => {
+                let now = journal.identity().await?;
+                let copied = record.journal.as_ref().is_some_and(|then| *then != now);
+                Ok(Self { copied, ..Self::of_run(journal, record).await? })
+            }
             Lane::Checks => Self::of_checks(journal, record).await,
             Lane::Drills => Self::of_drills(journal, record).await,
         }
@@ -99,14 +104,17 @@ fn stage(events: &[Event], record: &Record) -> (Stage, usize) {
         stage = match (&event.kind, stage) {
             (_, last @ (Stage::Ended(_) | Stage::TakenOver(_))) => last,
             (EventKind::RunOpened(_), _) if matches!(record.job.work, Work::Run { .. }) => Stage::Interrupted,
-            (EventKind::RunResumed(resumed), _) if sessions > record.sessions => match &resumed.reason {
-                Some(reason) if reason.as_str().contains(&label) => Stage::Interrupted,
-                _ => Stage::TakenOver(resumed.operator.clone()),
-            },
+            (EventKind::RunResumed(resumed), _) if sessions > record.sessions => {
+                if resumed.job.as_ref() == Some(&label) {
+                    Stage::Interrupted
+                } else {
+                    Stage::TakenOver(resumed.operator.clone())
+                }
+            }
             // what happened before the job
             (_, Stage::Idle) => Stage::Idle,
             (EventKind::RunClosed(closed), _) if closed.verdict != Verdict::Detached => Stage::Ended(closed.verdict),
-            (EventKind::Noted { text, .. }, _) if text.as_str().starts_with(ASKED_TO_CANCEL) => Stage::Cancelling,
+            (EventKind::Noted { note: Some(Note::CancelRequested), .. }, _) => Stage::Cancelling,
             (_, same) => same,
         };
     }

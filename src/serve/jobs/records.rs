@@ -22,11 +22,14 @@ pub(super) struct Record {
     pub holder: String,
     /// When a server last saw it in progress.
     pub seen: Timestamp,
+    /// The identity of the journal that accepted a run. Earlier versions did not say.
+    #[serde(default)]
+    pub journal: Option<String>,
 }
 
 impl Record {
     pub fn new(job: Job) -> Self {
-        Self { seen: job.queued, job, run: None, sessions: 0, holder: String::new() }
+        Self { seen: job.queued, job, run: None, sessions: 0, holder: String::new(), journal: None }
     }
 
     /// The time since it was last seen in progress.

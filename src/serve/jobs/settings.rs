@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::job::Lane;
-use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::diag::Diagnostics;
 use crate::text::{Dur, Sp};
 
 const LARGEST: u32 = 10_000;
@@ -33,7 +33,7 @@ impl JobSettings {
     pub fn validate(&self, diags: &Diagnostics) {
         for number in [self.checks, self.drills, self.max_open].into_iter().flatten() {
             if !(1..=LARGEST).contains(&number.value) {
-                diags.push(Diagnostic::error("wrong-value", number.span, format!("expected 1 to {LARGEST}")));
+                diags.error("wrong-value", number.span, format!("expected 1 to {LARGEST}"));
             }
         }
     }

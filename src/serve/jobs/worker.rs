@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 use std::ffi::OsString;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::Semaphore;
@@ -18,6 +18,8 @@ use super::progress::{Progress, Stage};
 use super::records::{Record, Records};
 use crate::base::exit::Exit;
 use crate::base::ids;
+use crate::base::reason::Code;
+use crate::base::sync::Mutex;
 use crate::journal::JournalError;
 
 /// The time before another look, or another attempt.
@@ -55,7 +57,7 @@ impl Worker {
 
     /// Takes a job, unless this server has it. The token is cancelled when the server is done with it.
     pub fn deliver(self: &Arc<Self>, lane: Lane, id: &str) -> CancellationToken {
-        let mut taken = self.taken.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut taken = self.taken.lock();
         taken.retain(|_, done| !done.is_cancelled());
         let start = || {
             let (worker, id, done) = (Arc::clone(self), id.to_owned(), CancellationToken::new());
@@ -108,7 +110,7 @@ impl Worker {
             }
             Next::Start => match self.launcher.arguments(&record, &progress.stage).await {
                 Ok(arguments) => self.attempt(arguments, &record, progress, &mut delivery.tried).await,
-                Err(problem) => self.end(&record, progress, End::error(problem.message)).await?,
+                Err(problem) => self.end(&record, progress, End::error(Code::Invalid, problem.message)).await?,
             },
         }
         Ok(true)
@@ -133,7 +135,8 @@ impl Worker {
         };
         let started = now();
         let ended = self.launcher.run(arguments, record, progress, detach).await;
-        let ended = ended.unwrap_or_else(|error| End::error(format!("cannot start its process: {error}")));
+        let ended = ended
+            .unwrap_or_else(|error| End::error(Code::ControllerError, format!("cannot start its process: {error}")));
         if ended.exit.is_none_or(|exit| exit > Exit::Failed.code()) {
             self.stopping.run_until_cancelled(sleep(PAUSE)).await;
         }
@@ -141,8 +144,7 @@ impl Worker {
             tried.clear();
         }
         // a process of this job on a dead machine holds its locks for some more seconds
-        let own_lock = record.run.as_ref().map(|run| format!("is locked by run {run}"));
-        if !ended.error.as_ref().zip(own_lock).is_some_and(|(error, own)| error.contains(&own)) {
+        if !record.run.as_ref().is_some_and(|run| ended.is_locked_by(run.as_str())) {
             tried.push(ended);
         }
     }
@@ -168,12 +170,13 @@ impl Worker {
     }
 
     async fn end(&self, record: &Record, progress: Progress, End { exit, error }: End) -> Result<(), JournalError> {
+        let (code, error) = (error.as_ref().and_then(|error| error.code), error.map(|error| error.text));
         // people watch the run, not its job
         if let (Stage::Interrupted | Stage::Cancelling, Some(run), Some(why)) = (&progress.stage, &record.run, &error) {
             tracing::warn!("run {run}: {why}");
             let _ = self.records.journal.note(run, "refloat serve", why).await;
         }
-        let job = Job { state: JobState::Ended, runs: progress.runs, exit, error, ..record.job.clone() };
+        let job = Job { state: JobState::Ended, runs: progress.runs, exit, error, code, ..record.job.clone() };
         self.records.replace(record, &Record { job, seen: now(), ..record.clone() }).await.map(drop)
     }
 }

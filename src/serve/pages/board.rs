@@ -11,6 +11,7 @@ use super::form::{Fields, Visit, address};
 use super::layout::{Page, post};
 use super::live::{self, Section};
 use super::parts::{self, empty, run_link, runbook_path, table};
+use crate::base::health::Health;
 use crate::journal::{Filter, Listed};
 use crate::report::html::{badge, section, text};
 use crate::report::{ago, took};
@@ -18,7 +19,7 @@ use crate::serve::caller::{Caller, Role};
 use crate::serve::jobs::JobState;
 use crate::serve::problem::Problem;
 use crate::serve::team::{Board, BoardRow};
-use crate::view::{LastDrill, Mark, Readiness, ReadinessRow};
+use crate::view::{LastDrill, Mark, Readiness, ReadinessRow, diagnoses};
 
 pub(super) async fn show(visit: Visit) -> Result<Page, Page> {
     let board = visit.app.board(&visit.caller).await?;
@@ -57,6 +58,7 @@ async fn content(Visit { app, caller, fields }: &Visit, board: &Board) -> Result
     let mut shown: Vec<&BoardRow> = board.rows.iter().filter(passes).collect();
     shown.sort_by_key(|row| (row.team.is_none(), row.team.clone()));
     let body = html! {
+        (findings(&shown, board.at))
         @if !shown.is_empty() { (figures(&shown)) }
         (filters(board, fields))
         (section("now", "Running now", &now))
@@ -112,6 +114,28 @@ fn check_all(board: &Board, caller: &Caller) -> Markup {
         }
     };
     html! { @if !inventories.is_empty() { (post(caller, "/checks", &buttons)) } }
+}
+
+/// What the surveys found wrong at their last checks, and the command that recovers it.
+fn findings(rows: &[&BoardRow], now: Timestamp) -> Markup {
+    let mut all = diagnoses(rows.iter().filter_map(|row| row.last.as_ref()));
+    all.retain(|(_, found)| found.state != Health::Healthy);
+    let inventory = |last: &ReadinessRow| {
+        let row = rows.iter().find(|row| row.last.as_ref().is_some_and(|own| own.inventory == last.inventory));
+        row.map_or("", |row| row.inventory.as_str())
+    };
+    html! {
+        @for (last, found) in all {
+            div.card {
+                p { (badge(found.state.into(), found.state.word())) " " (text(&found.summary)) }
+                @if let Some(command) = &found.command { p { "Recommended: " code { (text(command)) } } }
+                p.meta {
+                    (text(&found.survey)) " on " (text(inventory(last)))
+                    " · " (relative(last.checked, &ago(last.checked, now)))
+                }
+            }
+        }
+    }
 }
 
 fn figures(rows: &[&BoardRow]) -> Markup {

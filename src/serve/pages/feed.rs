@@ -3,7 +3,7 @@
 //! The task reads only the journal, so it goes on whichever process executes the run next.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::{Stream, stream};
@@ -15,6 +15,8 @@ use super::live::Section;
 use super::run_controls::Status;
 use super::run_sections::{self, Sections};
 use crate::base::ids::RunId;
+use crate::base::sync::Mutex;
+use crate::base::task;
 use crate::journal::RunStatus;
 use crate::report::Recorded;
 use crate::serve::app::App;
@@ -33,10 +35,10 @@ pub(super) struct Frame {
     pub status: Status,
 }
 
-type Look = Result<Arc<Frame>, Problem>;
+type Rendered = Result<Arc<Frame>, Problem>;
 
 /// The last look at a run, and when it began.
-type Latest = Option<(Instant, Look)>;
+type Latest = Option<(Instant, Rendered)>;
 
 /// The runs that are watched.
 #[derive(Default)]
@@ -44,14 +46,14 @@ pub(super) struct Feeds(Mutex<HashMap<RunId, watch::Sender<Latest>>>);
 
 impl Feeds {
     /// The frames of a run, none of them older than this call. A slow reader skips some.
-    pub fn watch(self: &Arc<Self>, app: &Arc<App>, run: &RunId) -> impl Stream<Item = Look> + Send + use<> {
+    pub fn watch(self: &Arc<Self>, app: &Arc<App>, run: &RunId) -> impl Stream<Item = Rendered> + Send + use<> {
         let asked = Instant::now();
         let start = || {
             let sender = watch::Sender::new(None);
-            tokio::spawn(Arc::clone(self).feed(Arc::clone(app), run.clone(), sender.clone()));
+            task::spawn(Arc::clone(self).feed(Arc::clone(app), run.clone(), sender.clone()));
             sender
         };
-        let receiver = self.lock().entry(run.clone()).or_insert_with(start).subscribe();
+        let receiver = self.0.lock().entry(run.clone()).or_insert_with(start).subscribe();
         stream::unfold(receiver, move |mut receiver| async move {
             loop {
                 receiver.changed().await.ok()?;
@@ -76,20 +78,16 @@ impl Feeds {
 
     /// Whether a run still has a watcher. If not, it is forgotten.
     fn keeps(&self, run: &RunId) -> bool {
-        let mut all = self.lock();
+        let mut all = self.0.lock();
         let watched = all.get(run).is_some_and(|sender| !sender.is_closed());
         if !watched {
             all.remove(run);
         }
         watched
     }
-
-    fn lock(&self) -> MutexGuard<'_, HashMap<RunId, watch::Sender<Latest>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
-async fn look(app: Arc<App>, run: RunId, last: Option<Arc<Frame>>) -> Look {
+async fn look(app: Arc<App>, run: RunId, last: Option<Arc<Frame>>) -> Rendered {
     let (recorded, sections) = match last {
         Some(last) if !has_changed(&app, &run, &last.recorded).await? => {
             (Arc::clone(&last.recorded), Arc::clone(&last.sections))

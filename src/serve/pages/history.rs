@@ -6,9 +6,10 @@ use maud::{Markup, html};
 
 use super::form::{Fields, Visit};
 use super::layout::Page;
-use super::parts::{self, count, empty, moment, run_link, runbook_link, table};
+use super::parts::{self, empty, moment, run_link, runbook_link, table};
 use crate::base::clock::Timestamp;
 use crate::base::ids::RunId;
+use crate::base::words::count;
 use crate::event::Mode;
 use crate::journal::{Filter, Listed};
 use crate::report::html::{badge, names, text};
@@ -105,7 +106,7 @@ fn filter(fields: &Fields) -> Result<Filter, Problem> {
 
 /// The start of a day in UTC.
 fn midnight(day: &str) -> Result<Timestamp, Problem> {
-    let start = day.parse::<Date>().and_then(|date| date.to_zoned(TimeZone::UTC));
+    let start = day.parse::<Date>().and_then(|date| date.to_zoned_datetime(TimeZone::UTC));
     let start = start.map_err(|_| Problem::invalid(format!("expected a day such as 2026-11-30, got `{day}`")))?;
     Ok(Timestamp(start.timestamp().as_millisecond()))
 }

@@ -9,11 +9,6 @@ use crate::report::html::{badge, text};
 use crate::report::{took, verdict_mark};
 use crate::view::Mark;
 
-/// `1 run`, `2 runs`.
-pub(super) fn count(count: usize, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
-}
-
 /// The day and the minute in UTC.
 pub(super) fn moment(at: Timestamp) -> Markup {
     html! { time datetime=(format!("{at:.0}")) { (at.strftime("%Y-%m-%d %H:%M").to_string()) } }
@@ -29,7 +24,6 @@ pub(super) fn runbook_link(name: &str) -> Markup {
     html! { a href=(runbook_path(name)) { (text(name)) } }
 }
 
-/// Links to a run, if there is one.
 pub(super) fn run_link(run: Option<&str>, label: &Markup) -> Markup {
     html! { @if let Some(run) = run { a href={ "/runs/" (run) } { (label) } } @else { (label) } }
 }

@@ -3,7 +3,7 @@
 use indexmap::{IndexMap, IndexSet};
 use maud::{Markup, html};
 
-use super::parts::count;
+use crate::base::words::count;
 use crate::report::html::{folded, names, text};
 use crate::view::{PlanStep, PlanView};
 

@@ -105,7 +105,7 @@ impl App {
         let NewVote { question, approved, reason } = vote;
         let work = async {
             caller.require(Role::Approve, &runbook)?;
-            Ballot::check_reason(&reason).map_err(Problem::invalid)?;
+            Ballot::check_reason(&reason).map_err(|why| Problem::invalid(why.to_string()))?;
             self.call_gate(caller, &run, &Want::Vote { groups: caller.groups.clone(), question, approved, reason })
                 .await
         };

@@ -67,6 +67,7 @@ fn waits(gate: &ApprovalView, url: &str, at: Timestamp) -> Message {
         key: format!("refloat-{}-{}", gate.run, gate.question),
         topics: vec![Topic::Approval],
         status: Status::Firing,
+        code: None,
         subject: format!("{} waits for approval", gate.runbook),
         text: format!("{}\n{facts}\n\nRead the plan and decide: {url}/approvals/{}", gate.message, gate.run),
         at,

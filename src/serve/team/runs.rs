@@ -5,8 +5,7 @@ use std::time::Duration;
 use super::acts::Act;
 use super::start::check_text;
 use crate::base::ids::RunId;
-use crate::event::Verdict;
-use crate::exec::ASKED_TO_CANCEL;
+use crate::event::{Note, Verdict, legacy};
 use crate::journal::{Answer, Filter, Listed, Reply, RunSummary, Want};
 use crate::report::recovery_times;
 use crate::serve::app::App;
@@ -57,7 +56,8 @@ impl App {
             match self.ask(&caller.name, run, &Want::Cancel { now }).await {
                 Err(problem) if problem.status.is_client_error() && found.is_cut_off() => {
                     let words = "the run is interrupted, and no server will resume it on its own";
-                    self.journal.note(run, &caller.name, &format!("{ASKED_TO_CANCEL}: {words}")).await?;
+                    let text = format!("{}: {words}", Note::CANCEL_TEXT);
+                    self.journal.note_as(run, Note::CancelRequested, &caller.name, &text).await?;
                     Ok(words.to_owned())
                 }
                 asked => asked,
@@ -78,8 +78,8 @@ impl App {
             if text.is_empty() {
                 return Err(Problem::invalid("the note is empty"));
             }
-            if text.starts_with(ASKED_TO_CANCEL) {
-                return Err(Problem::invalid(format!("a note cannot start with `{ASKED_TO_CANCEL}`")));
+            if legacy::reads_as_cancel(&text) {
+                return Err(Problem::invalid(format!("a note cannot start with `{}`", Note::CANCEL_TEXT)));
             }
             takes_requests(&found)?;
             match self.ask(&caller.name, &run, &Want::Note { text: text.clone() }).await {

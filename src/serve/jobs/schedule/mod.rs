@@ -11,11 +11,21 @@ use serde_json::json;
 
 use super::job::{Job, Work, now};
 use super::records::{Record, Records};
+use crate::base::diag::Diagnostic;
 use crate::serve::folder::Folder;
 use crate::serve::problem::Problem;
 use times::Times;
 
 pub use settings::ScheduleSettings;
+
+/// Why a schedule cannot run.
+#[derive(Debug, thiserror::Error)]
+pub enum ScheduleError {
+    #[error("schedule `{name}` needs the inventory `{inventory}`; start the server without -i")]
+    NoInventory { name: String, inventory: String },
+    #[error(transparent)]
+    Times(#[from] Diagnostic),
+}
 
 pub struct Schedule {
     /// Such as `schedule nightly`: who starts its jobs.
@@ -34,13 +44,12 @@ struct State {
 }
 
 impl Schedule {
-    pub fn new(name: &str, settings: &ScheduleSettings, folder: &Folder) -> Result<Self, String> {
+    pub fn new(name: &str, settings: &ScheduleSettings, folder: &Folder) -> Result<Self, ScheduleError> {
         let inventories: Vec<&str> = folder.inventories.keys().map(String::as_str).collect();
         if let Some(unknown) = settings.unknown_inventory(&inventories) {
-            return Err(format!("schedule `{name}` needs the inventory `{unknown}`; start the server without -i"));
+            return Err(ScheduleError::NoInventory { name: name.to_owned(), inventory: unknown.to_owned() });
         }
-        let times = settings.times().map_err(|error| error.message)?;
-        let times = times.with_jitter(settings.jitter.unwrap_or_default().0, name);
+        let times = settings.times()?.with_jitter(settings.jitter.unwrap_or_default().0, name);
         Ok(Self { name: format!("schedule {name}"), settings: settings.clone(), times })
     }
 

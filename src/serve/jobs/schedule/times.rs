@@ -1,13 +1,11 @@
 //! When a schedule is due. Pure.
 
-use std::cmp::Ordering;
 use std::time::Duration;
 
 use croner::parser::{CronParser, FixedTimeRule};
-use croner::{CivilDate, CivilDateTime, CivilTime, Cron, CronDateTime, CronError, Resolution, Weekday};
-use jiff::civil::DateTime;
+use croner::{Cron, CronError};
 use jiff::tz::TimeZone;
-use jiff::{SignedDuration, Timestamp, Zoned};
+use jiff::{SignedDuration, Timestamp};
 
 use crate::base::digest::Digest;
 
@@ -34,53 +32,15 @@ impl Times {
 
     /// The first slot after a moment.
     pub fn next(&self, after: Timestamp) -> Option<Timestamp> {
-        let after = Moment(Timestamp::from_second(after.as_second() - self.delay).ok()?.to_zoned(self.zone.clone()));
+        let after = Timestamp::from_second(after.as_second() - self.delay).ok()?.to_zoned_datetime(self.zone.clone());
         let slot = self.cron.find_next_occurrence(&after, false).ok()?;
-        Some(slot.checked_add_seconds(self.delay)?.0.timestamp())
+        slot.timestamp().checked_add(SignedDuration::from_secs(self.delay)).ok()
     }
 
     /// Whether any slot has come since `handled`. A clock that was far ahead does not stop the schedule.
     pub fn is_due(&self, handled: Timestamp, now: Timestamp) -> bool {
         self.next(handled).is_some_and(|slot| slot <= now)
             || handled.duration_since(now) > SignedDuration::from_hours(1)
-    }
-}
-
-/// croner knows only another version of jiff.
-#[derive(Clone)]
-struct Moment(Zoned);
-
-impl CronDateTime for Moment {
-    fn to_civil(&self) -> CivilDateTime {
-        let at = &self.0;
-        let [month, day, hour, minute, second] =
-            [at.month(), at.day(), at.hour(), at.minute(), at.second()].map(|part| u32::from(part.unsigned_abs()));
-        let date = CivilDate::from_parts_unchecked(at.year().into(), month, day);
-        CivilDateTime::new(date, CivilTime::from_parts_unchecked(hour, minute, second))
-    }
-
-    fn civil_weekday(&self) -> Weekday {
-        Weekday::from_days_from_sunday(self.0.weekday().to_sunday_zero_offset().unsigned_abs().into())
-    }
-
-    fn resolve_civil(&self, civil: CivilDateTime) -> Result<Resolution<Self>, CronError> {
-        let wall: DateTime =
-            format!("{}T{}", civil.date(), civil.time()).parse().map_err(|_| CronError::InvalidDate)?;
-        let candidates = || self.0.time_zone().to_ambiguous_zoned(wall);
-        match (candidates().earlier(), candidates().later()) {
-            (Ok(first), _) if first.datetime() != wall => Ok(Resolution::Gap),
-            (Ok(first), Ok(last)) if first == last => Ok(Resolution::Single(Self(first))),
-            (Ok(first), Ok(last)) => Ok(Resolution::Ambiguous(Self(first), Self(last))),
-            _ => Err(CronError::InvalidTime),
-        }
-    }
-
-    fn checked_add_seconds(&self, seconds: i64) -> Option<Self> {
-        self.0.checked_add(SignedDuration::from_secs(seconds)).ok().map(Self)
-    }
-
-    fn cmp_instant(&self, other: &Self) -> Ordering {
-        self.0.cmp(&other.0)
     }
 }
 

@@ -1,0 +1,237 @@
+//! A diagnosis on one screen: the state, a row for each host, causes, duties, and the commands to paste.
+
+use indexmap::{IndexMap, IndexSet};
+use serde_json::{Map, Value};
+
+use super::escape::escape;
+use super::style::{BOLD, DIM, Look, columns, cut, pad, wrap};
+use crate::base::health::{Diagnosed, Health};
+use crate::view::{CommandLine, DiagnosisView, DutyView, Findings, Mark};
+
+/// The summary of a diagnosis whose surveys are healthy, but which may lack one.
+pub const INCOMPLETE: &str = "A survey may be missing, because a runbook is invalid; see the warnings.";
+/// The column that explains a row.
+const WHY: &str = "why";
+/// A table with more hosts is folded.
+const ROWS: usize = 7;
+/// The lines that stay free for a question and the next prompt.
+const PROMPT: usize = 2;
+
+type Row = Map<String, Value>;
+
+/// How much room a layout takes.
+#[derive(Clone, Copy)]
+struct Layout {
+    /// How many lines below the table a `why` may take; with none, it is cut to fit its row.
+    why_lines: usize,
+    /// Whether empty lines separate the sections.
+    spaced: bool,
+}
+
+/// From the most generous to the most compact.
+const LAYOUTS: [Layout; 5] = [
+    Layout { why_lines: 3, spaced: true },
+    Layout { why_lines: 1, spaced: true },
+    Layout { why_lines: 1, spaced: false },
+    Layout { why_lines: 0, spaced: true },
+    Layout { why_lines: 0, spaced: false },
+];
+
+/// The diagnosis in the first layout that fits the screen. If none does, nothing is gained by cutting.
+#[must_use]
+pub fn diagnosis_text(view: &DiagnosisView, look: Look) -> String {
+    let all = LAYOUTS.map(|layout| screen(view, layout, look));
+    let fitting = all.iter().find(|lines| lines.len() + PROMPT <= look.height);
+    fitting.unwrap_or(&all[0]).join("\n") + "\n"
+}
+
+/// What a survey found before a check, and the recommended command.
+pub(super) fn diagnosed_lines(found: &Diagnosed, look: Look) -> Vec<String> {
+    let mut lines = headline(Some(&found.survey), found.state, &found.summary, look);
+    lines.extend(found.command.iter().map(|command| format!("  recommended: {}", escape(command))));
+    lines
+}
+
+/// The same as a text of its own.
+#[must_use]
+pub fn diagnosed_text(found: &Diagnosed, look: Look) -> String {
+    diagnosed_lines(found, look).join("\n") + "\n"
+}
+
+fn screen(view: &DiagnosisView, layout: Layout, look: Look) -> Vec<String> {
+    let mut sections = Vec::new();
+    for Findings { survey, state, summary, hosts, causes } in &view.surveys {
+        sections.push(headline((view.surveys.len() > 1).then_some(survey), *state, summary, look));
+        sections.push(table(hosts, layout, look));
+        let lead = format!("{} ", look.symbol(Mark::Doubt));
+        sections.push(causes.iter().flat_map(|cause| paragraph(&lead, 2, &cause.message, look)).collect());
+    }
+    if view.surveys.iter().all(|one| one.state != view.state) {
+        sections.push(headline(None, view.state, &view.summary, look));
+    }
+    for duties in view.duties.chunk_by(|one, other| one.run == other.run) {
+        sections.push(duty(duties, look));
+    }
+    for (number, one) in view.recommended.iter().enumerate() {
+        let label = if number == 0 { "Recommended:" } else { "Otherwise:" };
+        let mut lines = labelled(label, &look.paint(BOLD, label), &one.does, look);
+        lines.extend(match &one.loses {
+            Some(loses) => paragraph("  ", 2, &format!("May lose: {loses}"), look),
+            None => vec!["  Loses nothing.".to_owned()],
+        });
+        lines.extend(command(&one.command, look));
+        sections.push(lines);
+    }
+    if view.recommended.is_empty() && matches!(view.state, Health::Degraded | Health::Outage) {
+        sections.push(vec!["No runbook fits these findings.".to_owned()]);
+    }
+    sections.retain(|lines| !lines.is_empty());
+    if layout.spaced { sections.join(&String::new()) } else { sections.concat() }
+}
+
+fn headline(survey: Option<&String>, state: Health, summary: &str, look: Look) -> Vec<String> {
+    let survey = survey.map(|name| format!("{}: ", escape(name))).unwrap_or_default();
+    let label = format!("{} {survey}{}:", Mark::from(state).symbol(), state.word());
+    labelled(&label, &look.mark(state.into(), &label), summary, look)
+}
+
+/// A wrapped text that starts with a painted label.
+fn labelled(label: &str, painted: &str, text: &str, look: Look) -> Vec<String> {
+    let mut lines = paragraph("", 2, &format!("{label} {text}"), look);
+    lines[0] = lines[0].replacen(label, painted, 1);
+    lines
+}
+
+/// A wrapped text whose first line starts with `lead`, and whose other lines are indented.
+fn paragraph(lead: &str, indent: usize, text: &str, look: Look) -> Vec<String> {
+    let lines = wrap(&escape(text), look.width.saturating_sub(indent)).into_iter().enumerate();
+    lines.map(|(n, line)| if n == 0 { format!("{lead}{line}") } else { format!("{:indent$}{line}", "") }).collect()
+}
+
+/// The open duties of one run.
+fn duty(duties: &[DutyView], look: Look) -> Vec<String> {
+    let hosts: IndexSet<&str> = duties.iter().map(|duty| duty.host.as_str()).collect();
+    let steps: IndexSet<&str> = duties.iter().map(|duty| duty.step.as_str()).collect();
+    let text =
+        format!("an earlier run left work for {}: {}", names(&Vec::from_iter(hosts)), names(&Vec::from_iter(steps)));
+    let label = "Open duty:";
+    [labelled(label, &look.paint(BOLD, label), &text, look), command(&duties[0].command, look)].concat()
+}
+
+/// A command, continued with backslashes.
+fn command(command: &CommandLine, look: Look) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    for part in command.parts.iter().map(|part| escape(part)) {
+        if let Some(line) = lines.last_mut() {
+            line.push(' ');
+            if columns(line) + columns(&part) + " \\".len() <= look.width {
+                line.push_str(&part);
+                continue;
+            }
+            line.push('\\');
+        }
+        let indent = if lines.is_empty() { "  " } else { "    " };
+        lines.push(format!("{indent}{part}"));
+    }
+    if !command.withheld.is_empty() {
+        lines.push(look.paint(DIM, &format!("  # add again: {}", escape(&command.withheld.join(", ")))));
+    }
+    lines
+}
+
+fn table(hosts: &[Row], layout: Layout, look: Look) -> Vec<String> {
+    let keys: IndexSet<&str> = hosts.iter().flat_map(Map::keys).map(String::as_str).filter(|key| *key != WHY).collect();
+    let Some(&first) = keys.first() else { return Vec::new() };
+    let mut groups = fold(hosts, first);
+    let hidden: usize = groups.drain(ROWS.min(groups.len())..).map(|group| group.len()).sum();
+    let mut cells: Vec<Vec<String>> = vec![keys.iter().map(|key| escape(key)).collect()];
+    cells.extend(groups.iter().map(|group| keys.iter().map(|key| shared_cell(group, key)).collect()));
+    let width = |n: usize| cells.iter().map(|row| columns(&row[n])).max().unwrap_or(0);
+    let widths: Vec<usize> = (0..keys.len()).map(width).collect();
+    let padded =
+        |row: &Vec<String>| row.iter().zip(&widths).map(|(cell, width)| pad(cell, width + 2)).collect::<String>();
+    let mut lines: Vec<String> = cells.iter().map(padded).collect();
+
+    let why = |group: &Vec<&Row>| group[0].get(WHY).map(text).unwrap_or_default();
+    let whys: Vec<String> = groups.iter().map(why).collect();
+    let room = look.width.saturating_sub(2 + columns(&lines[0]));
+    let is_inline = layout.why_lines == 0 || whys.iter().all(|why| columns(why) <= room);
+    if is_inline && whys.iter().any(|why| !why.is_empty()) {
+        for (line, why) in lines.iter_mut().zip(std::iter::once(WHY).chain(whys.iter().map(String::as_str))) {
+            line.push_str(why);
+        }
+    }
+    let mut lines: Vec<String> = lines.iter().map(|line| cut(&format!("  {}", line.trim_end()), look.width)).collect();
+    lines[0] = look.paint(DIM, &lines[0]);
+    lines.extend((hidden > 0).then(|| format!("  and {hidden} more; `--output json` lists all")));
+    if !is_inline {
+        let mut by_why: IndexMap<&str, Vec<String>> = IndexMap::new();
+        for (why, group) in whys.iter().zip(&groups).filter(|(why, _)| !why.is_empty()) {
+            by_why.entry(why.as_str()).or_default().extend(group.iter().map(|row| cell(row, first)));
+        }
+        for (why, hosts) in by_why {
+            lines.extend(explanation(&format!("{}: {why}", names(&hosts)), layout.why_lines, look));
+        }
+    }
+    lines
+}
+
+/// A text below the table, in at most so many lines.
+fn explanation(text: &str, most: usize, look: Look) -> Vec<String> {
+    let mut lines = wrap(text, look.width.saturating_sub(4));
+    let rest = lines.split_off(lines.len().min(most) - 1).join(" ");
+    lines.push(rest);
+    let indented = lines.iter().enumerate().map(|(n, line)| format!("{}{line}", if n == 0 { "  " } else { "    " }));
+    indented.map(|line| cut(&line, look.width)).collect()
+}
+
+/// One group for each host. Many hosts share a row if they differ only in name and numbers, and rare rows come first.
+fn fold<'a>(hosts: &'a [Row], name: &str) -> Vec<Vec<&'a Row>> {
+    if hosts.len() <= ROWS {
+        return hosts.iter().map(|row| vec![row]).collect();
+    }
+    let mut groups: IndexMap<Vec<String>, Vec<&Row>> = IndexMap::new();
+    for row in hosts {
+        let alike = row.iter().filter(|(key, value)| *key != name && !value.is_number());
+        groups.entry(alike.map(|(key, value)| format!("{key} {value}")).collect()).or_default().push(row);
+    }
+    let mut groups: Vec<_> = groups.into_values().collect();
+    groups.sort_by_key(Vec::len);
+    groups
+}
+
+/// The cell of hosts that share a row: a range of numbers, or the first name.
+fn shared_cell(group: &[&Row], key: &str) -> String {
+    let first = cell(group[0], key);
+    if group.iter().all(|row| cell(row, key) == first) {
+        return first;
+    }
+    let mut numbers: Vec<&Value> = group.iter().filter_map(|row| row.get(key)).filter(|one| one.is_number()).collect();
+    numbers.sort_by(|one, other| one.as_f64().unwrap_or_default().total_cmp(&other.as_f64().unwrap_or_default()));
+    match numbers.as_slice() {
+        [least, .., most] => format!("{least}..{most}"),
+        _ => format!("{first} +{}", group.len() - 1),
+    }
+}
+
+fn cell(row: &Row, key: &str) -> String {
+    row.get(key).map(text).filter(|text| !text.is_empty()).unwrap_or_else(|| "-".to_owned())
+}
+
+fn text(value: &Value) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::Bool(true) => "yes".to_owned(),
+        Value::Bool(false) => "no".to_owned(),
+        Value::String(text) => escape(text.trim()),
+        other => escape(&other.to_string()),
+    }
+}
+
+/// Up to three names, else the first and a count.
+fn names<T: AsRef<str>>(all: &[T]) -> String {
+    match all {
+        [first, rest @ ..] if rest.len() > 2 => format!("{} and {} more", first.as_ref(), rest.len()),
+        _ => all.iter().map(AsRef::as_ref).collect::<Vec<&str>>().join(", "),
+    }
+}

@@ -1,0 +1,54 @@
+//! Which events of a run are routine, and which step stands for the steps of a part.
+
+use crate::event::{EventKind, GuardVerdict, Phase, RunState, SkipReason, StepOutcome};
+
+/// How much of a run is shown while it happens.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verbosity {
+    /// Routine events fold into their step.
+    Steps,
+    /// Every event.
+    Events,
+}
+
+/// Whether an event says only that the run goes as written.
+pub(super) fn is_routine(kind: &EventKind) -> bool {
+    match kind {
+        EventKind::HostReached { .. }
+        | EventKind::StepOpened { .. }
+        | EventKind::UnitsStarted { .. }
+        | EventKind::CursorTaken { .. }
+        | EventKind::LogNoted { .. }
+        | EventKind::TargetPicked { .. } => true,
+        EventKind::UnitOutput { omitted, .. } => *omitted == 0,
+        EventKind::UnitEnded { outcome, .. } => outcome.is_good(),
+        EventKind::GuardJudged { verdict, .. } => *verdict == GuardVerdict::Holds,
+        EventKind::LogMatched { no_return, .. } => !no_return,
+        EventKind::StepClosed { outcome: StepOutcome::Skipped { code, .. }, .. } => {
+            matches!(code, SkipReason::WhenFalse | SkipReason::NoHosts | SkipReason::NoItems)
+        }
+        EventKind::StepClosed { outcome, .. } => outcome.is_good(),
+        EventKind::RunOpened(_)
+        | EventKind::RunResumed(_)
+        | EventKind::HostUnreachable { .. }
+        | EventKind::UnitMarked { .. }
+        | EventKind::UnitForeseen { .. }
+        | EventKind::Asked { .. }
+        | EventKind::Answered { .. }
+        | EventKind::ApprovalAsked { .. }
+        | EventKind::Voted(_)
+        | EventKind::NoReturn { .. }
+        | EventKind::Noted { .. }
+        | EventKind::HostLeft { .. }
+        | EventKind::DutyOpened { .. }
+        | EventKind::DutyClosed { .. }
+        | EventKind::RunClosed(_) => false,
+    }
+}
+
+/// The step under which this one is shown: the outermost open `use` around it, or else itself. An undo is never folded.
+pub(super) fn shown_as<'a>(step: &'a str, phase: Phase, state: &RunState) -> &'a str {
+    let uses = |path: &&str| state.step(path, phase).is_some_and(|step| step.action == "use" && step.stage.is_open());
+    let mut around = step.match_indices('/').map(|(end, _)| &step[..end]);
+    around.find(uses).filter(|_| phase == Phase::Apply).unwrap_or(step)
+}

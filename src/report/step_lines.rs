@@ -1,0 +1,115 @@
+//! Folds the routine events of a step into one line, and names a step that stays silent for long.
+
+use std::collections::{BTreeSet, HashMap};
+use std::time::Duration;
+
+use super::events::{event_views, phase_words};
+use super::fold::LIST;
+use super::leftovers::with_leftovers;
+use super::routine::{is_routine, shown_as};
+use super::style::between;
+use crate::base::clock::Timestamp;
+use crate::event::{Event, EventKind, Outcome, Phase, RunState, StepState};
+use crate::view::{EventView, Mark, host_list};
+
+/// A step is named again after half of its age in silence, within these limits.
+const LEAST_SILENCE: Duration = Duration::from_secs(5);
+const MOST_SILENCE: Duration = Duration::from_mins(5);
+
+/// Makes about a line a step.
+#[derive(Default)]
+pub(super) struct StepLines {
+    /// The hosts that each open step has changed.
+    changed: HashMap<(String, Phase), BTreeSet<String>>,
+    /// The first tick after the last line.
+    silent_since: Option<Timestamp>,
+    /// A prompt has the cursor.
+    asking: bool,
+}
+
+impl StepLines {
+    /// The lines of an event: none for a routine one, unless it ends a step.
+    pub(super) fn event(&mut self, event: &Event, state: &RunState) -> Vec<EventView> {
+        if !matches!(event.kind, EventKind::Noted { .. }) {
+            self.asking = matches!(event.kind, EventKind::Asked { .. });
+        }
+        let mut views = event_views(event, state).map(|view| with_leftovers(view, event, state));
+        let lines: Vec<EventView> = match &event.kind {
+            EventKind::StepClosed { step, phase, .. } => {
+                let changed = self.changed.remove(&(step.clone(), *phase)).unwrap_or_default();
+                let view = views.next().zip(state.step(step, *phase));
+                view.and_then(|(view, step)| closed(view, is_routine(&event.kind), step, &changed, state))
+                    .into_iter()
+                    .collect()
+            }
+            EventKind::UnitEnded { key, outcome: Outcome::Changed, .. } => {
+                if let Some(unit) = state.unit(key).map(|unit| &unit.start.unit) {
+                    let step = shown_as(&unit.step, unit.phase, state).to_owned();
+                    self.changed.entry((step, unit.phase)).or_default().insert(unit.host().to_owned());
+                }
+                Vec::new()
+            }
+            kind if is_routine(kind) => Vec::new(),
+            _ => views.collect(),
+        };
+        self.silent_since.take_if(|_| !lines.is_empty());
+        lines
+    }
+
+    /// The steps that still run, if nothing was said for a while.
+    pub(super) fn tick(&mut self, now: Timestamp, state: &RunState) -> Vec<EventView> {
+        let silence = now.since(*self.silent_since.get_or_insert(now));
+        if self.asking || silence < LEAST_SILENCE {
+            return Vec::new();
+        }
+        let running = state.steps().filter(|step| step.stage.is_open() && has_line(step, state));
+        let due = running.filter(|step| silence >= (now.since(step.opened) / 2).min(MOST_SILENCE));
+        let line = |step: &StepState| EventView {
+            at: now,
+            mark: Mark::Start,
+            step: format!("{}{}", step.step, phase_words(step.phase)),
+            host: String::new(),
+            what: format!("still running ({})", between(step.opened, now)),
+            more: title(step).into_iter().collect(),
+        };
+        let lines: Vec<EventView> = due.map(line).collect();
+        self.silent_since.take_if(|_| !lines.is_empty());
+        lines
+    }
+}
+
+/// Whether a step that goes well has its own line. Those of a group speak for it.
+fn has_line(step: &StepState, state: &RunState) -> bool {
+    step.action != "steps" && shown_as(&step.step, step.phase, state) == step.step
+}
+
+/// The line at the end of a step: the hosts that it changed, its time, its title, and what it picked.
+fn closed(
+    mut view: EventView,
+    routine: bool,
+    step: &StepState,
+    changed: &BTreeSet<String>,
+    state: &RunState,
+) -> Option<EventView> {
+    match view.mark {
+        Mark::Good if has_line(step, state) => {
+            let what = if changed.is_empty() { view.what.as_str() } else { "changed" };
+            view.what = format!("{what} ({})", between(step.opened, view.at));
+            view.host = host_list(changed, LIST);
+            let picked = step.openings.get(step.current).into_iter().flat_map(|opening| &opening.picked);
+            let picked = picked.filter(|(_, hosts)| !hosts.is_empty());
+            view.more.extend(title(step));
+            view.more.extend(picked.map(|(name, hosts)| format!("{name} = {}", host_list(hosts, LIST))));
+        }
+        Mark::Good => return None,
+        Mark::Skip if routine && shown_as(&step.step, step.phase, state) != step.step => return None,
+        _ if !changed.is_empty() => view.more.push(format!("changed {}", host_list(changed, LIST))),
+        _ => {}
+    }
+    Some(view)
+}
+
+/// The title of a step, unless it only repeats the ID.
+fn title(step: &StepState) -> Option<String> {
+    Some(step.title.to_string()).filter(|title| step.step.rsplit('/').next() != Some(title.as_str()))
+}
