@@ -9,8 +9,11 @@
 pub mod action;
 pub mod base;
 pub mod cli;
+pub mod controller;
+pub mod discovery;
 pub mod event;
 pub mod exec;
+pub mod http;
 pub mod inventory;
 pub mod journal;
 pub mod lab;

@@ -5,9 +5,12 @@ use std::time::Duration;
 
 use rustix::process::{Signal, getpid, kill_process, setsid};
 
-use super::env;
+use crate::base::exit::Exit;
 use crate::base::ids::RunId;
 use crate::base::process::SecretVariable;
+use crate::base::reason::Code;
+use crate::cli::ui::print;
+use crate::controller;
 use crate::event::RunState;
 use crate::journal::{Journal, JournalError};
 use crate::plan::Plan;
@@ -17,7 +20,7 @@ use crate::serve::jobs::Assignment;
 const GRACE: Duration = Duration::from_secs(20);
 
 static ASSIGNMENT: LazyLock<Option<Assignment>> = LazyLock::new(|| {
-    let json = env::var(Assignment::VARIABLE)?;
+    let json = controller::var(Assignment::VARIABLE)?;
     // the job is not that of the programs that this process starts
     drop(SecretVariable::from(Assignment::VARIABLE.to_owned()));
     serde_json::from_str(&json).ok()
@@ -28,6 +31,7 @@ pub fn follow_server() {
     if ASSIGNMENT.is_none() {
         return;
     }
+    print::errors_for_server();
     // Ctrl-C at the server's terminal must not cancel a run
     let _ = setsid();
     std::thread::spawn(|| {
@@ -57,28 +61,27 @@ pub async fn finished_checks(journal: &Journal) -> Result<Vec<RunState>, Journal
     Ok(all)
 }
 
-/// The ID of a new run.
-pub async fn new_run(journal: &Journal) -> Result<RunId, JournalError> {
-    match ASSIGNMENT.as_ref().and_then(|job| job.run.clone()) {
-        Some(run) => Ok(run),
-        None => journal.new_run().await,
-    }
+/// The ID that the server has chosen for a new run.
+pub fn run() -> Option<RunId> {
+    ASSIGNMENT.as_ref()?.run.clone()
 }
 
 /// Refuses a plan other than the one that the person has read.
-pub fn check_plan(plan: &Plan) -> Result<(), &'static str> {
+pub fn check_plan(plan: &Plan) -> Result<(), Exit> {
     match ASSIGNMENT.as_ref().and_then(|job| job.plan.as_ref()) {
         Some(read) if *read != plan.digest.to_string() => {
-            Err("the plan has changed since it was shown; review it again")
+            Err(print::refusal(Code::PlanChanged, "the plan has changed since it was shown; review it again"))
         }
         _ => Ok(()),
     }
 }
 
 /// Refuses a run that another process has resumed since the server looked at it.
-pub fn check_sessions(state: &RunState) -> Result<(), &'static str> {
+pub fn check_sessions(state: &RunState) -> Result<(), Exit> {
     match ASSIGNMENT.as_ref() {
-        Some(job) if job.sessions != state.sessions().len() => Err("another process has resumed this run meanwhile"),
+        Some(job) if job.sessions != state.sessions().len() => {
+            Err(print::refusal(Code::Conflict, "another process has resumed this run meanwhile"))
+        }
         _ => Ok(()),
     }
 }

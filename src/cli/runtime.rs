@@ -2,23 +2,23 @@
 
 use std::fmt::Display;
 use std::path::PathBuf;
-use std::sync::Arc;
 
+use futures_util::future::LocalBoxFuture;
 use tokio::runtime::Builder;
 
 use super::args::Common;
-use super::{env, print};
+use super::env;
+use super::ui::print;
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
+use crate::exec::EngineError;
 use crate::journal::{Journal, JournalError, Location};
-use crate::transport::local::LocalTransport;
-use crate::transport::{Connect, HostAddr, Link, Transport as _, Via};
 
 /// Why the work of a verb stops.
 pub enum Stop {
     /// The reason was printed.
     Exit(Exit),
-    Journal(JournalError),
+    Engine(EngineError),
 }
 
 impl From<Exit> for Stop {
@@ -27,9 +27,15 @@ impl From<Exit> for Stop {
     }
 }
 
+impl From<EngineError> for Stop {
+    fn from(error: EngineError) -> Self {
+        Self::Engine(error)
+    }
+}
+
 impl<E: Into<JournalError>> From<E> for Stop {
     fn from(error: E) -> Self {
-        Self::Journal(error.into())
+        Self::Engine(EngineError::Journal(error.into()))
     }
 }
 
@@ -38,7 +44,15 @@ impl Stop {
     pub fn exit(self, print: impl FnOnce(&JournalError) -> Exit) -> Exit {
         match self {
             Self::Exit(exit) => exit,
-            Self::Journal(error) => print(&error),
+            Self::Engine(EngineError::Journal(error)) => print(&error),
+            Self::Engine(EngineError::Lock(why)) => {
+                print::reason(*why);
+                Exit::Refused
+            }
+            Self::Engine(error) => {
+                print::error(&error);
+                error.exit()
+            }
         }
     }
 }
@@ -58,12 +72,10 @@ impl<T, E: Display> OrExit<T> for Result<T, E> {
     }
 }
 
-/// Where the journal is.
 pub fn location(common: &Common) -> Result<Location, Exit> {
     env::location(common).or_exit(Exit::Unreachable)
 }
 
-/// The state folder.
 pub fn state(common: &Common) -> Result<PathBuf, Exit> {
     env::state(common).or_exit(Exit::Unreachable)
 }
@@ -72,6 +84,16 @@ pub fn state(common: &Common) -> Result<PathBuf, Exit> {
 pub fn no_journal(error: &JournalError) -> Exit {
     print::failure(error);
     Exit::Unreachable
+}
+
+/// Prints why a run cannot be continued, or its journal not read.
+pub fn not_continued(error: &JournalError) -> Exit {
+    print::failure(error);
+    if matches!(error, JournalError::Away { .. } | JournalError::Alive { .. } | JournalError::ResumedMeanwhile { .. }) {
+        Exit::Refused
+    } else {
+        Exit::Unreachable
+    }
 }
 
 /// Runs a verb that needs the journal and no host.
@@ -91,31 +113,23 @@ pub async fn find_run(journal: &Journal, run: Option<&str>) -> Result<RunId, Jou
 /// Runs a future on this thread.
 pub fn block_on<T>(work: impl Future<Output = T>) -> Result<T, Exit> {
     let runtime = Builder::new_current_thread().enable_all().build();
-    Ok(runtime.map_err(|error| no_runtime(&error))?.block_on(work))
+    Ok(runtime.map_err(|error| no_runtime(&error))?.block_on(boxed(work)))
 }
 
 /// Runs a future that connects to hosts.
 pub fn block_on_hosts<T>(work: impl Future<Output = T>) -> Result<T, Exit> {
     let runtime =
         Builder::new_multi_thread().worker_threads(2).enable_all().build().map_err(|error| no_runtime(&error))?;
-    let done = runtime.block_on(work);
+    let done = runtime.block_on(boxed(work));
     env::report_crash_points();
     // does not wait for a thread that still reads the terminal
     runtime.shutdown_background();
     Ok(done)
 }
 
-/// A link to this machine, for requests outside of a run.
-pub async fn local_link() -> Result<Arc<dyn Link>, String> {
-    let here = HostAddr {
-        name: "controller".to_owned(),
-        address: "127.0.0.1".to_owned(),
-        user: None,
-        port: None,
-        connect: Connect { via: Via::Local, ..Connect::default() },
-    };
-    let transport = LocalTransport::new(env::ssh_options(RunId::generate()));
-    transport.connect(&here).await.map_err(|error| error.to_string())
+/// tokio compiles `block_on` once for each type of future.
+fn boxed<'a, T>(work: impl Future<Output = T> + 'a) -> LocalBoxFuture<'a, T> {
+    Box::pin(work)
 }
 
 /// Prints why no future can run.

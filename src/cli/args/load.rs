@@ -1,0 +1,48 @@
+//! Loads inventories, programs included, and says which runbook was found. The rest is loaded by [`crate::project`].
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use super::{Common, Output};
+use crate::base::diag::Diagnostics;
+use crate::base::span::Sources;
+use crate::controller;
+use crate::discovery::{self, Refresh};
+use crate::inventory::{Inventory, Reader};
+use crate::project;
+use crate::report::escape;
+use crate::text::{self, built_in};
+
+pub use crate::project::{find, given_once, runbook};
+
+impl Reader for Refresh {
+    fn read(&self, path: &Path, earlier: &[PathBuf]) -> io::Result<String> {
+        discovery::read(path, earlier, *self, |line| errln!("{line}"))
+    }
+
+    fn home(&self) -> Option<PathBuf> {
+        controller::home()
+    }
+}
+
+/// Reads the inventory; several files are merged.
+pub fn inventory<P: AsRef<Path>>(
+    paths: &[P],
+    refresh: Refresh,
+    sources: &mut Sources,
+    diags: &Diagnostics,
+) -> Option<Inventory> {
+    project::inventory(paths, &refresh, sources, diags)
+}
+
+/// Prints which file a runbook is read from, if a user might expect another one.
+pub fn tell_which(path: &Path, name: &str, common: &Common) {
+    if common.output == Output::Json {
+        return;
+    }
+    if built_in::is_below(path) {
+        errln!("Using the built-in runbook {name}.");
+    } else if text::read(&project::built_in_runbook(name)).is_ok_and(|text| text::read(path).ok() != Some(text)) {
+        errln!("Using {}, not the built-in runbook {name}.", escape(&path.display().to_string()));
+    }
+}

@@ -1,0 +1,114 @@
+//! The arguments that several verbs share, and the inventories and plans that they name.
+
+pub mod diagnosis;
+pub mod load;
+pub mod plan_file;
+pub mod planned;
+pub mod stored;
+
+use std::path::PathBuf;
+
+use clap::{Args, ValueEnum};
+
+use super::ui::help_text;
+use crate::base::ids::RunId;
+
+/// The options of every verb.
+#[derive(Args, Debug, Clone)]
+#[command(next_help_heading = "Global options")]
+pub struct Common {
+    /// Output format.
+    #[arg(long, global = true, value_enum, default_value_t = Output::Text)]
+    pub output: Output,
+    /// Folder of the journal [default: ~/.local/state/refloat].
+    #[arg(long, global = true, value_name = "FOLDER", env = "REFLOAT_STATE")]
+    pub state: Option<PathBuf>,
+    /// Keep the journal in this PostgreSQL database instead.
+    #[arg(long, global = true, value_name = "URL", env = "REFLOAT_STORE", hide_env_values = true)]
+    pub store: Option<String>,
+    /// Use this server for runs, attach, approve and check.
+    #[arg(long, global = true, value_name = "URL", env = "REFLOAT_SERVER", hide_env_values = true)]
+    pub server: Option<String>,
+    /// Show every event of a run, and log more; -vv logs everything.
+    #[arg(short, long, global = true, action = clap::ArgAction::Count)]
+    pub verbose: u8,
+}
+
+// A comment on a value of an enum would end up in `--help`, and stretch it to three lines an option.
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Output {
+    Text,
+    Json,
+}
+
+/// The formats of a report.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Format {
+    Text,
+    Markdown,
+    Json,
+}
+
+/// A runbook, its hosts and its params.
+#[derive(Args, Debug)]
+pub struct Subject {
+    /// Runbook file, or a name from `refloat runbooks`.
+    #[arg(value_name = "RUNBOOK")]
+    pub runbook: PathBuf,
+    /// Inventory file, folder, program or list of hosts; repeatable.
+    #[arg(short, long, value_name = "FILE", required = true)]
+    pub inventory: Vec<PathBuf>,
+    /// Set a param, such as `lost=web-[1:3]`; repeatable.
+    #[arg(short, long, value_name = "NAME=VALUE", value_parser = name_and_value)]
+    pub param: Vec<(String, String)>,
+    /// Limit the steps to these hosts, such as `web:!web-3`.
+    #[arg(short, long, value_name = "SELECTOR")]
+    pub limit: Option<String>,
+}
+
+/// The value of an option that several verbs have is not of its form.
+#[derive(Debug, thiserror::Error)]
+pub enum InvalidArg {
+    #[error("expected NAME=VALUE")]
+    NameAndValue,
+    #[error("expected the full run ID from the refusal message")]
+    Owner,
+    #[error(
+        "expected VALUE@PLAN, where PLAN is the first 8 or more digits of the plan's digest; \
+                  `refloat plan` prints it"
+    )]
+    ValueAtPlan,
+    #[error("expected an age such as 90m, 36h, 7d or 4w")]
+    Age,
+}
+
+pub fn name_and_value(text: &str) -> Result<(String, String), InvalidArg> {
+    match text.split_once('=') {
+        Some((name, value)) if !name.is_empty() => Ok((name.to_owned(), value.to_owned())),
+        _ => Err(InvalidArg::NameAndValue),
+    }
+}
+
+pub fn owner(text: &str) -> Result<RunId, InvalidArg> {
+    RunId::parse(text).ok_or(InvalidArg::Owner)
+}
+
+pub fn value_at_plan(text: &str) -> Result<(String, String), InvalidArg> {
+    match text.rsplit_once('@') {
+        Some((value, plan)) if plan.len() >= 8 && plan.bytes().all(|b| b.is_ascii_hexdigit()) => {
+            Ok((value.to_owned(), plan.to_ascii_lowercase()))
+        }
+        _ => Err(InvalidArg::ValueAtPlan),
+    }
+}
+
+#[derive(Args, Debug)]
+#[command(after_help = help_text::PLAN)]
+pub struct PlanArgs {
+    #[command(flatten)]
+    pub subject: Subject,
+    /// Save the plan, for `refloat run --plan`.
+    #[arg(long, value_name = "FILE")]
+    pub out: Option<PathBuf>,
+}

@@ -1,0 +1,206 @@
+//! `refloat approve`: lists the gates that wait for approvers, or shows one and votes on it.
+
+use std::io::IsTerminal as _;
+
+use clap::Args;
+use futures_util::future::join_all;
+use serde_json::json;
+
+use crate::base::exit::Exit;
+use crate::cli::args::{Common, Output};
+use crate::cli::runtime::{self, OrExit as _};
+use crate::cli::ui::operator::Lines;
+use crate::cli::ui::{help_text, print};
+use crate::controller::{self, login};
+use crate::exec::Ballot;
+use crate::exec::approval_socket::{CallError, Socket, Waiting};
+use crate::report::{escape, escape_lines};
+use crate::view::ApprovalView;
+
+/// How a command for this machine starts.
+const LOCAL: &str = "refloat";
+
+#[derive(Args, Debug)]
+#[command(after_help = help_text::APPROVE)]
+pub struct ApproveArgs {
+    /// ID of a run, or its start [default: list the runs that wait].
+    #[arg(value_name = "RUN")]
+    pub run: Option<String>,
+    /// Approve the question with this ID, without a prompt.
+    #[arg(long, value_name = "QUESTION", requires_all = ["run", "reason"], conflicts_with = "refuse")]
+    pub confirm: Option<String>,
+    /// Refuse, without a prompt.
+    #[arg(long, requires_all = ["run", "reason"])]
+    pub refuse: bool,
+    /// Reason to record in the report.
+    #[arg(long, value_name = "TEXT", requires = "run")]
+    pub reason: Option<String>,
+}
+
+pub fn run(args: &ApproveArgs, common: &Common) -> Result<Exit, Exit> {
+    args.reason.as_deref().map_or(Ok(()), Ballot::check_reason).or_exit(Exit::Usage)?;
+    let sockets = Socket::all().map_err(|error| format!("cannot list the sockets of this machine in /proc: {error}"));
+    let sockets = Vec::from_iter(sockets.or_exit(Exit::Unreachable)?);
+    match &args.run {
+        None => runtime::block_on(list(&sockets, common)),
+        Some(run) => runtime::block_on(approve(&of_run(sockets, run)?, args, common))?,
+    }
+}
+
+async fn list(sockets: &[Socket], common: &Common) -> Exit {
+    let replies = join_all(sockets.iter().map(|socket| socket.call(None))).await;
+    let gates = sockets.iter().zip(replies).filter(|(_, reply)| !matches!(reply, Err(CallError::Gone)));
+    let gates =
+        gates.map(|(socket, reply)| reply.map(|it| it.view).map_err(|why| (socket.run.to_string(), why.to_string())));
+    print_gates(gates.collect(), &controller::name(), LOCAL, common);
+    Exit::Ok
+}
+
+/// A gate, or its run and why it cannot be read.
+pub type Gate = Result<ApprovalView, (String, String)>;
+
+/// Lists the gates of a machine or a server. Hints start with `command`.
+pub fn print_gates(gates: Vec<Gate>, place: &str, command: &str, common: &Common) {
+    if common.output == Output::Json {
+        let rows = gates.iter().map(|gate| match gate {
+            Ok(view) => json!(view),
+            Err((run, why)) => json!({ "run": run, "cannot_approve": why }),
+        });
+        print::json(&rows.collect());
+        return;
+    }
+    if gates.is_empty() {
+        outln!("No run waits for approval on {place}.");
+    }
+    for gate in gates {
+        let lines = match gate {
+            Ok(view) => vec![
+                heading(&view),
+                view.message.lines().next().unwrap_or_default().to_owned(),
+                view.cannot_approve.unwrap_or_else(|| format!("to review it: {command} approve {}", view.run)),
+            ],
+            Err((run, why)) => vec![format!("Run {run} waits for approval"), why],
+        };
+        outln!("{}", lines.iter().map(|line| escape(line)).collect::<Vec<_>>().join("\n  "));
+    }
+}
+
+/// The gates of the one run whose ID starts so.
+fn of_run(mut sockets: Vec<Socket>, run: &str) -> Result<Vec<Socket>, Exit> {
+    let list = "list the runs that wait: refloat approve";
+    if run.is_empty() || run.starts_with('@') {
+        return Err(format!("expected the ID of a run, since numbers differ by user; {list}")).or_exit(Exit::Usage);
+    }
+    sockets.retain(|socket| socket.run.as_str().starts_with(&run.to_lowercase()));
+    match sockets.as_slice() {
+        [] => Err(format!("run {run} does not wait for approval on {}; {list}", controller::name()))
+            .or_exit(Exit::Refused),
+        [first, .., last] if first.run != last.run => Err(format!("`{run}` is ambiguous; {list}")).or_exit(Exit::Usage),
+        _ => Ok(sockets),
+    }
+}
+
+async fn approve(sockets: &[Socket], args: &ApproveArgs, common: &Common) -> Result<Exit, Exit> {
+    // the run checks this too, unless /proc hides other users' processes from it
+    login::check_own_login("self", rustix::process::geteuid().as_raw()).or_exit(Exit::Refused)?;
+    let (socket, waiting) = choose(sockets, args).await?;
+    let ballot = decide(&waiting, args, LOCAL, common).await?;
+    let after = socket.call(Some(&ballot)).await.map_err(|error| failed(socket, &error))?;
+    print_vote(&after, ballot.approved, common);
+    Ok(Exit::Ok)
+}
+
+/// Shows a gate, and takes the decision from the options or the terminal.
+pub async fn decide(waiting: &Waiting, args: &ApproveArgs, command: &str, common: &Common) -> Result<Ballot, Exit> {
+    let text = common.output == Output::Text;
+    if text {
+        show(waiting);
+    }
+    if args.refuse || args.confirm.is_some() {
+        return Ok(Ballot { approved: !args.refuse, reason: args.reason.clone().unwrap_or_default() });
+    }
+    if text && std::io::stdin().is_terminal() && waiting.view.cannot_approve.is_none() {
+        return ask(args.reason.as_deref()).await.ok_or("no decision was recorded").or_exit(Exit::Cancelled);
+    }
+    if !text {
+        print::json(&json!(waiting));
+    }
+    let ApprovalView { run, question, cannot_approve, .. } = &waiting.view;
+    let how = format!("no terminal to ask at; to approve: {command} approve {run} --confirm {question} --reason TEXT");
+    Err(cannot_approve.as_ref().unwrap_or(&how)).or_exit(Exit::Refused)
+}
+
+/// Prints how a gate stands after a vote.
+pub fn print_vote(after: &Waiting, approved: bool, common: &Common) {
+    let run = escape(&after.view.run);
+    match (common.output == Output::Text, approved, after.view.missing) {
+        (false, ..) => print::json(&json!(after)),
+        (_, false, _) => outln!("Refused. Run {run} does not pass this gate."),
+        (_, true, 0) => outln!("Approved. Run {run} continues."),
+        (_, true, missing) => outln!("Approved. Run {run} waits for {missing} more."),
+    }
+}
+
+/// Why `--confirm` does not fit a gate.
+pub fn other_question(view: &ApprovalView, args: &ApproveArgs, command: &str) -> Option<String> {
+    let wanted = args.confirm.as_ref().filter(|wanted| **wanted != view.question)?;
+    Some(format!("it asks another question than {wanted}; review it: {command} approve {}", view.run))
+}
+
+/// The question of `--confirm`, else the first one that the user can approve.
+async fn choose<'a>(sockets: &'a [Socket], args: &ApproveArgs) -> Result<(&'a Socket, Waiting), Exit> {
+    let meant = |waiting: Waiting| match other_question(&waiting.view, args, LOCAL) {
+        Some(why) => Err(CallError::Refused(why)),
+        None => Ok(waiting),
+    };
+    let replies = join_all(sockets.iter().map(|socket| socket.call(None))).await;
+    let gates = sockets.iter().zip(replies.into_iter().map(|reply| reply.and_then(meant)));
+    let best = gates.min_by_key(|(_, reply)| reply.as_ref().map_or(2, |it| u8::from(it.view.cannot_approve.is_some())));
+    let (socket, reply) = best.expect("the run has a socket");
+    Ok((socket, reply.map_err(|error| failed(socket, &error))?))
+}
+
+fn failed(socket: &Socket, error: &CallError) -> Exit {
+    print::error(format!("run {}: {error}", socket.run));
+    if matches!(error, CallError::Silent(_)) { Exit::Unreachable } else { Exit::Refused }
+}
+
+fn heading(ApprovalView { run, runbook, step, missing, .. }: &ApprovalView) -> String {
+    format!("Run {run} of {runbook} waits at {step} for {missing} approval{}", if *missing == 1 { "" } else { "s" })
+}
+
+/// Prints the plan first, so that the question stays on the screen.
+fn show(Waiting { view, plan }: &Waiting) {
+    outln!("{}\n\n{}", escape_lines(plan).join("\n"), escape(&heading(view)));
+    let facts = view.facts.iter().map(|(name, words)| (name.as_str(), words));
+    for (name, words) in facts.chain([("question", &view.question)]).chain(view.votes.iter().map(|vote| ("vote", vote)))
+    {
+        outln!("  {:<10} {}", escape(name), escape(words));
+    }
+    outln!("\n{}\n", escape_lines(&view.message).join("\n"));
+}
+
+/// Asks at the terminal. `None`: the user left without a decision.
+async fn ask(reason: Option<&str>) -> Option<Ballot> {
+    let lines = Lines::here();
+    lines.discard().await;
+    let approved = loop {
+        print::tell("Type approve or refuse (Ctrl-C to decide later): ");
+        match lines.line().await?.trim() {
+            "approve" => break true,
+            "refuse" => break false,
+            _ => {}
+        }
+    };
+    if let Some(reason) = reason {
+        return Some(Ballot { approved, reason: reason.to_owned() });
+    }
+    loop {
+        print::tell("Reason: ");
+        let reason = lines.line().await?;
+        match Ballot::check_reason(&reason) {
+            Ok(()) => return Some(Ballot { approved, reason }),
+            Err(why) => print::error(why),
+        }
+    }
+}

@@ -1,0 +1,244 @@
+//! An inventory as one file without secrets: every host with the settings that its groups and files give it.
+
+use std::cmp::Reverse;
+
+use indexmap::{IndexMap, IndexSet};
+use serde_json::{Map, Value as Json, json};
+
+use crate::base::privilege::{Method, Password, Privilege};
+use crate::inventory::{ConnectSettings, Host, HostName, Inventory, Via, is_name};
+use crate::report::escape;
+use crate::template::Value;
+use crate::text::yaml;
+
+/// An inventory to be written, and what was left out of it.
+#[derive(Debug, Default)]
+pub struct PortableInventory {
+    pub text: String,
+    /// The hosts that have a secret, by the name of the var.
+    pub secrets: IndexMap<String, Vec<String>>,
+    /// The values of those secrets.
+    pub values: Vec<String>,
+    /// Vars that no runbook reads: nobody knows whether they are secrets.
+    pub unread: Vec<String>,
+    /// What refloat's format cannot express of an Ansible inventory; also at the top of the text.
+    pub notes: IndexSet<String>,
+}
+
+impl PortableInventory {
+    /// `is_secret` tells of a var whether it is a secret; none: no runbook reads it. `ssh_config` names the settings of a
+    /// host for ssh.
+    pub fn new(
+        inventory: &Inventory,
+        is_secret: impl Fn(&str) -> Option<bool>,
+        ssh_config: impl Fn(&Host) -> Option<String>,
+    ) -> Self {
+        let mut this = Self::default();
+        let (hosts, odd): (Vec<&Host>, Vec<&Host>) = inventory.hosts().partition(|host| is_allowed(&host.name));
+        for host in odd {
+            this.note(&format!("The host {} is left out: its name is invalid here.", host.name));
+        }
+        let mut vars: Maps<'_> = hosts.iter().map(|host| (&host.name, this.vars(host, &is_secret))).collect();
+        let mut connect: Maps<'_> =
+            hosts.iter().map(|host| (&host.name, this.connect(host, ssh_config(host)))).collect();
+        let all: Vec<&HostName> = vars.keys().copied().collect();
+        let (all_vars, all_connect) = (shared(&mut vars, &all), shared(&mut connect, &all));
+        let (mut largest_first, odd): (Vec<_>, Vec<_>) =
+            inventory.groups().partition(|group| is_allowed(&group.name) && inventory.host(&group.name).is_none());
+        for group in odd {
+            this.note(&format!("The group {} is left out: its name is invalid here, or that of a host.", *group.name));
+        }
+        let mut groups: Map<_, _> = largest_first.iter().map(|group| (group.name.value.clone(), Json::Null)).collect();
+        largest_first.sort_by_key(|group| Reverse(group.hosts.len()));
+        for group in largest_first {
+            let members: Vec<&HostName> = group.hosts.iter().filter(|host| is_allowed(host)).collect();
+            let [connect, vars] =
+                [&mut connect, &mut vars].map(|maps| (members.len() > 1).then(|| shared(maps, &members)).and_then(map));
+            groups[&*group.name] =
+                given([("hosts", Some(json!(members))), ("connect", connect), ("vars", vars)]).into();
+        }
+        let hosts = hosts.iter().zip(vars.into_values()).zip(connect.into_values()).map(|((host, vars), connect)| {
+            let address = (host.address != *host.name).then(|| json!(host.address));
+            let entry = [("address", address), ("connect", map(connect)), ("vars", map(vars))];
+            (host.name.to_string(), given(entry).into())
+        });
+        let whole = [
+            ("inventory", Some(json!(inventory.name()))),
+            ("vars", map(all_vars)),
+            ("connect", map(all_connect)),
+            ("hosts", map(hosts.collect())),
+            ("groups", map(groups)),
+        ];
+        let comments = this.notes.iter().map(|note| format!("# {note}\n"));
+        this.text = comments.chain([yaml::block(&given(whole).into(), 0)]).collect();
+        this
+    }
+
+    fn note(&mut self, note: &str) {
+        self.notes.insert(escape(note).replace('\n', " "));
+    }
+
+    /// A host that cannot be used stays in its groups, since a quorum counts it.
+    fn connect(&mut self, host: &Host, ssh_config: Option<String>) -> Map<String, Json> {
+        let alias = host.details.same_as.as_ref().map(|first| format!("it is the same machine as {first}"));
+        let Some(why) = alias.or_else(|| Some(host.details.unusable.first()?.value.clone())) else {
+            return settings(host, ssh_config);
+        };
+        self.note(&format!("The host {} is listed, but cannot be reached: {why}.", host.name));
+        settings(&Host { connect: ConnectSettings::unusable(&host.name), ..host.clone() }, None)
+    }
+
+    fn vars(&mut self, host: &Host, is_secret: &impl Fn(&str) -> Option<bool>) -> Map<String, Json> {
+        let mut kept = Map::new();
+        for (name, tree) in &host.vars {
+            let value = Value::as_written(tree);
+            match is_secret(name).map(|secret| secret || host.details.passwords.contains(name)) {
+                Some(false) => drop(kept.insert(name.clone(), value.to_json())),
+                Some(true) => {
+                    self.secrets.entry(name.clone()).or_default().push(host.name.to_string());
+                    self.values.extend(value.to_text());
+                }
+                None if self.unread.contains(name) => {}
+                None => self.unread.push(name.clone()),
+            }
+        }
+        for name in host.details.unresolved.keys() {
+            match is_secret(name) {
+                Some(true) => self.secrets.entry(name.clone()).or_default().push(host.name.to_string()),
+                // an unknown name stops a runbook that would otherwise use its default
+                Some(false) => {
+                    kept.insert(name.clone(), json!("{{not_converted}}"));
+                    self.note("Replace each {{not_converted}} in the inventory that a runbook needs: it was Jinja or encrypted.");
+                }
+                None => {}
+            }
+        }
+        if !host.details.encrypted.is_empty() {
+            self.note("The vars in files that are encrypted with Ansible Vault are left out.");
+        }
+        kept
+    }
+}
+
+/// How a host is reached.
+fn settings(host: &Host, ssh_config: Option<String>) -> Map<String, Json> {
+    let connect = &host.connect;
+    let Privilege { by_default, user, method, password } = &connect.privilege;
+    // as one string, which is split into the same words again
+    let command = shlex::try_join(connect.command.iter().map(String::as_str)).unwrap_or_default();
+    let options = shlex::try_join(connect.ssh_options.iter().map(String::as_str)).unwrap_or_default();
+    given([
+        ("via", (connect.via != Via::Ssh).then(|| json!(connect.via))),
+        ("command", (!command.is_empty()).then(|| json!(command))),
+        ("user", host.user.as_ref().map(|user| json!(user))),
+        ("port", host.port.map(|port| json!(port))),
+        ("ssh_config", ssh_config.map(Json::from)),
+        ("identity", connect.identity.as_ref().map(|file| json!(file))),
+        ("ssh_options", (!options.is_empty()).then(|| json!(options))),
+        ("service_manager", connect.service_manager.as_ref().map(|manager| json!(manager))),
+        ("path", connect.path.as_ref().map(|path| json!(path))),
+        ("shell", connect.shell.as_ref().map(|shell| json!(shell))),
+        ("drill", connect.drill.then(|| json!(true))),
+        ("become", by_default.then(|| json!(true))),
+        ("become_user", user.as_ref().map(|user| json!(user))),
+        ("become_method", (*method != Method::Sudo).then(|| json!(method))),
+        ("become_password", password.as_ref().filter(|p| !matches!(p, Password::Literal(_))).map(|p| json!(p))),
+    ])
+}
+
+/// The entries that have a value.
+fn given<const N: usize>(entries: [(&str, Option<Json>); N]) -> Map<String, Json> {
+    entries.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()
+}
+
+/// A map that says something.
+fn map(map: Map<String, Json>) -> Option<Json> {
+    (!map.is_empty()).then(|| map.into())
+}
+
+/// Whether refloat's format allows this name for a host or a group.
+fn is_allowed(name: &str) -> bool {
+    is_name(name) && !["all", HostName::CONTROLLER].contains(&name)
+}
+
+/// The vars or the settings of each host.
+type Maps<'a> = IndexMap<&'a HostName, Map<String, Json>>;
+
+/// Takes out of the maps of these hosts what is the same in all of them.
+fn shared<'a>(maps: &mut Maps<'a>, hosts: &[&'a HostName]) -> Map<String, Json> {
+    let mut shared = hosts.first().map(|host| maps[host].clone()).unwrap_or_default();
+    shared.retain(|name, value| hosts.iter().all(|host| maps[host].get(name) == Some(value)));
+    for host in hosts {
+        maps[host].retain(|name, _| !shared.contains_key(name));
+    }
+    shared
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::PathBuf;
+
+    use super::*;
+    use crate::base::diag::Diagnostics;
+    use crate::base::span::Sources;
+
+    const WRITTEN: &str = r#"
+inventory: production
+vars: { version: 1.10, data_dir: "/srv/{{host.name}}", token: s3cret, rack: 7 }
+connect: { user: ops }
+hosts:
+  db-[1:2]: { address: "10.0.0.{{n}}", port: 2222 }
+  pod: { connect: { via: exec, command: podman exec -i 'a b' }, vars: { data_dir: "no" } }
+groups: { all_db: { children: db }, db: { hosts: "db-*", vars: { slots: [ 1, "2" ] } }, spare: {} }
+"#;
+
+    fn load(text: &str) -> Inventory {
+        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let source = sources.add("i.yaml", text);
+        let inventory = Inventory::from_sources(&[(source, PathBuf::from("/i"))], &sources, &diags);
+        assert!(!diags.has_errors(), "{:?}\n{text}", diags.into_sorted());
+        inventory.expect("an inventory")
+    }
+
+    fn portable(inventory: &Inventory) -> PortableInventory {
+        let is_secret = |name: &str| (name != "rack").then_some(name == "token");
+        PortableInventory::new(inventory, is_secret, |host| (host.connect.via == Via::Ssh).then(|| "config".to_owned()))
+    }
+
+    #[test]
+    fn it_is_read_back_as_it_was_but_for_secrets_and_what_nobody_reads() {
+        let before = load(WRITTEN);
+        let written = portable(&before);
+        assert_eq!(written.secrets["token"], ["db-1", "db-2", "pod"]);
+        assert_eq!(
+            (&*written.values, &*written.unread),
+            (&["s3cret"; 3].map(str::to_owned)[..], &["rack".to_owned()][..])
+        );
+        assert!(!written.text.contains("s3cret") && !written.text.contains("rack"), "{}", written.text);
+        let after = load(&written.text);
+        assert_eq!(after.name(), "production");
+        for (before, after) in before.hosts().zip(after.hosts()) {
+            let way = |host: &Host| {
+                let connect = host.connect.clone();
+                (host.name.clone(), host.address.clone(), host.user.clone(), host.port, connect.via, connect.command)
+            };
+            assert_eq!(way(after), way(before), "{}", written.text);
+            let vars = |host: &Host| -> IndexMap<String, Json> {
+                let kept = host.vars.iter().filter(|(name, _)| !["token", "rack"].contains(&name.as_str()));
+                kept.map(|(name, tree)| (name.clone(), Value::as_written(tree).to_json())).collect()
+            };
+            assert_eq!(vars(after), vars(before), "{}", written.text);
+        }
+        let members = |inventory: &Inventory| -> Vec<_> {
+            inventory.groups().map(|group| (group.name.value.clone(), group.hosts.clone())).collect()
+        };
+        assert_eq!(members(&after), members(&before), "{}", written.text);
+        assert_eq!(after.host("db-1").and_then(|host| host.connect.ssh_config.clone()), Some("/i/config".into()));
+    }
+
+    #[test]
+    fn what_all_hosts_have_stands_once() {
+        let text = portable(&load(WRITTEN)).text;
+        assert_eq!((text.matches("1.10").count(), text.matches("user: ops").count()), (1, 1), "{text}");
+    }
+}

@@ -1,0 +1,106 @@
+//! Which files of the user go into a bundle: the runbooks, tests and drills in the folder `runbooks`, and the files that
+//! they load. Anything else there stays out, because it may hold secrets.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Component, Path, PathBuf};
+
+use crate::base::diag::Diagnostics;
+use crate::base::exit::Exit;
+use crate::base::privilege::Password;
+use crate::base::span::Sources;
+use crate::cli::ui::print;
+use crate::controller;
+use crate::inventory::Inventory;
+use crate::lab::drill::load_drill;
+use crate::lab::test::load_test;
+use crate::project::{self, FileKind};
+use crate::runbook::{Runbook, SecretFrom};
+use crate::text::built_in;
+
+/// The runbooks that can be run from this folder, and their files.
+#[derive(Debug, Default)]
+pub struct ProjectFiles {
+    /// The built-in runbooks too.
+    pub runbooks: Vec<Runbook>,
+    /// The files to pack, relative to this folder.
+    pub files: BTreeSet<PathBuf>,
+    /// Files that are loaded too, but are secret, hidden or outside this folder.
+    pub left_out: BTreeSet<PathBuf>,
+}
+
+impl ProjectFiles {
+    /// Reads all runbooks, and refuses an invalid one: it is of no use in an incident, and may declare a secret. Files in
+    /// `secret` are neither read nor packed.
+    pub fn read(secret: &[PathBuf]) -> Result<Self, Exit> {
+        let mut secret: BTreeSet<FileId> = secret.iter().filter_map(|file| id(file)).collect();
+        let (mut books, mut files) = (Vec::new(), tests_and_drills());
+        for file in project::catalog().into_iter().map(|one| one.file) {
+            if id(&file).is_some_and(|id| secret.contains(&id)) {
+                continue;
+            }
+            let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+            let loaded = project::runbook(&file, None, &mut sources, &diags);
+            // a built-in runbook is valid, unless the user has another version of a part of it
+            let Some(loaded) = loaded.filter(|_| built_in::is_below(&file) || !diags.has_errors()) else {
+                print::error(format!("{0} is invalid; type: refloat validate {0}", file.display()));
+                return Err(Exit::Text);
+            };
+            files.extend(loaded.files);
+            books.push(loaded.runbook);
+        }
+        secret.extend(books.iter().flat_map(Runbook::books).flat_map(secret_files).filter_map(|file| id(&file)));
+        let is_open = |file: &PathBuf| is_inside(file) && id(file).is_none_or(|id| !secret.contains(&id));
+        let own = files.into_iter().filter(|file| !built_in::is_below(file));
+        let (files, left_out) = own.partition(is_open);
+        Ok(Self { runbooks: books, files, left_out })
+    }
+}
+
+/// The tests and drills, and the files that they load. Those that cannot be read are of no use elsewhere either.
+fn tests_and_drills() -> Vec<PathBuf> {
+    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut files = project::files_of(FileKind::Test, &[], &diags);
+    files.retain(|file| load_test(file, &mut sources, &diags).is_some());
+    for file in project::files_of(FileKind::Drill, &[], &diags) {
+        let Some(mut drill) = load_drill(&file, &mut sources, &diags) else { continue };
+        for case in drill.drill.cases.clone() {
+            drill.prepare(&case, None, &mut sources, &diags);
+        }
+        files.append(&mut drill.files);
+    }
+    files
+}
+
+pub fn password_files(inventory: &Inventory) -> Vec<PathBuf> {
+    let home = controller::home().unwrap_or_default();
+    let files = inventory.hosts().filter_map(|host| match &host.connect.privilege.password {
+        Some(Password::File(path)) => Some(home.join(path.strip_prefix("~/").unwrap_or(path))),
+        _ => None,
+    });
+    files.collect()
+}
+
+fn secret_files(book: &Runbook) -> impl Iterator<Item = PathBuf> {
+    let home = controller::home().unwrap_or_default();
+    let params = book.params.values().filter_map(|param| param.from.as_ref());
+    let vars = book.vars.values().filter_map(|var| var.from.as_ref());
+    params.chain(vars).filter_map(move |from| match from {
+        SecretFrom::File(path) => Some(home.join(path.strip_prefix("~/").unwrap_or(path))),
+        SecretFrom::Env(_) | SecretFrom::Command(_) => None,
+    })
+}
+
+/// Whether a file is below this folder and not hidden.
+fn is_inside(file: &Path) -> bool {
+    let is_shown = |part| matches!(part, Component::Normal(name) if !name.as_encoded_bytes().starts_with(b"."));
+    file.components().all(is_shown)
+}
+
+/// The device and the inode: a link is the file that it leads to.
+type FileId = (u64, u64);
+
+fn id(file: &Path) -> Option<FileId> {
+    fs::metadata(file).ok().map(|meta| (meta.dev(), meta.ino()))
+}

@@ -1,0 +1,34 @@
+//! `check --textfile` and `--junit`: files for monitoring and continuous integration.
+
+use std::path::PathBuf;
+
+use clap::Args;
+
+use crate::base::exit::Exit;
+use crate::cli::runtime::OrExit as _;
+use crate::controller;
+use crate::report::{self, CheckedBook};
+use crate::view::ReadinessRow;
+
+/// The files to write.
+#[derive(Args, Debug)]
+pub struct Exports {
+    /// Write metrics for the textfile collector of Prometheus.
+    #[arg(long, value_name = "FILE")]
+    textfile: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", help = "Write the results as JUnit XML")]
+    junit: Option<PathBuf>,
+}
+
+impl Exports {
+    /// Writes the files. If one cannot be written, the command fails.
+    pub fn write(&self, books: &[CheckedBook<'_>], rows: &[ReadinessRow]) -> Result<(), Exit> {
+        for (path, text) in [(&self.textfile, report::prometheus(books, rows)), (&self.junit, report::junit(books))] {
+            let Some(path) = path else { continue };
+            // collectors run as other users
+            let written = controller::files::replace(path, text.as_bytes(), 0o644);
+            written.map_err(|error| format!("cannot write {}: {error}", path.display())).or_exit(Exit::Unreachable)?;
+        }
+        Ok(())
+    }
+}

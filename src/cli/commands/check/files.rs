@@ -1,0 +1,52 @@
+//! Which runbooks the arguments of `check` mean: files, names, folders, and areas such as `consul`.
+
+use std::path::{Path, PathBuf};
+
+use crate::base::diag::Diagnostics;
+use crate::project::{self, FileKind, Listed};
+use crate::text;
+
+/// The files to check. Without an argument and without a folder `runbooks`, they are the built-in ones.
+pub fn runbooks(named: &[PathBuf], params: &[(String, String)], diags: &Diagnostics) -> Vec<PathBuf> {
+    if named.is_empty() {
+        let has_own = Path::new("runbooks").exists();
+        return if has_own {
+            project::files_of(FileKind::Runbook, &[], diags)
+        } else {
+            usable(project::catalog(), params)
+        };
+    }
+    let files = named.iter().flat_map(|one| match area(one) {
+        Some(runbooks) => usable(runbooks, params),
+        None => project::files_of(FileKind::Runbook, std::slice::from_ref(one), diags),
+    });
+    files.collect()
+}
+
+/// Whether an argument names one runbook.
+pub fn is_one(named: &Path) -> bool {
+    !named.is_dir() && area(named).is_none()
+}
+
+/// The runbooks of an area. A file, folder or runbook of that name comes first.
+fn area(named: &Path) -> Option<Vec<Listed>> {
+    if named.exists() || text::is_file(&project::find(named, ".yaml")) {
+        return None;
+    }
+    let (area, mut all) = (named.to_str()?, project::catalog());
+    all.retain(|one| project::is_in_area(&project::runbook_name(&one.file), area));
+    (!all.is_empty()).then_some(all)
+}
+
+/// Leaves out the built-in runbooks that lack a param: the user cannot give them a `rehearse`.
+fn usable(runbooks: Vec<Listed>, params: &[(String, String)]) -> Vec<PathBuf> {
+    let lacks_param = |one: &Listed| {
+        let Some(book) = &one.book else { return false };
+        let set = params.iter().map(|(name, _)| name).chain(book.rehearse.keys().map(|name| &name.value));
+        let set: Vec<&String> = set.collect();
+        book.params.iter().any(|(name, param)| {
+            param.default.is_none() && !param.limits.optional && !param.is_given_elsewhere() && !set.contains(&name)
+        })
+    };
+    runbooks.into_iter().filter(|one| !(one.is_built_in() && lacks_param(one))).map(|one| one.file).collect()
+}

@@ -1,0 +1,84 @@
+//! What changed since the last check of the same runbook.
+
+use std::collections::HashMap;
+
+use serde_json::{Value, json};
+
+use crate::base::digest::Digest;
+use crate::base::ids::RunId;
+use crate::event::{BlockedStep, Change, Mode, Opened, RunState, Symptom};
+use crate::journal::{Journal, JournalError};
+use crate::report::escape;
+
+/// The checks in the journal by subject, newest first. The journal is read once for all runbooks of a call.
+pub struct Earlier(HashMap<Digest, Vec<RunId>>);
+
+impl Earlier {
+    pub async fn of(journal: &Journal) -> Result<Self, JournalError> {
+        let check = |opened: &Opened| (opened.mode == Mode::Check).then(|| (subject(opened), opened.run.clone()));
+        let mut checks: HashMap<_, Vec<_>> = HashMap::new();
+        for (subject, run) in journal.openings(check).await? {
+            checks.entry(subject).or_default().push(run);
+        }
+        Ok(Self(checks))
+    }
+
+    /// The last complete check of the same subject before this one.
+    pub async fn last(&mut self, journal: &Journal, now: &RunState) -> Result<Option<RunState>, JournalError> {
+        let run = &now.header().run;
+        let checks = self.0.entry(subject(now.header())).or_default();
+        let mut last = None;
+        for before in checks.iter().filter(|before| *before < run) {
+            // skips a check that cannot be read
+            last = journal.summary(before).await.ok().map(|run| run.state).filter(|state| state.ready().is_some());
+            if last.is_some() {
+                break;
+            }
+        }
+        if !checks.contains(run) {
+            checks.insert(0, run.clone());
+        }
+        Ok(last)
+    }
+}
+
+/// What two checks must share to be compared: runbook, inventory and params.
+fn subject(opened: &Opened) -> Digest {
+    Digest::of(json!([opened.runbook, opened.origin]).to_string())
+}
+
+/// The change as text, one line per difference.
+pub fn words(change: &Change, last: Option<&RunState>) -> Vec<String> {
+    let since = last.map_or_else(|| "first check".to_owned(), |last| format!("since {}", last.opened().rfc3339()));
+    if change.is_empty() {
+        return vec![format!("{since}: no changes")];
+    }
+    let place = |place: &BlockedStep| {
+        let host = place.host.as_ref().map(|host| format!(", {}", escape(host))).unwrap_or_default();
+        let reason = place.reason.as_str().lines().next().unwrap_or_default();
+        format!("{}{host}: {}", escape(&place.step), escape(reason))
+    };
+    let blocked = change.blocked.iter().map(|one| format!("{since}: became blocked: {}", place(one)));
+    let recovered = change.recovered.iter().map(|one| format!("{since}: recovered: {}", place(one)));
+    let word = |symptom: Option<Symptom>| symptom.map_or("none", Symptom::word);
+    let symptom = change
+        .symptom
+        .iter()
+        .map(|(was, is)| format!("{since}: the symptom changed from {} to {}", word(*was), word(*is)));
+    blocked.chain(recovered).chain(symptom).collect()
+}
+
+/// The change as JSON.
+pub fn document(change: &Change, now: &RunState, last: Option<&RunState>) -> Value {
+    json!({
+        "runbook": now.header().runbook,
+        "run": now.header().run,
+        "at": now.opened().rfc3339(),
+        "since": last.map(|last| last.opened().rfc3339()),
+        "ready": now.obstacles().is_empty(),
+        "symptom": now.symptom(),
+        "blocked": change.blocked,
+        "recovered": change.recovered,
+        "symptom_was": change.symptom.and_then(|(was, _)| was),
+    })
+}

@@ -1,0 +1,106 @@
+//! The table at the end of `check`, and what `readiness` needs to show it again.
+
+use std::path::{Path, PathBuf};
+
+use crate::base::clock::{Clock as _, SystemClock};
+use crate::base::reason::Code;
+use crate::cli::ui::print;
+use crate::discovery;
+use crate::journal::{Journal, JournalError};
+use crate::plan::Plan;
+use crate::project;
+use crate::report::readiness;
+use crate::text;
+use crate::view::{Readiness, ReadinessRow, ReadinessView};
+
+/// The rows of one call, each with the file of its runbook.
+pub struct Table {
+    inventory: Vec<String>,
+    rows: Vec<(PathBuf, ReadinessRow)>,
+}
+
+impl Table {
+    pub fn new(inventory: &[PathBuf]) -> Self {
+        let located = inventory.iter().map(|source| discovery::locate(source).display().to_string());
+        Self { inventory: located.collect(), rows: Vec::new() }
+    }
+
+    pub fn has(&self, runbook: &Path) -> bool {
+        let wanted = project::find(runbook, ".yaml");
+        self.rows.iter().any(|(file, _)| *file == wanted)
+    }
+
+    pub fn add(&mut self, runbook: &Path, row: ReadinessRow) {
+        self.rows.push((project::find(runbook, ".yaml"), row));
+    }
+
+    /// Adds a runbook whose check did not start.
+    pub fn add_unchecked(&mut self, runbook: &Path, name: &str, state: Readiness, reason: &str) -> &mut ReadinessRow {
+        let now = SystemClock::default().now().into();
+        self.add(runbook, readiness::without_check(name, &self.inventory, state, reason, now));
+        &mut self.rows.last_mut().expect("it was just added").1
+    }
+
+    /// Marks the runbooks as invalid that are left out but once applied, and returns their files. A dynamic inventory that
+    /// loses its dead hosts must not make the check pass.
+    pub async fn no_longer_applying(
+        &mut self,
+        journal: &Journal,
+        plans: &[&Plan],
+    ) -> Result<Vec<PathBuf>, JournalError> {
+        let meets = |plan: &&&Plan| {
+            let needs = &plan.runbook.applies_to;
+            !needs.is_empty() && needs.iter().all(|needed| needed.unmet(&plan.inventory).is_none())
+        };
+        let met: Vec<&str> = plans.iter().filter(meets).map(|plan| plan.runbook.name.value.as_str()).collect();
+        let applied = readiness::applied(journal, &self.inventory, &met).await?;
+        let mut files = Vec::new();
+        for (file, row) in &mut self.rows {
+            if row.state == Readiness::LeftOut && applied.contains(&row.runbook) {
+                let why = format!("no longer applies: {}", row.reason.take().unwrap_or_default());
+                print::error(format!("{0} {why}; if that is intended: refloat readiness --forget {0}", row.runbook));
+                (row.state, row.reason) = (Readiness::Invalid, Some(why));
+                (row.code, row.subject) = (Some(Code::Invalid), Some("applies_to".to_owned()));
+                files.push(file.clone());
+            }
+        }
+        Ok(files)
+    }
+
+    /// Completes the rows from the journal. With `record`, it learns which runbooks were invalid or left out.
+    pub async fn finish(mut self, journal: Option<&Journal>, record: bool) -> ReadinessView {
+        let now = SystemClock::default().now().into();
+        if let Some(journal) = journal
+            && let Err(error) = self.with_history(journal, record, now).await
+        {
+            print::failure(&error);
+        }
+        ReadinessView::new(now, self.rows.into_iter().map(|(_, row)| row).collect())
+    }
+
+    async fn with_history(
+        &mut self,
+        journal: &Journal,
+        record: bool,
+        now: jiff::Timestamp,
+    ) -> Result<(), JournalError> {
+        let load = || readiness::load(journal, now, readiness::MAX_AGE);
+        // a mistyped path must not stay in the table
+        let exists = self.inventory.iter().all(|source| Path::new(source).exists());
+        if record && (exists || load().await?.runbooks.iter().any(|row| row.inventory == self.inventory)) {
+            let whole =
+                |file: &PathBuf| std::path::absolute(file).unwrap_or_else(|_| file.clone()).display().to_string();
+            let rows = self.rows.iter().filter(|(file, _)| text::is_file(file));
+            readiness::record(journal, &rows.map(|(file, row)| (whole(file), row)).collect::<Vec<_>>()).await?;
+        }
+        for known in load().await?.runbooks {
+            for (_, row) in self.rows.iter_mut().filter(|(_, row)| row.runbook == known.runbook) {
+                row.drill.clone_from(&known.drill);
+                if (&row.inventory, row.state, row.symptom) == (&known.inventory, known.state, known.symptom) {
+                    row.since = known.since;
+                }
+            }
+        }
+        Ok(())
+    }
+}

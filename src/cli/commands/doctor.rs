@@ -1,0 +1,208 @@
+//! `refloat doctor`: whether this machine can run runbooks and make labs, and how to install what is missing.
+
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::Duration;
+
+use clap::Args;
+
+use crate::base::clock::{Clock as _, SystemClock, Timestamp};
+use crate::base::exit::Exit;
+use crate::base::process;
+use crate::cli::args::{Common, Output};
+use crate::cli::env;
+use crate::cli::ui::print;
+use crate::controller;
+use crate::discovery;
+use crate::inventory::Inventory;
+use crate::journal::file_system;
+use crate::lab::{self, Class, Isolation, Kit, Missing};
+
+#[derive(Args, Debug)]
+pub struct DoctorArgs {
+    /// Check the age of this inventory too: a file, a folder or a program; repeatable.
+    #[arg(short, long, value_name = "FILE")]
+    pub inventory: Vec<PathBuf>,
+}
+
+/// An inventory that has not changed for so long may name hosts that are gone.
+const OLD: Duration = Duration::from_hours(24 * 180);
+
+struct Finding {
+    what: &'static str,
+    /// What was found, or what is wrong and how to fix it.
+    found: Result<String, String>,
+    /// The Debian packages that bring what is missing.
+    packages: Vec<&'static str>,
+}
+
+impl Finding {
+    fn new(what: &'static str, found: Result<String, String>) -> Self {
+        Self { what, found, packages: Vec::new() }
+    }
+
+    /// `found` if no program is missing.
+    fn of_programs(what: &'static str, missing: &[Missing], found: impl Into<String>) -> Self {
+        let found = if missing.is_empty() { Ok(found.into()) } else { Err(lab::missing_words(missing)) };
+        Self { what, found, packages: lab::packages(missing) }
+    }
+}
+
+pub fn run(args: &DoctorArgs, common: &Common) -> Exit {
+    let mut runs = vec![ssh(), agent(), state(common), state_files(common), files(), processes()];
+    runs.extend((!args.inventory.is_empty()).then(|| inventory(&args.inventory)));
+    let purposes = [("runbooks", runs), ("labs", labs())];
+    let all = || purposes.iter().flat_map(|(purpose, findings)| findings.iter().map(move |one| (purpose, one)));
+    match common.output {
+        Output::Json => {
+            let row = |(purpose, one): (&&str, &Finding)| {
+                let (Ok(text) | Err(text)) = &one.found;
+                serde_json::json!({
+                    "what": one.what, "ok": one.found.is_ok(), "found": text, "for": purpose, "packages": one.packages,
+                })
+            };
+            print::json(&all().map(row).collect());
+        }
+        Output::Text => print(&purposes),
+    }
+    if all().all(|(_, one)| one.found.is_ok()) { Exit::Ok } else { Exit::Failed }
+}
+
+fn print(purposes: &[(&str, Vec<Finding>)]) {
+    for (purpose, findings) in purposes {
+        outln!("Needed for {purpose}:");
+        for one in findings {
+            let (mark, text) = match &one.found {
+                Ok(text) => ("ok", text),
+                Err(text) => ("missing", text),
+            };
+            outln!("  {mark:7}  {:12}  {text}", one.what);
+        }
+    }
+    let mut packages: Vec<&str> =
+        purposes.iter().flat_map(|(_, all)| all).flat_map(|one| one.packages.clone()).collect();
+    packages.sort_unstable();
+    packages.dedup();
+    if !packages.is_empty() {
+        let sudo = if lab::is_root() { "" } else { "sudo " };
+        outln!("\nInstall what is missing:\n  {sudo}apt-get install {}", packages.join(" "));
+    }
+}
+
+fn ssh() -> Finding {
+    let Some(program) = process::find("ssh", &controller::path()) else {
+        return Finding { what: "ssh", found: Err("not in PATH".to_owned()), packages: vec!["openssh-client"] };
+    };
+    let asked = process::blocking(program).arg("-V").stderr(Stdio::piped()).output();
+    let version = asked.map(|output| String::from_utf8_lossy(&output.stderr).trim().to_owned());
+    Finding::new("ssh", version.map_err(|error| format!("ssh does not start: {error}")))
+}
+
+fn agent() -> Finding {
+    let found = match controller::var("SSH_AUTH_SOCK") {
+        Some(socket) if Path::new(&socket).exists() => Ok(socket),
+        Some(socket) => Err(format!("SSH_AUTH_SOCK is {socket}, which does not exist: eval $(ssh-agent) && ssh-add")),
+        None => Ok("none; only keys without a passphrase work".to_owned()),
+    };
+    Finding::new("ssh agent", found)
+}
+
+fn state(common: &Common) -> Finding {
+    if let Some(location) = env::location(common).ok().filter(|location| location.store.is_some()) {
+        let opened = crate::journal::Journal::read_at(&location).map_err(|error| error.to_string());
+        return Finding::new("store", opened.map(|_| location.to_string()));
+    }
+    let found = env::state(common).map_err(|error| error.to_string()).and_then(|folder| {
+        if !folder.exists() {
+            return Ok(format!("{} (the first run creates it)", folder.display()));
+        }
+        let clock = std::sync::Arc::new(SystemClock::default());
+        match crate::journal::Journal::open(&folder, clock, crate::base::secret::Redactor::default()) {
+            Ok(journal) => Ok(journal.path().display().to_string()),
+            Err(error) => Err(error.to_string()),
+        }
+    });
+    Finding::new("state folder", found)
+}
+
+/// The file system of the journal: one that cannot lock or flush is no place for it.
+fn state_files(common: &Common) -> Finding {
+    let existing = |folder: PathBuf| folder.ancestors().find(|folder| folder.exists()).map(Path::to_owned);
+    let found = env::state(common).map_err(|error| error.to_string()).and_then(|folder| {
+        let Some(there) = existing(std::path::absolute(&folder).unwrap_or(folder)) else {
+            return Ok("unknown".to_owned());
+        };
+        file_system(&there).map_err(|error| error.to_string())
+    });
+    Finding::new("file system", found)
+}
+
+fn files() -> Finding {
+    let limit = rustix::process::getrlimit(rustix::process::Resource::Nofile);
+    let found = match limit.maximum {
+        Some(hard) if hard < 1024 => Err(format!("at most {hard}; 50 hosts need 1024: ulimit -Hn 4096")),
+        Some(hard) => Ok(format!("at most {hard}")),
+        None => Ok("no limit".to_owned()),
+    };
+    Finding::new("open files", found)
+}
+
+/// Each host needs an ssh process here.
+fn processes() -> Finding {
+    let limit = rustix::process::getrlimit(rustix::process::Resource::Nproc);
+    let found = match limit.current {
+        Some(now) if now < 512 => Err(format!("at most {now}; 50 hosts need 512: ulimit -u 2048")),
+        Some(now) => Ok(format!("at most {now}")),
+        None => Ok("no limit".to_owned()),
+    };
+    Finding::new("processes", found)
+}
+
+fn inventory(paths: &[PathBuf]) -> Finding {
+    let now = SystemClock::default().now();
+    // a dynamic inventory changes rarely, its answer often
+    let mut answered = discovery::answered(paths);
+    let age = |path: &PathBuf| {
+        let written = match answered.remove(path) {
+            Some(answered) => answered,
+            None if discovery::is_host_list(path) => Ok(now),
+            None => std::fs::metadata(path).map(|meta| Timestamp(meta.mtime() * 1_000)),
+        };
+        written.map(|written| now.since(written)).map_err(|error| format!("{}: {error}", path.display()))
+    };
+    let ages: Result<Vec<Duration>, String> = Inventory::files(paths).iter().map(age).collect();
+    let found = ages.and_then(|ages| {
+        let days = |age: Duration| age.as_secs() / 86_400;
+        match ages.into_iter().min() {
+            None => Err("it has no files: refloat hosts -i INVENTORY".to_owned()),
+            Some(age) if age > OLD => Err(format!(
+                "last changed {} days ago; do these hosts still exist? refloat hosts -i {} --ping",
+                days(age),
+                paths[0].display()
+            )),
+            Some(age) => Ok(format!("last changed {} days ago", days(age))),
+        }
+    });
+    Finding::new("inventory", found)
+}
+
+/// The hosts of a lab, and what each kit runs on them.
+fn labs() -> Vec<Finding> {
+    let (machine, mode) = (env::machine(), lab::best_mode());
+    let hosts = match mode {
+        Isolation::Root => "namespaces, as root",
+        Isolation::User => "namespaces, as an ordinary user",
+        Isolation::Loopback => {
+            "namespaces are forbidden here: labs are sshds on loopback addresses, and drills do not work"
+        }
+    };
+    let consul = lab::origin_of_consul(&machine).map_err(|error| error.to_string());
+    let web = Kit::Web.programs();
+    let names: Vec<&str> = web.iter().map(|(program, _)| *program).collect();
+    vec![
+        Finding::of_programs("lab", &lab::needs(&machine.path, mode, Class::Runit), hosts),
+        Finding::new("kit consul", consul),
+        Finding::of_programs("kit web", &lab::programs(&machine.path, web), names.join(", ")),
+    ]
+}

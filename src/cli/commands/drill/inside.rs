@@ -1,0 +1,170 @@
+//! The process inside the lab's network: it runs one drill, shows its progress, and writes the result to the lab's
+//! folder.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::watch;
+
+use super::progress;
+use crate::base::clock::{Clock, SystemClock};
+use crate::base::diag::Diagnostics;
+use crate::base::exit::Exit;
+use crate::base::secret::Redactor;
+use crate::base::span::Sources;
+use crate::base::{BoxFuture, task};
+use crate::cli::args::Common;
+use crate::cli::commands::lab;
+use crate::cli::env;
+use crate::cli::runtime::{self, OrExit as _};
+use crate::cli::ui::{live_output, print, usual_time};
+use crate::controller;
+use crate::event::{Mode, Note};
+use crate::exec::{Cancel, Canceller, Claimed, Dry, Engine, EngineError, NewRun};
+use crate::journal::{Journal, JournalError, Location};
+use crate::lab::Lab;
+use crate::lab::drill::{Begin, DrillObserver, Outcome, Part, Phase, carry_out, load_drill};
+use crate::plan::Plan;
+use crate::report;
+use crate::transport::route::Routes;
+
+/// The file in the lab's folder for the result.
+pub const RESULT: &str = "drill.json";
+
+/// Runs a drill in the lab of a folder.
+pub fn run(file: &Path, variant: Option<&str>, quiet: bool, common: &Common, dir: &Path) -> Result<Exit, Exit> {
+    if controller::served_for().is_some() {
+        print::errors_for_server();
+    }
+    let lab = Lab::open(dir).map_err(|error| lab::failed(&error))?;
+    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let made = load_drill(file, &mut sources, &diags).and_then(|mut loaded| {
+        let case = loaded.drill.cases.iter().find(|case| Some(case.name.value.as_str()) == variant)?.clone();
+        let ready = loaded.prepare(&case, Some(&lab), &mut sources, &diags)?;
+        Some((loaded.drill, case, ready))
+    });
+    print::findings(&sources, &diags.into_sorted(), common);
+    let (drill, case, ready) = made.ok_or(Exit::Text)?;
+    let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());
+    let observer = Arc::new(Observer {
+        location: runtime::location(common)?,
+        journal: lab.dir().join("journal"),
+        clock: Arc::clone(&clock),
+        reason: format!("drill {}", progress::name(&drill.name.value, &case.name.value)),
+        quiet,
+        verbosity: env::verbosity(common),
+        recovering: AtomicBool::new(false),
+    });
+    let outcome = runtime::block_on_hosts(async {
+        let (canceller, cancel) = Cancel::pair();
+        let canceller = Arc::new(canceller);
+        let _signals = task::spawn_owned(obey(Arc::clone(&canceller)));
+        let secrets = Redactor::default();
+        for plan in [&ready.setup, &ready.recover, &ready.verify] {
+            plan.register_secrets(&secrets);
+        }
+        let mut outcome = carry_out(observer.clone(), (&drill, &case), ready, &lab, clock, (canceller, cancel)).await;
+        // a run that lost the journal says nothing about the runbook, so a server repeats the drill
+        let lost = observer.recovering.load(Ordering::SeqCst) && outcome.run.is_none();
+        outcome.interrupted |= lost && controller::served_for().is_some();
+        if let Err(error) = observer.note_unmet(&outcome, secrets).await {
+            print::failure(&error);
+        }
+        outcome
+    })?;
+    let written = serde_json::to_vec(&outcome).map_err(std::io::Error::from);
+    let written = written.and_then(|text| std::fs::write(dir.join(RESULT), text));
+    written.map_err(|error| format!("{}: {error}", dir.join(RESULT).display())).or_exit(Exit::Unreachable)?;
+    Ok(if outcome.as_expected { Exit::Ok } else { Exit::Failed })
+}
+
+/// The first signal stops the drill, also on the hosts; the second one quits at once.
+async fn obey(canceller: Arc<Canceller>) {
+    let (Ok(mut interrupt), Ok(mut terminate)) = (signal(SignalKind::interrupt()), signal(SignalKind::terminate()))
+    else {
+        return;
+    };
+    for again in [false, true] {
+        tokio::select! {
+            _ = interrupt.recv() => {}
+            _ = terminate.recv() => {}
+        }
+        if again {
+            std::process::exit(Exit::Cancelled.code().into());
+        }
+        live_output::announce("Cancelling the drill and removing its lab.\nPress Ctrl-C again to quit at once.");
+        let _ = canceller.more();
+        let _ = canceller.more();
+    }
+}
+
+/// Setup and verify use a journal in the lab's folder, which is removed with it; the run uses the user's journal.
+struct Observer {
+    location: Location,
+    journal: PathBuf,
+    clock: Arc<dyn Clock>,
+    reason: String,
+    quiet: bool,
+    verbosity: report::Verbosity,
+    /// Whether the drill has come to its run.
+    recovering: AtomicBool,
+}
+
+impl Observer {
+    /// Notes in the run what was not as expected: a run can end well in a drill that fails, and its report must say so.
+    async fn note_unmet(&self, outcome: &Outcome, secrets: Redactor) -> Result<(), JournalError> {
+        let Some(run) = outcome.run.as_ref().filter(|_| !outcome.unmet.is_empty()) else { return Ok(()) };
+        let text = format!("the drill was not as expected: {}", outcome.unmet.join("; "));
+        let journal = Journal::open_at(&self.location, Arc::clone(&self.clock), secrets)?;
+        journal.note_as(&journal.find(run).await?, Note::DrillFailed, "the drill", &text).await
+    }
+}
+
+impl DrillObserver for Observer {
+    fn begin(&self, part: Part, dry: Option<Dry>, plan: Arc<Plan>) -> BoxFuture<'_, Result<Begin, EngineError>> {
+        Box::pin(async move {
+            let real = part == Part::Recover && dry.is_none();
+            self.recovering.fetch_or(real, Ordering::SeqCst);
+            let open = |location: &Location| Journal::open_at(location, Arc::clone(&self.clock), Redactor::default());
+            let in_lab = open(&Location::local(&self.journal))?;
+            let journal = if real { open(&self.location)? } else { in_lab.clone() };
+            // the locks are in the lab: a drill and a real run do not block each other
+            let engine = Engine::new(journal, Arc::clone(&self.clock)).with_locks(Some(in_lab));
+            let new = NewRun { reason: Some(&self.reason), drill: true, ..NewRun::default() };
+            let session = match dry {
+                Some(dry) => engine.check(plan, new, dry).await?,
+                None => engine.start(plan, new).await?,
+            };
+            let Claimed { plan, log, .. } = &session.run;
+            let transport = Arc::new(Routes::new(env::ssh_options(log.run().clone())));
+            let shown = (real && !self.quiet).then(|| {
+                let (questions, _) = watch::channel(0);
+                let reporter = report::for_stdout(false, env::supports_cursor(), self.verbosity, log.activity());
+                let usual = usual_time::look_up(&self.location, &plan.runbook.name.value, log.activity());
+                let show = live_output::show(log.clone(), None, Arc::clone(&self.clock), reporter, questions);
+                task::spawn(async move {
+                    show.await;
+                    drop(usual);
+                })
+            });
+            Ok(Begin { session, transport, shown })
+        })
+    }
+
+    fn phase(&self, phase: &Phase) {
+        match phase {
+            Phase::Steps(Part::Recover, Mode::Run) => {
+                progress::clear(self.quiet);
+            }
+            Phase::Steps(part, Mode::Run) => progress::step(self.quiet, part.word()),
+            Phase::Steps(_, Mode::Check) => progress::step(self.quiet, "check"),
+            Phase::Broken { words } => progress::broken(self.quiet, words),
+            Phase::Done { name, what, took } => {
+                progress::clear(self.quiet);
+                progress::phase(self.quiet, name, what, *took);
+            }
+        }
+    }
+}

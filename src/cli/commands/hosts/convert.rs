@@ -1,0 +1,40 @@
+//! `refloat hosts --convert`: any inventory as one file in refloat's format.
+
+use std::collections::{BTreeSet, HashSet};
+
+use super::values;
+use crate::base::span::Sources;
+use crate::cli::commands::bundle::inventory::PortableInventory;
+use crate::inventory::Inventory;
+use crate::report::escape;
+use crate::template::Value;
+use crate::text::is_snake;
+
+/// The text of the file. Comments at its top say what could not be converted.
+pub fn text(inventory: &Inventory, sources: &Sources) -> String {
+    let (mut secrets, mut notes) = (HashSet::new(), BTreeSet::new());
+    for host in inventory.hosts() {
+        notes.extend(values::notes(host).map(|(why, span)| (span, why.to_owned())));
+        for (name, tree) in host.written() {
+            let value = Value::from_tree(host.vars.get(name).unwrap_or(tree)).to_json();
+            let why = if values::is_hidden(host, name) || values::without_secrets(value.clone()) != value {
+                secrets.insert(name);
+                "it may be a secret"
+            } else if let Some(why) = host.details.unresolved.get(name) {
+                why
+            } else if is_snake(name) {
+                continue;
+            } else {
+                "the name is not snake_case"
+            };
+            notes.insert((tree.span, format!("`{name}`: {why}")));
+        }
+    }
+    let is_secret = |name: &str| (is_snake(name) && !name.starts_with("ansible_")).then(|| secrets.contains(name));
+    let portable = PortableInventory::new(inventory, is_secret, |host| {
+        host.connect.ssh_config.as_ref().map(|file| file.display().to_string())
+    });
+    let notes = notes.into_iter().map(|(span, why)| format!("{}: {why}", values::origin(span, sources)));
+    let comments = notes.map(|note| format!("# Not converted: {}\n", escape(&note).replace('\n', " ")));
+    comments.chain([portable.text]).collect()
+}

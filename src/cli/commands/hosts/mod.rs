@@ -1,0 +1,216 @@
+//! `refloat hosts`: the hosts of an inventory as resolved, and with `--ping` whether they can be reached.
+
+mod convert;
+mod values;
+
+use std::path::PathBuf;
+
+use clap::Args;
+use futures_util::future::join_all;
+use indexmap::IndexSet;
+use serde_json::json;
+
+use crate::base::diag::Diagnostics;
+use crate::base::exit::Exit;
+use crate::base::ids::RunId;
+use crate::base::span::{Sources, Span};
+use crate::cli::args::{Common, Output, load};
+use crate::cli::ui::{help_text, print};
+use crate::cli::{env, runtime};
+use crate::discovery::Refresh;
+use crate::exec;
+use crate::inventory::{Host, HostName, Inventory, Selector, Via};
+use crate::project;
+use crate::report::escape;
+use crate::text::Sp;
+use crate::transport::Transport as _;
+use crate::transport::route::Routes;
+
+#[derive(Args, Debug)]
+#[command(after_help = help_text::HOSTS)]
+pub struct HostsArgs {
+    /// Host, group or pattern, such as `web-*` or `web:!web-3` [default: all].
+    #[arg(value_name = "SELECTOR")]
+    pub selector: Option<String>,
+    /// Inventory file, folder, program or list of hosts; repeatable.
+    #[arg(short, long, value_name = "FILE", required = true)]
+    pub inventory: Vec<PathBuf>,
+    /// Connect to the hosts, without changing anything.
+    #[arg(long)]
+    pub ping: bool,
+    /// Print the inventory in refloat's own format, without passwords.
+    #[arg(long, conflicts_with_all = ["selector", "ping"])]
+    pub convert: bool,
+}
+
+/// A host, and the result of `--ping`.
+struct Row<'a> {
+    host: &'a Host,
+    source: String,
+    /// The login there, or the error; none without `--ping`.
+    pinged: Option<Result<String, Failure>>,
+}
+
+/// Why a host does not answer, and what to do.
+struct Failure {
+    reason: String,
+    help: Option<String>,
+}
+
+pub fn run(args: &HostsArgs, common: &Common) -> Result<Exit, Exit> {
+    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let refresh = if args.ping { Refresh::Now } else { Refresh::IfMissing };
+    let mut inventory = load::inventory(&args.inventory, refresh, &mut sources, &diags);
+    if let Some(inventory) = &mut inventory {
+        inventory.hide(&project::secret_vars());
+    }
+    let chosen = inventory.as_ref().map(|inventory| chosen(args, inventory, &mut sources, &diags));
+    let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
+    let (Some(inventory), Some(chosen), Exit::Ok) = (&inventory, chosen, exit) else { return Err(Exit::Text) };
+    if args.convert {
+        let text = convert::text(inventory, &sources);
+        match common.output {
+            Output::Json => print::json(&json!({ "inventory": inventory.name(), "text": text })),
+            Output::Text => out!("{text}"),
+        }
+        return Ok(Exit::Ok);
+    }
+    let hosts = chosen.iter().filter_map(|name| inventory.host(name));
+    let mut rows: Vec<Row<'_>> =
+        hosts.map(|host| Row { host, source: values::origin(host.span, &sources), pinged: None }).collect();
+    if args.ping {
+        runtime::block_on(ping(&mut rows))?;
+    }
+    match common.output {
+        Output::Json => print::json(&rows.iter().map(|row| document(row, &sources)).collect()),
+        Output::Text => out!("{}{}{}", text(&rows), failures(&rows), details(args, &rows, &sources)),
+    }
+    Ok(if rows.iter().any(|row| matches!(row.pinged, Some(Err(_)))) { Exit::Unreachable } else { Exit::Ok })
+}
+
+/// The hosts of the selector, or all.
+fn chosen(args: &HostsArgs, inventory: &Inventory, sources: &mut Sources, diags: &Diagnostics) -> Vec<HostName> {
+    let Some(text) = &args.selector else { return inventory.hosts().map(|host| host.name.clone()).collect() };
+    let text = Selector::normalize(text);
+    let source = sources.add("the selector", text.as_str());
+    let selector = Selector::parse(&Sp::new(text.clone(), Span::new(source, 0..text.len())), diags);
+    let Some(selector) = selector else { return Vec::new() };
+    selector.resolve(inventory).unwrap_or_else(|wrong| {
+        diags.push(wrong);
+        Vec::new()
+    })
+}
+
+/// Connects to all of them at once.
+async fn ping(rows: &mut [Row<'_>]) {
+    let transport = Routes::new(env::ssh_options(RunId::generate()));
+    let asked = rows.iter().map(|row| {
+        let address = exec::address(&row.host.name, Some(row.host));
+        let transport = &transport;
+        async move {
+            if let Some(why) = row.host.details.unusable.first() {
+                return Err(Failure { reason: why.value.clone(), help: None });
+            }
+            let link = transport.connect(&address).await.map_err(|error| Failure {
+                reason: error.to_string(),
+                help: crate::transport::help(&error, &address),
+            })?;
+            Ok(link.facts().login.clone())
+        }
+    });
+    let answers: Vec<Result<String, Failure>> = join_all(asked).await;
+    for (row, answer) in rows.iter_mut().zip(answers) {
+        row.pinged = Some(answer);
+    }
+}
+
+/// The login, and the kind of connection.
+fn connection(host: &Host) -> (Option<String>, String) {
+    let user = host.user.clone().or_else(|| host.connect.user.clone());
+    let port = host.port.or(host.connect.port);
+    let way = match host.connect.via {
+        _ if !host.details.unusable.is_empty() => "not supported".to_owned(),
+        Via::Ssh => port.map_or_else(|| "ssh".to_owned(), |port| format!("ssh, port {port}")),
+        Via::Local => "here".to_owned(),
+        Via::Exec => host.connect.command.join(" "),
+    };
+    (user, way)
+}
+
+fn text(rows: &[Row<'_>]) -> String {
+    if rows.is_empty() {
+        return "No matching hosts.\n".to_owned();
+    }
+    let pinged = rows.iter().any(|row| row.pinged.is_some());
+    let mut cells = vec![["host", "address", "groups", "user", "via", "from", "answers"].map(str::to_owned)];
+    cells.extend(rows.iter().map(|row| {
+        let (user, way) = connection(row.host);
+        let answers = match &row.pinged {
+            None => String::new(),
+            Some(Ok(login)) => format!("yes, as {login}"),
+            Some(Err(why)) => format!("no: {}", why.reason.lines().next().unwrap_or_default()),
+        };
+        let groups = row.host.groups.join(", ");
+        let user = user.unwrap_or_else(|| "-".to_owned());
+        let groups = if groups.is_empty() { "-".to_owned() } else { groups };
+        [row.host.name.to_string(), row.host.address.clone(), groups, user, way, row.source.clone(), answers]
+    }));
+    let columns = if pinged { 7 } else { 6 };
+    table(&cells.iter().map(|row| row[..columns].to_vec()).collect::<Vec<_>>())
+}
+
+/// Below the table: the rest of each reason, and what to do.
+fn failures(rows: &[Row<'_>]) -> String {
+    let of_row = |row: &Row<'_>| {
+        let Failure { reason, help } = row.pinged.as_ref()?.as_ref().err()?;
+        let lines: Vec<String> = reason.lines().skip(1).chain(help.as_deref()).map(escape).collect();
+        (!lines.is_empty()).then(|| format!("\n{}: {}\n", row.host.name, lines.join("\n  ")))
+    };
+    rows.iter().filter_map(of_row).collect()
+}
+
+/// Below the table: the values of a host that the selector names, else why hosts are not supported.
+fn details(args: &HostsArgs, rows: &[Row<'_>], sources: &Sources) -> String {
+    let tables = match rows {
+        [row] if !args.ping && args.selector.as_deref() == Some(&row.host.name) => {
+            values::tables(row.host, sources).to_vec()
+        }
+        _ => {
+            let reasons: IndexSet<_> = rows.iter().flat_map(|row| &row.host.details.unusable).collect();
+            let lines = reasons.iter().map(|why| vec![values::origin(why.span, sources), why.value.clone()]);
+            vec![std::iter::once(vec!["not supported".to_owned(), "reason".to_owned()]).chain(lines).collect()]
+        }
+    };
+    tables.iter().filter(|rows| rows.len() > 1).flat_map(|rows| ["\n".to_owned(), table(rows)]).collect()
+}
+
+fn table(rows: &[Vec<String>]) -> String {
+    let cells: Vec<Vec<String>> = rows.iter().map(|row| row.iter().map(|cell| escape(cell)).collect()).collect();
+    let width = |at: usize| cells.iter().map(|row| row[at].chars().count()).max().unwrap_or_default();
+    let widths: Vec<usize> = (0..cells[0].len()).map(width).collect();
+    let line = |row: &Vec<String>| {
+        let padded =
+            row.iter().zip(&widths).map(|(cell, width)| cell.clone() + &" ".repeat(width - cell.chars().count()));
+        padded.collect::<Vec<_>>().join("  ").trim_end().to_owned() + "\n"
+    };
+    cells.iter().map(line).collect()
+}
+
+fn document(row: &Row<'_>, sources: &Sources) -> serde_json::Value {
+    let Row { host, source, pinged } = row;
+    let (user, way) = connection(host);
+    let mut document = json!({
+        "host": host.name, "address": host.address, "groups": host.groups, "user": user,
+        "port": host.port.or(host.connect.port), "via": way, "source": source, "drill": host.connect.drill,
+    });
+    if let Some(pinged) = pinged {
+        document["answers"] = json!(pinged.is_ok());
+        document["login"] = json!(pinged.as_ref().ok());
+        document["reason"] = json!(pinged.as_ref().err().map(|why| &why.reason));
+        document["help"] = json!(pinged.as_ref().err().and_then(|why| why.help.as_ref()));
+    }
+    for (key, value) in values::document(host, sources) {
+        document[key] = value;
+    }
+    document
+}

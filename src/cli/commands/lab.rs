@@ -1,0 +1,257 @@
+//! `refloat lab`: creates and manages labs, which are real hosts on this machine.
+
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+
+use clap::builder::{ArgPredicate, PossibleValuesParser};
+use clap::{Args, Subcommand};
+
+use crate::base::exit::Exit;
+use crate::base::process;
+use crate::cli::env;
+use crate::cli::ui::{help_text, print};
+use crate::controller;
+use crate::lab::{Class, FAULT_USAGE, Fault, Isolation, Kit, Lab, LabError, Spec};
+
+/// Create and manage test hosts on this machine.
+#[derive(Args, Clone, Debug)]
+#[command(after_help = help_text::LAB)]
+pub struct LabArgs {
+    #[command(subcommand)]
+    pub verb: LabVerb,
+    /// Name of the lab; several can run at once.
+    #[arg(long, global = true, default_value = "default", value_name = "NAME")]
+    pub name: String,
+    /// Folder of the lab [default: ~/.local/state/refloat/labs/NAME].
+    #[arg(long, global = true, value_name = "FOLDER")]
+    pub dir: Option<PathBuf>,
+}
+
+/// The verbs of `refloat lab`.
+#[derive(Subcommand, Clone, Debug)]
+pub enum LabVerb {
+    /// Start a lab, by default with Consul servers.
+    #[command(after_help = format!("Kits:\n{}", kit_lines()))]
+    Up {
+        /// Number of hosts.
+        #[arg(default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=600))]
+        hosts: u16,
+        /// What the hosts run.
+        #[arg(long, default_value = "consul", default_value_if("group", ArgPredicate::IsPresent, "bare"), value_parser = PossibleValuesParser::new(kits()), hide_possible_values = true)]
+        kit: String,
+        /// Same as `--kit bare`.
+        #[arg(long, conflicts_with = "kit")]
+        bare: bool,
+        /// Group of the hosts, which are named after it; implies `--kit bare`.
+        #[arg(long, value_name = "GROUP")]
+        group: Option<String>,
+        /// Boot each host with systemd instead of runit; needs root.
+        #[arg(long, conflicts_with = "loopback")]
+        systemd: bool,
+        /// Use no namespaces: one sshd per host on a loopback address.
+        #[arg(long)]
+        loopback: bool,
+    },
+    /// Stop a lab and delete its data.
+    Down,
+    /// Run a command inside the lab's network, such as refloat.
+    #[command(after_help = "With a secure kit, `CONSUL_HTTP_TOKEN` is set in the command's environment.")]
+    Run {
+        /// Command and its arguments.
+        #[arg(trailing_var_arg = true, allow_hyphen_values = true, required = true)]
+        command: Vec<String>,
+    },
+    /// Log in to a host, or run a command on it.
+    Ssh {
+        /// Name of the host.
+        host: String,
+        /// Command to run instead of a shell.
+        #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+        command: Vec<String>,
+    },
+    /// Cause a fault, or repair it.
+    #[command(after_help = format!("Faults:\n  {}", FAULT_USAGE.replace(" | ", "\n  ")))]
+    Break {
+        /// Fault and its arguments, from the list below.
+        #[arg(required = true, value_name = "FAULT")]
+        fault: Vec<String>,
+    },
+}
+
+fn kits() -> impl Iterator<Item = &'static str> {
+    Kit::ALL.iter().map(|(name, _)| *name)
+}
+
+fn kit_lines() -> String {
+    let width = kits().map(str::len).max().unwrap_or_default();
+    Kit::ALL.iter().map(|(name, what)| format!("  {name:width$}  {what}")).collect::<Vec<_>>().join("\n")
+}
+
+/// Runs `refloat lab`.
+pub fn run(args: &LabArgs) -> Exit {
+    match execute(args) {
+        Ok(()) => Exit::Ok,
+        Err(error) => failed(&error),
+    }
+}
+
+/// Prints an error of a lab with its causes, and returns its exit code.
+pub fn failed(error: &LabError) -> Exit {
+    print::error(error);
+    let mut cause = std::error::Error::source(error);
+    while let Some(inner) = cause {
+        errln!("  caused by: {inner}");
+        cause = inner.source();
+    }
+    match error {
+        LabError::Spec { .. } | LabError::Fault { .. } | LabError::NoSuchHost { .. } => Exit::Usage,
+        LabError::Missing(_)
+        | LabError::AlreadyUp { .. }
+        | LabError::NotUp { .. }
+        | LabError::NotALab { .. }
+        | LabError::NoPower { .. }
+        | LabError::NoFaultsHere { .. }
+        | LabError::Consul(_) => Exit::Refused,
+        LabError::Program { .. }
+        | LabError::HasPower { .. }
+        | LabError::NotRunning { .. }
+        | LabError::NoFile { .. }
+        | LabError::Late { .. }
+        | LabError::File { .. }
+        | LabError::Record { .. }
+        | LabError::Thread(_) => Exit::Failed,
+    }
+}
+
+fn execute(args: &LabArgs) -> Result<(), LabError> {
+    let dir = folder(args)?;
+    match &args.verb {
+        LabVerb::Up { hosts, kit, bare, group, systemd, loopback } => {
+            if args.dir.is_none()
+                && let Some(state) = dir.ancestors().nth(2)
+            {
+                create_state_folder(state).map_err(|source| LabError::File { path: state.to_owned(), source })?;
+            }
+            let kit = if *bare { Kit::Bare } else { kit.parse()? };
+            let mut spec = match group {
+                Some(group) => Spec::grouped(&kit, *hosts, group)?,
+                None => Spec::of(kit, *hosts),
+            };
+            if *systemd {
+                spec.class = Class::Systemd;
+            }
+            if *loopback {
+                spec.mode = Some(Isolation::Loopback);
+            }
+            let lab = Lab::up(&dir, spec, &env::machine(), &mut |what| errln!("{what}"))?;
+            for host in lab.hosts() {
+                outln!("{}  {}:{}", host.name, host.address, host.port);
+            }
+            outln!("inventory  {}", lab.inventory_path().display());
+            Ok(())
+        }
+        LabVerb::Down => Lab::remove(&dir),
+        LabVerb::Run { command } => {
+            let lab = Lab::open(&dir)?;
+            let mut words = lab.enter();
+            words.extend_from_slice(command);
+            become_program(&words, lab.env()?)
+        }
+        LabVerb::Ssh { host, command } => {
+            let mut words = Lab::open(&dir)?.ssh(host)?;
+            words.extend_from_slice(command);
+            become_program(&words, Vec::new())
+        }
+        LabVerb::Break { fault } => Lab::open(&dir)?.fault(&Fault::parse(fault)?),
+    }
+}
+
+/// Replaces this process, so that signals, the terminal and the exit code are the program's own.
+fn become_program(words: &[String], env: Vec<(&str, String)>) -> Result<(), LabError> {
+    let mut command = process::blocking(&words[0]);
+    command.args(&words[1..]).envs(env).stdin(Stdio::inherit()).stdout(Stdio::inherit()).stderr(Stdio::inherit());
+    let error = command.exec();
+    Err(LabError::Program { program: words[0].clone(), stderr: error.to_string() })
+}
+
+/// The lab's folder: `--dir`, else named after the lab in the state folder.
+fn folder(args: &LabArgs) -> Result<PathBuf, LabError> {
+    if let Some(dir) = &args.dir {
+        return Ok(dir.clone());
+    }
+    let plain = |b: u8| b.is_ascii_alphanumeric() || b == b'-' || b == b'_';
+    if args.name.is_empty() || !args.name.bytes().all(plain) {
+        return Err(LabError::Spec {
+            why: format!("invalid lab name `{}`; use letters, digits, `-` and `_`", args.name),
+        });
+    }
+    let state = controller::user_state()
+        .ok_or_else(|| LabError::Spec { why: "this user has no home; use --dir".to_owned() })?;
+    Ok(state.join("labs").join(&args.name))
+}
+
+/// Creates the state folder for this user only: the journal shares it, and refuses one that others can access.
+fn create_state_folder(state: &Path) -> std::io::Result<()> {
+    use std::os::unix::fs::DirBuilderExt as _;
+    std::fs::DirBuilder::new().recursive(true).mode(0o700).create(state)
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+
+    #[derive(Parser)]
+    struct Cli {
+        #[command(flatten)]
+        args: LabArgs,
+    }
+
+    fn parse(line: &str) -> LabArgs {
+        Cli::try_parse_from(format!("lab {line}").split_ascii_whitespace()).unwrap_or_else(|e| panic!("{e}")).args
+    }
+
+    #[test]
+    fn commands_for_the_lab_keep_their_own_options() {
+        let args = parse("--name two run -- refloat check --now a.yaml");
+        let LabVerb::Run { command } = args.verb else { panic!("not run") };
+        assert_eq!((args.name.as_str(), command.join(" ").as_str()), ("two", "refloat check --now a.yaml"));
+        let LabVerb::Ssh { command, .. } = parse("ssh consul-1 ls -la").verb else { panic!("not ssh") };
+        assert_eq!(command, ["ls", "-la"]);
+    }
+
+    #[test]
+    fn a_group_implies_the_bare_kit() {
+        let kit = |line| {
+            let LabVerb::Up { kit, .. } = parse(line).verb else { panic!("not up") };
+            kit
+        };
+        assert_eq!([kit("up"), kit("up --group redis"), kit("up --group a --kit web")], ["consul", "bare", "web"]);
+    }
+
+    #[test]
+    fn a_partition_reaches_the_fault() {
+        let LabVerb::Break { fault } = parse("break partition consul-1 / consul-2 consul-3").verb else { panic!() };
+        assert!(matches!(Fault::parse(&fault), Ok(Fault::Partition { b, .. }) if b.len() == 2));
+    }
+
+    #[test]
+    fn the_state_folder_is_fit_for_the_journal() {
+        use std::os::unix::fs::PermissionsExt as _;
+        let home = tempfile::tempdir().unwrap();
+        let state = home.path().join("state/refloat");
+        create_state_folder(&state).unwrap();
+        create_state_folder(&state).unwrap();
+        assert_eq!(std::fs::metadata(&state).unwrap().permissions().mode() & 0o777, 0o700);
+        let clock = std::sync::Arc::new(crate::base::clock::SystemClock::default());
+        crate::journal::Journal::open(&state, clock, crate::base::secret::Redactor::default()).unwrap();
+    }
+
+    #[test]
+    fn a_name_cannot_leave_the_state_folder() {
+        assert!(folder(&parse("--name ../../etc down")).is_err());
+        assert!(folder(&parse("--name ok-1 down")).is_ok_and(|f| f.ends_with("refloat/labs/ok-1")));
+    }
+}

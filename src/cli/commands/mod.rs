@@ -1,0 +1,155 @@
+//! The verbs, each in a file or folder of its name.
+
+mod actions;
+mod approve;
+mod attach;
+mod bundle;
+mod cancel;
+mod check;
+mod diagnose;
+mod doctor;
+mod drill;
+mod duty;
+mod hosts;
+mod lab;
+mod manual;
+mod new;
+mod notify;
+mod plan;
+mod readiness;
+pub mod remote;
+mod report;
+mod resume;
+mod run;
+mod runbooks;
+mod runs;
+mod schema;
+mod serve;
+mod show;
+mod test;
+mod undo;
+mod validate;
+mod why;
+
+use clap::{CommandFactory as _, Parser, Subcommand};
+
+use super::args::{Common, PlanArgs};
+use super::ui::help_text;
+use crate::base::exit::Exit;
+
+/// Run declarative runbooks that recover clusters over SSH.
+#[derive(Parser, Debug)]
+#[command(name = "refloat", version = env!("REFLOAT_VERSION"), propagate_version = true, after_help = help_text::REFLOAT, max_term_width = 100)]
+pub struct Cli {
+    #[command(subcommand)]
+    pub verb: Option<Verb>,
+    #[command(flatten)]
+    pub common: Common,
+}
+
+/// The verbs. `ui/verb_groups` orders them for `--help`.
+#[derive(Subcommand, Debug)]
+pub enum Verb {
+    /// Find out what is wrong, and which runbook recovers it.
+    Diagnose(diagnose::DiagnoseArgs),
+    /// List runbooks, or copy a built-in one.
+    Runbooks(runbooks::RunbooksArgs),
+    /// Describe a runbook in plain words.
+    Show(show::ShowArgs),
+    /// Check whether a runbook would work now, without changing anything.
+    Check(check::CheckArgs),
+    /// Run a runbook.
+    Run(run::RunArgs),
+    /// Show every step, host and command of a run, offline.
+    Plan(PlanArgs),
+    /// Watch a run in progress.
+    Attach(attach::AttachArgs),
+    /// Approve or refuse a run of another user, or list those that wait.
+    Approve(approve::ApproveArgs),
+    /// Cancel a run in progress.
+    Cancel(cancel::CancelArgs),
+    /// Resume an interrupted or failed run.
+    Resume(resume::ResumeArgs),
+    /// Undo the changes of a run.
+    Undo(undo::UndoArgs),
+    /// List, finish or close the work left for unreachable hosts.
+    Duty(duty::DutyArgs),
+    /// Show what a run did.
+    Report(report::ReportArgs),
+    /// Explain a decision of a run.
+    Why(why::WhyArgs),
+    /// Add a note to a run.
+    Note(cancel::NoteArgs),
+    /// List, export and import runs.
+    Runs(runs::RunsArgs),
+    /// Show which runbooks were ready at their last check.
+    Readiness(readiness::ReadinessArgs),
+    /// List the hosts of an inventory.
+    Hosts(hosts::HostsArgs),
+    /// Test the channels for notifications, or send what failed.
+    Notify(notify::NotifyArgs),
+    /// Serve pages, an API and schedules for a team.
+    Serve(serve::ServeArgs),
+    /// Pack refloat, its runbooks and an inventory into one archive.
+    Bundle(bundle::BundleArgs),
+    /// Create a runbook with a test and a drill.
+    New(new::NewArgs),
+    /// Find mistakes in runbooks, tests, drills and inventories.
+    Validate(validate::ValidateArgs),
+    /// Test runbooks on simulated hosts.
+    Test(test::TestArgs),
+    /// Break a test cluster on this machine, and recover it.
+    Drill(drill::DrillArgs),
+    /// Create and manage test hosts on this machine.
+    Lab(lab::LabArgs),
+    /// List the actions that a step can use, or describe one.
+    Actions(actions::ActionsArgs),
+    /// Print a JSON Schema, for completion and checks in editors.
+    Schema(schema::SchemaArgs),
+    /// Check whether this machine has what refloat needs.
+    #[command(after_help = help_text::DOCTOR)]
+    Doctor(doctor::DoctorArgs),
+    /// Print a shell completion script.
+    Completions(manual::CompletionsArgs),
+    /// Print the manual page, or write one for each verb.
+    Man(manual::ManArgs),
+}
+
+impl Verb {
+    /// Runs the verb. An `Err` is an exit code too, of which the reason was printed.
+    pub fn run(&self, common: &Common) -> Result<Exit, Exit> {
+        match self {
+            Self::Diagnose(args) => diagnose::run(args, common),
+            Self::Runbooks(args) => runbooks::run(args, common),
+            Self::Show(args) => Ok(show::run(args, common)),
+            Self::Check(args) => check::run(args, common),
+            Self::Run(args) => run::run(args, common),
+            Self::Plan(args) => plan::run(args, common),
+            Self::Attach(args) => attach::run(args, common),
+            Self::Approve(args) => approve::run(args, common),
+            Self::Cancel(args) => cancel::cancel(args, common),
+            Self::Resume(args) => resume::run(args, common),
+            Self::Undo(args) => undo::run(args, common),
+            Self::Duty(args) => duty::run(args, common),
+            Self::Report(args) => report::run(args, common),
+            Self::Why(args) => why::run(args, common),
+            Self::Note(args) => cancel::note(args, common),
+            Self::Readiness(args) => readiness::run(args, common),
+            Self::Runs(args) => runs::run(args, common),
+            Self::Hosts(args) => hosts::run(args, common),
+            Self::Serve(args) => serve::run(args, common),
+            Self::Notify(args) => notify::run(args, common),
+            Self::Bundle(args) => bundle::run(args, common),
+            Self::New(args) => new::run(args, common),
+            Self::Validate(args) => Ok(validate::run(args, common)),
+            Self::Test(args) => test::run(args, common),
+            Self::Drill(args) => drill::run(args, common),
+            Self::Lab(args) => Ok(lab::run(args)),
+            Self::Actions(args) => actions::run(args, common),
+            Self::Schema(args) => Ok(schema::run(args)),
+            Self::Doctor(args) => Ok(doctor::run(args, common)),
+            Self::Completions(args) => Ok(manual::completions(args, &mut Cli::command())),
+            Self::Man(args) => manual::man(args, Cli::command()),
+        }
+    }
+}

@@ -1,0 +1,44 @@
+//! `refloat --server URL attach`
+
+use tokio::sync::watch;
+
+use super::client::Client;
+use super::events;
+use crate::base::exit::Exit;
+use crate::cli::args::{Common, Output};
+use crate::cli::commands::attach::AttachArgs;
+use crate::cli::env;
+use crate::cli::runtime::OrExit as _;
+use crate::cli::ui::print;
+use crate::report;
+use crate::serve::api::RunPage;
+
+pub async fn run(client: &Client, args: &AttachArgs, common: &Common) -> Result<Exit, Exit> {
+    let found = if let Some(id) = &args.run {
+        client.run(id).await?
+    } else {
+        let mut latest: RunPage = client.get("/runs?limit=1").await?;
+        latest.runs.pop().ok_or("the server has no runs that you may see").or_exit(Exit::Unreachable)?
+    };
+    let (run, skip) = (client.run_id(found.run.as_str())?, if args.from_now { found.seq } else { 0 });
+    let (page, activity) = (format!("{}/runs/{run}", client.url), watch::Sender::default());
+    let mut reporter =
+        report::for_stdout(common.output == Output::Json, env::supports_cursor(), env::verbosity(common), &activity);
+    if common.output == Output::Text {
+        errln!("Watching {page}");
+    }
+    let state = tokio::select! {
+        state = events::show(client, &run, skip, &mut *reporter) => state?,
+        Ok(()) = tokio::signal::ctrl_c() => {
+            reporter.pause();
+            errln!("\nStopped watching; the run continues.\nWatch it again: {} attach {run}", client.command());
+            return Ok(Exit::Detached);
+        }
+    };
+    if let Some((_, closed)) = state.closed() {
+        return Ok(closed.verdict.exit());
+    }
+    let last = state.last_at().rfc3339();
+    print::error(format!("run {run} was interrupted; its last event is from {last}\n  Review and resume it: {page}"));
+    Ok(Exit::Detached)
+}

@@ -1,0 +1,39 @@
+//! `refloat report --downloads`: saves the files that a run fetched from its hosts.
+
+use std::path::Path;
+
+use indexmap::IndexMap;
+
+use crate::base::exit::Exit;
+use crate::base::ids::RunId;
+use crate::cli::args::{Common, Output};
+use crate::cli::runtime::Stop;
+use crate::cli::ui::{files, print};
+use crate::controller;
+use crate::journal::{ARTIFACT, Journal};
+use crate::report::escape;
+
+/// The files are for this user only: secrets in them are not masked.
+pub async fn save(journal: &Journal, run: &RunId, folder: &Path, common: &Common) -> Result<Exit, Stop> {
+    let events = journal.events(run).await?;
+    let blobs = events.iter().filter_map(|event| event.kind.blob());
+    let downloads: IndexMap<_, _> = blobs.filter_map(|blob| Some((blob.file.strip_prefix(ARTIFACT)?, blob))).collect();
+    let (mut saved, mut exit) = (Vec::new(), Exit::Ok);
+    for (name, blob) in downloads {
+        let Some(bytes) = journal.blob(run, blob).await? else {
+            print::error(format!("the download {} is missing or changed", escape(name)));
+            exit = Exit::Failed;
+            continue;
+        };
+        let file = folder.join(name.trim_start_matches('.').replace('/', "_"));
+        let written = std::fs::create_dir_all(folder).and_then(|()| controller::files::replace(&file, &bytes, 0o600));
+        written.map_err(|error| files::not_written(&file, &error))?;
+        saved.push(file.display().to_string());
+    }
+    match common.output {
+        Output::Json => print::json(&serde_json::json!(saved)),
+        Output::Text if saved.is_empty() => outln!("No downloads to save."),
+        Output::Text => outln!("{}", saved.iter().map(|file| escape(file)).collect::<Vec<_>>().join("\n")),
+    }
+    Ok(exit)
+}

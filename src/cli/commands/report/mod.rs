@@ -1,0 +1,94 @@
+//! `refloat report`: shows what a run did, verifies its history, or makes a test from it.
+
+mod downloads;
+
+use clap::{Args, ValueEnum};
+
+use super::test::from_run;
+use crate::base::exit::Exit;
+use crate::cli::args::{Common, Output};
+use crate::cli::runtime::{self, OrExit as _, Stop};
+use crate::cli::ui::{help_text, print};
+use crate::journal::{Damage, Journal, JournalError, Location};
+use crate::report::{Recorded, html, markdown, run_junit};
+
+/// The formats of the report of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Format {
+    Text,
+    Markdown,
+    Json,
+    Html,
+    Junit,
+}
+
+#[derive(Args, Debug)]
+#[command(after_help = help_text::REPORT)]
+pub struct ReportArgs {
+    /// ID or number of a run, such as `@2` [default: the latest run].
+    #[arg(value_name = "RUN")]
+    pub run: Option<String>,
+    /// Report format.
+    #[arg(long, value_enum, default_value_t = Format::Text)]
+    pub format: Format,
+    /// Print a test that simulates the hosts as this run found them.
+    #[arg(long, conflicts_with_all = ["verify", "format"])]
+    pub as_test: bool,
+    /// Verify that the history of the run is complete and unchanged.
+    #[arg(long)]
+    pub verify: bool,
+    /// With `--verify`: expect this digest, which the run printed at its end.
+    #[arg(long, value_name = "DIGEST", requires = "verify")]
+    pub head: Option<String>,
+    /// Save the files that the run downloaded in this folder.
+    #[arg(long, value_name = "FOLDER", conflicts_with_all = ["verify", "format", "as_test"])]
+    pub downloads: Option<std::path::PathBuf>,
+}
+
+pub fn run(args: &ReportArgs, common: &Common) -> Result<Exit, Exit> {
+    if args.as_test {
+        out!("{}", from_run::read(args.run.as_deref(), common)?.text);
+        return Ok(Exit::Ok);
+    }
+    runtime::with_journal(common, async |location| show_run(args, common, location).await)
+}
+
+async fn show_run(args: &ReportArgs, common: &Common, location: &Location) -> Result<Exit, Stop> {
+    let journal = Journal::read_at(location)?;
+    let run = runtime::find_run(&journal, args.run.as_deref()).await?;
+    if let Some(folder) = &args.downloads {
+        return downloads::save(&journal, &run, folder, common).await;
+    }
+    if args.verify {
+        let head = args.head.as_deref().map(str::parse).transpose();
+        let head = head.map_err(|error| format!("--head: {error}")).or_exit(Exit::Usage)?;
+        return Ok(match journal.verify(&run, head).await {
+            Ok(head) => {
+                outln!("run {run}: the history is intact; its digest is {}", head.digest);
+                Exit::Ok
+            }
+            Err(JournalError::Damaged { damage: Damage::Head { head }, .. }) => {
+                print::error(format!(
+                    "run {run}: the history is intact, but does not match the digest {head}: that belongs to another run, or the history was truncated or rewritten"
+                ));
+                Exit::Failed
+            }
+            Err(error) => {
+                print::failure(&error);
+                Exit::Failed
+            }
+        });
+    }
+    let recorded = Recorded::read(&journal, &run).await?;
+    let format = if common.output == Output::Json { Format::Json } else { args.format };
+    match format {
+        Format::Text => out!("{}", recorded.report().text()),
+        Format::Json => print::json(&recorded.report().json()),
+        Format::Markdown => out!("{}", markdown(&recorded.view(&journal).await?)),
+        Format::Html => out!("{}", html::document(&recorded.view(&journal).await?).into_string()),
+        Format::Junit => out!("{}", run_junit(&recorded.view(&journal).await?)),
+    }
+    let Some(damage) = recorded.damage else { return Ok(Exit::Ok) };
+    print::error(format!("the history of run {run} is damaged; the report covers only the part before that: {damage}"));
+    Ok(Exit::Failed)
+}

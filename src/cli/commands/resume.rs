@@ -1,0 +1,95 @@
+//! `refloat resume`: continues an interrupted or failed run in this process.
+
+use clap::Args;
+
+use crate::base::exit::Exit;
+use crate::base::ids::RunId;
+use crate::cli::args::{Common, Output, name_and_value, owner, stored, value_at_plan};
+use crate::cli::job;
+use crate::cli::runtime::{self, Stop};
+use crate::cli::ui::execute::{self, Answers};
+use crate::cli::ui::passwords::PasswordArgs;
+use crate::cli::ui::signals::CancelHandle;
+use crate::cli::ui::{drift, help_text, operator};
+use crate::exec::{Engine, EngineError, Mark, ResumeRequest, Resumption};
+use crate::journal::Location;
+use crate::report::escape;
+
+#[derive(Args, Debug)]
+#[command(after_help = help_text::RESUME)]
+pub struct ResumeArgs {
+    /// ID or number of a run, such as `@2` [default: the newest that can be resumed].
+    #[arg(value_name = "RUN")]
+    pub run: Option<String>,
+    /// Retry failed steps.
+    #[arg(long)]
+    pub retry_failed: bool,
+    /// Skip this step; repeatable.
+    #[arg(long, value_name = "STEP")]
+    pub skip: Vec<String>,
+    /// Set the outcome of an unknown step; repeatable.
+    #[arg(long, value_name = "UNIT=OUTCOME", value_parser = unit_and_outcome)]
+    pub mark: Vec<(String, Mark)>,
+    /// Set a secret, as `NAME=VALUE` or `HOST/NAME=VALUE`; repeatable.
+    #[arg(short, long, value_name = "NAME=VALUE", value_parser = name_and_value)]
+    pub param: Vec<(String, String)>,
+    /// Ask before each change.
+    #[arg(long)]
+    pub step: bool,
+    /// Accept confirmations and default answers, unless the runbook is destructive.
+    #[arg(long)]
+    pub yes: bool,
+    /// Answer the next question, for this plan only; repeatable.
+    #[arg(long, value_name = "VALUE@PLAN", value_parser = value_at_plan, allow_hyphen_values = true)]
+    pub confirm: Vec<(String, String)>,
+    /// Take over hosts locked by another run.
+    #[arg(long, value_name = "OWNER", value_parser = owner)]
+    pub takeover: Option<RunId>,
+    /// Reason to record in the report.
+    #[arg(long, value_name = "TEXT")]
+    pub reason: Option<String>,
+    #[command(flatten)]
+    pub password: PasswordArgs,
+}
+
+fn unit_and_outcome(text: &str) -> Result<(String, Mark), String> {
+    match text.rsplit_once('=') {
+        Some((unit, "ok")) if !unit.is_empty() => Ok((unit.to_owned(), Mark::Ok)),
+        Some((unit, "failed")) if !unit.is_empty() => Ok((unit.to_owned(), Mark::Failed)),
+        _ => Err("expected STEP@HOST=ok or STEP@HOST=failed".to_owned()),
+    }
+}
+
+pub fn run(args: &ResumeArgs, common: &Common) -> Result<Exit, Exit> {
+    operator::can_ask(args.step)?;
+    let location = stored::location(&args.param, common)?;
+    runtime::block_on_hosts(resume_run(args, common, &location))?.map_err(|stop| stop.exit(runtime::not_continued))
+}
+
+async fn resume_run(args: &ResumeArgs, common: &Common, location: &Location) -> Result<Exit, Stop> {
+    let handle = CancelHandle::new();
+    let engine = Engine::open(location, job::label())?;
+    let (run, found) = engine.load_resumable(args.run.as_deref()).await?;
+    if args.run.is_none() && common.output == Output::Text {
+        let ended = found.verdict.map(|verdict| format!("it ended with the result: {}", verdict.words()));
+        let why = ended.as_deref().unwrap_or("it was interrupted");
+        outln!("Resuming run {} ({}): {why}", run.id, escape(&run.state.header().runbook));
+    }
+    job::check_sessions(&run.state)?;
+    let request = ResumeRequest {
+        retry_failed: args.retry_failed,
+        skip: &args.skip,
+        marks: &args.mark,
+        reason: args.reason.as_deref(),
+        takeover: args.takeover.clone(),
+    };
+    let resumption = Resumption::new(request, &run.state, found)?;
+    let bytes = engine.stored_plan(&run).await?.ok_or_else(|| EngineError::PlanMissing(run.id.clone()))?;
+    let plan = stored::restore_run(&bytes, &run.state, &args.param, common)?;
+    resumption.check_skips(&plan, &run.id)?;
+    let answers = Answers::checked(&plan, &args.confirm, args.yes)?.by_step(args.step);
+    drift::tell(&plan, run.state.header(), &plan.redactor(), common);
+    let passwords = args.password.read(&handle).await?;
+    let session = engine.resume(plan, run, resumption).await?;
+    Ok(execute::attend(session, answers, passwords, handle, common).await?.verdict.exit())
+}

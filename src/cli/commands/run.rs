@@ -1,0 +1,120 @@
+//! `refloat run`: makes the plan, records the run in the journal, and executes it.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use clap::Args;
+
+use crate::base::exit::Exit;
+use crate::base::ids::RunId;
+use crate::base::reason::Code;
+use crate::cli::args::planned::{self, Planned};
+use crate::cli::args::{Common, Subject, name_and_value, owner, plan_file, value_at_plan};
+use crate::cli::job;
+use crate::cli::runtime::{self, Stop};
+use crate::cli::ui::execute::{self, Answers};
+use crate::cli::ui::passwords::PasswordArgs;
+use crate::cli::ui::signals::CancelHandle;
+use crate::cli::ui::{help_text, operator, print};
+use crate::event::Origin;
+use crate::exec::{Engine, NewRun};
+use crate::plan::{Plan, StartStepError};
+
+#[derive(Args, Debug)]
+#[command(override_usage = USAGE, after_help = help_text::RUN)]
+pub struct RunArgs {
+    /// Runbook file, or a name from `refloat runbooks`.
+    #[arg(value_name = "RUNBOOK", required_unless_present = "plan")]
+    pub runbook: Option<PathBuf>,
+    /// Inventory file, folder, program or list of hosts; repeatable.
+    #[arg(short, long, value_name = "FILE", required_unless_present = "plan")]
+    pub inventory: Vec<PathBuf>,
+    /// Set a param, such as `lost=web-[1:3]`; repeatable.
+    #[arg(short, long, value_name = "NAME=VALUE", value_parser = name_and_value)]
+    pub param: Vec<(String, String)>,
+    /// Limit the steps to these hosts, such as `web:!web-3`.
+    #[arg(short, long, value_name = "SELECTOR", conflicts_with = "plan")]
+    pub limit: Option<String>,
+    /// Ask before each change.
+    #[arg(long)]
+    pub step: bool,
+    /// Accept confirmations and default answers, unless the runbook is destructive.
+    #[arg(long)]
+    pub yes: bool,
+    /// Answer the next question, for this plan only; repeatable.
+    #[arg(long, value_name = "VALUE@PLAN", value_parser = value_at_plan, allow_hyphen_values = true)]
+    pub confirm: Vec<(String, String)>,
+    /// Run a plan saved by `refloat plan --out`.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["runbook", "inventory"])]
+    pub plan: Option<PathBuf>,
+    /// Skip earlier steps, except confirmations.
+    #[arg(long, value_name = "STEP")]
+    pub from: Option<String>,
+    /// Take over hosts locked by another run.
+    #[arg(long, value_name = "OWNER", value_parser = owner)]
+    pub takeover: Option<RunId>,
+    /// Reason to record in the report.
+    #[arg(long, value_name = "TEXT")]
+    pub reason: Option<String>,
+    #[command(flatten)]
+    pub password: PasswordArgs,
+}
+
+impl RunArgs {
+    /// What to make a plan of, without `--plan`.
+    pub fn subject(&self) -> Subject {
+        let runbook = self.runbook.clone().unwrap_or_default();
+        Subject { runbook, inventory: self.inventory.clone(), param: self.param.clone(), limit: self.limit.clone() }
+    }
+}
+
+const USAGE: &str = "refloat run [OPTIONS] <RUNBOOK> --inventory <FILE>\n       refloat run [OPTIONS] --plan <FILE>";
+
+pub fn run(args: &RunArgs, common: &Common) -> Result<Exit, Exit> {
+    operator::can_ask(args.step)?;
+    let planned = if let Some(file) = &args.plan {
+        plan_file::take(file, &args.param, common)?
+    } else {
+        let subject = args.subject();
+        Planned::new(&subject, planned::inputs(&subject), common)?
+    };
+    planned.check_owners().map_err(|why| print::refusal(Code::UntrustedFile, why))?;
+    let Planned { plan, origin, .. } = planned;
+    job::check_plan(&plan)?;
+    let digest = plan.digest.to_string();
+    if let Some((_, wanted)) = args.confirm.iter().find(|(_, wanted)| !digest.starts_with(wanted.as_str())) {
+        print::error(format!(
+            "--confirm is for plan {wanted}, but this is plan {}: something has changed since.\n  Review it again: refloat plan …",
+            plan.digest.short()
+        ));
+        return Err(Exit::Refused);
+    }
+    if let Some(step) = &args.from {
+        begin_at(&plan, step)?;
+    }
+    runtime::block_on_hosts(execute_run(args, common, plan, origin))?.map_err(|stop| stop.exit(runtime::no_journal))
+}
+
+/// Prints which steps `--from` skips.
+fn begin_at(plan: &Arc<Plan>, step: &str) -> Result<(), Exit> {
+    let left_out = crate::plan::from(plan, step).map_err(|why| {
+        print::error(format!("--from: {why}"));
+        if matches!(why, StartStepError::NoStep { .. }) { Exit::Usage } else { Exit::Refused }
+    })?;
+    if !left_out.is_empty() {
+        let all: Vec<String> = left_out.into_iter().collect();
+        errln!("Starting at {step}; skipping: {}.", all.join(", "));
+    }
+    Ok(())
+}
+
+async fn execute_run(args: &RunArgs, common: &Common, plan: Arc<Plan>, origin: Origin) -> Result<Exit, Stop> {
+    let handle = CancelHandle::new();
+    let passwords = args.password.read(&handle).await?;
+    let engine = Engine::open(&runtime::location(common)?, job::label())?;
+    let (reason, from, takeover) = (args.reason.as_deref(), args.from.clone(), args.takeover.clone());
+    let answers = Answers::new(&plan, &args.confirm, args.yes).by_step(args.step);
+    let new = NewRun { id: job::run(), reason, origin: Some(origin), from, takeover, drill: false };
+    let session = engine.start(plan, new).await?;
+    Ok(execute::attend(session, answers, passwords, handle, common).await?.verdict.exit())
+}

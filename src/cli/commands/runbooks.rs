@@ -1,0 +1,155 @@
+//! `refloat runbooks`: lists the runbooks that can be run from this folder, and copies built-in ones.
+
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Subcommand};
+use serde_json::json;
+use unicode_width::UnicodeWidthStr as _;
+
+use crate::base::diag::Diagnostics;
+use crate::base::digest::Digest;
+use crate::base::exit::Exit;
+use crate::base::nearest::nearest;
+use crate::base::span::Sources;
+use crate::cli::args::{Common, Output};
+use crate::cli::ui::last_runs::LastRuns;
+use crate::cli::ui::{files, help_text, print};
+use crate::lab::drill::load_drill;
+use crate::lab::test::load_test;
+use crate::project::{self, COPY_OF, FileKind};
+use crate::report::{escape, wrap};
+use crate::runbook::Runbook;
+use crate::text::{self, built_in};
+
+/// `refloat runbooks`
+#[derive(Args, Debug)]
+#[command(after_help = help_text::RUNBOOKS)]
+pub struct RunbooksArgs {
+    #[command(subcommand)]
+    pub what: Option<What>,
+}
+
+#[derive(Subcommand, Debug)]
+pub enum What {
+    /// Copy a built-in runbook with its templates, tests and drills.
+    Copy(CopyArgs),
+}
+
+#[derive(Args, Debug)]
+pub struct CopyArgs {
+    /// Name of the runbook.
+    #[arg(value_name = "NAME")]
+    pub name: String,
+    /// Folder to create `runbooks` and `templates` in.
+    #[arg(long, value_name = "FOLDER", default_value = ".")]
+    pub to: PathBuf,
+}
+
+pub fn run(args: &RunbooksArgs, common: &Common) -> Result<Exit, Exit> {
+    match &args.what {
+        Some(What::Copy(args)) => copy(args, common),
+        None => Ok(list(common)),
+    }
+}
+
+fn list(common: &Common) -> Exit {
+    let (all, last_runs) = (project::catalog(), LastRuns::read(common));
+    if common.output == Output::Json {
+        let each = all.iter().map(|one| {
+            json!({
+                "runbook": one.book.as_ref().map(|book| &book.name.value),
+                "title": one.book.as_ref().and_then(|book| book.title.as_deref()),
+                "risk": one.book.as_ref().map(|book| book.risk.value.word()),
+                "file": one.file,
+                "built_in": one.is_built_in(),
+                "past": one.book.as_ref().map(|book| last_runs.of(&book.name.value)).unwrap_or_default(),
+            })
+        });
+        print::json(&json!({ "runbooks": each.collect::<Vec<_>>() }));
+        return Exit::Ok;
+    }
+    let wide = all.iter().map(|one| one.name().chars().count()).max().unwrap_or_default();
+    let title = |book: &Runbook| escape(book.title.as_deref().unwrap_or_default());
+    // where a title does not fit beside its name, all stand below their names
+    let width = print::look().width;
+    let beside = all.iter().filter_map(|one| one.book.as_ref()).all(|book| wide + 15 + title(book).width() <= width);
+    let indent = if beside { wide + 2 } else { 4 };
+    let mut area = String::new();
+    for one in &all {
+        let name = one.name();
+        let of = name.split('/').next().unwrap_or_default();
+        if !area.is_empty() && area != of {
+            outln!();
+        }
+        of.clone_into(&mut area);
+        let Some(book) = &one.book else {
+            outln!("{}  invalid: refloat validate {0}", escape(&name));
+            continue;
+        };
+        let risk = book.risk.value.word();
+        if beside {
+            outln!("{name:wide$}  {risk:11}  {}", title(book));
+        } else {
+            outln!("{name:wide$}  {risk}");
+        }
+        let file = (!one.is_built_in()).then(|| format!("File: {}", escape(&one.file.display().to_string())));
+        let below = (!beside).then(|| title(book)).into_iter().chain(file).chain(last_runs.of(&book.name.value));
+        for line in below.flat_map(|line| wrap(&line, width.saturating_sub(indent))).filter(|line| !line.is_empty()) {
+            outln!("{:indent$}{line}", "");
+        }
+    }
+    outln!("\nDescribe one: refloat show NAME\nCopy a built-in one to change it: refloat runbooks copy NAME");
+    Exit::Ok
+}
+
+fn copy(args: &CopyArgs, common: &Common) -> Result<Exit, Exit> {
+    let name = args.name.as_str();
+    let runbook = project::built_in_runbook(name);
+    let Ok(content) = text::read(&runbook) else {
+        let all: Vec<String> = project::built_in().map(|one| one.name()).collect();
+        let near = nearest(name, all.iter().map(String::as_str));
+        let near = near.map(|near| format!(" did you mean {near}?")).unwrap_or_default();
+        print::error(format!("no built-in runbook {name};{near} list them with `refloat runbooks`"));
+        return Err(Exit::Usage);
+    };
+    let mut files: Vec<(PathBuf, Vec<u8>)> = Vec::new();
+    for file in project::own_files(&runbook).into_iter().chain(tests_and_drills(name)) {
+        // a template that was copied before is found in the working folder
+        let inside = file.strip_prefix(built_in::ROOT).unwrap_or(&file);
+        let Some(bytes) = built_in::get(&Path::new(built_in::ROOT).join(inside)) else { continue };
+        let mut bytes = bytes.to_vec();
+        if file == runbook {
+            bytes.splice(..0, format!("{COPY_OF}{name} {}\n", Digest::of(&content).short()).into_bytes());
+        }
+        let to = if args.to == Path::new(".") { inside.to_owned() } else { args.to.join(inside) };
+        // runbooks share scripts and templates
+        if file == runbook || !std::fs::read(&to).is_ok_and(|there| there == bytes) {
+            files.push((to, bytes));
+        }
+    }
+    files::create(&files)?;
+    let files: Vec<PathBuf> = files.into_iter().map(|(file, _)| file).collect();
+    match common.output {
+        Output::Json => print::json(&json!({ "runbook": name, "files": files })),
+        Output::Text => {
+            for file in &files {
+                outln!("wrote {}", escape(&file.display().to_string()));
+            }
+            outln!("refloat now uses your copy in this folder. Test it: refloat test {name}");
+        }
+    }
+    Ok(Exit::Ok)
+}
+
+/// The built-in tests and drills of a runbook.
+fn tests_and_drills(runbook: &str) -> impl Iterator<Item = PathBuf> {
+    built_in::texts().into_iter().filter(move |file| {
+        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let of = match FileKind::of(file) {
+            FileKind::Test => load_test(file, &mut sources, &diags).map(|test| test.test.runbook.value),
+            FileKind::Drill => load_drill(file, &mut sources, &diags).map(|drill| drill.drill.runbook.value),
+            FileKind::Runbook | FileKind::Inventory | FileKind::Config | FileKind::Server => None,
+        };
+        of.is_some_and(|of| of == runbook)
+    })
+}

@@ -1,0 +1,276 @@
+//! `refloat runs`: lists the runs in the journal, exports and imports them, and repairs the journal.
+
+pub mod filter;
+mod migrate;
+
+use std::io::Write as _;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+
+use crate::base::exit::Exit;
+use crate::base::ids::RunId;
+use crate::cli::args::{Common, Output};
+use crate::cli::runtime;
+use crate::cli::ui::{help_text, print};
+use crate::controller;
+use crate::event::{Mode, Verdict};
+use crate::journal::{Filter, Journal, JournalError, Listed, Location, Repaired, RunSummary, Saved};
+use crate::report::{escape, recovery_times, run_list};
+use crate::view::RecoveryTimes;
+use filter::RunFilter;
+
+#[derive(Args, Debug)]
+#[command(after_help = help_text::RUNS)]
+#[expect(clippy::struct_excessive_bools, reason = "flags of the command line")]
+pub struct RunsArgs {
+    #[command(flatten)]
+    pub filter: RunFilter,
+    /// Show recovery times by month, from runs and drills.
+    #[arg(long, conflicts_with_all = ["duties", "limit", "export", "import", "repair"])]
+    pub chart: bool,
+    /// List only runs with open duties, and the duties.
+    #[arg(long)]
+    pub duties: bool,
+    /// List at most this many, newest first.
+    #[arg(short = 'n', long, default_value_t = 20)]
+    pub limit: usize,
+    /// Export a run to a new file, to resume it on another machine.
+    #[arg(long, num_args = 2, value_names = ["RUN", "FILE"], conflicts_with_all = ["import", "duties"])]
+    pub export: Option<Vec<String>>,
+    /// Import an exported run.
+    #[arg(long, value_name = "FILE", conflicts_with = "duties")]
+    pub import: Option<PathBuf>,
+    /// Repair a damaged journal, and keep the damaged file.
+    #[arg(long, conflicts_with_all = ["export", "import", "duties"])]
+    pub repair: bool,
+    /// Copy the journal of the state folder into --store.
+    #[arg(long, conflicts_with_all = ["export", "import", "duties", "repair", "chart", "limit"])]
+    pub migrate: bool,
+}
+
+pub fn run(args: &RunsArgs, common: &Common) -> Result<Exit, Exit> {
+    if args.migrate {
+        return migrate::run(args.filter.is_set(), common);
+    }
+    if args.repair && common.store.is_some() {
+        print::error("--repair is for the journal of the state folder; to repair that, add --store ''");
+        return Err(Exit::Usage);
+    }
+    if args.repair {
+        return repair(&runtime::state(common)?, common);
+    }
+    if args.chart {
+        return chart(&args.filter, common);
+    }
+    if args.export.is_none() && args.import.is_none() {
+        return list(&args.filter, args.limit, args.duties, common);
+    }
+    let moved = runtime::block_on(export_or_import(args, &runtime::location(common)?))?;
+    moved.map(|()| Exit::Ok).map_err(|error| {
+        print::failure(&error);
+        Exit::Refused
+    })
+}
+
+/// Repairs the journal, and prints how much of each run was saved.
+fn repair(state: &Path, common: &Common) -> Result<Exit, Exit> {
+    let repaired = Journal::repair(state).map_err(|error| {
+        print::failure(&error);
+        if matches!(error, JournalError::Alive { .. }) { Exit::Refused } else { Exit::Unreachable }
+    })?;
+    if common.output == Output::Json {
+        print::json(&repaired_json(repaired.as_ref()));
+        return Ok(Exit::Ok);
+    }
+    let Some(Repaired { kept, runs }) = repaired else {
+        outln!("The journal is intact; nothing to repair.");
+        return Ok(Exit::Ok);
+    };
+    for (run, saved) in &runs {
+        let words = match saved {
+            Saved::Whole => "intact".to_owned(),
+            Saved::Open { events } => format!("{events} events without an end: it was interrupted, or its end is lost"),
+            Saved::Partly { events, damage } => format!("partial: the first {events} events, then {damage}"),
+            Saved::Lost => {
+                format!("lost: only its output is left, in {}", state.join("blobs").join(run.as_str()).display())
+            }
+        };
+        outln!("{run}  {}", escape(&words));
+    }
+    let whole = runs.iter().filter(|(_, saved)| *saved == Saved::Whole).count();
+    outln!("\n{whole} of {} runs are intact. The damaged journal is kept in {}", runs.len(), kept.display());
+    Ok(Exit::Ok)
+}
+
+fn repaired_json(repaired: Option<&Repaired>) -> serde_json::Value {
+    let run = |(run, saved): &(RunId, Saved)| match saved {
+        Saved::Whole => serde_json::json!({ "run": run, "saved": "whole" }),
+        Saved::Open { events } => serde_json::json!({ "run": run, "saved": "open", "events": events }),
+        Saved::Partly { events, damage } => {
+            serde_json::json!({ "run": run, "saved": "partly", "events": events, "damage": damage.to_string() })
+        }
+        Saved::Lost => serde_json::json!({ "run": run, "saved": "lost" }),
+    };
+    serde_json::json!({
+        "damaged": repaired.is_some(),
+        "kept": repaired.map(|repaired| &repaired.kept),
+        "runs": repaired.map(|repaired| repaired.runs.iter().map(run).collect::<Vec<_>>()).unwrap_or_default(),
+    })
+}
+
+async fn export_or_import(args: &RunsArgs, location: &Location) -> Result<(), MoveError> {
+    if let Some([run, file]) = args.export.as_deref() {
+        let journal = Journal::read_at(location)?;
+        let run = journal.find(run).await?;
+        let mut options = std::fs::OpenOptions::new();
+        let mut made = options.write(true).create_new(true).mode(0o600).open(file).map_err(MoveError::file(file))?;
+        let (ours, goes_on) = (journal.is_ours(&run).is_ok(), journal.summary(&run).await?.can_continue());
+        let exported = export(&journal, &run, goes_on, file, &mut made, location).await;
+        if exported.is_err() {
+            // an incomplete file is useless
+            std::fs::remove_file(file).map_err(MoveError::file(file))?;
+            if ours {
+                journal.take_back(&run)?;
+            }
+        }
+        exported?;
+        outln!(
+            "Exported run {run} to {file}.\nOn the other machine: refloat runs --import FILE && refloat resume {run}"
+        );
+        if goes_on {
+            outln!("The run now belongs to the other machine. To take it back: refloat runs --import {file}");
+        }
+    }
+    if let Some(file) = &args.import {
+        let bytes = std::fs::read(file).map_err(MoveError::file(&file.display().to_string()))?;
+        let journal = Journal::write_at(location)?;
+        let run = journal.import(bytes).await?;
+        let summary = journal.summary(&run).await?;
+        outln!("Imported run {run}: {}, {}.", escape(&summary.state.header().runbook), summary.listed().state);
+        outln!("Show it: refloat report {run}\nResume it: refloat resume {run}");
+    }
+    Ok(())
+}
+
+/// Writes a run to a file. One that can be resumed is marked as given away first: if this process dies in between,
+/// nobody can resume the run until it is exported again and taken back. It never continues in two places.
+async fn export(
+    journal: &Journal,
+    run: &RunId,
+    goes_on: bool,
+    file: &str,
+    made: &mut std::fs::File,
+    location: &Location,
+) -> Result<(), MoveError> {
+    if goes_on {
+        let journal = Journal::write_at(location)?;
+        journal.give_away(run, &format!("{file} by {}", controller::operator())).await?;
+    }
+    let bytes = journal.export(run).await?;
+    made.write_all(&bytes).and_then(|()| made.sync_all()).map_err(MoveError::file(file))
+}
+
+/// Why a run was not exported or imported.
+#[derive(Debug, thiserror::Error)]
+enum MoveError {
+    #[error(transparent)]
+    Journal(#[from] JournalError),
+    #[error("{file}")]
+    File {
+        file: String,
+        #[source]
+        source: std::io::Error,
+    },
+}
+
+impl MoveError {
+    fn file(file: &str) -> impl FnOnce(std::io::Error) -> Self {
+        let file = file.to_owned();
+        move |source| Self::File { file, source }
+    }
+}
+
+fn chart(chosen: &RunFilter, common: &Common) -> Result<Exit, Exit> {
+    runtime::with_journal(common, async |location| {
+        let journal = Journal::read_at(location)?;
+        let all = recovery_times::load(&journal, &chosen.resolve(&journal).await?).await?;
+        print_chart(&all, common);
+        Ok(Exit::Ok)
+    })
+}
+
+pub fn print_chart(all: &[RecoveryTimes], common: &Common) {
+    let charts = all.iter().map(|times| recovery_times::chart(times, print::look()));
+    match common.output {
+        Output::Json => print::json(&serde_json::json!(all)),
+        Output::Text if all.is_empty() => outln!("No successful runs or drills to show."),
+        Output::Text => out!("{}", charts.collect::<Vec<_>>().join("\n")),
+    }
+}
+
+/// Lists all open duties.
+pub fn duties(common: &Common) -> Result<Exit, Exit> {
+    list(&RunFilter::default(), usize::MAX, true, common)
+}
+
+/// Lists the runs, or only those with open duties and these.
+fn list(chosen: &RunFilter, limit: usize, duties: bool, common: &Common) -> Result<Exit, Exit> {
+    /// Older runs are shown by their ID only.
+    const NUMBERED: usize = 99;
+    runtime::with_journal(common, async |location| {
+        let journal = Journal::read_at(location)?;
+        let filter = Filter { limit: Some(limit), ..chosen.resolve(&journal).await? };
+        let runs: Vec<Listed> = if duties {
+            let owing = journal.owing(usize::MAX).await?;
+            owing.iter().map(RunSummary::listed).filter(|run| filter.matches(run)).take(limit).collect()
+        } else {
+            journal.list(&filter).await?
+        };
+        let newest = journal.ids(if duties || chosen.is_set() { NUMBERED } else { limit.min(NUMBERED) }).await?;
+        print_list(&runs, &newest, chosen, duties, common);
+        if common.output == Output::Text && !runs.is_empty() {
+            print_hints(&runs, &newest, duties);
+        }
+        Ok(Exit::Ok)
+    })
+}
+
+/// Prints runs. Those among `newest` get a number.
+pub fn print_list(runs: &[Listed], newest: &[RunId], chosen: &RunFilter, duties: bool, common: &Common) {
+    match common.output {
+        Output::Json => print::json(&runs.iter().map(run_list::json).collect()),
+        Output::Text if runs.is_empty() && chosen.is_set() => outln!("No runs match."),
+        Output::Text if runs.is_empty() => outln!("{}", if duties { "No open duties." } else { "No runs yet." }),
+        Output::Text => print_rows(runs, newest, duties),
+    }
+}
+
+fn print_rows(runs: &[Listed], newest: &[RunId], duties: bool) {
+    let width = Some(print::look().width).filter(|width| *width < usize::MAX);
+    let mut lines = Vec::new();
+    for (run, line) in runs.iter().zip(run_list::lines(runs, newest, width)) {
+        lines.push(line);
+        let shown = run.duties.iter().filter(|_| duties);
+        lines.extend(shown.map(|duty| escape(&format!("  {}/{}  {}", duty.host, duty.step, duty.reason))));
+    }
+    outln!("{}", lines.join("\n"));
+}
+
+pub fn is_interrupted(run: &Listed) -> bool {
+    run.mode == Mode::Run && run.state != Listed::RUNNING && matches!(run.verdict, None | Some(Verdict::Detached))
+}
+
+fn print_hints(runs: &[Listed], newest: &[RunId], duties: bool) {
+    if let (false, Some(run)) = (duties, runs.iter().find(|run| is_interrupted(run))) {
+        let verb = if run.undone { "undo" } else { "resume" };
+        let name = run_list::number(&run.run, newest).unwrap_or_else(|| run.run.to_string());
+        outln!("\nContinue the interrupted run: refloat {verb} {name}");
+    }
+    if duties {
+        outln!(
+            "\nWhen a host is back, finish its duties: refloat duty RUN\nTo close them instead: refloat duty --help"
+        );
+    }
+}

@@ -1,0 +1,44 @@
+//! `refloat schema`: JSON Schemas for editors, generated from the structs that files are decoded into.
+
+use clap::{Args, ValueEnum};
+
+use crate::base::exit::Exit;
+use crate::cli::ui::{help_text, print};
+use crate::inventory;
+use crate::lab;
+use crate::notify::Config;
+use crate::runbook;
+
+#[derive(Args, Debug)]
+#[command(after_help = help_text::SCHEMA)]
+pub struct SchemaArgs {
+    /// File type.
+    #[arg(value_enum, default_value_t = SchemaOf::Runbook)]
+    pub of: SchemaOf,
+}
+
+/// The files that have a schema.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum SchemaOf {
+    Runbook,
+    Drill,
+    Test,
+    Inventory,
+    Config,
+    Serve,
+    Openapi,
+}
+
+pub fn run(args: &SchemaArgs) -> Exit {
+    let schema = match args.of {
+        SchemaOf::Runbook => runbook::schema(),
+        SchemaOf::Inventory => inventory::schema(),
+        SchemaOf::Config => Config::schema(),
+        SchemaOf::Serve => crate::serve::settings::Settings::schema(),
+        SchemaOf::Openapi => crate::serve::api::document().clone(),
+        SchemaOf::Drill => lab::drill::schema(),
+        SchemaOf::Test => lab::test::schema(),
+    };
+    print::json(&schema);
+    Exit::Ok
+}

@@ -1,0 +1,53 @@
+//! What the jobs of `refloat serve` take from its command line and environment.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use tokio_util::sync::CancellationToken;
+
+use crate::base::digest::Digest;
+use crate::base::exit::Exit;
+use crate::cli::args::Common;
+use crate::cli::runtime::OrExit as _;
+use crate::discovery;
+use crate::journal::Journal;
+use crate::lab::job_labs;
+use crate::notify::Notifier;
+use crate::serve::folder::Folder;
+use crate::serve::jobs::schedule::Schedule;
+use crate::serve::jobs::{Jobs, Launcher, Setup};
+use crate::serve::settings::Settings;
+
+/// Servers in other folders, or with other files, may use the same journal and the same names for other things.
+pub fn project(config: Option<&Path>, inventory: &[PathBuf]) -> String {
+    let own = [Path::new("."), config.unwrap_or(Path::new("serve.yaml"))];
+    let paths = own.into_iter().chain(inventory.iter().map(PathBuf::as_path));
+    let paths: Vec<String> = paths.map(|path| discovery::locate(path).display().to_string()).collect();
+    Digest::of_parts(paths.iter().map(String::as_str)).short()
+}
+
+pub async fn open(
+    project: String,
+    settings: &Settings,
+    folder: &Arc<Folder>,
+    journal: &Journal,
+    notifier: Option<&Notifier>,
+    stopping: &CancellationToken,
+    common: &Common,
+) -> Result<Jobs, Exit> {
+    let schedules = settings.schedules.iter().flatten().map(|(name, one)| Schedule::new(name, one, folder));
+    let schedules = schedules.collect::<Result<Vec<_>, _>>().or_exit(Exit::Usage)?;
+    let state = common.state.iter().map(|state| ("REFLOAT_STATE", OsString::from(state)));
+    let store = common.store.as_deref();
+    let launcher = Launcher {
+        folder: Arc::clone(folder),
+        settings: settings.jobs.clone().unwrap_or_default(),
+        variables: state.chain(store.map(|url| ("REFLOAT_STORE", OsString::from(url)))).collect(),
+        channels: notifier.map(|notifier| notifier.context.file.clone()),
+    };
+    let database = store.map(crate::journal::connect_options).transpose().or_exit(Exit::Unreachable)?;
+    let setup = Setup { journal: journal.clone(), database, project, launcher, schedules, stopping: stopping.clone() };
+    std::thread::spawn(|| job_labs::sweep(&std::env::temp_dir()));
+    Jobs::new(setup).await.map_err(|why| format!("cannot open the queue of jobs: {why}")).or_exit(Exit::Unreachable)
+}

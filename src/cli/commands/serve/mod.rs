@@ -1,0 +1,167 @@
+//! `refloat serve`: pages, an API and schedules for the runbooks of this folder.
+
+mod jobs;
+mod logins;
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use clap::Args;
+use indexmap::IndexMap;
+use tokio::signal::unix::{SignalKind, signal};
+use tokio_util::sync::CancellationToken;
+
+use super::notify;
+use crate::base::diag::Diagnostics;
+use crate::base::exit::Exit;
+use crate::base::secret::Redactor;
+use crate::base::span::Sources;
+use crate::base::task;
+use crate::cli::args::{Common, Output};
+use crate::cli::runtime::{self, OrExit as _};
+use crate::cli::ui::print;
+use crate::controller;
+use crate::discovery;
+use crate::journal::{Journal, Location, Patience};
+use crate::notify::{Context, Notifier};
+use crate::project;
+use crate::serve::access::{Listener, Site};
+use crate::serve::folder::Folder;
+use crate::serve::settings::Settings;
+use crate::serve::team::reminders;
+use crate::serve::{self, App};
+use logins::LoginCommand;
+
+#[derive(Args, Debug)]
+#[command(after_help = HELP)]
+pub struct ServeArgs {
+    #[command(subcommand)]
+    command: Option<LoginCommand>,
+    /// Inventory file, folder, program or list of hosts; repeatable.
+    #[arg(short, long, value_name = "FILE")]
+    inventory: Vec<PathBuf>,
+    /// File with schedules, logins and notifications [default: serve.yaml].
+    #[arg(long, global = true, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// Address and port to listen on [default: 127.0.0.1:7380].
+    #[arg(long, value_name = "ADDRESS")]
+    listen: Option<std::net::SocketAddr>,
+    /// Format of the log on standard error.
+    #[arg(long, value_enum, value_name = "FORMAT", default_value_t = Output::Text, env = "REFLOAT_LOG_FORMAT")]
+    pub log_format: Output,
+}
+
+const HELP: &str = "\
+Examples:
+  refloat serve
+  refloat serve -i inventory.yaml
+  refloat serve token ana-laptop --user ana
+
+Exit codes:
+  · 0    stopped
+  · 2    invalid command line, or no inventory
+  · 3    invalid settings
+  · 6    cannot listen, or cannot use the journal";
+
+/// Where a folder without settings has its inventory.
+const USUAL_INVENTORIES: [&str; 8] =
+    ["inventory.yaml", "inventory.yml", "inventory.ini", "inventory", "hosts.yaml", "hosts.yml", "hosts.ini", "hosts"];
+
+pub fn run(args: &ServeArgs, common: &Common) -> Result<Exit, Exit> {
+    let file = args.config.clone().or_else(project::server_settings);
+    let settings = || file.as_deref().map_or_else(|| Ok(Settings::default()), |file| load(file, common));
+    if let Some(command) = &args.command {
+        return logins::run(command, settings, common);
+    }
+    let settings = settings()?;
+    let folder = Folder::new(inventories(&args.inventory, &settings).or_exit(Exit::Usage)?, settings.runbook_paths());
+    let notifier = notify::ConfigArg::new(file.filter(|_| settings.notify.is_some())).notifier(common)?;
+    runtime::block_on_hosts(serve(args, common, &settings, Arc::new(folder), notifier))?
+}
+
+async fn serve(
+    args: &ServeArgs,
+    common: &Common,
+    settings: &Settings,
+    folder: Arc<Folder>,
+    notifier: Option<Notifier>,
+) -> Result<Exit, Exit> {
+    let listener = Listener::bind(site(args, settings)?).await.or_exit(Exit::Unreachable)?;
+    let stopping = on_signal().or_exit(Exit::Unreachable)?;
+    let location = Location { patience: Patience::Never, ..runtime::location(common)? };
+    let journal = Journal::write_at(&location).or_exit(Exit::Unreachable)?;
+
+    let project = jobs::project(args.config.as_deref(), &args.inventory);
+    let jobs = jobs::open(project, settings, &folder, &journal, notifier.as_ref(), &stopping, common).await?;
+
+    let app = Arc::new(App { journal, folder, jobs, stopping });
+
+    let url = listener.site.url();
+    logins::announce(&listener.site, &app.journal).await?;
+
+    app.jobs.start();
+    if let Some(notifier) = notifier {
+        let (app, url) = (Arc::clone(&app), url.clone());
+        task::spawn(async move { reminders::send(&app, &notifier, &url).await });
+    }
+
+    listener.serve(serve::routes(&app), app.journal.clone(), app.stopping.clone()).await;
+
+    let stopping = "Stopping. Open jobs continue on the next server.";
+    match args.log_format {
+        Output::Text => errln!("{stopping}"),
+        Output::Json => tracing::info!("{stopping}"),
+    }
+    app.jobs.detached().await;
+    Ok(Exit::Ok)
+}
+
+/// A token that Ctrl-C and SIGTERM cancel.
+fn on_signal() -> std::io::Result<CancellationToken> {
+    let stopping = CancellationToken::new();
+    for kind in [SignalKind::interrupt(), SignalKind::terminate()] {
+        let (mut signal, stopping) = (signal(kind)?, stopping.clone());
+        task::spawn(async move { signal.recv().await.inspect(|()| stopping.cancel()) });
+    }
+    Ok(stopping)
+}
+
+fn site(args: &ServeArgs, settings: &Settings) -> Result<Site, Exit> {
+    let file = args.config.clone().or_else(project::server_settings).unwrap_or_default();
+    let context =
+        Context { file, controller: controller::name(), variables: controller::var, redactor: Redactor::default() };
+    Site::new(settings, args.listen, &context).or_exit(Exit::Text)
+}
+
+fn load(file: &Path, common: &Common) -> Result<Settings, Exit> {
+    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let settings = Settings::read(file, &mut sources, &diags);
+    let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
+    settings.filter(|_| exit == Exit::Ok).ok_or(Exit::Text)
+}
+
+/// The sources of each inventory: from `-i`, else from the settings, else by a usual name.
+fn inventories(given: &[PathBuf], settings: &Settings) -> Result<IndexMap<String, Vec<String>>, String> {
+    let locate = |source: &Path| {
+        let found = discovery::locate(source);
+        let is_there = found.exists() || crate::text::is_file(&found) || discovery::is_host_list(&found);
+        is_there
+            .then(|| found.to_string_lossy().into_owned())
+            .ok_or_else(|| format!("no inventory {}", source.display()))
+    };
+    let single = |sources: Vec<PathBuf>| vec![("default".to_owned(), sources)];
+    let named = match &settings.inventories {
+        _ if !given.is_empty() => single(given.to_vec()),
+        Some(all) if !all.is_empty() => {
+            all.iter().map(|(name, sources)| (name.clone(), sources.0.iter().map(PathBuf::from).collect())).collect()
+        }
+        _ => {
+            let usual = USUAL_INVENTORIES.into_iter().map(PathBuf::from).find(|path| path.exists());
+            single(vec![usual.ok_or("no inventory here; name one with -i, or under `inventories` in serve.yaml")?])
+        }
+    };
+    let located = |(name, sources): (String, Vec<PathBuf>)| {
+        Ok((name, sources.iter().map(|source| locate(source)).collect::<Result<_, String>>()?))
+    };
+    named.into_iter().map(located).collect()
+}

@@ -1,0 +1,116 @@
+//! `refloat show`: describes a runbook for readers who do not know refloat. Runs no program and connects to nothing.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use indexmap::IndexMap;
+
+use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::exit::Exit;
+use crate::base::nearest::nearest;
+use crate::base::span::{Sources, Span};
+use crate::cli::args::{Common, Output, load, name_and_value};
+use crate::cli::ui::last_runs::LastRuns;
+use crate::cli::ui::print;
+use crate::discovery::Refresh;
+use crate::inventory::Selector;
+use crate::plan::{InventoryTargets, describe};
+use crate::report::{runbook_json, runbook_markdown, runbook_overview, runbook_text};
+use crate::runbook::Runbook;
+use crate::text::Sp;
+
+/// `refloat show`
+#[derive(Args, Debug)]
+#[command(after_help = SHOWING)]
+pub struct ShowArgs {
+    /// Runbook file, or a name from `refloat runbooks`.
+    #[arg(value_name = "RUNBOOK")]
+    pub runbook: PathBuf,
+    /// Show hosts by name, from this inventory; repeatable.
+    #[arg(short, long, value_name = "FILE")]
+    pub inventory: Vec<PathBuf>,
+    /// Set a param of hosts, such as `lost=web-[1:3]`; repeatable.
+    #[arg(short, long, value_name = "NAME=HOSTS", value_parser = name_and_value, requires = "inventory")]
+    pub param: Vec<(String, String)>,
+    /// Show every param, guard and command, however long that is.
+    #[arg(long)]
+    pub full: bool,
+    /// Print all of it as Markdown.
+    #[arg(long)]
+    pub markdown: bool,
+}
+
+const SHOWING: &str = "\
+Examples:
+  refloat show consul/quorum-loss
+  refloat show consul/quorum-loss -i inventory.yaml -p lost=consul-3
+  refloat show consul/quorum-loss --full | less
+  refloat show consul/quorum-loss --markdown > quorum-loss.md
+
+Exit codes:
+  · 0    shown
+  · 2    invalid command line
+  · 3    invalid runbook, inventory or param";
+
+pub fn run(args: &ShowArgs, common: &Common) -> Exit {
+    if let Err(why) = load::given_once(&args.param) {
+        print::error(why);
+        return Exit::Usage;
+    }
+    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let inventory = load::inventory(&args.inventory, Refresh::Never, &mut sources, &diags);
+    let loaded = load::runbook(&args.runbook, inventory.as_ref(), &mut sources, &diags);
+    let given = loaded.as_ref().map(|loaded| given(&args.param, &loaded.runbook, &mut sources, &diags));
+    let findings = diags.into_sorted();
+    let exit = print::findings_of_a_plan(&sources, &findings, common);
+    let (Some(loaded), Some(given), Exit::Ok) = (loaded, given, exit) else { return Exit::Text };
+    let book = &loaded.runbook;
+    load::tell_which(&loaded.files[0], &book.name.value, common);
+    let mut view = describe(book, &mut InventoryTargets::new(book, inventory.as_ref(), &given));
+    view.past = LastRuns::read(common).of(&book.name.value);
+    match common.output {
+        Output::Json => print::json(&runbook_json(&view)),
+        Output::Text if args.markdown => out!("{}", runbook_markdown(&view)),
+        Output::Text if args.full => out!("{}", runbook_text(&view)),
+        Output::Text => out!("{}", runbook_overview(&view)),
+    }
+    Exit::Ok
+}
+
+/// The values of `-p` for params of hosts.
+fn given(
+    params: &[(String, String)],
+    book: &Runbook,
+    sources: &mut Sources,
+    diags: &Diagnostics,
+) -> IndexMap<String, Selector> {
+    let mut given = IndexMap::new();
+    for (name, value) in params {
+        match book.params.get(name) {
+            Some(param) if param.limits.kind.is_target() => {}
+            // the same `-p` as for `run` is allowed, though it changes nothing here
+            Some(_) => continue,
+            None => {
+                let help = nearest(name, book.params.keys().map(String::as_str)).map_or_else(
+                    || "without -p, `refloat show` lists the params".to_owned(),
+                    |near| format!("did you mean `{near}`?"),
+                );
+                let message = format!("no param `{name}`");
+                diags.push(Diagnostic::placeless("unknown-param", message).help(help));
+                continue;
+            }
+        }
+        // as for `run`, commas may separate names, and nothing is no host
+        let value = if value.trim().is_empty() {
+            "all:!all".to_owned()
+        } else {
+            value.split(',').map(str::trim).collect::<Vec<_>>().join(":")
+        };
+        let source = sources.add(format!("-p {name}"), value.as_str());
+        let span = Span::new(source, 0..value.len());
+        if let Some(selector) = Selector::parse(&Sp::new(value, span), diags) {
+            given.insert(name.clone(), selector);
+        }
+    }
+    given
+}

@@ -1,0 +1,83 @@
+//! `refloat undo`: undoes the changes of a run that has ended or was interrupted.
+
+use clap::Args;
+
+use crate::base::exit::Exit;
+use crate::base::ids::RunId;
+use crate::cli::args::{Common, Output, name_and_value, owner, stored, value_at_plan};
+use crate::cli::job;
+use crate::cli::runtime::{self, Stop};
+use crate::cli::ui::execute::{self, Answers};
+use crate::cli::ui::help_text;
+use crate::cli::ui::passwords::PasswordArgs;
+use crate::cli::ui::signals::CancelHandle;
+use crate::event::Mode;
+use crate::exec::{self, Engine, Undone};
+use crate::journal::Location;
+use crate::report::escape;
+
+#[derive(Args, Debug)]
+#[command(after_help = help_text::UNDO)]
+pub struct UndoArgs {
+    /// ID or number of a run; `@1` is the latest.
+    #[arg(value_name = "RUN")]
+    pub run: String,
+    /// Undo without asking, unless the runbook is destructive.
+    #[arg(long)]
+    pub yes: bool,
+    /// Confirm without a terminal, as `undo@PLAN`.
+    #[arg(long, value_name = "VALUE@PLAN", value_parser = value_at_plan, allow_hyphen_values = true)]
+    pub confirm: Vec<(String, String)>,
+    /// Set a secret, as `NAME=VALUE` or `HOST/NAME=VALUE`; repeatable.
+    #[arg(short, long, value_name = "NAME=VALUE", value_parser = name_and_value)]
+    pub param: Vec<(String, String)>,
+    /// Take over hosts locked by another run.
+    #[arg(long, value_name = "OWNER", value_parser = owner)]
+    pub takeover: Option<RunId>,
+    /// Reason to record in the report.
+    #[arg(long, value_name = "TEXT")]
+    pub reason: Option<String>,
+    #[command(flatten)]
+    pub password: PasswordArgs,
+}
+
+pub fn run(args: &UndoArgs, common: &Common) -> Result<Exit, Exit> {
+    let location = stored::location(&args.param, common)?;
+    runtime::block_on_hosts(undo_run(args, common, &location))?.map_err(|stop| stop.exit(runtime::not_continued))
+}
+
+async fn undo_run(args: &UndoArgs, common: &Common, location: &Location) -> Result<Exit, Stop> {
+    let handle = CancelHandle::new();
+    let engine = Engine::open(location, job::label())?;
+    let run = engine.load_idle(&args.run).await?;
+    if run.state.header().mode == Mode::Check {
+        outln!("Run {} was a check; there is nothing to undo.", run.id);
+        return Ok(Exit::Ok);
+    }
+    let bytes = engine.stored_plan(&run).await?.unwrap_or_default();
+    let plan = stored::restore_run(&bytes, &run.state, &args.param, common)?;
+    if !exec::can_be_undone(&plan, &run.state) {
+        outln!("Run {} has no changes that can be undone.", run.id);
+        return Ok(Exit::Ok);
+    }
+    let answers = Answers::checked(&plan, &args.confirm, args.yes)?;
+    let passwords = args.password.read(&handle).await?;
+    let session = engine.undo(plan, run, args.reason.as_deref(), args.takeover.clone()).await?;
+    Ok(finish(&execute::attend(session, answers, passwords, handle, common).await?, common))
+}
+
+/// Prints why nothing was undone, which the last event of the run does not say.
+fn finish(undone: &Undone, common: &Common) -> Exit {
+    let (verdict, why, next) = match undone {
+        Undone::Whole => return Exit::Ok,
+        Undone::Partly => return Exit::Attention,
+        Undone::Untouched { verdict, why, next } => (verdict, why, next),
+    };
+    if common.output == Output::Text {
+        outln!("\nNothing was undone: {}", escape(why));
+        for line in next {
+            outln!("{}", escape(line));
+        }
+    }
+    verdict.exit()
+}

@@ -1,0 +1,121 @@
+//! `refloat validate`: finds all mistakes in files at once. Runs no program and connects to nothing.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+
+use super::notify;
+use crate::base::codes::CODES;
+use crate::base::diag::{Diagnostic, Diagnostics, Severity};
+use crate::base::exit::Exit;
+use crate::base::span::Sources;
+use crate::cli::args::{Common, Output, load};
+use crate::cli::ui::{help_text, print};
+use crate::discovery::Refresh;
+use crate::inventory::Inventory;
+use crate::lab::drill::load_drill;
+use crate::lab::test::load_test;
+use crate::plan::unsupported;
+use crate::project::{self, FileKind};
+use crate::runbook::Runbook;
+
+#[derive(Args, Debug)]
+#[command(after_help = help_text::VALIDATE)]
+pub struct ValidateArgs {
+    /// Runbooks, tests, drills, inventories, settings, or folders [default: runbooks, refloat.yaml].
+    #[arg(value_name = "FILE")]
+    pub files: Vec<PathBuf>,
+    /// Also check hosts and selectors against this inventory; repeatable.
+    #[arg(short, long, value_name = "FILE")]
+    pub inventory: Vec<PathBuf>,
+    /// List the codes of all findings, and what each means.
+    #[arg(long, conflicts_with_all = ["files", "inventory"])]
+    pub codes: bool,
+}
+
+pub fn run(args: &ValidateArgs, common: &Common) -> Exit {
+    if args.codes {
+        return codes(common);
+    }
+    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let inventory = load::inventory(&args.inventory, Refresh::Never, &mut sources, &diags);
+    let mut files = project::files(&args.files, &diags);
+    files.extend(project::config().into_iter().chain(project::server_settings()).filter(|_| args.files.is_empty()));
+    for file in &files {
+        match FileKind::of(file) {
+            FileKind::Test => test(file, &mut sources, &diags),
+            FileKind::Drill => drill(file, &mut sources, &diags),
+            FileKind::Config | FileKind::Server => drop(notify::read(file, &mut sources, &diags)),
+            FileKind::Inventory => {
+                load::inventory(std::slice::from_ref(file), Refresh::Never, &mut sources, &diags);
+            }
+            FileKind::Runbook => {
+                let loaded = project::runbook(file, inventory.as_ref(), &mut sources, &diags);
+                if let Some(loaded) = &loaded {
+                    project::validate_surveys(&loaded.files[0], &loaded.runbook, &mut sources, &diags);
+                }
+                if let (Some(loaded), Some(inventory)) = (loaded, &inventory) {
+                    warn_of_unusable_vars(&loaded.runbook, inventory, &diags);
+                }
+                project::warn_of_old_copy(&project::find(file, ".yaml"), &mut sources, &diags);
+            }
+        }
+    }
+    let findings = diags.into_sorted();
+    let exit = print::findings(&sources, &findings, common);
+    if exit == Exit::Ok && common.output == Output::Text {
+        for file in &files {
+            outln!("{}: valid", file.display());
+        }
+        if args.inventory.is_empty() && files.iter().any(|file| FileKind::of(file) == FileKind::Runbook) {
+            outln!("Host and group names were not checked: add -i INVENTORY");
+        }
+    }
+    exit
+}
+
+/// Only warnings: params and the environment decide whether a run needs these values.
+fn warn_of_unusable_vars(runbook: &Runbook, inventory: &Inventory, diags: &Diagnostics) {
+    let found = runbook.books().flat_map(|book| unsupported::vars(book, inventory.hosts(), |_| false));
+    for finding in unsupported::once_for_each_place(found) {
+        diags.push(Diagnostic { code: "inventory-ignored", severity: Severity::Warning, ..finding });
+    }
+}
+
+/// Lists the codes of findings, by which a file can allow a warning.
+fn codes(common: &Common) -> Exit {
+    match common.output {
+        Output::Json => {
+            let all = CODES.iter().map(|code| {
+                serde_json::json!({ "code": code.name, "severity": code.severity.word(), "meaning": code.meaning })
+            });
+            print::json(&serde_json::json!({ "codes": all.collect::<Vec<_>>() }));
+        }
+        Output::Text => {
+            for severity in [Severity::Error, Severity::Warning] {
+                outln!("{}s", severity.word());
+                for code in CODES.iter().filter(|code| code.severity == severity) {
+                    outln!("  {:24} {}", code.name, code.meaning);
+                }
+            }
+            outln!("\nTo allow a warning, write `# refloat: allow(NAME) why` on its line or the line before.");
+        }
+    }
+    Exit::Ok
+}
+
+/// Checks every case of a drill, with the inventory that its lab would write.
+fn drill(file: &Path, sources: &mut Sources, diags: &Diagnostics) {
+    let Some(mut loaded) = load_drill(file, sources, diags) else { return };
+    for case in loaded.drill.cases.clone() {
+        loaded.prepare(&case, None, sources, diags);
+    }
+}
+
+/// Checks every case of a test, with its simulated hosts.
+fn test(file: &Path, sources: &mut Sources, diags: &Diagnostics) {
+    let Some(loaded) = load_test(file, sources, diags) else { return };
+    for case in &loaded.test.cases {
+        loaded.prepare(case, sources, diags);
+    }
+}

@@ -1,0 +1,143 @@
+//! Executes a session of the engine at the terminal: shows its events, asks its questions, and says why it broke off.
+
+use std::sync::{Arc, Mutex};
+
+use tokio::sync::watch;
+
+use super::hidden_input::{self, Muted};
+use super::operator::{Lines, TerminalOperator};
+use super::signals::CancelHandle;
+use super::{live_output, print, usual_time};
+use crate::base::exit::Exit;
+use crate::base::task;
+use crate::cli::args::{Common, Output};
+use crate::cli::env;
+use crate::event::Mode;
+use crate::exec::{Asking, CancelLevel, Claimed, Session, Wiring};
+use crate::plan::Plan;
+use crate::report::{self, Reporter};
+use crate::runbook::Risk;
+use crate::transport::Transport;
+use crate::transport::passwords::Passwords;
+use crate::transport::route::Routes;
+use crate::transport::ssh::Options;
+
+/// Answers to questions that need no terminal.
+#[derive(Default)]
+pub struct Answers {
+    given: Vec<String>,
+    yes: bool,
+    defaults: bool,
+    asking: Asking,
+}
+
+impl Answers {
+    /// From `--confirm` and `--yes`.
+    pub fn new(plan: &Plan, confirm: &[(String, String)], yes: bool) -> Self {
+        let destructive = plan.runbook.risk.value == Risk::Destructive;
+        let given = confirm.iter().map(|(value, _)| value.clone()).collect();
+        Self { given, yes: yes && !destructive, defaults: !destructive, asking: Asking::AtGates }
+    }
+
+    /// The same for a run that continues. Refuses a `--confirm` for another plan.
+    pub fn checked(plan: &Plan, confirm: &[(String, String)], yes: bool) -> Result<Self, Exit> {
+        let digest = plan.digest.to_string();
+        if let Some((_, other)) = confirm.iter().find(|(_, wanted)| !digest.starts_with(wanted.as_str())) {
+            print::error(format!("--confirm is for plan {other}, but this run has plan {}", plan.digest.short()));
+            return Err(Exit::Refused);
+        }
+        Ok(Self::new(plan, confirm, yes))
+    }
+
+    /// Whether to ask before each change.
+    pub fn by_step(self, by_step: bool) -> Self {
+        Self { asking: if by_step { Asking::AtEachChange } else { Asking::AtGates }, ..self }
+    }
+}
+
+/// Executes a session over its own connections, and shows it in the way that fits standard output.
+pub async fn attend<T: Send + 'static>(
+    session: Session<T>,
+    answers: Answers,
+    passwords: Arc<Passwords>,
+    handle: CancelHandle,
+    common: &Common,
+) -> Result<T, Exit> {
+    let log = &session.run.log;
+    let transport = Arc::new(Routes::new(Options { passwords, ..env::ssh_options(log.run().clone()) }));
+    let reporter = report::for_stdout(
+        common.output == Output::Json,
+        env::supports_cursor(),
+        env::verbosity(common),
+        log.activity(),
+    );
+    attend_with(session, answers, transport, reporter, handle, common).await
+}
+
+/// Executes a session. If it breaks off, prints why and returns the exit code.
+pub async fn attend_with<T: Send + 'static>(
+    mut session: Session<T>,
+    answers: Answers,
+    transport: Arc<dyn Transport>,
+    reporter: Box<dyn Reporter>,
+    handle: CancelHandle,
+    common: &Common,
+) -> Result<T, Exit> {
+    let (before, verb) = (session.run.before.take(), session.verb);
+    let Claimed { plan, log, clock, .. } = &session.run;
+    let CancelHandle { canceller, cancel, signals } = handle;
+    let run = log.run().clone();
+    let (shown, asked) = watch::channel(0);
+    let _usual =
+        env::location(common).map(|location| usual_time::look_up(&location, &plan.runbook.name.value, log.activity()));
+    let (activity, cancelled) = (log.activity().clone(), cancel.clone());
+    let _cancelling = task::spawn_owned(async move {
+        cancelled.reached(CancelLevel::NoNewWork).await;
+        activity.send_modify(|activity| activity.cancelling = true);
+    });
+    let reporter = task::spawn(live_output::show(log.clone(), before, Arc::clone(clock), reporter, shown));
+    let hides =
+        log.with_state(|state| state.header().mode == Mode::Run) && plan.runbook.sensitive_asks().next().is_some();
+    let operator = Arc::new(TerminalOperator {
+        muted: hides.then(Muted::new).flatten(),
+        given: Mutex::new(answers.given.into()),
+        yes: answers.yes,
+        defaults: answers.defaults,
+        run: run.clone(),
+        plan: Arc::clone(plan),
+        shown: asked,
+        asked: Mutex::new(0),
+        lines: Lines::here(),
+        canceller: canceller.clone(),
+    });
+    let wiring =
+        Wiring { asking: answers.asking, requests: Some(canceller), ..Wiring::new(transport, operator, cancel) };
+    // its own task, so that a panic can be reported
+    let ended = task::spawn(session.execute(wiring)).await;
+    hidden_input::unmute();
+    drop(signals);
+    if !matches!(ended, Ok(Ok(_))) {
+        reporter.abort();
+    }
+    // until it has shown the last event, or has cleared its panel
+    let _ = reporter.await;
+    match ended {
+        Ok(Ok(done)) => Ok(done),
+        Ok(Err(broken)) => {
+            print::failure(&broken.error);
+            let look = if broken.changed {
+                format!(
+                    "the run was interrupted and may have changed hosts; see what it did before you run it again: refloat report {run}"
+                )
+            } else {
+                "the run was interrupted before it changed anything".to_owned()
+            };
+            print::error(format!("{look}\n  After you fix the cause, continue: refloat {verb} {run}"));
+            Err(if broken.changed { Exit::Attention } else { Exit::Unreachable })
+        }
+        Err(panic) => {
+            print::error(format!("bug in refloat: {panic}; to see what the run did: refloat report {run}"));
+            Err(Exit::Bug)
+        }
+    }
+}

@@ -1,0 +1,463 @@
+//! What stands at the end of each verb's help: how it is typed, and what its exit code says.
+
+/// Of refloat itself.
+pub const REFLOAT: &str = "\
+Examples:
+  refloat diagnose -i inventory.yaml
+  refloat runbooks
+  refloat show consul/quorum-loss
+  refloat check consul/quorum-loss -i inventory.yaml -p lost=consul-3
+  refloat run consul/quorum-loss -i inventory.yaml -p lost=consul-3
+  refloat report
+
+Exit codes:
+  · 0    success
+  · 1    failed after the first change
+  · 2    invalid command line
+  · 3    invalid file or param
+  · 4    refused before the first change
+  · 5    needs attention: an outcome is unknown, or an undo is incomplete
+  · 6    a host, file or the journal is unavailable; nothing was changed
+  · 70   bug in refloat
+  · 75   detached: the run continues or can be resumed
+  · 130  cancelled";
+
+/// Of `plan`.
+pub const PLAN: &str = "\
+Examples:
+  refloat plan consul/quorum-loss -i inventory.yaml -p lost=consul-3
+  refloat plan consul/quorum-loss -i inventory.yaml -p lost=consul-3 --out plan.json
+  refloat run --plan plan.json
+
+A saved plan contains no secrets. `--out` replaces an older plan, but no other file.
+
+Exit codes:
+  · 0    shown
+  · 2    invalid command line
+  · 3    invalid file or param
+  · 4    the plan cannot be saved";
+
+/// Of `duty`.
+pub const DUTY: &str = "\
+Examples:
+  refloat duty                # list what is left to do
+  refloat duty @1             # finish it on all hosts of this run
+  refloat duty @1 consul-3    # finish it on one host
+  refloat duty @1 consul-3/fence --close --reason 'disk was shredded'
+
+A step with `reach: later` skips an unreachable host and leaves its work as a duty of the run. A host that starts its \
+services at boot may rejoin the cluster before its duty is done; if it must not, isolate it first. If a host was rebuilt, \
+close its duty.
+
+The guards of a duty are asked again first. At a terminal, a destructive run asks before it changes a host. If a guard \
+from before the duty no longer holds, a person must confirm. Afterwards the run's proof is repeated; while it fails, the \
+run needs attention, and this command repeats it.
+
+Secrets are not stored. Those that the runbook reads from a variable, file or command are read again; pass the others \
+with `-p`.
+
+Exit codes:
+  · 0    all done
+  · 1    failed
+  · 2    invalid command line
+  · 3    invalid param
+  · 4    refused
+  · 5    needs attention: an outcome is unknown, or the proof no longer holds
+  · 6    a host is still unreachable, or the journal cannot be read";
+
+/// Of `validate`.
+pub const VALIDATE: &str = "\
+Examples:
+  refloat validate
+  refloat validate runbooks/web/api-is-down.yaml -i inventory.yaml
+
+Exit codes:
+  · 0    no mistakes
+  · 2    invalid command line
+  · 3    mistakes found";
+
+/// Of `report`.
+pub const REPORT: &str = "\
+Examples:
+  refloat report
+  refloat report --format html > report.html
+  refloat report @2 --format markdown > post-mortem.md
+  refloat report @2 --as-test > runbooks/web/api-is-down.test.yaml
+  refloat report @2 --verify
+
+Exit codes:
+  · 0    shown
+  · 1    the history is damaged
+  · 2    invalid command line
+  · 6    no such run, or the journal cannot be read";
+
+/// Of `drill`.
+pub const DRILL: &str = "\
+Examples:
+  refloat drill consul/quorum-loss
+  refloat drill consul/quorum-loss --variant main -n 5
+  refloat drill --history
+  refloat drill consul/outages --random 20 --seed 1 --jobs 2
+
+A drill starts a lab, breaks it, runs the runbook, verifies the result and removes the lab.
+
+With `--random`, the faults come from a seed, and a simulated person follows `refloat diagnose`.
+
+Exit codes:
+  · 0    all as expected
+  · 1    a drill ended differently, or an outage as `harm`, `false` or `stuck`
+  · 3    invalid file
+  · 4    refused: this machine cannot run a lab (see `refloat doctor`), or others can write a file
+  · 6    the journal or a file is unavailable, or an outage could not be judged
+  · 130  cancelled";
+
+/// Of `test`.
+pub const TEST: &str = "\
+Examples:
+  refloat test
+  refloat test consul/quorum-loss
+  refloat test consul/quorum-loss --case alone --show
+
+Exit codes:
+  · 0    all cases passed
+  · 1    a case failed
+  · 2    invalid command line
+  · 3    invalid file";
+
+/// Of `actions`.
+pub const ACTIONS: &str = "\
+Examples:
+  refloat actions
+  refloat actions service";
+
+/// Of `schema`.
+pub const SCHEMA: &str = "\
+Examples:
+  refloat schema > runbook.schema.json
+  refloat schema inventory > inventory.schema.json
+  refloat schema openapi    # the API of `refloat serve`
+
+Editors with the YAML language server find the schema by the first line of a file:
+  # yaml-language-server: $schema=runbook.schema.json";
+
+/// Of `notify`.
+pub const NOTIFY: &str = "\
+Examples:
+  refloat notify --test
+  refloat notify --test team    # only this channel
+  refloat notify                # send now what failed before
+
+`refloat check` notifies the channels in refloat.yaml:
+  notify:
+    team: { slack: { url: { env: SLACK_URL } } }
+    pager: { pagerduty: { routing_key: { file: pager.key } }, only: outage }
+    ops: { mail: { host: smtp.example.org, from: refloat@example.org, to: ops@example.org } }
+    bot: { webhook: { url: https://example.org/refloat, secret: { env: BOT_KEY } } }
+
+A test triggers a PagerDuty alert and resolves it at once, which may page somebody.
+
+Exit codes:
+  · 0    every channel accepted its messages
+  · 1    a channel failed
+  · 2    wrong command line
+  · 3    invalid settings, or no channels
+  · 6    the journal cannot be used";
+
+/// Of `doctor`.
+pub const DOCTOR: &str = "\
+Examples:
+  refloat doctor
+  refloat doctor -i inventory.yaml    # also check the age of the inventory
+
+Exit codes:
+  · 0    nothing is missing
+  · 1    something is missing";
+
+/// Of `attach`.
+pub const ATTACH: &str = "\
+Examples:
+  refloat attach       # the latest run
+  refloat attach @2
+
+Ctrl-C stops watching; the run continues.
+
+Exit codes: that of the run, or 75 if the run has not ended";
+
+/// Of `cancel`.
+pub const CANCEL: &str = "\
+Examples:
+  refloat cancel @1          # let running steps finish, start no others
+  refloat cancel @1 --now    # also stop running steps on the hosts
+
+Nothing is undone, even if the runbook says `on_failure: undo`. Afterwards, continue with `refloat resume`, or undo the \
+changes with `refloat undo`.";
+
+/// Of `approve`.
+pub const APPROVE: &str = "\
+Examples:
+  refloat approve               # list the runs that wait on this machine
+  refloat approve 01kd3v7q2m    # read the plan and the question, then decide
+  refloat approve 01kd3v7q2m --refuse --reason 'db-1 is still up'
+
+Use your own login on the machine of the run, without sudo or su.
+
+Exit codes:
+  · 0    listed, or your decision is recorded
+  · 2    invalid command line
+  · 4    nothing is recorded: the run does not wait, you may not approve, or there is no terminal
+  · 6    the run did not answer
+  · 130  you left without a decision";
+
+/// Of `note`.
+pub const NOTE: &str = "\
+Examples:
+  refloat note @1 'power-cycled the switch by hand'";
+
+/// Of `runbooks`.
+pub const RUNBOOKS: &str = "\
+Examples:
+  refloat runbooks
+  refloat runbooks copy consul/quorum-loss
+
+Exit codes:
+  · 0    done
+  · 2    no such runbook
+  · 4    a file exists already
+  · 6    a file cannot be written";
+
+/// Of `readiness`.
+pub const READINESS: &str = "\
+Examples:
+  refloat readiness
+  refloat readiness consul --max-age 8d    # with weekly checks
+  refloat readiness --forget web/old       # after you removed a runbook
+
+It reads the journal, and asks no host. `refloat check` brings it up to date.
+
+Exit codes:
+  · 0    all are ready
+  · 1    one is not ready, invalid or outdated, or none was checked
+  · 2    invalid command line
+  · 6    the journal cannot be read";
+
+/// Of `runs`.
+pub const RUNS: &str = "\
+Examples:
+  refloat runs
+  refloat runs --status failed --since 7d
+  refloat runs consul/quorum-loss --chart
+  refloat runs --export @1 run.refloat    # move a run to another machine,
+  refloat runs --import run.refloat       # and import it there
+  refloat runs --repair                   # save what is left of a damaged journal
+  refloat runs --migrate --store postgres://db/refloat
+
+An exported run contains no secrets. It can be resumed on one machine only: to resume it here again, import it back.
+
+Exit codes:
+  · 0    done
+  · 2    invalid command line
+  · 4    refused: the run is still in progress, or the file is invalid
+  · 6    the journal cannot be read";
+
+/// Of `lab`.
+pub const LAB: &str = "\
+Examples:
+  refloat lab up 3                        # three hosts that run Consul
+  refloat lab up 2 --group redis          # two hosts for your own service: redis-1 and redis-2
+  refloat lab ssh consul-1
+  refloat lab break power-off consul-2
+  refloat lab run -- refloat hosts -i inventory.yaml --ping    # a command inside its network
+  refloat lab down";
+
+/// Of `bundle`.
+pub const BUNDLE: &str = "\
+Examples:
+  refloat bundle refloat.tar.gz -i INVENTORY                            for the stick in the drawer
+  refloat bundle refloat.tar.gz -i INVENTORY --binary refloat-static    with a refloat that runs on any Linux
+
+On the other machine:
+  tar xzf refloat.tar.gz && cd refloat
+  ./refloat run NAME -i inventory
+
+Exit codes:
+  · 0    written
+  · 2    wrong command line
+  · 3    invalid inventory or runbook
+  · 4    the file exists and is no bundle, or a secret would be in it
+  · 6    a file cannot be read or written";
+
+/// Of `diagnose`.
+pub const DIAGNOSE: &str = "\
+Examples:
+  refloat diagnose -i inventory.yaml
+  refloat diagnose consul -i inventory.yaml -p servers=dc2
+  refloat diagnose -i inventory.yaml --output json
+
+A diagnosis only reads. It recommends the mildest recovery first, and offers to start it at a terminal. That run has \
+the guards, the confirmation and the exit code of `refloat run`.
+
+Exit codes:
+  · 0    healthy
+  · 1    degraded, outage or unknown
+  · 2    invalid command line
+  · 3    invalid inventory, or no survey applies to it
+  · 130  cancelled";
+
+/// Of `check`.
+pub const CHECK: &str = "\
+Examples:
+  refloat check -i inventory.yaml
+  refloat check consul/quorum-loss -i inventory.yaml -p lost=consul-3 --now
+  refloat check consul/quorum-loss -i inventory.yaml --diff
+  refloat check -i inventory.yaml --notify 'mail -s refloat ops@example.com'
+
+A check tells whether a run could start, with all reasons why not, and whether the outage is present. Params that you do \
+not set take the value under `rehearse` in the runbook. Without `-p`, a runbook that `refloat diagnose` would recommend \
+gets the params that it would recommend.
+
+The channels in refloat.yaml get one message for each cause that is new or gone: see `refloat notify --help`.
+
+The command of `--notify` gets the change as JSON on standard input; `--webhook` sends the same JSON. Its header \
+`X-Refloat-Signature` is `sha256=` and the HMAC-SHA256 of the body, with the key in `REFLOAT_WEBHOOK_SECRET`. If either \
+fails, the next check sends it again; the exit code stays the same.
+
+Exit codes:
+  · 0    ready
+  · 1    not ready
+  · 2    invalid command line
+  · 3    invalid file or param
+  · 4    with --now: no outage; with --plan: the plan is out of date
+  · 6    the journal is unavailable
+  · 130  cancelled";
+
+/// Of `resume`.
+pub const RESUME: &str = "\
+Examples:
+  refloat resume                                     # the newest run that can be resumed
+  refloat resume @1 --retry-failed
+  refloat resume @1 --skip recover/note
+  refloat resume @1 --mark recover/fence@web-3=ok    # you saw that it took effect
+
+A run keeps its original plan: later edits to its files do not count. Completed steps do not run again. An interrupted \
+undo is resumed as an undo.
+
+Secrets are not stored. Those that the runbook reads from a variable, file or command are read again; pass the others \
+with `-p`.
+
+To resume a run on another machine, see `refloat runs --export`.
+
+Exit codes: as for `refloat run`";
+
+/// Of `run`.
+pub const RUN: &str = "\
+Examples:
+  refloat run consul/quorum-loss -i inventory.yaml -p lost=consul-3
+  refloat run consul/quorum-loss -i inventory.yaml -p lost=consul-3 --step
+  refloat run --plan plan.json
+  refloat run --plan plan.json --confirm dc1@1a2b3c4d    # without a terminal
+
+`--confirm` takes the answer and the first 8 or more digits of the plan's digest, which `refloat plan` prints.
+
+A saved plan is refused if its files would now do something else; refloat shows the difference. If the files are not on \
+this machine, the plan runs as saved. Secrets are not saved: those that the runbook reads from a variable, file or command \
+are read again. Pass the others with `-p`, those of a host as `HOST/NAME=VALUE`.
+
+Before `--takeover`, make sure that the other run has to end. OWNER is its ID, from the refusal message.
+
+Exit codes:
+  · 0    success
+  · 1    failed after the first change
+  · 2    invalid command line
+  · 3    invalid file or param
+  · 4    refused before the first change
+  · 5    needs attention: an outcome is unknown, or an undo is incomplete
+  · 6    a host or the journal is unavailable; nothing was changed
+  · 75   detached: resume the run, or watch it with `refloat attach`
+  · 130  cancelled";
+
+/// Of `hosts`.
+pub const HOSTS: &str = "\
+Examples:
+  refloat hosts -i inventory.yaml
+  refloat hosts 'web:!web-3' -i inventory.yaml
+  refloat hosts web -i inventory.yaml --ping
+  refloat hosts web-1 -i hosts.ini    # each value with its origin
+  refloat hosts -i hosts.ini --convert > inventory.yaml
+
+Exit codes:
+  · 0    shown; with --ping, all hosts are reachable
+  · 2    invalid command line
+  · 3    invalid inventory or selector
+  · 6    with --ping: a host is unreachable";
+
+/// Of `completions`.
+pub const COMPLETIONS: &str = "\
+Examples:
+  refloat completions bash > ~/.local/share/bash-completion/completions/refloat
+  refloat completions zsh > ~/.zfunc/_refloat
+  refloat completions fish > ~/.config/fish/completions/refloat.fish
+
+For zsh, put `fpath+=~/.zfunc` before `compinit` in ~/.zshrc.";
+
+/// Of `man`.
+pub const MAN: &str = "\
+Examples:
+  refloat man | man -l -
+  refloat man ~/.local/share/man/man1    # then: man refloat-run";
+
+/// Of `new`.
+pub const NEW: &str = "\
+At a terminal it asks for what you leave out.
+
+Examples:
+  refloat new web/restart
+  refloat new shop/api-is-down --pattern fail-over --service api --hosts shop
+
+Exit codes:
+  · 0    written
+  · 2    wrong command line
+  · 4    a file exists already, nothing was written
+  · 6    cannot write";
+
+/// Of `undo`.
+pub const UNDO: &str = "\
+Examples:
+  refloat undo @1
+  refloat undo @1 --yes --reason 'slower than before'
+  refloat undo @1 --confirm undo@1a2b3c4d    # a destructive run, without a terminal
+
+Changes are undone newest first: files, folders, links, moves and services by refloat itself, everything else by the `undo` \
+steps of the runbook. refloat lists them and asks before it starts. If one change on a host cannot be undone, all changes on \
+that host stay.
+
+After a point of no return, a run cannot be undone; refloat then says how to continue. Hosts keep the data for an undo until \
+another run has changed them and ended. To continue an interrupted undo, repeat the command.
+
+PLAN is the first 8 or more digits of the plan's digest, which `refloat report` shows.
+
+Exit codes:
+  · 0    undone, or nothing to undo
+  · 2    invalid command line
+  · 3    invalid param
+  · 4    refused; nothing was changed
+  · 5    incomplete; refloat shows how to undo the rest by hand
+  · 6    no host is reachable, or the journal is unavailable
+  · 75   detached: repeat the command to continue
+  · 130  cancelled";
+
+/// Of `why`.
+pub const WHY: &str = "\
+Examples:
+  refloat why recover/stop@consul-1    # why a step ran on a host
+  refloat why @1 choose                # why a run chose these hosts
+  refloat why safe                     # what the guards of a step found
+
+It shows the guards and answers that let a step run, the values it used, and where each came from.
+
+UNIT is the path or ID of a step, or STEP@HOST. Write STEP[ITEM]@HOST for an item of a loop, and STEP@HOST:PLACE if another \
+host did the work.
+
+Exit codes:
+  · 0    shown
+  · 2    no such step or unit
+  · 6    no such run, or the journal cannot be read";

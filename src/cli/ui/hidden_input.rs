@@ -1,0 +1,93 @@
+//! Reads a line at the terminal without showing it. No thread blocks on it, so a cancelled question takes no later input.
+
+use std::io::{IsTerminal as _, stderr, stdin};
+use std::os::fd::AsFd as _;
+use std::sync::{Mutex, PoisonError};
+
+use rustix::termios::{LocalModes, OptionalActions, QueueSelector, Termios, tcflush, tcgetattr, tcgetpgrp, tcsetattr};
+use secrecy::SecretString;
+use secrecy::zeroize::Zeroizing;
+use tokio::net::unix::pipe::Receiver;
+
+/// Whether standard input is a terminal. A job in the background has none: reading it would stop the job.
+pub fn is_possible() -> bool {
+    stdin().is_terminal() && !tcgetpgrp(stdin()).is_ok_and(|group| group != rustix::process::getpgrp())
+}
+
+/// The terminal's modes from before [`Muted`].
+static AUDIBLE: Mutex<Option<Termios>> = Mutex::new(None);
+
+/// While it is held the terminal shows nothing that is typed, so that an answer that comes early stays hidden too.
+pub struct Muted(());
+
+impl Muted {
+    /// None without a terminal.
+    pub fn new() -> Option<Self> {
+        let modes = tcgetattr(stdin()).ok().filter(|_| is_possible())?;
+        *AUDIBLE.lock().unwrap_or_else(PoisonError::into_inner) = Some(modes);
+        let muted = Self(());
+        muted.set(true);
+        Some(muted)
+    }
+
+    /// Hides what is typed, or shows it for a question that is no secret.
+    #[expect(clippy::unused_self, reason = "only who holds it may")]
+    pub fn set(&self, muted: bool) {
+        let Some(mut modes) = AUDIBLE.lock().unwrap_or_else(PoisonError::into_inner).clone() else { return };
+        if muted {
+            modes.local_modes.remove(LocalModes::ECHO);
+            modes.local_modes.insert(LocalModes::ECHONL);
+        }
+        if is_possible() {
+            let _ = tcsetattr(stdin(), OptionalActions::Now, &modes);
+        }
+    }
+}
+
+impl Drop for Muted {
+    fn drop(&mut self) {
+        unmute();
+    }
+}
+
+/// Ends [`Muted`], also for a process that exits without unwinding. What was typed and not read must not reach the shell.
+pub fn unmute() {
+    let modes = AUDIBLE.lock().unwrap_or_else(PoisonError::into_inner).take();
+    if let Some(modes) = modes.filter(|_| is_possible()) {
+        let _ = tcflush(stdin(), QueueSelector::IFlush);
+        let _ = tcsetattr(stdin(), OptionalActions::Now, &modes);
+    }
+}
+
+/// Turns the echo back on when it is dropped.
+struct Hidden(Termios);
+
+impl Drop for Hidden {
+    fn drop(&mut self) {
+        // half a password must not reach the user's shell
+        let _ = tcsetattr(stdin(), OptionalActions::Flush, &self.0);
+        show("\n");
+    }
+}
+
+/// The line that is typed after the prompt; none at the end of input.
+pub async fn line(prompt: &str) -> Option<SecretString> {
+    let hidden = Hidden(tcgetattr(stdin()).ok()?);
+    let mut modes = hidden.0.clone();
+    modes.local_modes.remove(LocalModes::ECHO);
+    modes.local_modes.insert(LocalModes::ICANON);
+    tcsetattr(stdin(), OptionalActions::Flush, &modes).ok()?;
+    show(prompt);
+    // only to wait on: the terminal stays in blocking mode
+    let terminal = Receiver::from_owned_fd_unchecked(stdin().as_fd().try_clone_to_owned().ok()?).ok()?;
+    terminal.readable().await.ok()?;
+    // a terminal is readable when it has a whole line, which is at most this long
+    let mut bytes = Zeroizing::new(vec![0; 4096]);
+    let len = rustix::io::read(stdin(), &mut bytes[..]).ok()?;
+    Some(String::from_utf8_lossy(&bytes[..len]).strip_suffix('\n')?.into())
+}
+
+/// Writes to the terminal itself if possible, because standard error may be redirected.
+fn show(text: &str) {
+    let _ = rustix::io::write(stdin(), text.as_bytes()).or_else(|_| rustix::io::write(stderr(), text.as_bytes()));
+}

@@ -1,0 +1,78 @@
+//! The log on standard error. Every line passes [`Line`], which masks secrets and escapes control characters.
+
+use std::io::{IsTerminal as _, Write};
+
+use tracing_subscriber::EnvFilter;
+
+use crate::base::secret::Redactor;
+use crate::cli::args::Output;
+use crate::cli::env;
+use crate::report::{CLEAR, escape, inert};
+
+/// Sets up the log, by `-v`, `-vv` or `REFLOAT_LOG`.
+pub fn init(verbose: u8, format: Output) {
+    let level = match (verbose, format) {
+        (0, Output::Text) => "warn",
+        (0, Output::Json) => "warn,refloat=info",
+        (1, _) => "refloat=debug",
+        _ => "refloat=trace",
+    };
+    let filter = EnvFilter::try_from_env("REFLOAT_LOG").unwrap_or_else(|_| EnvFilter::new(level));
+    let log = tracing_subscriber::fmt()
+        .with_ansi(false)
+        .with_ansi_sanitization(false)
+        .with_env_filter(filter)
+        .with_writer(move || Line(format));
+    match format {
+        Output::Text => log.without_time().init(),
+        Output::Json => log.json().flatten_event(true).with_current_span(false).init(),
+    }
+}
+
+/// Takes one whole line in each write.
+struct Line(Output);
+
+impl Write for Line {
+    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
+        let line = safe(String::from_utf8_lossy(bytes).trim_end_matches('\n'), self.0, Redactor::of_process());
+        let mut err = std::io::stderr();
+        // removes the panel of a live display; without the return, a prompt stays
+        let clear = if err.is_terminal() && env::supports_cursor() { CLEAR.trim_start_matches('\r') } else { "" };
+        // a log that cannot be written stops nothing
+        let _ = err.write_all(format!("{clear}{line}\n").as_bytes());
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        Ok(())
+    }
+}
+
+/// JSON is masked value by value, so that it stays JSON whatever the secret is.
+fn safe(line: &str, format: Output, redactor: &Redactor) -> String {
+    match (format, serde_json::from_str(line)) {
+        (Output::Json, Ok(json)) => inert(&redactor.redact_json(json).as_value().to_string()),
+        _ => escape(redactor.redact(line).as_str()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    #[test]
+    fn lines_are_masked_and_inert() {
+        let (secret, redactor) = ("pa\"ss\\wo\nrd", Redactor::default());
+        redactor.learn(&secret.into());
+        redactor.learn(&"\",\"n\"".into());
+        let text = format!("{secret} {secret:?} \u{1b}[2J\n");
+        assert_eq!(safe(&text, Output::Text, &redactor), "[secret] \"[secret]\" \\u{1b}[2J\\n");
+
+        let line = safe(&json!({ "message": text + "\u{9b}", "n": 1 }).to_string(), Output::Json, &redactor);
+        assert!(!line.contains(char::is_control), "{line}");
+        let masked = json!({ "message": "[secret] \"[secret]\" \u{1b}[2J\n\u{9b}", "n": 1 });
+        assert_eq!(serde_json::from_str::<Value>(&line).expect("JSON"), masked);
+    }
+}

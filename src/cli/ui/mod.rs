@@ -1,0 +1,21 @@
+//! The terminal: output, help, questions and signals.
+
+#[macro_use]
+pub mod print;
+
+pub mod drift;
+pub mod execute;
+pub mod files;
+pub mod help_text;
+pub mod hidden_input;
+pub mod last_runs;
+pub mod limits;
+pub mod live_output;
+pub mod logging;
+pub mod operator;
+pub mod passwords;
+pub mod plan_text;
+pub mod signals;
+pub mod usual_time;
+pub mod verb_groups;
+pub mod welcome;

@@ -1,0 +1,281 @@
+//! Answers the questions of a run: from `--confirm`, from `--yes`, or at the terminal.
+
+use std::collections::VecDeque;
+use std::fs::File;
+use std::io::{BufRead as _, BufReader, IsTerminal as _, Write as _};
+use std::os::fd::AsFd as _;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use rustix::io::Errno;
+use rustix::termios::{QueueSelector, tcflush, tcgetattr};
+use tokio::sync::{mpsc, watch};
+
+use super::hidden_input::Muted;
+use super::{plan_text, print};
+use crate::base::BoxFuture;
+use crate::base::exit::Exit;
+use crate::base::ids::RunId;
+use crate::controller;
+use crate::exec::approval_socket;
+use crate::exec::{Calls, CancelLevel, Canceller, Expects, Operator, Question, Reply};
+use crate::plan::{self, Plan};
+use crate::runbook::Approvers;
+
+/// How long to wait for the reporter to show a question before the prompt.
+const SHOWN_WITHIN: Duration = Duration::from_secs(2);
+
+/// Answers from the command line first, then from the terminal.
+pub struct TerminalOperator {
+    /// The answers of `--confirm`, in order.
+    pub given: Mutex<VecDeque<String>>,
+    /// Whether `--yes` answers.
+    pub yes: bool,
+    /// Whether an `ask` uses its default without a terminal.
+    pub defaults: bool,
+    pub run: RunId,
+    pub plan: Arc<Plan>,
+    /// How many questions the reporter has shown.
+    pub shown: watch::Receiver<usize>,
+    /// How many questions were asked.
+    pub asked: Mutex<usize>,
+    /// The lines that the user types.
+    pub lines: Lines,
+    /// Hides what is typed, if the runbook has a sensitive `ask`.
+    pub muted: Option<Muted>,
+    /// To detach if the terminal is closed at a question.
+    pub canceller: Canceller,
+}
+
+impl TerminalOperator {
+    /// Waits until the reporter has shown the question, so that the prompt is below it.
+    async fn until_shown(&self) {
+        let number = {
+            let mut asked = lock(&self.asked);
+            *asked += 1;
+            *asked
+        };
+        let mut shown = self.shown.clone();
+        let _ = tokio::time::timeout(SHOWN_WITHIN, shown.wait_for(|n| *n >= number)).await;
+    }
+
+    /// Prompts for a line, and again whenever the reporter has written below the prompt.
+    async fn line(&self, expects: &Expects) -> Option<String> {
+        let mut shown = self.shown.clone();
+        shown.mark_unchanged();
+        loop {
+            prompt(expects);
+            tokio::select! {
+                line = self.lines.line() => return line,
+                Ok(()) = shown.changed() => print::tell("\r"),
+            }
+        }
+    }
+
+    /// The answer, if it needs no terminal.
+    fn unattended(&self, question: &Question) -> Option<Reply> {
+        let by = |how: &str| format!("{} ({how})", controller::operator());
+        if let Expects::Way { .. } = question.expects {
+            // `--confirm` does not answer the questions of `--step`
+            return if has_terminal() { None } else { Some(Reply::Nobody("no terminal to ask at".to_owned())) };
+        }
+        if let Some(text) = lock(&self.given).pop_front() {
+            return Some(Reply::Typed { text, by: by("--confirm") });
+        }
+        let terminal = has_terminal();
+        match &question.expects {
+            Expects::Consent(text) if self.yes => Some(Reply::Typed { text: text.clone(), by: by("--yes") }),
+            Expects::Answer { default: Some(text), .. } if self.yes || (self.defaults && !terminal) => {
+                Some(Reply::Typed { text: text.clone(), by: by("the default") })
+            }
+            _ if terminal => None,
+            expects => {
+                let value = match expects {
+                    Expects::Answer { .. } => "VALUE".to_owned(),
+                    Expects::Consent(_) | Expects::Deed | Expects::Way { .. } => expects.words().replace('\'', r"'\''"),
+                };
+                let why =
+                    format!("no terminal to ask at; answer with --confirm '{value}@{}'", self.plan.digest.short());
+                Some(Reply::Nobody(why))
+            }
+        }
+    }
+}
+
+impl Operator for TerminalOperator {
+    fn has_answer(&self, question: &Question) -> bool {
+        matches!(question.expects, Expects::Consent(_)) && (self.yes || !lock(&self.given).is_empty())
+    }
+
+    fn approvers<'a>(&'a self, _step: &'a str, approvers: &'a Approvers) -> Calls<'a> {
+        approval_socket::listen(&self.run, approvers, plan_text::text(&self.plan, &plan::preview(&self.plan)).into())
+    }
+
+    fn ask<'a>(&'a self, question: &'a Question) -> BoxFuture<'a, Reply> {
+        Box::pin(async move {
+            if let Some(reply) = self.unattended(question) {
+                self.until_shown().await;
+                return reply;
+            }
+            // before the question shows: what is typed from then on is its answer
+            self.lines.discard().await;
+            let sensitive = question.is_sensitive(&self.plan.runbook);
+            let _echo = self.muted.as_ref().map(|muted| Echo::new(muted, !sensitive));
+            self.until_shown().await;
+            loop {
+                let Some(text) = self.line(&question.expects).await else {
+                    if self.lines.is_closed() {
+                        // not a refusal: the user is gone, as with SIGHUP
+                        let _ = self.canceller.at_least(CancelLevel::Leave);
+                        return std::future::pending().await;
+                    }
+                    return Reply::Nobody("the terminal was closed".to_owned());
+                };
+                match question.expects.typed(&text) {
+                    Ok(text) => return Reply::Typed { text, by: controller::operator() },
+                    // the reason quotes what was typed
+                    Err(_) if sensitive && !text.is_empty() => errln!("This answer does not fit."),
+                    Err(why) => drop(writeln!(anstream::stderr(), "{}", crate::report::escape(&why.to_string()))),
+                }
+            }
+        })
+    }
+}
+
+/// Shows or hides the answer to one question, and hides what is typed afterwards.
+struct Echo<'a>(&'a Muted);
+
+impl<'a> Echo<'a> {
+    fn new(muted: &'a Muted, shown: bool) -> Self {
+        muted.set(!shown);
+        Self(muted)
+    }
+}
+
+impl Drop for Echo<'_> {
+    fn drop(&mut self) {
+        self.0.set(true);
+    }
+}
+
+/// Refuses `--step` where nobody can answer.
+pub fn can_ask(by_step: bool) -> Result<(), Exit> {
+    if by_step && !has_terminal() {
+        print::error("--step needs a terminal to ask at; use one, or leave out --step");
+        return Err(Exit::Refused);
+    }
+    Ok(())
+}
+
+/// Whether standard input is a terminal.
+pub fn has_terminal() -> bool {
+    std::io::stdin().is_terminal()
+}
+
+fn prompt(expects: &Expects) {
+    let words = crate::report::escape(&expects.words());
+    let mut err = anstream::stderr();
+    let _ = match expects {
+        Expects::Consent(text) if text == "no" => write!(err, "Type no to continue, or press Ctrl-C to stop: "),
+        Expects::Consent(_) => write!(err, "Type {words} to continue, or no to stop: "),
+        Expects::Deed => write!(err, "Type {words} when it is done, or no to stop: "),
+        Expects::Answer { .. } | Expects::Way { .. } => write!(err, "Type {words}: "),
+    };
+    let _ = err.flush();
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The lines that the user types. One thread reads them all, from the first question on. With a thread per question,
+/// that of a withdrawn one would take the answer to the next.
+pub struct Lines {
+    terminal: Option<File>,
+    lines: tokio::sync::Mutex<Option<mpsc::UnboundedReceiver<String>>>,
+}
+
+impl Lines {
+    /// The lines at this program's terminal.
+    pub fn here() -> Self {
+        Self::at(std::io::stdin().as_fd().try_clone_to_owned().ok().map(File::from))
+    }
+
+    fn at(terminal: Option<File>) -> Self {
+        Self { terminal, lines: tokio::sync::Mutex::new(None) }
+    }
+
+    /// Discards what was typed before a question, if the terminal can do that.
+    pub async fn discard(&self) {
+        if let Some(terminal) = &self.terminal {
+            let _ = tcflush(terminal, QueueSelector::IFlush);
+        }
+        if let Some(lines) = &mut *self.lines.lock().await {
+            while lines.try_recv().is_ok() {}
+        }
+    }
+
+    /// Whether the terminal is closed, and not only at the end of its input.
+    fn is_closed(&self) -> bool {
+        self.terminal.as_ref().is_some_and(|terminal| tcgetattr(terminal).is_err_and(|errno| errno == Errno::IO))
+    }
+
+    /// The next line; `None` at the end.
+    pub async fn line(&self) -> Option<String> {
+        let mut lines = self.lines.lock().await;
+        let lines = match &mut *lines {
+            Some(lines) => lines,
+            unread => unread.insert(read_from(self.terminal.as_ref()?.try_clone().ok()?)),
+        };
+        lines.recv().await
+    }
+}
+
+/// Reads lines until the end. The thread holds nothing, so nobody has to wait for it.
+fn read_from(input: File) -> mpsc::UnboundedReceiver<String> {
+    let (sender, receiver) = mpsc::unbounded_channel();
+    std::thread::spawn(move || {
+        for line in BufReader::new(input).lines() {
+            let Ok(line) = line else { break };
+            if sender.send(line.trim_end_matches('\r').to_owned()).is_err() {
+                break;
+            }
+        }
+    });
+    receiver
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs::OpenOptions;
+    use std::os::unix::fs::OpenOptionsExt as _;
+
+    use futures_util::FutureExt as _;
+    use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn what_was_typed_before_the_question_does_not_answer_it() {
+        let keys = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).expect("a terminal");
+        grantpt(&keys).expect("ours");
+        unlockpt(&keys).expect("open");
+        let name = ptsname(&keys, Vec::new()).expect("a name").into_string().expect("a path");
+        let screen = OpenOptions::new()
+            .read(true)
+            .write(true)
+            .custom_flags(i32::try_from(rustix::fs::OFlags::NOCTTY.bits()).expect("a flag"))
+            .open(name)
+            .expect("the other end");
+        let mut keys = File::from(keys);
+        let typed = Lines::at(Some(screen));
+        keys.write_all(b"ahead\n").expect("typed");
+        typed.discard().await;
+        keys.write_all(b"after\n").expect("typed");
+        assert_eq!(typed.line().await.as_deref(), Some("after"));
+        // a question that is withdrawn takes no line with it
+        assert!(typed.line().now_or_never().is_none());
+        keys.write_all(b"next\n").expect("typed");
+        assert_eq!(typed.line().await.as_deref(), Some("next"));
+    }
+}

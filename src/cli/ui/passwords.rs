@@ -1,0 +1,146 @@
+//! Gets the passwords for sudo, doas and su: from the command line, from where the inventory says, or at the terminal.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use clap::Args;
+use secrecy::{ExposeSecret as _, SecretString};
+
+use super::signals::CancelHandle;
+use super::{hidden_input, live_output};
+use crate::base::BoxFuture;
+use crate::base::exit::Exit;
+use crate::base::privilege::Password;
+use crate::base::secret::SecretError;
+use crate::cli::runtime::OrExit as _;
+use crate::controller::secrets;
+use crate::exec::CancelLevel;
+use crate::report::escape;
+use crate::runbook::SecretFrom;
+use crate::transport::passwords::{Account, Passwords, Provider, Request, Typed};
+
+/// The longest password, in bytes. Some versions of sudo read no more, and would leave the rest to the shell.
+const MAX_BYTES: usize = 255;
+
+/// One password for all hosts.
+#[derive(Args, Debug)]
+pub struct PasswordArgs {
+    /// Ask once for the password of sudo, doas or su.
+    #[arg(short = 'K', long)]
+    ask_become_pass: bool,
+    /// Read that password from a file.
+    #[arg(long, alias = "become-password-file", value_name = "FILE", conflicts_with = "ask_become_pass")]
+    become_pass_file: Option<PathBuf>,
+}
+
+impl PasswordArgs {
+    /// The passwords of this process.
+    pub async fn read(&self, handle: &CancelHandle) -> Result<Arc<Passwords>, Exit> {
+        let given = tokio::select! {
+            biased;
+            given = self.given() => given.or_exit(Exit::Usage)?,
+            () = handle.cancel.reached(CancelLevel::NoNewWork) => return Err(Exit::Cancelled),
+            () = handle.cancel.reached(CancelLevel::Leave) => return Err(Exit::Cancelled),
+        };
+        Ok(Arc::new(Passwords::new(Box::<Controller>::default(), given)))
+    }
+
+    /// The option as it was given, for another command line.
+    pub fn option(&self) -> Option<String> {
+        let file = self.become_pass_file.as_ref().map(|file| format!("--become-pass-file={}", file.display()));
+        file.or_else(|| self.ask_become_pass.then(|| "-K".to_owned()))
+    }
+
+    async fn given(&self) -> Result<Option<SecretString>, String> {
+        if let Some(file) = &self.become_pass_file {
+            let read = read(Password::File(file.display().to_string()));
+            return read.map(Some).map_err(|why| format!("cannot read --become-pass-file: {why}"));
+        }
+        if !self.ask_become_pass {
+            return Ok(None);
+        }
+        if !hidden_input::is_possible() {
+            return Err("--ask-become-pass needs a terminal; use --become-pass-file instead".to_owned());
+        }
+        Ok(typed("Password for sudo, doas or su: ").await.filter(|text| !text.expose_secret().is_empty()))
+    }
+}
+
+/// This machine and its terminal.
+#[derive(Default)]
+struct Controller {
+    /// Ctrl-D has ended all questions.
+    declined: AtomicBool,
+}
+
+impl Provider for Controller {
+    fn read<'a>(&'a self, source: &'a Password) -> BoxFuture<'a, Result<SecretString, SecretError>> {
+        let source = source.clone();
+        Box::pin(async move {
+            // a password manager may ask at the terminal
+            let may_ask = matches!(source, Password::Command(_)) && hidden_input::is_possible();
+            let _screen = if may_ask { Some(live_output::pause().await) } else { None };
+            tokio::task::spawn_blocking(|| read(source)).await.map_err(std::io::Error::from)?
+        })
+    }
+
+    fn ask<'a>(&'a self, request: &'a Request<'a>) -> BoxFuture<'a, Typed> {
+        Box::pin(async move {
+            if self.declined.load(Ordering::SeqCst) || !hidden_input::is_possible() {
+                return Typed::Nothing;
+            }
+            let _screen = live_output::pause().await;
+            while let Some(text) = typed(&prompt(request)).await {
+                match text.expose_secret() {
+                    "" if request.has_previous => return Typed::Previous,
+                    "" => {}
+                    _ => return Typed::Password(text),
+                }
+            }
+            self.declined.store(true, Ordering::SeqCst);
+            Typed::Nothing
+        })
+    }
+}
+
+fn prompt(request: &Request<'_>) -> String {
+    let Account { host, user, method } = request.account;
+    let (host, user) = (escape(host), escape(user));
+    let rejected = if request.after_rejection { format!("{host} rejected the password.\n") } else { String::new() };
+    let offer = if request.has_previous { " (Enter: the previous one, for all hosts)" } else { "" };
+    format!("{rejected}{method} password for {user} on {host}{offer}: ")
+}
+
+/// Asks until the line can be a password, or is empty. None at the end of input.
+async fn typed(prompt: &str) -> Option<SecretString> {
+    loop {
+        match checked(hidden_input::line(prompt).await?) {
+            Ok(text) => return Some(text),
+            Err(why) => errln!("Invalid password: {why}."),
+        }
+    }
+}
+
+fn read(source: Password) -> Result<SecretString, SecretError> {
+    let text = match source {
+        Password::Env(variable) => {
+            let name = variable.name();
+            secrets::read(&SecretFrom::Env(name.to_owned()))?.ok_or_else(|| SecretError::Unset(name.to_owned()))?
+        }
+        Password::File(path) => secrets::read(&SecretFrom::File(path))?.unwrap_or_default(),
+        Password::Command(words) => secrets::read(&SecretFrom::Command(words))?.unwrap_or_default(),
+        Password::Literal(literal) => literal.exposed().ok_or(SecretError::Withheld)?.to_owned(),
+    };
+    checked(text.trim_end_matches(['\r', '\n']).into())
+}
+
+/// A second line would reach the shell as a command, and a terminal interprets control characters.
+fn checked(password: SecretString) -> Result<SecretString, SecretError> {
+    match password.expose_secret() {
+        text if text.contains(['\r', '\n']) => Err(SecretError::ManyLines),
+        text if text.contains(|c: char| c.is_control() && c != '\t') => Err(SecretError::ControlCharacter),
+        text if text.len() > MAX_BYTES => Err(SecretError::TooLong { limit: MAX_BYTES }),
+        _ => Ok(password),
+    }
+}

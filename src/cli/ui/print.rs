@@ -1,0 +1,136 @@
+//! Prints results, errors and diagnostics. Only the reporter of a run writes to standard output by itself.
+
+use std::io::{ErrorKind, IsTerminal as _, Write as _};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use crate::base::diag::{Diagnostic, Severity};
+use crate::base::exit::Exit;
+use crate::base::reason::{Code, Reason};
+use crate::base::span::Sources;
+use crate::journal::JournalError;
+use crate::report::{Look, diagnostics, escape_lines, inert};
+use crate::serve::jobs::ErrorLine;
+
+use crate::cli::args::{Common, Output};
+
+/// Prints a line to standard output.
+macro_rules! outln {
+    () => { $crate::cli::ui::print::print("\n") };
+    ($($words:tt)*) => { $crate::cli::ui::print::print(&(format!($($words)*) + "\n")) };
+}
+
+/// Prints to standard output.
+macro_rules! out {
+    ($($words:tt)*) => { $crate::cli::ui::print::print(&format!($($words)*)) };
+}
+
+/// Prints a line to standard error.
+macro_rules! errln {
+    ($($words:tt)*) => { $crate::cli::ui::print::tell(&(format!($($words)*) + "\n")) };
+}
+
+/// Prints to standard error, and ignores failures: everything important is in the journal.
+pub fn tell(text: &str) {
+    let mut out = anstream::stderr();
+    let _ = out.write_all(text.as_bytes()).and_then(|()| out.flush());
+}
+
+/// Whether a write to standard output failed.
+static LOST: AtomicBool = AtomicBool::new(false);
+
+/// Prints to standard output. Ignores a closed pipe. Any other failure is reported once and makes the command fail.
+pub fn print(text: &str) {
+    if LOST.load(Ordering::Relaxed) {
+        return;
+    }
+    let mut out = anstream::stdout();
+    match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
+        Err(failed) if failed.kind() != ErrorKind::BrokenPipe => {
+            LOST.store(true, Ordering::Relaxed);
+            error(format!("cannot write to standard output: {failed}"));
+        }
+        _ => {}
+    }
+}
+
+/// How standard output looks. Only a terminal has a width.
+pub fn look() -> Look {
+    let look = Look::of_stdout();
+    Look { width: if std::io::stdout().is_terminal() { look.width } else { usize::MAX }, ..look }
+}
+
+/// Whether some output was lost.
+pub fn lost() -> bool {
+    LOST.load(Ordering::Relaxed)
+}
+
+/// Prints an error with its causes.
+pub fn failure(failed: &(dyn std::error::Error + 'static)) {
+    let causes = std::iter::successors(Some(failed), |error| error.source());
+    let code = if failed.is::<JournalError>() { Code::NoJournal } else { Code::ControllerError };
+    reason(Reason::new(code, causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")));
+}
+
+/// Columns of a diagnostic.
+const WIDTH: usize = 100;
+
+/// Prints findings; the exit code tells whether one is an error.
+pub fn findings(sources: &Sources, findings: &[Diagnostic], common: &Common) -> Exit {
+    match common.output {
+        Output::Json => {
+            json(&serde_json::json!({ "diagnostics": diagnostics::json(sources, findings) }));
+        }
+        Output::Text if findings.is_empty() => {}
+        // without the lines of files, which are not for everyone who sees a job
+        Output::Text if FOR_SERVER.load(Ordering::Relaxed) => {
+            let errors = findings.iter().filter(|finding| finding.severity == Severity::Error);
+            errors.for_each(|error| reason(error.reason(sources)));
+        }
+        Output::Text => {
+            let color = anstream::stderr().current_choice() != anstream::ColorChoice::Never;
+            tell(&diagnostics::render(sources, findings, WIDTH, color));
+        }
+    }
+    if findings.iter().any(|finding| finding.severity == Severity::Error) { Exit::Text } else { Exit::Ok }
+}
+
+/// Prints an error that has no place in a file.
+pub fn error(message: impl std::fmt::Display) {
+    reason(Reason::new(Code::ControllerError, message.to_string()));
+}
+
+/// Prints why a command is refused, and returns its exit code.
+pub fn refusal(code: Code, why: impl std::fmt::Display) -> Exit {
+    reason(Reason::new(code, why.to_string()));
+    Exit::Refused
+}
+
+/// Whether a server reads the errors of this process.
+static FOR_SERVER: AtomicBool = AtomicBool::new(false);
+
+/// Prints each error as a line of JSON from now on.
+pub fn errors_for_server() {
+    FOR_SERVER.store(true, Ordering::Relaxed);
+}
+
+/// Prints an error with its code.
+pub fn reason(mut error: Reason<String>) {
+    error.text = escape_lines(&error.text).join("\n");
+    if FOR_SERVER.load(Ordering::Relaxed) {
+        errln!("{}", serde_json::json!(ErrorLine { error }));
+    } else {
+        errln!("error: {error}");
+    }
+}
+
+/// Prints JSON, without control characters.
+pub fn json(document: &serde_json::Value) {
+    outln!("{}", inert(&format!("{document:#}")));
+}
+
+/// Prints findings before the output of a command. With `--output json` only errors are printed, as the single
+/// document.
+pub fn findings_of_a_plan(sources: &Sources, all: &[Diagnostic], common: &Common) -> Exit {
+    let wrong = all.iter().any(|finding| finding.severity == Severity::Error);
+    if common.output == Output::Json && !wrong { Exit::Ok } else { findings(sources, all, common) }
+}

@@ -1,0 +1,113 @@
+//! Signals. The first Ctrl-C cancels the run: running steps finish, and no others start. The second one stops the
+//! running steps on the hosts. The third one detaches, as SIGTERM and SIGHUP do at once: the process ends, and the run
+//! can be resumed.
+
+use std::sync::Arc;
+
+use tokio::signal::unix::{Signal, SignalKind, signal};
+use tokio_util::task::AbortOnDropHandle;
+
+use super::{hidden_input, live_output};
+use crate::base::exit::Exit;
+use crate::base::task;
+use crate::exec::{Cancel, CancelLevel, Canceller};
+
+/// Cancels the work on a signal. Take it first: from then on, until the last clone is dropped, a signal ends the run
+/// with a verdict.
+#[derive(Clone)]
+pub struct CancelHandle {
+    pub canceller: Canceller,
+    pub cancel: Cancel,
+    /// Listens as long as it is held.
+    pub signals: Arc<AbortOnDropHandle<()>>,
+}
+
+impl CancelHandle {
+    pub fn new() -> Self {
+        let (canceller, cancel) = Cancel::pair();
+        let signals = Arc::new(listen(canceller.clone()));
+        Self { canceller, cancel, signals }
+    }
+
+    /// Whether the work was cancelled.
+    pub fn is_cancelled(&self) -> bool {
+        self.cancel.level() > CancelLevel::Go
+    }
+}
+
+/// Applies signals to a run, from the moment that this returns.
+fn listen(canceller: Canceller) -> AbortOnDropHandle<()> {
+    // nohup starts us with SIGHUP ignored: the run must outlive the terminal
+    let hangup = if ignored(SIGHUP) { None } else { Some(signal(SignalKind::hangup())) };
+    let others = [SignalKind::interrupt(), SignalKind::terminate()].map(signal);
+    task::spawn_owned(async move {
+        match (others, hangup.transpose()) {
+            ([Ok(interrupt), Ok(terminate)], Ok(hangup)) => obey(canceller, interrupt, terminate, hangup).await,
+            _ => std::future::pending().await,
+        }
+    })
+}
+
+const SIGHUP: u32 = 1;
+
+/// Whether this process was started with a signal ignored.
+fn ignored(signal: u32) -> bool {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
+    mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).is_some_and(|mask| mask >> (signal - 1) & 1 == 1)
+}
+
+async fn next(signal: &mut Option<Signal>) {
+    match signal {
+        Some(signal) => drop(signal.recv().await),
+        None => std::future::pending().await,
+    }
+}
+
+async fn obey(canceller: Canceller, mut interrupt: Signal, mut terminate: Signal, mut hangup: Option<Signal>) {
+    loop {
+        let ((before, now), insists) = tokio::select! {
+            _ = interrupt.recv() => (canceller.more(), true),
+            _ = terminate.recv() => (canceller.at_least(CancelLevel::Leave), true),
+            // a closed terminal causes several signals: from a question, the kernel, the shell
+            () = next(&mut hangup) => (canceller.at_least(CancelLevel::Leave), false),
+        };
+        let words = match now {
+            // recording that we detach failed, or takes too long
+            CancelLevel::Leave if before == CancelLevel::Leave && insists => {
+                hidden_input::unmute();
+                std::process::exit(Exit::Detached.code().into())
+            }
+            CancelLevel::Leave if before == CancelLevel::Leave => continue,
+            CancelLevel::Leave => "Detached. Running steps continue on the hosts.",
+            CancelLevel::StopHosts => "Stopping the running steps. Press Ctrl-C again to detach.",
+            CancelLevel::NoNewWork => {
+                "Cancelling after the running steps.\nPress Ctrl-C again to stop them, a third time to detach."
+            }
+            CancelLevel::Go => continue,
+        };
+        // a blocked terminal must not delay the end
+        drop(tokio::task::spawn_blocking(move || live_output::announce(words)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_signal_is_heard_at_once() {
+        use rustix::process::{Signal, getpid, kill_process};
+        for (sent, level) in [
+            (Signal::INT, CancelLevel::NoNewWork),
+            (Signal::TERM, CancelLevel::Leave),
+            (Signal::HUP, CancelLevel::Leave),
+        ] {
+            let handle = CancelHandle::new();
+            // its task has not run yet; without a handler this would end the process
+            kill_process(getpid(), sent).expect("a signal");
+            handle.cancel.reached(level).await;
+            assert_eq!(handle.cancel.level(), level);
+        }
+    }
+}

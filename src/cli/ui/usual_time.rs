@@ -1,0 +1,40 @@
+//! How long a runbook usually takes, from its latest successful runs and drills in the journal.
+
+use tokio::sync::watch;
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::base::task;
+use crate::event::{Activity, Mode};
+use crate::journal::{Filter, Journal, Location};
+
+/// How many runs count, and how many drills.
+const LATEST: usize = 10;
+
+/// Gives a live display the usual times. The run does not wait for them, and without a display nothing is read.
+pub fn look_up(location: &Location, runbook: &str, activity: &watch::Sender<Activity>) -> AbortOnDropHandle<()> {
+    let (location, runbook, activity) = (location.clone(), runbook.to_owned(), activity.clone());
+    task::spawn_owned(async move {
+        // a connection of its own: the run's writes must not queue behind it
+        if !activity.is_closed()
+            && let Ok(Ok(journal)) = tokio::task::spawn_blocking(move || Journal::read_at(&location)).await
+        {
+            let times = (median(&journal, &runbook, false).await, median(&journal, &runbook, true).await);
+            activity.send_modify(|activity| (activity.usual_millis, activity.drill_millis) = times);
+        }
+    })
+}
+
+async fn median(journal: &Journal, runbook: &str, drill: bool) -> Option<u64> {
+    let filter = Filter {
+        runbook: Some(runbook.to_owned()),
+        mode: Some(Mode::Run),
+        drill: Some(drill),
+        states: vec!["recovered".to_owned(), "done".to_owned()],
+        limit: Some(LATEST),
+        ..Filter::default()
+    };
+    let runs = journal.list(&filter).await.ok()?;
+    let mut times: Vec<u64> = runs.iter().filter(|run| !run.partial).filter_map(|run| run.millis).collect();
+    times.sort_unstable();
+    times.get(times.len().checked_sub(1)? / 2).copied()
+}
