@@ -1,35 +1,12 @@
-//! The one integration binary: what needs real processes, real sshd, real hosts.
+//! The one integration binary. Each folder is named for what it tests; `support` has what they share.
 
 mod actions;
-mod addition;
-mod ansible;
-mod architecture;
-mod author;
-mod browser;
-mod check;
-mod conformance;
-mod controllers;
-mod corpus;
-mod counts;
-mod crash;
-mod drill;
-mod lab;
+mod cli;
+mod e2e;
+mod engine;
+mod inventory;
 mod language;
-mod limits;
-mod morning;
-mod notify;
-mod postgres;
-mod privilege;
-mod recovery;
-mod scale;
-mod schema;
-mod screen;
+mod project;
 mod serve;
-mod sources;
-mod stored;
 mod support;
-mod talk;
-mod template;
 mod transport;
-mod watch;
-mod words;

@@ -6,6 +6,7 @@ use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpListener;
 
 use super::{Bench, Ran};
+use crate::support::TestEnv;
 
 /// A server that answers each request with the status in its path, and a page that says so.
 fn statuses() -> u16 {
@@ -31,7 +32,7 @@ fn closed() -> u16 {
 }
 
 /// What a dry run says of these guards, each the only one of its step.
-fn verdicts(bench: &Bench, guards: &[String]) -> Vec<(String, String)> {
+pub(super) fn verdicts(bench: &Bench, guards: &[String]) -> Vec<(String, String)> {
     let step = |(n, guard): (usize, &String)| format!("  - {{ id: g{n}, hosts: a, require: {guard} }}\n");
     let steps: String = guards.iter().enumerate().map(step).collect();
     let checked = bench.refloat(&["check", "book.yaml", "-i", "inventory.yaml"], &steps);
@@ -112,8 +113,9 @@ fn what_could_not_be_asked_holds_in_no_phrasing() {
     }
 }
 
-/// Some 20 MB with an error in the middle.
-const LONG: &str = "'echo begins; yes aaaaaaaaa | head -n 1000000; echo ERROR; yes aaaaaaaaa | head -n 1000000'";
+/// Some 20 MB with an error in the middle. A busy machine needs longer for them than a probe may take by default.
+const LONG: &str =
+    "'echo begins; yes aaaaaaaaa | head -n 1000000; echo ERROR; yes aaaaaaaaa | head -n 1000000', timeout: 2m";
 
 #[test]
 fn a_value_that_could_not_be_asked_stays_unknown_and_says_why() {
@@ -213,15 +215,9 @@ cases:
 
 #[test]
 fn a_reading_that_failed_or_was_left_out_is_no_answer() {
-    let folder = tempfile::tempdir().expect("a folder");
-    std::fs::create_dir(folder.path().join("test")).expect("a folder");
-    std::fs::write(folder.path().join("test/read.yaml"), READ).expect("a file");
-    std::fs::write(folder.path().join("test/read.test.yaml"), WORLDS).expect("a file");
-    let said = std::process::Command::new(env!("CARGO_BIN_EXE_refloat"))
-        .args(["test", "test/read.test.yaml"])
-        .current_dir(folder.path())
-        .output()
-        .expect("it starts");
-    let (out, err) = (String::from_utf8_lossy(&said.stdout), String::from_utf8_lossy(&said.stderr));
-    assert!(said.status.success() && out.contains("4 passed"), "{out}{err}");
+    let env = TestEnv::new();
+    env.write("test/read.yaml", READ);
+    env.write("test/read.test.yaml", WORLDS);
+    let output = env.ends(0, "test test/read.test.yaml");
+    assert!(output.out.contains("4 passed"), "{output:?}");
 }

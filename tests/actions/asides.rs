@@ -5,6 +5,7 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use super::Bench;
+use crate::support::CommandOutput;
 
 const VALUES: &str = r#"
   - id: here
@@ -72,7 +73,7 @@ fn a_pause_lasts_and_a_person_can_end_it() {
     let pid = rustix::process::Pid::from_child(&child);
     rustix::process::kill_process(pid, rustix::process::Signal::INT).expect("a signal");
     let output = child.wait_with_output().expect("it ends");
-    let ran = bench.ran(&output, steps);
+    let ran = bench.ran(&CommandOutput::of(&output), steps);
     assert_eq!(ran.code, Some(130), "{}", ran.shown);
     assert!(ran.events("run_closed").last().expect("an end")["reason"].to_string().contains("during the pause"));
 }

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::{Bench, Ran};
+use crate::support::CommandOutput;
 
 #[test]
 fn members_of_a_group_run_only_where_its_when_holds() {
@@ -49,7 +50,7 @@ fn ended_twice(bench: &Bench, steps: &str) -> Ran {
     let rest: Vec<String> = said.map_while(Result::ok).collect();
     assert!(rest.iter().any(|line| line.starts_with("Stopping")), "{rest:?}");
     let output = child.wait_with_output().expect("it ends");
-    bench.ran(&output, steps)
+    bench.ran(&CommandOutput::of(&output), steps)
 }
 
 #[test]
@@ -84,8 +85,7 @@ const CUT: &str = "  - id: group\n    on_failure: undo\n    steps:\n      \
     - { id: hang, hosts: a, why: it only waits, undo: none, run: 'touch OUT/began; while [ -d OUT ]; do sleep 0.1; done' }\n";
 
 fn report(bench: &Bench, format: &str) -> String {
-    let output = bench.command(&["report", "--format", format], CUT).output().expect("the program starts");
-    String::from_utf8(output.stdout).expect("UTF-8")
+    bench.refloat(&["report", "--format", format], CUT).out
 }
 
 #[test]
@@ -94,7 +94,7 @@ fn what_stands_after_a_person_ended_a_run_is_told_with_what_to_do() {
     let ran = ended_twice(&bench, CUT);
     assert_eq!(ran.code, Some(130), "{}", ran.shown);
     let next = ran.events("run_closed").last().expect("an end")["next"].to_string();
-    assert!(next.contains("by hand") && next.contains(&bench.out("it").display().to_string()), "{next}");
+    assert!(next.contains("refloat resume ") && next.contains("refloat undo "), "{next}");
     let told = report(&bench, "text");
     let stands: Vec<&str> = told.lines().filter(|line| line.starts_with("  kept:")).collect();
     assert!(stands.len() == 1 && stands[0].ends_with("on a (group/write)"), "{told}");

@@ -61,8 +61,8 @@ fn a_file_beside_the_runbook_is_sent_byte_for_byte() {
     assert_ne!(digest(&bench), before);
     fs::write(bench.beside("parts/blob.bin"), vec![b'x'; (4 << 20) + 1]).expect("a file");
     let output = bench.refloat(&["plan", "book.yaml", "-i", "inventory.yaml"], step);
-    assert_eq!(output.status.code(), Some(3));
-    assert!(String::from_utf8_lossy(&output.stderr).contains("larger than 4 MiB"), "{output:?}");
+    assert_eq!(output.code, Some(3));
+    assert!(output.err.contains("larger than 4 MiB"), "{output:?}");
     let json = "  - { id: it, hosts: controller, file: { path: OUT/x, upload: parts/blob.bin, validate: json } }\n";
     fs::write(bench.beside("parts/blob.bin"), "{").expect("a file");
     bench.run(json).failed("the content is not JSON");

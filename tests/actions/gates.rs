@@ -5,6 +5,7 @@ use std::io::{BufRead as _, BufReader};
 use std::process::Stdio;
 
 use super::{Bench, Ran};
+use crate::support::CommandOutput;
 
 const CHOICE: &str = r"
   - id: which
@@ -17,7 +18,7 @@ impl Bench {
     /// `refloat run` with an answer for this very plan.
     fn answered(&self, steps: &str, answer: &str) -> Ran {
         let plan = self.refloat(&["plan", "--output", "json", "book.yaml", "-i", "inventory.yaml"], steps);
-        let plan: serde_json::Value = serde_json::from_slice(&plan.stdout).expect("JSON");
+        let plan: serde_json::Value = serde_json::from_str(&plan.out).expect("JSON");
         let digest = plan["plan"].as_str().expect("a digest");
         let confirm = format!("{answer}@{digest}");
         let ran = self.refloat(&["run", "book.yaml", "-i", "inventory.yaml", "--confirm", &confirm], steps);
@@ -63,7 +64,7 @@ fn what_is_done_by_hand_is_said_to_be_done_and_is_looked_at() {
 }
 
 #[test]
-fn what_is_seen_to_be_done_opens_itself() {
+fn done_when_passes_manual_gate() {
     let bench = Bench::new();
     let steps = "  - id: pull\n    hosts: controller\n    done_when: { path: OUT/pulled }\n    manual: { instructions: Pull the plug., deadline: 2m }\n";
     let mut command = bench.command(&["run", "--output", "json", "book.yaml", "-i", "inventory.yaml"], steps);
@@ -73,7 +74,7 @@ fn what_is_seen_to_be_done_opens_itself() {
     fs::write(bench.out("pulled"), "").expect("a file");
     // it must be able to say all the rest
     lines.by_ref().for_each(drop);
-    let ran = bench.ran(&child.wait_with_output().expect("it ends"), steps);
+    let ran = bench.ran(&CommandOutput::of(&child.wait_with_output().expect("it ends")), steps);
     ran.well(&["ok"]);
     assert_eq!(ran.events("answered").last().expect("an answer")["by"], "its `done_when`");
     // seen before anybody is asked
@@ -131,7 +132,7 @@ fn a_person_decides_what_a_failure_does() {
     assert!(!bench.out("x").exists(), "{}", ran.shown);
     let asked = ran.events("asked").last().expect("a question");
     assert_eq!(asked["step"], "both/bad");
-    assert_eq!(asked["expects"], "one of undo, stop, continue; by default stop");
+    assert_eq!(asked["expects"], "one of undo, stop, continue; default stop");
 
     let ran = bench.answered(steps, "continue");
     ran.failed("every step was tried, and one failed");

@@ -15,7 +15,7 @@ use refloat::template::{Base, Read, ReadError, Scope};
 use refloat::text;
 use refloat::transport::route::Routes;
 use refloat::transport::ssh::Options;
-use refloat::transport::{Claims, Hands, Transport as _};
+use refloat::transport::{Claims, HostWriter, Transport as _};
 
 use super::over_ssh::inventory;
 use super::{Bench, Ran};
@@ -156,10 +156,10 @@ async fn a_restart_that_another_process_asked_for_is_found_and_not_asked_for_aga
     let (first, asked) = (routes(), bench.out("asked"));
     let link = first.connect(&host).await.expect("a link");
     {
-        let hands = Hands::new(&*link, permit());
+        let writer = HostWriter::new(&*link, permit());
         let asks = until("it is asked for a restart", || asked.exists());
         tokio::select! {
-            ended = ready.apply(&hands, Logs::default()) => panic!("{ended:?}"),
+            ended = ready.apply(&writer, Logs::default()) => panic!("{ended:?}"),
             () = asks => {}
         }
     }
@@ -167,7 +167,7 @@ async fn a_restart_that_another_process_asked_for_is_found_and_not_asked_for_aga
     restart(&mut sshd);
     let second = routes();
     let link = second.connect(&host).await.expect("a link");
-    let applied = ready.apply(&Hands::new(&*link, permit()), Logs::default()).await.expect("it has restarted");
+    let applied = ready.apply(&HostWriter::new(&*link, permit()), Logs::default()).await.expect("it has restarted");
     assert!(applied.changed);
     assert_eq!(fs::read_to_string(asked).expect("asked"), "reboot\n");
     link.finish(Claims::Remove).await;
@@ -184,17 +184,17 @@ async fn a_copy_that_went_with_its_connection_is_made_again() {
     fs::write(&place, "old").expect("a file");
     let link = Routes::new(Options::new(RunId::generate(), bench.beside("control")));
     let link = link.connect(&sshd.host()).await.expect("a link");
-    let hands = Hands::new(&*link, Permit::grant(UnitKey(Digest::of("written"))));
-    ready.stage(&hands).await.expect("a copy");
+    let writer = HostWriter::new(&*link, Permit::grant(UnitKey(Digest::of("written"))));
+    ready.stage(&writer).await.expect("a copy");
     let copies = || fs::read_dir(bench.out("")).expect("a folder").count() - 1;
     assert_eq!(copies(), 1);
     kill_master(&sshd);
     until("the host took the copy away", || copies() == 0).await;
-    let applied = ready.apply(&hands, Logs::default()).await.expect("it is there");
+    let applied = ready.apply(&writer, Logs::default()).await.expect("it is there");
     assert!(applied.changed);
     assert_eq!((fs::read_to_string(&place).expect("a file").as_str(), copies()), ("new", 0));
     // asked once more, as by a process that goes on, it says the same
-    assert!(ready.apply(&hands, Logs::default()).await.expect("it is there").changed);
+    assert!(ready.apply(&writer, Logs::default()).await.expect("it is there").changed);
     link.finish(Claims::Remove).await;
 }
 
@@ -205,12 +205,12 @@ async fn a_download_whose_link_is_lost_in_the_middle_is_begun_again() {
     }
     let (sshd, bench) = (Sshd::start(""), Bench::new());
     let place = bench.out("much");
-    let much: Vec<u8> = (0..=255_u8).cycle().take(48 << 20).collect();
+    let much = (0..=255).collect::<Vec<u8>>().repeat((48 << 20) / 256);
     fs::write(&place, &much).expect("a file");
     let ready = prepared("download", &format!("{{ path: {}, as: much }}", place.display()));
     let link = Routes::new(Options::new(RunId::generate(), bench.beside("control")));
     let link = link.connect(&sshd.host()).await.expect("a link");
-    let hands = Hands::new(&*link, Permit::grant(UnitKey(Digest::of("fetched"))));
+    let writer = HostWriter::new(&*link, Permit::grant(UnitKey(Digest::of("fetched"))));
     let sends = || {
         let all = fs::read_dir("/proc").expect("processes").flatten();
         let mut lines = all.filter_map(|entry| fs::read_to_string(entry.path().join("cmdline")).ok());
@@ -220,7 +220,7 @@ async fn a_download_whose_link_is_lost_in_the_middle_is_begun_again() {
         until("it is sent", sends).await;
         kill_master(&sshd);
     };
-    let (applied, ()) = tokio::join!(ready.apply(&hands, Logs::default()), lose);
+    let (applied, ()) = tokio::join!(ready.apply(&writer, Logs::default()), lose);
     let (name, content) = applied.expect("it is fetched").artifact.expect("what was fetched");
     assert!(name == "much" && content == much);
     link.finish(Claims::Remove).await;

@@ -3,11 +3,14 @@
 
 mod answers;
 mod asides;
+mod attributes;
+mod conformance;
 mod containers;
 mod ends;
 mod files;
 mod gates;
 mod http;
+mod kill_after;
 mod links;
 mod openrc;
 pub mod over_ssh;
@@ -17,20 +20,22 @@ mod reach;
 mod runs;
 mod secrets;
 mod services;
+mod silences;
 mod uses;
 mod wholes;
+mod written;
 
-use std::fs;
 use std::path::PathBuf;
-use std::process::{Command, Output, Stdio};
+use std::process::Command;
 
 use serde_json::Value;
-use tempfile::TempDir;
+
+use crate::support::{Capture as _, CommandOutput, TestEnv};
 
 /// A folder with a runbook, a journal, and what the runbook works on (`OUT`). The host `a` is this
 /// machine, as the controller is.
 pub struct Bench {
-    folder: TempDir,
+    env: TestEnv,
 }
 
 /// A run that has ended.
@@ -43,45 +48,34 @@ pub struct Ran {
 
 impl Bench {
     pub fn new() -> Self {
-        let folder = tempfile::tempdir().expect("a folder");
-        for name in ["out", "control"] {
-            fs::create_dir(folder.path().join(name)).expect("a folder");
-        }
-        let inventory = "inventory: test\nhosts: { a: { connect: { via: local } } }\n";
-        fs::write(folder.path().join("inventory.yaml"), inventory).expect("a file");
-        Self { folder }
+        Self { env: TestEnv::local() }
     }
 
     /// A path below `OUT`.
     pub fn out(&self, name: &str) -> PathBuf {
-        self.folder.path().join("out").join(name)
+        self.env.path("out").join(name)
     }
 
     /// A path beside the runbook.
     pub fn beside(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
+        self.env.path(name)
     }
 
     fn command(&self, args: &[&str], steps: &str) -> Command {
-        let steps = steps.replace("OUT", &self.folder.path().join("out").display().to_string());
-        let text = format!("runbook: test/actions\nrisk: reversible\nsteps:\n{steps}");
-        fs::write(self.beside("book.yaml"), text).expect("a file");
-        let mut command = Command::new(env!("CARGO_BIN_EXE_refloat"));
-        command.args(args).current_dir(self.folder.path()).stdin(Stdio::null());
-        command.env("HOME", self.folder.path());
-        command.env("REFLOAT_STATE", self.beside("state")).env("XDG_RUNTIME_DIR", self.beside("control"));
-        command
+        let steps = steps.replace("OUT", &self.env.path("out").display().to_string());
+        self.env.write("book.yaml", &format!("runbook: test/actions\nrisk: reversible\nsteps:\n{steps}"));
+        self.env.command(args)
     }
 
-    fn refloat(&self, args: &[&str], steps: &str) -> Output {
-        self.command(args, steps).output().expect("the program starts")
+    fn refloat(&self, args: &[&str], steps: &str) -> CommandOutput {
+        self.command(args, steps).capture()
     }
 
     /// `refloat plan` of these steps.
     pub fn plan(&self, steps: &str) -> String {
         let output = self.refloat(&["plan", "book.yaml", "-i", "inventory.yaml"], steps);
-        assert_eq!(output.status.code(), Some(0), "{output:?}");
-        String::from_utf8_lossy(&output.stdout).into_owned()
+        assert_eq!(output.code, Some(0), "{output:?}");
+        output.out
     }
 
     /// `refloat run` of these steps, and what was written down.
@@ -97,15 +91,15 @@ impl Bench {
         self.ran(&ran, steps)
     }
 
-    fn ran(&self, output: &Output, steps: &str) -> Ran {
-        let shown = String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr);
+    fn ran(&self, output: &CommandOutput, steps: &str) -> Ran {
+        let shown = output.all();
         // a wrong text: there was no run
-        if output.status.code() == Some(3) {
+        if output.code == Some(3) {
             return Ran { code: Some(3), shown, report: Value::Null };
         }
         let report = self.refloat(&["report", "--format", "json"], steps);
-        let report = serde_json::from_slice(&report.stdout).unwrap_or_else(|e| panic!("{e}: {report:?}\n{shown}"));
-        Ran { code: output.status.code(), shown, report }
+        let report = serde_json::from_str(&report.out).unwrap_or_else(|e| panic!("{e}: {report:?}\n{shown}"));
+        Ran { code: output.code, shown, report }
     }
 }
 

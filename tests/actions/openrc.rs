@@ -69,8 +69,7 @@ impl World {
 
     /// What `refloat check` says of these steps.
     fn check(&self, steps: &str) -> String {
-        let output = self.bench.refloat(&["check", "book.yaml", "-i", "inventory.yaml"], steps);
-        String::from_utf8_lossy(&output.stdout).into_owned()
+        self.bench.refloat(&["check", "book.yaml", "-i", "inventory.yaml"], steps).out
     }
 }
 
@@ -124,6 +123,11 @@ fn openrc_starts_stops_and_enables_services() {
     bench.run("  - { id: kill, hosts: a, undo: none, why: it is started again, run: 'kill $(cat /run/plain.pid); sleep 0.5' }\n").well(&["changed"]);
     bench.run(&is("plain", "eq result.active_state \"crashed\"")).well(&["ok"]);
     bench.run(&plain).well(&["changed"]);
+
+    // it ignores SIGTERM, and its supervisor would wait for ten minutes
+    let killed =
+        service("up", "name: deaf, state: started") + &service("down", "name: deaf, state: stopped, kill_after: 300ms");
+    bench.run(&killed).well(&["changed", "changed"]);
 
     bench.run(&service("up", "name: bad, state: started")).failed("service bad stays stopped; no configuration");
     bench.run(&service("up", "name: none, state: started")).failed("unknown to the service manager");

@@ -21,11 +21,13 @@ mkdir -p /etc/insserv.conf.d /etc/insserv/overrides
 {
   echo '#!/sbin/openrc-run'
   echo 'command=/bin/sleep command_args=100000 pidfile=/run/$RC_SVCNAME.pid'
-} | tee /etc/init.d/web /etc/init.d/plain /etc/init.d/bad >/dev/null
+} | tee /etc/init.d/web /etc/init.d/plain /etc/init.d/bad /etc/init.d/deaf >/dev/null
 echo 'supervisor=supervise-daemon' >>/etc/init.d/web
 echo 'command_background=yes; extra_started_commands=reload; reload() { :; }' >>/etc/init.d/plain
 echo 'start_pre() { eerror "no configuration"; return 1; }' >>/etc/init.d/bad
-chmod +x /etc/init.d/web /etc/init.d/plain /etc/init.d/bad
+echo 'supervisor=supervise-daemon retry=TERM/600 command=/usr/bin/env' >>/etc/init.d/deaf
+echo 'command_args="--ignore-signal=TERM sleep 100001"' >>/etc/init.d/deaf
+chmod +x /etc/init.d/web /etc/init.d/plain /etc/init.d/bad /etc/init.d/deaf
 openrc sysinit >/dev/null 2>&1
 openrc default >/dev/null 2>&1
 rc-update add web boot >/dev/null

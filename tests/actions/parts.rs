@@ -62,8 +62,8 @@ fn what_a_part_owes_to_a_host_is_a_duty_of_the_run_and_is_carried_out_in_the_nam
     let run = ran.report["run"].as_str().expect("an id");
     for (code, said) in [(0, "far/go/put: done"), (0, "has no open duties")] {
         let duty = bench.refloat(&["duty", run], steps);
-        let out = String::from_utf8_lossy(&duty.stdout).into_owned() + &String::from_utf8_lossy(&duty.stderr);
-        assert_eq!(duty.status.code(), Some(code), "{out}");
+        let out = duty.all();
+        assert_eq!(duty.code, Some(code), "{out}");
         assert!(out.contains(said), "{said:?} is not in {out}");
     }
     assert_eq!(marked(&bench, "far"), (text("first\n"), text("first\n")));

@@ -19,8 +19,8 @@ fn a_script_gets_its_arguments_and_its_own_shell() {
     bench.run(steps).failed("exit 1");
     fs::write(bench.beside("scripts/say it.sh"), "#!/usr/bin/perl\nprint 1;").expect("a file");
     let output = bench.refloat(&["validate", "book.yaml"], steps);
-    assert_eq!(output.status.code(), Some(3));
-    assert!(String::from_utf8_lossy(&output.stderr).contains("which is not a shell"), "{output:?}");
+    assert_eq!(output.code, Some(3));
+    assert!(output.err.contains("which is not a shell"), "{output:?}");
 }
 
 #[test]
@@ -93,9 +93,9 @@ fn what_is_left_out_of_a_long_output_is_counted_and_nobody_reads_it_as_the_whole
     assert!(ran.shown.contains("2475712 bytes left out"), "{}", ran.shown);
     let parsed = long.replace("head -c 3000000", "echo '{}'; head -c 3000000") + "    parse: lines\n";
     bench.run(&parsed).failed("cannot parse the output: 2475715 bytes in its middle were dropped");
-    // also what the host itself has thrown away
+    // also what the host itself has thrown away, and only once: it looks every 2 s, also while the step is silent
     let flood =
-        "  - id: it\n    hosts: a\n    run: \"head -c 150000000 /dev/zero; sleep 1.5; head -c 1000000 /dev/zero\"\n";
+        "  - id: it\n    hosts: a\n    run: \"head -c 150000000 /dev/zero; sleep 4.5; head -c 1000000 /dev/zero\"\n";
     let ran = bench.run(flood);
     ran.well(&["changed"]);
     let [(kept, omitted)] = counts(&ran)[..] else { panic!("{}", ran.shown) };

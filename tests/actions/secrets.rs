@@ -21,7 +21,7 @@ fn a_secret_is_fetched_for_a_run_and_masked_and_a_plan_starts_nothing() {
     let bench = Bench::new();
     fs::write(bench.out("key"), "kept-in-a-file\n").expect("a file");
     let plan = bench.refloat(&["plan", "--output", "json", "book.yaml", "-i", "inventory.yaml"], STEPS);
-    let plan: serde_json::Value = serde_json::from_slice(&plan.stdout).expect("JSON");
+    let plan: serde_json::Value = serde_json::from_str(&plan.out).expect("JSON");
     assert!(!bench.out("started").exists());
     let ran = bench.run(STEPS);
     ran.well(&["changed"]);

@@ -36,8 +36,8 @@ fn metrics(server: &Server, who: &str) -> String {
 #[test]
 fn the_command_line_prints_the_document_of_the_server() {
     let team = Team::new("");
-    let printed = team.command(&["schema", "openapi"]).output().expect("it runs").stdout;
-    let printed: Value = serde_json::from_slice(&printed).expect("JSON");
+    let printed = team.refloat(&["schema", "openapi"]).out;
+    let printed: Value = serde_json::from_str(&printed).expect("JSON");
     assert_eq!(printed, team.serve(&[]).get("vera", "/openapi.json").json());
     assert_eq!(printed["paths"]["/runs"]["post"]["operationId"], "start_run");
 }
@@ -106,8 +106,8 @@ fn pages_have_each_item_once() {
 #[tokio::test]
 async fn metrics_have_readiness_drills_and_work_of_the_callers_areas() {
     let team = Team::new("");
-    assert!(team.command(&["check", "db/health", "-i", "inventory.yaml"]).output().expect("it runs").status.success());
-    let journal = Journal::open(&team.path().join("state"), Arc::new(SystemClock::default()), Redactor::default());
+    team.ends(0, "check db/health -i inventory.yaml");
+    let journal = Journal::open(&team.path("state"), Arc::new(SystemClock::default()), Redactor::default());
     let drill = DrillResult {
         at: "2026-01-01T00:00:00Z".to_owned(),
         runbook: Some("db/health".to_owned()),

@@ -153,7 +153,7 @@ fn schemathesis_finds_no_answer_that_differs_from_the_document() {
     team.write("schemathesis.toml", &format!("{settings}\n[dictionaries.ids]\nvalues = {}\n", json!(ids)));
     let mut command = Command::new(python.expect("installed"));
     command.args(["-m", "schemathesis.cli", "run", "openapi.json", "--report-har-path=requests.har"]);
-    command.current_dir(team.path()).env_clear().env("URL", &server.url).env("TOKEN", token("ada"));
+    command.current_dir(team.root()).env_clear().env("URL", &server.url).env("TOKEN", token("ada"));
     eprintln!("{}", succeed(&mut command).unwrap_or_else(|why| panic!("{why}")));
     let log: Value = serde_json::from_str(&team.read("requests.har")).expect("JSON");
     let entries = log["log"]["entries"].as_array().expect("entries");

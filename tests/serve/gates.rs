@@ -43,8 +43,7 @@ fn a_run_needs_the_typed_word_and_a_second_person() {
     vote(&server, "dora", &run, true).refused(403, "in the area `web`");
     let other = json!({ "question": "00000000", "approved": true, "reason": "unread" });
     server.post("april", &format!("/runs/{run}/votes"), &other).refused(409, "another question");
-    let report = team.command(&["report"]).output().expect("it starts").stdout;
-    assert!(String::from_utf8_lossy(&report).contains("open Approvals on the server"));
+    assert!(team.refloat(&["report"]).out.contains("open Approvals on the server"));
     assert_eq!(server.get("dora", "/approvals").json()["waiting"], json!([]));
     assert_eq!(team.read("web-1/restarts"), "");
 

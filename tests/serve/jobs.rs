@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use super::processes::{self, crash, has_lab};
 use super::server::{Server, Team};
 use crate::support::lab::namespaces;
+use crate::support::postgres::Postgres;
 use crate::support::until;
 
 /// Its first step lasts as long as the file `hold` exists.
@@ -58,7 +59,7 @@ fn team(settings: &str) -> Team {
 }
 
 fn release(team: &Team) {
-    fs::remove_file(team.path().join("web-1/hold")).expect("removed");
+    fs::remove_file(team.path("web-1/hold")).expect("removed");
 }
 
 fn path(job: &Value) -> String {
@@ -85,8 +86,7 @@ fn runs(server: &Server) -> Vec<Value> {
 }
 
 fn output(team: &Team, words: &[&str]) -> String {
-    let output = team.command(words).output().expect("it runs");
-    String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+    team.refloat(words).all()
 }
 
 #[test]
@@ -168,6 +168,46 @@ fn an_unknown_outcome_is_left_to_a_person() {
     assert_eq!(team.read("web-1/effects"), "first\n");
 }
 
+/// The backup is from before the first change, so the hosts cannot tell.
+#[test]
+fn a_restored_journal_repeats_nothing() {
+    for database in [None].into_iter().chain(Postgres::start().map(Some)) {
+        let team = team("");
+        let waits = "  - { id: waits, hosts: web-1, wait: { within: 5m, until: { command: 'touch ~/waits; [ ! -e ~/hold ]' } } }\n";
+        team.write("runbooks/web/slow.yaml", &SLOW.replace("steps:\n", &format!("steps:\n{waits}")));
+        let url = database.as_ref().map(Postgres::url);
+        let store: Vec<&str> = url.as_ref().map_or_else(|| vec!["--state", "journal"], |url| vec!["--store", url]);
+        let shell = |command: &str| {
+            let status = std::process::Command::new("sh").args(["-ec", command]).current_dir(team.root()).status();
+            assert!(status.expect("a shell").success(), "{command}");
+        };
+        let stop = |mut server: Server| {
+            kill_process_group(Pid::from_child(&server.process), Signal::TERM).expect("sent");
+            assert!(server.process.wait().expect("it ends").success());
+        };
+        let server = team.serve(&store);
+        server.start_run("ruth", "web/slow");
+        until("the run waits", || team.path("web-1/waits").exists());
+        let job = server.get("vera", "/jobs").json()["jobs"][0].take();
+        stop(server);
+        match (&database, &url) {
+            (Some(database), Some(url)) => drop(database.run("pg_dump", &["--clean", "-f", "backup.sql", url])),
+            _ => shell("cp -a journal backup"),
+        }
+        release(&team);
+        let server = team.serve(&store);
+        assert_eq!(ended(&server, &job)["exit"], 0);
+        stop(server);
+        match (&database, &url) {
+            (Some(database), Some(url)) => drop(database.run("psql", &["-Xq", "-f", "backup.sql", url])),
+            _ => shell("rm -r journal; mv backup journal"),
+        }
+        let end = ended(&team.serve(&store), &job);
+        assert!(end["error"].to_string().contains("the journal was restored"), "{end}");
+        assert_eq!(team.read("web-1/effects"), "first\nsecond\n");
+    }
+}
+
 #[test]
 fn a_run_that_a_person_has_resumed_stays_theirs() {
     let team = team("");
@@ -193,12 +233,13 @@ echo >> asked
 echo '{"web": ["web-1"], "_meta": {"hostvars": {"web-1": {"ansible_connection": "local", "ansible_host": "127.0.0.'$last'"}}}}'
 "#;
     team.write("hosts.sh", program);
-    fs::set_permissions(team.path().join("hosts.sh"), fs::Permissions::from_mode(0o755)).expect("set");
+    fs::set_permissions(team.path("hosts.sh"), fs::Permissions::from_mode(0o755)).expect("set");
     let (server, subject) = (team.serve(&["-i", "hosts.sh"]), json!({ "runbook": "web/slow" }));
     let plan = server.post("ruth", "/plans", &subject).json();
     let job = server.post("ruth", "/runs", &json!({ "subject": subject, "plan": plan["plan"] })).json();
     let end = ended(&server, &job);
     assert!(end["exit"] == 4 && end["error"].to_string().contains("the plan has changed"), "{end}");
+    assert_eq!(end["code"], "plan-changed");
     assert!(runs(&server).is_empty());
 }
 
@@ -305,7 +346,7 @@ fn a_schedule_does_not_overlap_itself() {
 
 /// Makes a schedule miss all its slots since 2020.
 async fn rewind(journal: &refloat::journal::Journal, team: &Team, name: &str) {
-    let folder = team.path().canonicalize().expect("a folder").display().to_string();
+    let folder = team.root().canonicalize().expect("a folder").display().to_string();
     let project = refloat::base::digest::Digest::of_parts([folder.as_str(), &format!("{folder}/serve.yaml")]).short();
     let state = json!({ "handled": "2020-01-01T00:00:00Z", "pending": [] });
     journal.put(&format!("schedule {project}"), &format!("schedule {name}"), &state).await.expect("stored");
@@ -321,7 +362,7 @@ jobs: { checks: 1 }",
     );
     let (server, _other) = (team.serve(&[]), team.serve(&[]));
     let clock = std::sync::Arc::new(refloat::base::clock::SystemClock::default());
-    let journal = refloat::journal::Journal::open(&team.path().join("state"), clock, Redactor::default());
+    let journal = refloat::journal::Journal::open(&team.path("state"), clock, Redactor::default());
     rewind(&journal.expect("a journal"), &team, "old").await;
     let board = server.wait_for("/board", |board| board["rows"][0]["last"].is_object());
     assert!(board["rows"][0]["next_check"].to_string().contains("-02-29T00:00:00Z"), "{board}");

@@ -3,8 +3,10 @@
 mod access;
 mod api;
 mod api_routes;
+mod browser;
 mod gates;
 pub mod jobs;
+mod logs;
 mod pages;
 pub mod processes;
 mod remote;

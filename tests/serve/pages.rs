@@ -1,10 +1,10 @@
-//! The pages over plain HTTP: roles, refusals and the stream of updates. `tests/browser` has them in Chromium.
+//! The pages over plain HTTP: roles, refusals and the stream of updates. `tests/fixtures/browser` has them in Chromium.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpStream;
 
 use super::server::{Response, Server, Team, token};
-use crate::support::until;
+use crate::support::{diagnosis, until};
 
 fn send(server: &Server, who: &str, method: &str, path: &str, form: &str) -> Response {
     let bearer = format!("Bearer {}", token(who));
@@ -45,7 +45,7 @@ fn each_route_is_tried_with_each_role() {
     let server = team.serve(&[]);
     // it has ended, so an allowed request is a conflict and changes nothing for the next one
     team.write("done.yaml", "runbook: web/restart\nrisk: read-only\nsteps: [{ id: say, note: hello }]\n");
-    assert!(team.command(&["run", "done.yaml", "-i", "inventory.yaml"]).output().expect("it starts").status.success());
+    team.ends(0, "run done.yaml -i inventory.yaml");
     let run = server.get("vera", "/runs").json()["runs"][0]["run"].as_str().expect("an ID").to_owned();
     let job = location(&send(&server, "chris", "POST", "/checks", "")).to_owned();
 
@@ -135,7 +135,7 @@ fn people_see_only_the_buttons_that_they_may_use() {
 fn a_watcher_gets_every_section_once_and_then_only_what_changes() {
     let team = Team::new("");
     let server = team.serve(&[]);
-    assert!(team.command(&["run", "db/health", "-i", "inventory.yaml"]).output().expect("it starts").status.success());
+    team.ends(0, "run db/health -i inventory.yaml");
     let run = server.get("vera", "/runs").json()["runs"][0]["run"].as_str().expect("an ID").to_owned();
     let mut lines = stream(&server, "vera", &format!("/live/runs/{run}"));
     let mut update = || {
@@ -155,7 +155,7 @@ fn the_history_has_pages_and_filters() {
         let text = format!("runbook: many/n-{n}\nrisk: read-only\nsteps: [{{ id: say, note: hello }}]\n");
         team.write(&format!("many/n-{n}.yaml"), &text);
     }
-    assert!(team.command(&["check", "many", "-i", "inventory.yaml"]).output().expect("it starts").status.success());
+    team.ends(0, "check many -i inventory.yaml");
     let server = team.serve(&[]);
     let rows = |query: &str| page(&server, "vera", &format!("/history?{query}")).matches("type=\"checkbox\"").count();
     let first = page(&server, "vera", "/history");
@@ -186,4 +186,21 @@ fn wrong_requests_are_told_what_is_wrong() {
     ] {
         send(&server, "vera", "GET", path, "").refused(status, words);
     }
+}
+
+#[test]
+fn board_leads_with_the_diagnosis() {
+    let team = Team::new("");
+    diagnosis::write_runbooks(&team);
+    diagnosis::found(&team, &serde_json::json!({ "state": "outage", "summary": "No <leader>.", "lost": ["web-1"] }));
+    team.ends(0, "check web/force web/start -i inventory.yaml");
+    let server = team.serve(&[]);
+    let board = page(&server, "vera", "/");
+    assert_eq!(board.matches("No &lt;leader&gt;.").count(), 1, "{board}");
+    assert!(board.contains("<code>refloat run web/force -i /") && board.contains("-p lost=web-1</code>"), "{board}");
+    assert!(!page(&server, "dora", "/").contains("leader"), "it is not her area");
+
+    diagnosis::found(&team, &serde_json::json!({}));
+    team.ends(0, "check web/start -i inventory.yaml");
+    assert!(!page(&server, "vera", "/").contains("leader"), "the newest check counts");
 }

@@ -19,7 +19,7 @@ fn local(team: &Team, line: &str) -> Command {
 }
 
 fn remote(team: &Team, url: &str, who: &str, line: &str) -> Command {
-    let (mut command, laptop) = (local(team, &format!("--server {url} {line}")), team.path().join("laptop"));
+    let (mut command, laptop) = (local(team, &format!("--server {url} {line}")), team.path("laptop"));
     fs::create_dir_all(&laptop).expect("made");
     command.current_dir(&laptop).env("REFLOAT_STATE", laptop.join("state")).env("REFLOAT_TOKEN", token(who));
     command
@@ -42,7 +42,7 @@ fn parsed(text: &str) -> Value {
 
 /// Starts a command that prints to the files `NAME.out` and `NAME.err`.
 fn start(team: &Team, name: &str, mut command: Command) -> Child {
-    let file = |stream: &str| File::create(team.path().join(format!("{name}.{stream}"))).expect("a file");
+    let file = |stream: &str| File::create(team.path(&format!("{name}.{stream}"))).expect("a file");
     command.stdout(file("out")).stderr(file("err")).spawn().expect("it starts")
 }
 
@@ -90,7 +90,7 @@ fn runs_and_attach_print_what_they_print_locally() {
     ends(&mut there("attach zzz"), 6, "zzz");
     ends(&mut there("attach @1"), 2, "expected the ID");
     ends(&mut remote(&team, &server.url, "dora", &first), 4, "lacks the role");
-    assert!(!team.path().join("laptop/state").exists());
+    assert!(!team.path("laptop/state").exists());
 }
 
 #[test]

@@ -4,15 +4,15 @@ use std::fmt::Write as _;
 use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
+use std::ops::Deref;
 use std::os::unix::process::CommandExt as _;
-use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Command};
 
 use refloat::base::digest::Digest;
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::{Value, json};
 
-use crate::support::until;
+use crate::support::{TestEnv, until};
 
 /// Asks for the word `web`, waits for one approver, then adds a line to `restarts` in each host's home.
 const RESTART: &str = r"runbook: web/restart
@@ -58,15 +58,24 @@ pub fn token(name: &str) -> String {
 }
 
 /// A folder with `web/restart`, `db/health`, and the hosts `web-1` and `web-2`, whose homes are folders in it.
-pub struct Team(tempfile::TempDir);
+/// Commands run as the user `olga`.
+pub struct Team(TestEnv);
+
+impl Deref for Team {
+    type Target = TestEnv;
+
+    fn deref(&self) -> &TestEnv {
+        &self.0
+    }
+}
 
 impl Team {
     /// Without `serve.yaml`.
     pub fn bare() -> Self {
-        let team = Self(tempfile::tempdir().expect("a folder"));
+        let team = Self(TestEnv::new().isolated().with_home().with_state().with_var("USER", "olga"));
         let mut inventory = "inventory: here\ngroups: { web: { hosts: [web-1, web-2] } }\nhosts:\n".to_owned();
         for host in ["web-1", "web-2"] {
-            let home = team.path().join(host);
+            let home = team.path(host);
             fs::create_dir(&home).expect("made");
             let _ = writeln!(
                 inventory,
@@ -89,30 +98,6 @@ impl Team {
         let team = Self::bare();
         team.write("serve.yaml", &format!("{settings}{ROLES}{more}"));
         team
-    }
-
-    pub fn path(&self) -> &Path {
-        self.0.path()
-    }
-
-    pub fn write(&self, name: &str, text: &str) {
-        let file = self.path().join(name);
-        fs::create_dir_all(file.parent().expect("a folder")).expect("made");
-        fs::write(file, text).expect("written");
-    }
-
-    /// Empty if the file is missing.
-    pub fn read(&self, name: &str) -> String {
-        fs::read_to_string(self.path().join(name)).unwrap_or_default()
-    }
-
-    /// refloat in this folder, as the user `olga`, at no terminal.
-    pub fn command(&self, words: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_refloat"));
-        command.args(words).current_dir(self.path()).env_clear().stdin(Stdio::null());
-        command.env("PATH", std::env::var_os("PATH").unwrap_or_default()).env("HOME", self.path()).env("USER", "olga");
-        command.env("REFLOAT_STATE", self.path().join("state"));
-        command
     }
 
     /// Starts a server on a free port, with more arguments.

@@ -4,7 +4,7 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use refloat::lab::{Class, Kit, Lab, Machine, Mode, Spec, best_mode, needs, programs};
+use refloat::lab::{Class, Isolation, Kit, Lab, Machine, Spec, best_mode, needs, programs};
 use tempfile::TempDir;
 
 use super::tier;
@@ -12,14 +12,14 @@ use super::tier;
 /// Whether labs of namespaces can be made here.
 pub fn namespaces() -> bool {
     let mode = best_mode();
-    let missing = if mode == Mode::Loopback { Mode::User } else { mode };
+    let missing = if mode == Isolation::Loopback { Isolation::User } else { mode };
     let missing = needs(&machine().path, missing, Class::Runit);
     tier("namespaces", if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) })
 }
 
 /// Whether sshd can be run here, without namespaces.
 pub fn sshd() -> bool {
-    let missing = needs(&machine().path, Mode::Loopback, Class::Runit);
+    let missing = needs(&machine().path, Isolation::Loopback, Class::Runit);
     tier("sshd", if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) })
 }
 

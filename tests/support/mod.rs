@@ -1,6 +1,14 @@
 //! What the integration tests share.
 
+pub mod browser;
+pub mod controller;
+pub mod diagnosis;
+mod env;
+pub mod history;
 pub mod lab;
+pub mod local_run;
+pub mod manual;
+mod output;
 pub mod postgres;
 pub mod proxy;
 pub mod sshd;
@@ -8,32 +16,53 @@ pub mod terminal;
 
 use std::net::SocketAddr;
 use std::os::fd::OwnedFd;
+use std::path::Path;
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use rustix::net::{AddressFamily, SocketType, bind, getsockname, socket};
 
-/// Waits for a condition; longer than anything here takes on a busy machine.
+pub use env::TestEnv;
+pub use output::{Capture, CommandOutput};
+
+/// Waits for a condition; longer than anything here takes on a busy machine. A costly look, such as a login, is
+/// followed by a longer pause, so that it leaves the CPU to what it waits for.
 pub fn until(what: &str, mut so: impl FnMut() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(90);
-    while !so() {
+    loop {
+        let began = Instant::now();
+        if so() {
+            return;
+        }
         assert!(Instant::now() < deadline, "never: {what}");
-        std::thread::sleep(Duration::from_millis(10));
+        std::thread::sleep((began.elapsed() * 3).clamp(Duration::from_millis(10), Duration::from_millis(300)));
     }
 }
 
-/// Whether a tier of tests can run here. A missing tier is said out loud, and is a failure when `REFLOAT_REQUIRE` (a
-/// comma-separated list of tiers) names it.
+/// Whether a tier of tests can run here. If not, `skip.sh` names the test, or fails it when the tier is required.
 #[must_use]
 pub fn tier(name: &str, available: Result<(), String>) -> bool {
-    let required = std::env::var("REFLOAT_REQUIRE").unwrap_or_default();
-    match available {
-        Ok(()) => true,
-        Err(why) if required.split(',').any(|tier| tier.trim() == name) => panic!("the tier {name} is required: {why}"),
-        Err(why) => {
-            eprintln!("SKIPPED, tier {name}: {why}");
-            false
-        }
-    }
+    let Err(why) = available else { return true };
+    let thread = std::thread::current();
+    let skipped = script("skip.sh").args([thread.name().unwrap_or("unnamed"), name, &why]).status().expect("a shell");
+    assert!(skipped.success(), "the tier {name} is required: {why}");
+    false
+}
+
+/// A script of `tests/scripts`.
+#[must_use]
+pub fn script(name: &str) -> Command {
+    let mut command = Command::new("/bin/sh");
+    command.arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scripts").join(name)).stdin(Stdio::null());
+    command
+}
+
+/// Chooses drills, worlds and kill points. `test.sh` derives it from the commit.
+#[must_use]
+pub fn seed() -> u64 {
+    let seed = std::env::var("REFLOAT_SEED").map_or(1, |text| text.parse().expect("REFLOAT_SEED is a number"));
+    eprintln!("REFLOAT_SEED={seed}");
+    seed
 }
 
 /// A port of this machine (0: any one) where nobody listens, and the socket that keeps it from being given to anybody.

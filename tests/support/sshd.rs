@@ -1,8 +1,10 @@
 //! A real sshd on a loopback port, with keys of its own, that dies with the test.
 
+use std::net::TcpListener;
+use std::os::linux::net::SocketAddrExt as _;
+use std::os::unix::net::{SocketAddr, UnixListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
 
 use refloat::base::ids::RunId;
@@ -12,6 +14,7 @@ use refloat::transport::{Connect, HostAddr, Via};
 pub struct Sshd {
     pub dir: tempfile::TempDir,
     pub port: u16,
+    program: PathBuf,
     child: Child,
 }
 
@@ -20,23 +23,25 @@ fn run(program: &str, args: &[&str]) {
     assert!(done.status.success(), "{program} {args:?}: {}", String::from_utf8_lossy(&done.stderr));
 }
 
-/// A port that is free, and that no connection is given as its own in the meantime: those are from 32768 on.
+/// A free port that stays this test's while sshd starts or is down. Connections get theirs from 32768 on, and other tests
+/// see the claim: an abstract socket, which lasts as long as this process.
 fn port() -> u16 {
-    static NEXT: AtomicU16 = AtomicU16::new(0);
-    let first = u16::try_from(std::process::id() % 10_000).unwrap_or(0);
-    let mut all = (0..10_000).map(|_| 20_000 + (first + NEXT.fetch_add(1, Ordering::Relaxed) % 10_000) % 10_000);
-    all.find(|port| std::net::TcpListener::bind(("127.0.0.1", *port)).is_ok()).expect("a free port")
+    let claim = |port: &u16| {
+        let name = SocketAddr::from_abstract_name(format!("refloat-test-port-{port}")).expect("a name");
+        UnixListener::bind_addr(&name).map(std::mem::forget).is_ok()
+    };
+    (20_000..30_000).filter(claim).find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()).expect("a free port")
 }
 
 /// The server, in the foreground. As root it wants /run/sshd; a /run of its own leaves this machine as it is. With a file
 /// `boot` in its folder that is the id of this boot, for it and for all that it serves.
-fn spawn(dir: &Path) -> Child {
+fn spawn(program: &Path, dir: &Path) -> Child {
     let script = "mount -t tmpfs none /run && mkdir -m 755 /run/sshd || exit\n\
                   [ ! -e \"$2\" ] || mount --bind \"$2\" /proc/sys/kernel/random/boot_id || exit\n\
-                  exec /usr/sbin/sshd -D -f \"$0\" -E \"$1\"";
+                  exec \"$3\" -D -f \"$0\" -E \"$1\"";
     Command::new("unshare")
         .args(["-m", "sh", "-c", script])
-        .args([dir.join("sshd_config"), dir.join("sshd.log"), dir.join("boot")])
+        .args([dir.join("sshd_config"), dir.join("sshd.log"), dir.join("boot"), program.to_owned()])
         .stdin(Stdio::null())
         .spawn()
         .expect("unshare")
@@ -66,6 +71,19 @@ impl Sshd {
 
     /// The same, with variables for whoever logs in, as `SetEnv` takes them: of several such lines sshd heeds the first.
     pub fn with(variables: &str, more: &str) -> Self {
+        Self::of("/usr/sbin/sshd".into(), variables, more)
+    }
+
+    /// The sshd in the folder `OPENSSH`, 9.8 or later, which logs its `PerSourcePenalties`; none where there is none.
+    pub fn penalising(more: &str) -> Option<Self> {
+        let folder =
+            std::env::var("OPENSSH").map_err(|_| "OPENSSH names no folder with OpenSSH 9.8 or later".to_owned());
+        let program = Path::new(folder.as_deref().unwrap_or_default()).join("sshd");
+        super::tier("openssh", available().and(folder.map(drop)))
+            .then(|| Self::of(program, "", &format!("LogLevel VERBOSE\n{more}")))
+    }
+
+    fn of(program: PathBuf, variables: &str, more: &str) -> Self {
         let dir = tempfile::Builder::new().prefix("rs").tempdir().expect("a folder");
         let path = |name: &str| dir.path().join(name).to_str().expect("UTF-8").to_owned();
         for key in ["host", "client", "stranger"] {
@@ -85,10 +103,10 @@ impl Sshd {
         // a home of its own, as another host has: locks and claims lie there
         std::fs::create_dir(path("home")).expect("a folder");
         std::fs::write(path("sshd_config"), config).expect("a file");
-        let child = spawn(dir.path());
+        let child = spawn(&program, dir.path());
         let host_key = std::fs::read_to_string(path("host.pub")).expect("a key");
         std::fs::write(path("known"), format!("[127.0.0.1]:{port} {host_key}")).expect("a file");
-        let sshd = Self { dir, port, child };
+        let sshd = Self { dir, port, program, child };
         sshd.client("", "client", "known");
         sshd.listens(1);
         sshd
@@ -141,7 +159,7 @@ impl Sshd {
     /// Starts it again, as it was.
     pub fn again(&mut self) {
         let log = std::fs::read_to_string(self.path("sshd.log")).unwrap_or_default();
-        self.child = spawn(self.dir.path());
+        self.child = spawn(&self.program, self.dir.path());
         self.listens(log.matches("Server listening").count() + 1);
     }
 

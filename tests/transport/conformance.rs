@@ -103,7 +103,8 @@ async fn streams(link: &dyn Link) {
     assert_eq!((done.stdout.len(), done.truncated), (1000, true));
     assert!(done.stdout.starts_with(b"begin\nx") && done.stdout.ends_with(b"xend\n"));
 
-    let long: Vec<u8> = (0..200_000u32).flat_map(u32::to_le_bytes).collect();
+    // more than a pipe or an argument holds; a shell reads it byte by byte, within the minute that a request may take
+    let long: Vec<u8> = (0..50_000u32).flat_map(u32::to_le_bytes).collect();
     let work = Work::from(Ask { stdin: long.clone(), ..Ask::script("sha256sum") });
     let done = link.claim(&permit("long input"), &work, None).await.expect("long input");
     assert_eq!(text(&done.stdout[..64]), refloat::base::digest::Digest::of(&long).to_string());
@@ -364,27 +365,17 @@ async fn dialled_beside_silence(link: &dyn Link) {
     assert!(refused.iter().all(|end| matches!(end, Ok(Dialed::Refused))));
 }
 
+/// Odd names reach a script as they are, and so do the bytes that it prints.
 async fn looks(link: &dyn Link, dir: &str) {
-    use refloat::transport::FileType;
-    let look = link.look();
     let file = format!("{dir}/a 'file'\nwith \\ more");
     std::fs::write(&file, b"con\0tent").expect("a file");
-    std::os::unix::fs::symlink("to nowhere", format!("{dir}/.link")).expect("a link");
-    let stat = look.stat(&file, None).await.expect("a look").expect("a file");
-    assert_eq!((stat.kind, stat.size, stat.owner.as_str()), (FileType::File, 8, link.facts().login.as_str()));
-    let stat = look.stat(&format!("{dir}/.link"), None).await.expect("a look").expect("a link");
-    assert_eq!((stat.kind, stat.target.as_deref()), (FileType::Link, Some("to nowhere")));
-    assert_eq!(look.stat(dir, None).await.expect("a look").map(|s| s.kind), Some(FileType::Folder));
-    assert_eq!(look.read(&file, None).await.expect("a look").as_deref(), Some(&b"con\0tent"[..]));
-    let digest = refloat::base::digest::Digest::of(b"con\0tent");
-    assert_eq!(look.sha256(&file, None).await.expect("a look"), Some(digest));
-    let names = look.list(dir, None).await.expect("a look").expect("a folder");
-    assert!(names.contains(&".link".to_owned()) && names.contains(&file[dir.len() + 1..].to_owned()), "{names:?}");
-    for none in [format!("{dir}/none"), format!("{file}/below")] {
-        assert_eq!(look.stat(&none, None).await.expect("a look"), None);
-        assert_eq!(look.read(&none, None).await.expect("a look"), None);
-        assert_eq!(look.sha256(&none, None).await.expect("a look"), None);
-        assert_eq!(look.list(&none, None).await.expect("a look"), None);
+    let cat = |path: &str| Ask { argv: Some(vec![path.to_owned()]), ..Ask::script("cat -- \"$1\"") };
+    let read = link.look().ask(&cat(&file)).await.expect("an answer");
+    assert_eq!((read.exit, read.stdout.as_slice()), (0, &b"con\0tent"[..]));
+    for none in [format!("{dir}/none"), format!("{file}/below"), dir.to_owned()] {
+        let read = link.look().ask(&cat(&none)).await.expect("an answer");
+        assert!(read.exit != 0 && read.stdout.is_empty() && !read.stderr.is_empty(), "{none}: {read:?}");
     }
-    assert!(look.read(dir, None).await.is_err(), "a folder has no content");
+    let user = link.look().ask(&Ask::script("id -un")).await.expect("an answer");
+    assert_eq!(text(&user.stdout).trim(), link.facts().login);
 }

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use refloat::base::ids::RunId;
-use refloat::transport::healing::Healing;
+use refloat::transport::reconnecting::Reconnecting;
 use refloat::transport::ssh::{Options, SshTransport};
 use refloat::transport::{Claims, Command as Ask, Done, HostAddr, Link, LinkError, Notice, Transport as _, Work};
 
@@ -24,7 +24,7 @@ async fn link(sshd: &Sshd, host: &HostAddr) -> (Arc<dyn Link>, RunId, Heard) {
     let run = RunId::generate();
     let options =
         Options { keepalive: Duration::from_secs(1), ..Options::new(run.clone(), sshd.dir.path().to_owned()) };
-    let transport = Healing::new(Arc::new(SshTransport::new(options).expect("a control folder")));
+    let transport = Reconnecting::new(Arc::new(SshTransport::new(options).expect("a control folder")));
     let link = transport.connect(host).await.expect("a link");
     let heard = Heard::default();
     let hears = Arc::clone(&heard);

@@ -6,6 +6,8 @@ mod local;
 mod logins;
 mod logs;
 mod many;
+mod penalties;
+mod privilege;
 pub mod ssh;
 
 use std::time::Duration;

@@ -246,7 +246,7 @@ async fn a_lost_link_is_never_an_exit_code() {
     let (transport, _) = transport(&sshd);
     let link = transport.connect(&sshd.host()).await.expect("a link");
     let file = sshd.path("started");
-    let script = format!("touch {}; sleep 1; exit 3", file.display());
+    let script = format!("touch {0}; while [ -e {0} ]; do sleep 0.05; done; exit 3", file.display());
     let (work, permit) = (Work::script(script), permit("lost"));
     let (lost, ()) = tokio::join!(link.claim(&permit, &work, None), async {
         until("the step runs", || file.exists()).await;
@@ -256,6 +256,7 @@ async fn a_lost_link_is_never_an_exit_code() {
     let asked = link.ask(&Ask::script("exit 0")).await;
     assert!(matches!(asked, Err(LinkError::Lost { .. })), "{asked:?}");
     // Another link is told what the first one came to, without a second effect.
+    std::fs::remove_file(&file).expect("the step's file");
     let again = transport.connect(&sshd.host()).await.expect("a link");
     let done = again.claim(&permit, &work, None).await.expect("an end");
     assert_eq!(done.exit, 3);
@@ -335,11 +336,8 @@ impl Drop for Killed {
     }
 }
 
-/// Not a test by itself: holds a link, a running step and a stream until it is killed.
-#[tokio::test]
-async fn helper_that_is_killed() {
-    let Ok(dir) = std::env::var("REFLOAT_HELPER") else { return };
-    let dir = Path::new(&dir);
+/// Holds a link, a running step and a stream until the process is killed.
+async fn act_as_controller(dir: &Path) {
     let connect = refloat::transport::Connect { ssh_config: Some(dir.join("ssh_config")), ..Default::default() };
     let port = std::fs::read_to_string(dir.join("port")).expect("a port").parse().ok();
     let host = HostAddr { name: "h".to_owned(), address: "127.0.0.1".to_owned(), user: None, port, connect };
@@ -358,8 +356,12 @@ async fn helper_that_is_killed() {
     std::future::pending::<()>().await;
 }
 
+/// The test starts itself a second time, as the controller that it kills.
 #[tokio::test]
 async fn nothing_outlives_a_killed_controller() {
+    if let Some(dir) = std::env::var_os("REFLOAT_HELPER") {
+        return act_as_controller(Path::new(&dir)).await;
+    }
     if !tier("sshd", available()) {
         return;
     }
@@ -371,7 +373,7 @@ async fn nothing_outlives_a_killed_controller() {
     std::fs::write(sshd.path("run"), run.as_str()).expect("a file");
     let (name, value) = mark.split_once('=').expect("a mark");
     let helper = Command::new(std::env::current_exe().expect("ourselves"))
-        .args(["--exact", "transport::ssh::helper_that_is_killed", "--nocapture"])
+        .args(["--exact", "transport::ssh::nothing_outlives_a_killed_controller", "--nocapture"])
         .env("REFLOAT_HELPER", sshd.dir.path())
         .env(name, value)
         .stdin(Stdio::null())

@@ -31,8 +31,8 @@ pub fn team(more: &str) -> Team {
 
 /// The exit code, and all output.
 pub fn run(team: &Team, words: &[&str]) -> (i32, String) {
-    let output = team.command(words).output().expect("it starts");
-    (output.status.code().expect("no signal"), String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into())
+    let output = team.refloat(words);
+    (output.code.expect("no signal"), output.all())
 }
 
 #[track_caller]

@@ -102,12 +102,12 @@ fn connections_are_limited_and_one_address_gets_half() {
 fn an_endless_stream_ends_after_its_time_and_when_the_server_stops() {
     for (limits, stop) in [("limits: { stream: 1s }", false), ("", true)] {
         let (team, runtime) = (Team::new(limits), tokio::runtime::Runtime::new().expect("a runtime"));
-        let (file, diags) = (team.path().join("serve.yaml"), refloat::base::diag::Diagnostics::new());
+        let (file, diags) = (team.path("serve.yaml"), refloat::base::diag::Diagnostics::new());
         let settings = Settings::read(&file, &mut refloat::base::span::Sources::default(), &diags).expect("valid");
         let context = Context { file, controller: String::new(), variables: |_| None, redactor: Redactor::default() };
         let site = Site::new(&settings, "127.0.0.1:0".parse().ok(), &context).expect("valid");
         let listener = runtime.block_on(Listener::bind(site)).expect("a port");
-        let journal = Journal::open(&team.path().join("state"), Arc::new(SystemClock::default()), Redactor::default());
+        let journal = Journal::open(&team.path("state"), Arc::new(SystemClock::default()), Redactor::default());
         let endless = get(|| async { Sse::new(futures_util::stream::pending::<Result<Event, Infallible>>()) });
         let (url, stopping) = (listener.site.url(), CancellationToken::new());
         let routes = Router::new().route("/", endless);

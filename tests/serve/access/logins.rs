@@ -11,7 +11,7 @@ use serde_json::json;
 use super::client::{Client, PASSWORD, between, hash, header, run, settings, team};
 use crate::serve::server::Team;
 use crate::support::terminal::Terminal;
-use crate::support::until;
+use crate::support::{Capture as _, until};
 
 #[test]
 fn a_link_logs_in_once_with_all_roles() {
@@ -73,7 +73,7 @@ fn a_password_starts_a_session_that_logout_ends_and_both_are_recorded() {
     let login = client.log_in("ana", PASSWORD);
     let (cookie, attributes) = header(&login, "set-cookie").split_once("; ").expect("attributes");
     assert_eq!(attributes, "Path=/; Max-Age=43200; HttpOnly; SameSite=Lax");
-    for file in fs::read_dir(team.path().join("state")).expect("a folder") {
+    for file in fs::read_dir(team.path("state")).expect("a folder") {
         let bytes = fs::read(file.expect("a file").path()).unwrap_or_default();
         assert!(!String::from_utf8_lossy(&bytes).contains(between(cookie, "=", ";")));
     }
@@ -182,7 +182,7 @@ async fn sessions_expire_and_are_pruned() {
         until("the session expires", || client.me().status == 401);
         assert_eq!(client.log_in("ana", PASSWORD).status, 303);
     }
-    let journal = Journal::open(&team.path().join("state"), Arc::new(SystemClock::default()), Redactor::default());
+    let journal = Journal::open(&team.path("state"), Arc::new(SystemClock::default()), Redactor::default());
     assert_eq!(journal.expect("a journal").documents("sessions").await.expect("read").len(), 1);
 }
 
@@ -225,9 +225,9 @@ fn a_password_is_hashed_from_a_file_or_typed_unseen() {
     let team = team("");
     assert_eq!(run(&team, &["serve", "password"]).0, 2);
     team.write("typed", "\u{feff}another password\r\n");
-    let typed = File::open(team.path().join("typed")).expect("a file");
-    let output = team.command(&["serve", "password"]).stdin(typed).output().expect("it starts");
-    let (hash, text) = (String::from_utf8_lossy(&output.stdout), team.read("serve.yaml"));
+    let typed = File::open(team.path("typed")).expect("a file");
+    let output = team.command(&["serve", "password"]).stdin(typed).capture();
+    let (hash, text) = (output.out, team.read("serve.yaml"));
     team.write("serve.yaml", &text.replace(between(&text, "'", "'"), hash.trim_end()));
     let server = team.serve(&[]);
     assert_eq!(Client::new(&server.url).log_in("ana", "another password").status, 303);

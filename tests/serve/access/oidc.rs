@@ -6,8 +6,8 @@ use std::process::{Child, Command, Stdio};
 use serde_json::{Value, json};
 
 use super::client::{Client, PASSWORD, between, header, settings, team};
-use crate::browser::harness::Browser;
 use crate::serve::server::{Response, Server, Team};
+use crate::support::browser::Browser;
 use crate::support::closed;
 
 const SECRET: &str = "client_secret: { file: oidc.secret }";
@@ -30,7 +30,7 @@ impl Sso {
         team.write("oidc.secret", "a secret: with+signs%\r\n");
         team.write("person.json", &json!({ "claims": eve() }).to_string());
         let mut node = Command::new("node");
-        node.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/browser/provider.js")).current_dir(team.path());
+        node.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/browser/provider.js")).current_dir(team.root());
         node.args([concat!(env!("CARGO_TARGET_TMPDIR"), "/browser"), algorithm, method]);
         let mut provider = node.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("it starts");
         let mut lines = BufReader::new(provider.stdout.as_mut().expect("piped")).lines().map_while(Result::ok);

@@ -83,7 +83,7 @@ fn settings_are_read_as_editors_save_them() {
     let utf16 = |order: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(order).collect::<Vec<u8>>();
     for bytes in [text.as_bytes().to_vec(), utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)] {
         let team = Team::bare();
-        fs::write(team.path().join("serve.yaml"), bytes).expect("written");
+        fs::write(team.path("serve.yaml"), bytes).expect("written");
         assert_eq!(run(&team, &["validate", "serve.yaml"]).0, 0);
         let server = team.serve(&[]);
         assert_eq!(Client::new(&server.url).log_in("zoë", PASSWORD).status, 303);

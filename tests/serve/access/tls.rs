@@ -63,7 +63,7 @@ fn the_documented_nginx_works() {
     // a name that the certificate has
     let url = "https://server.dc1.consul";
     let team = team(&format!("url: {url}\nproxy: 127.0.0.1"));
-    let (server, socket) = (team.serve(&[]), format!("{}/nginx.sock", team.path().display()));
+    let (server, socket) = (team.serve(&[]), format!("{}/nginx.sock", team.root().display()));
     team.write("fullchain.pem", &fixture("server.pem"));
     team.write("privkey.pem", &fixture("server.key"));
     let site = between(include_str!("../../../docs/access.md"), "```nginx\n", "```")
@@ -74,7 +74,7 @@ fn the_documented_nginx_works() {
         ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(|of| format!("{of}_temp_path tmp;")).concat();
     let main = "daemon off; master_process off; pid nginx.pid; events {}";
     team.write("nginx.conf", &format!("{main} http {{ access_log off; {folders} {site} }}"));
-    let nginx = Command::new(NGINX).args(["-e", "stderr", "-c", "nginx.conf", "-p"]).arg(team.path()).spawn();
+    let nginx = Command::new(NGINX).args(["-e", "stderr", "-c", "nginx.conf", "-p"]).arg(team.root()).spawn();
     let _nginx = Nginx(nginx.expect("it starts"));
     let client = Client::new(url).with(&["--unix-socket", &socket]);
     until("nginx answers", || client.get("/healthz").status == 200);

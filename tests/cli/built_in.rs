@@ -1,0 +1,99 @@
+//! The runbooks inside the program, where there is nothing else.
+
+use std::fs;
+
+use crate::support::TestEnv;
+use crate::support::lab::{consul, consul_program};
+
+#[test]
+fn an_empty_folder_has_all_built_in_runbooks() {
+    let env = TestEnv::with_runbook("");
+    let listed = env.ends(0, "runbooks").out;
+    assert!(listed.contains("consul/quorum-loss ") && listed.contains("\nweb/rolling-restart "), "{listed}");
+    // by its name, and by the path that it has in the project
+    for name in ["consul/quorum-loss", "runbooks/consul/quorum-loss.yaml"] {
+        let shown = env.ends(0, &format!("show {name}"));
+        assert!(shown.out.contains("Recover a Consul datacenter that lost quorum"), "{}", shown.out);
+        assert_eq!(shown.err, "Using the built-in runbook consul/quorum-loss.\n");
+    }
+    env.ends(0, "validate consul/quorum-loss");
+    env.ends(0, "test consul/server");
+    // it is run, and what became of it is known by its name
+    let servers =
+        "inventory: here\nhosts: { a-1: { connect: { via: local } } }\ngroups: { consul_servers: { hosts: a-1 } }\n";
+    env.write("i.yaml", servers);
+    let run = env.ends(0, "run consul/server -i i.yaml");
+    assert!(run.err.contains("Using the built-in runbook consul/server."), "{}", run.err);
+    let listed = env.ends(0, "runbooks").out;
+    assert!(listed.contains("Last run "), "{listed}");
+    // so is a part of a runbook of one's own
+    let own =
+        "runbook: own/uses\nrisk: read-only\nsteps:\n  - { id: server, hosts: a-1, use: { runbook: consul/server } }\n";
+    env.write("r.yaml", own);
+    env.ends(0, "plan r.yaml -i i.yaml");
+    let without = env.ends(3, "validate").err;
+    assert!(without.contains("no folder `runbooks` here"), "{without}");
+}
+
+#[test]
+fn undrilled_runbooks_name_their_risks() {
+    let env = TestEnv::with_runbook("");
+    let listed = env.ends(0, "runbooks").out;
+    let inventory = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/plans/inventory.yaml");
+    for (name, short, risks) in [
+        ("etcd/quorum-loss-restore", "can lose writes", ["topped member", "second cluster", "/etc/default/etcd"]),
+        ("postgres/failover", "can lose commits", ["restarted", "two primaries", "primary_conninfo"]),
+    ] {
+        let line = listed.lines().find(|line| line.starts_with(name)).expect(name);
+        assert!(line.contains(&format!("undrilled: {short}")), "{line}");
+        let shown = env.ends(0, &format!("show {name} -i {inventory} --full")).out;
+        let shown = shown.split_whitespace().collect::<Vec<_>>().join(" ");
+        let (about, _) = shown.split_once(" Steps ").expect("steps");
+        let (_, question) = shown.split_once(" [agree] ").expect("a confirmation");
+        let (question, _) = question.split_once(" [").expect("the next step");
+        for text in [about, question] {
+            assert!(text.contains("is undrilled") && risks.iter().all(|risk| text.contains(risk)), "{text}");
+        }
+    }
+}
+
+#[test]
+fn a_copy_replaces_the_built_in_runbook_and_knows_when_it_is_old() {
+    let env = TestEnv::with_runbook("");
+    let near = env.ends(2, "runbooks copy consul/quorum-los").err;
+    assert!(near.contains("did you mean consul/quorum-loss?"), "{near}");
+    let copied = env.ends(0, "runbooks copy consul/quorum-loss").out;
+    for file in ["runbooks/consul/quorum-loss.test.yaml", "templates/consul/raft/peers.json.hbs"] {
+        assert!(copied.contains(file) && env.path(file).is_file(), "{copied}");
+    }
+    assert!(!env.path("runbooks/consul/server.yaml").exists(), "a part stays built in");
+    env.ends(4, "runbooks copy consul/quorum-loss");
+    env.ends(0, "runbooks copy consul/kubernetes-quorum-loss");
+    // it is valid as it is, and its test passes
+    assert!(!env.ends(0, "validate consul/quorum-loss").err.contains("copy-is-old"));
+    env.ends(0, "test consul/quorum-loss --case exists");
+    let file = env.path("runbooks/consul/quorum-loss.yaml");
+    let text = fs::read_to_string(&file).expect("written").replace("title: Recover", "title: Here, recover");
+    fs::write(&file, &text).expect("written");
+    let shown = env.ends(0, "show consul/quorum-loss");
+    assert!(shown.out.starts_with("Here, recover"), "{}", shown.out);
+    assert_eq!(shown.err, "Using runbooks/consul/quorum-loss.yaml, not the built-in runbook consul/quorum-loss.\n");
+    // a later refloat has another one
+    let (first, rest) = text.split_once('\n').expect("lines");
+    let (name, _) = first.rsplit_once(' ').expect("its digest");
+    fs::write(&file, format!("{name} 00000000\n{rest}")).expect("written");
+    let old = env.ends(0, "validate consul/quorum-loss").err;
+    assert!(old.contains("has changed since this copy was made") && old.contains("copy-is-old"), "{old}");
+}
+
+#[test]
+fn a_built_in_drill_needs_nothing_else() {
+    if !consul() {
+        return;
+    }
+    let env = TestEnv::with_runbook("");
+    let mut drill = env.command(&["drill", "consul/healthy", "--variant", "main", "--quiet"]);
+    let output = drill.env("REFLOAT_CONSUL", consul_program().expect("Consul")).output().expect("it starts");
+    let (said, errors) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    assert!(output.status.success() && said.contains("consul/healthy: "), "{said}\n{errors}");
+}

@@ -1,0 +1,314 @@
+//! `refloat diagnose`, and checks that use its findings.
+
+use std::fs;
+
+use serde_json::{Value, json};
+
+use crate::support::diagnosis::{found, lose, write_runbooks};
+use crate::support::terminal::Terminal;
+use crate::support::{Capture as _, TestEnv};
+
+const DIAGNOSE: &str = "diagnose -i i.yaml";
+
+/// `web-1` and `web-2` are this machine, and `web-3` is unreachable.
+fn env() -> TestEnv {
+    let env = TestEnv::with_runbook("");
+    let host = |n: usize, command: &str| format!("  web-{n}: {{ connect: {{ via: exec, command: [{command}] }} }}\n");
+    let hosts = [host(1, "env, N=1"), host(2, "env, N=2"), host(3, "'false'")].concat();
+    let groups = "groups: { web: { hosts: 'web-*' }, pair: { hosts: [web-1, web-2] } }";
+    env.write("i.yaml", &format!("inventory: shop\nhosts:\n{hosts}{groups}\n"));
+    write_runbooks(&env);
+    env
+}
+
+#[track_caller]
+fn document(env: &TestEnv, code: i32, line: &str) -> Value {
+    serde_json::from_str(&env.ends(code, &format!("{line} --output json")).out).expect("JSON")
+}
+
+#[track_caller]
+fn edit(env: &TestEnv, runbook: &str, old: &str, new: &str) {
+    let file = format!("runbooks/web/{runbook}.yaml");
+    let text = env.read(&file);
+    assert!(text.contains(old), "{old}");
+    env.write(&file, &text.replace(old, new));
+}
+
+#[test]
+fn healthy_recommends_nothing() {
+    let env = env();
+    found(&env, &json!({ "stopped": ["web-1"] }));
+    let said = env.ends(0, DIAGNOSE);
+    assert_eq!((said.out.as_str(), said.err.as_str()), ("✓ healthy: All is well.\n", ""));
+    assert_eq!(env.read("reads"), "read\n", "one survey for both runbooks");
+    assert!(!env.path("state").exists(), "a survey is no run");
+}
+
+#[test]
+fn mildest_recovery_comes_first() {
+    let env = env();
+    let (hosts, causes) =
+        (json!([{ "server": "web-1", "up": true }]), json!({ "silent": "Look.", "crash": "", "full": null }));
+    let outputs = json!({
+        "state": "outage", "summary": "No leader.", "hosts": hosts, "causes": causes,
+        "stopped": ["web-2"], "lost": ["web-2", "web-3"],
+    });
+    found(&env, &outputs);
+    let mut all = document(&env, 1, DIAGNOSE);
+    assert_eq!(all["surveys"][0]["survey"], "web/survey");
+    all.as_object_mut().expect("a map").remove("surveys");
+    let start = json!({
+        "runbook": "web/start", "params": { "stopped": "web-2" }, "does": "Start web-2", "loses": null,
+        "command": "refloat run web/start -i i.yaml -p stopped=web-2 --state state",
+    });
+    let force = json!({
+        "runbook": "web/force", "params": { "lost": "web-2,web-3" }, "does": "Go on without web-2, web-3",
+        "loses": "writes that only they have",
+        "command": "refloat run web/force -i i.yaml -p lost=web-2,web-3 --state state",
+    });
+    let wanted = json!({
+        "state": "outage", "summary": "No leader.", "hosts": hosts, "causes": [{ "code": "silent", "message": "Look." }],
+        "duties": [], "recommended": [start, force],
+    });
+    assert_eq!(all, wanted);
+    assert!(!env.path("started").exists() && !env.path("forced").exists());
+}
+
+#[test]
+fn params_are_passed_on() {
+    let env = env();
+    lose(&env, &["web-2"]);
+    let params = ["-p", "servers=pair", "-p", "note=it's $HOME", "-p", "token=hunter22", "-p", "discard=true"];
+    let said = env.refloat(&[&["diagnose", "web", "-i", "i.yaml"], &params[..]].concat());
+    said.is(
+        1,
+        r"  refloat run web/force -i i.yaml -p servers=pair -p 'note=it'\''s $HOME' -p lost=web-2 --state state",
+    );
+    assert!(said.out.contains("# add again: -p token") && !said.all().contains("hunter22"), "{said:?}");
+    env.ends(2, "diagnose -i i.yaml -p nothing=1").is(2, "has a param `nothing`");
+    env.ends(2, "diagnose wbe -i i.yaml").is(2, "no runbook of `wbe`");
+}
+
+#[test]
+fn failed_survey_is_unknown() {
+    let env = env();
+    let unknown = |words: &str| {
+        let all = document(&env, 1, DIAGNOSE);
+        assert_eq!((&all["state"], &all["recommended"]), (&json!("unknown"), &json!([])), "{all:#}");
+        assert!(all["summary"].as_str().is_some_and(|summary| summary.contains(words)), "{all:#}");
+    };
+    found(&env, &json!({ "state": "fine", "stopped": ["web-1"] }));
+    unknown("found \"fine\"");
+    found(&env, &json!({}));
+    edit(&env, "survey", " reach: best-effort,", "");
+    unknown("web-3");
+    edit(&env, "survey", "hosts: servers", "hosts: srevers");
+    unknown("srevers");
+}
+
+#[test]
+fn worst_survey_counts() {
+    let env = env();
+    let survey = "runbook: db/survey\nrisk: read-only\nsteps: [{ id: is, set: { state: degraded, words: Slow. } }]\n\
+                  outputs: { state: outputs.is.state, summary: outputs.is.words }\n";
+    env.write("runbooks/db/survey.yaml", survey);
+    let proposal = "diagnose: { survey: db/survey, rank: start, when: false, does: Nothing }";
+    env.write(
+        "runbooks/db/fix.yaml",
+        &format!("runbook: db/fix\nrisk: read-only\n{proposal}\nsteps: [{{ id: a, note: a }}]\n"),
+    );
+    let wanted =
+        "! db/survey: degraded: Slow.\n\n✓ web/survey: healthy: All is well.\n\nNo runbook fits these findings.\n";
+    assert_eq!(env.ends(1, DIAGNOSE).out, wanted);
+    env.ends(0, "diagnose web -i i.yaml");
+}
+
+#[test]
+fn dropped_survey_is_not_healthy() {
+    let env = env();
+    found(&env, &json!({ "state": "healthy", "stopped": [], "lost": [] }));
+    env.ends(0, DIAGNOSE);
+    env.write("runbooks/db/torn.yaml", "runbook: [\n");
+    env.ends(1, DIAGNOSE).is(1, "unknown: A survey may be missing");
+}
+
+#[test]
+fn bad_proposals_are_warnings() {
+    let env = env();
+    env.write("runbooks/web/torn.yaml", "runbook: [\n");
+    found(&env, &json!({ "state": "outage", "stopped": ["web-9"], "lost": ["web-3"] }));
+    let said = env.ends(1, DIAGNOSE);
+    said.is(1, "warning: runbooks/web/torn.yaml is invalid");
+    said.is(1, "warning: cannot recommend web/start: ");
+    said.is(1, "Recommended: Go on without web-3\n");
+    // an output that is unknown is no text, so it is not "not empty"
+    edit(&env, "survey", "lost: outputs.see.all.lost", "lost: outputs.see.all.nothing");
+    edit(&env, "force", "'{{found.lost}}'", "web-3");
+    let said = env.ends(1, DIAGNOSE);
+    assert!(said.err.contains("cannot recommend web/force") && !said.out.contains("refloat run"), "{said:?}");
+}
+
+#[test]
+fn nothing_applies() {
+    let env = env();
+    env.write("i.yaml", &env.read("i.yaml").replace("{ web:", "{ other:"));
+    env.ends(3, DIAGNOSE).is(3, "web/survey: no group web");
+    env.ends(0, "diagnose web -i i.yaml -p servers=pair");
+}
+
+#[test]
+fn duties_come_before_recoveries() {
+    let env = env();
+    let fence = "{ id: fence, hosts: 'web-[2:3]', reach: later, run: 'true', undo: none, why: a test }";
+    env.write("r.yaml", &format!("runbook: web/fence\nrisk: reversible\nsteps: [{fence}]\n"));
+    env.ends(0, "run r.yaml -i i.yaml");
+    lose(&env, &["web-3"]);
+    let duty = document(&env, 1, DIAGNOSE)["duties"][0].take();
+    assert_eq!((&duty["host"], &duty["step"]), (&json!("web-3"), &json!("fence")));
+    let command = format!("  refloat duty {} --state state\n\nRecommended: ", duty["run"].as_str().expect("an ID"));
+    env.ends(1, DIAGNOSE).is(1, &command);
+
+    env.write("j.yaml", &env.read("i.yaml").replace("web-3", "web-4"));
+    assert_eq!(document(&env, 1, "diagnose -i j.yaml")["duties"], json!([]));
+
+    env.write("state/journal.db", &"damaged ".repeat(1000));
+    let said = env.ends(1, DIAGNOSE);
+    assert!(said.err.contains("cannot list open duties") && said.out.contains("refloat run web/force"), "{said:?}");
+}
+
+/// What a terminal of 80 by 24 shows of an outage of so many hosts, and the note that its command sets.
+fn screen(hosts: usize) -> (String, String) {
+    let env = env();
+    let row = |n: usize| {
+        let why = if n < 5 { format!("\x1b[2Jerror {n}: {}", "the log is long ".repeat(20)) } else { String::new() };
+        json!({
+            "server": format!("server-{n}"), "reachable": true, "running": n > 4, "voter": true, "leader": null,
+            "index": 1000 + n, "why": why,
+        })
+    };
+    let outputs = json!({
+        "state": "outage", "summary": "There is no leader, since most servers are gone. ".repeat(3), "lost": ["web-3"],
+        "hosts": (1..=hosts).map(row).collect::<Vec<_>>(),
+        "causes": { "silent": "Bring them back if you can. ".repeat(5), "crash": "Read the log. ".repeat(9) },
+    });
+    found(&env, &outputs);
+    let note = "so long that the command needs more than one line";
+    let mut terminal = Terminal::start(&mut env.command(&["diagnose", "-i", "i.yaml", "-p", &format!("note={note}")]));
+    terminal.shows("Start web/force? [y/N] ");
+    terminal.types("");
+    let (code, text) = terminal.end();
+    assert_eq!(code, Some(1), "the default is no\n{text}");
+    let screen = text.strip_prefix("Reading the hosts with web/survey…\n").expect("a progress line");
+    assert!(screen.lines().count() < 24 && screen.lines().all(|line| line.chars().count() <= 80), "{screen}");
+    assert!(!screen.contains('\x1b'), "{screen}");
+    (screen.to_owned(), note.to_owned())
+}
+
+#[test]
+fn seven_hosts_fit_a_screen() {
+    let (screen, note) = screen(7);
+    assert!((1..=7).all(|n| screen.contains(&format!("  server-{n}  yes"))), "{screen}");
+    let command =
+        screen.split_once("  refloat ").and_then(|(_, rest)| rest.split_once("\nStart")).expect("a command").0;
+    assert!(command.contains(" \\\n"), "{screen}");
+    let pasted = TestEnv::new().program("sh", &["-c", &format!("printf '%s|' {command}")]).capture().out;
+    assert_eq!(pasted, format!("run|web/force|-i|i.yaml|-p|note={note}|-p|lost=web-3|--state|state|"));
+}
+
+#[test]
+fn many_hosts_are_folded() {
+    let (screen, _) = screen(40);
+    assert!(
+        screen.contains("server-5 +35") && screen.contains("1005..1040") && screen.contains("server-4 "),
+        "{screen}"
+    );
+}
+
+#[test]
+fn accepted_offer_still_confirms() {
+    let env = env();
+    lose(&env, &["web-2", "web-3"]);
+    let mut terminal = Terminal::start(&mut env.line(DIAGNOSE));
+    terminal.shows("[y/N] ");
+    terminal.types("y");
+    terminal.shows("Type force to continue");
+    assert!(!env.path("forced").exists());
+    terminal.types("force");
+    let (code, text) = terminal.end();
+    assert_eq!((code, env.read("forced").as_str()), (Some(0), "web-2, web-3\n"), "{text}");
+}
+
+#[test]
+fn validate_checks_proposals() {
+    for (runbook, old, new, words) in [
+        ("force", "survey: web/survey", "survey: web/none", "no runbook `web/none`"),
+        ("force", "empty found.lost", "empty found.lots", "has no output `lots`"),
+        ("force", "empty found.lost", "empty params.lost", "there is no name `params` in a proposal"),
+        ("force", "empty found.lost", "emtpy found.lost", "emtpy"),
+        ("force", "note: null", "nota: x", "there is no param `nota`"),
+        ("force", "note: null", "token: abcdef", "cannot set the secret `token`"),
+        ("force", "discard: false", "discard: maybe", "maybe"),
+        ("survey", "risk: read-only", "risk: reversible", "is not read-only"),
+        ("survey", "  summary: ", "  words: ", "has no output `summary`"),
+    ] {
+        let env = env();
+        edit(&env, runbook, old, new);
+        env.ends(3, "validate web/force").is(3, words);
+    }
+}
+
+#[test]
+fn runs_need_no_survey() {
+    let env = env();
+    env.ends(0, "validate");
+    let plan = || document(&env, 0, "plan web/force -i i.yaml -p lost=web-3")["plan"].take();
+    let before = plan();
+    fs::remove_file(env.path("runbooks/web/survey.yaml")).expect("removed");
+    assert!(before.is_string());
+    assert_eq!(plan(), before);
+}
+
+/// The symptoms of `web/force` and `web/start`, and the whole document.
+fn symptoms(env: &TestEnv, code: i32, more: &str) -> ([Value; 2], Value) {
+    let all = document(env, code, &format!("check web/force web/start -i i.yaml{more}"));
+    ([0, 1].map(|n| all["checks"][n]["check"]["symptom"].clone()), all)
+}
+
+#[test]
+fn check_uses_the_findings() {
+    let env = env();
+    // rehearsed, `web/force` needs the unreachable host
+    assert_eq!(symptoms(&env, 1, "").0, ["present", "present"]);
+    assert_eq!(env.read("reads"), "read\n");
+
+    lose(&env, &["web-3"]);
+    let (found_out, all) = symptoms(&env, 0, "");
+    assert_eq!(found_out, ["present", "absent"]);
+    assert_eq!((&all["checks"][0]["rehearsed"], &all["checks"][1]["rehearsed"]), (&json!([]), &json!(["stopped"])));
+    let command = all["surveys"][0]["command"].as_str().expect("a command");
+    assert!(
+        command.starts_with("refloat run web/force -i /") && command.ends_with("i.yaml -p lost=web-3"),
+        "{command}"
+    );
+    let lead = format!("✗ web/survey: outage: There is no leader.\n  recommended: {command}\n");
+    env.ends(0, "readiness").is(0, &format!("{lead}  runbook "));
+    // the recovery is named although it was not checked
+    env.ends(0, "check web/start -i i.yaml").is(0, &lead);
+    assert!(!env.ends(0, "runs --kind check").out.contains("web/survey"));
+
+    assert_eq!(symptoms(&env, 1, " -p stopped=web-2").0, ["present", "present"]);
+    found(&env, &json!({ "state": "unknown", "lost": ["web-3"] }));
+    assert_eq!(symptoms(&env, 1, "").0, ["unknown", "unknown"]);
+}
+
+#[test]
+fn check_takes_areas_and_built_in_runbooks() {
+    let env = env();
+    env.ends(1, "check web -i i.yaml").is(1, "2 ready, 1 not ready");
+    fs::remove_dir_all(env.path("runbooks")).expect("removed");
+    env.ends(3, "check -i i.yaml").is(3, "left out (no group consul_servers): consul/");
+    env.write("j.yaml", &env.read("i.yaml").replace("pair: { hosts: [web-1, web-2]", "etcd: { hosts: [web-3]"));
+    for line in ["check -i j.yaml", "check etcd -i j.yaml"] {
+        env.ends(1, line).is(1, "✗ etcd/quorum-loss-restore ");
+    }
+}

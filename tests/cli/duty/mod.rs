@@ -1,0 +1,132 @@
+//! `refloat duty` goes back into a run: what the steps before have found is there again, in a loop and in a part as well.
+
+mod guards;
+
+use std::fs;
+
+use crate::support::CommandOutput;
+use crate::support::local_run::LocalRun;
+
+/// A host that is there as long as a file is.
+pub fn away_and_back(steps: &str) -> LocalRun {
+    let env = LocalRun::with(steps);
+    let there = env.path("out/b-is-there").display().to_string();
+    let command = format!(r#"[ sh, -c, "test -e {there} && exec \"$@\"", b ]"#);
+    let hosts =
+        format!("{{ a: {{ connect: {{ via: local }} }}, b: {{ connect: {{ via: exec, command: {command} }} }} }}");
+    fs::write(env.path("inventory.yaml"), format!("inventory: test\nhosts: {hosts}\n")).expect("a file");
+    env
+}
+
+fn whole(env: &LocalRun) -> CommandOutput {
+    env.refloat(&["run", "book.yaml", "-i", "inventory.yaml"])
+}
+
+fn lines(env: &LocalRun, name: &str) -> Vec<String> {
+    let text = fs::read_to_string(env.path("out").join(name)).unwrap_or_default();
+    text.lines().map(str::to_owned).collect()
+}
+
+const OWED: &str = "
+  - id: token
+    hosts: a
+    run: echo t-$((40 + 2))
+    undo: none
+    why: a test
+    outputs: { name: trim result.stdout, early: 'starts_with result.stdout \"t\"' }
+  - id: fence
+    hosts: b
+    reach: later
+    when: outputs.token.early
+    run: echo {{outputs.token.name}} >> OUT/fenced
+    undo: none
+    why: a test
+";
+
+#[test]
+fn what_a_host_is_owed_knows_what_the_steps_before_have_found() {
+    let env = away_and_back(OWED);
+    let said = whole(&env);
+    said.is(0, "every other step is done; to be done when the host is back: b/fence");
+    assert!(!said.out.contains("every step is done"), "{said:?}");
+    let id = env.id();
+    env.refloat(&["resume", &id]).is(2, &format!("except for its duties: refloat duty {id}"));
+    env.touch("b-is-there");
+    env.refloat(&["duty", &id]).is(0, "b/fence: done");
+    assert_eq!(lines(&env, "fenced"), ["t-42"]);
+    env.refloat(&["report", &id]).is(0, "every step is done");
+}
+
+const LOOP: &str = "
+  - id: each
+    for_each: params.names
+    steps:
+      - { id: look, hosts: a, run: 'echo {{item}}-1', undo: none, why: a test, outputs: { said: trim result.stdout } }
+      - id: mark
+        hosts: b
+        reach: later
+        run: 'echo {{item}} {{outputs.look.said}} >> OUT/marks'
+        undo: none
+        why: a test
+";
+
+/// Of each item what was found for it.
+#[test]
+fn what_a_host_is_owed_in_a_loop_is_done_for_each_item() {
+    let env = away_and_back(LOOP);
+    let book = fs::read_to_string(env.path("book.yaml")).expect("a file");
+    let params = "params: { names: { type: list, default: [ x, y ] } }\nsteps:";
+    fs::write(env.path("book.yaml"), book.replacen("steps:", params, 1)).expect("a file");
+    whole(&env).is(0, "b/each/mark");
+    env.touch("b-is-there");
+    env.refloat(&["duty", &env.id()]).is(0, "b/each/mark: done");
+    assert_eq!(lines(&env, "marks"), ["x x-1", "y y-1"]);
+}
+
+/// The run goes on over such a failure; what is owed is not done by it.
+#[test]
+fn failed_duty_stays_open() {
+    let steps = "
+  - { id: fence, hosts: b, reach: later, on_failure: continue, run: '[ -e OUT/good ]', undo: none, why: a test }
+";
+    let env = away_and_back(steps);
+    whole(&env).is(0, "b/fence");
+    env.touch("b-is-there");
+    env.refloat(&["duty", &env.id()]).is(1, "b/fence: still open: failed");
+    env.touch("good");
+    env.refloat(&["duty", &env.id()]).is(0, "b/fence: done");
+}
+
+/// What an earlier attempt has changed does not count: this one was refused, and did nothing.
+#[test]
+fn what_a_host_is_owed_can_be_refused_after_it_failed() {
+    let steps = "
+  - id: fence
+    hosts: b
+    reach: later
+    steps:
+      - { id: ready, require: { path: OUT/ready, that: result.exists } }
+      - { id: mark, run: 'touch OUT/mark; exit 3', undo: none, why: a test }
+";
+    let env = away_and_back(steps);
+    whole(&env).is(0, "b/fence");
+    env.touch("b-is-there");
+    env.touch("ready");
+    env.refloat(&["duty", &env.id()]).is(1, "b/fence: still open: failed");
+    fs::remove_file(env.path("out/ready")).expect("there");
+    env.refloat(&["duty", &env.id()]).is(4, "b/fence: still open: refused");
+}
+
+#[test]
+fn a_closed_duty_is_not_called_done() {
+    let env = away_and_back(OWED);
+    whole(&env).is(0, "b/fence");
+    let closed = env.refloat(&["duty", &env.id(), "--close", "b/fence", "--reason", "scrapped"]);
+    assert!(closed.code == Some(0) && !closed.out.contains("every step is done"), "{closed:?}");
+    for format in ["text", "html", "markdown"] {
+        let said = env.refloat(&["report", "--format", format]);
+        said.is(0, "every other step is done; closed without being done: b/fence");
+        assert!(!said.out.contains("every step is done"), "{said:?}");
+    }
+    assert_eq!(env.report()["reason"], "every step is done");
+}

@@ -1,0 +1,6 @@
+//! The flags of `refloat run`.
+
+mod folded;
+mod from;
+mod limit;
+mod step;

@@ -1,0 +1,12 @@
+//! Long tests: labs, real Consul, drills, kills and mutants.
+
+mod controllers;
+mod crash;
+mod drill;
+mod lab;
+mod machines;
+mod mutants;
+mod recovery;
+mod scale;
+mod scripts;
+mod tutorial;

@@ -1,0 +1,113 @@
+//! Mutants of the shipped recovery of Consul: each step is taken away, each two neighbours change places, each guard says the
+//! opposite. Its test notices every one of them, and the table says by which case, or how the text is refused already. What a
+//! case says of a step that is gone is taken out first, so that only what hosts are like in the end can notice it.
+
+mod change;
+mod table;
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use serde_json::Value;
+
+use change::{Mutant, mutants, without};
+use table::{EQUIVALENT, KILLED};
+
+use crate::support::{Capture as _, TestEnv};
+
+const RUNBOOK: &str = "runbooks/consul/quorum-loss.yaml";
+const TEST: &str = "runbooks/consul/quorum-loss.test.yaml";
+/// What it needs beside itself.
+const BESIDE: [&str; 9] = [
+    "templates/consul/raft/peers.json.hbs",
+    "runbooks/consul/server.yaml",
+    "runbooks/consul/server.sh",
+    "runbooks/consul/agents.sh",
+    "runbooks/consul/holds.sh",
+    "runbooks/consul/raft.sh",
+    "runbooks/consul/reach.sh",
+    "runbooks/consul/obstacle.sh",
+    "runbooks/consul/survey.yaml",
+];
+
+fn shipped(name: &str) -> String {
+    fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(name)).expect("a shipped text")
+}
+
+fn yaml(name: &str) -> Value {
+    serde_yaml::from_str(&shipped(name)).expect("YAML")
+}
+
+/// What becomes of a runbook in a test: the codes of its mistakes, or the cases that fail.
+fn judge(book: &Value, test: &Value) -> Result<Vec<String>, BTreeSet<String>> {
+    let env = TestEnv::new();
+    let beside = BESIDE.map(|name| (name, shipped(name)));
+    for (name, text) in [(RUNBOOK, book.to_string()), (TEST, test.to_string())].into_iter().chain(beside) {
+        env.write(name, &text);
+    }
+    let output = env.command(&["test", "consul/quorum-loss", "--output", "json"]).env("TMPDIR", env.root()).capture();
+    let said: Value = serde_json::from_str(&output.out).unwrap_or_else(|error| panic!("{error}: {output:?}"));
+    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+    if let Some(cases) = said["cases"].as_array() {
+        return Ok(cases.iter().filter(|case| case["passed"] == false).map(|case| text(&case["case"])).collect());
+    }
+    let mistakes = said["diagnostics"]["diagnostics"].as_array().expect("findings");
+    let errors = mistakes.iter().filter(|mistake| mistake["severity"] == "error");
+    Err(errors
+        .map(|mistake| {
+            assert_ne!(mistake["place"]["file"], TEST, "the runbook is wrong, and not its test: {mistake}");
+            text(&mistake["code"])
+        })
+        .collect())
+}
+
+/// How a mutant is noticed by one case, or by all of them; empty: not at all.
+fn noticed(mutant: &Mutant, test: &Value, by: Option<&str>) -> String {
+    let mut test = without(test, &mutant.gone);
+    let cases = test["cases"].as_array_mut().expect("cases");
+    if let Some(by) = by {
+        // any is good enough to have the text refused
+        let at = cases.iter().position(|case| case["name"] == by).unwrap_or(0);
+        *cases = vec![cases[at].clone()];
+    }
+    match judge(&mutant.book, &test) {
+        Ok(cases) => cases.join(" | "),
+        Err(codes) => format!("invalid: {}", codes.into_iter().collect::<Vec<_>>().join(", ")),
+    }
+}
+
+#[test]
+fn the_test_of_the_recovery_notices_every_mutant() {
+    let test = yaml(TEST);
+    let mutants = mutants(&yaml(RUNBOOK));
+    let names: BTreeSet<&str> = mutants.iter().map(|mutant| &*mutant.name).collect();
+    assert_eq!(names.len(), mutants.len(), "each has a name of its own");
+    let gone: Vec<&str> =
+        KILLED.iter().chain(EQUIVALENT).map(|(name, _)| *name).filter(|name| !names.contains(name)).collect();
+    assert!(gone.is_empty(), "in the table, and no mutant: {gone:#?}");
+    assert!(EQUIVALENT.len() <= 4, "what no test can notice is rare");
+
+    let (next, wrong) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
+    let work = || {
+        while let Some(mutant) = mutants.get(next.fetch_add(1, Ordering::Relaxed)) {
+            if EQUIVALENT.iter().any(|(name, _)| *name == mutant.name) {
+                continue;
+            }
+            let by = KILLED.iter().find(|(name, _)| *name == mutant.name).map(|(_, by)| *by);
+            if by.is_none_or(|by| noticed(mutant, &test, Some(by)) != by) {
+                let line = format!("{:?} is noticed by {:?}, not by {by:?}", mutant.name, noticed(mutant, &test, None));
+                wrong.lock().expect("a list").push(line);
+            }
+        }
+    };
+    std::thread::scope(|scope| {
+        for _ in 0..std::thread::available_parallelism().map_or(2, usize::from) {
+            scope.spawn(work);
+        }
+    });
+    let wrong = wrong.into_inner().expect("a list");
+    assert!(wrong.is_empty(), "{} of {}:\n{}", wrong.len(), mutants.len(), wrong.join("\n"));
+}

@@ -1,0 +1,20 @@
+//! Recoveries, and refusals to recover, by the real program on labs of real hosts.
+
+mod duties;
+mod flow;
+mod hostile;
+mod kits;
+mod obstacles;
+mod places;
+mod pods;
+mod put_back;
+mod ready;
+mod refused;
+mod requests;
+mod secret;
+mod server;
+mod staged;
+mod systemd;
+mod teams_day;
+mod undo;
+mod whole;

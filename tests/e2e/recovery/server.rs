@@ -1,0 +1,212 @@
+//! What the shared reader of Consul's runbooks makes of configurations as teams write them. It is asked about a process that
+//! looks like Consul, with real files and a real command line.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+
+use serde_json::{Value, json};
+
+use crate::support::controller::project;
+
+const PACKAGE: &str = r#"
+# Full configuration options can be found at https://www.consul.io/docs/agent/config
+# data_dir = "/commented/out"
+data_dir = "/opt/consul"   // of HashiCorp's packages
+client_addr = "0.0.0.0"
+ui_config{
+  enabled = true
+}
+server = true
+/* bind_addr = "[::]"
+   data_dir = "/commented/out" */ bind_addr = "0.0.0.0"
+advertise_addr = "10.1.2.3"
+"#;
+
+const HARDENED: &str = r#"
+datacenter = "Paris-1"
+data_dir = "/srv/consul", server = true
+ports { http = -1, https = 9501
+  server = 9300 serf_lan = 9301 }
+addresses = { https = "10.1.2.3 127.0.0.1", "http" = "unix:///run/consul.sock" }
+advertise_addr = "{{ GetInterfaceIP \"eth0\" }}"
+tls {
+  defaults { ca_file = "/etc/ssl/consul/ca.pem", cert_file = "/etc/ssl/consul/a.pem"
+    key_file = "/etc/ssl/consul/a.key", verify_incoming = true }
+  internal_rpc { verify_server_hostname = true, verify_incoming = false }
+  https { cert_file = "/etc/ssl/consul/api.pem" }
+}
+acl { enabled = true, tokens { agent = "5ecre7-0f-n0b0dy" } }
+license_path = <<-END
+    data_dir = "/not/this"
+    END
+log_level = "WARN"
+leave_on_terminate = true
+service "web" { port = 80, data_dir = "/nor/this" }
+services = [ { name = "a", ports = { server = 1 } }, { name = "b" } ]
+node_meta { data_dir = "/nor/this" }
+"#;
+
+const JSON: &str = r#"{"datacenter": "dc2", "data_dir": "/data/consul", "server": true, "ports": {"server": 8400},
+  "retry_join": ["provider=aws tag_key=role", "10.0.0.2"], "bind_addr": "fd00::1", "client_addr": "::1",
+  "node_name": "a \"b\" c", "raft_protocol": 2, "encrypt": "5ecre7-0f-n0b0dy=="}"#;
+
+/// Something that the reader takes for Consul: a process of that name with these words on its command line.
+struct Agent(Child);
+
+impl Agent {
+    fn start(folder: &Path, args: &[&str]) -> Self {
+        let program = folder.join("consul");
+        fs::write(&program, "#!/bin/sh\nread -r _\n").expect("a program");
+        fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).expect("a program");
+        let mut command = Command::new(&program);
+        command.args(args).current_dir(folder).stdin(Stdio::piped()).stdout(Stdio::null());
+        Self(command.spawn().expect("it starts"))
+    }
+}
+
+impl Drop for Agent {
+    fn drop(&mut self) {
+        self.0.kill().expect("it runs until then");
+        self.0.wait().expect("it ends");
+    }
+}
+
+/// What the reader says with these files in `conf`, and this command line.
+fn read(files: &[(&str, &str)], args: &[&str]) -> Value {
+    let folder = tempfile::tempdir().expect("a folder");
+    fs::create_dir(folder.path().join("conf")).expect("a folder");
+    for (name, text) in files {
+        fs::write(folder.path().join("conf").join(name), text).expect("a file");
+    }
+    let agent = Agent::start(folder.path(), &[&["agent"], args].concat());
+    let pid = agent.0.id().to_string();
+    let reader = project("runbooks/consul/server.sh");
+    let mut command = Command::new("sh");
+    command.args(["-e", &reader, "no-such-service", "10.9.9.9", &pid]).env("CONSUL_HTTP_TOKEN", "5ecre7-g1ven");
+    let output = command.output().expect("sh starts");
+    let said = String::from_utf8(output.stdout).expect("a text");
+    assert_eq!((output.status.code(), &*String::from_utf8_lossy(&output.stderr)), (Some(0), ""), "{said}");
+    assert!(!said.contains("5ecre7"), "a secret was read: {said}");
+    let there = folder.path().display().to_string();
+    serde_json::from_str(&said.replace(&there, "HERE")).unwrap_or_else(|error| panic!("{error}: {said}"))
+}
+
+/// Checks what is named; null means that nothing is said of it.
+fn is(read: &Value, expected: &Value) {
+    for (name, value) in expected.as_object().expect("a map") {
+        assert_eq!(&read[name], value, "{name} in {read:#}");
+    }
+}
+
+#[test]
+fn the_configuration_of_a_package_is_read() {
+    let read = read(&[("consul.hcl", PACKAGE)], &["-config-dir=conf"]);
+    is(
+        &read,
+        &json!({
+            "running": true, "server": true, "data_dir": "/opt/consul", "config_dir": "HERE/conf", "datacenter": "dc1",
+            "address": "10.1.2.3", "rpc_port": "8300", "serf_port": "8301", "http_addr": "http://127.0.0.1:8500",
+            "ca": null, "acls": false, "stop_leaves": false, "log_level": null
+        }),
+    );
+}
+
+#[test]
+fn ports_certificates_and_templates_of_a_hardened_one_are_read() {
+    let read = read(&[("consul.hcl", HARDENED)], &["-config-dir", "conf"]);
+    is(
+        &read,
+        &json!({
+            "data_dir": "/srv/consul", "datacenter": "paris-1", "address": null, "rpc_port": "9300", "serf_port": "9301",
+            "http_addr": "https://127.0.0.1:9501", "ca": "/etc/ssl/consul/ca.pem", "cert": "/etc/ssl/consul/api.pem",
+            "key": "/etc/ssl/consul/a.key", "tls_server_name": "server.paris-1.consul", "acls": true,
+            "stop_leaves": true, "log_level": "warn"
+        }),
+    );
+}
+
+#[test]
+fn json_is_read_too_and_a_later_file_counts_more() {
+    let files = [
+        ("10.json", JSON),
+        ("20.hcl", "retry_join = [\"10.0.0.3\"]\nports { serf_lan = 8401 }\nraft_protocol = 3\n"),
+        ("30.conf", "data_dir = \"/consul/does/not/read/this\"\n"),
+    ];
+    let read = read(&files, &["--config-dir=conf"]);
+    is(
+        &read,
+        &json!({
+            "data_dir": "/data/consul", "datacenter": "dc2", "address": "fd00::1", "http_addr": "http://[::1]:8500",
+            "rpc_port": "8400", "serf_port": "8401", "node_name": "a \"b\" c", "raft_protocol": "3",
+            "retry_join": "provider=aws tag_key=role 10.0.0.2 10.0.0.3"
+        }),
+    );
+}
+
+#[test]
+fn the_command_line_counts_most() {
+    let files = [("a.hcl", PACKAGE), ("b.hcl", "data_dir = \"/b\"\nleave_on_terminate = true\n")];
+    let args =
+        ["-config-file=conf/b.hcl", "-config-file", "conf/a.hcl", "-server", "-data-dir", "data", "-server-port=9300"];
+    let read = read(&files, &[&args[..], &["-hcl", "log_level = \"err\"", "-client=10.1.2.3", "-node", "me"]].concat());
+    is(
+        &read,
+        &json!({
+            "data_dir": "HERE/data", "config_dir": null, "rpc_port": "9300", "log_level": "err", "node_name": "me",
+            "http_addr": "http://10.1.2.3:8500", "stop_leaves": true, "server": true
+        }),
+    );
+}
+
+#[test]
+fn settings_are_read_as_consul_reads_them() {
+    let https = "ports { http = -1, https = 8501 }";
+    let acl = |tokens: &str| format!("acl {{ enabled = true, default_policy = \"deny\", tokens {{ {tokens} }} }}");
+    for (config, expected) in [
+        (
+            r#"addresses { http = "unix:///run/consul.sock" }"#.to_owned(),
+            json!({ "http_addr": "unix:///run/consul.sock" }),
+        ),
+        (format!(r#"{https} ca_path = "/etc/cas""#), json!({ "ca": null, "ca_path": "/etc/cas" })),
+        (
+            format!("{https} tls {{ defaults {{ verify_server_hostname = true }} }}"),
+            json!({ "tls_server_name": "server.dc1.consul" }),
+        ),
+        (r#"bind_addr = "10.1.2.3", advertise_addr_ipv6 = "fd00::3""#.to_owned(), json!({ "address": "10.1.2.3" })),
+        (
+            r#"bind_addr = "[FD00:0066:0:0::11]", advertise_addr_ipv4 = "10.1.2.3""#.to_owned(),
+            json!({ "address": "fd00:66::11" }),
+        ),
+        (r#"advertise_addr = "1:0:0:2:0:0:0:3""#.to_owned(), json!({ "address": "1:0:0:2::3" })),
+        (
+            r#"node_id = "8F9A", data_dir = "/opt/consul/""#.to_owned(),
+            json!({ "node_id": "8f9a", "data_dir": "/opt/consul", "node_name": rustix::system::uname().nodename().to_str().ok() }),
+        ),
+        ("bootstrap_expect = 1".to_owned(), json!({ "bootstraps": true, "token": null })),
+        (r#"data_dir = "${DATA}""#.to_owned(), json!({ "data_dir": null })),
+        ("bootstrap_expect = 3".to_owned(), json!({ "bootstraps": false })),
+        (r#"datacenter = "rome", primary_datacenter = "paris""#.to_owned(), json!({ "secondary": true })),
+        (
+            acl(r#"agent_recovery = "5ecre7-g1ven""#),
+            json!({ "token": "recovery", "acls_deny": true, "secondary": false }),
+        ),
+        (acl(r#"master = "5ecre7-g1ven", agent_master = "5ecre7-g1ven""#), json!({ "token": "initial" })),
+        (acl(r#"initial_management = "5ecre7-0ther""#), json!({ "token": "other" })),
+    ] {
+        is(&read(&[("consul.hcl", &config)], &["-config-dir=conf"]), &expected);
+    }
+}
+
+#[test]
+fn only_agents_count_as_consul() {
+    let processes = [&["agent", "-server"][..], &["watch", "-type=key"], &["snapshot", "agent"], &["lock", "agent"]];
+    let folders = processes.map(|_| tempfile::tempdir().expect("a folder"));
+    let started: Vec<Agent> =
+        folders.iter().zip(processes).map(|(folder, args)| Agent::start(folder.path(), args)).collect();
+    let output = Command::new("sh").args(["-e", &project("runbooks/consul/agents.sh")]).output().expect("sh starts");
+    let found: Vec<u32> = serde_json::from_slice(&output.stdout).expect("a list");
+    let counted: Vec<bool> = started.iter().map(|process| found.contains(&process.0.id())).collect();
+    assert_eq!(counted, [true, false, false, false]);
+}

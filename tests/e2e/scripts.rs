@@ -1,0 +1,41 @@
+//! The demo, the worlds and the packages: scripts that have `make` targets of their own, as tests of the pool.
+
+use std::process::Command;
+
+use crate::support::lab::{consul, systemd};
+use crate::support::{TestEnv, script, seed, tier};
+
+fn passes(script: &mut Command) {
+    let output = script.env("REFLOAT_BIN", TestEnv::bin()).output().expect("a shell");
+    let (out, err) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    assert!(output.status.success(), "{out}\n{err}");
+}
+
+#[test]
+fn demo_recovers() {
+    if consul() {
+        passes(&mut script("demo.sh"));
+    }
+}
+
+#[test]
+fn two_demos_leave_nothing() {
+    if consul() {
+        passes(&mut script("demo-twice.sh"));
+    }
+}
+
+#[test]
+fn worlds_of_this_commit() {
+    if consul() && systemd() {
+        passes(script("worlds.sh").env("COUNT", "2").env("REFLOAT_SEED", seed().to_string()));
+    }
+}
+
+#[test]
+fn packages_install_and_work() {
+    let built = std::env::var("REFLOAT_PACKAGES").map_err(|_| "`make test-all` builds them, as root".to_owned());
+    if tier("packages", built.map(drop)) {
+        passes(script("install.sh").env("STAGE", "try"));
+    }
+}

@@ -1,0 +1,20 @@
+//! What holds for every run, whichever verb starts it: journals, locks, gates, secrets, watches and notifications.
+
+mod approvers;
+mod counts;
+mod damaged_journal;
+mod encodings;
+mod full_disk;
+mod full_host_disk;
+mod lock;
+mod loops;
+mod notify;
+mod parallel;
+mod postgres;
+mod restored_journal;
+mod reworded;
+mod secrets;
+mod sensitive;
+mod signals;
+mod stored;
+mod watch;

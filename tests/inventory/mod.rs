@@ -1,0 +1,4 @@
+//! Inventories from Ansible's files and from other sources.
+
+mod ansible;
+mod sources;

@@ -1,0 +1,8 @@
+//! The runbook language: parsers, diagnostics, schemas and templates. No test here needs a host.
+
+mod any_text;
+mod contract;
+mod corpus;
+mod schema;
+mod slips;
+pub mod template;

@@ -1,0 +1,8 @@
+//! The repository itself: its architecture, its manual and its messages. No test here needs a host.
+
+mod addition;
+mod architecture;
+mod docs;
+mod examples;
+mod generated;
+mod words;

@@ -1,0 +1,33 @@
+#!/bin/sh
+# `make drills`: every drill and variant several times in a row, and a table of how long the recoveries took.
+#
+# N is how often (5), DRILLS which files (all), VARIANT one variant (`main`: each file's own outage), JOBS how many files at
+# the same time (1), REFLOAT_BIN a refloat that is built already. MARKDOWN is a file for the table: between its lines
+# `<!-- drills -->` and `<!-- end of drills -->`, or all of it if it has none.
+set -eu
+[ -z "${REFLOAT_BIN-}" ] || REFLOAT_BIN=$(realpath "$REFLOAT_BIN")
+cd "$(dirname "$0")/../.."
+sh tests/scripts/packages.sh demo
+mkdir -p "${CARGO_TARGET_DIR:=target}"
+target=$(realpath "$CARGO_TARGET_DIR")
+if [ -z "${REFLOAT_BIN-}" ]; then
+    PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
+    cargo build --locked --bin refloat
+    REFLOAT_BIN=$target/debug/refloat
+fi
+
+# what was drilled before, elsewhere, is not counted here
+state=$(mktemp -d "${TMPDIR:-/tmp}/refloat-drills.XXXXXX")
+trap 'rm -rf "$state"' EXIT
+trap : INT TERM HUP
+export XDG_CACHE_HOME="$target/tmp" USER="${USER:-$(id -un)}"
+ended=0
+# shellcheck disable=SC2086  # one word per file
+printf '%s\n' ${DRILLS:-$(git ls-files 'runbooks/*.drill.yaml')} |
+    xargs -P "${JOBS:-1}" -n 1 "$REFLOAT_BIN" --state "$state" drill --quiet -n "${N:-5}" ${VARIANT:+--variant "$VARIANT"} ||
+    ended=$?
+"$REFLOAT_BIN" --state "$state" drill --history
+if [ -n "${MARKDOWN-}" ]; then
+    "$REFLOAT_BIN" --state "$state" drill --history --format markdown | sh tests/scripts/table.sh drills "$MARKDOWN"
+fi
+exit "$ended"

@@ -1,0 +1,15 @@
+#!/bin/sh
+# `make lint`: rustfmt, shellcheck, ruff, mypy and clippy.
+set -eu
+cd "$(dirname "$0")/../.."
+PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
+cargo fmt --check
+# a macro declares these modules, so `cargo fmt` does not find them
+rustfmt --check --edition 2024 src/action/*.rs
+git ls-files -z '*.sh' .ci/run ':!tests/fixtures/corpus/wrong' | xargs -0 shellcheck
+# the other Python files are older than this check
+typed=benches/outage.py python=${CARGO_TARGET_DIR:-target}/lint
+[ -x "$python/bin/mypy" ] || { python3 -m venv "$python" && "$python/bin/pip" install --quiet ruff==0.17.8 mypy==2.5.0; }
+"$python/bin/ruff" check --no-cache $typed
+"$python/bin/mypy" --strict --cache-dir "$python/cache" $typed
+cargo clippy --locked --all-targets -- -D warnings
