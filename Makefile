@@ -1,56 +1,74 @@
-.PHONY: help demo drills worlds test test-all install-test campaign kills controllers bench picture build static deb image
+.PHONY: help demo drills outages outages-red worlds test test-all lint install-test release-test reworded fuzz campaign kills controllers bench picture build static deb image
 
 help: ## shows this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile
 
 demo: ## breaks a real cluster on this machine and recovers it; leaves nothing behind
-	@sh tests/demo.sh
+	@sh tests/scripts/demo.sh
 
 drills: ## every drill five times in a row, timed; N=20 for more, MARKDOWN=FILE for the table
-	@sh tests/drills.sh
+	@sh tests/scripts/drills.sh
+
+outages: ## 300 generated outages of Consul, counted by verdict; N=, SEED=, JOBS=, MARKDOWN=FILE for the table
+	@sh tests/scripts/outages.sh
+
+outages-red: ## takes three safeguards out of the runbooks, one at a time; an outage must go red for each
+	@sh tests/scripts/outages-red.sh
 
 worlds: ## the recoveries of Consul on hosts as real fleets have them; ONLY=NAME,..., JOBS=N labs at once
-	@sh tests/worlds.sh
+	@sh tests/scripts/worlds.sh
 
-test: ## build, lint, unit tests, the language, one real recovery: a few minutes
-	@sh tests/groups.sh quick
+test: ## builds, and runs the unit tests, the tests of the language and one real recovery
+	@sh tests/scripts/test.sh quick
 
-test-all: test ## then all other tests, on real hosts and with kills: most of an hour
-	@sh tests/groups.sh rest
+test-all: ## all tests, also on real hosts and with kills; REFLOAT_SEED=S chooses drills, worlds and kill points
+	@sh tests/scripts/test.sh all
 
-install-test: ## installs refloat in every way, each on a clean root file system; WAYS='deb static' for some
-	@sh tests/install.sh $(WAYS)
+lint: ## rustfmt, shellcheck, ruff, mypy and clippy
+	@sh tests/scripts/packages.sh lint
+	@sh tests/scripts/lint.sh
+
+install-test: ## installs the release build on clean root file systems; WAYS='deb static' for some ways
+	@sh tests/scripts/install.sh $(WAYS)
+
+release-test: ## before a release: installs the real packages, and builds from git and from the crate
+	@PROFILE=dist sh tests/scripts/install.sh static bundle image deb git package
+
+reworded: ## builds a copy with other sentences, which must still resume, cancel and notify
+	@sh tests/scripts/reworded.sh
+
+fuzz: ## fuzzes the parsers and the rendering of diagnostics for ten minutes, or TIME=SECONDS; needs cargo-fuzz
+	@sh fuzz/run.sh $(TIME)
 
 campaign: ## kills a run at every single point; takes an hour, REFLOAT_POINTS=N for fewer
-	@sh tests/packages.sh test
+	@sh tests/scripts/packages.sh test-all
 	cargo test --locked --test all -- --ignored --nocapture --test-threads 1 campaign_
 
 kills: ## only the campaign's kills on real sshds, in pieces: REFLOAT_POINTS=N kills from REFLOAT_SEED=S on
-	@sh tests/packages.sh test
+	@sh tests/scripts/packages.sh test-all
 	cargo test --release --locked --test all -- --ignored --nocapture campaign_kills_at_any_time
 
 controllers: ## kills three servers on one PostgreSQL 200 times, and counts the effects; REFLOAT_SEED=S
-	@sh tests/packages.sh test
+	@sh tests/scripts/packages.sh test-all
 	cargo test --locked --test all -- --ignored --nocapture controllers::two_hundred_kills
 
 bench: ## beside an unguarded floor and its peers, on 100 real sshds; ROUNDS=N, ONLY=w2-50,...
-	@sh tests/bench.sh
+	@sh tests/scripts/bench.sh
 
 picture: ## records a recovery in a lab for the README: docs/run.svg
-	@sh tests/picture.sh
+	@sh tests/scripts/picture.sh
 
 build: ## the binary, target/release/refloat
-	@sh tests/packages.sh build
+	@sh tests/scripts/packages.sh build
 	cargo build --release --locked
 
 static: ## the binary without libraries, for any Linux
-	@sh tests/packages.sh build
+	@sh tests/scripts/packages.sh build
 	@sh packaging/build.sh static
 
 deb: ## the package for Debian and Ubuntu
-	@sh tests/packages.sh build
+	@sh tests/scripts/packages.sh build
 	@sh packaging/build.sh deb
 
-image: ## the container image, by podman; BASE=IMAGE for another base
-	@sh tests/packages.sh build
+image: static ## the container image, by podman; BASE=IMAGE for another base
 	@BASE=$(BASE) sh packaging/build.sh image
