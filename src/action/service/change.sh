@@ -82,6 +82,7 @@ echo "$before"; state "$name" || :
   what=$run; [ "$sub" = - ] || what="$active ($sub)"
   why="has not been $wanted for a second within $(($(uptime) - since))s; it is: $what"
   [ "$idle" -le "$most" ] || why="stays $run"
+  [ "$word" != running ] || count_ends
   case $word.$ended in
   running.0|stopped.*) ;;
   running.1) why="$why; it ended by itself";;

@@ -13,6 +13,7 @@ common() {
   waits=        # whether an order waits for the service by itself, which does not count as time
   again() { :; }       # gives the order to start once more, where it may be lost
   watch_end() { :; }   # sets `late` when the manager ended a service that was not ready in time
+  count_ends() { :; }  # raises `ended`, where the manager has seen a service end between two looks
   explain() { :; }     # adds to `why`, where a service does not run
   log() { :; }         # prints where the log of a service is
   boot_levels() { :; } # prints what `order enable` needs in `levels`, to enable a service as it was

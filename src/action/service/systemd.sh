@@ -40,6 +40,13 @@ watch_end() {
   deactivating.*|failed.*|*.auto-restart*) [ -n "$late" ] || [ "$(property Result)" != timeout ] || late=1;;
   esac
 }
+count_ends() {
+  case $(property Result) in
+  exit-code|signal|core-dump|start-limit-hit)
+    n=$(property NRestarts); [ "${n:-0}" -gt 0 ] || n=1
+    [ "$n" -le "$ended" ] || ended=$n;;
+  esac
+}
 explain() {
   case $late.$active.$sub in
   1.*)
