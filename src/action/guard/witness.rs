@@ -1,5 +1,6 @@
 //! Whether the network of a vantage lives: some other host answers it.
 
+use std::collections::HashSet;
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
@@ -33,8 +34,7 @@ pub(super) async fn answered(
     let mut looks = others.flat_map(|other| {
         let (address, ssh) = fleet.address(&other);
         let own = places(ports, &other, fleet).unwrap_or_default().into_iter().filter_map(|place| place.address.ok());
-        let all = std::iter::once(with_port(&address, ssh)).chain(own);
-        all.map(|address| (other.clone(), address)).collect::<Vec<_>>()
+        addresses(&address, ssh, own.collect()).into_iter().map(move |address| (other.clone(), address))
     });
     let (mut asked, mut forbidden) = (FuturesUnordered::new(), Vec::new());
     loop {
@@ -64,6 +64,16 @@ pub(super) async fn answered(
     None
 }
 
+/// Where a host may answer: on ssh, on its ports, and on ssh at their addresses. The last is left when the run has stopped
+/// the service of a host whose own address is an alias that only ssh knows.
+fn addresses(own: &str, ssh: u16, ports: Vec<String>) -> Vec<String> {
+    let beside = |port: &String| Some(with_port(port.rsplit_once(':')?.0.trim_matches(['[', ']']), ssh));
+    let beside: Vec<String> = ports.iter().filter_map(beside).collect();
+    let mut seen = HashSet::new();
+    let all = std::iter::once(with_port(own, ssh)).chain(ports).chain(beside);
+    all.filter(|address| seen.insert(address.clone())).collect()
+}
+
 /// The hosts that may witness for a vantage: those with a link come first, since they live, and each vantage begins with
 /// the ones behind itself, so that not all of them ask the same one.
 fn order(all: &[String], vantage: &str, hosts: &[String], linked: impl Fn(&str) -> bool) -> Vec<String> {
@@ -76,7 +86,14 @@ fn order(all: &[String], vantage: &str, hosts: &[String], linked: impl Fn(&str) 
 
 #[cfg(test)]
 mod tests {
-    use super::order;
+    use super::{addresses, order};
+
+    #[test]
+    fn ssh_is_also_asked_where_the_service_listens() {
+        let asked = |own, port: &str| addresses(own, 22, vec![port.to_owned()]);
+        assert_eq!(asked("10.0.0.1", "10.0.0.1:8300"), ["10.0.0.1:22", "10.0.0.1:8300"]);
+        assert_eq!(asked("alias", "[fd00::1]:8300"), ["alias:22", "[fd00::1]:8300", "[fd00::1]:22"]);
+    }
 
     #[test]
     fn whoever_lives_is_asked_first_and_not_the_same_by_all() {
