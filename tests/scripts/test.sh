@@ -22,8 +22,8 @@ case ${1-} in
         ;;
 esac
 
-# The committed code chooses the seed, so neither a rebase nor a change to the manual gets past a test that fails.
-: "${REFLOAT_SEED:=$(git ls-tree HEAD runbooks src templates tests 2>/dev/null | cksum | cut -d ' ' -f 1)}"
+# The committed product chooses the seed, so no rebase and no change to the manual or the tests gets past a test that fails.
+: "${REFLOAT_SEED:=$(git ls-tree HEAD runbooks src templates 2>/dev/null | cksum | cut -d ' ' -f 1)}"
 REFLOAT_SKIPS=$(mktemp)
 trap 'rm -f "$REFLOAT_SKIPS"' EXIT
 trap 'exit 130' INT TERM HUP
