@@ -52,6 +52,16 @@ cases:
     world: { consul-3: { unreachable: true } }
     expect: { outputs: { state: degraded, removable: [ consul-3 ], causes: { silent: "*loses nothing*" } } }
 
+  - name: a silent server stays while gossip calls it alive
+    world:
+      consul-1: { http: { "http://127.0.0.1:8500/v1/agent/members": { json: [ { Name: consul-3, Status: 1 } ] } } }
+      consul-3: { unreachable: true }
+    expect: { outputs: { state: degraded, removable: [] } }
+
+  - name: a follower that refuses its clients is not healthy
+    world: { consul-3: { http: { "http://127.0.0.1:8500/v1/kv/refloat/canary": { status: 500 } } } }
+    expect: { outputs: { state: degraded, causes: { no_forwarding: "*consul-3*consul join 10.66.0.11:8301*" } } }
+
   - name: a server that only we cannot reach stays
     world:
       consul-3: { unreachable: true }

@@ -118,6 +118,24 @@ steps:
           - cond outputs.own.answers 1 0
         at_least: 0
 
+  - id: through
+    title: Do requests reach the leader?
+    why: A server can follow the leader in Raft and not know it by gossip. It then refuses its clients.
+    hosts: led
+    gather:
+      status: { http: { api: consul, path: /v1/kv/refloat/canary }, value: result.status, optional: true }
+
+  - id: gossip
+    title: Whom does gossip call alive?
+    hosts: "best:&led"
+    when: not (empty targets.silent)
+    gather:
+      alive:
+        http: { api: consul, path: /v1/agent/members }
+        parse: json
+        value: cond (eq result.status 200) (pluck (where result.body "Status" 1) "Name") null
+        optional: true
+
   - id: raft
     title: Keep the Raft configuration
     set:
@@ -210,7 +228,13 @@ steps:
       returning: { from: "outside:!useless:!ahead:!held_back:!one_by_one", at_least: 0 }
       in_place: { from: "led:&voters:&copies:!moved", at_least: 0 }
       joining: { from: "led:!in_place:&able", at_least: 0 }
-      removable: { from: "silent:&members:!alive", where: eq (len outputs.raft.leaders) 1, at_least: 0 }
+      estranged: { from: "led:!leaders", where: eq outputs.through.status 500, at_least: 0 }
+      removable:               # Consul forgets only a server that has failed in its gossip
+        from: "silent:&members:!alive"
+        where:
+          - eq (len outputs.raft.leaders) 1
+          - not (in outputs.server.node_name (default (first (pluck targets.best "outputs.gossip.alive")) outputs.empty.list))
+        at_least: 0
 
   - id: without-leader
     title: Without a leader, who could elect one?
@@ -268,7 +292,7 @@ steps:
         (empty targets.split)}}
       whole: >-
         {{and (eq (len outputs.raft.leaders) 1) (eq (len targets.in_place) (len targets.servers))
-        (eq (len targets.able) (len targets.servers)) (empty outputs.rest.unlisted)}}
+        (eq (len targets.able) (len targets.servers)) (empty outputs.rest.unlisted) (empty targets.estranged)}}
       unsure: >-
         {{or (empty targets.up) (and (not (empty targets.led)) (empty outputs.raft.servers))
         (and (empty targets.led) (not (empty targets.hung)) (empty targets.full) (empty targets.expired))
@@ -304,6 +328,9 @@ steps:
       partition: >-
         {{#if (not (empty targets.cut))}}{{join targets.cut}} and {{targets.hub.one.name}} do not reach each other on the port
         of server RPC. Repair the network or the firewall.{{/if}}
+      no_forwarding: >-
+        {{#if (not (empty targets.estranged))}}Requests to {{join targets.estranged}} do not reach the leader. If this lasts, run
+        `consul join {{targets.best.one.outputs.server.serf_address}}` there.{{/if}}
       disk_full: "{{#if (not (empty targets.full))}}The disk for Consul's data is full on {{join targets.full}}. Free some space, but delete nothing in its folder.{{/if}}"
       certificate_expired: "{{#if (not (empty targets.expired))}}A certificate has expired on {{join targets.expired}}. Renew it, and restart Consul there.{{/if}}"
       crash: "{{#if (not (empty targets.crashed))}}Consul ends with an error on {{join targets.crashed}}. Correct what its log names, and start it.{{/if}}"
