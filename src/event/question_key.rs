@@ -19,6 +19,8 @@ pub enum QuestionKind {
     Undo,
     /// Whether duties are carried out.
     Duty,
+    /// Whether hosts are taken over from a run that has ended.
+    Takeover,
     /// A kind of a later version.
     #[serde(other)]
     Other,

@@ -130,7 +130,7 @@ impl Run {
     ) -> Result<Vec<bool>, Halt> {
         let acts = !fresh.is_empty() || !asked.is_empty();
         if acts && action.effect() != Effect::Reads {
-            self.locks().acquire(at).await?;
+            self.locks().acquire(at, &step.path).await?;
             self.units().check_marked_attempts(at, step, fresh).await?;
         }
         // a guard says nothing against what has begun on its host: it may see its effect

@@ -317,7 +317,7 @@ impl<'a> Units<'a> {
         placements: &[Placement],
     ) -> Result<(), Halt> {
         if action.effect() != Effect::Reads {
-            self.locks.acquire(at).await?;
+            self.locks.acquire(at, &step.path).await?;
         }
         let ready = at.prepare(action, step, placements)?;
         let mut attempts: Vec<Attempt> = placements.iter().map(|one| self.next_attempt(at, step, one)).collect();

@@ -26,7 +26,7 @@ impl Run {
 
     pub(super) fn locks(&self) -> HostLocks<'_> {
         let Self { plan, log, hosts, .. } = self;
-        HostLocks { plan, log, hosts, preflight: self.preflight() }
+        HostLocks { plan, log, hosts, preflight: self.preflight(), prompts: self.prompts() }
     }
 
     pub(super) fn units(&self) -> Units<'_> {

@@ -5,16 +5,18 @@ use std::fmt::Write as _;
 
 use futures_util::future::join_all;
 
+use crate::base::ids::RunId;
 use crate::base::reason::Code;
 use crate::event::{Note, Phase, RunState, UnitState, Verdict};
 use crate::journal::{JournalError, RunLog};
 use crate::plan::Plan;
-use crate::transport::{Claims, Holder, Link, LinkError, Locked};
+use crate::transport::{Claims, Holder, Link, LinkError, Locked, Ticket};
 
 use super::halt::{Halt, Stop, StopKind};
 use super::hosts::Hosts;
 use super::place::Place;
 use super::preflight::Preflight;
+use super::prompts::Prompts;
 
 /// What becomes of what a run has claimed on its hosts, and of what it has kept there of what was before, when it ends so.
 pub(super) fn claims(state: &RunState, verdict: Verdict, changed: bool) -> Claims {
@@ -40,35 +42,53 @@ pub(super) struct HostLocks<'a> {
     pub(super) log: &'a RunLog,
     pub(super) hosts: &'a Hosts,
     pub(super) preflight: Preflight<'a>,
+    pub(super) prompts: Prompts<'a>,
 }
 
 impl HostLocks<'_> {
     /// Locks every host of the inventory that the run has reached, once. A host that is silent
     /// just now is locked before anything is claimed there.
-    pub(super) async fn acquire(&self, at: &Place) -> Result<(), Halt> {
-        self.hosts.locked.get_or_try_init(|| self.lock_all(at)).await.copied()
+    pub(super) async fn acquire(&self, at: &Place, step: &str) -> Result<(), Halt> {
+        self.hosts.locked.get_or_try_init(|| self.lock_all(at, step)).await.copied()
     }
 
-    async fn lock_all(&self, at: &Place) -> Result<(), Halt> {
+    async fn lock_all(&self, at: &Place, step: &str) -> Result<(), Halt> {
         self.preflight.look_ahead_for_all(at).await?;
+        let mut ticket = self.hosts.ticket.clone();
+        let mut held = self.lock_with(&ticket).await?;
+        while let Some((host, holder)) = held.first() {
+            let hosts: Vec<&str> = held.iter().filter(|(_, of)| of.run == holder.run).map(|(host, _)| *host).collect();
+            match RunId::parse(&holder.run) {
+                Some(run) if self.prompts.take_over(at, step, &run, &hosts).await? => {
+                    ticket.over = Some(run.to_string())
+                }
+                // all or none: what was locked is freed at the end, which this is
+                _ => return Err(refusal(host, holder).into()),
+            }
+            held = self.lock_with(&ticket).await?;
+        }
+        Ok(())
+    }
+
+    /// Locks the hosts that this ticket can, and returns the others with their holders.
+    async fn lock_with(&self, ticket: &Ticket) -> Result<Vec<(&str, Holder)>, Halt> {
         let hosts: Vec<&String> = self.hosts.links.keys().filter(|name| self.is_lockable(name)).collect();
         let links: Vec<&dyn Link> = hosts.iter().filter_map(|name| self.hosts.links[*name].as_deref().ok()).collect();
-        let answers = join_all(links.iter().map(|link| link.lock(&self.hosts.ticket))).await;
-        let (mut over, mut reached): (Vec<String>, Vec<&str>) = (Vec::new(), Vec::new());
-        for (link, answer) in links.iter().zip(answers) {
+        let answers = join_all(links.iter().map(|link| link.lock(ticket))).await;
+        let (mut over, mut reached, mut held) = (Vec::new(), Vec::new(), Vec::new());
+        for (link, answer) in links.into_iter().zip(answers) {
             let host = link.host();
             match answer {
                 Ok(Locked::Taken) => {}
                 Ok(Locked::Over { running: 0, .. }) => over.push(host.to_owned()),
                 Ok(Locked::Over { running, .. }) => over.push(format!("{host} ({running} of its steps still run)")),
-                // all or none: what was locked is freed at the end, which this is
-                Ok(Locked::Held(holder)) => return Err(held(host, &holder).into()),
+                Ok(Locked::Held(holder)) => held.push((host, holder)),
                 Err(LinkError::Lost { .. } | LinkError::Unreachable { .. }) => continue,
                 Err(error) => return Err(Stop::of(StopKind::Failed, error.reason().prefixed(host)).on([host]).into()),
             }
             reached.push(host);
         }
-        if let (Some(run), false) = (&self.hosts.ticket.over, over.is_empty()) {
+        if let (Some(run), false) = (&ticket.over, over.is_empty()) {
             let mut text = format!("taken over from run {run}: {}", over.join(", "));
             let missing: Vec<&str> =
                 hosts.iter().map(|host| host.as_str()).filter(|host| !reached.contains(host)).collect();
@@ -83,7 +103,7 @@ impl HostLocks<'_> {
                 .write([Note::TakenOver { run: run.clone() }.in_step(None, self.log.redactor().redact(text))])
                 .await?;
         }
-        Ok(())
+        Ok(held)
     }
 
     /// Ends the connections, and with them the locks, unless something of the run may still happen on a host.
@@ -118,7 +138,7 @@ impl HostLocks<'_> {
     }
 }
 
-fn held(host: &str, holder: &Holder) -> Stop {
+fn refusal(host: &str, holder: &Holder) -> Stop {
     let run = &holder.run;
     Stop::new(StopKind::Refused, Code::Locked, format!("{host} is {holder}"))
         .next(format!("to watch or resume it, where it was started: refloat attach {run}, refloat resume {run}"))

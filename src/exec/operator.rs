@@ -175,6 +175,11 @@ pub trait Operator: Send + Sync {
     /// and pass on no ballot of anybody else.
     fn approvers<'a>(&'a self, step: &'a str, approvers: &'a Approvers) -> Calls<'a>;
 
+    /// Whether a person sits at a terminal.
+    fn is_present(&self) -> bool {
+        false
+    }
+
     /// Whether people can reach it only through a server.
     fn is_served(&self) -> bool {
         false

@@ -1,5 +1,6 @@
-//! Questions that no step of the runbook asks: whether a step is to run (`run --step`), and what a failure does
-//! (`on_failure: ask`). They are written down with their answers, and not asked again by a process that takes the run over.
+//! Questions that no step of the runbook asks: whether a step is to run (`run --step`), what a failure does
+//! (`on_failure: ask`), and whether to take hosts over. They are written down with their answers. A process that resumes the
+//! run does not ask the first two again.
 
 use std::collections::BTreeSet;
 
@@ -7,9 +8,10 @@ use indexmap::IndexMap;
 use serde_json::json;
 
 use crate::action::{Action, Effect};
+use crate::base::ids::RunId;
 use crate::base::reason::Code;
 use crate::base::span::Span;
-use crate::event::{Answer, EventKind, QuestionKind, Unit};
+use crate::event::{Answer, EventKind, QuestionKind, Unit, Verdict};
 use crate::journal::{JournalError, RunLog};
 use crate::plan;
 use crate::runbook::{Body, Limits, OnFailure, Step, ValueType};
@@ -41,7 +43,7 @@ pub(super) enum Way {
     Skip(Skip),
 }
 
-/// Asks the operator the questions of `--step` and `on_failure: ask`.
+/// Asks the operator the questions that are not the runbook's.
 pub(super) struct Prompts<'a> {
     pub(super) log: &'a RunLog,
     pub(super) operator: &'a dyn Operator,
@@ -68,7 +70,6 @@ impl Prompts<'_> {
             return Ok(Way::Go);
         }
         let question = shall_it(at, action, step, fresh, whole)?;
-        let redact = |text: &str| self.log.redactor().redact(text);
         let due = question.stored(&at.pass, self.log.redactor());
         match self.memory.and_then(|memory| memory.said(at, &due)) {
             Some((by, Expects::SKIP)) => return Ok(Way::Skip(Skip::ByOperator(by.to_owned()))),
@@ -76,9 +77,37 @@ impl Prompts<'_> {
             None if !by_step => return Ok(Way::Go),
             None => {}
         }
-        self.log.write([due.into()]).await?;
+        self.ask_way(at, &question).await?.map_err(|by| {
+            let run = self.log.run();
+            let stop = Stop::cancelled(format!("stopped by {by} before this step"));
+            stop.next(format!("to resume step by step: refloat resume {run} --step")).into()
+        })
+    }
+
+    /// Asks a person at a terminal whether to take hosts over from a run of this journal that has ended without freeing them.
+    pub(super) async fn take_over(&self, at: &Place, step: &str, run: &RunId, hosts: &[&str]) -> Result<bool, Halt> {
+        if !self.operator.is_present() || matches!(self.log.end_of(run).await?, None | Some(Verdict::Detached)) {
+            return Ok(false);
+        }
+        let question = Question {
+            step: step.to_owned(),
+            kind: QuestionKind::Takeover,
+            values: json!([run, hosts]),
+            message: format!(
+                "Run {run} has ended, and still locks {}. `refloat report {run}` shows what it left unfinished.\n\
+                 Take over from it?",
+                hosts.join(", ")
+            ),
+            expects: Expects::Way { skip: false },
+        };
+        Ok(self.ask_way(at, &question).await?.is_ok())
+    }
+
+    /// Asks which way to go, and records the answer. The inner error names who said to stop.
+    async fn ask_way(&self, at: &Place, question: &Question) -> Result<Result<Way, String>, Halt> {
+        self.log.write([question.stored(&at.pass, self.log.redactor()).into()]).await?;
         let reply = tokio::select! {
-            reply = self.operator.ask(&question) => reply,
+            reply = self.operator.ask(question) => reply,
             () = self.cancel.reached(CancelLevel::NoNewWork) => {
                 return Err(Stop::cancelled("cancelled at the question").into());
             }
@@ -90,17 +119,13 @@ impl Prompts<'_> {
         };
         let goes_on = question.expects.accepts(&text).is_ok() && text != Expects::STOP;
         let answer = if goes_on { Answer::Accepted } else { Answer::Refused };
-        let answered = EventKind::Answered { step: step.path.clone(), by: by.clone(), answer, text: redact(&text) };
-        self.log.write([answered]).await?;
-        match text.as_str() {
+        let (step, typed) = (question.step.clone(), self.log.redactor().redact(&text));
+        self.log.write([EventKind::Answered { step, by: by.clone(), answer, text: typed }]).await?;
+        Ok(match text.as_str() {
             Expects::SKIP if goes_on => Ok(Way::Skip(Skip::ByOperator(by))),
             _ if goes_on => Ok(Way::Go),
-            _ => {
-                let run = self.log.run();
-                let stop = Stop::cancelled(format!("stopped by {by} before this step"));
-                Err(stop.next(format!("to resume step by step: refloat resume {run} --step")).into())
-            }
-        }
+            _ => Err(by),
+        })
     }
 
     /// Whether these attempts retry what this process has begun.

@@ -112,6 +112,10 @@ impl Operator for Remote {
         self.served
     }
 
+    fn is_present(&self) -> bool {
+        !self.served && self.local.is_present()
+    }
+
     fn has_answer(&self, question: &Question) -> bool {
         !self.served && self.local.has_answer(question)
     }

@@ -9,6 +9,7 @@ use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use super::error::JournalError;
 use super::files::ARTIFACT;
 use super::follow::Follower;
+use super::history::History;
 use super::listed::Listed;
 use super::locks::{HeldRun, OpenFiles};
 use super::requests::Requests;
@@ -18,7 +19,9 @@ use crate::base::ids::{RunId, UnitKey};
 use crate::base::permit::Permit;
 use crate::base::secret::Redactor;
 use crate::base::sync::Mutex;
-use crate::event::{Activity, BlobRef, Event, EventKind, Note, Outcome, Outputs, RunState, UnitStart, UnitState};
+use crate::event::{
+    Activity, BlobRef, Event, EventKind, Note, Outcome, Outputs, RunState, UnitStart, UnitState, Verdict,
+};
 
 /// How many events a follower may lag behind before it reads them from the store instead.
 const LAG: usize = 1024;
@@ -232,6 +235,13 @@ impl RunLog {
     #[must_use]
     pub fn subscribe(&self, from: u64) -> Follower {
         Follower::live(Arc::clone(&self.0.store), self.0.run.clone(), from, self.0.committed.subscribe())
+    }
+
+    /// How another run of this journal has ended, if it has.
+    pub async fn end_of(&self, other: &RunId) -> Result<Option<Verdict>, JournalError> {
+        let history = History::of(other, &self.0.store.rows(other, 1).await?);
+        let state = history.state.filter(|_| history.damage.is_none());
+        Ok(state.and_then(|state| Some(state.closed()?.1.verdict)))
     }
 
     /// What other processes ask of the one that executes this run, from now on.

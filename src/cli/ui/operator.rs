@@ -76,7 +76,7 @@ impl TerminalOperator {
     fn unattended(&self, question: &Question) -> Option<Reply> {
         let by = |how: &str| format!("{} ({how})", controller::operator());
         if let Expects::Way { .. } = question.expects {
-            // `--confirm` does not answer the questions of `--step`
+            // `--confirm` answers only the questions of the runbook
             return if has_terminal() { None } else { Some(Reply::Nobody("no terminal to ask at".to_owned())) };
         }
         if let Some(text) = lock(&self.given).pop_front() {
@@ -103,6 +103,10 @@ impl TerminalOperator {
 }
 
 impl Operator for TerminalOperator {
+    fn is_present(&self) -> bool {
+        has_terminal()
+    }
+
     fn has_answer(&self, question: &Question) -> bool {
         matches!(question.expects, Expects::Consent(_)) && (self.yes || !lock(&self.given).is_empty())
     }

@@ -229,7 +229,7 @@ impl Undoer<'_> {
                 Err(why) => drop(left.insert(placement.subject.clone(), format!("{}: {why}", step.path))),
             }
         }
-        let permits = match self.units.locks.acquire(at).await {
+        let permits = match self.units.locks.acquire(at, &step.path).await {
             Ok(()) => self.units.permits(step, starts).await,
             Err(halt) => Err(halt),
         };

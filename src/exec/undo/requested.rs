@@ -209,7 +209,7 @@ impl UndoRequest<'_> {
         let Some(newest) = backs.first() else { return Ok(Left::new()) };
         let question = self.question(at, state, &backs, &left);
         self.gates.confirm(at, &question, newest.step).await?;
-        self.locks.acquire(at).await?;
+        self.locks.acquire(at, &newest.step.path).await?;
         self.undoer.settle(at, state, &mut left).await?;
         Ok(left)
     }

@@ -9,6 +9,7 @@ use rustix::process::Signal;
 use serde_json::Value;
 
 use crate::support::local_run::{LocalRun, WAITS, events};
+use crate::support::terminal::Terminal;
 use crate::support::{Capture as _, CommandOutput, until};
 
 /// Its first step is cut off by what watches it on the host.
@@ -82,6 +83,30 @@ fn a_run_whose_hosts_another_one_has_changed_since_goes_on_only_when_it_is_named
     assert_eq!(count(&env, "second"), 1);
     env.refloat(&["resume", &first, "--mark", "first@a=ok"]).is(0, "");
     assert_eq!(count(&env, "second"), 2);
+}
+
+#[test]
+fn terminal_offers_to_take_over_from_an_ended_run() {
+    let env = LocalRun::with(LOST);
+    whole(&env).is(5, "");
+    let first = env.id();
+    env.touch("again");
+    whole(&env).is(4, &format!("--takeover {first}"));
+    for (answer, code, done) in [("stop", 4, 0), ("go", 0, 1)] {
+        let mut run = Terminal::start(&mut env.command(&["run", "book.yaml", "-i", "inventory.yaml", "--yes"]));
+        run.shows("Type go or stop: ");
+        run.types(answer);
+        let (ended, screen) = run.end();
+        assert!(screen.contains(&format!("Run {first} has ended")), "{screen}");
+        assert_eq!((ended, count(&env, "second")), (Some(code), done), "{screen}");
+    }
+}
+
+#[test]
+fn interrupted_run_is_not_offered_for_takeover() {
+    let env = cut(WAITS);
+    let (code, screen) = Terminal::start(&mut env.command(&["run", "book.yaml", "-i", "inventory.yaml"])).end();
+    assert!(code == Some(4) && screen.contains("is locked by run"), "{screen}");
 }
 
 #[test]
