@@ -160,6 +160,12 @@ fn nothing_applies() {
 fn duties_come_before_recoveries() {
     let env = env();
     let fence = "{ id: fence, hosts: 'web-[2:3]', reach: later, run: 'true', undo: none, why: a test }";
+    let refuse = "{ id: never, hosts: web-1, require: { path: /nowhere } }";
+    let refused = format!("runbook: web/fence\nrisk: reversible\nsteps: [{}, {refuse}]\n", fence.replace("[2:3]", "3"));
+    env.write("r.yaml", &refused);
+    env.ends(4, "run r.yaml -i i.yaml");
+    assert_eq!(document(&env, 0, DIAGNOSE)["duties"], json!([]));
+
     env.write("r.yaml", &format!("runbook: web/fence\nrisk: reversible\nsteps: [{fence}]\n"));
     env.ends(0, "run r.yaml -i i.yaml");
     lose(&env, &["web-3"]);

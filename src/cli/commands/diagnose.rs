@@ -24,7 +24,8 @@ use crate::cli::ui::signals::CancelHandle;
 use crate::cli::ui::{help_text, print};
 use crate::controller;
 use crate::discovery::Refresh;
-use crate::journal::{Journal, JournalError, RunSummary};
+use crate::event::Verdict;
+use crate::journal::{Journal, JournalError, RunStatus, RunSummary};
 use crate::project::{self, Survey};
 use crate::report::{self, escape};
 use crate::transport::shared::Shared;
@@ -178,10 +179,11 @@ async fn owing(common: &Common) -> Result<Vec<RunSummary>, Box<dyn std::error::E
     tokio::time::timeout(JOURNAL_TIMEOUT, read).await.map_err(|_| "the journal does not answer")?
 }
 
-/// The open duties of these runs, without those of drills.
+/// The open duties of these runs, without those of drills and of runs that were refused.
 fn duties(runs: &[RunSummary], args: &DiagnoseArgs, common: &Common) -> Vec<DutyView> {
     let mut all = Vec::new();
-    for summary in runs.iter().filter(|summary| !summary.state.header().drill) {
+    let counts = |run: &&RunSummary| !run.state.header().drill && run.status != RunStatus::Closed(Verdict::Refused);
+    for summary in runs.iter().filter(counts) {
         let run = summary.run().to_string();
         let command = with_options(CommandLine::default().with(&["refloat", "duty", &run]), args, common);
         all.extend(summary.state.open_duties().map(|duty| DutyView {
