@@ -44,7 +44,7 @@ fi
 
 # Most tests wait for hosts, so more of them run at once than there are cores.
 cores=$(nproc)
-threads=${TEST_THREADS:-$((cores < 4 ? cores * 4 : 16))}
+threads=${TEST_THREADS:-$((cores < 6 ? cores * 3 : 16))}
 
 by_nextest() {
     is_quick="kind(lib) | test(/^($(echo "$quick" | tr ' ' '|'))/)"
