@@ -8,7 +8,8 @@ if ! path=$(realpath -eq "$disk/$2") || [[ $path != "$disk"/* ]]; then
     echo none
 elif [ "$3" = damage ]; then
     find "$path" -type f -size +0 -printf '%s %p\0' | while read -r -d '' size file; do
-        yes damaged | head -c $((size < 65536 ? size : 65536)) 1<>"$file"
+        # on a full disk, this ends at the first hole of a sparse file
+        said=$(yes damaged | LC_ALL=C head -c $((size < 65536 ? size : 65536)) 2>&1 1<>"$file") || [[ $said == *'No space'* ]]
     done
 elif [ -d "$path" ]; then
     find "$path" -mindepth 1 -delete

@@ -13,7 +13,8 @@ use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::process;
-use crate::event::{Answer, Event, EventKind, StepOutcome};
+use crate::event::{Answer, Event, EventKind, QuestionKind, StepOutcome};
+use crate::exec::Expects;
 use crate::lab::{Lab, LabError};
 
 use super::record::Ended;
@@ -107,9 +108,13 @@ impl<'a> Running<'a> {
             while self.output.read_until(b'\n', &mut self.line)? > 0 && self.line.ends_with(b"\n") {
                 let event = serde_json::from_slice::<Event>(&std::mem::take(&mut self.line));
                 match event.map(|event| event.kind) {
-                    Ok(EventKind::Asked { expects, .. }) => self.answer = Some(expects.as_str().to_owned()),
+                    Ok(EventKind::Asked { expects, question_key, .. }) => {
+                        let is_takeover = question_key.is_some_and(|key| key.kind == QuestionKind::Takeover);
+                        self.answer = Some(if is_takeover { Expects::GO } else { expects.as_str() }.to_owned());
+                    }
                     Ok(EventKind::Answered { step, answer, .. }) => {
-                        let given = self.answer.take().filter(|_| answer == Answer::Accepted);
+                        // a takeover confirms no loss
+                        let given = self.answer.take().filter(|text| answer == Answer::Accepted && text != Expects::GO);
                         self.ended.answers.extend(given.map(|text| (step, text)));
                     }
                     Ok(EventKind::StepClosed { step, outcome: StepOutcome::Changed, .. }) => return Ok(Some(step)),

@@ -13,7 +13,8 @@ use serde_json::{Map, Value, json};
 
 use super::world::World;
 use crate::event::{
-    Answer, Event, EventKind, Mode, Outcome, Phase, Resumed, RunState, Stage, StepOutcome, Unit, UnitState,
+    Event, EventKind, Mode, Outcome, Phase, QuestionKey, QuestionKind, Resumed, RunState, Stage, StepOutcome, Unit,
+    UnitState,
 };
 use crate::lab::drill::Wanted;
 use crate::plan::Plan;
@@ -90,12 +91,10 @@ impl Recorded<'_> {
     }
 
     fn answers(&self) -> Value {
-        let typed = self.events.iter().filter_map(|event| match &event.kind {
-            EventKind::Answered { step, answer: Answer::Accepted, text, .. } => {
-                Some((self.name(step), text.as_str().into()))
-            }
-            _ => None,
-        });
+        // a test is asked only the questions of its runbook
+        let is_own = |key: &QuestionKey| !matches!(key.kind, QuestionKind::Step | QuestionKind::Takeover);
+        let asked = self.state.questions().iter().filter(|asked| asked.key.as_ref().is_none_or(is_own));
+        let typed = asked.filter_map(|asked| Some((self.name(&asked.step), asked.accepted()?.1.into())));
         Value::Object(typed.collect())
     }
 
