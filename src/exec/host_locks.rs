@@ -60,7 +60,7 @@ impl HostLocks<'_> {
             let hosts: Vec<&str> = held.iter().filter(|(_, of)| of.run == holder.run).map(|(host, _)| *host).collect();
             match RunId::parse(&holder.run) {
                 Some(run) if self.prompts.take_over(at, step, &run, &hosts).await? => {
-                    ticket.over = Some(run.to_string())
+                    ticket.over = Some(run.to_string());
                 }
                 // all or none: what was locked is freed at the end, which this is
                 _ => return Err(refusal(host, holder).into()),

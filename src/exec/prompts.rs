@@ -86,7 +86,7 @@ impl Prompts<'_> {
 
     /// Asks a person at a terminal whether to take hosts over from a run of this journal that has ended without freeing them.
     pub(super) async fn take_over(&self, at: &Place, step: &str, run: &RunId, hosts: &[&str]) -> Result<bool, Halt> {
-        if !self.operator.is_present() || matches!(self.log.end_of(run).await?, None | Some(Verdict::Detached)) {
+        if !self.operator.is_present() || !self.has_ended(run).await? {
             return Ok(false);
         }
         let question = Question {
@@ -100,7 +100,12 @@ impl Prompts<'_> {
             ),
             expects: Expects::Way { skip: false },
         };
-        Ok(self.ask_way(at, &question).await?.is_ok())
+        // somebody may have resumed it meanwhile
+        Ok(self.ask_way(at, &question).await?.is_ok() && self.has_ended(run).await?)
+    }
+
+    async fn has_ended(&self, run: &RunId) -> Result<bool, JournalError> {
+        Ok(self.log.end_of(run).await?.is_some_and(|verdict| verdict != Verdict::Detached))
     }
 
     /// Asks which way to go, and records the answer. The inner error names who said to stop.
