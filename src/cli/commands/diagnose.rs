@@ -179,10 +179,12 @@ async fn owing(common: &Common) -> Result<Vec<RunSummary>, Box<dyn std::error::E
     tokio::time::timeout(JOURNAL_TIMEOUT, read).await.map_err(|_| "the journal does not answer")?
 }
 
-/// The open duties of these runs, without those of drills and of runs that were refused.
+/// The open duties of these runs, without those of drills and of runs that ended before their first change.
 fn duties(runs: &[RunSummary], args: &DiagnoseArgs, common: &Common) -> Vec<DutyView> {
     let mut all = Vec::new();
-    let counts = |run: &&RunSummary| !run.state.header().drill && run.status != RunStatus::Closed(Verdict::Refused);
+    let counts = |run: &&RunSummary| {
+        !run.state.header().drill && !matches!(run.status, RunStatus::Closed(Verdict::Refused | Verdict::Unreachable))
+    };
     for summary in runs.iter().filter(counts) {
         let run = summary.run().to_string();
         let command = with_options(CommandLine::default().with(&["refloat", "duty", &run]), args, common);
