@@ -41,6 +41,7 @@ watch_end() {
   esac
 }
 count_ends() {
+  case $said in *denied*|*uthentication*) return 0;; esac # it was not started
   case $(property Result) in
   exit-code|signal|core-dump|start-limit-hit)
     n=$(property NRestarts); [ "${n:-0}" -gt 0 ] || n=1
