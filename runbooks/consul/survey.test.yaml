@@ -10,6 +10,7 @@ world:
       server.sh consul *: { stdout: '{ "datacenter": "dc1", "version": "1.8.7", "data_dir": "/var/lib/consul" }' }
       obstacle.sh *: { stdout: '{ "cause": "", "why": "", "disk_full": false }' }
       reach.sh *: { stdout: '{ "open": [], "silent": [] }' }
+      timeout 9 consul kv get *: { stdout: "0" }
       raft.sh:
         stdout: |
           { "from": "api", "term": 2, "index": 20, "leader": "10.66.0.11:8300", "servers": [
@@ -59,7 +60,7 @@ cases:
     expect: { outputs: { state: degraded, removable: [] } }
 
   - name: a follower that refuses its clients is not healthy
-    world: { consul-3: { http: { "http://127.0.0.1:8500/v1/kv/refloat/canary": { status: 500 } } } }
+    world: { consul-3: { commands: { timeout 9 consul kv get *: { stdout: "1" } } } }
     expect: { outputs: { state: degraded, causes: { no_forwarding: "*consul-3*consul join 10.66.0.11:8301*" } } }
 
   - name: a server that only we cannot reach stays
@@ -301,3 +302,24 @@ cases:
   - name: no server has data
     world: { consul_servers: *blank }
     expect: { outputs: { state: outage, force: false, causes: { no_data: "*consul/snapshot-restore*" } } }
+
+  - name: a wiped server that got the data again votes under its old ID
+    world:
+      consul_servers:
+        commands:
+          raft.sh:
+            stdout: |
+              { "from": "api", "term": 3, "index": 34, "leader": "", "servers": [
+                { "voter": true, "id": "id-2", "address": "10.66.0.12:8300" },
+                { "voter": true, "id": "id-3", "address": "10.66.0.13:8300" } ] }
+      consul-1: { unreachable: true }
+      consul-2:
+        services: { consul: stopped }
+        commands:
+          raft.sh:
+            stdout: |
+              { "from": "disk", "term": 3, "index": 34, "leader": "", "servers": [
+                { "voter": true, "id": "id-2", "address": "10.66.0.12:8300" },
+                { "voter": true, "id": "id-3", "address": "10.66.0.13:8300" } ] }
+      consul-3: { files: { /var/lib/consul/node-id: id-new } }
+    expect: { outputs: { state: outage, to_start: [ consul-2 ], force: false, gone: [] } }

@@ -121,9 +121,13 @@ steps:
   - id: through
     title: Do requests reach the leader?
     why: A server can follow the leader in Raft and not know it by gossip. It then refuses its clients.
-    hosts: led
+    hosts: "led:!leaders"
     gather:
-      status: { http: { api: consul, path: /v1/kv/refloat/canary }, value: result.status, optional: true }
+      refused:                 # not `http`, whose timeout would leave the whole survey unknown
+        command: "timeout 9 consul kv get refloat/canary 2>&1 | grep -c 'response code: 500' || true"
+        value: eq result.value "1"
+        optional: true
+        timeout: 30s
 
   - id: gossip
     title: Whom does gossip call alive?
@@ -160,6 +164,12 @@ steps:
     pick:
       members: { from: servers, where: not (empty outputs.listed.entry), at_least: 0 }
       voters: { from: members, where: outputs.listed.entry.voter, at_least: 0 }
+      stand_ins:               # wiped, so with a new ID; Raft still sends to its address, and counts its vote
+        from: "copies:!members"
+        where:
+          - in outputs.server.rpc_address (pluck outputs.raft.voters "address")
+          - not (in outputs.server.rpc_address (pluck targets.members "outputs.listed.entry.address"))
+        at_least: 0
       moved: { from: "members:&up", where: ne outputs.listed.entry.address outputs.server.rpc_address, at_least: 0 }
       stopped: { from: up, where: [ not outputs.own.answers, or (not outputs.server.running) (not (empty outputs.own.cause)) ], at_least: 0 }
       hung: { from: "up:!stopped", where: not outputs.own.answers, at_least: 0 }
@@ -191,7 +201,7 @@ steps:
 
   - id: rest
     set:
-      unlisted: '{{minus (pluck outputs.raft.servers "address") (pluck targets.members "outputs.listed.entry.address")}}'
+      unlisted: '{{minus (pluck outputs.raft.servers "address") (union (pluck targets.members "outputs.listed.entry.address") (pluck targets.stand_ins "outputs.server.rpc_address"))}}'
       majority: "{{majority (cond (empty outputs.raft.voters) targets.servers outputs.raft.voters)}}"
 
   - id: strangers
@@ -228,7 +238,7 @@ steps:
       returning: { from: "outside:!useless:!ahead:!held_back:!one_by_one", at_least: 0 }
       in_place: { from: "led:&voters:&copies:!moved", at_least: 0 }
       joining: { from: "led:!in_place:&able", at_least: 0 }
-      estranged: { from: "led:!leaders", where: eq outputs.through.status 500, at_least: 0 }
+      estranged: { from: "led:!leaders", where: default outputs.through.refused false, at_least: 0 }
       removable:               # Consul forgets only a server that has failed in its gossip
         from: "silent:&members:!alive"
         where:
@@ -241,7 +251,7 @@ steps:
     pick:
       holders:
         from: copies
-        where: [ empty targets.led, or (empty outputs.raft.voters) (in host.name (pluck targets.voters "name")) ]
+        where: [ empty targets.led, or (empty outputs.raft.voters) (in host.name (union (pluck targets.voters "name") (pluck targets.stand_ins "name"))) ]
         at_least: 0
       electors: { from: "holders:&able:!cut:!hung:!interrupted", at_least: 0 }
       sleepers: { from: "electors:&stopped", at_least: 0 }
