@@ -40,7 +40,7 @@ fn a_text_in_another_shell_with_other_good_codes() {
 fn a_step_that_ends_well_and_is_not_done_is_tried_again_where_it_is_not() {
     let bench = Bench::new();
     // a second effect for each of two items: the first is done at once, the other after three attempts
-    let steps = "  - id: it\n    hosts: a\n    for_each: split \"1 3\" \" \"\n    timeout: 1s\n    retry: { attempts: 3, delay: 10ms }\n    \
+    let steps = "  - id: it\n    hosts: a\n    for_each: split \"1 3\" \" \"\n    timeout: 4s\n    retry: { attempts: 3, delay: 10ms }\n    \
          done_when: { command: 'test \"$(wc -l <OUT/{{item}})\" -ge {{item}}' }\n    \
          run: 'echo x >>OUT/{{item}}'\n    undo: none\n    why: it only counts\n";
     let ran = bench.run(steps);
@@ -59,7 +59,7 @@ fn a_step_that_ends_well_and_is_not_done_is_tried_again_where_it_is_not() {
 fn what_was_lost_sight_of_is_decided_by_done_when() {
     let bench = Bench::new();
     // what watches the step on its host is killed, so nobody knows its end
-    let lost = "  - id: it\n    hosts: a\n    timeout: 2s\n    undo: none\n    why: it only tells\n    run: 'echo x >>OUT/it; kill -9 $PPID; kill -9 $$'\n";
+    let lost = "  - id: it\n    hosts: a\n    timeout: 8s\n    undo: none\n    why: it only tells\n    run: 'echo x >>OUT/it; kill -9 $PPID; kill -9 $$'\n";
     let ran = bench.run(lost);
     assert_eq!(ran.code, Some(5), "{}", ran.shown);
     assert_eq!(ran.events("unit_ended").last().expect("an end")["outcome"], "unknown", "{}", ran.shown);

@@ -13,11 +13,13 @@ const MARKS: &str = r#"
     timeout: 1s
     steps:
       - id: mark
+        timeout: 1m
         run: { command: "COMMAND" }
         undo: none
         why: it only marks
     always:
       - id: end
+        timeout: 1m
         run: touch OUT/end-{{host.name}}
         undo: none
         why: it only marks

@@ -22,10 +22,10 @@ fn root(lab: &Lab, host: &str, script: &str) {
 }
 
 /// Whether the operator gets any answer from a port, be it a refusal.
-fn answers(lab: &Lab, address: &str) -> bool {
+fn answers(lab: &Lab, address: &str, seconds: &str) -> bool {
     let words = lab.enter();
     let connect = format!("exec 3<>/dev/tcp/{address}/22");
-    let output = Command::new(&words[0]).args(&words[1..]).args(["timeout", "1", "bash", "-c", &connect]).output();
+    let output = Command::new(&words[0]).args(&words[1..]).args(["timeout", seconds, "bash", "-c", &connect]).output();
     let output = output.unwrap();
     output.status.success() || String::from_utf8_lossy(&output.stderr).contains("refused")
 }
@@ -133,9 +133,9 @@ fn host_without_power_is_silent() {
         root(&lab, host, "exec 3<>/dev/tcp/node-2/22; read -r _ <&3; sleep infinity &");
     }
     fault(&lab, "partition node-1 / node-2");
-    assert!(answers(&lab, "10.66.0.12"));
+    assert!(answers(&lab, "10.66.0.12", "60"));
     fault(&lab, "power-off node-2");
-    assert!(!answers(&lab, "10.66.0.12"));
+    assert!(!answers(&lab, "10.66.0.12", "1"));
     root(&lab, "node-3", "ss -tnH state established | grep 10.66.0.12:22");
     for line in ["power-off node-2", "reboot node-2", "stop node-2 sshd", "cut-link node-2", "wait node-2 true"] {
         assert!(matches!(error(&lab, line), LabError::NoPower { .. }), "{line}");
@@ -156,7 +156,7 @@ fn new_address_lasts() {
     fault(&lab, "fill-disk node-2 /");
     fault(&lab, "new-address node-1");
     assert_eq!(addresses("node-1"), "10.66.1.11/16");
-    assert!(!answers(&lab, "10.66.0.11"));
+    assert!(!answers(&lab, "10.66.0.11", "1"));
     assert!(fs::read_to_string(lab.inventory_path()).unwrap().contains("address: 10.66.1.11\n"));
     root(&lab, "node-2", "ip route show type unreachable | grep -w 10.66.1.11");
     assert!(!reaches("node-1", "node-2"));

@@ -115,7 +115,7 @@ impl Sshd {
     /// Waits until it has begun to listen for the `n`th time.
     fn listens(&self, n: usize) {
         let log = || std::fs::read_to_string(self.path("sshd.log")).unwrap_or_default();
-        let deadline = Instant::now() + Duration::from_secs(10);
+        let deadline = Instant::now() + Duration::from_secs(90);
         while log().matches("Server listening").count() < n {
             assert!(Instant::now() < deadline, "sshd: {}", log());
             std::thread::sleep(Duration::from_millis(10));

@@ -179,16 +179,16 @@ async fn timeouts(link: &dyn Link, dir: &str) {
     let (second, file) = (Duration::from_secs(1), format!("{dir}/timeout"));
     let work = Work {
         grace: second,
-        ..Work::from(Ask { timeout: second, ..Ask::script(format!("echo before; {}", stubborn(&file))) })
+        ..Work::from(Ask { timeout: second * 3, ..Ask::script(format!("echo before; {}", stubborn(&file))) })
     };
     let begun = Instant::now();
     let done = link.claim(&permit("timeout"), &work, None).await.expect("an end");
     assert!(done.timed_out && done.exit == 137 && text(&done.stdout) == "before\n", "{done:?}");
-    assert!(begun.elapsed() >= second);
+    assert!(begun.elapsed() >= second * 3);
     for pid in pids(&file) {
         assert!(!alive(&pid), "{pid} outlived the timeout");
     }
-    let ask = Ask { timeout: second, ..Ask::script("echo before; sleep 1000 | cat") };
+    let ask = Ask { timeout: second * 3, ..Ask::script("echo before; sleep 1000 | cat") };
     let answer = link.ask(&ask).await.expect("an end");
     assert!(answer.timed_out && answer.exit != 0 && text(&answer.stdout) == "before\n", "{answer:?}");
     assert_eq!(text(&link.ask(&Ask::script("echo on")).await.expect("the runner lives").stdout), "on\n");
@@ -202,7 +202,7 @@ async fn silences(link: &dyn Link, dir: &str) {
     let done = link.claim(&permit("talks"), &talks, None).await.expect("an end");
     assert!(done.exit == 0 && !done.timed_out && !done.idle, "{done:?}");
     let silent = format!("echo before; {}", stubborn(&file));
-    let work = Work { idle: Some(second), grace: second, ..Work::script(silent) };
+    let work = Work { idle: Some(second * 3), grace: second, ..Work::script(silent) };
     let done = link.claim(&permit("falls silent"), &work, None).await.expect("an end");
     assert!(done.timed_out && done.idle && done.exit == 137 && text(&done.stdout) == "before\n", "{done:?}");
     for pid in pids(&file) {

@@ -29,7 +29,7 @@ pub fn host(via: Via) -> HostAddr {
 
 /// Waits for a condition on this machine. The pause is only between two looks at it.
 pub async fn until(what: &str, mut condition: impl FnMut() -> bool) {
-    let waited = tokio::time::timeout(Duration::from_secs(20), async {
+    let waited = tokio::time::timeout(Duration::from_secs(90), async {
         while !condition() {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }

@@ -58,8 +58,8 @@ async fn link(sshd: &Sshd) -> Arc<dyn Link> {
     transport.connect(&sshd.host()).await.expect("a link")
 }
 
-/// Asks for four seconds, ten times a second, as a wait would.
-async fn keep_asking(link: &dyn Link) {
+/// Asks ten times a second, as a wait would, until four seconds after sshd has charged a login.
+async fn keep_asking(link: &dyn Link, charged: impl FnMut() -> bool) {
     let (ask, mut ticks) = (Ask::script("true"), tokio::time::interval(Duration::from_millis(100)));
     let asking = async {
         loop {
@@ -67,6 +67,11 @@ async fn keep_asking(link: &dyn Link) {
             assert!(link.bulk(&ask).await.is_err());
         }
     };
+    tokio::pin!(asking);
+    tokio::select! {
+        () = &mut asking => {}
+        () = super::until("sshd charges a login", charged) => {}
+    }
     assert!(tokio::time::timeout(Duration::from_secs(4), asking).await.is_err());
 }
 
@@ -80,7 +85,8 @@ async fn repeated_logins_earn_no_ban() {
             sshd.kill();
             sshd.again();
         }
-        keep_asking(&*link).await;
+        let log = sshd.path("sshd.log");
+        keep_asking(&*link, || fs::read_to_string(&log).is_ok_and(|log| log.contains(charged_for))).await;
         not_banned(&sshd, charged_for);
     };
     tokio::join!(

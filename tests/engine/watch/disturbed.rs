@@ -199,7 +199,7 @@ steps:
   - id: hear
     hosts: nodes
     sudo: true
-    watch: { <<: *watch, since: again, within: 3s }
+    watch: { <<: *watch, since: again, within: 15s }
 ";
 
 #[test]

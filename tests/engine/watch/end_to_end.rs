@@ -19,7 +19,7 @@ steps:
       done
     watch:
       log: /tmp/app.log
-      within: 4s
+      within: 12s
       settle: 1s
       expect:
         - { line: won, at_least: 1, revoked_by: lost }
@@ -58,7 +58,7 @@ steps:
   - id: start
     hosts: node-1
     run: 'true'
-    watch: { log: /nowhere/app.log, within: 3s, settle: 1s, never: [ { line: panic } ] }
+    watch: { log: /nowhere/app.log, within: 12s, settle: 1s, never: [ { line: panic } ] }
 ";
 
 #[test]

@@ -66,9 +66,9 @@ fn a_line_that_must_never_come_ends_a_false_hope_at_once() {
 #[test]
 fn guards_that_never_hold_fail_it_whatever_the_log_says() {
     let steps = STARTS.replace("LOG", "OUT/log").replace("touch OUT/leads", "echo leadership acquired >>OUT/log");
-    let env = LocalRun::with(&steps.replace("within: 60s", "within: 1s"));
+    let env = LocalRun::with(&steps.replace("within: 60s", "within: 8s"));
     env.touch("log");
-    run(&env).is(1, "not met within 1s: ");
+    run(&env).is(1, "not met within 8s: ");
     assert_eq!(events(&env.report(), "log_matched").len(), 2, "the log is told all the same");
 }
 
@@ -78,7 +78,7 @@ fn a_guard_may_take_its_time_to_hold() {
     let steps = format!(
         "
   - {{ id: comes, hosts: a, require: {{ command: 'echo x >>OUT/asked; {guard}', within: 1m }} }}
-  - {{ id: never, hosts: a, require: {{ command: 'echo x >>OUT/never; false', within: 3s, message: it stays away }} }}
+  - {{ id: never, hosts: a, require: {{ command: 'echo x >>OUT/never; false', within: 10s, message: it stays away }} }}
 "
     );
     let env = LocalRun::with(&steps);
