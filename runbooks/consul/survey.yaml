@@ -174,6 +174,8 @@ steps:
       stopped: { from: up, where: [ not outputs.own.answers, or (not outputs.server.running) (not (empty outputs.own.cause)) ], at_least: 0 }
       hung: { from: "up:!stopped", where: not outputs.own.answers, at_least: 0 }
       full: { from: up, where: outputs.see.obstacle.disk_full, at_least: 0 }
+      full_voters: { from: "voters:&led:&full", at_least: 0 }
+      writers: { from: "voters:&led:!full", at_least: 0 }
       expired: { from: up, where: eq outputs.own.cause "certificate_expired", at_least: 0 }
       crashed: { from: stopped, where: eq outputs.own.cause "crash", at_least: 0 }
       interrupted: { from: copies, where: eq outputs.own.cause "interrupted", at_least: 0 }
@@ -204,6 +206,10 @@ steps:
       unlisted: '{{minus (pluck outputs.raft.servers "address") (union (pluck targets.members "outputs.listed.entry.address") (pluck targets.stand_ins "outputs.server.rpc_address"))}}'
       majority: "{{majority (cond (empty outputs.raft.voters) targets.servers outputs.raft.voters)}}"
 
+  - id: commits
+    set:                       # a voter with a full disk answers the leader, which stays one and commits nothing
+      jammed: "{{and (not (empty targets.full_voters)) (lt (add (len targets.writers) (len targets.alive)) outputs.rest.majority)}}"
+
   - id: strangers
     title: Do the servers answer that the inventory lacks?
     hosts: best
@@ -218,7 +224,7 @@ steps:
   - id: with-leader
     title: With a leader, what does each of the others need?
     pick:
-      outside: { from: "able:!led:!cut:!hung:!interrupted", where: eq (len outputs.raft.leaders) 1, at_least: 0 }
+      outside: { from: "able:!led:!cut:!hung:!interrupted", where: [ eq (len outputs.raft.leaders) 1, not outputs.commits.jammed ], at_least: 0 }
       ahead:                   # of another history: its log is later than the leader's, or it counts none of the cluster
         from: outside
         where: >-
@@ -291,7 +297,7 @@ steps:
   - id: way
     title: Choose the way on
     set:
-      leads: "{{eq (len outputs.raft.leaders) 1}}"
+      leads: "{{and (eq (len outputs.raft.leaders) 1) (not outputs.commits.jammed)}}"
       elect: >-
         {{and (gte (len targets.electors) outputs.rest.majority) (empty targets.newest_is_left_out) (empty targets.left_unread)
         (empty targets.split)}}
@@ -381,7 +387,8 @@ steps:
     set:
       text: >-
         {{#if (empty targets.up)}}No server can be reached.{{else if (gt (len outputs.raft.leaders) 1)}}There is more than one
-        leader.{{else if (not outputs.way.leads)}}No server knows a leader, so Consul takes no writes.{{#if (not (empty targets.copies))}} An
+        leader.{{else if outputs.commits.jammed}}There is a leader, but too few voters have disk space: writes fail, or soon
+        will.{{else if (not outputs.way.leads)}}No server knows a leader, so Consul takes no writes.{{#if (not (empty targets.copies))}} An
         election needs {{outputs.rest.majority}} {{cond (eq outputs.rest.majority 1) "voter" "voters"}}, and {{len targets.holders}}
         can be reached with {{cond (eq (len targets.holders) 1) "its" "their"}} data.{{/if}}{{else if (empty outputs.raft.servers)}}There
         is a leader.{{else}}There is a leader, and {{outputs.way.votes}} of {{len targets.servers}} servers vote. The cluster
