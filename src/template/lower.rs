@@ -152,7 +152,9 @@ impl Lowering<'_, '_> {
                 TemplateElement::RawString(text) => {
                     let until = self.tags.get(self.next).map_or(self.parser.source.len(), |t| t.range.start);
                     let gap = self.parser.source.get(self.end..until).unwrap_or_default();
-                    let at = self.end + gap.find(text.as_str()).unwrap_or(0);
+                    // the gap still has the backslashes of later lines
+                    let first_line = || gap.find(text.split_inclusive('\n').next()?);
+                    let at = self.end + gap.find(text.as_str()).or_else(first_line).unwrap_or(0);
                     match nodes.last_mut() {
                         Some(Node::Text { text: before, .. }) => before.push_str(text),
                         _ if text.is_empty() => {}
@@ -286,6 +288,12 @@ mod tests {
         let pieces = pieces_of(&source, PIECE).expect("sound");
         assert!(pieces.iter().all(|piece| piece.len() < 2 * PIECE), "{pieces:?}");
         assert_eq!(pieces.iter().map(|piece| &source[piece.clone()]).collect::<String>(), source);
+    }
+
+    #[test]
+    fn text_begins_behind_its_backslash() {
+        let nodes = lower("{{x}}\\{{x}}\n\\{{x}}").nodes;
+        assert!(matches!(nodes[1], Node::Text { at: 6, .. }), "{nodes:?}");
     }
 
     fn soup() -> impl Strategy<Value = String> {
