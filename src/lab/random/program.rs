@@ -20,8 +20,8 @@ use crate::lab::{Lab, LabError};
 use super::record::Ended;
 
 const POLL: Duration = Duration::from_millis(100);
-/// The time limit of one command.
-const LIMIT: Duration = Duration::from_mins(10);
+/// The time limit of one command. A step and its undo may each wait six minutes for a lost host.
+const LIMIT: Duration = Duration::from_mins(15);
 /// How long a command may take to end after SIGTERM.
 const GRACE: Duration = Duration::from_secs(10);
 
