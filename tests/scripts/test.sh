@@ -27,7 +27,7 @@ esac
 REFLOAT_SKIPS=$(mktemp)
 trap 'rm -f "$REFLOAT_SKIPS"' EXIT
 trap 'exit 130' INT TERM HUP
-export REFLOAT_SEED REFLOAT_SKIPS
+export REFLOAT_SEED REFLOAT_SKIPS PROPTEST_RNG_SEED="$REFLOAT_SEED"
 
 cargo test --locked --no-run
 if [ -n "${REFLOAT_BIN-}" ]; then
@@ -64,7 +64,7 @@ by_cargo() {
 }
 
 ended=0
-echo "REFLOAT_SEED=$REFLOAT_SEED chooses drills, worlds and kill points."
+echo "REFLOAT_SEED=$REFLOAT_SEED chooses drills, worlds, kill points and the cases of property tests."
 if cargo nextest --version >/dev/null 2>&1; then by_nextest "$1" || ended=$?; else by_cargo "$1" || ended=$?; fi
 [ "$1" = slow ] || cargo test --locked --quiet --doc || ended=$?
 
