@@ -69,6 +69,7 @@ pub const CODES: &[Code] = &[
     error("helper-arguments", "a helper has the wrong number or types of arguments"),
     warning("hidden-exit-code", "a pipe ignores the exit code of all but its last command"),
     error("home-path", "a path starts with `~`"),
+    error("include", "a part is missing, or cannot be included there"),
     error("infix-expression", "an expression has an operator such as `==`"),
     error("invalid-value", "a value has an invalid format"),
     warning("inventory-ignored", "a part of an inventory has no effect"),

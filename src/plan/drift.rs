@@ -6,7 +6,7 @@ use indexmap::IndexMap;
 use similar::{Algorithm, ChangeTag, capture_diff_slices};
 
 use super::params::Static;
-use super::stored::StoredHost;
+use super::stored::{StoredHost, included};
 use super::{Plan, Stored};
 use crate::base::digest::Digest;
 use crate::base::span::Sources;
@@ -52,6 +52,7 @@ type Texts = IndexMap<String, String>;
 fn stored(then: &Stored) -> Texts {
     let mut texts = Texts::from([(runbook(&then.runbook), then.text.clone())]);
     texts.extend(then.parts.iter().map(|(name, text)| (runbook(name), text.clone())));
+    texts.extend(then.included.values().flatten().map(|(name, text)| (part(name), text.clone())));
     texts.extend(then.templates.iter().map(|(name, text)| (template(name), text.clone())));
     texts.extend(then.files.iter().map(|(name, file)| (self::file(name), content(&file.bytes().unwrap_or_default()))));
     texts.extend(told(then).map(|(name, stored)| (host(name), flattened(stored))));
@@ -67,6 +68,7 @@ fn current(plan: &Plan, then: &Stored, now: Now<'_>, sources: &Sources) -> Texts
         texts.extend(
             parts.map(|(name, part)| (runbook(name), sources.get(part.name.span.source).text.as_ref().to_owned())),
         );
+        texts.extend(included(book, sources).into_values().flatten().map(|(name, text)| (part(&name), text)));
         let found = templates.texts.iter();
         texts.extend(found.map(|(name, source)| (template(name), sources.get(*source).text.as_ref().to_owned())));
         texts.extend(templates.files.iter().map(|(name, bytes)| (file(name), content(bytes))));
@@ -94,6 +96,10 @@ fn told(then: &Stored) -> impl Iterator<Item = (&String, &StoredHost)> {
 
 fn runbook(name: &str) -> String {
     format!("runbook {name}")
+}
+
+fn part(name: &str) -> String {
+    format!("part {name}")
 }
 
 fn template(name: &str) -> String {

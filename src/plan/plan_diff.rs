@@ -10,12 +10,11 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use crate::base::diag::Diagnostics;
-use crate::base::span::{SourceId, Span};
+use crate::base::span::Span;
 use crate::inventory::HostName;
 use crate::runbook::{Body, Runbook, Step, Use};
 use crate::template::Expr;
-use crate::text::{self, Node, Tree};
+use crate::text::{Node, Tree};
 
 use super::drift::{Drift, flattened, shown};
 use super::hosts::touched;
@@ -77,18 +76,9 @@ struct Effects {
 impl Effects {
     fn of(plan: &Arc<Plan>) -> Self {
         let stored = plan.kept();
-        let parts =
-            plan.runbook.parts().filter_map(|(_, uses, book)| Some((book, stored.parts.get(&uses.runbook.value)?)));
-        let texts = parts.map(|(book, text)| (book.name.span.source, text));
-        let texts: HashMap<SourceId, &String> =
-            std::iter::once((plan.runbook.name.span.source, &stored.text)).chain(texts).collect();
-        // what is wrong with them was told when they were read
-        let read =
-            |(source, text): (SourceId, &String)| Some((source, text::parse(source, text, &Diagnostics::new())?));
-        let trees: HashMap<SourceId, Tree> = texts.into_iter().filter_map(read).collect();
         let mut maps = HashMap::new();
-        for tree in trees.values() {
-            index(tree, &mut maps);
+        for book in plan.runbook.books() {
+            index(&book.tree, &mut maps);
         }
         let touched = touched(plan);
         let targets = plan.targets.iter().map(|(name, hosts)| {
@@ -102,7 +92,7 @@ impl Effects {
         let done = targets.chain(limit).collect::<BTreeMap<_, _>>().into_iter().collect();
         let hosts: Hosts = touched.iter().map(|host| Some(host.to_string())).collect();
         let scope = RunScope::offline(Arc::clone(plan));
-        let mut walk = Walk { trees: &trees, maps, touched: hosts, scope, done };
+        let mut walk = Walk { maps, touched: hosts, scope, done };
         walk.book(&plan.runbook, "the runbook");
         walk.steps(&plan.runbook.steps, None);
         let done = walk.done;
@@ -133,7 +123,6 @@ fn index<'a>(tree: &'a Tree, maps: &mut HashMap<Span, &'a Tree>) {
 }
 
 struct Walk<'a> {
-    trees: &'a HashMap<SourceId, Tree>,
     maps: HashMap<Span, &'a Tree>,
     touched: Hosts,
     scope: RunScope,
@@ -142,10 +131,9 @@ struct Walk<'a> {
 
 impl Walk<'_> {
     fn book(&mut self, book: &Runbook, name: &str) {
-        let Some(tree) = self.trees.get(&book.name.span.source) else { return };
         let mut text = Text { fields: Fields::of_book(book), scope: &self.scope, lines: Vec::new() };
         for key in OF_A_BOOK {
-            tree.get(key).into_iter().for_each(|tree| text.add(key, tree));
+            book.tree.get(key).into_iter().for_each(|tree| text.add(key, tree));
         }
         let lines = text.lines.join("\n");
         self.done.insert(name.to_owned(), lines);

@@ -41,14 +41,18 @@ pub fn restore(
     }
     diags.tolerate_slips();
     let source = sources.add(format!("{} (as it was planned)", stored.runbook), stored.text.as_str());
-    let mut runbook = runbook::parse(source, sources, diags)?;
+    let mut parts = |book: &str, name: &Sp<String>, sources: &mut Sources, _: &Diagnostics| {
+        let text = stored.included.get(book)?.get(&name.value)?;
+        Some(sources.add(format!("{} (as it was planned)", name.value), text.as_str()))
+    };
+    let mut runbook = runbook::parse_with_parts(source, "", &mut parts, sources, diags)?;
     let mut read: IndexMap<String, SourceId> = IndexMap::new();
     let mut find = |name: &Sp<String>, sources: &mut Sources, _: &Diagnostics| {
         let text = stored.parts.get(&name.value)?;
         let add = || sources.add(format!("{} (as it was planned)", name.value), text.as_str());
         Some(*read.entry(name.value.clone()).or_insert_with(add))
     };
-    runbook::link(&mut runbook, &mut find, sources, diags);
+    runbook::link(&mut runbook, &mut find, &mut parts, sources, diags);
     let at = Span::new(source, 0..0);
     let hosts = stored.hosts.iter().map(|(name, host)| Host {
         name: HostName::from(name.as_str()),

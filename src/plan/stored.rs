@@ -33,6 +33,9 @@ pub struct Stored {
     /// The texts of the runbooks that are parts of it, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub parts: BTreeMap<String, String>,
+    /// The texts that each of these runbooks includes, by the names of the runbook and of the part.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub included: BTreeMap<String, BTreeMap<String, String>>,
     /// What those parts have that nobody around them gives: by the path of the step that uses one, and the param.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub part_params: BTreeMap<String, BTreeMap<String, serde_json::Value>>,
@@ -168,6 +171,7 @@ impl Stored {
             templates: templates.iter().map(|(name, text)| (name.clone(), text.to_string())).collect(),
             files: files.iter().map(|(name, bytes)| (name.clone(), StoredFile::new(bytes))).collect(),
             parts: runbook.parts().map(|(_, uses, book)| (uses.runbook.value.clone(), part_text(book))).collect(),
+            included: included(runbook, sources),
             part_params: parts.iter().map(|(path, values)| (path.clone(), kept(values))).collect(),
             params: kept(&resolved.params),
             targets: resolved
@@ -208,6 +212,18 @@ impl Plan {
     pub(super) fn kept(&self) -> Stored {
         serde_json::from_slice(&self.stored).expect("it was made of that, or that of it")
     }
+}
+
+/// The texts that a runbook and those that it uses include.
+pub(super) fn included(runbook: &Runbook, sources: &Sources) -> BTreeMap<String, BTreeMap<String, String>> {
+    let texts = |book: &Runbook| {
+        book.included.iter().map(|(name, source)| (name.clone(), sources.get(*source).text.to_string())).collect()
+    };
+    runbook
+        .books()
+        .filter(|book| !book.included.is_empty())
+        .map(|book| (book.name.value.clone(), texts(book)))
+        .collect()
 }
 
 /// Values as they are kept: of a secret its name only.

@@ -6,7 +6,7 @@ use super::files::{FileKind, built_in_runbook, files_of};
 use crate::base::diag::Diagnostics;
 use crate::base::digest::Digest;
 use crate::base::span::{Sources, Span};
-use crate::runbook::{self, Runbook};
+use crate::runbook::Runbook;
 use crate::text::{self, built_in};
 
 /// A runbook that can be run by its name.
@@ -22,7 +22,7 @@ impl Listed {
     pub fn read(file: PathBuf) -> Self {
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
         let source = super::runbook::read(&file, &mut sources, &diags);
-        let book = source.and_then(|source| runbook::parse(source, &sources, &diags));
+        let book = source.and_then(|source| super::runbook::parse(source, &mut sources, &diags));
         Self { file, book }
     }
 
@@ -73,6 +73,15 @@ pub fn secret_vars() -> Vec<String> {
 /// The start of the first line of a copy; the name and digest of the built-in runbook follow.
 pub const COPY_OF: &str = "# Copy of the built-in runbook ";
 
+/// The digest of a built-in runbook with the parts that it includes.
+#[must_use]
+pub fn built_in_digest(name: &str) -> Option<Digest> {
+    let files = super::runbook::own_files(&built_in_runbook(name));
+    let parts = files[1..].iter().filter(|file| FileKind::of(file) == FileKind::Part);
+    let texts: Option<String> = files[..1].iter().chain(parts).map(|file| text::read(file).ok()).collect();
+    texts.map(Digest::of)
+}
+
 /// Warns if a file is a copy of a built-in runbook that has changed since.
 pub fn warn_of_old_copy(file: &Path, sources: &mut Sources, diags: &Diagnostics) {
     let Ok(content) = text::read(file) else { return };
@@ -83,7 +92,7 @@ pub fn warn_of_old_copy(file: &Path, sources: &mut Sources, diags: &Diagnostics)
         let Some((name, copied)) = line.strip_prefix(COPY_OF).and_then(|of| of.trim_end().split_once(' ')) else {
             continue;
         };
-        if !text::read(&built_in_runbook(name)).is_ok_and(|now| Digest::of(now).short() != copied) {
+        if built_in_digest(name).is_none_or(|now| now.short() == copied) {
             continue;
         }
         let source = sources.add(file.display().to_string(), content.clone());

@@ -10,6 +10,8 @@ use crate::text::{self, Sp, built_in};
 const CONFIG: &str = "refloat.yaml";
 /// And of those of the server.
 const SERVER: &str = "serve.yaml";
+/// How the file of a part ends.
+const PART: &str = ".part.yaml";
 /// Keys that only the settings of the server have.
 const SERVER_KEYS: [&str; 7] = ["inventories:", "runbooks:", "schedules:", "listen:", "url:", "tls:", "roles:"];
 
@@ -18,6 +20,8 @@ const SERVER_KEYS: [&str; 7] = ["inventories:", "runbooks:", "schedules:", "list
 pub enum FileKind {
     /// A runbook, or a file of which nothing else can be said.
     Runbook,
+    /// Steps and declarations that runbooks include.
+    Part,
     /// Cases on simulated hosts.
     Test,
     /// Cases in a lab.
@@ -40,6 +44,9 @@ impl FileKind {
         }
         if name.ends_with(".drill.yaml") {
             return Self::Drill;
+        }
+        if name.ends_with(PART) {
+            return Self::Part;
         }
         let text = text::read(path).unwrap_or_default();
         // a test has an inventory too
@@ -157,6 +164,24 @@ pub fn find_runbook(from: &Path, name: &Sp<String>, what: &str, diags: &Diagnost
             "refloat looks in the folders above {what}, in their `runbooks` folders, and among the built-in runbooks"
         );
         diags.error("no-runbook", name.span, message).help(help);
+    }
+    found
+}
+
+/// Finds the part that a file includes. A built-in file gets only built-in parts: an older copy would not fit it.
+pub(super) fn find_part(from: &Path, name: &Sp<String>, diags: &Diagnostics) -> Option<PathBuf> {
+    let file = format!("{}{PART}", name.value);
+    let found = if built_in::is_below(from) {
+        Some(Path::new(built_in::ROOT).join("runbooks").join(&file))
+    } else if name.value.split('/').all(text::is_kebab) {
+        nearest(from, |folder| vec![folder.join(&file), folder.join("runbooks").join(&file)])
+    } else {
+        None
+    };
+    if found.is_none() {
+        diags
+            .error("include", name.span, format!("no part `{}`", name.value))
+            .help("the part `web/drain` is the file runbooks/web/drain.part.yaml; to run another runbook, write `use`");
     }
     found
 }

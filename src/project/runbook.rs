@@ -1,11 +1,12 @@
 //! Reads a runbook with everything that it uses: other runbooks, templates, and files that are sent unchanged.
 
+use std::collections::HashMap;
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use super::files::{find, find_runbook, nearest};
+use super::files::{find, find_part, find_runbook, nearest};
 use crate::action::Action;
 use crate::action::probe::Probe;
 use crate::base::diag::{Diagnostic, Diagnostics};
@@ -33,11 +34,24 @@ pub fn runbook(
 ) -> Option<Loaded> {
     let path = find(path, ".yaml");
     let source = read(&path, sources, diags)?;
-    let mut runbook = runbook::parse(source, sources, diags)?;
+    let mut runbook = parse(source, sources, diags)?;
     let mut files = vec![path.clone()];
     let templates = complete(&path, &mut runbook, &mut files, sources, diags);
     runbook::validate(&runbook, sources, &templates, inventory, diags);
     Some(Loaded { runbook, templates, files })
+}
+
+/// Parses a runbook that [`read`] has read, with the parts that it includes.
+pub fn parse(source: SourceId, sources: &mut Sources, diags: &Diagnostics) -> Option<Runbook> {
+    runbook::parse_with_parts(source, "", &mut part, sources, diags)
+}
+
+fn part(_runbook: &str, name: &Sp<String>, sources: &mut Sources, diags: &Diagnostics) -> Option<SourceId> {
+    read(&find_part(&path_of(name.span.source, sources), name, diags)?, sources, diags)
+}
+
+fn path_of(source: SourceId, sources: &Sources) -> PathBuf {
+    PathBuf::from(&*sources.get(source).name)
 }
 
 /// Reads a text file, and reports one that cannot be read.
@@ -70,17 +84,17 @@ pub fn complete(
         known.insert(path, source);
         Some(source)
     };
-    runbook::link(book, &mut find, sources, diags);
+    runbook::link(book, &mut find, &mut part, sources, diags);
     templates(from, book, files, sources, diags)
 }
 
-/// The files of a runbook: itself and its templates, without the runbooks that it uses.
+/// The files of a runbook: itself, what it includes and its templates, without the runbooks that it uses.
 #[must_use]
 pub fn own_files(path: &Path) -> Vec<PathBuf> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let mut files = vec![path.to_owned()];
     let source = read(path, &mut sources, &diags);
-    if let Some(book) = source.and_then(|source| runbook::parse(source, &sources, &diags)) {
+    if let Some(book) = source.and_then(|source| parse(source, &mut sources, &diags)) {
         templates(path, &book, &mut files, &mut sources, &diags);
     }
     files
@@ -98,10 +112,18 @@ fn templates(
     let mut templates = Templates::new();
     for book in runbook.books() {
         let part = (!std::ptr::eq(book, runbook)).then_some(book);
-        let from = part.map_or_else(|| from.to_owned(), |_| PathBuf::from(&*sources.get(book.name.span.source).name));
+        let from = part.map_or_else(|| from.to_owned(), |_| path_of(book.name.span.source, sources));
+        let included: HashMap<SourceId, PathBuf> =
+            book.included.values().map(|source| (*source, path_of(*source, sources))).collect();
+        for source in book.included.values() {
+            if !files.contains(&included[source]) {
+                files.push(included[source].clone());
+            }
+        }
+        let from = |name: &Sp<String>| included.get(&name.span.source).unwrap_or(&from);
         let kept_as = |name: &str| Templates::name_in(part, name);
         for (name, _) in actions(book).flat_map(|action| action.templates()) {
-            let Some(file) = template(&from, name) else { continue };
+            let Some(file) = template(from(name), name) else { continue };
             match text::read(&file) {
                 Ok(text) => {
                     templates.texts.insert(kept_as(name), sources.add(file.display().to_string(), text));
@@ -112,8 +134,12 @@ fn templates(
         }
         let scripts = book.own_steps().into_iter().flat_map(Step::probes).filter_map(Probe::script);
         for name in actions(book).flat_map(|action| action.files()).chain(scripts) {
-            if let Some((file, content)) = beside(&from, name, diags) {
-                templates.files.insert(kept_as(&name.value), content);
+            if let Some((file, content)) = beside(from(name), name, diags) {
+                let other = templates.files.insert(kept_as(&name.value), Arc::clone(&content));
+                if other.is_some_and(|other| other != content) {
+                    let message = format!("this runbook and its parts have two files `{}`", name.value);
+                    diags.error("include", name.span, message).help("rename one of them");
+                }
                 if !files.contains(&file) {
                     files.push(file);
                 }

@@ -137,7 +137,7 @@ pub fn validate_surveys(file: &Path, book: &Runbook, sources: &mut Sources, diag
         let Some(file) = find_runbook(file, &proposal.survey, "the runbook", diags) else { continue };
         let source = super::runbook::read(&file, sources, diags);
         // the survey's own mistakes are reported when it is validated
-        match source.and_then(|source| runbook::parse(source, sources, &Diagnostics::new())) {
+        match source.and_then(|source| super::runbook::parse(source, sources, &Diagnostics::new())) {
             Some(survey) => runbook::validate_survey(proposal, &survey, sources, diags),
             None => drop(diags.error("not-a-runbook", proposal.survey.span, format!("{} is invalid", file.display()))),
         }

@@ -8,6 +8,7 @@ use crate::base::span::{SourceId, Sources};
 use crate::inventory::Selector;
 use crate::text::Sp;
 
+use super::include::FindPart;
 use super::model::{Body, Runbook, Step};
 use super::parse;
 
@@ -15,20 +16,27 @@ use super::parse;
 pub type Find<'a> = dyn FnMut(&Sp<String>, &mut Sources, &Diagnostics) -> Option<SourceId> + 'a;
 
 /// Puts the runbooks that this one uses into it, and those that they use.
-pub fn link(book: &mut Runbook, find: &mut Find<'_>, sources: &mut Sources, diags: &Diagnostics) {
+pub fn link(
+    book: &mut Runbook,
+    find: &mut Find<'_>,
+    parts: &mut FindPart<'_>,
+    sources: &mut Sources,
+    diags: &Diagnostics,
+) {
     let mut chain = vec![book.name.value.clone()];
-    let mut linker = Linker { find, sources, diags };
+    let mut linker = Linker { find, parts, sources, diags };
     linker.steps(&mut book.steps, &mut chain);
 }
 
 /// A runbook that is used twice is read twice, since its steps have two paths; the sink drops what is said twice.
-struct Linker<'a, 'f> {
+struct Linker<'a, 'f, 'p> {
     find: &'a mut Find<'f>,
+    parts: &'a mut FindPart<'p>,
     sources: &'a mut Sources,
     diags: &'a Diagnostics,
 }
 
-impl Linker<'_, '_> {
+impl Linker<'_, '_, '_> {
     fn steps(&mut self, steps: &mut [Step], chain: &mut Vec<String>) {
         for step in steps {
             self.steps(&mut step.flow.always, chain);
@@ -59,7 +67,7 @@ impl Linker<'_, '_> {
             return None;
         }
         let source = (self.find)(name, self.sources, self.diags)?;
-        let mut book = parse::part(source, path, self.sources, self.diags)?;
+        let mut book = parse::parse_with_parts(source, path, self.parts, self.sources, self.diags)?;
         if book.name.value != name.value && !book.name.span.is_nowhere() {
             let message = format!("expected the runbook `{}`, found `{}`", name.value, book.name.value);
             self.diags.error("name", name.span, message).and(book.name.span, "its name");

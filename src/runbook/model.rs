@@ -11,7 +11,7 @@ use crate::action::Action;
 use crate::action::ControllerAction;
 use crate::action::guard::Guard;
 use crate::action::probe::{Parse, Probe};
-use crate::base::span::Span;
+use crate::base::span::{SourceId, Span};
 use crate::inventory::Selector;
 use crate::template::{Data, Expr, Plain, Text};
 use crate::text::{Amount, Sp, Tree};
@@ -52,6 +52,10 @@ pub struct Runbook {
     pub broken: Broken,
     /// Whether its steps are those of a drill, which uses the names of its runbook and declares none.
     pub of_drill: bool,
+    /// What is written, with the parts that it includes in their places.
+    pub tree: Tree,
+    /// The files of those parts, by name.
+    pub included: IndexMap<String, SourceId>,
 }
 
 impl Runbook {

@@ -13,6 +13,7 @@ use crate::inventory::Selector;
 use crate::template::{Expr, Plain, Text};
 use crate::text::{self, Dur, Node, OneOrMany, Sp, Tree};
 
+use super::include::{self, FindPart};
 use super::model::{Broken, OnFailure, Risk, Runbook, Target};
 use super::step::{self, Outer};
 use super::{AppliesTo, Param, Proposal, Surroundings, Var};
@@ -31,6 +32,10 @@ struct Fields {
     owner: Option<String>,
     /// What the runbook may change: `read-only`, `reversible` or `destructive`.
     risk: Sp<Risk>,
+    /// Parts whose lock, params, vars, targets and defaults it takes.
+    #[schemars(with = "Option<OneOrMany<String>>")]
+    #[expect(dead_code, reason = "it is expanded before")]
+    include: Option<Tree>,
     /// Names of locks; only one run at a time holds each.
     lock: Option<OneOrMany<Text<Plain>>>,
     /// Values for the whole run, set with `-p NAME=VALUE`.
@@ -54,7 +59,7 @@ struct Fields {
     /// When `refloat diagnose` recommends this runbook, and with which params.
     diagnose: Option<OneOrMany<Proposal>>,
     /// The steps, in order.
-    #[schemars(with = "Vec<super::schema::StepForm>")]
+    #[schemars(with = "Vec<super::schema::StepOrInclude>")]
     steps: Vec<Tree>,
     /// What happens when a step fails: `stop`, `continue`, `undo` or `ask`.
     on_failure: Option<Sp<OnFailure>>,
@@ -66,7 +71,7 @@ struct Fields {
 /// Settings for every step.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "defaults", deny_unknown_fields)]
-struct Defaults {
+pub(super) struct Defaults {
     /// Run commands as root (`true`) or as this user.
     #[schemars(with = "Option<super::schema::SudoForm>")]
     sudo: Option<Tree>,
@@ -94,18 +99,40 @@ pub fn schema() -> serde_json::Value {
     text::schema::whole(text::schema::fields::<Fields>)
 }
 
-/// Reads a runbook. `None`: the file cannot be used at all; with `Some` there may be errors in `diags` as well.
+/// Reads a runbook that includes nothing. `None`: the file cannot be used at all; with `Some` there may be errors in
+/// `diags` as well.
 pub fn parse(source: SourceId, sources: &Sources, diags: &Diagnostics) -> Option<Runbook> {
-    part(source, "", sources, diags)
+    decode(tree_of(source, sources, diags)?, IndexMap::new(), "", sources, diags)
 }
 
-/// The same of a runbook that is a part of another: the paths of its steps begin with `path`.
-pub(super) fn part(source: SourceId, path: &str, sources: &Sources, diags: &Diagnostics) -> Option<Runbook> {
+/// Reads a runbook with the parts that it includes. The paths of its steps begin with `path`.
+pub fn parse_with_parts(
+    source: SourceId,
+    path: &str,
+    find: &mut FindPart<'_>,
+    sources: &mut Sources,
+    diags: &Diagnostics,
+) -> Option<Runbook> {
+    let (tree, included) = include::expand(tree_of(source, sources, diags)?, find, sources, diags)?;
+    decode(tree, included, path, sources, diags)
+}
+
+fn tree_of(source: SourceId, sources: &Sources, diags: &Diagnostics) -> Option<Tree> {
     let tree = text::parse(source, &sources.get(source).text, diags)?;
     if let Some(other) = other_kind(&tree) {
         diags.push(other);
         return None;
     }
+    Some(tree)
+}
+
+fn decode(
+    tree: Tree,
+    included: IndexMap<String, SourceId>,
+    path: &str,
+    sources: &Sources,
+    diags: &Diagnostics,
+) -> Option<Runbook> {
     let fields: Fields = text::decode(&tree, diags)?;
     if !fields.runbook.span.is_nowhere() && !fields.runbook.value.split('/').all(text::is_kebab) {
         diags
@@ -154,7 +181,7 @@ pub(super) fn part(source: SourceId, path: &str, sources: &Sources, diags: &Diag
     let defaults = fields.defaults.map(|d| Surroundings::from_fields(d.sudo.as_ref(), d.env, d.cwd, d.timeout, diags));
     let outer = Outer { surroundings: defaults.unwrap_or_default(), path: path.to_owned(), ..Outer::default() };
     let steps = step::decode_all(&fields.steps, &outer, diags, &mut broken);
-    super::slips::check(&fields.steps, &sources.get(source).text, diags);
+    super::slips::check(&fields.steps, sources, diags);
     Some(Runbook {
         name: fields.runbook,
         title: fields.title,
@@ -173,6 +200,8 @@ pub(super) fn part(source: SourceId, path: &str, sources: &Sources, diags: &Diag
         outputs: fields.outputs,
         broken,
         of_drill: false,
+        tree,
+        included,
     })
 }
 
@@ -181,6 +210,7 @@ const OTHERS: &[(&str, &str, &str)] = &[
     ("test", "a test", "run it with `refloat test`"),
     ("drill", "a drill", "run it with `refloat drill`"),
     ("inventory", "an inventory", "pass it beside a runbook: `-i FILE`"),
+    ("part", "a part", "name a runbook that includes it"),
     ("jobs", "a GitHub Actions workflow", "start a runbook with `refloat new`"),
 ];
 

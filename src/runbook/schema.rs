@@ -85,7 +85,7 @@ const OWN: &[About] = &[
         about: "Group steps that share settings and are undone together.",
         effect: "what its steps do",
         example: "id: both\nhosts: web\nsteps:\n  - id: one\n    note: first\n  - id: two\n    note: second\n",
-        schema: |g| json_schema!({ "type": "array", "items": g.subschema_for::<StepForm>() }),
+        schema: |g| json_schema!({ "type": "array", "items": g.subschema_for::<StepOrInclude>() }),
     },
     About {
         key: "symptom",
@@ -133,7 +133,7 @@ impl JsonSchema for StepForm {
     fn json_schema(generator: &mut SchemaGenerator) -> Schema {
         let mut whole = schema::fields::<step::Fields>(generator);
         schema::add(&mut whole, &schema::fields::<flow::Fields>(generator));
-        let steps = json_schema!({ "type": "array", "items": generator.subschema_for::<Self>() });
+        let steps = json_schema!({ "type": "array", "items": generator.subschema_for::<StepOrInclude>() });
         schema::property(
             &mut whole,
             "always",
@@ -154,6 +154,18 @@ impl JsonSchema for StepForm {
 }
 
 forms! {
+    /// An entry of a list of steps.
+    StepOrInclude, "step-or-include" => |g| json_schema!({
+        "if": { "type": "object", "required": ["include"] },
+        "then": {
+            "properties": {
+                "include": { "type": "string", "description": "A part, whose steps take this place." },
+                "hosts": g.subschema_for::<crate::inventory::Selector>(),
+            },
+            "additionalProperties": false,
+        },
+        "else": g.subschema_for::<StepForm>(),
+    });
     /// A param.
     ParamForm, "param" => |g| without(schema::fields::<super::params::Fields>(g), &["log"]);
     /// A var.

@@ -2,7 +2,7 @@
 //! value, and a string that a `#` cuts short.
 
 use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::Span;
+use crate::base::span::{Sources, Span};
 use crate::text::{Node, Sp, Tree};
 
 /// Keys that limit or check a step. Without a value they would be like no key at all.
@@ -19,19 +19,19 @@ const TEXTS: &[&str] = &["body", "content", "line", "matches", "regex", "revoked
 /// Below these, the author chooses the keys.
 const DATA: &[&str] = &["env", "headers", "json", "outputs", "params", "set", "yaml"];
 
-/// Checks steps that are decoded already, so that nothing is reported twice. `text` is that of their file.
-pub(super) fn check(steps: &[Tree], text: &str, diags: &Diagnostics) {
+/// Checks steps that are decoded already, so that nothing is reported twice.
+pub(super) fn check(steps: &[Tree], sources: &Sources, diags: &Diagnostics) {
     for tree in steps {
         match &tree.value {
-            Node::List(items) => check(items, text, diags),
+            Node::List(items) => check(items, sources, diags),
             Node::Map(entries) => {
                 for (key, value) in entries.iter().filter(|(key, _)| !DATA.contains(&key.as_str())) {
                     let entry = Span { start: key.span.start.min(value.span.start), ..value.span };
-                    let slip = cut(key, value, text).or_else(|| empty(key, value));
+                    let slip = cut(key, value, sources).or_else(|| empty(key, value));
                     if let Some(slip) = slip.filter(|_| !diags.has_errors_within(entry)) {
                         diags.push_slip(slip);
                     }
-                    check(std::slice::from_ref(value), text, diags);
+                    check(std::slice::from_ref(value), sources, diags);
                 }
             }
             _ => {}
@@ -52,8 +52,9 @@ fn empty(key: &Sp<String>, value: &Tree) -> Option<Diagnostic> {
 }
 
 /// `line: error #5`. A comment that is meant has a space after its `#`, or more than one before it.
-fn cut(key: &Sp<String>, value: &Tree, text: &str) -> Option<Diagnostic> {
-    let written = text.get(value.span.range()).filter(|_| TEXTS.contains(&key.as_str()))?;
+fn cut(key: &Sp<String>, value: &Tree, sources: &Sources) -> Option<Diagnostic> {
+    let text = TEXTS.contains(&key.as_str()).then(|| &sources.get(value.span.source).text)?;
+    let written = text.get(value.span.range())?;
     let is_plain = value.value.text().unwrap_or_default() == written;
     let rest = text[value.span.end as usize..].lines().next()?.trim_end();
     rest.strip_prefix(" #").filter(|word| is_plain && word.starts_with(|c: char| !c.is_whitespace()))?;

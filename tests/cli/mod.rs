@@ -9,6 +9,7 @@ mod diagnose;
 pub mod duty;
 pub mod help;
 mod hosts;
+mod include;
 mod logs;
 mod new;
 mod next;

@@ -17,7 +17,7 @@ fn place(text: &str) -> Option<String> {
     }
     text.lines().find_map(|line| match line.split_once(": ")? {
         ("runbook", name) => Some(format!("runbooks/{name}.yaml")),
-        (kind @ ("drill" | "test"), name) => Some(format!("runbooks/{name}.{kind}.yaml")),
+        (kind @ ("drill" | "test" | "part"), name) => Some(format!("runbooks/{name}.{kind}.yaml")),
         ("inventory", _) => Some("inventory.yaml".to_owned()),
         _ => None,
     })

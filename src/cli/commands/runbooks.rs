@@ -7,7 +7,6 @@ use serde_json::json;
 use unicode_width::UnicodeWidthStr as _;
 
 use crate::base::diag::Diagnostics;
-use crate::base::digest::Digest;
 use crate::base::exit::Exit;
 use crate::base::nearest::nearest;
 use crate::base::span::Sources;
@@ -19,7 +18,7 @@ use crate::lab::test::load_test;
 use crate::project::{self, COPY_OF, FileKind};
 use crate::report::{escape, wrap};
 use crate::runbook::Runbook;
-use crate::text::{self, built_in};
+use crate::text::built_in;
 
 /// `refloat runbooks`
 #[derive(Args, Debug)]
@@ -31,7 +30,7 @@ pub struct RunbooksArgs {
 
 #[derive(Subcommand, Debug)]
 pub enum What {
-    /// Copy a built-in runbook with its templates, tests and drills.
+    /// Copy a built-in runbook with what it includes, its templates, tests and drills.
     Copy(CopyArgs),
 }
 
@@ -105,7 +104,7 @@ fn list(common: &Common) -> Exit {
 fn copy(args: &CopyArgs, common: &Common) -> Result<Exit, Exit> {
     let name = args.name.as_str();
     let runbook = project::built_in_runbook(name);
-    let Ok(content) = text::read(&runbook) else {
+    let Some(digest) = project::built_in_digest(name) else {
         let all: Vec<String> = project::built_in().map(|one| one.name()).collect();
         let near = nearest(name, all.iter().map(String::as_str));
         let near = near.map(|near| format!(" did you mean {near}?")).unwrap_or_default();
@@ -119,7 +118,7 @@ fn copy(args: &CopyArgs, common: &Common) -> Result<Exit, Exit> {
         let Some(bytes) = built_in::get(&Path::new(built_in::ROOT).join(inside)) else { continue };
         let mut bytes = bytes.to_vec();
         if file == runbook {
-            bytes.splice(..0, format!("{COPY_OF}{name} {}\n", Digest::of(&content).short()).into_bytes());
+            bytes.splice(..0, format!("{COPY_OF}{name} {}\n", digest.short()).into_bytes());
         }
         let to = if args.to == Path::new(".") { inside.to_owned() } else { args.to.join(inside) };
         // runbooks share scripts and templates
@@ -148,7 +147,7 @@ fn tests_and_drills(runbook: &str) -> impl Iterator<Item = PathBuf> {
         let of = match FileKind::of(file) {
             FileKind::Test => load_test(file, &mut sources, &diags).map(|test| test.test.runbook.value),
             FileKind::Drill => load_drill(file, &mut sources, &diags).map(|drill| drill.drill.runbook.value),
-            FileKind::Runbook | FileKind::Inventory | FileKind::Config | FileKind::Server => None,
+            _ => None,
         };
         of.is_some_and(|of| of == runbook)
     })

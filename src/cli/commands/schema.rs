@@ -21,6 +21,7 @@ pub struct SchemaArgs {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum SchemaOf {
     Runbook,
+    Part,
     Drill,
     Test,
     Inventory,
@@ -32,6 +33,7 @@ pub enum SchemaOf {
 pub fn run(args: &SchemaArgs) -> Exit {
     let schema = match args.of {
         SchemaOf::Runbook => runbook::schema(),
+        SchemaOf::Part => runbook::part_schema(),
         SchemaOf::Inventory => inventory::schema(),
         SchemaOf::Config => Config::schema(),
         SchemaOf::Serve => crate::serve::settings::Settings::schema(),

@@ -17,7 +17,7 @@ use crate::lab::drill::load_drill;
 use crate::lab::test::load_test;
 use crate::plan::unsupported;
 use crate::project::{self, FileKind};
-use crate::runbook::Runbook;
+use crate::runbook::{Runbook, check_part};
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::VALIDATE)]
@@ -43,6 +43,11 @@ pub fn run(args: &ValidateArgs, common: &Common) -> Exit {
     files.extend(project::config().into_iter().chain(project::server_settings()).filter(|_| args.files.is_empty()));
     for file in &files {
         match FileKind::of(file) {
+            FileKind::Part => {
+                if let Some(source) = project::read(file, &mut sources, &diags) {
+                    check_part(source, &sources, &diags);
+                }
+            }
             FileKind::Test => test(file, &mut sources, &diags),
             FileKind::Drill => drill(file, &mut sources, &diags),
             FileKind::Config | FileKind::Server => drop(notify::read(file, &mut sources, &diags)),

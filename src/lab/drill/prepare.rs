@@ -98,15 +98,15 @@ pub fn prepare(
     let env = |name: &str| lab.env.iter().find(|(known, _)| *known == name).map(|(_, value)| value.clone());
     let load = |sources: &Sources, diags: &Diagnostics| Inventory::from_sources(&parts, sources, diags);
     let inventory = load(sources, diags)?;
-    let mut main = runbook::parse(runbook, sources, diags)?;
+    let mut main = crate::project::parse(runbook, sources, diags)?;
     if main.name.value != drill.runbook.value {
         let message = format!("the name of this runbook is `{}`", main.name.value);
         diags.error("name", drill.runbook.span, message).and(main.name.span, "named here");
     }
     let mut main_files = Some(templates(Part::Recover, &mut main, sources));
     look(case, &main, &inventory, diags);
-    let again = |sources: &Sources| runbook::parse(runbook, sources, &Diagnostics::new());
-    let other = |part: Part, steps: &[Tree], sources: &Sources| {
+    let again = |sources: &mut Sources| crate::project::parse(runbook, sources, &Diagnostics::new());
+    let other = |part: Part, steps: &[Tree], sources: &mut Sources| {
         let name = Sp::new(format!("{}/{}", drill.name.value, part.word()), drill.name.span);
         let steps = again(sources)?.with_steps(name, steps, diags);
         own_hosts_only(part, &steps, diags);

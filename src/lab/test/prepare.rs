@@ -45,7 +45,7 @@ pub fn prepare(
 ) -> Option<Ready> {
     let run = RunId::generate();
     let inventory = Inventory::simple(&test.runbook.value, &case.hosts, diags);
-    let mut book = runbook::parse(runbook, sources, diags)?;
+    let mut book = crate::project::parse(runbook, sources, diags)?;
     if book.name.value != test.runbook.value {
         let message = format!("the name of this runbook is `{}`", book.name.value);
         diags.error("name", test.runbook.span, message).and(book.name.span, "named here");

@@ -1,6 +1,7 @@
 //! Every line of this runbook but those for readers is changed once, and so is what it reads.
 
 use super::*;
+use crate::base::diag::Diagnostics;
 use crate::base::span::Sources;
 use crate::inventory::Inventory;
 use crate::plan::{Given, build, restore};

@@ -1,0 +1,194 @@
+//! `include`: puts what a part file has into the tree of a runbook, before it is decoded. So a part shares all names
+//! with the runbook, and nothing after this knows of it. Every node keeps its place in its own file.
+
+use indexmap::IndexMap;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::base::diag::Diagnostics;
+use crate::base::span::{SourceId, Sources};
+use crate::inventory::Selector;
+use crate::text::{self, Node, OneOrMany, Sp, Tree};
+
+/// The key, at the top of a file and in a list of steps.
+const KEY: &str = "include";
+
+/// What a part declares for the runbook, and how many levels of it are merged by key. Below that, the first wins whole.
+const DECLARED: [(&str, usize); 5] = [("lock", 0), ("params", 1), ("vars", 1), ("targets", 1), ("defaults", 2)];
+
+/// Gives the text of a part by its name, for the runbook of the first name, and says what is wrong when there is none.
+pub type FindPart<'a> = dyn FnMut(&str, &Sp<String>, &mut Sources, &Diagnostics) -> Option<SourceId> + 'a;
+
+/// Steps and declarations that runbooks include.
+#[derive(Deserialize, JsonSchema)]
+#[schemars(rename = "part", deny_unknown_fields)]
+#[expect(dead_code, reason = "declarations are merged as trees, and decoded with the runbook")]
+struct Part {
+    /// Its name, `area/name`.
+    part: Sp<String>,
+    /// What it does, and which names it needs and gives.
+    description: Option<String>,
+    /// Parts whose declarations it takes.
+    include: Option<OneOrMany<String>>,
+    /// Names of locks, unless the runbook has its own.
+    #[schemars(with = "Option<OneOrMany<String>>")]
+    lock: Option<Tree>,
+    /// Params that the runbook gets.
+    #[serde(default)]
+    #[schemars(with = "IndexMap<String, super::schema::ParamForm>")]
+    params: IndexMap<String, Tree>,
+    /// Vars that the runbook gets.
+    #[serde(default)]
+    #[schemars(with = "IndexMap<String, super::schema::VarForm>")]
+    vars: IndexMap<String, Tree>,
+    /// Targets that the runbook gets.
+    #[serde(default)]
+    #[schemars(with = "IndexMap<String, Selector>")]
+    targets: IndexMap<String, Tree>,
+    /// Settings for every step of the runbook.
+    #[schemars(with = "Option<super::parse::Defaults>")]
+    defaults: Option<Tree>,
+    /// The steps that take the place of `include`.
+    #[serde(default)]
+    #[schemars(with = "Vec<super::schema::StepOrInclude>")]
+    steps: Vec<Tree>,
+}
+
+/// The schema of a part.
+#[must_use]
+pub fn part_schema() -> serde_json::Value {
+    text::schema::whole(text::schema::fields::<Part>)
+}
+
+/// Checks what can be said of a part alone: its keys. Its steps are checked with the runbooks that include it.
+pub fn check_part(source: SourceId, sources: &Sources, diags: &Diagnostics) {
+    read(source, sources, diags);
+}
+
+fn read(source: SourceId, sources: &Sources, diags: &Diagnostics) -> Option<(Tree, Part)> {
+    let tree = text::parse(source, &sources.get(source).text, diags)?;
+    let part = text::decode(&tree, diags)?;
+    Some((tree, part))
+}
+
+/// The tree of a runbook with all that it includes, and the parts by name. `None` if one is missing or cannot be read.
+pub(super) fn expand(
+    mut tree: Tree,
+    find: &mut FindPart<'_>,
+    sources: &mut Sources,
+    diags: &Diagnostics,
+) -> Option<(Tree, IndexMap<String, SourceId>)> {
+    let runbook = tree.get("runbook").and_then(|name| name.text()).unwrap_or_default().to_owned();
+    let mut all = Includes { runbook, find, sources, diags, parts: IndexMap::new(), trees: Vec::new(), whole: true };
+    all.file(&mut tree);
+    for part in &all.trees {
+        for (key, depth) in DECLARED {
+            merge(&mut tree, part, key, depth);
+        }
+    }
+    all.whole.then_some((tree, all.parts))
+}
+
+struct Includes<'a, 'f> {
+    runbook: String,
+    find: &'a mut FindPart<'f>,
+    sources: &'a mut Sources,
+    diags: &'a Diagnostics,
+    parts: IndexMap<String, SourceId>,
+    /// The parts, each before those that it includes.
+    trees: Vec<Tree>,
+    /// Without a part, every name of it would be reported as unknown.
+    whole: bool,
+}
+
+impl Includes<'_, '_> {
+    /// Expands a runbook or a part.
+    fn file(&mut self, tree: &mut Tree) {
+        let names = tree.get(KEY).and_then(|names| text::decode::<OneOrMany<Sp<String>>>(names, self.diags));
+        for name in names.into_iter().flat_map(|names| names.0) {
+            if self.part(&name).is_some_and(|steps| !steps.is_empty()) {
+                self.diags
+                    .error("include", name.span, format!("the part `{}` has steps", name.value))
+                    .help(format!("write `- include: {}` where they belong among the steps", name.value));
+                self.whole = false;
+            }
+        }
+        self.lists(tree);
+    }
+
+    /// Expands the lists of steps in a file or a step.
+    fn lists(&mut self, tree: &mut Tree) {
+        let Node::Map(entries) = &mut tree.value else { return };
+        for (_, list) in entries.iter_mut().filter(|(key, _)| matches!(key.as_str(), "steps" | "always")) {
+            if let Node::List(steps) = &mut list.value {
+                *steps = std::mem::take(steps).into_iter().flat_map(|step| self.step(step)).collect();
+            }
+        }
+    }
+
+    /// The steps that an entry of a list stands for.
+    fn step(&mut self, mut step: Tree) -> Vec<Tree> {
+        let Some(name) = step.get(KEY) else {
+            self.lists(&mut step);
+            return vec![step];
+        };
+        for (key, _) in step.entries().iter().filter(|(key, _)| ![KEY, "hosts"].contains(&key.as_str())) {
+            self.diags
+                .error("include", key.span, format!("`include` takes no `{}`", key.value))
+                .help("give it to a group around the part: `steps: [ { include: … } ]`");
+        }
+        let name = text::decode::<Sp<String>>(name, self.diags).filter(|name| !name.span.is_nowhere());
+        let Some(name) = name else {
+            self.whole = false;
+            return Vec::new();
+        };
+        if self.parts.contains_key(&name.value) {
+            self.diags
+                .error("include", name.span, format!("the part `{}` is included twice", name.value))
+                .help("its steps can have only one place; to run steps twice, make them a runbook and `use` it");
+        }
+        let mut steps = self.part(&name).unwrap_or_default();
+        steps.iter_mut().for_each(|included| merge(included, &step, "hosts", 0));
+        steps
+    }
+
+    /// Reads a part, and gives its steps. `None` if it was read before, or cannot be read.
+    fn part(&mut self, name: &Sp<String>) -> Option<Vec<Tree>> {
+        if self.parts.contains_key(&name.value) {
+            return None;
+        }
+        let source = (self.find)(&self.runbook, name, self.sources, self.diags);
+        let Some((mut tree, part)) = source.and_then(|source| read(source, self.sources, self.diags)) else {
+            self.whole = false;
+            return None;
+        };
+        if part.part.value != name.value && !part.part.span.is_nowhere() {
+            let message = format!("expected the part `{}`, found `{}`", name.value, part.part.value);
+            self.diags.error("name", name.span, message).and(part.part.span, "its name");
+        }
+        self.parts.insert(name.value.clone(), tree.span.source);
+        self.trees.push(text::split(&tree, &["steps"]).1);
+        self.file(&mut tree);
+        match tree.get("steps").map(|steps| &steps.value) {
+            Some(Node::List(steps)) => Some(steps.clone()),
+            _ => Some(Vec::new()),
+        }
+    }
+}
+
+/// Gives a map what another has under a key, unless it has that itself. What it gets comes before its own.
+fn merge(own: &mut Tree, other: &Tree, key: &str, depth: usize) {
+    let (Node::Map(entries), Some(given)) = (&mut own.value, other.entries().iter().find(|(k, _)| k.value == key))
+    else {
+        return;
+    };
+    match entries.iter_mut().find(|(k, _)| k.value == key) {
+        None => entries.insert(0, given.clone()),
+        Some((_, kept)) if depth > 0 => {
+            for (inner, _) in given.1.entries().iter().rev() {
+                merge(kept, &given.1, inner, depth - 1);
+            }
+        }
+        Some(_) => {}
+    }
+}

@@ -1,0 +1,90 @@
+//! `include`: parts that share the names of a runbook.
+
+use crate::support::TestEnv;
+
+const RUNBOOK: &str = r#"
+runbook: doc/whole
+risk: reversible
+include: doc/settings
+params: { word: { type: string, default: own } }
+defaults: { env: { SECOND: own } }
+steps:
+  - { id: before, set: { mark: "!" } }
+  - { include: doc/say, hosts: a-1 }
+  - { id: go, confirm: { message: Go on? } }
+  - { id: after, hosts: a-1, file: { path: "{{params.out}}", content: "{{outputs.say.said}}" } }
+"#;
+const SETTINGS: &str = "
+part: doc/settings
+params: { word: { type: string, default: part }, out: { type: path } }
+defaults: { env: { FIRST: part, SECOND: part } }
+";
+const SAY: &str = r#"
+part: doc/say
+include: doc/settings
+steps:
+  - id: say
+    gather: { said: { command: { script: say.sh, args: [ "{{params.word}}{{outputs.before.mark}}" ] } } }
+"#;
+const SAY_FILE: &str = "runbooks/doc/say.part.yaml";
+
+fn project(runbook: &str) -> TestEnv {
+    let env = TestEnv::with_runbook(runbook);
+    env.write("runbooks/doc/settings.part.yaml", SETTINGS);
+    env.write(SAY_FILE, SAY);
+    env.write("runbooks/doc/say.sh", "echo \"$FIRST $SECOND $1\"\n");
+    env
+}
+
+fn arguments(env: &TestEnv) -> String {
+    format!("r.yaml -i i.yaml -p out={}", env.path("said").display())
+}
+
+#[test]
+fn parts_share_names_and_the_runbook_wins() {
+    let env = project(RUNBOOK);
+    env.ends(0, "validate r.yaml runbooks");
+    env.ends(0, &format!("run {} --yes", arguments(&env)));
+    assert_eq!(env.read("said"), "part own own!");
+    assert!(!env.ends(0, "runbooks").out.contains("doc/say"), "a part is no runbook");
+}
+
+#[test]
+fn a_stored_plan_keeps_its_parts() {
+    let env = project(RUNBOOK);
+    env.ends(0, &format!("plan {} --out plan.json", arguments(&env)));
+    assert!(env.read("plan.json").contains("outputs.before.mark"));
+    env.write(SAY_FILE, &SAY.replace("{{params.word}}", "edited"));
+    let said = env.refloat(&["run", "--plan", "plan.json", "--yes"]);
+    assert!(said.all().contains("edited"), "the change is shown: {said:?}");
+    assert!(!env.read("said").contains("edited"));
+}
+
+#[test]
+fn mistakes_are_shown_in_the_part() {
+    let env = project(RUNBOOK);
+    env.write(SAY_FILE, &SAY.replace("params.word", "params.wrod"));
+    let said = env.ends(3, "validate r.yaml").err;
+    assert!(said.contains("say.part.yaml:6:") && said.contains("did you mean `word`"), "{said}");
+    env.write(SAY_FILE, &SAY.replace("steps:", "stpes:"));
+    assert!(env.ends(3, &format!("validate {SAY_FILE}")).err.contains("did you mean `steps`"));
+}
+
+#[test]
+fn wrong_includes_say_what_to_write() {
+    let include = "{ include: doc/say, hosts: a-1 }";
+    for (old, new, words) in [
+        (include, "{ include: doc/sya }", "no part `doc/sya`"),
+        (include, "{ include: ../doc/say }", "no part `../doc/say`"),
+        (include, "{ include: doc/say, hosts: a-1, when: false }", "give it to a group"),
+        ("{ id: go, confirm: { message: Go on? } }", include, "included twice"),
+        ("include: doc/settings", "include: doc/say", "where they belong among the steps"),
+    ] {
+        let said = project(&RUNBOOK.replace(old, new)).ends(3, "validate r.yaml").err;
+        assert!(said.contains(words), "{new}: {said}");
+    }
+    let env = project(RUNBOOK);
+    env.write(SAY_FILE, &format!("{SAY}  - include: doc/say\n"));
+    assert!(env.ends(3, "validate r.yaml").err.contains("included twice"), "a circle");
+    assert!(env.ends(3, &format!("plan {SAY_FILE} -i i.yaml")).err.contains("expected a runbook, found a part"));
+}
