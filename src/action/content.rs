@@ -129,7 +129,7 @@ impl Content {
                 let Some(source) = (cx.template)(&name.value) else {
                     return Err(invalid(format!("there is no template `{}`", name.value)));
                 };
-                whole(Compiled::new(&source, context(&name.value)).render(cx.scope)?)?
+                whole(Compiled::of_file(&source, context(&name.value)).render(cx.scope)?)?
             }
             Self::Json(tree) => data(tree).and_then(|value| Ok((value.json_text()?, value.holds_secret())))?,
             Self::Yaml(tree) => data(tree).and_then(|value| Ok((value.yaml_text()?, value.holds_secret())))?,

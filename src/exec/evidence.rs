@@ -10,7 +10,7 @@ use crate::base::secret::{Redacted, RedactedJson, Redactor};
 use crate::event::UnitStart;
 use crate::plan::View;
 use crate::runbook::{Body, Pick, Step};
-use crate::template::{Expr, RefBase, Reference};
+use crate::template::{Expr, Reference};
 
 use super::place::Place;
 
@@ -92,12 +92,8 @@ pub(super) fn with_evidence(at: &Place, guard: &Guard, seen: &mut Seen, about: O
 fn read(at: &Place, references: &[Reference], host: Option<&str>, into: &mut Values) {
     let view = View::new(&at.scope, host, None);
     for reference in references {
-        let (path, root) = (reference.dotted(), reference.path.first().map_or("", String::as_str));
-        let expression = match &reference.base {
-            RefBase::Root if KEPT.contains(&root) => path,
-            RefBase::HostsOf(hosts) if KEPT.contains(&root) => format!("pluck {} \"{path}\"", hosts.join(".")),
-            _ => continue,
-        };
+        let root = reference.path.first().map_or("", String::as_str);
+        let Some(expression) = reference.expression().filter(|_| KEPT.contains(&root)) else { continue };
         // what cannot be told is told by whoever needs it
         if let Ok(value) = Expr::from(expression.as_str()).eval(&view) {
             into.insert(expression, short(value.to_json()));

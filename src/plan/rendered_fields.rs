@@ -105,24 +105,25 @@ type Reads = Result<IndexSet<String>, IndexSet<String>>;
 fn read(references: &[Reference], each: Option<&Expr>, view: &View<'_>) -> Reads {
     let (mut known, mut open) = (IndexSet::new(), false);
     for reference in references {
-        let (path, root) = (reference.dotted(), reference.path.first().map_or("", String::as_str));
-        let expression = match (&reference.base, path.strip_prefix("item.").zip(each)) {
-            // an element of a list that is read as well
-            (RefBase::Local, _) => continue,
-            (RefBase::HostsOf(hosts), _) if KNOWN_OF_HOSTS.contains(&root) => {
-                format!("pluck {} \"{path}\"", hosts.join("."))
+        let root = reference.path.first().map_or("", String::as_str);
+        // an element of a list that is read as well
+        let Some(expression) = reference.expression() else { continue };
+        let known_roots = if reference.base == RefBase::Root { KNOWN } else { KNOWN_OF_HOSTS };
+        let (expression, value) = match each {
+            _ if known_roots.contains(&root) => {
+                let value = Expr::from(expression.as_str()).eval(view);
+                (expression, value)
             }
-            (RefBase::Root, _) if KNOWN.contains(&root) => path,
-            (RefBase::Root, Some((field, list))) => {
+            Some(list) if root == "item" && reference.path.len() > 1 => {
                 open = true;
-                format!("pluck ({}) \"{field}\"", list.source().value)
+                (format!("{expression} of {}", list.words()), list.of_each(&reference.path[1..], view))
             }
             _ => {
                 open = true;
                 continue;
             }
         };
-        match Expr::from(expression.as_str()).eval(view) {
+        match value {
             Ok(value) if value.gap().is_none() => {
                 open |= value.holds_secret();
                 known.insert(format!("{expression} = {}", shown(&value)));
@@ -325,7 +326,7 @@ impl<'a> Finder<'a, '_> {
                 let files = action.files().into_iter().map(Field::File);
                 let templates = action.templates().into_iter().map(|(name, context)| {
                     let text = self.scope.template(&name.value).unwrap_or_default();
-                    Field::Template(name, Compiled::new(&text, context))
+                    Field::Template(name, Compiled::of_file(&text, context))
                 });
                 let inline = action.inline().map(|(source, text)| Field::Inline(source, text));
                 self.all.extend(files.chain(templates).chain(inline).map(|field| (field, Rc::clone(own))));

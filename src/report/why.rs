@@ -340,7 +340,7 @@ impl Chain<'_> {
 
     /// Where the value of a path came from.
     fn origin(&self, path: &str, host: Option<&str>, depth: usize) -> Vec<Because> {
-        // of `pluck targets.web "vars.x"` the list is what was chosen
+        // earlier versions wrote `pluck targets.web "vars.x"` for `targets.web.map(h => h.vars.x)`
         let path = path.strip_prefix("pluck ").and_then(|rest| rest.split(' ').next()).unwrap_or(path);
         let what = match path.split('.').collect::<Vec<_>>().as_slice() {
             ["params", name, ..] => format!("{name} is a param, set for the run or by default"),

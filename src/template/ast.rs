@@ -18,6 +18,10 @@ impl Ex {
         if let ExKind::Call(call) = &self.kind { Some(call.helper.name) } else { None }
     }
 
+    pub(super) fn literal(&self) -> Option<&Value> {
+        if let ExKind::Literal(value) = &self.kind { Some(value) } else { None }
+    }
+
     /// Where its value comes from; of several origins, the farthest.
     pub(super) fn origin(&self) -> Origin {
         match &self.kind {
@@ -55,6 +59,8 @@ pub(super) struct Call {
     pub args: Vec<Ex>,
     /// For a literal pattern of `matches`.
     pub regex: Option<regex::Regex>,
+    /// It is written with a sign, `a == b`, and messages call it so.
+    pub is_operator: bool,
 }
 
 /// A path, its start resolved.
@@ -68,7 +74,7 @@ pub(super) struct PathEx {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum PathBase {
     Frame(usize),
-    /// A block parameter of a frame: the element, or (second) its index or key.
+    /// A parameter of a block or of `=>`: the element, or (second) its index or key.
     Param {
         frame: usize,
         second: bool,
@@ -77,6 +83,13 @@ pub(super) enum PathBase {
         frame: usize,
         name: Local,
     },
+}
+
+impl PathBase {
+    /// Whether segments may follow: an index or a key has none.
+    pub(super) fn has_fields(self) -> bool {
+        matches!(self, Self::Frame(_) | Self::Param { second: false, .. })
+    }
 }
 
 /// What `#each` knows of an element.

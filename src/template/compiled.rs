@@ -6,13 +6,13 @@ use super::ast::{Ex, ExKind, Node};
 use super::context::{Context, inner_outputs, settle};
 use super::error::{EvalError, EvalErrorKind};
 use super::eval::Evaluator;
+use super::grammar;
 use super::lower::{Lowered, lower};
 use super::parse::Parser;
 use super::problem::Problem;
 use super::reference::Reference;
 use super::rendered::Rendered;
 use super::scope::Scope;
-use super::token::tokenize;
 use super::value::Value;
 
 /// A text, ready to be rendered. Also for contexts that are known only at run time, such as a file's.
@@ -29,7 +29,16 @@ impl Compiled {
     /// Compiles a text; what is wrong with it is in [`Compiled::problems`].
     #[must_use]
     pub fn new(source: &str, context: Context) -> Self {
-        let Lowered { mut nodes, mut problems, references } = lower(source);
+        Self::of(source, context, lower(source, false))
+    }
+
+    /// Compiles a template file, which is Handlebars: its expressions have the prefix form.
+    #[must_use]
+    pub fn of_file(source: &str, context: Context) -> Self {
+        Self::of(source, context, lower(source, true))
+    }
+
+    fn of(source: &str, context: Context, Lowered { mut nodes, mut problems, references }: Lowered) -> Self {
         // Half a tree would only give consequences.
         if !problems.iter().any(Problem::is_error) {
             settle(context, source, &mut nodes, &mut problems);
@@ -110,12 +119,7 @@ impl CompiledExpr {
                     .help(format!("write `{bare}`")),
             );
         } else {
-            let tokens = tokenize(source, 0..source.len(), &mut parser.problems);
-            let start = source.len() - source.trim_start().len();
-            let whole = start..source.trim_end().len().max(start);
-            if parser.problems.is_empty() {
-                ex = parser.expression(&tokens, whole, false);
-            }
+            ex = parser.expression(0..source.len(), 0..source.len(), false);
         }
         if let Some(ex) = &ex {
             inner_outputs(ex, false, &mut parser.problems);
@@ -131,18 +135,26 @@ fn unbraced(source: &str) -> Option<String> {
     }
     let bare = source.replace("{{~", "").replace("~}}", "").replace("{{", "").replace("}}", "");
     let bare = bare.trim();
-    // `eq {{a}} 3` is one without its braces; `a {{b}} c` is not
+    if bare.contains("{{") {
+        return Some(bare.to_owned());
+    }
+    // `{{a}} == 3` is one without its braces; `a {{b}} c` is not
     let understood = CompiledExpr::new(bare);
     let called = matches!(&understood.ex, Some(Ex { kind: ExKind::Call(_), .. })) && understood.problems.is_empty();
     if let (false, Some(whole)) = (called, concat(source)) {
         return Some(whole);
     }
-    // `{{a}} == {{b}}`: one mistake at a time would take two rounds.
-    let tokens = tokenize(bare, 0..bare.len(), &mut Vec::new());
-    Some(super::infix::prefix_form(bare, &tokens).unwrap_or_else(|| bare.to_owned()))
+    Some(respelled(bare))
 }
 
-/// `a {{b}} c` as an expression: `concat "a " b " c"`. `None` when there is no text around the braces, or it may be an
+/// An expression as it should be written, where that can be told: one mistake at a time would take two rounds.
+#[must_use]
+pub fn respelled(source: &str) -> String {
+    let meant = grammar::read(source, 0..source.len()).err().and_then(|refusal| refusal.meant);
+    meant.map_or_else(|| source.to_owned(), |term| term.spelled(source))
+}
+
+/// `a {{b}} c` as an expression: `concat("a ", b, " c")`. `None` when there is no text around the braces, or it may be an
 /// operator.
 fn concat(source: &str) -> Option<String> {
     let mut parts = Vec::new();
@@ -161,10 +173,9 @@ fn concat(source: &str) -> Option<String> {
     }
     let words = parts.iter().filter(|(_, part)| !part.is_empty()).map(|(text, part)| match text {
         true => format!("\"{part}\""),
-        false if part.contains(' ') => format!("({part})"),
-        false => (*part).to_owned(),
+        false => respelled(part),
     });
-    Some(format!("concat {}", words.collect::<Vec<_>>().join(" ")))
+    Some(format!("concat({})", words.collect::<Vec<_>>().join(", ")))
 }
 
 pub(super) fn refuse_invalid(problems: &[Problem]) -> Result<(), EvalError> {

@@ -57,22 +57,28 @@ pub enum EvalErrorKind {
     #[error("{0}")]
     Key(ReadError),
     /// A step through something that has no fields.
-    #[error("`{path}` is {kind} and has no `{segment}`")]
+    #[error("`{path}` is {kind} and has no `{segment}`{}", counting(path, kind, segment))]
     NoFields { path: String, kind: &'static str, segment: String },
     /// A position that a list does not have.
     #[error("`{path}` has {len} elements; there is no {index}")]
-    NoElement { path: String, len: usize, index: usize },
+    NoElement { path: String, len: usize, index: i128 },
     /// Kinds that cannot be compared.
     #[error("`{helper}`: {mismatch}")]
     Compare { helper: &'static str, mismatch: TypeMismatch },
-    /// An argument of the wrong kind; `position` counts from 0.
-    #[error("`{helper}` needs {needed} {}, but `{written}` is {found}", place(*position))]
-    Argument { helper: &'static str, position: usize, needed: &'static str, found: &'static str, written: String },
+    /// An argument of the wrong kind; `position` counts from 0, and an operator has none.
+    #[error("`{helper}` needs {needed}{}, but `{written}` is {found}{}", place(*position), joining(helper, found))]
+    Argument {
+        helper: &'static str,
+        position: Option<usize>,
+        needed: &'static str,
+        found: &'static str,
+        written: String,
+    },
     /// An argument of the right kind with a value that is no good.
     #[error("`{helper}`: {reason}")]
     BadValue { helper: &'static str, reason: String },
     /// Null in text.
-    #[error("`{written}` is null; write `default {} \"…\"` where it may be missing", parens(written))]
+    #[error("`{written}` is null; write `… ?? \"fallback\"` where it may be missing")]
     Null { written: String },
     /// A list or map in text.
     #[error("`{written}` is {kind} and cannot be inserted; {instead}")]
@@ -92,6 +98,9 @@ pub enum EvalErrorKind {
     /// A rendered text is not of the field's type.
     #[error("{reason}")]
     Convert { reason: String },
+    /// Loops inside each other that would take too long.
+    #[error("the loops take more than {limit} steps; compute what does not depend on an item in a `set` step")]
+    TooMuchWork { limit: usize },
     /// Too deep or too large.
     #[error("the rendered text is larger than {limit} bytes")]
     TooLarge { limit: usize },
@@ -104,15 +113,31 @@ fn not_known(gap: &UnknownReason) -> String {
     }
 }
 
-fn place(position: usize) -> String {
+fn place(position: Option<usize>) -> String {
     match position {
-        0 => "as first argument".to_owned(),
-        1 => "as second argument".to_owned(),
-        2 => "as third argument".to_owned(),
-        n => format!("as argument {}", n + 1),
+        None => String::new(),
+        Some(0) => " as first argument".to_owned(),
+        Some(1) => " as second argument".to_owned(),
+        Some(2) => " as third argument".to_owned(),
+        Some(n) => format!(" as argument {}", n + 1),
     }
 }
 
-fn parens(written: &str) -> String {
-    if written.contains(' ') && !written.starts_with('(') { format!("({written})") } else { written.to_owned() }
+/// `+` joins strings and lists in other languages.
+fn joining(helper: &str, found: &str) -> &'static str {
+    match (helper, found) {
+        ("+", "a string") => "; write `int(…)` around it, or join strings with `concat(a, b)`",
+        ("+", "a list") => "; join lists with `union(a, b)`",
+        ("-", "a list") => "; write `minus(a, b)`",
+        _ => "",
+    }
+}
+
+/// The length is a field in other languages, and `/` without spaces reads as a dot.
+fn counting(path: &str, kind: &str, segment: &str) -> String {
+    match (kind, segment) {
+        ("a list" | "a string", "length" | "len" | "size" | "count") => format!("; write `len({path})`"),
+        ("a whole number" | "a number", _) => "; to divide, put spaces around `/`".to_owned(),
+        _ => String::new(),
+    }
 }

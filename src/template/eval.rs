@@ -5,10 +5,11 @@ use std::ops::Range;
 use super::ast::{Block, BlockKind, Call, Ex, ExKind, Local, Node, Origin, PathBase, PathEx};
 use super::context::{Escape, apply};
 use super::error::{EvalError, EvalErrorKind as Kind};
-use super::helpers::{Cx, Evaluation, Fault, Lazy, Unknown, is_empty};
-use super::limits::MAX_RENDERED;
+use super::helpers::{Cx, Evaluation, Fault, Lazy, Unknown, is_empty, or_null};
+use super::limits::{MAX_RENDERED, MAX_WORK};
 use super::rendered::{Hole, Rendered};
 use super::scope::{Base, Read, ReadError, Scope};
+use super::term::{key, sign_of};
 use super::unknown_reason::UnknownReason;
 use super::value::{Value, hole};
 
@@ -17,6 +18,12 @@ pub(super) struct Evaluator<'a> {
     source: &'a str,
     frames: Vec<Element>,
     out: Rendered,
+    /// How many `x => …` are open.
+    loops: usize,
+    /// The steps that they have taken.
+    work: usize,
+    /// How often a function has looked at a secret.
+    pub secrets_used: usize,
 }
 
 /// What a block's scope stands for while its body is rendered. Frame 0 is the root and has no value.
@@ -32,7 +39,7 @@ type Evaluated = Result<Value, EvalError>;
 impl<'a> Evaluator<'a> {
     pub(super) fn new(scope: &'a dyn Scope, source: &'a str) -> Self {
         let root = Element { value: Value::Null, index: 0, last: true, key: None };
-        Self { scope, source, frames: vec![root], out: Rendered::default() }
+        Self { scope, source, frames: vec![root], out: Rendered::default(), loops: 0, work: 0, secrets_used: 0 }
     }
 
     pub(super) fn render(mut self, nodes: &[Node]) -> Result<Rendered, EvalError> {
@@ -87,7 +94,7 @@ impl<'a> Evaluator<'a> {
                 let holds = match &value {
                     Value::Null => false,
                     Value::Bool(b) => *b,
-                    _ => return Err(self.refuse(block, &value, "a boolean: `not (empty …)`, `eq …`")),
+                    _ => return Err(self.refuse(block, &value, "a boolean, such as `not empty(…)`")),
                 };
                 if holds == (block.kind == BlockKind::If) { self.nodes(&block.body) } else { self.inverse(block) }
             }
@@ -152,11 +159,11 @@ impl<'a> Evaluator<'a> {
     // ---- expressions
 
     /// Evaluates an expression. `lenient`: a path that leads through null is null.
-    pub(super) fn eval(&self, ex: &Ex, lenient: bool) -> Evaluated {
+    pub(super) fn eval(&mut self, ex: &Ex, lenient: bool) -> Evaluated {
         match &ex.kind {
             ExKind::Literal(value) => Ok(value.clone()),
             ExKind::Path(path) => self.path(path, &ex.range, lenient),
-            ExKind::Call(call) => self.call(call, &ex.range),
+            ExKind::Call(call) => self.call(call, &ex.range, lenient),
         }
     }
 
@@ -171,7 +178,12 @@ impl<'a> Evaluator<'a> {
             }
             PathBase::Frame(frame) | PathBase::Param { frame, second: false } => {
                 let value = self.frames[frame].value.clone();
-                walk.on(value, &path.segments.iter().map(String::as_str).collect::<Vec<_>>(), "this".to_owned())
+                let name = match path.base {
+                    PathBase::Param { .. } => self.source[range.clone()].split(['.', '/', '[']).next(),
+                    _ => None,
+                };
+                let segments: Vec<&str> = path.segments.iter().map(String::as_str).collect();
+                walk.on(value, &segments, name.unwrap_or("this").to_owned())
             }
             PathBase::Param { frame, .. } => {
                 let element = &self.frames[frame];
@@ -189,14 +201,20 @@ impl<'a> Evaluator<'a> {
         }
     }
 
-    fn call(&self, call: &Call, range: &Range<usize>) -> Evaluated {
+    fn call(&mut self, call: &Call, range: &Range<usize>, lenient: bool) -> Evaluated {
         let helper = call.helper;
         match helper.run {
-            Evaluation::Lazy(lazy) => self.lazy(lazy, call),
+            Evaluation::Lazy(lazy) => self.lazy(lazy, call, range, lenient),
             Evaluation::Values(run) => {
                 let mut args = Vec::with_capacity(call.args.len());
                 for (i, arg) in call.args.iter().enumerate() {
-                    args.push(self.eval(arg, i == 0 && helper.name == "get")?);
+                    args.push(self.eval(arg, helper.takes_null(i))?);
+                }
+                if self.loops > 0 {
+                    let is_shallow = helper.unknown == Unknown::Shallow;
+                    let weight =
+                        |arg: &Value| if is_shallow { arg.as_list().map_or(1, <[_]>::len) } else { arg.weight() };
+                    self.spend(args.iter().map(weight).sum(), range)?;
                 }
                 let gap = match helper.unknown {
                     Unknown::Own => None,
@@ -207,8 +225,9 @@ impl<'a> Evaluator<'a> {
                     return Ok(Value::Unknown(gap.clone()));
                 }
                 // A text that is made of a secret is a secret.
-                let secret = args.iter().any(Value::holds_secret) && helper.unknown != Unknown::Shallow;
+                let secret = helper.unknown != Unknown::Shallow && args.iter().any(Value::holds_secret);
                 if secret {
+                    self.secrets_used += 1;
                     args = args.iter().map(Value::exposed).collect();
                 }
                 let scope = self.scope;
@@ -219,17 +238,74 @@ impl<'a> Evaluator<'a> {
                 let origin = |position: usize| call.args[position].origin();
                 let cx = Cx { scope, walk: &follow, regex: call.regex.as_ref(), origin: &origin };
                 let result = run(&cx, &args).map_err(|fault| self.fault(fault, call, &args, secret, range))?;
-                if !secret {
-                    return Ok(result);
+                if helper.name == "range" {
+                    self.spend(result.weight(), range)?;
                 }
-                self.scope.derived(&result);
-                Ok(result.concealed())
+                Ok(if secret { self.conceal(result) } else { result })
             }
         }
     }
 
-    fn lazy(&self, lazy: Lazy, call: &Call) -> Evaluated {
+    /// Makes a secret of what was computed of one.
+    pub(super) fn conceal(&self, value: Value) -> Value {
+        self.scope.derived(&value);
+        value.concealed()
+    }
+
+    /// Counts work, and refuses too much of it.
+    pub(super) fn spend(&mut self, steps: usize, range: &Range<usize>) -> Result<(), EvalError> {
+        self.work = self.work.saturating_add(steps);
+        if self.work > MAX_WORK {
+            return Err(EvalError::new(range.clone(), Kind::TooMuchWork { limit: MAX_WORK }));
+        }
+        Ok(())
+    }
+
+    /// Begins the scope of `x => …` for an item.
+    pub(super) fn enter(&mut self, value: Value) {
+        self.frames.push(Element { value, index: 0, last: false, key: None });
+        self.loops += 1;
+    }
+
+    pub(super) fn leave(&mut self) {
+        self.frames.pop();
+        self.loops -= 1;
+    }
+
+    /// `a[b].c`. Behind `?.` null has every field, and the first key may be missing.
+    fn index(&mut self, call: &Call, range: &Range<usize>, is_maybe: bool, lenient: bool) -> Evaluated {
+        let walk = Walk { scope: self.scope, range, lenient: lenient || is_maybe };
+        let of = self.eval(&call.args[0], walk.lenient)?;
+        let mut keys = Vec::new();
+        for position in 1..call.args.len() {
+            keys.push(match self.eval(&call.args[position], false)? {
+                unknown @ Value::Unknown(_) => return Ok(unknown),
+                key @ (Value::Str(_) | Value::Int(_) | Value::Host(_)) => key.to_text().unwrap_or_default(),
+                other => return Err(self.argument(call, position, "a string or a whole number", other.kind())),
+            });
+        }
+        let keys: Vec<&str> = keys.iter().map(String::as_str).collect();
+        let written = self.written(&call.args[0].range);
+        if !is_maybe || matches!(of, Value::Host(_)) {
+            return walk.on(of, &keys, written);
+        }
+        let first = or_null(walk.on(of, &keys[..1], written.clone()), keys[0]);
+        let first = first.map_err(|fault| self.fault(fault, call, &[], false, range))?;
+        walk.on(first, &keys[1..], written + &key(keys[0]))
+    }
+
+    /// The same path from each item of a list.
+    pub(super) fn of_each(&self, list: &[Value], path: &[String]) -> Evaluated {
+        let walk = Walk { scope: self.scope, range: &(0..self.source.len()), lenient: false };
+        let path: Vec<&str> = path.iter().map(String::as_str).collect();
+        list.iter().map(|item| walk.on(item.clone(), &path, "item".to_owned())).collect()
+    }
+
+    fn lazy(&mut self, lazy: Lazy, call: &Call, range: &Range<usize>, lenient: bool) -> Evaluated {
         match lazy {
+            Lazy::Each(kind) => self.each(kind, call),
+            Lazy::Index | Lazy::Maybe => self.index(call, range, lazy == Lazy::Maybe, lenient),
+            Lazy::List => call.args.iter().map(|item| self.eval(item, false)).collect(),
             Lazy::And | Lazy::Or => lazy.fold((0..call.args.len()).map(|position| self.boolean(call, position))),
             Lazy::Not => match self.boolean(call, 0)? {
                 Value::Bool(b) => Ok(Value::Bool(!b)),
@@ -255,22 +331,28 @@ impl<'a> Evaluator<'a> {
     }
 
     /// An argument that must be a boolean, or unknown.
-    fn boolean(&self, call: &Call, position: usize) -> Evaluated {
+    pub(super) fn boolean(&mut self, call: &Call, position: usize) -> Evaluated {
         match self.eval(&call.args[position], false)? {
             value @ (Value::Bool(_) | Value::Unknown(_)) => Ok(value),
             other => Err(self.argument(call, position, "a boolean", other.kind())),
         }
     }
 
-    fn argument(&self, call: &Call, position: usize, needed: &'static str, found: &'static str) -> EvalError {
+    pub(super) fn argument(
+        &self,
+        call: &Call,
+        position: usize,
+        needed: &'static str,
+        found: &'static str,
+    ) -> EvalError {
         let arg = &call.args[position];
-        let kind =
-            Kind::Argument { helper: call.helper.name, position, needed, found, written: self.written(&arg.range) };
+        let position = (!call.is_operator && !call.helper.is_loop()).then_some(position);
+        let kind = Kind::Argument { helper: name_of(call), position, needed, found, written: self.written(&arg.range) };
         EvalError::new(arg.range.clone(), kind)
     }
 
     fn fault(&self, fault: Fault, call: &Call, args: &[Value], secret: bool, range: &Range<usize>) -> EvalError {
-        let helper = call.helper.name;
+        let helper = name_of(call);
         match fault {
             Fault::Argument(position, needed) => self.argument(call, position, needed, args[position].kind()),
             // The reason may quote an argument.
@@ -282,6 +364,17 @@ impl<'a> Evaluator<'a> {
             Fault::Eval(error) => error,
         }
     }
+}
+
+/// What its author calls the function of a call.
+fn name_of(call: &Call) -> &'static str {
+    if call.is_operator { sign_of(call.helper.name) } else { call.helper.name }
+}
+
+/// The item at a position; a negative one counts from the end.
+fn item_at(list: &[Value], index: i128) -> Option<&Value> {
+    let far = usize::try_from(index.unsigned_abs()).ok()?;
+    list.get(if index < 0 { list.len().checked_sub(far)? } else { far })
 }
 
 /// Follows a path through values.
@@ -322,8 +415,8 @@ impl Walk<'_> {
                     };
                     value.clone()
                 }
-                Value::List(list) => match segment.parse::<usize>() {
-                    Ok(index) => match list.get(index) {
+                Value::List(list) => match segment.parse::<i128>() {
+                    Ok(index) => match item_at(list, index) {
                         Some(value) => value.clone(),
                         None => return Err(self.error(Kind::NoElement { path: walked, len: list.len(), index })),
                     },

@@ -1,10 +1,9 @@
-//! Expression fields: one bare expression, `gt result.size_bytes 0`, never braces.
+//! Expression fields: one bare expression, `result.size_bytes > 0`, never braces.
 
 use std::sync::Arc;
 
 use super::compiled::{CompiledExpr, refuse_invalid};
 use super::context::Context;
-use super::describe::describe;
 use super::error::EvalError;
 use super::eval::Evaluator;
 use super::finding::{Finding, Inspection};
@@ -36,14 +35,14 @@ impl Expr {
         &self.source
     }
 
-    /// As people write it elsewhere: `a > 3`. For reading only.
+    /// As it is written, on one line.
     #[must_use]
     pub fn words(&self) -> String {
-        self.compiled.ex.as_ref().map_or_else(|| self.source.value.clone(), |ex| describe(ex, &self.source))
+        self.source.trim().lines().map(str::trim).collect::<Vec<_>>().join(" ")
     }
 
     fn look<'a>(&'a self, scope: &'a dyn Scope) -> Option<Inspection<'a>> {
-        self.compiled.ex.as_ref().map(|ex| Inspection { ex, source: &self.source.value, scope })
+        self.compiled.ex.as_ref().map(|ex| Inspection::new(ex, &self.source.value, scope))
     }
 
     /// Where it is false: what was expected, and what was found.
@@ -77,6 +76,14 @@ impl Expr {
     pub fn eval(&self, scope: &dyn Scope) -> Result<Value, EvalError> {
         refuse_invalid(self.problems())?;
         self.compiled.ex.as_ref().map_or(Ok(Value::Null), |ex| Evaluator::new(scope, &self.source).eval(ex, false))
+    }
+
+    /// What a path leads to from each item of its list.
+    pub fn of_each(&self, path: &[String], scope: &dyn Scope) -> Result<Value, EvalError> {
+        match self.eval(scope)? {
+            Value::List(list) => Evaluator::new(scope, &self.source).of_each(&list, path),
+            other => Ok(other),
+        }
     }
 }
 

@@ -1,11 +1,13 @@
 //! What an expression expects of which value, and what that value is: for people who are told that a guard does not hold
 //! and have never seen how it is written.
 
-use indexmap::IndexSet;
+use std::cell::RefCell;
+
+use indexmap::{IndexMap, IndexSet};
 
 use super::ast::{Call, Ex, ExKind};
 use super::eval::Evaluator;
-use super::helpers::is_empty;
+use super::helpers::{INDEX, LIST, MAYBE, is_empty};
 use super::scope::Scope;
 use super::value::Value;
 use crate::base::secret::MASK;
@@ -16,6 +18,12 @@ const LONGEST: usize = 80;
 
 /// So much is shown of what two long values have in common.
 const COMMON: usize = 10;
+
+/// So many items are named when `all` or `any` fails.
+const NAMED: usize = 5;
+
+/// The fields by which people know an item, the best first.
+const LABELS: [&str; 7] = ["name", "node", "host", "hostname", "id", "address", "key"];
 
 /// "expected a leader, found none", in its parts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -89,6 +97,7 @@ const RELATIONS: &[(&str, &str)] = &[
     ("in", "be one of"),
     ("contains", "contain"),
     ("starts_with", "start with"),
+    ("ends_with", "end with"),
     ("matches", "match"),
     ("subset", "be among"),
     ("same_set", "be"),
@@ -135,12 +144,16 @@ impl Name {
 
 /// An expression, and where its names lead.
 pub(super) struct Inspection<'a> {
-    pub ex: &'a Ex,
-    pub source: &'a str,
-    pub scope: &'a dyn Scope,
+    ex: &'a Ex,
+    source: &'a str,
+    evaluator: RefCell<Evaluator<'a>>,
 }
 
-impl Inspection<'_> {
+impl<'a> Inspection<'a> {
+    pub(super) fn new(ex: &'a Ex, source: &'a str, scope: &'a dyn Scope) -> Self {
+        Self { ex, source, evaluator: RefCell::new(Evaluator::new(scope, source)) }
+    }
+
     /// Why it is false.
     pub(super) fn against(&self) -> Finding {
         joined(&self.at(self.ex, true), " and ")
@@ -158,7 +171,15 @@ impl Inspection<'_> {
     }
 
     fn value(&self, ex: &Ex) -> Option<Value> {
-        Evaluator::new(self.scope, self.source).eval(ex, true).ok()
+        self.evaluator.borrow_mut().eval(ex, true).ok()
+    }
+
+    /// Looks into the body of `x => …`.
+    fn with_item<T>(&self, item: &Value, look: impl FnOnce() -> T) -> T {
+        self.evaluator.borrow_mut().enter(item.clone());
+        let seen = look();
+        self.evaluator.borrow_mut().leave();
+        seen
     }
 
     fn shown(&self, ex: &Ex) -> String {
@@ -180,6 +201,8 @@ impl Inspection<'_> {
                 let holds = self.value(test).and_then(|value| value.as_bool()) == Some(true);
                 self.at(if holds { yes } else { no }, wanted)
             }
+            ("all", [list, body]) => vec![self.items(list, body, wanted, wanted)],
+            ("any", [list, body]) => vec![self.items(list, body, wanted, !wanted)],
             ("empty", [of]) => vec![self.presence(of, !wanted)],
             _ => vec![self.compared(call, wanted).unwrap_or_else(|| self.truth(ex, wanted))],
         }
@@ -197,6 +220,57 @@ impl Inspection<'_> {
             (false, Some((ex, _))) => self.at(ex, wanted),
             (false, None) => vec![joined(&look(&wrong), " or ")],
         }
+    }
+
+    /// Of the items of a list, for `every` one or at least one of which `body` has to be `wanted`.
+    fn items(&self, list: &Ex, body: &Ex, wanted: bool, every: bool) -> Finding {
+        let (all, name) = (self.value(list), self.name(list));
+        let all = all.as_ref().and_then(Value::as_list).unwrap_or_default();
+        let known = all.iter().enumerate().filter_map(|(index, item)| {
+            let answer = self.with_item(item, || self.value(body))?.as_bool()?;
+            Some((index, item, answer == wanted))
+        });
+        let (right, wrong): (Vec<_>, Vec<_>) = known.partition(|(.., right)| *right);
+        let deciding = if every && wrong.is_empty() || !every && !right.is_empty() { right } else { wrong };
+
+        let (mut findings, mut labels) = (Vec::new(), IndexMap::<String, Vec<String>>::new());
+        for (index, item, _) in deciding.iter().take(NAMED) {
+            let finding = self.with_item(item, || joined(&self.at(body, wanted), " and "));
+            let label = Some(label(item, *index)).filter(|label| *label != finding.found);
+            labels.entry(finding.found.clone()).or_default().extend(label);
+            findings.push(finding);
+        }
+        let group = |(found, labels): (String, Vec<String>)| {
+            if labels.is_empty() { found } else { format!("{found} for {}", labels.join(", ")) }
+        };
+        let between = if labels.values().all(Vec::is_empty) { ", " } else { "; " };
+        let found = labels.into_iter().map(group).collect::<Vec<_>>().join(between);
+        let (expected, found) = match deciding.len() {
+            0 if wanted => (format!("`{}`", self.written(body)), "none".to_owned()),
+            0 => (format!("`{}` to be false", self.written(body)), "none".to_owned()),
+            1..=NAMED => (joined(&findings, " and ").expected, found),
+            more => (joined(&findings, " and ").expected, format!("{found} and {} more", more - NAMED)),
+        };
+        let which = if every { "each" } else { "one" };
+        Finding { expected: format!("{expected} for {which} of the {}", name.or_else("items")), found, name: name.word }
+    }
+
+    fn written(&self, ex: &Ex) -> String {
+        self.source[ex.range.clone()].split_whitespace().collect::<Vec<_>>().join(" ")
+    }
+
+    /// What `filter` and `find` look for: `Status alive` for `s.Status == "alive"`, else as it is written.
+    fn wanted_of_item(&self, body: &Ex) -> String {
+        if let ExKind::Call(Call { helper, args, .. }) = &body.kind
+            && let ("eq", [field, value]) = (helper.name, args.as_slice())
+            && let (name, Some(value)) = self.with_item(&Value::Null, || (self.name(field), self.value(value)))
+            && !name.word.is_empty()
+            && !name.counts
+            && !value.is_null()
+        {
+            return format!("{} {}", name.word, shown(&value));
+        }
+        format!("`{}`", self.written(body))
     }
 
     fn truth(&self, ex: &Ex, wanted: bool) -> Finding {
@@ -266,10 +340,28 @@ impl Inspection<'_> {
             ("get" | "pluck", [_, path]) => Name::of_key(Some(&last(path))),
             ("find", [_, path, value]) => Name::new(format!("entry with {} {}", last(path), self.shown(value))),
             ("where", [_, path, value]) => Name::new(format!("entries with {} {}", last(path), self.shown(value))),
+            ("find", [_, body]) => Name::new(format!("entry with {}", self.wanted_of_item(body))),
+            ("filter", [_, body]) => Name::new(format!("entries with {}", self.wanted_of_item(body))),
+            ("map", [_, body]) => Name { counts: false, ..self.with_item(&Value::Null, || self.name(body)) },
+            (INDEX | MAYBE, [.., key]) if let Some(key) = key.literal().and_then(Value::as_str) => {
+                Name::of_key(Some(key))
+            }
+            (LIST, _) => Name::default(),
             (_, [first, ..]) => Name { counts: false, ..self.name(first) },
             _ => Name::default(),
         }
     }
+}
+
+/// What people call an item of a list: a map by a field that names it, or else by its position.
+fn label(item: &Value, index: usize) -> String {
+    let named = match item {
+        Value::Map(map) => LABELS.iter().find_map(|label| {
+            map.iter().find(|(key, value)| key.eq_ignore_ascii_case(label) && value.to_text().is_some()).map(|(_, v)| v)
+        }),
+        other => other.to_text().map(|_| other),
+    };
+    named.map_or_else(|| format!("item {index}"), shown)
 }
 
 fn is_literal(ex: &Ex) -> bool {

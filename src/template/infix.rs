@@ -1,154 +1,118 @@
-//! Recognises expressions in the infix form of other languages, only in order to print the prefix form.
+//! From terms to an expression: every operator becomes a call, and `x => …` opens a scope as `#each` does.
 
-use super::token::{Token, TokenKind};
+use std::ops::Range;
 
-/// The prefix form of words that hold infix operators; `None` when they make no sense as such either.
-pub(super) fn prefix_form(source: &str, tokens: &[Token]) -> Option<String> {
-    if !tokens.iter().any(|t| operator(t).is_some() || is_not(t)) {
-        return None;
+use super::ast::{Ex, ExKind};
+use super::helpers::{self, Helper, INDEX, MAYBE};
+use super::parse::{Called, Parser};
+use super::problem::Problem;
+use super::reference::{RefBase, Reference};
+use super::term::{Applied, Style, Term, TermKind, usage};
+use super::value::Value;
+
+impl Parser<'_> {
+    /// `lenient`: null is dealt with where the term stands.
+    pub(super) fn term(&mut self, term: &Term, lenient: bool) -> Option<Ex> {
+        let range = term.range.clone();
+        match &term.kind {
+            TermKind::Literal(value) => Some(Ex { kind: ExKind::Literal(value.clone()), range }),
+            TermKind::Path(written) => self.path(written, &[], range, lenient),
+            TermKind::Call(call) if matches!(call.name.as_str(), INDEX | MAYBE) => self.access(call, range, lenient),
+            TermKind::Call(call) => self.applied(call, range),
+            TermKind::Lambda(..) => self.fail(
+                Problem::error("helper-arguments", range, "`=>` does not work here")
+                    .help("write `list.all(x => …)`; so do `any`, `map`, `filter` and `find`"),
+            ),
+        }
     }
-    rewrite(source, tokens, 16)
+
+    fn applied(&mut self, call: &Applied, range: Range<usize>) -> Option<Ex> {
+        let is_operator = call.style == Style::Operator;
+        let called = |helper| Called { helper, at: call.at.clone(), range: range.clone(), is_operator };
+        if let (Some(helper), [list, Term { kind: TermKind::Lambda(name, body), .. }]) =
+            (helpers::find_loop(&call.name), call.args.as_slice())
+        {
+            let args = self.lambda(list, name, body)?;
+            return self.call(called(helper), args, self.references.len());
+        }
+        let helper = helpers::find(&call.name).or_else(|| helpers::find_bracket(&call.name));
+        let Some(helper) = helper else { return self.fail(self.no_function(&call.name, call.at.clone())) };
+        if call.name == "find" && call.args.len() == 2 {
+            return self.fail(needs_lambda(helpers::find_loop("find")?, call.at.clone()));
+        }
+        let first = self.references.len();
+        let args: Vec<_> =
+            call.args.iter().enumerate().map(|(position, arg)| self.term(arg, helper.takes_null(position))).collect();
+        self.call(called(helper), args.into_iter().collect::<Option<_>>()?, first)
+    }
+
+    /// The list, and the body in the scope of an item.
+    fn lambda(&mut self, list: &Term, name: &str, body: &Term) -> Option<Vec<Ex>> {
+        let list = self.term(list, false);
+        self.frames.push(self.frame_of_item(list.as_ref(), name));
+        let body = self.term(body, false);
+        self.frames.pop();
+        Some(vec![list?, body?])
+    }
+
+    /// Fields and indexes. Behind a path, literal keys are a part of it, and so of what is known to be read.
+    fn access(&mut self, call: &Applied, range: Range<usize>, lenient: bool) -> Option<Ex> {
+        let (helper, [of, keys @ ..]) = (helpers::find_bracket(&call.name)?, call.args.as_slice()) else { return None };
+        let lenient = lenient || call.name == MAYBE;
+        let (of, keys) = match &of.kind {
+            TermKind::Path(written) if call.name == INDEX => {
+                let more = literal_keys(keys);
+                let (literal, keys) = keys.split_at(more.len());
+                if keys.is_empty() {
+                    return self.path(written, &more, range, lenient);
+                }
+                let end = literal.last().map_or(of.range.end, |key| key.range.end);
+                let end = end + usize::from(self.source[end..].starts_with(']'));
+                (self.path(written, &more, of.range.start..end, lenient), keys)
+            }
+            _ => (self.term(of, lenient), keys),
+        };
+        if let Some(of) = &of {
+            self.note_keys(of, keys, lenient);
+        }
+        let args: Vec<_> = [of].into_iter().chain(keys.iter().map(|key| self.term(key, false))).collect();
+        let called = Called { helper, at: call.at.clone(), range, is_operator: true };
+        self.call(called, args.into_iter().collect::<Option<_>>()?, self.references.len())
+    }
+
+    /// What is read of a host that is computed: `first(targets.web).vars.port`, `targets.web[-1].name`.
+    fn note_keys(&mut self, of: &Ex, keys: &[Term], allows_null: bool) {
+        let Some((hosts, is_one)) = self.hosts_in(of) else { return };
+        let keys = &keys[usize::from(!is_one)..];
+        let path = literal_keys(keys);
+        if let Some(last) = keys[..path.len()].last() {
+            let range = keys[0].range.start..last.range.end;
+            self.references.push(Reference::new(path, RefBase::HostsOf(hosts), range, allows_null));
+        }
+    }
+
+    pub(super) fn no_function(&self, name: &str, at: Range<usize>) -> Problem {
+        let unknown = |at| Problem::error("unknown-helper", at, format!("there is no function `{name}`"));
+        match (helpers::find_loop(name), helpers::near(name)) {
+            (Some(_), _) if self.is_handlebars => unknown(at).help("compute the value in a `set` step"),
+            (Some(helper), _) => needs_lambda(helper, at),
+            (None, Some(near)) => unknown(at).help(format!("did you mean `{near}`?")),
+            (None, None) => unknown(at),
+        }
+    }
 }
 
-/// The level of comparisons.
-const COMPARISON: usize = 2;
+fn needs_lambda(helper: &Helper, at: Range<usize>) -> Problem {
+    Problem::error("helper-arguments", at, format!("`{}` needs a list and `x => …`", helper.name))
+        .help(format!("write `{}`", usage(helper)))
+}
 
-/// Loosest first.
-const LEVELS: [&[(&str, &str)]; 5] = [
-    &[("||", "or"), ("or", "or")],
-    &[("&&", "and"), ("and", "and")],
-    &[
-        ("===", "eq"),
-        ("!==", "ne"),
-        ("==", "eq"),
-        ("!=", "ne"),
-        ("=", "eq"),
-        (">=", "gte"),
-        ("<=", "lte"),
-        (">", "gt"),
-        ("<", "lt"),
-    ],
-    &[("+", "add"), ("-", "sub")],
-    &[("*", "mul"), ("/", "div"), ("%", "mod")],
-];
-
-fn operator(token: &Token) -> Option<&str> {
-    match &token.kind {
-        TokenKind::Operator(op) if op != "!" => Some(op),
-        TokenKind::Name(word) if matches!(word.as_str(), "and" | "or") => Some(word),
+/// The first keys, as far as they can be segments of a path.
+fn literal_keys(keys: &[Term]) -> Vec<String> {
+    let segment = |key: &Term| match &key.kind {
+        TermKind::Literal(Value::Str(name)) => Some(name.to_string()),
+        TermKind::Literal(Value::Int(n)) if *n >= 0 => Some(n.to_string()),
         _ => None,
-    }
-}
-
-fn is_not(token: &Token) -> bool {
-    matches!(&token.kind, TokenKind::Operator(op) if op == "!")
-}
-
-fn rewrite(source: &str, tokens: &[Token], depth: usize) -> Option<String> {
-    let depth = depth.checked_sub(1)?;
-    for (n, level) in LEVELS.into_iter().enumerate() {
-        // `not a > 3` is about the comparison
-        let word = matches!(&tokens.first()?.kind, TokenKind::Name(word) if word == "not");
-        if n == COMPARISON && word && rightmost(&tokens[1..], level).is_some() {
-            return Some(format!("not {}", group(&rewrite(source, &tokens[1..], depth)?)));
-        }
-        let Some((at, helper)) = rightmost(tokens, level) else { continue };
-        // `1 < a < 3` means another thing in each language
-        if n == COMPARISON && rightmost(&tokens[..at], level).is_some() {
-            return None;
-        }
-        let left = rewrite(source, &tokens[..at], depth)?;
-        let right = rewrite(source, &tokens[at + 1..], depth)?;
-        return Some(format!("{helper} {} {}", group(&left), group(&right)));
-    }
-    let (first, rest) = tokens.split_first()?;
-    if is_not(first) {
-        return Some(format!("not {}", group(&rewrite(source, rest, depth)?)));
-    }
-    if first.kind == TokenKind::Open && closing(tokens) == Some(tokens.len() - 1) {
-        return rewrite(source, &tokens[1..tokens.len() - 1], depth);
-    }
-    let mut words = Vec::new();
-    let mut at = 0;
-    while at < tokens.len() {
-        if tokens[at].kind == TokenKind::Open {
-            let length = closing(&tokens[at..])?;
-            words.push(format!("({})", rewrite(source, &tokens[at + 1..at + length], depth)?));
-            at += length + 1;
-        } else if operator(&tokens[at]).is_some() || is_not(&tokens[at]) {
-            return None;
-        } else {
-            words.push(source[tokens[at].range.clone()].to_owned());
-            at += 1;
-        }
-    }
-    Some(words.join(" "))
-}
-
-/// The last operator of a level that stands between two operands and outside of parentheses.
-fn rightmost(tokens: &[Token], level: &[(&str, &'static str)]) -> Option<(usize, &'static str)> {
-    let mut depth = 0_usize;
-    let mut found = None;
-    for (i, token) in tokens.iter().enumerate() {
-        match token.kind {
-            TokenKind::Open => depth += 1,
-            TokenKind::Close => depth = depth.saturating_sub(1),
-            _ if depth == 0 && i > 0 && i + 1 < tokens.len() => {
-                if let Some((_, helper)) = level.iter().find(|(op, _)| operator(token) == Some(op)) {
-                    found = Some((i, *helper));
-                }
-            }
-            _ => {}
-        }
-    }
-    found
-}
-
-/// The index of the `)` that closes the `(` at the start.
-pub(super) fn closing(tokens: &[Token]) -> Option<usize> {
-    let mut depth = 0_usize;
-    for (i, token) in tokens.iter().enumerate() {
-        match token.kind {
-            TokenKind::Open => depth += 1,
-            TokenKind::Close => {
-                depth = depth.checked_sub(1)?;
-                if depth == 0 {
-                    return Some(i);
-                }
-            }
-            _ => {}
-        }
-    }
-    None
-}
-
-fn group(text: &str) -> String {
-    if text.contains(' ') && !(text.starts_with(['"', '\'']) && text[1..].find(&text[..1]) == Some(text.len() - 2)) {
-        format!("({text})")
-    } else {
-        text.to_owned()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::template::token::tokenize;
-
-    #[test]
-    fn infix_is_turned_round() {
-        for (infix, prefix) in [
-            ("a == b", Some("eq a b")),
-            ("a.b > 3 && !c", Some("and (gt a.b 3) (not c)")),
-            ("(a == \"x y\") || empty z", Some("or (eq a \"x y\") (empty z)")),
-            ("len x + 1 >= 2", Some("gte (add (len x) 1) 2")),
-            ("a - b - c", Some("sub (sub a b) c")),
-            ("x and y", Some("and x y")),
-            ("eq a b", None),
-            ("a ==", None),
-        ] {
-            let tokens = tokenize(infix, 0..infix.len(), &mut Vec::new());
-            assert_eq!(prefix_form(infix, &tokens).as_deref(), prefix, "{infix}");
-        }
-    }
+    };
+    keys.iter().map_while(segment).collect()
 }

@@ -12,7 +12,7 @@ use super::parse::Parser;
 use super::paths::{Frame, Meaning};
 use super::problem::Problem;
 use super::reference::Reference;
-use super::scan::{Tag, TagKind, scan};
+use super::scan::{Tag, TagKind, scan, word};
 use super::token::{Token, TokenKind, tokenize};
 
 /// A text as a tree, with what it reads and what is wrong with it.
@@ -23,12 +23,13 @@ pub(super) struct Lowered {
 }
 
 /// Parses a text. With errors the tree is incomplete.
-pub(super) fn lower(source: &str) -> Lowered {
+pub(super) fn lower(source: &str, is_handlebars: bool) -> Lowered {
     let mut problems = Vec::new();
     let tags = scan(source, &mut problems);
     let structure_is_sound = problems.is_empty();
     let mut parser = Parser::new(source);
     parser.problems = problems;
+    parser.is_handlebars = is_handlebars;
     let mut nodes = Vec::new();
     let templates = if structure_is_sound { compile(source, &tags) } else { Ok(Vec::new()) };
     match templates {
@@ -67,12 +68,31 @@ const PIECE: usize = 1024;
 /// Handlebars' tree of each piece; the error is the place that it refused. It counts the lines before each tag from the
 /// beginning, so one long text would take the square of its length.
 fn compile(source: &str, tags: &[Tag]) -> Result<Vec<Template>, usize> {
+    let blank = blanked(source, tags);
     let compiled = pieces(source, tags, PIECE).into_iter().map(|piece| {
-        let text = &source[piece.clone()];
+        let text = &blank[piece.clone()];
         let at = |(line, column)| piece.start + offset(text, line, column);
         Template::compile(text).map_err(|error| error.pos().map_or(0, at))
     });
     compiled.collect()
+}
+
+/// The text with a plain name of the same length for each expression: Handlebars knows no operators.
+fn blanked(source: &str, tags: &[Tag]) -> String {
+    let mut blank = source.to_owned();
+    for tag in tags {
+        let (words, name) = match tag.kind {
+            TagKind::Insert => (tag.inner.clone(), "x"),
+            TagKind::Open(_) => (tag.inner.clone(), " x"),
+            TagKind::Else => (word(source, tag.inner.clone()).1, " x"),
+            TagKind::Close(_) | TagKind::Comment => continue,
+        };
+        if words.len() >= name.len() && !source[words.clone()].trim().is_empty() {
+            let filled = name.to_owned() + &" ".repeat(words.len() - name.len());
+            blank.replace_range(words, &filled);
+        }
+    }
+    blank
 }
 
 /// A text in pieces of about this length, of which each means the same alone: they begin with a line, outside of blocks,
@@ -104,15 +124,14 @@ fn pieces(source: &str, tags: &[Tag], length: usize) -> Vec<Range<usize>> {
 
 /// Reads a tag outside of its blocks: only what is wrong with its words is of interest.
 fn check_alone(parser: &mut Parser<'_>, tag: &Tag) {
-    let tokens = tokenize(parser.source, tag.inner.clone(), &mut parser.problems);
+    let tokens = tokenize(parser.source, tag.inner.clone(), &mut Vec::new());
     let outside = |t: &Token| match &t.kind {
         TokenKind::Name(name) => name.starts_with("../") || name.starts_with('@') || name.starts_with("this"),
         TokenKind::Pipe => true,
         _ => false,
     };
     if !tokens.iter().any(outside) {
-        let whole = if tokens.is_empty() { tag.range.clone() } else { tag.inner.clone() };
-        parser.expression(&tokens, whole, true);
+        parser.expression(tag.inner.clone(), tag.range.clone(), true);
     }
 }
 
@@ -120,7 +139,7 @@ fn check_alone(parser: &mut Parser<'_>, tag: &Tag) {
 fn unreadable(tags: &[Tag], at: usize) -> Problem {
     let range = tags.iter().find(|t| t.range.contains(&at) || t.range.start >= at).or(tags.last());
     Problem::error("template-syntax", range.map_or(at..at, |t| t.range.clone()), "invalid template")
-        .help("write `{{value}}` or `{{helper a b}}`; write `\\{{` for two literal braces")
+        .help("write `{{value}}`; write `\\{{` for two literal braces")
 }
 
 fn offset(source: &str, line: usize, column: usize) -> usize {
@@ -167,7 +186,9 @@ impl Lowering<'_, '_> {
                 TemplateElement::Expression(_) => {
                     let tag = self.tag(|k| k == TagKind::Insert)?;
                     if let Some(ex) = self.words(&tag, tag.inner.clone()) {
-                        nodes.push(Node::Insert { ex, range: tag.range, escape: Escape::Plain });
+                        let is_hosts = matches!(self.parser.hosts_in(&ex), Some((_, false)));
+                        let escape = if is_hosts { Escape::Names } else { Escape::Plain };
+                        nodes.push(Node::Insert { ex, range: tag.range, escape });
                     }
                 }
                 TemplateElement::HelperBlock(helper) => {
@@ -199,7 +220,7 @@ impl Lowering<'_, '_> {
         if framed {
             let frame = match &arg {
                 Some(arg) => self.parser.frame_of(kind, arg, params),
-                None => Frame { meaning: Meaning::Element, each: kind == BlockKind::Each, params },
+                None => Frame::block(Meaning::Element, kind == BlockKind::Each, params),
             };
             self.parser.frames.push(frame);
         }
@@ -219,7 +240,7 @@ impl Lowering<'_, '_> {
 
     fn inverse(&mut self, inverse: &Template) -> Option<(Range<usize>, Vec<Node>)> {
         let tag = self.tag(|k| k == TagKind::Else)?;
-        let (name, rest) = super::scan::word(self.parser.source, tag.inner.clone());
+        let (name, rest) = word(self.parser.source, tag.inner.clone());
         if name.is_empty() {
             return Some((tag.range, self.templates(std::slice::from_ref(inverse))?));
         }
@@ -237,16 +258,7 @@ impl Lowering<'_, '_> {
     }
 
     fn words(&mut self, tag: &Tag, words: Range<usize>) -> Option<super::ast::Ex> {
-        let before = self.parser.problems.len();
-        let tokens = tokenize(self.parser.source, words, &mut self.parser.problems);
-        if self.parser.problems.len() > before {
-            return None;
-        }
-        let whole = match (tokens.first(), tokens.last()) {
-            (Some(first), Some(last)) => first.range.start..last.range.end,
-            _ => tag.range.clone(),
-        };
-        self.parser.expression(&tokens, whole, false)
+        self.parser.expression(words, tag.range.clone(), false)
     }
 
     /// Takes `as |x i|` from the words of a block.
@@ -292,7 +304,7 @@ mod tests {
 
     #[test]
     fn text_begins_behind_its_backslash() {
-        let nodes = lower("{{x}}\\{{x}}\n\\{{x}}").nodes;
+        let nodes = lower("{{x}}\\{{x}}\n\\{{x}}", false).nodes;
         assert!(matches!(nodes[1], Node::Text { at: 6, .. }), "{nodes:?}");
     }
 

@@ -1,6 +1,6 @@
 //! Templates and expressions: a value never becomes syntax of the text in which it is inserted.
 //!
-//! Handlebars gives the syntax; evaluating is ours: type-strict, aware of values that are not known yet ([`Value`]),
+//! Handlebars gives the syntax of blocks; expressions and evaluating are ours: type-strict, aware of values that are not known yet ([`Value`]),
 //! reading through one lazy [`Scope`], and escaping each inserted value for exactly the place where it stands
 //! ([`Context`]). Everything that can be known without evaluating is known at once: [`Problem`]s and [`Reference`]s.
 
@@ -10,25 +10,28 @@ mod compiled;
 mod context;
 mod data;
 mod decode;
-mod describe;
 mod dur_text;
 mod error;
 mod eval;
 mod expr;
 mod finding;
+mod grammar;
 mod helpers;
 mod infix;
 mod limits;
+mod loops;
 mod lower;
 mod order;
 mod parse;
 mod paths;
+mod prefix;
 mod problem;
 mod reference;
 mod rendered;
 mod scan;
 mod schema;
 mod scope;
+mod term;
 mod text;
 mod token;
 mod unknown_reason;
@@ -36,7 +39,7 @@ mod value;
 mod version;
 
 pub use argv::{check_stdin, check_words};
-pub use compiled::Compiled;
+pub use compiled::{Compiled, respelled};
 pub use context::{Context, InContext, Json, Plain, Regex, Shell, ShellScript, Url, Yaml, percent};
 pub use data::Data;
 pub use dur_text::DurText;
@@ -44,7 +47,7 @@ pub use error::{EvalError, EvalErrorKind};
 pub use expr::Expr;
 pub use finding::Finding;
 pub use helpers::plain_regex_error as regex_words;
-pub use limits::{MAX_DEPTH, MAX_RENDERED};
+pub use limits::{MAX_DEPTH, MAX_RANGE, MAX_RENDERED, MAX_WORK};
 pub use order::TypeMismatch;
 pub use problem::Problem;
 pub use reference::{RefBase, Reference};

@@ -21,10 +21,10 @@ impl TypeMismatch {
 /// How a string and a number can be compared: what a command or a file says is a string.
 fn cure(left: &str, right: &str) -> &'static str {
     match (left, right) {
-        ("a string", "a whole number") | ("a whole number", "a string") => "; write `(int …)` around the string",
-        ("a string", "a number") | ("a number", "a string") => "; write `(float …)` around the string",
+        ("a string", "a whole number") | ("a whole number", "a string") => "; write `int(…)` around the string",
+        ("a string", "a number") | ("a number", "a string") => "; write `float(…)` around the string",
         ("a number in a string", _) => {
-            ", since \"10\" sorts before \"9\"; write `(int …)`, `(float …)` or `(version …)` around both"
+            ", since \"10\" sorts before \"9\"; write `int(…)`, `float(…)` or `version(…)` around both"
         }
         _ => "",
     }
@@ -140,7 +140,7 @@ mod tests {
         let error = Value::from(5432).equals(&"5432".into()).expect_err("kinds differ");
         assert_eq!(
             error.to_string(),
-            "a whole number cannot be compared with a string; write `(int …)` around the string"
+            "a whole number cannot be compared with a string; write `int(…)` around the string"
         );
         assert_eq!(Value::Null.equals(&"x".into()), Ok(Some(false)));
         assert_eq!(Value::Null.equals(&Value::Null), Ok(Some(true)));

@@ -1,215 +1,204 @@
-//! From words to an expression: arity, names of helpers and literal paths are checked here, and every path that is read
-//! is noted with what it starts from.
+//! From a text to an expression, in either form. Arity and literal arguments are checked here, and every path that is
+//! read is noted with what it starts from.
 
 use std::ops::Range;
 
-use super::ast::{Call, Ex, ExKind, PathEx};
-use super::helpers::{self, Helper, plain_regex_error};
-use super::infix::{closing, prefix_form};
-use super::limits::MAX_DEPTH;
+use super::ast::{Call, Ex, ExKind, PathBase, PathEx};
+use super::grammar::{self, KEYWORDS, Refusal};
+use super::helpers::{self, Helper, LIST, plain_regex_error};
 use super::paths::{Frame, Meaning};
 use super::problem::Problem;
 use super::reference::{RefBase, Reference};
-use super::token::{Token, TokenKind};
+use super::term::{Term, usage};
+use super::token::{Token, TokenKind, tokenize};
 use super::value::Value;
+use crate::text::{Dur, Size};
 
 /// Parses expressions and collects what they read and what is wrong with them.
 pub(super) struct Parser<'a> {
     pub source: &'a str,
+    /// The text is a template file, which has only the prefix form.
+    pub is_handlebars: bool,
     pub frames: Vec<Frame>,
     pub problems: Vec<Problem>,
     pub references: Vec<Reference>,
 }
 
+/// A function where it is called.
+pub(super) struct Called {
+    pub helper: &'static Helper,
+    /// Its name or sign.
+    pub at: Range<usize>,
+    /// The whole call.
+    pub range: Range<usize>,
+    pub is_operator: bool,
+}
+
+/// One way to read an expression, and what it gives.
+struct Attempt {
+    ex: Option<Ex>,
+    problems: Vec<Problem>,
+    references: Vec<Reference>,
+}
+
+impl Attempt {
+    fn is_valid(&self) -> bool {
+        !self.problems.iter().any(Problem::is_error)
+    }
+}
+
 impl<'a> Parser<'a> {
     pub(super) fn new(source: &'a str) -> Self {
-        let root = Frame { meaning: Meaning::Root, each: false, params: Vec::new() };
-        Self { source, frames: vec![root], problems: Vec::new(), references: Vec::new() }
+        let root = Frame::block(Meaning::Root, false, Vec::new());
+        Self { source, is_handlebars: false, frames: vec![root], problems: Vec::new(), references: Vec::new() }
     }
 
-    fn fail(&mut self, problem: Problem) -> Option<Ex> {
+    pub(super) fn fail(&mut self, problem: Problem) -> Option<Ex> {
         self.problems.push(problem);
         None
     }
 
-    fn text(&self, range: &Range<usize>) -> &'a str {
-        &self.source[range.clone()]
-    }
-
-    /// A whole expression: `gt a 0`, `a.b`, `(not x)`, `"text"`. `whole` is where it stands.
-    pub(super) fn expression(&mut self, tokens: &[Token], whole: Range<usize>, lenient: bool) -> Option<Ex> {
-        if tokens.is_empty() {
-            return self.fail(Problem::error("template-syntax", whole, "missing expression"));
+    /// The expression in `source[words]`; `place` is where it is missing, if it is.
+    ///
+    /// What both forms can read means the same in both, such as `a.b`, `not a` and `len(a)`. Only brackets differ.
+    pub(super) fn expression(&mut self, words: Range<usize>, place: Range<usize>, lenient: bool) -> Option<Ex> {
+        let mut unreadable = Vec::new();
+        let tokens = tokenize(self.source, words.clone(), &mut unreadable);
+        let reading = grammar::read(self.source, words);
+        if let Ok(term) = &reading
+            && !self.is_handlebars
+            && !tokens.iter().any(|token| self.is_segment(token))
+        {
+            return self.term(term, lenient);
         }
-        if !self.well_formed(tokens, &whole) {
-            return None;
-        }
-        let mut cursor = Cursor { tokens, at: 0 };
-        let ex = if tokens.len() > 1 && matches!(tokens[0].kind, TokenKind::Name(_)) {
-            self.call(&mut cursor, whole.clone())?
-        } else {
-            self.atom(&mut cursor, lenient)?
-        };
-        if let Some(extra) = cursor.peek() {
-            let range = extra.range.start..tokens[tokens.len() - 1].range.end;
-            return self.fail(
-                Problem::error("template-syntax", range, "unexpected second expression")
-                    .help("helpers come first: `helper a b`; put a helper and its arguments in parentheses"),
-            );
-        }
-        Some(ex)
-    }
-
-    /// What no grammar would take: operators of other languages, parentheses that do not match.
-    fn well_formed(&mut self, tokens: &[Token], whole: &Range<usize>) -> bool {
-        let mut depth = 0_usize;
-        for token in tokens {
-            match &token.kind {
-                TokenKind::Operator(op) => {
-                    let problem = self.operator(op, token, tokens, whole);
-                    self.problems.push(problem);
-                    return false;
-                }
-                TokenKind::Open => depth += 1,
-                TokenKind::Close if depth == 0 => {
-                    self.fail(Problem::error("template-syntax", token.range.clone(), "unmatched `)`"));
-                    return false;
-                }
-                TokenKind::Close => depth -= 1,
-                _ => {}
-            }
-            if depth > MAX_DEPTH {
-                self.fail(Problem::error("template-syntax", token.range.clone(), "nested too deeply"));
-                return false;
-            }
-        }
-        // behind `(` such a word is a helper
-        let infix = tokens.windows(2).find_map(|pair| match &pair[1].kind {
-            TokenKind::Name(word) if matches!(word.as_str(), "and" | "or") && pair[0].kind != TokenKind::Open => {
-                Some((word, &pair[1]))
-            }
-            _ => None,
+        let whole = tokens.first().zip(tokens.last()).map_or(place, |(first, last)| first.range.start..last.range.end);
+        let prefix = self.attempt(|this| {
+            this.problems = unreadable;
+            this.problems.is_empty().then(|| this.prefix(&tokens, whole, lenient))?
         });
-        if let Some((word, token)) = infix.filter(|_| tokens.len() > 2 && !is_helper(&tokens[0])) {
-            let problem = self.operator(word, token, tokens, whole);
-            self.problems.push(problem);
-            return false;
-        }
-        if depth > 0 {
-            let open =
-                tokens.iter().rev().find(|t| t.kind == TokenKind::Open).map_or(whole.clone(), |t| t.range.clone());
-            self.fail(Problem::error("template-syntax", open, "`(` is not closed"));
-            return false;
-        }
-        true
-    }
-
-    fn operator(&self, op: &str, token: &Token, tokens: &[Token], whole: &Range<usize>) -> Problem {
-        let named = op == "="
-            && is_helper(&tokens[0])
-            && tokens.iter().any(|t| t.range.end == token.range.start)
-            && tokens.iter().any(|t| t.range.start == token.range.end);
-        if named {
-            return Problem::error("template-syntax", token.range.clone(), "helpers take no named arguments")
-                .help("write only the values, one after the other");
-        }
-        let problem = Problem::error("infix-expression", token.range.clone(), format!("unexpected operator `{op}`"));
-        match prefix_form(self.source, tokens) {
-            Some(prefix) if self.text(whole).starts_with("{{") => problem.help(format!("write `{{{{{prefix}}}}}`")),
-            Some(prefix) => problem.help(format!("write `{prefix}`")),
-            None => problem.help("helpers come first: `eq a b`, `and (gt a 1) (not b)`"),
-        }
-    }
-
-    fn call(&mut self, cursor: &mut Cursor<'_>, range: Range<usize>) -> Option<Ex> {
-        let name_token = cursor.next()?;
-        let TokenKind::Name(name) = &name_token.kind else {
-            return self.fail(
-                Problem::error("template-syntax", name_token.range.clone(), "expected a helper")
-                    .help("helpers come first: `helper a b`"),
-            );
+        let chosen = match reading {
+            _ if prefix.problems.is_empty() => prefix,
+            reading if self.is_handlebars => self.as_handlebars(prefix, reading, &tokens),
+            Ok(term) => self.attempt(|this| this.term(&term, lenient)),
+            Err(refusal) => self.corrected(prefix, *refusal, &tokens, lenient),
         };
-        let helper = helpers::find(name);
-        if helper.is_none() {
-            let mut problem =
-                Problem::error("unknown-helper", name_token.range.clone(), format!("there is no helper `{name}`"));
-            if let Some(near) = helpers::near(name) {
-                problem = problem.help(format!("did you mean `{near}`?"));
-            } else if name.contains('.') {
-                problem = problem.help("a value takes no arguments; helpers come first: `eq a b`");
-            }
-            self.problems.push(problem);
+        self.problems.extend(chosen.problems);
+        self.references.extend(chosen.references);
+        chosen.ex
+    }
+
+    fn attempt(&mut self, read: impl FnOnce(&mut Self) -> Option<Ex>) -> Attempt {
+        let before = (std::mem::take(&mut self.problems), std::mem::take(&mut self.references));
+        let ex = read(self);
+        let problems = std::mem::replace(&mut self.problems, before.0);
+        Attempt { ex, problems, references: std::mem::replace(&mut self.references, before.1) }
+    }
+
+    /// Whether a word names something in the prefix form, though it looks like a list or a sign: `[a b]` in a block.
+    fn is_segment(&self, token: &Token) -> bool {
+        let TokenKind::Name(name) = &token.kind else { return false };
+        let Some((inside, _)) = name.strip_prefix('[').and_then(|rest| rest.split_once(']')) else {
+            return self.frames.len() > 1 && name.starts_with('-');
+        };
+        match self.frames.len() {
+            1 => is_name(inside),
+            _ => !inside.is_empty() && !inside.contains([',', '"', '\'']),
         }
-        let before = self.references.len();
-        let mut args = Vec::new();
-        let mut whole = true;
-        while cursor.peek().is_some_and(|t| t.kind != TokenKind::Close) {
-            let lenient = helper.is_some_and(|h| deals_with_null(h.name, args.len()));
-            match self.atom(cursor, lenient) {
-                Some(arg) => args.push(arg),
-                // The problem is known; the other arguments are still read, for theirs.
-                None => whole = false,
+    }
+
+    /// The problems of a text that neither form reads without one, with the right spelling if that is known.
+    fn corrected(&mut self, mut prefix: Attempt, refusal: Refusal, tokens: &[Token], lenient: bool) -> Attempt {
+        let Refusal { mut problem, meant } = refusal;
+        let mut infix = self.attempt(|this| this.term(meant.as_ref()?, lenient));
+        let correction =
+            meant.filter(|_| infix.is_valid()).map(|term| format!("write `{}`", term.spelled(self.source)));
+        if prefix.is_valid() {
+            for warning in &mut prefix.problems {
+                warning.help = correction.clone().or(warning.help.take());
             }
+            return prefix;
         }
-        let helper = helper.filter(|_| whole)?;
-        self.arity(helper, &args, name_token)?;
-        self.compared(helper, &args, before);
+        if correction.is_none() && looks_prefix(tokens) {
+            return prefix;
+        }
+        problem.help = correction.or(problem.help);
+        infix.problems.insert(0, problem);
+        Attempt { ex: None, ..infix }
+    }
+
+    /// In a template file, what is written as in a runbook is one mistake.
+    fn as_handlebars(&self, prefix: Attempt, reading: Result<Term, Box<Refusal>>, tokens: &[Token]) -> Attempt {
+        let meant = reading.map_or_else(|refusal| refusal.meant, Some);
+        let Some(meant) = meant.filter(|_| !prefix.is_valid() && !looks_prefix(tokens)) else { return prefix };
+        let help = match meant.in_prefix_form(self.source) {
+            Some(text) => format!("write `{text}`"),
+            None => "compute the value in a `set` step, and insert its output here".to_owned(),
+        };
+        let message = "a template file is Handlebars, where the function comes first";
+        let problems = vec![Problem::error("infix-expression", meant.range, message).help(help)];
+        Attempt { ex: None, problems, references: Vec::new() }
+    }
+
+    /// A call in either form. The references of its arguments begin at `first`.
+    pub(super) fn call(&mut self, called: Called, args: Vec<Ex>, first: usize) -> Option<Ex> {
+        let Called { helper, at, range, is_operator } = called;
+        self.arity(helper, &args, at)?;
+        self.compared(helper, &args, first);
         self.literal_path(helper, &args);
         let regex = self.literal_regex(helper, &args);
-        Some(Ex { kind: ExKind::Call(Call { helper, args, regex }), range })
+        Some(Ex { kind: ExKind::Call(Call { helper, args, regex, is_operator }), range })
     }
 
-    fn arity(&mut self, helper: &Helper, args: &[Ex], name: &Token) -> Option<()> {
+    fn usage(&self, helper: &Helper) -> String {
+        if self.is_handlebars { format!("{} {}", helper.name, helper.usage) } else { usage(helper) }
+    }
+
+    fn arity(&mut self, helper: &Helper, args: &[Ex], at: Range<usize>) -> Option<()> {
         if (helper.min..=helper.max).contains(&args.len()) {
             return Some(());
         }
         let needs = match (helper.min, helper.max) {
             (1, 1) => "1 argument".to_owned(),
             (min, max) if min == max => format!("{min} arguments"),
+            (1, usize::MAX) => "at least 1 argument".to_owned(),
             (min, usize::MAX) => format!("at least {min} arguments"),
             (min, max) => format!("{min} or {max} arguments"),
         };
-        self.fail(
-            Problem::error(
-                "helper-arguments",
-                name.range.clone(),
-                format!("`{}` needs {needs}, found {}", helper.name, args.len()),
-            )
-            .help(format!("write `{} {}`", helper.name, helper.usage)),
-        );
+        let message = format!("`{}` needs {needs}, found {}", helper.name, args.len());
+        self.fail(Problem::error("helper-arguments", at, message).help(format!("write `{}`", self.usage(helper))));
         None
     }
 
-    /// A comparison with `null` deals with null, and one with another literal tells of what kind the path must be.
+    /// A comparison with `null` deals with null, and one with other literals tells of what kind the path must be.
     fn compared(&mut self, helper: &Helper, args: &[Ex], first: usize) {
-        if !matches!(helper.name, "eq" | "ne" | "gt" | "gte" | "lt" | "lte") {
-            return;
-        }
-        let literal = args.iter().find_map(|ex| match &ex.kind {
-            ExKind::Literal(value) => Some(value),
-            _ => None,
-        });
-        let Some(literal) = literal else { return };
-        for reference in &mut self.references[first..] {
-            if args.iter().any(|arg| reference.range == arg.range) {
+        let others = match (helper.name, args) {
+            ("eq" | "ne" | "gt" | "gte" | "lt" | "lte", _) => args,
+            ("in", [_, Ex { kind: ExKind::Call(list), .. }]) if list.helper.name == LIST => &list.args,
+            _ => return,
+        };
+        let is_equality = matches!(helper.name, "eq" | "ne" | "in");
+        let compared =
+            self.references[first..].iter_mut().filter(|read| args.iter().any(|arg| read.range == arg.range));
+        for reference in compared {
+            for literal in others.iter().filter_map(Ex::literal) {
                 match literal {
-                    Value::Null => reference.allows_null |= matches!(helper.name, "eq" | "ne"),
+                    Value::Null => reference.allows_null |= is_equality,
                     other => reference.compared = Some(other.kind()),
                 }
-                reference.equals = literal.as_str().filter(|_| matches!(helper.name, "eq" | "ne")).map(str::to_owned);
+                reference.equals.extend(literal.as_str().filter(|_| is_equality).map(str::to_owned));
             }
         }
     }
 
     /// Literal paths are references.
     fn literal_path(&mut self, helper: &Helper, args: &[Ex]) {
-        if !helpers::takes_path(helper.name) {
+        if !helper.takes_path() {
             return;
         }
         let ExKind::Literal(Value::Str(path)) = &args[1].kind else {
             self.fail(
                 Problem::error("path-not-literal", args[1].range.clone(), "expected a quoted path")
-                    .help(format!("write `{} {}`", helper.name, helper.usage)),
+                    .help(format!("write `{}`", self.usage(helper))),
             );
             return;
         };
@@ -223,7 +212,7 @@ impl<'a> Parser<'a> {
         // Its place is what is between the quotes.
         let range = args[1].range.start + 1..args[1].range.end - 1;
         let allows_null = helper.name != "pluck" || is_optional;
-        self.references.push(Reference { path, base, range, allows_null, compared: None, equals: None });
+        self.references.push(Reference::new(path, base, range, allows_null));
     }
 
     /// Literal patterns are compiled.
@@ -236,81 +225,21 @@ impl<'a> Parser<'a> {
         regex.map_err(|e| self.fail(Problem::error("bad-regex", args[1].range.clone(), plain_regex_error(&e)))).ok()
     }
 
-    /// A literal, a path, or something in parentheses.
-    fn atom(&mut self, cursor: &mut Cursor<'_>, lenient: bool) -> Option<Ex> {
-        let token = cursor.next()?;
-        let range = token.range.clone();
-        let literal = |value: Value| Some(Ex { kind: ExKind::Literal(value), range: range.clone() });
-        match &token.kind {
-            TokenKind::Str(s) => literal(s.as_str().into()),
-            TokenKind::Int(n) => literal((*n).into()),
-            TokenKind::Float(f) => literal((*f).into()),
-            TokenKind::Name(name) => match name.as_str() {
-                "true" => literal(true.into()),
-                "false" => literal(false.into()),
-                "null" => literal(Value::Null),
-                _ => self.path(name, range, lenient),
-            },
-            TokenKind::Open => {
-                // `well_formed` has counted the parentheses.
-                let open = cursor.at - 1;
-                let end = open + closing(&cursor.tokens[open..])?;
-                let inner = self.parenthesized(cursor, range.start, end, lenient);
-                cursor.at = end + 1;
-                inner
-            }
-            TokenKind::Pipe => self.fail(
-                Problem::error("template-syntax", range, "unexpected `|`")
-                    .help("only `#each` and `#with` have `as |x|`"),
-            ),
-            // `well_formed` has seen to these.
-            TokenKind::Close | TokenKind::Operator(_) => {
-                self.fail(Problem::error("template-syntax", range, "missing expression"))
-            }
-        }
-    }
-
-    /// `start` is the byte of `(`, and `end` the token of its `)`.
-    fn parenthesized(&mut self, cursor: &mut Cursor<'_>, start: usize, end: usize, lenient: bool) -> Option<Ex> {
-        let close = cursor.tokens[end].range.end;
-        let range = start..close;
-        match end - cursor.at {
-            0 => self.fail(Problem::error("template-syntax", range, "empty parentheses")),
-            1 => self.atom(cursor, lenient),
-            _ if cursor.peek().is_some_and(|t| t.kind == TokenKind::Open) => {
-                let inner = self.atom(cursor, lenient);
-                if cursor.at < end {
-                    let extra = cursor.tokens[cursor.at].range.start..close - 1;
-                    return self.fail(
-                        Problem::error("template-syntax", extra, "unexpected second expression")
-                            .help("helpers come first: `helper a b`"),
-                    );
-                }
-                inner
-            }
-            _ => {
-                let mut within = Cursor { tokens: &cursor.tokens[..end], at: cursor.at };
-                self.call(&mut within, range)
-            }
-        }
-    }
-
-    /// A path: what it starts from is resolved, and it is noted.
-    fn path(&mut self, written: &str, range: Range<usize>, lenient: bool) -> Option<Ex> {
-        if let Some(helper) = helpers::find(written)
+    /// A path with `more` segments behind it: what it starts from is resolved, and it is noted.
+    pub(super) fn path(&mut self, written: &str, more: &[String], range: Range<usize>, lenient: bool) -> Option<Ex> {
+        if let Some(helper) = helpers::find(written).filter(|helper| helper.is_reserved())
             && self.find_param(written).is_none()
         {
-            let this = match self.frames.len() {
-                1 => String::new(),
+            let this = match self.block_depth() {
+                0 => String::new(),
                 _ => format!("; a field of that name is `this.{written}`"),
             };
-            let message = format!("missing arguments for the helper `{written}`");
-            return self.fail(
-                Problem::error("helper-arguments", range, message)
-                    .help(format!("write `{written} {}`{this}", helper.usage)),
-            );
+            let message = format!("missing arguments for the function `{written}`");
+            let help = format!("write `{}`{this}", self.usage(helper));
+            return self.fail(Problem::error("helper-arguments", range, message).help(help));
         }
-        let Some((base, segments)) = self.resolve(written) else {
+        let resolved = self.resolve(written).filter(|(base, _)| more.is_empty() || base.has_fields());
+        let Some((base, mut segments)) = resolved else {
             let help = if written.contains("..") {
                 "`../` can only be used inside `#each` and `#with`"
             } else {
@@ -319,33 +248,47 @@ impl<'a> Parser<'a> {
             let message = format!("invalid path `{written}`");
             return self.fail(Problem::error("template-syntax", range, message).help(help));
         };
+        if base == PathBase::Frame(0)
+            && let Some(help) = self.instead_of_name(written, &segments[0])
+        {
+            return self
+                .fail(Problem::error("unknown-name", range, format!("there is no name `{written}`")).help(help));
+        }
+        segments.extend_from_slice(more);
         self.note(base, &segments, &range, lenient);
         Some(Ex { kind: ExKind::Path(PathEx { base, segments }), range })
     }
-}
 
-fn is_helper(token: &Token) -> bool {
-    matches!(&token.kind, TokenKind::Name(name) if helpers::find(name).is_some())
-}
-
-/// Whether a helper can do with null in this argument.
-fn deals_with_null(helper: &str, position: usize) -> bool {
-    matches!((helper, position), ("default" | "empty" | "get", 0))
-}
-
-struct Cursor<'t> {
-    tokens: &'t [Token],
-    at: usize,
-}
-
-impl<'t> Cursor<'t> {
-    fn peek(&self) -> Option<&'t Token> {
-        self.tokens.get(self.at)
+    /// What to write for something that reads as a name and cannot be one.
+    fn instead_of_name(&self, written: &str, root: &str) -> Option<String> {
+        let is_number = root.starts_with(|c: char| c.is_ascii_digit());
+        let has_sign = |(left, _): (&str, &str)| is_number || self.find_param(left).is_some();
+        Some(match written {
+            "True" | "False" => format!("write `{}`", written.to_lowercase()),
+            "None" | "none" | "nil" => "write `null`, or quote a string".to_owned(),
+            _ if written.starts_with('[') && !is_name(root) => "the prefix form has no lists".to_owned(),
+            _ if written.matches('.').count() < 2 && written.split_once(['-', '/']).is_some_and(has_sign) => {
+                "put spaces around `-` and `/`, or quote a string".to_owned()
+            }
+            _ if is_number && written.parse::<Dur>().is_ok() => format!("write `duration(\"{written}\")`"),
+            _ if is_number && written.parse::<Size>().is_ok() => format!("write `size(\"{written}\")`"),
+            _ => return None,
+        })
     }
+}
 
-    fn next(&mut self) -> Option<&'t Token> {
-        let token = self.tokens.get(self.at);
-        self.at += 1;
-        token
-    }
+fn is_name(word: &str) -> bool {
+    !matches!(word, "" | "true" | "false" | "null") && word.chars().all(|c| c.is_ascii_alphabetic() || c == '_')
+}
+
+/// Whether these words have nothing that only the other form has.
+fn looks_prefix(tokens: &[Token]) -> bool {
+    let is_sign = |token: &Token| matches!(token.kind, TokenKind::Operator(_) | TokenKind::Pipe);
+    let is_infix = |pair: &[Token]| match (&pair[0].kind, &pair[1].kind) {
+        (TokenKind::Name(_), TokenKind::Open) => pair[0].range.end == pair[1].range.start,
+        (before, TokenKind::Name(word)) => *before != TokenKind::Open && KEYWORDS.contains(&word.as_str()),
+        _ => false,
+    };
+    let has_brackets = matches!(tokens, [Token { kind: TokenKind::Name(name), .. }] if name.contains('['));
+    !tokens.iter().any(is_sign) && !tokens.windows(2).any(is_infix) && !has_brackets
 }

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use super::ast::{BlockKind, Ex, ExKind, Local, PathBase, PathEx};
+use super::helpers::{INDEX, MAYBE, SLICE};
 use super::parse::Parser;
 use super::reference::{RefBase, Reference};
 
@@ -19,17 +20,30 @@ pub(super) enum Meaning {
     Element,
 }
 
-/// A scope: the root, or a block's.
+/// A scope: the root, a block's, or that of `x => …`.
 #[derive(Clone, Debug)]
 pub(super) struct Frame {
     pub meaning: Meaning,
     pub each: bool,
     pub params: Vec<String>,
+    /// It is that of `x => …`: it adds its name, and all others mean what they mean outside.
+    is_lambda: bool,
+}
+
+impl Frame {
+    pub(super) fn block(meaning: Meaning, each: bool, params: Vec<String>) -> Self {
+        Self { meaning, each, params, is_lambda: false }
+    }
 }
 
 impl Parser<'_> {
+    /// How many blocks with a scope are open.
+    pub(super) fn block_depth(&self) -> usize {
+        self.frames.iter().rposition(|frame| !frame.is_lambda).unwrap_or(0)
+    }
+
     pub(super) fn resolve(&self, written: &str) -> Option<(PathBase, Vec<String>)> {
-        let depth = self.frames.len() - 1;
+        let depth = self.block_depth();
         if let Some(rest) = written.strip_prefix("@root") {
             let segments = segments(rest.trim_start_matches(['.', '/']))?;
             return (!segments.is_empty()).then_some((PathBase::Frame(0), segments));
@@ -88,10 +102,8 @@ impl Parser<'_> {
             }
             Meaning::Element => RefBase::Local,
         };
-        if !path.is_empty() {
-            let range = range.clone();
-            self.references.push(Reference { path, base, range, allows_null, compared: None, equals: None });
-        }
+        let base = if path.is_empty() { RefBase::Local } else { base };
+        self.references.push(Reference::new(path, base, range.clone(), allows_null));
     }
 
     /// If an expression gives hosts of a target: its path, and whether it is one host rather than a list.
@@ -119,14 +131,26 @@ impl Parser<'_> {
             ExKind::Call(call) => {
                 let from = |at: usize| call.args.get(at).and_then(|arg| self.hosts_in(arg));
                 match call.helper.name {
-                    "minus" | "union" | "unique" | "sort" | "where" | "default" => from(0),
+                    "minus" | "union" | "unique" | "sort" | "where" | "filter" | "default" | SLICE => from(0),
                     "cond" => from(1),
                     "first" | "last" | "find" => from(0).map(|(hosts, _)| (hosts, true)),
+                    INDEX | MAYBE if call.args.len() == 2 => {
+                        from(0).filter(|(_, is_one)| !is_one).map(|(hosts, _)| (hosts, true))
+                    }
                     _ => None,
                 }
             }
             _ => None,
         }
+    }
+
+    /// The scope of `name => …` over a list.
+    pub(super) fn frame_of_item(&self, list: Option<&Ex>, name: &str) -> Frame {
+        let meaning = match list.and_then(|list| self.hosts_in(list)) {
+            Some((hosts, false)) => Meaning::HostOf(hosts),
+            _ => Meaning::Element,
+        };
+        Frame { meaning, each: false, params: vec![name.to_owned()], is_lambda: true }
     }
 
     /// The scope that a block opens.
@@ -143,7 +167,7 @@ impl Parser<'_> {
             }
             _ => Meaning::Element,
         };
-        Frame { meaning, each, params }
+        Frame::block(meaning, each, params)
     }
 }
 

@@ -2,12 +2,14 @@
 
 use std::ops::Range;
 
+use super::term::key;
+
 /// What a path starts from, as far as the text alone tells.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RefBase {
     /// The names of the language.
     Root,
-    /// The fields of the hosts of this path: inside `#each targets.web`, or in `pluck targets.web "vars.x"`.
+    /// The fields of the hosts of this path: inside `#each targets.web`, or in `targets.web.map(h => h.vars.x)`.
     HostsOf(Vec<String>),
     /// An element of a list whose kind only the run knows: not checkable.
     Local,
@@ -22,15 +24,31 @@ pub struct Reference {
     pub base: RefBase,
     /// Where it stands, in bytes of the value.
     pub range: Range<usize>,
-    /// Whether null is dealt with: under `default`, `empty`, `get`, `#if`, or compared with `null`.
+    /// Whether null is dealt with: before `??` or `?.`, under `empty` or `#if`, or compared with `null`.
     pub allows_null: bool,
     /// The kind of the literal that it is compared with, in words.
     pub compared: Option<&'static str>,
-    /// The string that `eq` or `ne` compares it with.
-    pub equals: Option<String>,
+    /// The strings that `==`, `!=` or `in` compares it with.
+    pub equals: Vec<String>,
 }
 
 impl Reference {
+    pub(super) fn new(path: Vec<String>, base: RefBase, range: Range<usize>, allows_null: bool) -> Self {
+        Self { path, base, range, allows_null, compared: None, equals: Vec::new() }
+    }
+
+    /// An expression that reads the same from anywhere; of a field of hosts, that of all of them.
+    #[must_use]
+    pub fn expression(&self) -> Option<String> {
+        let keys = |path: &[String]| path.iter().map(|segment| key(segment)).collect::<String>();
+        let rooted = |path: &[String]| path.split_first().map(|(root, rest)| format!("{root}{}", keys(rest)));
+        match &self.base {
+            RefBase::Root => rooted(&self.path),
+            RefBase::HostsOf(hosts) => Some(format!("{}.map(h => h{})", rooted(hosts)?, keys(&self.path))),
+            RefBase::Local => None,
+        }
+    }
+
     /// The path as it is written, `outputs.see.node_id`.
     #[must_use]
     pub fn dotted(&self) -> String {

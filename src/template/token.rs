@@ -22,8 +22,10 @@ pub(super) enum TokenKind {
     Close,
     /// `|` around block parameters.
     Pipe,
-    /// Something of another language: `==`, `&&`, `!`.
+    /// Any other sign: `==`, `,`, `[`.
     Operator(String),
+    /// `.name` behind something that is no path, and the name behind `?.`.
+    Field(String),
 }
 
 /// What handlebars takes for a character of a name.
@@ -31,7 +33,7 @@ fn is_symbol(c: char) -> bool {
     c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '$' | ':') || c >= '\u{80}'
 }
 
-/// Splits `source[range]` into words. What cannot be one is a problem, and left out.
+/// Splits `source[range]` into words of the prefix form. What cannot be one is a problem, and left out.
 pub(super) fn tokenize(source: &str, range: Range<usize>, problems: &mut Vec<Problem>) -> Vec<Token> {
     let mut lexer = Lexer { source, at: range.start, end: range.end, problems };
     let mut tokens = Vec::new();
@@ -55,6 +57,51 @@ pub(super) fn tokenize(source: &str, range: Range<usize>, problems: &mut Vec<Pro
         tokens.push(Token { kind, range: start..lexer.at });
     }
     tokens
+}
+
+/// The same for the form with operators. `-` and `/` are letters inside a name, and `:` is one outside of brackets.
+pub(super) fn tokenize_infix(source: &str, range: Range<usize>, problems: &mut Vec<Problem>) -> Vec<Token> {
+    let mut lexer = Lexer { source, at: range.start, end: range.end, problems };
+    let mut tokens: Vec<Token> = Vec::new();
+    let mut brackets = 0_usize;
+    while let Some(c) = lexer.peek() {
+        let start = lexer.at;
+        let touched = tokens.last().filter(|last| last.range.end == start);
+        let is_behind = |signs: &[&str]| touched.is_some_and(|last| signs.contains(&&source[last.range.clone()]));
+        let second = lexer.rest().chars().nth(1).unwrap_or(' ');
+        let kind = match c {
+            c if c.is_whitespace() => {
+                lexer.bump();
+                continue;
+            }
+            '(' => lexer.single(TokenKind::Open),
+            ')' => lexer.single(TokenKind::Close),
+            '"' | '\'' => match lexer.string(c) {
+                Some(text) => TokenKind::Str(text),
+                None => continue,
+            },
+            '|' if second != '|' => lexer.single(TokenKind::Pipe),
+            c if is_letter(c) && is_behind(&["?."]) => lexer.field(),
+            '.' if is_letter(second) => {
+                lexer.bump();
+                lexer.field()
+            }
+            '-' if second.is_ascii_digit() && !is_behind(&[")", "]"]) => lexer.path(brackets > 0),
+            c if is_letter(c) && c != '-' || matches!(c, '.' | '@') => lexer.path(brackets > 0),
+            _ => lexer.operator(),
+        };
+        match c {
+            '[' => brackets += 1,
+            ']' => brackets = brackets.saturating_sub(1),
+            _ => {}
+        }
+        tokens.push(Token { kind, range: start..lexer.at });
+    }
+    tokens
+}
+
+fn is_letter(c: char) -> bool {
+    is_symbol(c) && c != ':'
 }
 
 struct Lexer<'a> {
@@ -85,7 +132,7 @@ impl Lexer<'_> {
     }
 
     fn operator(&mut self) -> TokenKind {
-        const LONG: [&str; 8] = ["===", "!==", "==", "!=", "&&", "||", ">=", "<="];
+        const LONG: [&str; 13] = ["===", "!==", "==", "!=", "&&", "||", ">=", "<=", "<>", "??", "?.", "=>", "->"];
         let text = LONG
             .into_iter()
             .find(|op| self.rest().starts_with(op))
@@ -106,6 +153,36 @@ impl Lexer<'_> {
             }
             self.bump();
         }
+        self.word(start)
+    }
+
+    /// A path up to its first index; `.[a b]` is a segment.
+    fn path(&mut self, in_brackets: bool) -> TokenKind {
+        let start = self.at;
+        while let Some(c) = self.peek() {
+            let rest = self.rest();
+            self.at += match c {
+                '[' if self.source[start..self.at].ends_with(['.', '/']) => {
+                    rest.find(']').map_or(rest.len(), |n| n + 1)
+                }
+                ':' if !in_brackets && rest[1..].starts_with(is_symbol) => 1,
+                '-' if rest.starts_with("->") => break,
+                _ if is_letter(c) || matches!(c, '.' | '/' | '@') => c.len_utf8(),
+                _ => break,
+            };
+        }
+        self.word(start)
+    }
+
+    fn field(&mut self) -> TokenKind {
+        let rest = self.rest();
+        let name = rest[..rest.find(|c| !is_letter(c)).unwrap_or(rest.len())].to_owned();
+        self.at += name.len();
+        TokenKind::Field(name)
+    }
+
+    /// What was read from `start` on: a number, a name or a lone sign.
+    fn word(&self, start: usize) -> TokenKind {
         let text = &self.source[start..self.at];
         if let Ok(n) = text.parse::<i128>()
             && !text.starts_with('+')

@@ -125,6 +125,17 @@ impl Value {
         }
     }
 
+    /// About how much work it is to go through it.
+    pub(super) fn weight(&self) -> usize {
+        1 + match self {
+            Self::Str(text) => text.len() / 64,
+            Self::Secret(secret) => secret.expose_secret().len() / 64,
+            Self::List(list) => list.iter().map(Self::weight).sum(),
+            Self::Map(map) => map.values().map(Self::weight).sum(),
+            _ => 0,
+        }
+    }
+
     /// Whether a secret is in here, however deep.
     #[must_use]
     pub fn holds_secret(&self) -> bool {

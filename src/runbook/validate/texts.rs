@@ -43,8 +43,11 @@ impl Texts<'_> {
         for reference in text.references().iter().filter(|_| !source.span.is_nowhere()) {
             // inside another helper, the author has dealt with it
             let before = source.get(..reference.range.start).and_then(|before| before.rsplit_once("{{"));
-            let is_inserted =
-                before.is_some_and(|(_, head)| matches!(head.trim_matches(['~', ' ']), "" | "default" | "raw"));
+            let behind = source.get(reference.range.end..).unwrap_or_default().trim_start_matches(['~', ' ', ')']);
+            let is_inserted = before.is_some_and(|(_, head)| match head.trim_matches(['~', ' ', '(']) {
+                "" | "raw" => behind.starts_with("}}") || behind.starts_with("??"),
+                head => head == "default",
+            });
             if let Some(help) = values::without_newline(reference, known).filter(|_| is_inserted) {
                 let message = format!("`{}` is inserted with its final newline", reference.dotted());
                 let at = self.locate(source, reference.range.clone());
@@ -142,7 +145,7 @@ impl Texts<'_> {
 
     pub(super) fn check_file(&self, source: SourceId, context: Context, known: &Known<'_>, place: &NameScope) {
         text::allowances(source, &self.sources.get(source).text, self.diags);
-        let compiled = Compiled::new(&self.sources.get(source).text, context);
+        let compiled = Compiled::of_file(&self.sources.get(source).text, context);
         let locate = |range| Span::new(source, range);
         self.all(compiled.problems(), compiled.references(), Some(context), known, place, locate);
     }

@@ -26,11 +26,15 @@ fn gathered<'a>(step: &'a Step, name: &str) -> Option<&'a Probe> {
     if let Body::Gather(probes) = &step.body { probes.get(name) } else { None }
 }
 
-/// A comparison with a string that the value never has: with `ne`, it is always true.
+/// A comparison with a string that the value never has: with `!=`, it is always true.
 pub(super) fn can_be_equal(reference: &Reference, known: &Known<'_>, place: &NameScope) -> Result<(), Wrong> {
-    let Some(literal) = &reference.equals else { return Ok(()) };
+    reference.equals.iter().try_for_each(|literal| can_be(reference, literal, known, place))
+}
+
+fn can_be(reference: &Reference, literal: &str, known: &Known<'_>, place: &NameScope) -> Result<(), Wrong> {
     let choices = choices(&path(reference), literal, known, place);
-    let Some(choices) = choices.filter(|choices| !choices.is_empty() && !choices.contains(literal)) else {
+    let Some(choices) = choices.filter(|choices| !choices.is_empty() && choices.iter().all(|one| one != literal))
+    else {
         return Ok(());
     };
     let help = match nearest(literal, choices.iter().map(String::as_str)) {
@@ -83,8 +87,8 @@ pub(super) fn without_newline(reference: &Reference, known: &Known<'_>) -> Optio
         ("stdout", None) if is_run && step.parse.is_none() => {
             Some(format!("write `{}value`", written.strip_suffix("stdout")?))
         }
-        ("stdout", None) if is_run => Some(format!("write `trim {written}`, or use the parsed `value`")),
-        ("stderr", None) if is_run => Some(format!("write `trim {written}`")),
+        ("stdout", None) if is_run => Some(format!("write `trim({written})`, or use the parsed `value`")),
+        ("stderr", None) if is_run => Some(format!("write `trim({written})`")),
         _ => None,
     }
 }

@@ -14,6 +14,8 @@ pub(in crate::template) enum Escape {
     /// As it is.
     #[default]
     Plain,
+    /// The same, and a list of hosts as their names.
+    Names,
     /// As it is, asked for by `raw`.
     Raw,
     /// The same in a shell text, where a secret is refused.
@@ -74,6 +76,9 @@ pub(in crate::template) fn apply(escape: &Escape, value: &Value, written: &str) 
     match (escape, value) {
         (_, Value::Null) => return Err(Kind::Null { written: written.to_owned() }),
         (Escape::JsonValue, value) => return encoded(value).ok_or_else(|| unfit("JSON has no such number")),
+        (Escape::Names, Value::List(hosts)) => {
+            return Ok(hosts.iter().map(|host| text_of(host, written)).collect::<Result<Vec<_>, _>>()?.join(", "));
+        }
         (Escape::ShellWords, Value::List(list)) => {
             let words: Result<Vec<_>, _> = list
                 .iter()
@@ -89,7 +94,9 @@ pub(in crate::template) fn apply(escape: &Escape, value: &Value, written: &str) 
         return Err(unfit("in a path it leads to another folder"));
     }
     match escape {
-        Escape::Plain | Escape::Raw | Escape::RawShell | Escape::JsonValue | Escape::UrlEncodedPath => Ok(text),
+        Escape::Plain | Escape::Names | Escape::Raw | Escape::RawShell | Escape::JsonValue | Escape::UrlEncodedPath => {
+            Ok(text)
+        }
         Escape::ShellWord { bare } => Ok(single_quoted(&text, *bare)),
         Escape::ShellWords => Ok(single_quoted(&text, true)),
         Escape::ShellSingle => Ok(text.replace('\'', r"'\''")),
@@ -126,8 +133,8 @@ fn text_of(value: &Value, written: &str) -> Result<String, Kind> {
     let not_text = |instead| Kind::NotText { written: written.to_owned(), kind: value.kind(), instead };
     match value {
         Value::Null => Err(Kind::Null { written: written.to_owned() }),
-        Value::List(_) => Err(not_text("write `join`, or `words` for several shell words")),
-        Value::Map(_) => Err(not_text("write `json`, or name a key")),
+        Value::List(_) => Err(not_text("write `join(…)`, or `words(…)` for several shell words")),
+        Value::Map(_) => Err(not_text("write `json(…)`, or name a key")),
         Value::Secret(secret) => Ok(secret.expose_secret().to_owned()),
         // Holes are made before it comes to this.
         Value::Unknown(gap) => Err(Kind::Unknown(gap.clone())),

@@ -108,7 +108,7 @@ impl ShellScript {
     /// A text with `{{ }}`.
     #[must_use]
     pub fn of_template(source: &str) -> Self {
-        Self::read(source, lower(source).nodes)
+        Self::read(source, lower(source, false).nodes)
     }
 
     fn read(source: &str, nodes: Vec<Node>) -> Self {

@@ -14,8 +14,8 @@ enum Field {
 }
 
 impl Field {
-    fn of(cx: &Cx<'_>, item: &Value, path: &str) -> Result<Self, Fault> {
-        match (cx.walk)(item, path) {
+    fn of(found: Result<Value, EvalError>) -> Result<Self, Fault> {
+        match found {
             Ok(value) => Ok(Self::There(value)),
             Err(error) => match &*error.kind {
                 Kind::NoFields { kind: "null", .. } => Ok(Self::BehindNull),
@@ -47,11 +47,18 @@ pub(super) fn get(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
         return Err(Fault::Argument(0, "a map"));
     }
     let (path, is_optional) = optional(text_arg(args, 1)?);
-    let field = Field::of(cx, &args[0], path)?;
-    if let Some((name, known)) = field.missing().filter(|_| !is_optional)
+    let found = (cx.walk)(&args[0], path);
+    if is_optional { Field::of(found).map(Field::or_null) } else { or_null(found, path) }
+}
+
+/// What was found at a path, or null if it is missing and not misspelled.
+pub(in crate::template) fn or_null(found: Result<Value, EvalError>, path: &str) -> Result<Value, Fault> {
+    let field = Field::of(found)?;
+    if let Some((name, known)) = field.missing()
         && let Some(meant) = known.iter().find(|key| is_misspelling(name, key))
     {
-        return Err(Fault::Bad(format!("there is no `{name}`; did you mean `{meant}`? If not, write \"{path}?\"")));
+        let reason = format!("there is no `{name}`; did you mean `{meant}`? If not, write `get(…, \"{path}?\")`");
+        return Err(Fault::Bad(reason));
     }
     Ok(field.or_null())
 }
@@ -74,7 +81,8 @@ fn is_misspelling(name: &str, key: &str) -> bool {
 /// The field of each item, null where an item lacks it. That none of them has it is a mistake.
 fn column(cx: &Cx<'_>, args: &[Value]) -> Result<Vec<Value>, Fault> {
     let (path, is_optional) = optional(text_arg(args, 1)?);
-    let fields = list_arg(args, 0)?.iter().map(|item| Field::of(cx, item, path)).collect::<Result<Vec<_>, _>>()?;
+    let fields =
+        list_arg(args, 0)?.iter().map(|item| Field::of((cx.walk)(item, path))).collect::<Result<Vec<_>, _>>()?;
     let is_lacked = fields.iter().any(|field| matches!(field, Field::Missing(_)));
     if is_optional || !is_lacked || fields.iter().any(|field| matches!(field, Field::There(_))) {
         return Ok(fields.into_iter().map(Field::or_null).collect());

@@ -1,9 +1,10 @@
-//! `len first last sort unique in join minus union subset same_set min max sum`.
+//! `len first last range keys values sort unique in join minus union subset same_set min max sum`, and slices.
 
 use std::cmp::Ordering;
 use std::collections::HashSet;
 
 use super::{Cx, Fault, has, list_arg, order, text_arg};
+use crate::template::limits::MAX_RANGE;
 use crate::template::value::Value;
 
 pub(super) fn len(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
@@ -21,6 +22,49 @@ pub(super) fn first(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 
 pub(super) fn last(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     Ok(list_arg(args, 0)?.last().cloned().unwrap_or(Value::Null))
+}
+
+fn int_arg(args: &[Value], position: usize) -> Result<i128, Fault> {
+    args[position].as_int().ok_or(Fault::Argument(position, "a whole number"))
+}
+
+/// From 0, or from the first of two numbers, up to the last one, which is left out.
+pub(super) fn range(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let (from, to) = if args.len() == 1 { (0, int_arg(args, 0)?) } else { (int_arg(args, 0)?, int_arg(args, 1)?) };
+    if to.saturating_sub(from) > i128::try_from(MAX_RANGE).unwrap_or(i128::MAX) {
+        return Err(Fault::Bad(format!("more than {MAX_RANGE} numbers")));
+    }
+    Ok((from..to).map(Value::Int).collect())
+}
+
+/// A part of a list or a text, without its end. Negative positions count from the end, and none is out of range.
+pub(super) fn slice(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let (from, to) = (int_arg(args, 1)?, int_arg(args, 2)?);
+    let part = |len: usize| {
+        let place = |n: i128| {
+            let far = usize::try_from(n.unsigned_abs()).map_or(len, |far| far.min(len));
+            if n < 0 { len - far } else { far }
+        };
+        place(from)..place(to).max(place(from))
+    };
+    match &args[0] {
+        Value::List(list) => Ok(list[part(list.len())].to_vec().into()),
+        Value::Str(text) => {
+            let part = part(text.chars().count());
+            Ok(text.chars().take(part.end).skip(part.start).collect::<String>().into())
+        }
+        _ => Err(Fault::Argument(0, "a list or a string")),
+    }
+}
+
+pub(super) fn keys(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let Value::Map(map) = &args[0] else { return Err(Fault::Argument(0, "a map")) };
+    Ok(map.keys().map(|key| Value::str(key.as_str())).collect())
+}
+
+pub(super) fn values(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let Value::Map(map) = &args[0] else { return Err(Fault::Argument(0, "a map")) };
+    Ok(map.values().cloned().collect())
 }
 
 /// Strings are sorted by their letters, digits too, and hosts by their names.
@@ -147,9 +191,10 @@ pub(super) fn same_set(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     Ok((within(a, b)? && within(b, a)?).into())
 }
 
+/// Of a list, or of several arguments.
 fn extreme(args: &[Value], wanted: Ordering) -> Result<Value, Fault> {
     let mut best = Value::Null;
-    for element in list_arg(args, 0)? {
+    for element in if args.len() > 1 { args } else { list_arg(args, 0)? } {
         let against = if best.is_null() { element } else { &best };
         if order(element, against)? == wanted || best.is_null() {
             best = element.clone();

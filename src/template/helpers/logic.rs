@@ -11,6 +11,20 @@ pub(in crate::template) enum Lazy {
     Cond,
     Default,
     Empty,
+    List,
+    Index,
+    Maybe,
+    Each(Loop),
+}
+
+/// What becomes of the answers for the items of a list.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::template) enum Loop {
+    All,
+    Any,
+    Map,
+    Filter,
+    Find,
 }
 
 impl Lazy {

@@ -17,7 +17,8 @@ use super::scope::Scope;
 use super::value::Value;
 use crate::base::nearest::nearest;
 
-pub(super) use logic::{Lazy, is_empty};
+pub(super) use fields::or_null;
+pub(super) use logic::{Lazy, Loop, is_empty};
 pub use text::plain_regex_error;
 
 pub(super) struct Helper {
@@ -28,6 +29,27 @@ pub(super) struct Helper {
     pub max: usize,
     pub run: Evaluation,
     pub unknown: Unknown,
+}
+
+impl Helper {
+    pub(super) fn is_loop(&self) -> bool {
+        matches!(self.run, Evaluation::Lazy(Lazy::Each(_)))
+    }
+
+    /// Whether the second argument is a path, which must be a literal.
+    pub(super) fn takes_path(&self) -> bool {
+        matches!(self.name, "pluck" | "find" | "where" | "get") && !self.is_loop()
+    }
+
+    /// Whether it can do with null in this argument.
+    pub(super) fn takes_null(&self, position: usize) -> bool {
+        matches!((self.name, position), ("default" | "empty" | "get", 0))
+    }
+
+    /// Whether its name alone is a mistake. The others have always named a field inside `#each`.
+    pub(super) fn is_reserved(&self) -> bool {
+        !matches!(self.name, "range" | "keys" | "values" | "ends_with" | "base64")
+    }
 }
 
 impl std::fmt::Debug for Helper {
@@ -154,14 +176,19 @@ static HELPERS: &[Helper] = &[
     helper("snake", "text", 1, 1, text::snake),
     helper("split", "text separator", 2, 2, text::split),
     helper("starts_with", "text beginning", 2, 2, text::starts_with),
+    helper("ends_with", "text ending", 2, 2, text::ends_with),
     Helper { unknown: Unknown::Own, ..helper("contains", "text_or_list part", 2, 2, text::contains) },
     helper("matches", "text regex", 2, 2, text::matches),
     helper("sha256", "text", 1, 1, text::sha256),
+    helper("base64", "text", 1, 1, text::base64),
     helper("basename", "path", 1, 1, text::basename),
     helper("dirname", "path", 1, 1, text::dirname),
     looks_at_lists("len", "list_text_or_map", 1, 1, lists::len),
     looks_at_lists("first", "list", 1, 1, lists::first),
     looks_at_lists("last", "list", 1, 1, lists::last),
+    helper("range", "count", 1, 2, lists::range),
+    looks_at_lists("keys", "map", 1, 1, lists::keys),
+    looks_at_lists("values", "map", 1, 1, lists::values),
     helper("sort", "list", 1, 1, lists::sort),
     helper("unique", "list", 1, 1, lists::unique),
     helper("in", "element list", 2, 2, lists::is_in),
@@ -173,8 +200,8 @@ static HELPERS: &[Helper] = &[
     helper("union", "list list …", 1, ANY, lists::union),
     helper("subset", "list list", 2, 2, lists::subset),
     helper("same_set", "list list", 2, 2, lists::same_set),
-    helper("min", "list", 1, 1, lists::min),
-    helper("max", "list", 1, 1, lists::max),
+    helper("min", "list", 1, ANY, lists::min),
+    helper("max", "list", 1, ANY, lists::max),
     helper("sum", "list", 1, 1, lists::sum),
     looks_at_lists("get", "map \"path\"", 2, 2, fields::get),
     helper("int", "value", 1, 1, numbers::int),
@@ -200,13 +227,68 @@ pub(super) fn find(name: &str) -> Option<&'static Helper> {
     HELPERS.iter().find(|h| h.name == name)
 }
 
-pub(super) fn near(name: &str) -> Option<&'static str> {
-    nearest(name, HELPERS.iter().map(|h| h.name))
+const fn each(name: &'static str, kind: Loop) -> Helper {
+    lazy(name, "list body", 2, 2, Lazy::Each(kind))
 }
 
-/// Whether the second argument is a path, which must be a literal.
-pub(super) fn takes_path(name: &str) -> bool {
-    matches!(name, "pluck" | "find" | "where" | "get")
+/// Those that take `x => …`.
+static LOOPS: &[Helper] = &[
+    each("all", Loop::All),
+    each("any", Loop::Any),
+    each("map", Loop::Map),
+    each("filter", Loop::Filter),
+    each("find", Loop::Find),
+];
+
+pub(super) fn find_loop(name: &str) -> Option<&'static Helper> {
+    LOOPS.iter().find(|h| h.name == name)
+}
+
+/// `[a, b]`
+pub(super) const LIST: &str = "[…]";
+/// `a[b].c`: a value and its keys.
+pub(super) const INDEX: &str = "[]";
+/// `a?.b.c`: the same, where the value may be null and its first key missing.
+pub(super) const MAYBE: &str = "?.";
+/// `a[b:c]`
+pub(super) const SLICE: &str = "[:]";
+
+/// Those that have only a sign.
+static BRACKETS: &[Helper] = &[
+    lazy(LIST, "a …", 0, ANY, Lazy::List),
+    lazy(INDEX, "value key …", 2, ANY, Lazy::Index),
+    lazy(MAYBE, "value key …", 2, ANY, Lazy::Maybe),
+    looks_at_lists(SLICE, "list from to", 3, 3, lists::slice),
+];
+
+pub(super) fn find_bracket(name: &str) -> Option<&'static Helper> {
+    BRACKETS.iter().find(|h| h.name == name)
+}
+
+/// Our name for what other languages call so.
+pub(super) fn alias(name: &str) -> Option<&'static str> {
+    Some(match name {
+        "ge" => "gte",
+        "le" => "lte",
+        "neq" => "ne",
+        "length" | "count" => "len",
+        "list" | "array" => LIST,
+        "every" => "all",
+        "some" | "exists" => "any",
+        "select" => "filter",
+        "includes" => "contains",
+        "startswith" | "startsWith" => "starts_with",
+        "endswith" | "endsWith" => "ends_with",
+        "strip" => "trim",
+        "b64encode" | "b64enc" => "base64",
+        "tojson" | "to_json" | "toJson" => "json",
+        _ => return None,
+    })
+}
+
+pub(super) fn near(name: &str) -> Option<&'static str> {
+    let known = || HELPERS.iter().chain(LOOPS).map(|h| h.name);
+    alias(name).map_or_else(|| nearest(name, known()), |ours| known().find(|name| *name == ours))
 }
 
 fn text_arg(args: &[Value], position: usize) -> Result<&str, Fault> {

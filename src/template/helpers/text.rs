@@ -1,10 +1,13 @@
-//! `concat lower upper trim replace pad snake split starts_with contains matches sha256 basename dirname`.
+//! `concat lower upper trim replace pad snake split starts_with ends_with contains matches sha256 base64 basename dirname`.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 
 use super::{Cx, Fault, has, list_arg, text_arg};
 use crate::base::digest::Digest;
 use crate::template::ast::Origin;
 use crate::template::unknown_reason::UnknownReason;
-use crate::template::value::Value;
+use crate::template::value::{Value, without_newline};
 
 pub(super) fn concat(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     let part = |(i, v): (usize, &Value)| v.to_text().ok_or(Fault::Argument(i, "a string or a number"));
@@ -56,13 +59,23 @@ pub(super) fn split(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 /// The second argument of a search. An empty one is found in every text.
 fn needle(args: &[Value]) -> Result<&str, Fault> {
     match text_arg(args, 1)? {
-        "" => Err(Fault::Bad("the string to look for is empty; if it may be, write `or (empty …) (…)`".to_owned())),
+        "" => Err(Fault::Bad("the string to look for is empty; if it may be, write `empty(…) or …`".to_owned())),
         needle => Ok(needle),
     }
 }
 
 pub(super) fn starts_with(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     Ok(text_arg(args, 0)?.starts_with(needle(args)?).into())
+}
+
+/// Except in a literal, the ending may also stand before the final newline.
+pub(super) fn ends_with(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let (all, ending) = (text_arg(args, 0)?, needle(args)?);
+    Ok((all.ends_with(ending) || (cx.origin)(0) != Origin::Literal && without_newline(all).ends_with(ending)).into())
+}
+
+pub(super) fn base64(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    Ok(STANDARD.encode(text_arg(args, 0)?).into())
 }
 
 /// A part of a text, or an element of a list. What is left of a cut text can still say yes.
