@@ -38,12 +38,14 @@ pub struct Printed {
     pub omitted: [u64; 2],
     /// Something that it started was still running when it ended.
     pub background: bool,
+    /// How it went, without a word of what was said: "status 403". A sensitive step tells only this.
+    pub brief: Option<String>,
 }
 
 impl From<Done> for Printed {
     fn from(done: Done) -> Self {
         let Done { stdout, stderr, omitted, background, .. } = done;
-        Self { stdout, stderr, omitted, background }
+        Self { stdout, stderr, omitted, background, brief: None }
     }
 }
 

@@ -105,11 +105,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
             diags.error("not-together", span, "`json` beside `body`: a request has one body");
         }
     }
-    let ok_status: Vec<Sp<u16>> = ok_status.map(|many| many.0).unwrap_or_default();
-    for status in ok_status.iter().filter(|status| !(200..600).contains(&status.value)) {
-        let message = format!("invalid status {}: expected 200 to 599", status.value);
-        diags.error("wrong-value", status.span, message);
-    }
+    let ok_status = reach::statuses(ok_status, diags);
     if let Some(text) = &body {
         unquoted(text, &headers, diags);
     }
@@ -118,7 +114,6 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
         (None, Some(tree)) => Body::Json(Data::from_tree(&tree)),
         (None, None) => Body::None,
     };
-    let ok_status = ok_status.into_iter().map(|status| status.value).collect();
     let asked = Asked::decode(Parts { url, api, path, headers, ca, cert, key }, tree, diags);
     Some(Box::new(Http { asked, method: found.unwrap_or(&"GET"), body, ok_status }))
 }
@@ -154,6 +149,10 @@ impl Action for Http {
 
     fn effect(&self) -> Effect {
         if matches!(self.method, "GET" | "HEAD") { Effect::Reads } else { Effect::Once }
+    }
+
+    fn reads_secret(&self) -> bool {
+        self.effect() == Effect::Reads && self.asked.reads_secret()
     }
 
     fn outputs(&self) -> &'static [&'static str] {
@@ -252,10 +251,6 @@ impl Request {
             Err(why) => Ok(Err(Unanswered { sent: false, why })),
         }
     }
-
-    fn is_good(&self, status: u16) -> bool {
-        if self.ok_status.is_empty() { (200..300).contains(&status) } else { self.ok_status.contains(&status) }
-    }
 }
 
 impl Ready for Request {
@@ -295,12 +290,18 @@ impl Ready for Request {
                     let reason = format!("{why}; the request was sent, so it may have taken effect");
                     return Err(ActionError::Link(LinkError::Lost { reason }));
                 }
-                Err(Unanswered { why, .. }) => return Err(ActionError::failed(why.to_string())),
+                Err(Unanswered { why, .. }) => {
+                    let (reason, brief) = (why.to_string(), Some(why.brief().to_owned()));
+                    let printed = Printed { brief, ..Printed::default() };
+                    return Err(ActionError::Failed { code: Code::ActionFailed, reason, exit: None, printed });
+                }
             };
             let seen = format!("{}: {} {}", self.summary(), answer.status, clip(answer.body.trim()));
-            if !self.is_good(answer.status) {
-                let printed = Printed { stdout: answer.bytes, ..Printed::default() };
-                return Err(ActionError::Failed { code: Code::ActionFailed, reason: seen, exit: None, printed });
+            if !reach::is_ok(answer.status, &self.ok_status) {
+                let reason = seen + reach::slash_hint(&self.sending.to, answer.status);
+                let brief = Some(format!("status {}", answer.status));
+                let printed = Printed { stdout: answer.bytes, brief, ..Printed::default() };
+                return Err(ActionError::Failed { code: Code::ActionFailed, reason, exit: None, printed });
             }
             let headers = answer.headers.into_iter().map(|(name, value)| (name, Output::unless_replaced(value.into())));
             let body = Output::new(&answer.bytes).value();

@@ -147,6 +147,10 @@ pub trait Action: Debug + Send + Sync {
     fn writes_files(&self) -> bool {
         false
     }
+    /// Whether it is known to get a secret as its result.
+    fn reads_secret(&self) -> bool {
+        false
+    }
     /// Whether it restarts its host, which ends all other steps there.
     fn restarts_host(&self) -> bool {
         false

@@ -22,6 +22,8 @@ pub enum Code {
     SymptomAbsent,
     /// The condition of a `wait` is not met.
     WaitUnmet,
+    /// The guards of `repeat` do not hold after its last round.
+    RepeatUnmet,
     /// `verify` or `done_when` does not hold after the action.
     VerifyFailed,
     /// A gate or an approver said no, or nobody answered.

@@ -141,11 +141,13 @@ pub enum EventKind {
         #[serde(default, skip_serializing_if = "RedactedJson::is_empty")]
         reads: RedactedJson,
     },
-    /// A person was asked. `expects` says which answer goes on.
+    /// A person was asked. `expects` says which answer goes on, and `choices` lists them if there is a closed list.
     Asked {
         step: String,
         message: Redacted,
         expects: Redacted,
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        choices: Vec<Redacted>,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         question_key: Option<QuestionKey>,
     },

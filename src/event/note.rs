@@ -1,5 +1,7 @@
 //! What a note means to programs.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::kind::EventKind;
@@ -21,6 +23,20 @@ pub enum Note {
     TakenOver { run: String },
     /// The drill around the run found something that it did not expect.
     DrillFailed,
+    /// A round of a `repeat` ended, and how for each host (`""`: of a step without hosts). The first has the index 0.
+    RoundEnded { index: u32, hosts: BTreeMap<String, RoundEnd> },
+}
+
+/// What the guards of a `repeat` say after a round.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RoundEnd {
+    /// They hold.
+    Done,
+    /// They do not hold, and another round follows.
+    Again,
+    /// They do not hold, and no round is left.
+    Spent,
 }
 
 impl Note {

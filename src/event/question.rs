@@ -13,6 +13,8 @@ pub struct Question {
     pub message: Redacted,
     /// The answer that goes on.
     pub expects: Redacted,
+    /// The answers to choose from, if it has a closed list.
+    pub choices: Vec<Redacted>,
     /// Who answered, what, and in which words. None: it is still open.
     pub answer: Option<(String, Answer, Redacted)>,
 }
@@ -34,7 +36,7 @@ impl Question {
 }
 
 impl From<Question> for EventKind {
-    fn from(Question { step, key, message, expects, .. }: Question) -> Self {
-        Self::Asked { step, message, expects, question_key: key }
+    fn from(Question { step, key, message, expects, choices, .. }: Question) -> Self {
+        Self::Asked { step, message, expects, choices, question_key: key }
     }
 }

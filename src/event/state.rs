@@ -239,10 +239,10 @@ impl RunState {
                     opening.picked.push((name.clone(), hosts.clone()));
                 }
             }
-            EventKind::Asked { step, message, expects, question_key } => {
+            EventKind::Asked { step, message, expects, choices, question_key } => {
                 let (step, key, message, expects) =
                     (step.clone(), question_key.clone(), message.clone(), expects.clone());
-                self.ask(Question { step, key, message, expects, answer: None })?;
+                self.ask(Question { step, key, message, expects, choices: choices.clone(), answer: None })?;
             }
             EventKind::Answered { step, by, answer, text } => {
                 let question = self.questions.iter_mut().find(|q| q.step == *step && q.answer.is_none());

@@ -135,7 +135,13 @@ fn resumed() -> EventKind {
 }
 
 fn asked(step: &str) -> EventKind {
-    EventKind::Asked { step: step.into(), message: text("sure?"), expects: text("yes"), question_key: None }
+    EventKind::Asked {
+        step: step.into(),
+        message: text("sure?"),
+        expects: text("yes"),
+        choices: Vec::new(),
+        question_key: None,
+    }
 }
 
 fn answered(step: &str) -> EventKind {
@@ -517,7 +523,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
                 asked: None,
             },
             13 => EventKind::TargetPicked { name, hosts: list, why: one, reads: RedactedJson::default() },
-            14 => EventKind::Asked { step: name, message: one, expects: two, question_key: None },
+            14 => EventKind::Asked { step: name, message: one, expects: two, choices: Vec::new(), question_key: None },
             15 => EventKind::Answered { step: name.clone(), by: name, answer: Answer::Expired, text: one },
             16 => EventKind::LogMatched {
                 step: name.clone(),

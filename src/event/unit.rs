@@ -40,7 +40,7 @@ pub struct Unit {
     pub run: RunId,
     /// The step's path through `use` and groups, for example `recover/stop`.
     pub step: String,
-    /// Its place in `for_each`, from 0.
+    /// Its place in `for_each`, or its round of `repeat`, from 0.
     pub item: Option<u32>,
     /// The host it is about; none for what only the controller does.
     pub about: Option<String>,

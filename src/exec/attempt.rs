@@ -24,7 +24,7 @@ use crate::transport::{HostWriter, LinkError};
 
 use super::cancel::{Cancel, CancelLevel};
 use super::evidence;
-use super::guards::NOT_SHOWN;
+use super::guards::{NOT_SHOWN, not_shown};
 use super::halt::{Halt, Stop, StopKind, add};
 use super::host_locks::HostLocks;
 use super::hosts::Hosts;
@@ -404,10 +404,9 @@ pub(super) fn named_outputs(at: &Place, step: &Step, host: &str, result: &Value)
 /// What a sensitive step said is not told where it failed, either.
 fn kept_quiet(step: &Step, done: Done) -> Done {
     match done {
-        Err(ActionError::Failed { code, exit, .. }) if step.sensitive => {
-            let status = exit.map(|exit| format!("exit {exit} ")).unwrap_or_default();
-            let printed = Printed::default();
-            Err(ActionError::Failed { code, reason: format!("{status}{NOT_SHOWN}"), exit, printed })
+        Err(ActionError::Failed { code, exit, printed, .. }) if step.sensitive => {
+            let brief = printed.brief.or_else(|| exit.map(|exit| format!("exit {exit}")));
+            Err(ActionError::Failed { code, reason: not_shown(brief.as_deref()), exit, printed: Printed::default() })
         }
         Err(ActionError::TimedOut { after, .. }) if step.sensitive => {
             Err(ActionError::TimedOut { after, reason: NOT_SHOWN.to_owned(), printed: Printed::default() })

@@ -112,6 +112,18 @@ pub(super) trait Driver: Send + Sync {
         Box::pin(async { Ok(()) })
     }
 
+    /// After a round of a step with `repeat`: whether its guards are asked to decide on another. A dry run looks at one
+    /// round, and says here what it knows of the rest.
+    fn repeats<'a>(
+        &'a self,
+        _run: &'a Run,
+        _at: &'a Place,
+        _step: &'a Step,
+        _hosts: &'a [String],
+    ) -> BoxFuture<'a, Result<bool, Halt>> {
+        Box::pin(async { Ok(true) })
+    }
+
     /// Whether the guards of `still` hold right before a step.
     fn still<'a>(&'a self, _run: &'a Run, _at: &'a Place, _step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async { Ok(()) })

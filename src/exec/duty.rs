@@ -283,10 +283,10 @@ impl Run {
     }
 }
 
-/// The group with a `for_each` around a step, and which number of a pass is its item.
+/// The group with a `for_each` or `repeat` around a step, and which number of a pass is its item.
 fn loop_around<'a>(book: &'a Runbook, step: &Step) -> Option<(&'a Step, usize)> {
     let around = book.around(step);
-    let at = around.iter().position(|group| group.flow.for_each.is_some())?;
+    let at = around.iter().position(|group| group.flow.has_items())?;
     Some((around[at], around[..at].iter().filter(|group| group.flow.rolling.is_some()).count()))
 }
 

@@ -8,7 +8,7 @@ use crate::base::reason::Code;
 use crate::event::{Answer, EventKind, QuestionKind};
 use crate::journal::RunLog;
 use crate::plan::View;
-use crate::runbook::{ANSWER, Gate, Step, Wants};
+use crate::runbook::{ANSWER, Gate, Step, Wants, as_typed};
 use crate::template::{EvalError, Rendered, Value};
 
 use super::approval::{Approvals, Request};
@@ -109,7 +109,7 @@ impl Gates<'_> {
         let ask = self.ask(at, question, Some(gate), step, hosts);
         let Some(kept) = self.recorded_answer(at, step, hosts) else { return ask.await };
         // in a batch, the question also holds the batch back
-        if step.flow.for_each.is_some() && at.batch.is_none() {
+        if step.flow.has_items() && at.batch.is_none() {
             self.silent.lock().clear();
             return Ok(kept);
         }
@@ -129,7 +129,7 @@ impl Gates<'_> {
             let unit = ended.find(|unit| unit.start.unit.about.is_some() == step.hosts.is_some())?;
             unit.end.as_ref()?.outputs.as_value().get(ANSWER).map(Value::from_json)
         })?;
-        Some(Accepted { text: crate::runbook::as_typed(&value), value: Some(value), itself: false })
+        Some(Accepted { text: as_typed(&value), value: Some(value), itself: false })
     }
 
     /// Asks a question that belongs to no gate. Any answer but the expected one stops the run.
@@ -251,7 +251,7 @@ impl Gates<'_> {
         let asks_consent = matches!(gate.wants, Wants::Consent(_)) || gate.approvers.is_some();
         let blast = asks_consent.then(|| at.scope.blast_after(&step.path));
         // the rest of the blast radius follows from the stored plan
-        let values = serde_json::json!([message, silent, blast.as_ref().map(|blast| &blast.changes.hosts)]);
+        let mut values = serde_json::json!([message, silent, blast.as_ref().map(|blast| &blast.changes.hosts)]);
         if !silent.is_empty() {
             message = format!("{message}\nNot proved dead, only silent: {}.", silent.join(", "));
         }
@@ -261,8 +261,16 @@ impl Gates<'_> {
         let expects = match &gate.wants {
             Wants::Consent(Some(text)) => Expects::Consent(known(render(text)?)?),
             Wants::Consent(None) => Expects::Consent("yes".to_owned()),
-            Wants::Answer { limits, default } => {
-                Expects::Answer { limits: limits.clone(), default: default.as_ref().map(crate::runbook::as_typed) }
+            Wants::Answer { limits, default, found } => {
+                let (limits, default) = match found.resolve(limits, default.as_ref(), &view) {
+                    Err(error) if holes != Holes::No && error.waits_for().is_some() => ((**limits).clone(), None),
+                    resolved => resolved?,
+                };
+                if found.has_values() {
+                    values =
+                        serde_json::json!([values, limits.values.iter().flatten().map(as_typed).collect::<Vec<_>>()]);
+                }
+                Expects::Answer { limits: Box::new(limits), default: default.as_ref().map(as_typed) }
             }
             Wants::Deed => Expects::Deed,
         };

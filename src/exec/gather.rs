@@ -5,7 +5,7 @@ use indexmap::IndexMap;
 
 use crate::action::fleet::{Fleet as _, Placement};
 use crate::action::guard;
-use crate::action::probe::{Probe, ProbeError};
+use crate::action::probe::{Lack, Probe, ProbeError};
 use crate::base::digest::Digest;
 use crate::base::reason::Reason;
 use crate::event::{Outcome, UnitStart};
@@ -16,7 +16,7 @@ use crate::transport::LinkError;
 use super::attempt::millis_since;
 use super::evidence;
 use super::fleet::Surface;
-use super::guards::NOT_SHOWN;
+use super::guards::not_shown;
 use super::halt::{Halt, Stop, StopKind};
 use super::outputs;
 use super::place::Place;
@@ -143,7 +143,7 @@ impl Surface<'_> {
             why.unreachable.retain(|host| self.link(host).is_err());
             why
         } else if self.step.sensitive {
-            Reason { text: NOT_SHOWN.to_owned(), ..why }.about(&self.step.path)
+            Reason { text: not_shown(Some(&error.brief())), ..why }.about(&self.step.path)
         } else {
             why.about(probe.subject(&*self.scope(Some(host), None)))
         }
@@ -151,8 +151,8 @@ impl Surface<'_> {
 
     pub(super) async fn value(&self, name: &str, probe: &Probe, placement: &Placement) -> Result<Value, ProbeError> {
         let found = guard::ask(probe, self, placement, probe.value.as_slice()).await?;
-        if !found.success && !probe.optional {
-            return Err(ProbeError::Absent(found.seen));
+        if !probe.keeps(&found) {
+            return Err(found.into_error(Lack::Absent));
         }
         let unanswered = probe.is_unanswered(&found, probe.value.as_slice());
         self.at.scope.set_unanswered(&self.step.id.value, &placement.subject, name, unanswered);

@@ -163,7 +163,7 @@ impl Run {
     }
 
     /// `on_failure: undo` of a group that is about hosts: where it failed, and what failed of it.
-    async fn undo_failed(
+    pub(super) async fn undo_failed(
         &self,
         at: &Place,
         step: &Step,

@@ -29,6 +29,11 @@ const AGAIN_EVERY: Duration = Duration::from_millis(500);
 /// Instead of what was seen in a step that is sensitive.
 pub(super) const NOT_SHOWN: &str = "(sensitive: not shown)";
 
+/// The same behind what can be told without quoting the host: "status 403".
+pub(super) fn not_shown(brief: Option<&str>) -> String {
+    brief.map_or_else(|| NOT_SHOWN.to_owned(), |brief| format!("{brief} {NOT_SHOWN}"))
+}
+
 /// Judges guards, waits for them, and records the judgements. It only reads from hosts.
 pub(super) struct Guards<'a> {
     pub(super) plan: &'a Plan,
@@ -54,6 +59,28 @@ impl<'a> Guards<'a> {
         step: &Step,
         hosts: &[String],
     ) -> Result<Vec<Judgement>, Stop> {
+        self.judge_within(at, guards, step, hosts, |guard| guard.within).await
+    }
+
+    /// The same without waiting for a guard's `within`.
+    pub(super) async fn judge_once(
+        &self,
+        at: &Place,
+        guards: &[Guard],
+        step: &Step,
+        hosts: &[String],
+    ) -> Result<Vec<Judgement>, Stop> {
+        self.judge_within(at, guards, step, hosts, |_| Duration::ZERO).await
+    }
+
+    async fn judge_within(
+        &self,
+        at: &Place,
+        guards: &[Guard],
+        step: &Step,
+        hosts: &[String],
+        within: fn(&Guard) -> Duration,
+    ) -> Result<Vec<Judgement>, Stop> {
         let surface = self.surface(at, step);
         let placements = at.placements(step, hosts)?;
         let asked = guards.iter().flat_map(|guard| {
@@ -69,7 +96,7 @@ impl<'a> Guards<'a> {
         });
         let surface = &surface;
         let asked = asked.map(|(guard, placement)| async move {
-            let deadline = Instant::now() + guard.within;
+            let deadline = Instant::now() + within(guard);
             let mut judged = guard::judge(guard, surface, placement.as_ref()).await;
             while judged.verdict != Truth::Holds && Instant::now() + AGAIN_EVERY <= deadline {
                 tokio::time::sleep(AGAIN_EVERY).await;
@@ -87,7 +114,7 @@ impl<'a> Guards<'a> {
         let mut judgements = self.cancel.unless_stopped(asked).await?;
         for judgement in judgements.iter_mut().filter(|_| step.sensitive) {
             judgement.subject.clone_from(&judgement.guard);
-            judgement.seen.iter_mut().for_each(|seen| seen.what = NOT_SHOWN.into());
+            judgement.seen.iter_mut().for_each(|seen| seen.what = not_shown(seen.brief.as_deref()).into());
         }
         Ok(judgements)
     }

@@ -49,8 +49,8 @@ impl Run {
             let stage = self.log.with_state(|state| Some(state.step(&step.path, Phase::Apply)?.stage.clone()));
             let skipped = stage.as_ref().and_then(Stage::skipped).is_some();
             // one in a loop is about its item, and one in another duty about that duty
-            let is_apart = book.around(step).iter().any(|it| it.flow.for_each.is_some() || it.is_late());
-            stage.is_some() && !is_apart && step.flow.for_each.is_none() && (!skipped || step.reach != Reach::Required)
+            let is_apart = book.around(step).iter().any(|it| it.flow.has_items() || it.is_late());
+            stage.is_some() && !is_apart && !step.flow.has_items() && (!skipped || step.reach != Reach::Required)
         };
         let destructive = book.risk.value == Risk::Destructive;
         let before = book.all_steps().into_iter().take_while(|step| step.path != late.path);

@@ -58,8 +58,13 @@ impl Memory {
     fn ended_well(&self, step: &str, pass: &[u32], hosts: &[String]) -> bool {
         let outcome = self.opening(step, pass, hosts).and_then(|opening| opening.outcome.as_ref());
         outcome.is_some_and(StepOutcome::is_good)
-            && !(self.again.goes_on() && self.is_undone(step))
+            && !self.is_wanted_again(step)
             && !(self.again.retry_failed && self.has_failed_inside(step, pass))
+    }
+
+    /// Whether something of a step was put back, and the run is to go on behind it.
+    pub(super) fn is_wanted_again(&self, step: &str) -> bool {
+        self.again.goes_on() && self.is_undone(step)
     }
 
     /// Whether the run went on over something that failed in a step; or over a host that left it, where that was too much
@@ -112,7 +117,7 @@ fn items_of(opening: &Opening) -> Option<(Vec<Items>, bool)> {
     };
     let mut of = |(index, of): (u32, &serde_json::Value)| {
         let of = of.as_object().into_iter().flatten();
-        Items { index, of: of.map(|(host, value)| (host.clone(), item(index, host, value))).collect() }
+        Items { index, of: of.map(|(host, value)| (host.clone(), item(index, host, value))).collect(), round_of: None }
     };
     let list = opening.list.as_ref()?.as_value().as_array().into_iter().flatten();
     let items = (0..).zip(list).map(&mut of).collect();
@@ -163,6 +168,14 @@ impl Memory {
         let openings = self.state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
         let mut here = openings.filter(|it| it.pass.starts_with(&at.pass) || at.pass.starts_with(&it.pass)).peekable();
         here.peek().is_some() && here.all(|opening| self.ended_well(&step.path, &opening.pass, &opening.hosts))
+    }
+
+    /// Whether the round of this place has work left although it has ended: a unit without an outcome, or a failure that
+    /// the run went on over, and that is now retried or skipped.
+    pub(super) fn reopens_round(&self, at: &Place, step: &Step) -> bool {
+        let mut open = self.state.open_units().map(|unit| &unit.start.unit);
+        open.any(|unit| is_within(&unit.step, &step.path) && unit.item == at.scope.index())
+            || self.again.goes_on() && self.has_failed_inside(&step.path, &at.pass)
     }
 
     /// Whether a host is retried that failed inside a step, and so left a group around it.

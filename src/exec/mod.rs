@@ -55,6 +55,7 @@ mod remote;
 mod replay;
 mod requirements;
 mod resume;
+mod rounds;
 mod run;
 mod runbook_lock;
 mod sensitive;

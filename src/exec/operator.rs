@@ -7,7 +7,7 @@ use crate::base::BoxFuture;
 use crate::base::digest::Digest;
 use crate::base::secret::Redactor;
 use crate::event::{self, QuestionKey, QuestionKind};
-use crate::runbook::{Approvers, Limits, Runbook, ValueError};
+use crate::runbook::{Approvers, Limits, Runbook, ValueError, as_typed};
 use crate::template::Value;
 use crate::view::ApprovalView;
 
@@ -43,6 +43,7 @@ impl Question {
             key: Some(QuestionKey { kind: self.kind, pass: pass.to_vec(), values }),
             message: redactor.redact(&self.message),
             expects: redactor.redact(self.expects.words()),
+            choices: self.expects.choices().into_iter().map(|choice| redactor.redact(choice)).collect(),
             answer: None,
         }
     }
@@ -96,6 +97,13 @@ impl Expects {
             Self::Way { skip: true } => format!("{}, {} or {}", Self::GO, Self::SKIP, Self::STOP),
             Self::Way { skip: false } => format!("{} or {}", Self::GO, Self::STOP),
         }
+    }
+
+    /// The answers to choose from, as they are typed; none unless it has a closed list.
+    #[must_use]
+    pub fn choices(&self) -> Vec<String> {
+        let Self::Answer { limits, .. } = self else { return Vec::new() };
+        limits.values.iter().flatten().map(as_typed).collect()
     }
 
     /// The value of an answer that goes on, if it has one. The error says why another does not.

@@ -47,13 +47,21 @@ pub(super) enum CursorError {
     Stored(#[from] serde_json::Error),
 }
 
-/// The items of each `for_each` so far, by the path of its step.
+/// The items of each `for_each` and the rounds of each `repeat` so far, by the path of its step.
 #[derive(Debug, Default)]
 pub(super) struct Loops(Mutex<HashMap<String, Vec<Items>>>);
 
 impl Loops {
-    pub(super) fn insert(&self, path: String, lists: Vec<Items>) {
-        self.0.lock().insert(path, lists);
+    /// Adds items, in order. Those of an earlier batch stay, since its hosts may be undone.
+    pub(super) fn insert(&self, path: &str, lists: impl IntoIterator<Item = Items>) {
+        let mut loops = self.0.lock();
+        let known = loops.entry(path.to_owned()).or_default();
+        for items in lists {
+            match known.get_mut(items.index as usize) {
+                Some(known) => known.of.extend(items.of),
+                None => known.push(items),
+            }
+        }
     }
 
     /// The place in the names of a step, and for one of its items.

@@ -40,7 +40,7 @@ impl<'a> Proof<'a> {
         let stage = |step: &Step| state.step(&step.path, Phase::Apply).map(|known| &known.stage);
         let ran =
             |step: &Step| stage(step).is_some_and(|stage| stage.skipped().is_none()) || failed == Some(&step.path);
-        let in_loop = |step: &Step| book.around(step).iter().any(|group| group.flow.for_each.is_some());
+        let in_loop = |step: &Step| book.around(step).iter().any(|group| group.flow.has_items());
         let all = book.all_steps();
         let is_change =
             |step: &&Step| (step.changes_hosts() || step.body.key() == "manual") && (ran(step) || step.is_late());
@@ -64,7 +64,7 @@ impl<'a> Proof<'a> {
         let is_result = |(n, step): &(usize, &Step)| {
             let is_repeated = proof.last.iter().any(|whole| whole.path == step.path || whole.encloses(&step.path));
             let waits = *n > first && matches!(step.body, Body::Wait(_));
-            (waits || !step.verify.is_empty()) && step.flow.for_each.is_none() && !is_repeated
+            (waits || !step.verify.is_empty()) && !step.flow.has_items() && !is_repeated
         };
         proof.earlier =
             all.iter().copied().enumerate().filter(is_result).map(|(_, step)| step).filter(counts).collect();

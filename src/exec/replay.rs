@@ -23,6 +23,7 @@ use super::memory::{again, last_units, listed_in};
 use super::outputs::{self, HIDDEN};
 use super::place::{Group, Place, Tally, is_within};
 use super::prompts::on_failure;
+use super::rounds::Rounds;
 use super::run::Run;
 use super::walk::{hosts_with, ids_within, nobody_picked};
 use super::watching::groups_of;
@@ -52,8 +53,13 @@ impl Run {
         }
         if matches!(last.outcome, Some(StepOutcome::Skipped { .. })) {
             nobody_picked(at, step);
+        } else if step.flow.repeat.is_some() {
+            for round in Rounds::of(state, step, &at.pass).reached(step, &hosts) {
+                let meant = hosts_with(step, &hosts, &round);
+                self.replay_batches(&self.enter_round(at, step, &hosts, round), state, step, &meant);
+            }
         } else if let Some(lists) = lists_of(at, &openings, step) {
-            self.progress.loops.insert(step.path.clone(), lists.clone());
+            self.progress.loops.insert(&step.path, lists.clone());
             let ids = ids_within(at, step);
             for items in lists {
                 let (index, meant) = (items.index, hosts_with(step, &hosts, &items));
@@ -77,7 +83,7 @@ impl Run {
     }
 
     /// A step for one item, or without.
-    fn replay_batches(&self, at: &Place, state: &RunState, step: &Step, hosts: &[String]) {
+    pub(super) fn replay_batches(&self, at: &Place, state: &RunState, step: &Step, hosts: &[String]) {
         let mut tally = Tally::new(step.flow.tolerate, hosts.len());
         let here = state.left().iter().filter(|left| left.step == step.path && left.pass.starts_with(&at.pass));
         let left: Vec<Stop> = here.map(again).collect();
@@ -123,7 +129,7 @@ impl Run {
         let item = at.scope.index();
         let known = state.step(&step.path, Phase::Apply);
         // a leaf is opened once for all of its own items and batches
-        let around = if step.flow.for_each.is_some() { at.pass.len().saturating_sub(1) } else { at.pass.len() };
+        let around = if step.flow.has_items() { at.pass.len().saturating_sub(1) } else { at.pass.len() };
         let around = at.pass[..around].to_vec();
         for opening in known.into_iter().flat_map(|step| step.openings_in(&around)) {
             for (name, hosts) in &opening.picked {

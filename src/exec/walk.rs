@@ -96,7 +96,10 @@ impl Run {
             (_, _, Err(none)) => Err(here(Stop::bad_expression(none.to_string()).on(none.host).into())),
             (Ok(()), None, Ok(lists)) => {
                 let _secret = step.sensitive.then(|| self.log.conceal());
-                self.items(at, step, hosts, lists).await
+                match &step.flow.repeat {
+                    Some(repeat) => Box::pin(self.rounds(at, step, repeat, hosts)).await,
+                    None => self.items(at, step, hosts, lists).await,
+                }
             }
         };
         let ended = self.driver.end(self, at, step, ended).await;
@@ -171,11 +174,12 @@ impl Run {
         hosts: Vec<String>,
         lists: Option<Vec<Items>>,
     ) -> Result<Ended, Failed> {
-        let Some(lists) = lists else { return self.batches(at, step, hosts).await };
+        let tally = |hosts: &[String]| Tally::new(step.flow.tolerate, hosts.len());
+        let Some(lists) = lists else { return self.batches(at, step, hosts.clone(), &mut tally(&hosts)).await };
         if lists.is_empty() {
             return Ok(Ended::Skipped(Skip::NoItems));
         }
-        self.progress.loops.insert(step.path.clone(), lists.clone());
+        self.progress.loops.insert(&step.path, lists.clone());
         let ids = ids_within(at, step);
         let mut ended: Result<Option<Ended>, Failed> = Ok(None);
         for items in lists {
@@ -187,7 +191,7 @@ impl Run {
                 ended = Err((step.path.clone(), stop.into()));
                 break;
             }
-            let now = self.batches(&item, step, meant).await;
+            let now = self.batches(&item, step, meant.clone(), &mut tally(&meant)).await;
             for id in &ids {
                 at.scope.end_item(id, index);
             }
@@ -202,28 +206,33 @@ impl Run {
         Ok(ended?.unwrap_or(Ended::Ok))
     }
 
-    /// A step over its batches, for one item or without.
-    async fn batches(&self, at: &Place, step: &Step, mut hosts: Vec<String>) -> Result<Ended, Failed> {
-        let mut tally = Tally::new(step.flow.tolerate, hosts.len());
+    /// A step over its batches, for one item or without. `tally` counts the hosts that fail.
+    pub(super) async fn batches(
+        &self,
+        at: &Place,
+        step: &Step,
+        mut hosts: Vec<String>,
+        tally: &mut Tally,
+    ) -> Result<Ended, Failed> {
         if !matches!(step.body, Body::Group(_)) {
-            return self.each_batch(at, step, &hosts, &mut tally).await;
+            return self.each_batch(at, step, &hosts, tally).await;
         }
         let here = |halt: Halt| (step.path.clone(), halt);
         let at = at.inside(Group::default());
-        self.leave_as_before(&at, step, &mut hosts, &mut tally);
+        self.leave_as_before(&at, step, &mut hosts, tally);
         let meant = match self.wanted(&at, step, hosts.clone()).await {
             // who cannot be reached, where that is no failure, and for whom it is not wanted: nothing of it
             Ok(Wanted::Yes(meant)) => meant,
             Ok(Wanted::No(why)) => return Ok(Ended::Skipped(why)),
             // who cannot be reached has failed before the first batch
-            Err(Halt::Stop(stop)) if self.tolerates(&at, step, &mut tally, &stop).await.map_err(here)? => {
+            Err(Halt::Stop(stop)) if self.tolerates(&at, step, tally, &stop).await.map_err(here)? => {
                 let reached = hosts.iter().filter(|host| !stop.hosts.contains(host)).cloned().collect();
                 self.filter_by_when(&at, step, reached).map_err(here)?
             }
             Err(halt) => return Err(here(halt)),
         };
         let at = at.without(hosts.into_iter().filter(|host| !meant.contains(host)));
-        self.each_batch(&at, step, &meant, &mut tally).await
+        self.each_batch(&at, step, &meant, tally).await
     }
 
     async fn each_batch(&self, at: &Place, step: &Step, hosts: &[String], tally: &mut Tally) -> Result<Ended, Failed> {

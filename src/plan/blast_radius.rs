@@ -30,7 +30,7 @@ impl RunScope {
     #[must_use]
     pub fn blast_after(&self, path: &str) -> BlastRadius {
         let runbook = &self.plan().runbook;
-        let loops = |step: &&Step| step.flow.rolling.is_some() || step.flow.for_each.is_some();
+        let loops = |step: &&Step| step.flow.rolling.is_some() || step.flow.has_items();
         let from = runbook.all_steps().into_iter().filter(loops).find(|step| step.encloses(path));
         let from = from.map_or(path, |step| &step.path);
         let mut walk = Walk { blast: BlastRadius::default(), from: Some(from.to_owned()) };

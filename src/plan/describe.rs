@@ -96,9 +96,10 @@ fn expected(gate: &Gate) -> String {
     let what = match &gate.wants {
         Wants::Consent(None) => "type `yes` to confirm".to_owned(),
         Wants::Consent(Some(text)) => format!("type `{}` to confirm", text.source().value),
-        Wants::Answer { limits, default } => {
-            let default = default.as_ref().map(|value| format!(", default `{}`", as_typed(value)));
-            format!("answer with {}{}", limits.in_words(), default.unwrap_or_default())
+        Wants::Answer { .. } => {
+            let (values, default) = gate.wants.as_written().unwrap_or_default();
+            let default = default.map(|value| format!(", default `{value}`"));
+            format!("answer with {values}{}", default.unwrap_or_default())
         }
         Wants::Deed => "do this by hand, then type `done`".to_owned(),
     };

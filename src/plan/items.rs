@@ -1,6 +1,6 @@
-//! The items of a `for_each`.
+//! The items of a `for_each`, and the rounds of a `repeat`.
 
-use indexmap::IndexMap;
+use std::collections::HashSet;
 
 use crate::runbook::Step;
 use crate::template::{UnknownReason, Value};
@@ -18,6 +18,23 @@ pub struct NoItems {
 }
 
 impl Items {
+    /// The first round of a step with `repeat`, for these hosts.
+    #[must_use]
+    pub fn first_round(step: &Step, hosts: &[String]) -> Self {
+        let places = if step.hosts.is_none() { &[String::new()] } else { hosts };
+        let of = places.iter().map(|place| (place.clone(), Value::Null)).collect();
+        Self { index: 0, of, round_of: Some(step.path.clone()) }
+    }
+
+    /// The round after this one, for those of its hosts that go on.
+    #[must_use]
+    pub fn next_round(&self, going_on: impl IntoIterator<Item = String>) -> Self {
+        let going_on: HashSet<String> = going_on.into_iter().collect();
+        let mut next = Self { index: self.index + 1, ..self.clone() };
+        next.of.retain(|host, _| going_on.contains(host));
+        next
+    }
+
     /// The items of a step, in order; `None`: it has no `for_each`. What is not known yet is one unknown item.
     pub fn of(step: &Step, hosts: &[String], scope: &RunScope) -> Result<Option<Vec<Self>>, NoItems> {
         let Some(expression) = &step.flow.for_each else { return Ok(None) };
@@ -38,7 +55,7 @@ impl Items {
             };
             for (index, item) in (0..).zip(list) {
                 if all.len() == index as usize {
-                    all.push(Self { index, of: IndexMap::new() });
+                    all.push(Self { index, ..Self::default() });
                 }
                 all[index as usize].of.insert(place.unwrap_or_default().to_owned(), item);
             }

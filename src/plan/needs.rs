@@ -262,6 +262,7 @@ impl<'a> Walk<'a, '_> {
         let about = step.hosts.as_ref().and_then(|hosts| self.scope.subjects(hosts).ok()).unwrap_or_default();
         let guessed = step.hosts.iter().chain(&step.flow.run_on).any(|hosts| self.is_guessed(hosts));
         let items = match Items::of(step, &about, self.scope) {
+            Ok(None) if step.flow.repeat.is_some() => vec![Some(Items::first_round(step, &about))],
             Ok(None) => vec![self.scope.items().cloned()],
             Ok(Some(items)) => items.into_iter().map(Some).collect(),
             Err(_) if self.renders => return,

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::action::ControllerAction;
 use crate::action::fleet::Placement;
 use crate::base::diag::Diagnostics;
+use crate::base::words::count;
 use crate::inventory::Selector;
 use crate::runbook::{Body, Step, Use};
 use crate::view::{HostState, HostView, StepView};
@@ -146,6 +147,7 @@ fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (Ste
     hosts.retain(|host| !around.without.contains(host));
     let nobody = some && hosts.is_empty();
     let (own, wrong) = match Items::of(step, &hosts, scope) {
+        Ok(None) if step.flow.repeat.is_some() => (Some(vec![Some(Items::first_round(step, &hosts))]), None),
         Ok(items) => (items.map(|items| items.into_iter().map(Some).collect::<Vec<_>>()), None),
         Err(wrong) => (Some(Vec::new()), Some(wrong)),
     };
@@ -166,7 +168,7 @@ fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (Ste
             break;
         }
         scope.each(items.clone());
-        let about = |host: &&String| items.as_ref().is_none_or(|items| items.of.contains_key(*host));
+        let about = |host: &&String| items.as_ref().is_none_or(|it| it.round_of.is_some() || it.of.contains_key(*host));
         if hosts.is_empty() || matches!(step.body, Body::Use(_)) {
             rows.push(row(step, None, scope));
             continue;
@@ -181,6 +183,7 @@ fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (Ste
         scope.resolve(run_on).map_or_else(|_| picked_later(run_on, scope), |hosts| hosts.join(", "))
     };
     let mut how = [unknown_condition(step, &hosts, scope), how(step, hosts.len(), &whom)].concat();
+    how.extend(step.flow.repeat.as_ref().map(|repeat| format!("at most {}", count(repeat.at_most as usize, "round"))));
     how.extend(step.flow.parallel_steps.then(|| "its steps run at the same time".to_owned()));
     let shown = StepView { on: later, how, hosts: rows, ..named(step, around.number, at) };
     (shown, own)

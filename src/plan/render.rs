@@ -119,7 +119,10 @@ pub(super) fn what(step: &Step, host: Option<&str>, scope: &RunScope) -> Result<
         Body::Gate(gate) => gate.and_approvers(&match &gate.wants {
             Wants::Consent(Some(text)) => format!("type `{}` to confirm", text.render(&view)?.text),
             Wants::Consent(None) => "type `yes` to confirm".to_owned(),
-            Wants::Answer { limits, .. } => format!("answer: {}", limits.in_words()),
+            Wants::Answer { limits, default, found } => match found.resolve(limits, default.as_ref(), &view) {
+                Ok((limits, _)) => format!("answer: {}", limits.in_words()),
+                Err(_) => format!("answer: {}", gate.wants.as_written().unwrap_or_default().0),
+            },
             Wants::Deed => {
                 let written = || gate.message.source().value.clone();
                 let text = gate.message.render(&view).map_or_else(|_| written(), |rendered| rendered.text);

@@ -50,6 +50,9 @@ pub struct Results {
     unanswered: HashSet<(String, String)>,
     /// Of a step that is done for items: those of the items so far.
     past: Past,
+    /// Of a step that is done in rounds: those of each round, by the step with `repeat` and the round's index. The other
+    /// fields have the latest.
+    rounds: HashMap<(String, u32), Results>,
 }
 
 /// What the steps of a `for_each` found, item by item.
@@ -85,6 +88,8 @@ pub struct Items {
     pub index: u32,
     /// By host; under "" that of a step without hosts.
     pub of: IndexMap<String, Value>,
+    /// The path of the step with `repeat`, if they are a round of it. They have no values then.
+    pub round_of: Option<String>,
 }
 
 impl Items {
@@ -180,8 +185,26 @@ impl RunScope {
     }
 
     /// Changes what is known of a step.
-    fn learn<T>(&self, step: &str, change: impl FnOnce(&mut Results) -> T) -> T {
-        change(self.lock().results.entry(self.qualified(step)).or_default())
+    fn learn<T>(&self, step: &str, change: impl Fn(&mut Results) -> T) -> T {
+        let mut known = self.lock();
+        let results = known.results.entry(self.qualified(step)).or_default();
+        if let Some(round) = self.round() {
+            change(results.rounds.entry(round).or_default());
+        }
+        change(results)
+    }
+
+    fn round(&self) -> Option<(String, u32)> {
+        self.items.as_ref().and_then(|items| Some((items.round_of.clone()?, items.index)))
+    }
+
+    /// What is known of a step, in the eyes of a host. In a round, that is what the round found, unless the host was done
+    /// before it.
+    fn results<'k>(&self, known: &'k Known, step: &str, host: Option<&str>) -> Option<&'k Results> {
+        let latest = known.results.get(&self.qualified(step))?;
+        let ran_on = |results: &Results| results.hosts.iter().any(|one| Some(one.as_str()) == host);
+        let round = self.round().and_then(|round| latest.rounds.get(&round));
+        Some(round.filter(|round| round.hosts.is_empty() || ran_on(round) || !ran_on(latest)).unwrap_or(latest))
     }
 
     /// Before any run: what steps would find is unknown.
@@ -270,21 +293,24 @@ impl RunScope {
     /// Keeps an output of a step on a host (`""`: of no host).
     pub fn output(&self, step: &str, host: &str, name: &str, value: Value) {
         self.learn(step, |results| {
-            results.outputs.entry(host.to_owned()).or_default().insert(name.to_owned(), value);
+            results.outputs.entry(host.to_owned()).or_default().insert(name.to_owned(), value.clone());
         });
     }
 
     /// Notes whether the query for an output got no answer on a host.
     pub fn set_unanswered(&self, step: &str, host: &str, name: &str, unanswered: bool) {
         let key = (host.to_owned(), name.to_owned());
-        self.learn(step, |all| if unanswered { all.unanswered.insert(key) } else { all.unanswered.remove(&key) });
+        self.learn(
+            step,
+            |all| if unanswered { all.unanswered.insert(key.clone()) } else { all.unanswered.remove(&key) },
+        );
     }
 
     /// Whether it got none.
     #[must_use]
     pub fn is_unanswered(&self, step: &str, host: &str, name: &str) -> bool {
         let key = (host.to_owned(), name.to_owned());
-        self.lock().results.get(&self.qualified(step)).is_some_and(|results| results.unanswered.contains(&key))
+        self.results(&self.lock(), step, Some(host)).is_some_and(|results| results.unanswered.contains(&key))
     }
 
     /// What a step found on a host is known no more: whoever reads it is told so.
@@ -363,7 +389,7 @@ impl RunScope {
             return unknown;
         }
         let known = self.lock();
-        let Some(results) = known.results.get(&self.qualified(step)) else { return self.nothing(step) };
+        let Some(results) = self.results(&known, step, host) else { return self.nothing(step) };
         let place = match host {
             Some(host) if results.outputs.contains_key(host) || results.lost.contains_key(host) => host,
             // a step that ran on one host is read from everywhere
@@ -395,7 +421,7 @@ impl RunScope {
             return unknown;
         }
         let known = self.lock();
-        let Some(results) = known.results.get(&self.qualified(step)) else { return self.nothing(step) };
+        let Some(results) = self.results(&known, step, host) else { return self.nothing(step) };
         let place = match (host, results.hosts.as_slice()) {
             (Some(host), _) if results.outcomes.contains_key(host) => host,
             (_, [one]) => one,

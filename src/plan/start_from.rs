@@ -34,7 +34,7 @@ pub fn from(plan: &Arc<Plan>, wanted: &str) -> Result<IndexSet<String>, StartSte
     let Some(chain) = chain(steps, wanted) else { return Err(elsewhere(plan, wanted)) };
     let target = chain[chain.len() - 1];
     let around = &chain[..chain.len() - 1];
-    let loops = |step: &Step| step.flow.rolling.is_some() || step.flow.for_each.is_some();
+    let loops = |step: &Step| step.flow.rolling.is_some() || step.flow.has_items();
     if let Some(whole) = around.iter().find(|step| loops(step) || step.flow.parallel_steps) {
         let why = if loops(whole) { "loops over its hosts or items" } else { "runs its steps at the same time" };
         return Err(StartStepError::Piece { wanted: wanted.to_owned(), whole: whole.path.clone(), why });

@@ -162,6 +162,7 @@ fn of_duty(duty: &Duty) -> HostView {
 fn of_step(step: &StepState, state: &RunState, index: &Index<'_>, rows: &mut Vec<HostView>) {
     let units = step.units.iter().filter_map(|key| state.unit(key)).map(|unit| &unit.start.unit);
     let seen: HashSet<(&str, Option<u32>)> = units.map(|unit| (unit.host(), unit.item)).collect();
+    let ran_on: HashSet<&str> = seen.iter().map(|(host, _)| *host).collect();
     let undo = if step.phase == Phase::Undo { " (undo)" } else { "" };
     let controller = [CONTROLLER.to_owned()];
     let hosts = if step.hosts.is_empty() && seen.is_empty() { &controller[..] } else { &step.hosts[..] };
@@ -187,7 +188,12 @@ fn of_step(step: &StepState, state: &RunState, index: &Index<'_>, rows: &mut Vec
             }
         };
         let what = reason.map_or_else(|| step.title.to_string(), |reason| format!("{}: {reason}", step.title));
-        for item in items.iter().filter(|item| !seen.contains(&(host.as_str(), **item))) {
+        // in a round, or in the loop of a group, units have items although the step has none
+        let ran = |item: Option<u32>| match item {
+            Some(_) => seen.contains(&(host.as_str(), item)),
+            None => ran_on.contains(host.as_str()),
+        };
+        for item in items.iter().filter(|item| !ran(**item)) {
             let item = item.map_or_else(String::new, |item| format!("[{item}]"));
             let row = row(&format!("{}{item}{undo}", step.step), host, became, &what);
             rows.push(HostView { outcome: outcome.to_owned(), ..row });

@@ -178,6 +178,7 @@ fn half() -> Vec<EventKind> {
             step: "agree".into(),
             message: text("Data since the last snapshot is lost.\nNot proved dead: c-4"),
             expects: text("typing dc1"),
+            choices: Vec::new(),
         },
         EventKind::Answered { step: "agree".into(), by: "ada".into(), answer: Answer::Accepted, text: text("dc1") },
         close("agree", StepOutcome::Ok),

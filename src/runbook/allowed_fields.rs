@@ -10,7 +10,7 @@ use super::model::{Body, Step};
 
 /// Refuses fields that have no effect on this step, or a harmful one. `each` is the loop around it, and `tolerate` where it
 /// or a group around it says that hosts may fail.
-pub(super) fn check(step: &Step, tree: &Tree, each: Option<Span>, tolerate: Option<Span>, diags: &Diagnostics) {
+pub(super) fn check(step: &Step, tree: &Tree, each: Option<(&str, Span)>, tolerate: Option<Span>, diags: &Diagnostics) {
     let at = |key: &str| text::key_span(tree, key);
     let group = matches!(step.body, Body::Group(_));
     if let (true, Some(span)) = (group, at("parallel")) {
@@ -28,12 +28,7 @@ pub(super) fn check(step: &Step, tree: &Tree, each: Option<Span>, tolerate: Opti
             .error("only-on-group", span, "`parallel_steps` can only be used on a group")
             .help("put the steps below `steps:`, and `parallel_steps: true` beside `steps:`");
     }
-    if let (Some(outer), Some(span)) = (each, at("for_each")) {
-        diags
-            .error("for-each-inside", span, "nested `for_each`")
-            .and(outer, "the outer loop")
-            .help("build one list with a `set` step, and loop over it");
-    }
+    one_loop(tree, each, diags);
     let touches =
         matches!(step.body, Body::Action(_) | Body::Gather(_) | Body::Judge(..) | Body::Wait(_) | Body::Group(_));
     let of_hosts = ["run_on", "rolling", "parallel", "tolerate"].into_iter().filter_map(|key| Some((key, at(key)?)));
@@ -43,9 +38,12 @@ pub(super) fn check(step: &Step, tree: &Tree, each: Option<Span>, tolerate: Opti
             diags.error("no-hosts", span, message).help("add `hosts:` to the step");
         }
     }
-    if let (Body::Use(_), Some(outer)) = (&step.body, each) {
-        let message = "`use` cannot be inside a `for_each`";
-        let help = "pass the list as a param of type `list`, and loop in the used runbook";
+    if let (Body::Use(_), Some((key, outer))) = (&step.body, each) {
+        let message = format!("`use` cannot be inside a `{key}`");
+        let help = match key {
+            "repeat" => "set `repeat` in the used runbook",
+            _ => "pass the list as a param of type `list`, and loop in the used runbook",
+        };
         diags.error("not-on-this", step.id.span, message).and(outer, "the loop").help(help);
     }
     if let (Body::Action(_), Some(watch), Some(span)) = (&step.body, &step.watch, tolerate) {
@@ -56,6 +54,39 @@ pub(super) fn check(step: &Step, tree: &Tree, each: Option<Span>, tolerate: Opti
     without_effect(step, tree, diags);
     if let Some(span) = at("retry") {
         retry(step, span, diags);
+    }
+}
+
+/// The keys by which a step runs more than once, and where they are.
+pub(super) fn loops(tree: &Tree) -> impl Iterator<Item = (&'static str, Span)> {
+    ["for_each", "repeat"].into_iter().filter_map(|key| Some((key, text::key_span(tree, key)?)))
+}
+
+/// A unit has one item, so a step is in one loop at most. Batches are no items, and belong around a loop.
+fn one_loop(tree: &Tree, around: Option<(&str, Span)>, diags: &Diagnostics) {
+    let at = |key: &str| text::key_span(tree, key);
+    let mut all = around.into_iter().chain(loops(tree).map(|(key, span)| -> (&str, Span) { (key, span) }));
+    if let (Some((outer, first)), Some((inner, second))) = (all.next(), all.next()) {
+        let message = if inner == outer { format!("nested `{inner}`") } else { format!("`{inner}` inside `{outer}`") };
+        let help = match (outer, inner) {
+            ("for_each", "for_each") => "build one list with a `set` step, and loop over it",
+            _ => "keep one loop: in `repeat`, `index` can choose from a list; `retry` and `wait` work in any loop",
+        };
+        diags.error("for-each-inside", second, message).and(first, "the outer loop").help(help);
+    }
+    let help = "to finish one batch before the next, put this step into a group, and set `hosts` and `rolling` there";
+    if let (Some(_), Some(span)) = (at("repeat"), at("rolling")) {
+        diags.error("not-together", span, "`rolling` cannot be used with `repeat`").help(help);
+    } else if let (Some(each), Some(span)) = (at("for_each"), at("rolling")) {
+        diags
+            .warning("items-before-batches", span, "the first item goes through all batches before the second starts")
+            .and(each, "the outer loop")
+            .help(help);
+    }
+    if let (Some(_), Some(span)) = (at("repeat"), at("done_when")) {
+        diags
+            .error("not-together", span, "`done_when` cannot be used with `repeat`")
+            .help("to skip all rounds where it holds already, put this step into a group, and set `done_when` there");
     }
 }
 
@@ -132,7 +163,7 @@ fn fields(step: &Step) -> Vec<(&'static str, bool, Option<&'static str>)> {
     let part = matches!(body, Body::Use(_));
     let asks = matches!(body, Body::Gather(_) | Body::Judge(..) | Body::Wait(_) | Body::Watch);
     let gate = matches!(body, Body::Gate(_));
-    let around = !step.done_when.is_empty() || !step.verify.is_empty();
+    let around = !step.done_when.is_empty() || !step.verify.is_empty() || step.flow.repeat.is_some();
     let surrounded = action || asks || group || (gate && around);
     let goes_over_hosts = action || matches!(body, Body::Gather(_) | Body::Judge(..) | Body::Wait(_)) || group;
     let in_group = |what: &'static str| part.then_some(what);
@@ -169,7 +200,16 @@ fn fields(step: &Step) -> Vec<(&'static str, bool, Option<&'static str>)> {
                 "remove it; a step picks its targets once"
             }),
         ),
+        ("repeat", action || group || gate || matches!(body, Body::Gather(_)), Some(repeat(body))),
     ]
+}
+
+fn repeat(body: &Body) -> &'static str {
+    match body {
+        Body::Use(_) => "set it in the used runbook",
+        Body::Judge(..) | Body::Wait(_) | Body::Watch => "write `wait: { within: 1m, until: … }` to ask again",
+        _ => "put this step into a group, and set `repeat` there",
+    }
 }
 
 fn time(body: &Body) -> Option<&'static str> {

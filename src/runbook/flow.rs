@@ -10,12 +10,13 @@ use crate::template::Expr;
 use crate::text::{self, Amount, Node, Sp, Tree};
 
 use super::model::Flow;
+use super::repeat::{self, Repeat};
 use super::retry::{self, Retry};
 use super::rolling::{Rolling, at_least_one};
 
 /// The fields that are decoded here.
 pub(super) const KEYS: &[&str] =
-    &["run_on", "for_each", "rolling", "parallel", "parallel_steps", "tolerate", "retry", "always"];
+    &["run_on", "for_each", "repeat", "rolling", "parallel", "parallel_steps", "tolerate", "retry", "always"];
 
 /// How a step goes over its hosts and items.
 #[derive(Deserialize, JsonSchema)]
@@ -26,6 +27,9 @@ pub(super) struct Fields {
     run_on: Option<Tree>,
     /// A list; the step runs once for each `item`, in order.
     for_each: Option<Expr>,
+    /// Run the step again and again until guards hold; `index` counts the rounds from 0.
+    #[schemars(with = "Option<repeat::Fields>")]
+    repeat: Option<Tree>,
     /// Run on the hosts in batches of these sizes; a group finishes one batch before the next.
     #[schemars(with = "Option<super::schema::RollingForm>")]
     rolling: Option<Tree>,
@@ -54,16 +58,18 @@ impl Flow {
         let Some(fields) = text::decode::<Fields>(&own, diags) else {
             return Self { broken: true, ..Self::default() };
         };
+        let repeat = fields.repeat.map(|tree| Repeat::decode(&tree, diags));
         Self {
+            broken: matches!(repeat, Some(None)),
             run_on: fields.run_on.map(|tree| Selector::decode_anyway(&tree, diags)),
             for_each: fields.for_each,
+            repeat: repeat.flatten(),
             rolling: fields.rolling.and_then(|tree| Rolling::decode(&tree, diags)),
             parallel: fields.parallel.and_then(|n| at_least_one(&n, "host", diags)),
             parallel_steps: fields.parallel_steps,
             tolerate: fields.tolerate,
             retry: fields.retry.map(|fields| Retry::of(fields, diags)),
             always: Vec::new(),
-            broken: false,
         }
     }
 }

@@ -2,15 +2,17 @@
 
 use std::time::Duration;
 
+use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::action::invalid;
 use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::template::{AnyText, Plain, Text, Value};
-use crate::text::{self, Dur, Sp, Tree};
+use crate::template::{AnyText, Data, EvalError, Plain, Scope, Text, Value};
+use crate::text::{self, Dur, Node, Sp, Tree};
 
 use super::approvers::Approvers;
-use super::params::{Limits, ValueType};
+use super::params::{Limits, ValueType, as_typed, has_braces};
 
 /// A gate that the user opens.
 #[derive(Debug)]
@@ -33,9 +35,93 @@ pub enum Wants {
         limits: Box<Limits>,
         /// The answer when nobody can be asked, or nothing is typed.
         default: Option<Value>,
+        /// What takes the place of these when the question is asked.
+        found: Box<Found>,
     },
     /// `manual`: it was done; the step's `done_when` may see that by itself.
     Deed,
+}
+
+/// The `values` and the `default` of an `ask`, where they have expressions.
+#[derive(Debug, Default)]
+pub struct Found {
+    values: Option<Data>,
+    default: Option<Data>,
+}
+
+impl Found {
+    /// The limits and the default of the answer at a place. A default that is not among the values is none.
+    pub fn resolve(
+        &self,
+        limits: &Limits,
+        default: Option<&Value>,
+        scope: &dyn Scope,
+    ) -> Result<(Limits, Option<Value>), EvalError> {
+        let mut limits = limits.clone();
+        if let Some(values) = &self.values {
+            limits.values = Some(choices(&shown("values", values, scope)?, &limits)?);
+        }
+        let found = self.default.as_ref().map(|default| shown("default", default, scope)).transpose()?;
+        let default = found.as_ref().or(default).and_then(|default| limits.typed(&plain(default)).ok());
+        Ok((limits, default))
+    }
+
+    /// Whether the values are found in the run.
+    #[must_use]
+    pub fn has_values(&self) -> bool {
+        self.values.is_some()
+    }
+}
+
+/// The value of a key of `ask`, which people are to see.
+fn shown(key: &str, data: &Data, scope: &dyn Scope) -> Result<Value, EvalError> {
+    match data.known(scope) {
+        Ok(value) if value.holds_secret() => Err(invalid(format!("`{key}` holds a secret, and a question is shown"))),
+        Err(error) if error.waits_for().is_none() => Err(invalid(format!("`{key}`: {error}"))),
+        other => other,
+    }
+}
+
+/// A host is answered by its name.
+fn plain(value: &Value) -> Value {
+    if let Value::Host(name) = value { Value::str(&**name) } else { value.clone() }
+}
+
+/// The answers in a list, each once. An empty line of a command's output is none: it could not be typed.
+fn choices(list: &Value, limits: &Limits) -> Result<Vec<Value>, EvalError> {
+    let Value::List(items) = list else {
+        return Err(invalid(format!("`values`: expected a list, found {}", list.kind())));
+    };
+    let mut all = IndexMap::new();
+    for item in items.iter().filter(|item| item.as_str() != Some("")) {
+        let value = limits.typed(&plain(item)).map_err(|why| invalid(format!("an item of `values`: {why}")))?;
+        all.insert(as_typed(&value), value);
+    }
+    if all.is_empty() {
+        return Err(invalid("nothing to choose from: the list of `values` is empty".to_owned()));
+    }
+    Ok(all.into_values().collect())
+}
+
+/// Data as its author wrote it.
+fn written(data: &Data) -> String {
+    match data {
+        Data::Literal(value) => as_typed(value),
+        Data::Text(text) => text.source().value.clone(),
+        Data::List(items) => items.iter().map(written).collect::<Vec<_>>().join(", "),
+        Data::Map(_) => "a map".to_owned(),
+    }
+}
+
+impl Wants {
+    /// Which answers an `ask` accepts, and its default, in the author's words.
+    #[must_use]
+    pub fn as_written(&self) -> Option<(String, Option<String>)> {
+        let Self::Answer { limits, default, found } = self else { return None };
+        let values = found.values.as_ref().map(|values| format!("one of {}", written(values)));
+        let default = found.default.as_ref().map(written).or_else(|| default.as_ref().map(as_typed));
+        Some((values.unwrap_or_else(|| limits.in_words()), default))
+    }
 }
 
 /// The output of an `ask` step.
@@ -62,8 +148,9 @@ pub(super) struct ConfirmFields {
 pub(super) struct AskFields {
     /// The question.
     message: Text<Plain>,
-    /// The allowed answers.
-    values: Option<Sp<Vec<Tree>>>,
+    /// The allowed answers: a list, or an expression in braces that gives one.
+    #[schemars(with = "Option<super::schema::ValuesForm>")]
+    values: Option<Tree>,
     /// The type of the answer; default: `string`.
     r#type: Option<Sp<ValueType>>,
     /// The answer when nobody can be asked.
@@ -134,11 +221,20 @@ impl Gate {
         if let Wants::Consent(Some(text)) = &self.wants {
             visit(text);
         }
+        if let Wants::Answer { found, .. } = &self.wants {
+            found.values.iter().chain(&found.default).for_each(|data| data.texts(visit));
+        }
+    }
+
+    /// The text that is to give the list of `values`.
+    pub(super) fn list(&self) -> Option<&Text<Plain>> {
+        let Wants::Answer { found, .. } = &self.wants else { return None };
+        if let Some(Data::Text(text)) = &found.values { Some(text) } else { None }
     }
 }
 
 fn answer(
-    values: Option<&Sp<Vec<Tree>>>,
+    values: Option<&Tree>,
     kind: Option<Sp<ValueType>>,
     default: Option<&Tree>,
     tree: &Tree,
@@ -158,6 +254,9 @@ fn answer(
         diags.error("ask-type", kind.span, message).help(help);
     }
     let mut limits = Limits { kind, values: None, min: None, max: None, pattern: None, optional: false };
+    let later = |tree: Option<&Tree>| tree.filter(|tree| has_braces(tree)).map(Data::as_written);
+    let found = Box::new(Found { values: later(values), default: later(default) });
+    let values = values.filter(|_| found.values.is_none()).and_then(|tree| listed(tree, diags));
     if let Some(values) = values {
         if values.value.is_empty() && !diags.has_errors_within(values.span) {
             let empty = Diagnostic::error("ask-values", values.span, "expected at least one value, found none");
@@ -166,6 +265,16 @@ fn answer(
         let typed: Vec<_> = values.value.iter().map(|tree| limits.typed_or_say(tree, diags)).collect();
         limits.values = typed.into_iter().collect();
     }
-    let default = default.and_then(|tree| limits.typed_or_say(tree, diags));
-    Wants::Answer { limits: Box::new(limits), default }
+    let default = default.filter(|_| found.default.is_none()).and_then(|tree| limits.typed_or_say(tree, diags));
+    Wants::Answer { limits: Box::new(limits), default, found }
+}
+
+/// The values that are written out.
+fn listed(tree: &Tree, diags: &Diagnostics) -> Option<Sp<Vec<Tree>>> {
+    if let Node::Str(text) = &tree.value {
+        let help = format!("write a list in [ ], or an expression in braces: `\"{{{{{text}}}}}\"`");
+        diags.error("wrong-type", tree.span, "expected a list, found a string").help(help);
+        return None;
+    }
+    text::decode(tree, diags)
 }

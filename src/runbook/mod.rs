@@ -17,6 +17,7 @@ mod model;
 mod params;
 mod parse;
 mod pick;
+mod repeat;
 mod retry;
 mod rolling;
 mod schema;
@@ -43,6 +44,7 @@ pub use model::{Argument, Body, Broken, Judge, OnFailure, Reach, Risk, Runbook, 
 pub use params::{Limits, Param, ValueError, ValueType, Var, VarValue, as_typed};
 pub use parse::{parse, parse_with_parts, schema};
 pub use pick::{Pick, Ranking};
+pub use repeat::Repeat;
 pub use retry::Retry;
 pub use rolling::Rolling;
 pub use schema::{About, StepForm, all as bodies};

@@ -18,7 +18,7 @@ use crate::text::{Amount, Sp, Tree};
 
 use super::applies_to::AppliesTo;
 use super::diagnose::Proposal;
-use super::{Gate, Param, Pick, Retry, Rolling, Surroundings, Var, Wait, Watch};
+use super::{Gate, Param, Pick, Repeat, Retry, Rolling, Surroundings, Var, Wait, Watch};
 
 #[derive(Debug)]
 pub struct Runbook {
@@ -188,6 +188,8 @@ pub struct Flow {
     pub run_on: Option<Selector>,
     /// The list whose items it is done for, one after the other.
     pub for_each: Option<Expr>,
+    /// Rounds until guards hold.
+    pub repeat: Option<Repeat>,
     /// Batches over its hosts; of a group: the whole group for each batch.
     pub rolling: Option<Rolling>,
     /// At most so many of its hosts at once.
@@ -201,6 +203,20 @@ pub struct Flow {
     pub always: Vec<Step>,
     /// Something of it was not understood.
     pub broken: bool,
+}
+
+impl Flow {
+    /// Whether the step runs once for each item, or for each round.
+    #[must_use]
+    pub fn has_items(&self) -> bool {
+        self.for_each.is_some() || self.repeat.is_some()
+    }
+
+    /// The guards of `repeat`.
+    #[must_use]
+    pub fn until(&self) -> &[Guard] {
+        self.repeat.as_ref().map_or(&[], |repeat| &repeat.until)
+    }
 }
 
 /// How a step is undone.
@@ -356,7 +372,7 @@ impl Step {
     /// Every guard around what it does: before it, beside it, after it, and before it is undone.
     pub fn guards(&self) -> impl Iterator<Item = &Guard> {
         let until = self.watch.iter().filter_map(|watch| watch.until.as_ref()).flat_map(|wait| &wait.until);
-        self.done_when.iter().chain(until).chain(&self.verify).chain(&self.no_return)
+        self.done_when.iter().chain(until).chain(&self.verify).chain(self.flow.until()).chain(&self.no_return)
     }
 
     /// What to call it on a screen.

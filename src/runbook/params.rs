@@ -180,7 +180,7 @@ impl VarValue {
 }
 
 /// Whether a text in it has expressions.
-fn has_braces(tree: &Tree) -> bool {
+pub(super) fn has_braces(tree: &Tree) -> bool {
     match &tree.value {
         Node::Str(text) => text.contains("{{"),
         Node::List(items) => items.iter().any(has_braces),

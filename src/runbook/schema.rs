@@ -179,6 +179,11 @@ forms! {
         g.subschema_for::<crate::text::OneOrMany<crate::text::Amount>>(),
         g.subschema_for::<rolling::RollingFields>(),
     ] });
+    /// A list, or an expression in braces that gives one.
+    ValuesForm, "values" => |_| json_schema!({ "anyOf": [
+        { "type": "array" },
+        { "type": "string", "pattern": "\\{\\{" },
+    ] });
     /// `true` for root, or the name of a user.
     SudoForm, "sudo" => |_| json_schema!({ "type": ["boolean", "string"], "examples": [true, "postgres"] });
     /// How to undo a step: `auto`, `none`, or a list of actions. In a list, `auto` undoes what the step did.

@@ -1,5 +1,7 @@
 //! One step: its common fields, and exactly one action.
 
+use std::collections::HashSet;
+
 use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -86,8 +88,8 @@ pub(super) struct Fields {
 pub(super) struct Outer {
     pub hosts: Option<Selector>,
     pub run_on: Option<Selector>,
-    /// Where a group around it goes over items.
-    pub each: Option<Span>,
+    /// The key by which a group around it goes over items or rounds, and where.
+    pub each: Option<(&'static str, Span)>,
     /// Where a group around it has a `tolerate`.
     pub tolerate: Option<Span>,
     pub surroundings: Surroundings,
@@ -97,13 +99,27 @@ pub(super) struct Outer {
 
 /// Decodes a list of steps. Names of what cannot be understood go to `broken`.
 pub(super) fn decode_all(trees: &[Tree], outer: &Outer, diags: &Diagnostics, broken: &mut Broken) -> Vec<Step> {
-    let mut decoder = Decoder { diags, broken };
+    let mut decoder = Decoder { diags, broken, ids: written_ids(trees).into_iter().collect() };
     decoder.steps(trees, outer)
+}
+
+/// The ids that the author gave to these steps, and to those inside of them.
+fn written_ids(trees: &[Tree]) -> Vec<String> {
+    let of_step = |tree: &Tree| {
+        let inside = ["steps", "always"].into_iter().flat_map(|key| match tree.get(key).map(|list| &list.value) {
+            Some(Node::List(steps)) => written_ids(steps),
+            _ => Vec::new(),
+        });
+        tree.get("id").and_then(|id| id.value.text()).map(str::to_owned).into_iter().chain(inside).collect::<Vec<_>>()
+    };
+    trees.iter().flat_map(of_step).collect()
 }
 
 pub(super) struct Decoder<'a> {
     pub(super) diags: &'a Diagnostics,
     broken: &'a mut Broken,
+    /// The ids that are written anywhere, and those that were made so far.
+    ids: HashSet<String>,
 }
 
 impl Decoder<'_> {
@@ -123,10 +139,8 @@ impl Decoder<'_> {
         let known: Vec<&str> = vocabulary.iter().chain(flow::KEYS).copied().collect();
         let (_, rest) = text::split(tree, &known);
         let fields: Fields = text::decode_beside(&rest, &known, diags)?;
-        let id = fields.id.clone().unwrap_or_else(|| {
-            let slug = text::slug(fields.title.as_deref().unwrap_or_default());
-            Sp::new(if slug.is_empty() { format!("step-{}", n + 1) } else { slug }, text::head(tree))
-        });
+        let id =
+            fields.id.clone().unwrap_or_else(|| Sp::new(self.new_id(n, fields.title.as_deref()), text::head(tree)));
         let path = if outer.path.is_empty() { id.value.clone() } else { format!("{}/{}", outer.path, id.value) };
         let own = Surroundings {
             idle_timeout: fields.idle_timeout.map(|Dur(idle)| idle),
@@ -144,7 +158,7 @@ impl Decoder<'_> {
         let mut flow = Flow::decode(tree, diags);
         inner.run_on = flow.run_on.take().or(inner.run_on);
         flow.run_on.clone_from(&inner.run_on);
-        inner.each = text::key_span(tree, "for_each").or(outer.each);
+        inner.each = allowed_fields::loops(tree).next().or(outer.each);
         inner.tolerate = text::key_span(tree, "tolerate").or(outer.tolerate);
         if let Some(always) = tree.get("always") {
             flow.always = self.steps(&text::decode::<Vec<Tree>>(always, diags).unwrap_or_default(), &inner);
@@ -191,6 +205,18 @@ impl Decoder<'_> {
         super::undo::alone(&step, tree.get("undo"), diags);
         allowed_fields::check(&step, tree, outer.each, inner.tolerate, diags);
         Some(step)
+    }
+
+    /// An id for the step at a position: of its title or else that position, with a number behind it if it is taken.
+    fn new_id(&mut self, n: usize, title: Option<&str>) -> String {
+        let slug = text::slug(title.unwrap_or_default());
+        let plain = if slug.is_empty() { format!("step-{}", n + 1) } else { slug };
+        let (mut id, mut number) = (plain.clone(), 1);
+        while !self.ids.insert(id.clone()) {
+            number += 1;
+            id = format!("{plain}-{number}");
+        }
+        id
     }
 
     fn add_outputs(&mut self, step: &str, names: Vec<String>) {

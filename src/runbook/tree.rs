@@ -32,7 +32,7 @@ impl Step {
     pub fn probes(&self) -> Vec<&Probe> {
         let bodies = std::iter::once(&self.body).chain(&self.besides);
         let (mut probes, mut guards): (Vec<&Probe>, Vec<&Guard>) = (Vec::new(), Vec::new());
-        guards.extend(self.done_when.iter().chain(&self.verify));
+        guards.extend(self.done_when.iter().chain(&self.verify).chain(self.flow.until()));
         for body in bodies.chain(self.undo.steps().map(|step| &step.body)) {
             match body {
                 Body::Gather(all) => probes.extend(all.values()),

@@ -83,7 +83,14 @@ const ANSWERS: &[(&[&str], Answer)] = &[
         write("verify", "write `verify: { port: 80 }`, or `run: { command: web restart, ok_codes: [ 0, 3 ] }`"),
     ),
     (&["retries", "delay"], write("retry", "write `retry: { attempts: 3, delay: 5s }`")),
-    (&["until", "wait_for"], write("wait", "write a step with `wait: { within: 1m, until: { port: 80 } }`")),
+    (
+        &["until", "while"],
+        write(
+            "repeat",
+            "write `repeat: { until: { port: 80 }, at_most: 5 }` to run the step again, or a `wait` step to only wait",
+        ),
+    ),
+    (&["wait_for"], write("wait", "write a step with `wait: { within: 1m, until: { port: 80 } }`")),
     // what it does
     (
         &["shell", "command", "raw"],

@@ -9,7 +9,7 @@ use super::{Bench, Ran};
 use crate::support::TestEnv;
 
 /// A server that answers each request with the status in its path, and a page that says so.
-fn statuses() -> u16 {
+pub(super) fn statuses() -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let port = listener.local_addr().expect("an address").port();
     std::thread::spawn(move || {
@@ -26,7 +26,7 @@ fn statuses() -> u16 {
 }
 
 /// A port that nobody listens on.
-fn closed() -> u16 {
+pub(super) fn closed() -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     listener.local_addr().expect("an address").port()
 }

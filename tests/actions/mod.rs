@@ -21,6 +21,7 @@ mod runs;
 mod secrets;
 mod services;
 mod silences;
+mod statuses;
 mod uses;
 mod wholes;
 mod written;

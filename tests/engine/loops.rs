@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::parallel::{RUN, env, log};
-use crate::support::local_run::LocalRun;
+use crate::support::local_run::{LocalRun, events};
 use crate::support::{Capture as _, CommandOutput};
 
 const RESUME: [&str; 2] = ["resume", "@1"];
@@ -111,4 +111,18 @@ fn an_answer_that_the_run_would_not_use_is_refused() {
     answering(&env, &["resume", "@1", "--retry-failed"], &["two"]).is(1, "already uses the answer `one`");
     answering(&env, &RESUME, &["one"]).is(0, "every step is done");
     assert_eq!(log(&env), "a-one b-one");
+}
+
+#[test]
+fn ids_that_are_made_up_do_not_collide() {
+    let env = env("
+  - { id: one, steps: [ { note: a }, { title: Look, note: b } ] }
+  - { id: two, steps: [ { note: c }, { title: Look, note: d }, { note: e } ] }
+  - { id: step-3, note: f }
+  - { note: g }
+");
+    env.refloat(&RUN).is(0, "");
+    let report = env.report();
+    let steps: Vec<&str> = events(&report, "noted").iter().filter_map(|event| event["step"].as_str()).collect();
+    assert_eq!(steps, ["one/step-1", "one/look", "two/step-1-2", "two/look-2", "two/step-3-2", "step-3", "step-4"]);
 }

@@ -1,6 +1,7 @@
 //! What holds for every run, whichever verb starts it: journals, locks, gates, secrets, watches and notifications.
 
 mod approvers;
+mod choices;
 mod counts;
 mod damaged_journal;
 mod encodings;
@@ -13,6 +14,7 @@ mod parallel;
 mod postgres;
 mod restored_journal;
 mod reworded;
+mod rounds;
 mod secrets;
 mod sensitive;
 mod signals;

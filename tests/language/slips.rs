@@ -160,6 +160,57 @@ fn stdout_as_a_word_names_value() {
 }
 
 #[test]
+fn a_loop_that_cannot_work_names_one_that_does() {
+    let repeat = "repeat: { until: { port: 80 }, at_most: 3 }";
+    reported(&[
+        ("run: x\nuntil: { port: 80 }", "unknown-key", "repeat: { until:"),
+        ("steps: [ { note: x } ]\nuntil: { port: 80 }", "unknown-key", "repeat: { until:"),
+        ("run: x\nrepeat: { until: { port: 80 } }", "missing-key", ""),
+        ("run: x\nrepeat: { at_most: 3 }", "missing-key", ""),
+        ("run: x\nrepeat: { until: { port: 80 }, at_most: 0 }", "wrong-value", ""),
+        ("run: x\nrepeat:", "empty-value", ""),
+        (&format!("run: x {{{{item}}}}\n{repeat}"), "no-item", ""),
+        (&format!("run: x\nrolling: 1\n{repeat}"), "not-together", "into a group"),
+        (&format!("run: x\ndone_when: {{ port: 80 }}\n{repeat}"), "not-together", "into a group"),
+        (&format!("run: x\nfor_each: host.groups\n{repeat}"), "for-each-inside", "keep one loop"),
+        (&format!("steps: [ {{ run: x, for_each: host.groups }} ]\n{repeat}"), "for-each-inside", "keep one loop"),
+        (&format!("require: {{ port: 80 }}\n{repeat}"), "not-on-this", "`wait:"),
+        ("run: x\nrolling: 1\nfor_each: host.groups", "items-before-batches", "into a group"),
+    ]);
+    accepted(&[
+        "run: x {{index}}\nrepeat: { until: { that: outputs.b.changed }, at_most: 3 }",
+        &format!("rolling: 1\nsteps: [ {{ run: x, {repeat} }} ]"),
+    ]);
+}
+
+#[test]
+fn values_of_a_question_are_a_list() {
+    reported(&[
+        ("ask: { message: x, values: outputs.a.value }", "wrong-type", "\"{{outputs.a.value}}\""),
+        ("ask: { message: x, values: '{{params.size}}' }", "wrong-kind", "`split`"),
+        ("ask: { message: x, values: '{{params.sizes}}' }", "unknown-name", "`size`"),
+        ("ask: { message: x, type: secret }", "ask-type", "`sensitive: true`"),
+    ]);
+}
+
+#[test]
+fn a_request_that_misleads_is_reported() {
+    let get = "http: { url: 'http://h/' }\nparse: json";
+    reported(&[
+        (&format!("{get}\noutputs: {{ k: result.body.keys }}"), "wrong-kind", "`result.value.keys`"),
+        ("run: x\nparse: json\noutputs: { k: result.stdout.keys }", "wrong-kind", "`result.value.keys`"),
+        ("require: { port: 80, ok_status: 429 }", "no-effect", "belongs to `http`"),
+        ("require: { http: 'http://h/', ok_status: 99 }", "wrong-value", ""),
+        ("require: { http: { api: vault, path: /v1/secret/canary } }", "secret-shown", "`sensitive: true`"),
+        ("http: { api: vault, path: /v1/secret/canary }", "secret-shown", "`sensitive: true`"),
+    ]);
+    accepted(&[
+        "require: { http: { api: vault, path: /v1/sys/health } }",
+        "require: { http: { api: vault, path: /v1/secret/canary } }\nsensitive: true",
+    ]);
+}
+
+#[test]
 fn shell_must_fit_its_script() {
     reported(&[
         ("run: |\n  #!/usr/bin/env python3\n  print(1)", "script", "`argv: [ python3 ]`"),

@@ -79,6 +79,24 @@ fn a_run_from_a_terminal_is_refused_by_one_of_its_approvers() {
 }
 
 #[test]
+fn a_list_found_in_the_run_is_offered_as_choices() {
+    let team = Team::new("");
+    let list =
+        "{ id: list, hosts: controller, gather: { names: { command: 'echo one; echo \"<b>\"', parse: lines } } }";
+    let ask = "{ id: which, ask: { message: Which?, values: '{{outputs.list.names}}' } }";
+    edit(&team, "steps:\n", &format!("steps:\n  - {list}\n  - {ask}\n"));
+    let server = team.serve(&[]);
+    let run = server.start_run("ruth", "web/restart");
+    answer(&server, "ruth", &run, 1, "two").refused(409, "expected one of `one`, `<b>`");
+    assert_eq!(server.get("ruth", &format!("/runs/{run}")).json()["question"]["choices"], json!(["one", "<b>"]));
+    let page = super::pages::page(&server, "ruth", &format!("/runs/{run}"));
+    assert!(page.contains(r#"<option value="&lt;b&gt;">&lt;b&gt;</option>"#), "{page}");
+    answer(&server, "ruth", &run, 1, "<b>").json();
+    let next = server.wait_for(&format!("/runs/{run}"), |run| run["question"]["question"] == 2);
+    assert!(next["question"]["choices"].is_null(), "{next}");
+}
+
+#[test]
 fn secrets_do_not_pass_through_a_server() {
     let team = Team::new("");
     edit(&team, "params:\n", "params:\n  key: { type: secret, optional: true }\n");

@@ -12,7 +12,7 @@ fn send(server: &Server, who: &str, method: &str, path: &str, form: &str) -> Res
     server.send(method, path, &headers, form).expect("an answer")
 }
 
-fn page(server: &Server, who: &str, path: &str) -> String {
+pub(super) fn page(server: &Server, who: &str, path: &str) -> String {
     send(server, who, "GET", path, "").body
 }
 

@@ -133,7 +133,7 @@ pub async fn ask(
 
 /// "There is none" fails a guard. Of what could not be asked nothing is known.
 fn of_no_answer(error: &ProbeError) -> Truth {
-    if matches!(error, ProbeError::Absent(_)) { Truth::Fails } else { Truth::Unknown }
+    if error.lack() == Some(Lack::Absent) { Truth::Fails } else { Truth::Unknown }
 }
 
 /// What an answer says by itself, without expressions.
@@ -152,6 +152,7 @@ async fn here(probe: &Probe, that: &[Expr], fleet: &dyn Fleet, placement: &Place
     let seen = |what, verdict| vec![Seen::new(Some(host), from(what), verdict)];
     let answer = ask(probe, fleet, placement, that).await;
     let doubt = answer.as_ref().ok().and_then(|found| probe.doubt(found, that));
+    let brief = answer.as_ref().map_or_else(|error| Some(error.brief()), Found::brief);
     let judged: Vec<Seen> = match answer {
         Err(error) => {
             let (until, verdict) = (error.waits_for().cloned(), of_no_answer(&error));
@@ -170,10 +171,11 @@ async fn here(probe: &Probe, that: &[Expr], fleet: &dyn Fleet, placement: &Place
             said.into_iter().map(|seen| Seen { unanswered, ..seen }).collect()
         }
     };
-    match doubt.filter(|_| worst(&judged) == Truth::Holds) {
+    let judged = match doubt.filter(|_| worst(&judged) == Truth::Holds) {
         Some(why) => seen(why, Truth::Unknown).into_iter().map(|seen| Seen { unheard: true, ..seen }).collect(),
         None => judged,
-    }
+    };
+    judged.into_iter().map(|seen| Seen { brief: brief.clone(), ..seen }).collect()
 }
 
 async fn member(members: &Members, fleet: &dyn Fleet, host: &str) -> Vec<Seen> {
@@ -244,11 +246,13 @@ async fn compare(members: &Members, value: &Expr, equal: bool, fleet: &dyn Fleet
             None => None,
             Some(probe) => match ask(probe, fleet, &Placement::at(host.as_str()), std::slice::from_ref(value)).await {
                 Ok(found) if probe.accepts(&found) => Some(found.result),
-                Ok(found) => return Err((found.seen.clone(), of_answer(probe, &found), None)),
-                Err(error) => return Err((error.to_string(), of_no_answer(&error), error.link_code())),
+                Ok(found) => return Err((found.seen.clone(), of_answer(probe, &found), found.brief(), None)),
+                Err(error) => {
+                    return Err((error.to_string(), of_no_answer(&error), Some(error.brief()), error.link_code()));
+                }
             },
         };
-        value.eval(&*fleet.scope(Some(host), result)).map_err(|error| (error.to_string(), Truth::Fails, None))
+        value.eval(&*fleet.scope(Some(host), result)).map_err(|error| (error.to_string(), Truth::Fails, None, None))
     }))
     .await;
     let known = |value: &&Value| value.gap().is_none();
@@ -259,7 +263,7 @@ async fn compare(members: &Members, value: &Expr, equal: bool, fleet: &dyn Fleet
         .map(|(host, value)| {
             let mut until = None;
             let (what, verdict) = match value {
-                Err((why, verdict, _)) => (why.as_str().into(), *verdict),
+                Err((why, verdict, ..)) => (why.as_str().into(), *verdict),
                 Ok(value) if let Some(gap) = value.gap() => {
                     until = gap.step().cloned();
                     let what = gap.reason().map_or_else(|| format!("expects {expected}"), ToString::to_string);
@@ -278,7 +282,8 @@ async fn compare(members: &Members, value: &Expr, equal: bool, fleet: &dyn Fleet
             };
             let unheard = verdict == Truth::Unknown && until.is_none();
             let link = value.as_ref().err().and_then(|(.., link)| *link);
-            Seen { unheard, link, ..Seen::new(Some(host), what, verdict).until(until) }
+            let brief = value.as_ref().err().and_then(|(.., brief, _)| brief.clone());
+            Seen { unheard, link, brief, ..Seen::new(Some(host), what, verdict).until(until) }
         })
         .collect();
     Ok(seen)

@@ -92,12 +92,25 @@ pub struct Seen {
     pub reads: serde_json::Value,
     /// What the host was asked, likewise.
     pub asked: Option<String>,
+    /// How its probe went, without a word of what the host said. A sensitive step tells only this.
+    pub brief: Option<String>,
 }
 
 impl Seen {
     pub(super) fn new(host: Option<&str>, what: impl Into<What>, verdict: Truth) -> Self {
         let (host, what, reads) = (host.map(str::to_owned), what.into(), serde_json::Value::Null);
-        Self { host, what, verdict, until: None, unheard: false, unanswered: false, link: None, reads, asked: None }
+        Self {
+            host,
+            what,
+            verdict,
+            until: None,
+            unheard: false,
+            unanswered: false,
+            link: None,
+            reads,
+            asked: None,
+            brief: None,
+        }
     }
 
     /// Whether it was found that the guard does not hold; else nobody can tell.

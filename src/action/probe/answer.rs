@@ -32,6 +32,24 @@ pub struct Found {
     pub lack: Option<Lack>,
 }
 
+impl Found {
+    /// How it went, without a word of what the host said: "status 403".
+    #[must_use]
+    pub fn brief(&self) -> Option<String> {
+        let Value::Map(fields) = &self.result else { return None };
+        ["status", "exit"].into_iter().find_map(|name| match fields.get(name)? {
+            Value::Int(number) => Some(format!("{name} {number}")),
+            _ => None,
+        })
+    }
+
+    /// The error of a probe that gave this, and did not succeed.
+    #[must_use]
+    pub fn into_error(self, lack: Lack) -> ProbeError {
+        ProbeError::Failed { lack, brief: self.brief(), seen: self.seen }
+    }
+}
+
 /// Why a probe has no answer to what was asked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lack {
@@ -50,6 +68,9 @@ pub enum ProbeError {
     /// It could not be asked: no permission, no answer in time, an answer that cannot be parsed.
     #[error("{0}")]
     Unasked(String),
+    /// One of these two, and `brief` says why without a word of what the host said.
+    #[error("{seen}")]
+    Failed { lack: Lack, seen: String, brief: Option<String> },
     /// Its own text could not be rendered.
     #[error(transparent)]
     Text(#[from] EvalError),
@@ -61,6 +82,29 @@ pub enum ProbeError {
 }
 
 impl ProbeError {
+    /// Why there is no answer; `None`: the question never came to the host.
+    #[must_use]
+    pub fn lack(&self) -> Option<Lack> {
+        match self {
+            Self::Absent(_) => Some(Lack::Absent),
+            Self::Unasked(_) => Some(Lack::Unasked),
+            Self::Failed { lack, .. } => Some(*lack),
+            Self::Text(_) | Self::NoLink(_) | Self::Link(_) => None,
+        }
+    }
+
+    /// What a sensitive step may tell of it.
+    #[must_use]
+    pub fn brief(&self) -> String {
+        match self {
+            Self::Failed { brief: Some(brief), .. } => brief.clone(),
+            Self::Absent(_) | Self::Failed { lack: Lack::Absent, .. } => "not found".to_owned(),
+            Self::Unasked(_) | Self::Failed { lack: Lack::Unasked, .. } => "no usable answer".to_owned(),
+            Self::Text(_) => "cannot be rendered".to_owned(),
+            Self::NoLink(_) | Self::Link(_) => self.to_string(),
+        }
+    }
+
     /// The step before which it cannot be asked.
     #[must_use]
     pub fn waits_for(&self) -> Option<&std::sync::Arc<str>> {
@@ -73,8 +117,8 @@ impl ProbeError {
     #[must_use]
     pub fn reason(&self) -> Reason<String> {
         let code = match self {
-            Self::Absent(_) => Code::ProbeFailed,
-            Self::Unasked(_) => Code::ProbeUnknown,
+            Self::Absent(_) | Self::Failed { lack: Lack::Absent, .. } => Code::ProbeFailed,
+            Self::Unasked(_) | Self::Failed { lack: Lack::Unasked, .. } => Code::ProbeUnknown,
             Self::Text(_) => Code::BadExpression,
             Self::NoLink(_) => Code::Unreachable,
             Self::Link(error) => return error.reason(),

@@ -49,14 +49,14 @@ pub(super) async fn ask(
     }
     let note = if errexit::stopped(&ask.script, answer.exit, &mut answer.stderr) { errexit::NOTE } else { "" };
     let stdout = Output::new(&answer.stdout);
-    let success = answer.exit == 0;
+    let success = probe.ok.exit_codes().contains(&answer.exit);
     // what a failing command says is not what it was asked for
     let value = if success {
         answer::understood(probe, &stdout, answer.cut_stdout, scope)?
     } else {
         probe.parse.as_ref().unwrap_or(&Parse::Text).read(&stdout).unwrap_or(Value::Null)
     };
-    let lack = never_ran(answer.exit).then_some(Lack::Unasked);
+    let lack = (!success && never_ran(answer.exit)).then_some(Lack::Unasked);
     Ok(Found { success, seen: seen(&answer) + note, result: result(&answer, value), lack })
 }
 

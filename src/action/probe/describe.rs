@@ -78,7 +78,14 @@ impl Probe {
     /// When it succeeds, behind what is asked: "exists".
     #[must_use]
     pub fn success(&self) -> String {
-        let word = match &self.kind {
+        let either = |numbers: Vec<String>| numbers.join(" or ");
+        let word: &str = match &self.kind {
+            ProbeKind::Command(_) if !self.ok.codes.is_empty() => {
+                &format!("exits with {}", either(self.ok.codes.iter().map(ToString::to_string).collect()))
+            }
+            ProbeKind::Http(_) if !self.ok.status.is_empty() => {
+                &format!("has status {}", either(self.ok.status.iter().map(ToString::to_string).collect()))
+            }
             ProbeKind::Command(_) => "succeeds",
             ProbeKind::Read(_) | ProbeKind::Disk(_) => "can be read",
             ProbeKind::Path(_) => "exists",

@@ -16,28 +16,36 @@ pub(super) async fn ask(
     let to = request.to(scope)?;
     let (headers, files) = (request.headers(scope)?, request.files(scope)?);
     let sending = Sending { method: "GET", to, headers, body: None, files };
-    let answer =
-        reach::send(&sending, look, login, probe.timeout).await.map_err(|unanswered| match unanswered.why {
-            Why::Refused(why) => ProbeError::Absent(why),
-            Why::Unasked(why) => ProbeError::Unasked(why),
+    let answer = reach::send(&sending, look, login, probe.timeout).await.map_err(|unanswered| {
+        let brief = Some(unanswered.why.brief().to_owned());
+        match unanswered.why {
+            Why::Refused(seen) => ProbeError::Failed { lack: Lack::Absent, seen, brief },
+            Why::Unasked(seen) => ProbeError::Failed { lack: Lack::Unasked, seen, brief },
             Why::Link(error) => error.into(),
-        })?;
+        }
+    })?;
     let Exchange { url, status, headers, body, bytes, there } = answer;
     let output = Output::new(&bytes);
-    let lack = lack(status);
-    let success = lack.is_none();
+    let success = reach::is_ok(status, &probe.ok.status);
+    let lack = lack(status).filter(|_| !success);
     let value = if success {
-        answer::understood(probe, &output, false, scope).map_err(|error| match error {
-            ProbeError::Absent(why) => ProbeError::Absent(format!("{url}: {why}")),
-            ProbeError::Unasked(why) => ProbeError::Unasked(format!("{url}: {why}")),
-            error => error,
+        answer::understood(probe, &output, false, scope).map_err(|error| match error.lack() {
+            Some(lack) => {
+                let brief = Some(format!("status {status}, but not the expected body"));
+                ProbeError::Failed { lack, seen: format!("{url}: {error}"), brief }
+            }
+            None => error,
         })?
     } else {
         // an error page need not be what the author expected of a good answer
         probe.parse.as_ref().unwrap_or(&Parse::Text).read(&output).unwrap_or_else(|_| output.value())
     };
     // a server that asks who is there says so in words of its own, or in none
-    let hint = if matches!(status, 401 | 403) { "; check the token and its permissions" } else { "" };
+    let hint = match status {
+        _ if success => "",
+        401 | 403 => "; check the token and its permissions",
+        _ => reach::slash_hint(&sending.to, status),
+    };
     let page = clip(without_status(title(body.trim()), status));
     let space = if page.is_empty() { "" } else { " " };
     let there = there.map(|why| format!(" (sent on the host itself: {why})")).unwrap_or_default();
@@ -47,10 +55,19 @@ pub(super) async fn ask(
         result: Value::map([
             ("status", Value::Int(status.into())),
             ("headers", Value::map(headers.into_iter().map(|(k, v)| (k, Output::unless_replaced(v.into()))))),
-            ("body", value),
+            ("body", value.clone()),
+            ("value", value),
         ]),
         lack,
     })
+}
+
+/// How to make an answer of a status that is none. A server that asks who is there has its own hint.
+pub(super) fn status_hint(found: &Found) -> Option<String> {
+    let Value::Map(fields) = &found.result else { return None };
+    let Value::Int(status) = fields.get("status")? else { return None };
+    (found.lack == Some(Lack::Unasked) && !matches!(status, 401 | 403))
+        .then(|| format!("; if that is an answer, add `ok_status: [ 200, {status} ]` to the probe"))
 }
 
 /// What a status says of the question: "not found" is an answer, and whoever may not ask or meets an error has none.

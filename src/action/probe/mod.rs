@@ -56,21 +56,19 @@ impl Probe {
         };
         let judged = || readers.iter().any(|reader| self.kind.judges(reader));
         let error = match found {
-            Ok(Found { lack: Some(lack), seen, .. }) if !judged() => match lack {
-                Lack::Absent => ProbeError::Absent(seen),
-                Lack::Unasked => ProbeError::Unasked(seen),
-            },
+            Ok(mut found @ Found { lack: Some(lack), .. }) if !judged() => {
+                // whoever reads the body may be looking for what an error page says
+                found.seen.extend(http::status_hint(&found).filter(|_| !readers.is_empty()));
+                found.into_error(lack)
+            }
             Ok(found) => return Ok(Found { lack: None, ..found }),
             Err(error) => error,
         };
-        let (lack, value) = match &error {
-            ProbeError::Absent(_) => (Lack::Absent, Value::Null),
-            ProbeError::Unasked(why) => (Lack::Unasked, Value::unasked(why.as_str())),
-            ProbeError::Text(_) | ProbeError::NoLink(_) | ProbeError::Link(_) => return Err(error),
+        let Some(lack) = error.lack().filter(|_| self.optional) else { return Err(error) };
+        let value = match lack {
+            Lack::Absent => Value::Null,
+            Lack::Unasked => Value::unasked(error.to_string()),
         };
-        if !self.optional {
-            return Err(error);
-        }
         Ok(Found { result: self.kind.all(&value), success: false, seen: error.to_string(), lack: Some(lack) })
     }
 
@@ -95,6 +93,16 @@ impl Probe {
     #[must_use]
     pub fn accepts(&self, found: &Found) -> bool {
         found.success || self.optional && found.lack != Some(Lack::Unasked)
+    }
+
+    /// Whether `gather` keeps what was found. A `value` that reads the status or the exit code wants any of them, unless
+    /// the author has listed the good ones.
+    #[must_use]
+    pub fn keeps(&self, found: &Found) -> bool {
+        let wants_any = self.ok.status.is_empty()
+            && self.ok.codes.is_empty()
+            && self.value.as_ref().is_some_and(|value| model::reads(value, &["status", "exit"]));
+        found.success || self.optional || wants_any
     }
 
     /// The value that `gather` keeps: `value:` if written, else the kind's own main field. Where an optional probe got

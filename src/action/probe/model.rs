@@ -13,7 +13,7 @@ use crate::base::diag::Diagnostics;
 use crate::base::span::Span;
 use crate::inventory::Selector;
 use crate::template::{AnyText, Expr, Plain, Reference, Regex, Shell, Text, Url, Value};
-use crate::text::{self, Dur, Node, Sp, Tree};
+use crate::text::{self, Dur, Node, OneOrMany, Sp, Tree};
 
 use super::parse::Parse;
 use super::valid;
@@ -23,8 +23,22 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The keys that belong to a probe wherever one may stand.
 pub const PROBE_KEYS: &[&str] = &[
-    "command", "read", "path", "http", "port", "service", "process", "disk", "parse", "value", "matches", "optional",
-    "timeout", "from",
+    "command",
+    "read",
+    "path",
+    "http",
+    "port",
+    "service",
+    "process",
+    "disk",
+    "parse",
+    "value",
+    "matches",
+    "optional",
+    "timeout",
+    "from",
+    "ok_status",
+    "ok_codes",
 ];
 
 /// The keys that say which kind of probe it is.
@@ -46,6 +60,8 @@ pub struct Probe {
     pub timeout: Duration,
     /// Asked from there instead of on the host itself.
     pub from: Option<Selector>,
+    /// The statuses and exit codes with which it succeeds.
+    pub ok: Success,
     /// Whether a part could not be understood: then nothing is known of its result.
     pub broken: bool,
     /// Further kinds that stand beside it: a mistake that was reported, and their texts are checked too.
@@ -132,6 +148,10 @@ pub(in crate::action) struct Fields {
     /// The host that makes the probe instead.
     #[schemars(with = "Option<crate::inventory::Selector>")]
     from: Option<Tree>,
+    /// For `http`: the statuses that count as success; 200 to 299 by default.
+    ok_status: Option<OneOrMany<Sp<u16>>>,
+    /// For `command`: the exit codes that count as success; 0 by default.
+    ok_codes: Option<Sp<Vec<Sp<i32>>>>,
 }
 
 /// A command in its long form.
@@ -150,6 +170,8 @@ pub(in crate::action) struct CommandFields {
     stdin: Option<Text<Plain>>,
     /// Another shell, such as `bash`.
     shell: Option<Text<Plain>>,
+    /// The exit codes that count as success; 0 by default.
+    ok_codes: Option<Sp<Vec<Sp<i32>>>>,
 }
 
 /// A request in its long form.
@@ -174,6 +196,32 @@ pub(in crate::action) struct RequestFields {
     cert: Option<Text<Plain>>,
     /// The key of `cert`, if it is in another file.
     key: Option<Text<Plain>>,
+    /// The statuses that count as success; 200 to 299 by default.
+    ok_status: Option<OneOrMany<Sp<u16>>>,
+}
+
+/// The statuses and exit codes that an author counts as success. Empty: the usual ones.
+#[derive(Debug, Default)]
+pub struct Success {
+    pub status: Vec<u16>,
+    pub codes: Vec<i32>,
+}
+
+impl Success {
+    fn add_status(&mut self, written: Option<OneOrMany<Sp<u16>>>, diags: &Diagnostics) {
+        self.status.extend(crate::action::reach::statuses(written, diags));
+    }
+
+    fn add_codes(&mut self, written: Option<&Sp<Vec<Sp<i32>>>>, diags: &Diagnostics) {
+        crate::action::command::check_codes(written, diags);
+        self.codes.extend(written.iter().flat_map(|codes| &codes.value).map(|code| code.value));
+    }
+
+    /// The exit codes that are no failure.
+    #[must_use]
+    pub fn exit_codes(&self) -> &[i32] {
+        if self.codes.is_empty() { &[0] } else { &self.codes }
+    }
 }
 
 impl Probe {
@@ -205,7 +253,18 @@ impl Probe {
             }
         }
         let fields: Fields = text::decode(&own, diags)?;
-        let kinds = fields.kinds(diags);
+        let mut ok = Success::default();
+        let kinds = fields.kinds(&mut ok, diags);
+        ok.add_status(fields.ok_status, diags);
+        ok.add_codes(fields.ok_codes.as_ref(), diags);
+        for (key, kind) in [("ok_status", "http"), ("ok_codes", "command")] {
+            if let (Some(span), [(other, _)]) = (text::key_span(tree, key), named.as_slice())
+                && *other != kind
+            {
+                let help = "`ok_status` belongs to `http`, and `ok_codes` to `command`";
+                diags.error("no-effect", span, format!("`{key}` cannot be used with `{other}`")).help(help);
+            }
+        }
         for kind in &kinds {
             kind.check(diags);
         }
@@ -223,6 +282,7 @@ impl Probe {
             optional: fields.optional,
             timeout: fields.timeout.map_or(DEFAULT_TIMEOUT, |d| d.value.0),
             from: fields.from.as_ref().map(|tree| Selector::decode_anyway(tree, diags)),
+            ok,
             broken,
             also: kinds.collect(),
         })
@@ -268,7 +328,7 @@ impl Probe {
             Command::Argv { argv, stdin } => (Program::Argv(argv), None, stdin),
             Command::Script { name, stdin, shell, .. } => (Program::File(name), shell.as_ref(), stdin),
         };
-        Some(Invoked { program, shell, stdin: stdin.as_ref(), ok_codes: &[0] })
+        Some(Invoked { program, shell, stdin: stdin.as_ref(), ok_codes: self.ok.exit_codes() })
     }
 
     /// The script beside the runbook that it runs, if it does.
@@ -327,10 +387,10 @@ impl ProbeKind {
 
 impl Fields {
     /// What is asked: one kind, or it was reported.
-    fn kinds(&self, diags: &Diagnostics) -> Vec<ProbeKind> {
+    fn kinds(&self, ok: &mut Success, diags: &Diagnostics) -> Vec<ProbeKind> {
         let mut kinds = Vec::new();
-        kinds.extend(self.command.as_ref().and_then(|tree| Command::decode(tree, diags)).map(ProbeKind::Command));
-        kinds.extend(self.http.as_ref().and_then(|tree| request(tree, diags)).map(ProbeKind::Http));
+        kinds.extend(self.command.as_ref().and_then(|tree| Command::decode(tree, ok, diags)).map(ProbeKind::Command));
+        kinds.extend(self.http.as_ref().and_then(|tree| request(tree, ok, diags)).map(ProbeKind::Http));
         kinds.extend(self.port.as_ref().and_then(|tree| valid::decode_port(tree, diags)).map(ProbeKind::Port));
         kinds.extend(self.read.clone().map(ProbeKind::Read));
         kinds.extend(self.path.clone().map(ProbeKind::Path));
@@ -342,13 +402,14 @@ impl Fields {
 }
 
 impl Command {
-    /// Text, or `{command | argv | script, args, stdin, shell}`.
-    pub fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Self> {
+    /// Text, or `{command | argv | script, args, stdin, shell, ok_codes}`.
+    fn decode(tree: &Tree, ok: &mut Success, diags: &Diagnostics) -> Option<Self> {
         if !matches!(tree.value, Node::Map(_)) {
             let text = crate::action::command::shell_text(tree, diags)?;
             return Some(Self::Shell { text, stdin: None, shell: None });
         }
-        let CommandFields { command, argv, script, args, stdin, shell } = text::decode(tree, diags)?;
+        let CommandFields { command, argv, script, args, stdin, shell, ok_codes } = text::decode(tree, diags)?;
+        ok.add_codes(ok_codes.as_ref(), diags);
         crate::action::command::args_of_script(tree, script.is_some(), diags);
         if let Some(stdin) = &stdin {
             let words = command
@@ -373,11 +434,12 @@ impl Command {
 }
 
 /// A URL, or a map.
-fn request(tree: &Tree, diags: &Diagnostics) -> Option<Asked> {
+fn request(tree: &Tree, ok: &mut Success, diags: &Diagnostics) -> Option<Asked> {
     if !matches!(tree.value, Node::Map(_)) {
         return text::decode(tree, diags).map(Asked::url);
     }
-    let RequestFields { url, api, path, method, headers, ca, cert, key } = text::decode(tree, diags)?;
+    let RequestFields { url, api, path, method, headers, ca, cert, key, ok_status } = text::decode(tree, diags)?;
+    ok.add_status(ok_status, diags);
     if let Some(method) = method.filter(|m| m.value != "GET") {
         diags
             .error("probe-changes", method.span, format!("a probe only reads: method {} is not allowed", method.value))
@@ -435,7 +497,7 @@ impl ProbeKind {
             Self::Path(_) => {
                 &["exists", "kind", "size_bytes", "mode", "owner", "group", "age_seconds", "target", "sha256"]
             }
-            Self::Http(_) => &["status", "headers", "body"],
+            Self::Http(_) => &["status", "headers", "body", "value"],
             Self::Port(_) => &["open", "error"],
             Self::Service(_) => &["state", "enabled", "pid", "active_state", "sub_state", "type", "user", "command"],
             Self::Process(_) => &["count", "pids"],
@@ -462,10 +524,15 @@ impl ProbeKind {
     /// Whether an expression judges by itself how the question went: then it reads what came, whatever that is.
     #[must_use]
     pub fn judges(&self, expression: &Expr) -> bool {
-        let path = |reference: &Reference| match reference.path.as_slice() {
-            [result, field, ..] => result == "result" && self.telling().contains(&field.as_str()),
-            _ => false,
-        };
-        expression.references().iter().any(path)
+        reads(expression, self.telling())
     }
+}
+
+/// Whether an expression reads one of these fields of `result`.
+pub(super) fn reads(expression: &Expr, fields: &[&str]) -> bool {
+    let path = |reference: &Reference| match reference.path.as_slice() {
+        [result, field, ..] => result == "result" && fields.contains(&field.as_str()),
+        _ => false,
+    };
+    expression.references().iter().any(path)
 }

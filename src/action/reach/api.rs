@@ -31,6 +31,8 @@ pub(in crate::action) struct Product {
     token: &'static str,
     /// Where a login leaves its token, in the home folder.
     token_file: Option<&'static str>,
+    /// Of a store of secrets: how the paths begin that have none.
+    pub public: Option<&'static str>,
     variables: &'static [(&'static str, Means)],
 }
 
@@ -63,6 +65,7 @@ pub(in crate::action) const PRODUCTS: &[Product] = &[
         address: "http://127.0.0.1:8500",
         token: "x-consul-token",
         token_file: None,
+        public: None,
         variables: &[
             ("HTTP_ADDR", Means::Address),
             ("HTTP_TOKEN", Means::Token),
@@ -86,6 +89,7 @@ pub(in crate::action) const PRODUCTS: &[Product] = &[
         address: "http://127.0.0.1:4646",
         token: "x-nomad-token",
         token_file: None,
+        public: None,
         variables: &[
             ("ADDR", Means::Address),
             ("TOKEN", Means::Token),
@@ -107,6 +111,7 @@ pub(in crate::action) const PRODUCTS: &[Product] = &[
         address: "https://127.0.0.1:8200",
         token: "x-vault-token",
         token_file: Some(".vault-token"),
+        public: Some("/v1/sys/"),
         variables: &[
             ("ADDR", Means::Address),
             ("TOKEN", Means::Token),

@@ -14,6 +14,16 @@ pub enum Why {
     Link(#[from] LinkError),
 }
 
+impl Why {
+    /// The same without the address, or anything that came from there.
+    pub fn brief(&self) -> &'static str {
+        match self {
+            Self::Refused(_) => "connection refused",
+            Self::Unasked(_) | Self::Link(_) => "no response",
+        }
+    }
+}
+
 /// A request that was not answered.
 #[derive(Debug)]
 pub(in crate::action) struct Unanswered {

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 pub(in crate::action) use error::{Unanswered, Why};
 pub use request::Asked;
-pub(in crate::action) use request::{Parts, Sending, To, url_or_api};
+pub(in crate::action) use request::{Parts, Sending, To, is_ok, slash_hint, statuses, url_or_api};
 pub(in crate::action) use tls::Files;
 
 use crate::action::simulated::{Simulated, bad, cat};

@@ -10,7 +10,7 @@ use crate::base::nearest::nearest;
 use crate::base::span::Span;
 use crate::http::is_url;
 use crate::template::{AnyText, EvalError, Plain, Rendered, Scope, Text, Url};
-use crate::text::{self, Node, Sp, Tree};
+use crate::text::{self, Node, OneOrMany, Sp, Tree};
 
 use super::api::{PRODUCTS, Product};
 use super::tls::Files;
@@ -127,6 +127,13 @@ impl Asked {
         self.product.map_or_else(|| written(&self.place), |product| product.words(&written(&self.place)))
     }
 
+    /// Whether it asks a product for one of the secrets that it keeps.
+    #[must_use]
+    pub fn reads_secret(&self) -> bool {
+        let public = self.product.and_then(|product| product.public);
+        public.is_some_and(|public| !self.place.source().starts_with(public))
+    }
+
     pub(in crate::action) fn as_url(&self) -> Option<&Text<Url>> {
         self.product.is_none().then_some(&self.place)
     }
@@ -201,6 +208,32 @@ fn check_headers(headers: &IndexMap<String, Text<Plain>>, diags: &Diagnostics) {
             continue;
         };
         diags.error("wrong-value", text.source().span, why);
+    }
+}
+
+/// The statuses of `ok_status`; says which of them no answer has.
+pub(in crate::action) fn statuses(written: Option<OneOrMany<Sp<u16>>>, diags: &Diagnostics) -> Vec<u16> {
+    let all = written.map(|many| many.0).unwrap_or_default();
+    for status in all.iter().filter(|status| !(200..600).contains(&status.value)) {
+        let message = format!("invalid status {}: expected 200 to 599", status.value);
+        diags.error("wrong-value", status.span, message);
+    }
+    all.into_iter().map(|status| status.value).collect()
+}
+
+/// Whether a status is one of `ok_status`, or without those a success.
+pub(in crate::action) fn is_ok(status: u16, ok_status: &[u16]) -> bool {
+    if ok_status.is_empty() { (200..300).contains(&status) } else { ok_status.contains(&status) }
+}
+
+/// What to add where a server does not know a path that has an encoded `/`.
+pub(in crate::action) fn slash_hint(to: &To, status: u16) -> &'static str {
+    let (To::Url(place) | To::Api(_, place)) = to;
+    let is_encoded = place.split('?').next().is_some_and(|path| path.contains("%2F"));
+    if is_encoded && matches!(status, 400 | 404) {
+        "; to keep the `/` of a value, insert it with `url_path`"
+    } else {
+        ""
     }
 }
 

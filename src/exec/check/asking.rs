@@ -30,6 +30,8 @@ pub(super) enum Asked {
     Wait(Duration),
     /// `verify`, where nothing would be done.
     Afterwards,
+    /// `repeat`, before its first round.
+    Until,
 }
 
 impl Check<'_> {
@@ -50,12 +52,19 @@ impl Check<'_> {
                 found.push((None, Forecast::UnknownUntil { step, reason }));
                 continue;
             }
-            let judgements = self.run.guards().judge(self.at, std::slice::from_ref(guard), step, hosts).await?;
-            self.run.guards().write_judgements(&step.path, &judgements).await?;
-            self.run.guards().note_silent(&judgements);
-            for judgement in &judgements {
-                found.extend(self.judged(guard, judgement, asked));
+            let (guards, one) = (self.run.guards(), std::slice::from_ref(guard));
+            let foreseen = |judgements: &[Judgement]| -> Vec<_> {
+                judgements.iter().flat_map(|judgement| self.judged(step, guard, judgement, asked)).collect()
+            };
+            let mut judgements = guards.judge_once(self.at, one, step, hosts).await?;
+            // `within` is waited for only where the answer counts, and not for what an earlier step would bring about
+            let counts = |(_, forecast): &(_, Forecast)| !matches!(forecast, Forecast::UnknownUntil { .. });
+            if !guard.within.is_zero() && foreseen(&judgements).iter().any(counts) {
+                judgements = guards.judge(self.at, one, step, hosts).await?;
             }
+            guards.write_judgements(&step.path, &judgements).await?;
+            guards.note_silent(&judgements);
+            found.extend(foreseen(&judgements));
         }
         let symptom = asked == Asked::Judge(Judge::Symptom);
         let absent = found.iter().position(|(_, forecast)| matches!(forecast, Forecast::Absent { .. }));
@@ -63,7 +72,7 @@ impl Check<'_> {
             // one that says no is enough
             found = vec![found.swap_remove(absent)];
         }
-        if found.is_empty() && asked != Asked::Afterwards {
+        if found.is_empty() && !matches!(asked, Asked::Afterwards | Asked::Until) {
             found.push((None, Forecast::Holds));
         }
         for (host, forecast) in found {
@@ -73,7 +82,13 @@ impl Check<'_> {
     }
 
     /// What speaks against a guard, or may do so when it is asked in a run.
-    fn judged(&self, guard: &Guard, judgement: &Judgement, asked: Asked) -> Vec<(Option<String>, Forecast)> {
+    fn judged(
+        &self,
+        step: &Step,
+        guard: &Guard,
+        judgement: &Judgement,
+        asked: Asked,
+    ) -> Vec<(Option<String>, Forecast)> {
         let redact = |text: String| self.run.redactor().redact(text);
         let all: Vec<&str> = judgement.seen.iter().filter_map(|seen| seen.host.as_deref()).collect();
         if judgement.verdict == Truth::Holds {
@@ -100,6 +115,9 @@ impl Check<'_> {
             let forecast = match (until.clone().or_else(changed), asked) {
                 (Some(step), _) if until.is_some() => Forecast::UnknownUntil { step, reason: redact(why) },
                 (Some(step), _) => Forecast::UnknownUntil { step, reason: redact(format!("fails now: {why}")) },
+                (None, Asked::Until) => {
+                    Forecast::UnknownUntil { step: step.id.value.clone(), reason: redact(format!("fails now: {why}")) }
+                }
                 (None, Asked::Judge(Judge::Symptom)) if seen.verdict == Truth::Fails => {
                     Forecast::Absent { reason: reason(Code::SymptomAbsent, why) }
                 }
@@ -114,11 +132,20 @@ impl Check<'_> {
                 (None, Asked::Afterwards) => Forecast::Blocked {
                     reason: reason(Code::VerifyFailed, format!("no change needed, but `verify` fails: {why}")),
                 },
-                (None, Asked::Judge(_)) => Forecast::Blocked { reason: reason(Code::GuardFailed, why) },
+                (None, Asked::Judge(_)) => {
+                    Forecast::Blocked { reason: reason(Code::GuardFailed, why + self.symptom_hint(guard)) }
+                }
             };
             (seen.host.clone(), forecast)
         };
         against.map(one).collect()
+    }
+
+    /// A runbook that only requires its outage is never ready while all is well.
+    fn symptom_hint(&self, guard: &Guard) -> &'static str {
+        let is_outage = matches!(guard.kind, GuardKind::Down(_) | GuardKind::NoQuorum(..));
+        let has_symptom = || self.run.plan.runbook.all_steps().iter().any(|step| step.body.key() == "symptom");
+        if is_outage && !has_symptom() { "; if this guard describes the outage, make it a `symptom`" } else { "" }
     }
 
     /// The unreachable hosts whose answers a guard lacks.

@@ -110,7 +110,15 @@ impl Check<'_> {
             }
         }
         let text = |text: String| self.run.redactor().redact(text);
-        let (message, expects) = (text(question.message), text(gate.and_approvers(&question.expects.words())));
+        let expects = match gate.wants.as_written() {
+            // a list that is not known yet is named
+            Some((values, None)) if question.expects.choices().is_empty() => values,
+            Some((values, Some(default))) if question.expects.choices().is_empty() => {
+                format!("{values}; default {default}")
+            }
+            _ => question.expects.words(),
+        };
+        let (message, expects) = (text(question.message), text(gate.and_approvers(&expects)));
         Ok(self.foresee(step, None, Forecast::WouldAsk { message, expects }).await?)
     }
 }

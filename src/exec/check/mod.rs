@@ -33,7 +33,7 @@ use super::outputs;
 use super::place::{Place, is_within};
 use super::requirements::Lacks;
 use super::run::{Dry, Run};
-use super::walk::Wanted;
+use super::walk::{Wanted, ids_within};
 
 /// The codes whose subject is the step, unless they have another.
 const OF_ONE_STEP: [Code; 5] =
@@ -212,6 +212,20 @@ impl Driver for DryRun {
             None => perhaps.remove(&key),
         };
         Ok(())
+    }
+
+    fn repeats<'a>(
+        &'a self,
+        run: &'a Run,
+        at: &'a Place,
+        step: &'a Step,
+        hosts: &'a [String],
+    ) -> BoxFuture<'a, Result<bool, Halt>> {
+        Box::pin(async move {
+            self.check(run, at).check_guards(step.flow.until(), step, hosts, asking::Asked::Until).await?;
+            ids_within(at, step).into_iter().for_each(|id| at.scope.foresee_rounds(id));
+            Ok(false)
+        })
     }
 
     fn closed(&self, run: &Run, at: &Place) -> Closed {

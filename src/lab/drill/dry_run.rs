@@ -33,13 +33,19 @@ impl DryRun {
     /// One line about a dry run that ended with this verdict.
     pub(super) fn line(&self, verdict: Verdict) -> String {
         let ready = if self.ready { "ready" } else { "not ready" };
+        let why = self.obstacles().next().filter(|_| !self.ready).map(|why| format!(": {why}")).unwrap_or_default();
         let outage = self.symptom.map(|symptom| format!("the outage is {}", symptom.word()));
         match outage {
             // everything else may be ready
             Some(outage) if verdict == Verdict::Refused => format!("{outage}, so a run would be refused"),
-            Some(outage) => format!("{ready}, {outage}"),
-            None => ready.to_owned(),
+            Some(outage) => format!("{ready}, {outage}{why}"),
+            None => format!("{ready}{why}"),
         }
+    }
+
+    /// What stands in the way of a run, one by one.
+    fn obstacles(&self) -> impl Iterator<Item = &str> {
+        self.reason.lines()
     }
 }
 
@@ -53,18 +59,27 @@ pub(super) struct RunResult<'a> {
     pub surprised: bool,
 }
 
+/// What to do about a check that is ready only after the faults.
+const ONLY_IN_THE_OUTAGE: &str = "a guard that holds only in the outage belongs under `symptom`, not `require`; \
+    or let `rehearse` give params with which it holds while all is well, such as no lost hosts";
+
 /// What the dry runs predicted wrongly. `whole` is the one before the faults.
 pub(super) fn wrong(whole: Option<&DryRun>, broken: &DryRun, came: RunResult<'_>) -> Vec<String> {
     let mut wrong = Vec::new();
+    if let Some(whole) = whole.filter(|whole| !whole.ready) {
+        wrong.extend(whole.obstacles().map(|why| format!("the check before the faults was not ready: {why}")));
+        wrong.extend(broken.ready.then(|| ONLY_IN_THE_OUTAGE.to_owned()));
+    }
+    if came.verdict == Verdict::Recovered && !broken.ready {
+        wrong.extend(broken.obstacles().map(|why| format!("the check was not ready, but the run succeeded: {why}")));
+    }
     let mut say = |is: bool, text: String| wrong.extend(is.then_some(text));
     match came.verdict {
         Verdict::Recovered => {
             if let Some(whole) = whole {
-                say(!whole.ready, format!("the check before the faults was not ready: {}", whole.reason));
                 let seen = whole.symptom == Some(Symptom::Present);
                 say(seen, "the check before the faults found the outage".to_owned());
             }
-            say(!broken.ready, format!("the check was not ready, but the run succeeded: {}", broken.reason));
         }
         Verdict::Refused => {
             let foreseen = broken.unmet_waits.iter().any(|wait| came.step == Some(wait.as_str()));
@@ -92,6 +107,9 @@ mod tests {
         assert_eq!(line(false, absent, Verdict::NotReady), "not ready, the outage is absent");
         assert_eq!(line(true, present, Verdict::Ready), "ready, the outage is present");
         assert_eq!(line(true, None, Verdict::Ready), "ready");
+        let blocked =
+            DryRun { ready: false, symptom: None, reason: "a: no\nb: no".to_owned(), unmet_waits: Vec::new() };
+        assert_eq!(blocked.line(Verdict::NotReady), "not ready: a: no");
     }
 
     #[test]
@@ -113,7 +131,13 @@ mod tests {
                 Some(said(false, absent)),
                 said(true, present),
                 well(Verdict::Recovered),
-                &["before the faults was not ready"],
+                &["before the faults was not ready", "belongs under `symptom`"],
+            ),
+            (
+                Some(DryRun { reason: "gone: up\nfence: up".to_owned(), ..said(false, absent) }),
+                said(false, present),
+                well(Verdict::Failed),
+                &["was not ready: gone: up", "was not ready: fence: up"],
             ),
             (Some(said(true, present)), said(true, present), well(Verdict::Recovered), &["found the outage"]),
             (None, said(false, present), well(Verdict::Recovered), &["but the run succeeded: no sudo"]),

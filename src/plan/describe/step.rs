@@ -4,8 +4,8 @@ use crate::action::guard::Guard;
 use crate::action::{Description, seconds, written};
 use crate::inventory::Selector;
 use crate::runbook::{
-    Body, Judge, OnFailure, Pattern, Pick, Ranking, Reach, Step, Sudo, Undo, UndoEntry, Use, Wait, Wants, Watch,
-    as_typed,
+    Body, Judge, OnFailure, Pattern, Pick, Ranking, Reach, Repeat, Step, Sudo, Undo, UndoEntry, Use, Wait, Wants,
+    Watch, as_typed,
 };
 use crate::template::{Expr, Value};
 use crate::view::{Line, StepView};
@@ -100,6 +100,10 @@ fn lines(step: &Step, group: Option<&Step>, targets: &dyn TargetResolver<'_>) ->
         watched(watch, targets, &mut lines);
     }
     guards("Must hold afterwards:", &step.verify, &mut lines);
+    if let Some(Repeat { until, at_most, delay }) = &step.flow.repeat {
+        let rounds = crate::base::words::count(*at_most as usize, "round");
+        guards(&format!("Runs in at most {rounds}, {} apart, until this holds:", seconds(*delay)), until, &mut lines);
+    }
     let count = step.hosts.as_ref().and_then(|hosts| targets.hosts(hosts)).map_or(0, |hosts| hosts.len());
     let how = how(step, count, &|run_on| targets.whom(run_on)).join(", ");
     if let Some(place) = how.strip_prefix("runs on ") {

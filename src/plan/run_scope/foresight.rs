@@ -11,6 +11,15 @@ impl RunScope {
         self.learn(step, |results| results.outcomes.insert(host.to_owned(), Value::unknown(step)));
     }
 
+    /// A step may run in further rounds: what the first one would find is not what later steps read.
+    pub fn foresee_rounds(&self, step: &str) {
+        let hosts = self.learn(step, |results| {
+            results.outputs.clear();
+            results.hosts.clone()
+        });
+        hosts.iter().map(String::as_str).chain([""]).for_each(|host| self.foresee(step, host));
+    }
+
     /// Whom a dry run would pick is not known.
     pub fn leave_open(&self, name: &str) {
         self.lock().left_open.insert(self.qualified(name));

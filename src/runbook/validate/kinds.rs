@@ -166,7 +166,7 @@ impl Outputs {
 
 pub(super) fn result_of(probe: &Probe) -> HashMap<&'static str, Sort> {
     let parse = |field: &str| match (&probe.kind, field) {
-        (Probed::Command(_) | Probed::Read(_), "value") | (Probed::Http(_), "body") => probe.parse.as_ref(),
+        (Probed::Command(_) | Probed::Read(_), "value") | (Probed::Http(_), "body" | "value") => probe.parse.as_ref(),
         _ => None,
     };
     let fields = probe.fields().unwrap_or_default().iter();

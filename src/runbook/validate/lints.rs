@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use crate::action::Effect;
 use crate::action::guard::{Guard, GuardKind};
-use crate::action::probe::Probe;
+use crate::action::probe::{Probe, ProbeKind};
 use crate::base::diag::Diagnostics;
 use crate::base::span::Sources;
 use crate::runbook::{Body, Risk, Runbook, Step};
@@ -16,6 +16,7 @@ pub(super) fn check(runbook: &Runbook, part: bool, sources: &Sources, diags: &Di
     let lints = Lints { sources, diags };
     for step in runbook.own_steps() {
         lints.habits(step);
+        lints.shown_secret(step);
         lints.old_evidence(runbook, step);
         lints.early_restart(runbook, step);
         if runbook.risk.value == Risk::Reversible {
@@ -94,6 +95,23 @@ impl Lints<'_> {
             .warning("sudo-in-run", first.span, "`sudo` in a command")
             .label("may wait for a password")
             .help("set `sudo: true` or `sudo: USER` on the step, and remove `sudo` here");
+    }
+
+    /// A response is evidence: it is shown and stored, unless the step is sensitive.
+    fn shown_secret(&self, step: &Step) {
+        let asks = |probe: &&Probe| matches!(&probe.kind, ProbeKind::Http(request) if request.reads_secret());
+        let sends = matches!(&step.body, Body::Action(action) if action.reads_secret());
+        if step.sensitive || !sends && !step.probes().iter().any(asks) {
+            return;
+        }
+        let help = match step.body {
+            Body::Group(_) | Body::Use(_) => "read it in a step of its own, with `sensitive: true`",
+            _ => "set `sensitive: true` on the step; a failure still tells its status",
+        };
+        self.diags
+            .warning("secret-shown", step.id.span, format!("`{}` may read a secret", step.id.value))
+            .label("its response is shown and stored")
+            .help(help);
     }
 
     /// `still` asks again; guards that ask nobody say the same again.

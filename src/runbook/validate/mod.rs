@@ -32,7 +32,7 @@ use super::uses::HOSTS;
 use crate::text::Sp;
 pub use diagnose::validate_survey;
 pub use names::outputs_of_hosts;
-use names::{Answer, Known, NameScope, Wrong};
+use names::{Answer, Known, Loop, NameScope, Wrong};
 use texts::Texts;
 
 /// The files beside a runbook that were found, by the names that authors write.
@@ -151,7 +151,7 @@ impl Check<'_> {
         }
         // the list itself is not yet of an item
         step.flow.for_each.iter().for_each(|e| self.texts.list(e, &self.known, &place));
-        let outside = self.known.each(step.flow.for_each.is_some() || step.flow.broken);
+        let outside = self.known.each(Loop::of(step));
         self.whom(step);
         self.around(step);
         self.still(self.known.runbook(), step);
@@ -183,7 +183,8 @@ impl Check<'_> {
         let size = self.selectors.as_ref().zip(step.hosts.as_ref());
         let size = size.and_then(|(selectors, hosts)| selectors.size(hosts, &self.known.sizes));
         self.known.add_step(step, size);
-        // it comes after the step, and may use what the step found
+        // these come after the step, and may use what the step found
+        self.guards(step.flow.until(), &place);
         self.undo_list(step, &place);
         self.guards(&step.no_return, &place);
         self.known.leave_each(outside);
@@ -250,7 +251,10 @@ impl Check<'_> {
             // with the step, as every watch
             Body::Watch => {}
             // one person is asked once, whatever hosts the step is about
-            Body::Gate(gate) => gate.texts(&mut |text| self.texts.check(text, &self.known, &NameScope::once())),
+            Body::Gate(gate) => {
+                gate.texts(&mut |text| self.texts.check(text, &self.known, &NameScope::once()));
+                gate.list().into_iter().for_each(|list| self.texts.list(list, &self.known, &NameScope::once()));
+            }
             Body::Controller(action) => action.texts(&mut |text| self.texts.check(text, &self.known, place)),
             Body::Use(uses) => self.uses(uses),
             Body::Group(members) => members.iter().for_each(|member| self.step(member)),

@@ -165,8 +165,29 @@ pub(super) struct Known<'a> {
     judges: IndexMap<String, bool>,
     /// The steps that run at the same time as this one.
     beside: HashSet<String>,
-    /// Whether there are `item` and `index`.
-    each: bool,
+    each: Loop,
+}
+
+/// The loop around a place. A later one has all the names of an earlier one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Loop {
+    None,
+    /// `repeat`, with `index`.
+    Rounds,
+    /// `for_each`, with `item` too. Outputs become lists.
+    Items,
+}
+
+impl Loop {
+    pub(super) fn of(step: &Step) -> Self {
+        if step.flow.for_each.is_some() || step.flow.broken {
+            Self::Items
+        } else if step.flow.repeat.is_some() {
+            Self::Rounds
+        } else {
+            Self::None
+        }
+    }
 }
 
 const HOST_FIELDS: &[&str] = &["name", "address", "groups", "vars", "outputs", "outcomes"];
@@ -182,7 +203,7 @@ impl<'a> Known<'a> {
             steps: IndexMap::new(),
             judges: IndexMap::new(),
             beside: HashSet::new(),
-            each: false,
+            each: Loop::None,
         };
         for (name, param) in runbook.params.iter().filter(|(_, param)| param.limits.kind.is_target()) {
             let count = if param.limits.kind.value == ValueType::Host { Count::One } else { Count::Many };
@@ -199,15 +220,15 @@ impl<'a> Known<'a> {
         self.runbook
     }
 
-    /// From here on it is so for each item, if `begins`. Gives back how it was outside.
-    pub(super) fn each(&mut self, begins: bool) -> bool {
+    /// From here on it is in the loop that `begins`, too. Gives back how it was outside.
+    pub(super) fn each(&mut self, begins: Loop) -> Loop {
         let outside = self.each;
-        self.each |= begins;
+        self.each = outside.max(begins);
         outside
     }
 
     /// From here on it is as it was outside.
-    pub(super) fn leave_each(&mut self, outside: bool) {
+    pub(super) fn leave_each(&mut self, outside: Loop) {
         self.each = outside;
     }
 
@@ -279,7 +300,7 @@ impl<'a> Known<'a> {
             }
         }
         if !open {
-            let given = kinds::Outputs::of(step, self.each, self);
+            let given = kinds::Outputs::of(step, self.each == Loop::Items, self);
             self.kinds.add(given);
         }
         self.steps.insert(step.id.value.clone(), (!open).then_some(outputs));
@@ -343,8 +364,10 @@ impl<'a> Known<'a> {
                 (Answer::Of(fields), Some(name)) => one_of("this result", Some(name), fields),
                 (Answer::Any | Answer::Of(_), _) => Ok(()),
             },
-            "item" | "index" if self.each => Ok(()),
-            "item" | "index" => Err(Wrong::new("no-item", format!("`{root}` needs a `for_each`"))),
+            "item" if self.each == Loop::Items => Ok(()),
+            "index" if self.each != Loop::None => Ok(()),
+            "item" => Err(Wrong::new("no-item", "`item` needs a `for_each`")),
+            "index" => Err(Wrong::new("no-item", "`index` needs a `for_each` or a `repeat`")),
             "env" => Err(Wrong::new("no-env", "there is no `env.X`").help("declare a param with `env: NAME`")),
             other => {
                 let wrong = Wrong::unknown(

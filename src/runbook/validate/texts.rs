@@ -31,6 +31,9 @@ impl Texts<'_> {
         if text.context() == Some(Context::Regex) && text.problems().is_empty() {
             self.regex(source);
         }
+        if text.context() == Some(Context::Url) {
+            self.segments(text, known);
+        }
         let is_path = source.starts_with('/') && !source.contains('\n');
         if is_path || matches!(text.context(), Some(Context::Shell | Context::Url | Context::Regex)) {
             self.one_word(text, known);
@@ -56,6 +59,22 @@ impl Texts<'_> {
         }
     }
 
+    /// In the path of a URL a value is one segment, which is seldom meant of one that is known to have a `/`.
+    fn segments(&self, text: &dyn AnyText, known: &Known<'_>) {
+        let source = text.source();
+        for reference in text.references().iter().filter(|reference| values::has_slash(reference, known)) {
+            let (before, after) = (source.get(..reference.range.start), source.get(reference.range.end..));
+            let before = before.and_then(|before| before.trim_end().strip_suffix("{{"));
+            let is_in_path = |before: &str| before.replacen("://", "", 1).contains('/') && !before.contains(['?', '#']);
+            if before.is_some_and(is_in_path) && after.is_some_and(|after| after.trim_start().starts_with("}}")) {
+                let (at, name) = (self.locate(source, reference.range.clone()), reference.dotted());
+                self.diags
+                    .warning("slash-encoded", at, format!("a `/` in `{name}` is sent as `%2F`"))
+                    .help(format!("write `url_path({name})` to keep it, or `url({name})` if that is meant"));
+            }
+        }
+    }
+
     /// Errors that show when a template is evaluated with sample values.
     fn try_out(&self, text: &dyn AnyText, known: &Known<'_>, place: &NameScope) {
         let source = text.source();
@@ -63,7 +82,7 @@ impl Texts<'_> {
             let secret = matches!(&*error.kind, EvalErrorKind::Secret { .. });
             let code = if secret { "secret-in-command" } else { "wrong-kind" };
             let at = self.locate(source, error.range.clone());
-            self.diags.error(code, at, error.to_string());
+            self.diags.error(code, at, error.to_string()).maybe_help(values::parsed_instead(&error, known));
         } else if let Some((range, written)) = kinds::null_of_nothing(text, known, place) {
             let message = format!("`{written}` is null for an empty list");
             self.diags
@@ -80,14 +99,14 @@ impl Texts<'_> {
     }
 
     /// An expression whose items are gone over.
-    pub(super) fn list(&self, expression: &Expr, known: &Known<'_>, place: &NameScope) {
+    pub(super) fn list(&self, expression: &dyn AnyText, known: &Known<'_>, place: &NameScope) {
         let fits = |value: &Value| matches!(value, Value::List(_));
         self.wanted(expression, known, place, fits, ("a list", "`split` makes a list of a string"));
     }
 
     fn wanted(
         &self,
-        expression: &Expr,
+        expression: &dyn AnyText,
         known: &Known<'_>,
         place: &NameScope,
         fits: impl Fn(&Value) -> bool,

@@ -2,8 +2,8 @@
 
 use crate::action::probe::{Probe, ProbeKind};
 use crate::base::nearest::nearest;
-use crate::runbook::{ANSWER, Body, Gate, Limits, Step, Wants};
-use crate::template::{Expr, RefBase, Reference, Value};
+use crate::runbook::{ANSWER, Body, Gate, Limits, Step, ValueType, Wants};
+use crate::template::{EvalError, EvalErrorKind, Expr, RefBase, Reference, Value};
 
 use super::names::{Known, NameScope, Wrong};
 
@@ -74,6 +74,25 @@ fn choices(path: &[&str], literal: &str, known: &Known<'_>, place: &NameScope) -
         }
         _ => None,
     }
+}
+
+/// Whether a param is a path, or has a `/` in its default or its example.
+pub(super) fn has_slash(reference: &Reference, known: &Known<'_>) -> bool {
+    let ["params", name] = path(reference)[..] else { return false };
+    known.runbook().params.get(name).is_some_and(|param| {
+        let default = param.default.as_ref().and_then(|default| default.value.text());
+        param.limits.kind.value == ValueType::Path
+            || default.into_iter().chain(param.example.as_deref()).any(|value| value.contains('/'))
+    })
+}
+
+/// What to write instead of a field of an action's text: `parse` puts what it makes into `value`.
+pub(super) fn parsed_instead(error: &EvalError, known: &Known<'_>) -> Option<String> {
+    let EvalErrorKind::NoFields { path, segment, .. } = &*error.kind else { return None };
+    let (owner, _) = path.rsplit_once('.').filter(|(_, field)| matches!(*field, "body" | "stdout"))?;
+    let is_action = |id| known.runbook().step(id).is_some_and(|step| matches!(step.body, Body::Action(_)));
+    (owner == "result" || owner.strip_prefix("outputs.").is_some_and(is_action))
+        .then(|| format!("write `{owner}.value.{segment}`: `value` is what `parse: json` makes of the text"))
 }
 
 /// What to write instead of a reference to output that still has its final newline.

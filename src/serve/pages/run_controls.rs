@@ -73,9 +73,19 @@ impl Status {
         let fields = html! {
             (hidden("question", &number))
             div.fields {
-                label {
-                    "To continue, type " kbd { (text(&asked.expects)) }
-                    input name="answer" value=[before] autocomplete="off" autocapitalize="none" spellcheck="false";
+                @if asked.choices.is_empty() {
+                    label {
+                        "To continue, type " kbd { (text(&asked.expects)) }
+                        input name="answer" value=[before] autocomplete="off" autocapitalize="none" spellcheck="false";
+                    }
+                } @else {
+                    label {
+                        "To continue, choose"
+                        select name="answer" required {
+                            option value="" {}
+                            @for one in &asked.choices { option value=(one) selected[before == Some(one.as_str())] { (text(one)) } }
+                        }
+                    }
                 }
                 button.primary { "Answer" }
             }

@@ -24,6 +24,9 @@ pub struct OpenQuestion {
     pub message: String,
     /// What to type.
     pub expects: String,
+    /// The answers to choose from, if it has a closed list.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub choices: Vec<String>,
 }
 
 impl OpenQuestion {
@@ -32,7 +35,8 @@ impl OpenQuestion {
     pub fn of(state: &RunState) -> Option<Self> {
         let last = state.questions().last().filter(|last| last.answer.is_none() && state.closed().is_none())?;
         let (message, expects) = (last.message.to_string(), last.expects.to_string());
-        Some(Self { question: state.asked(), step: last.step.clone(), message, expects })
+        let choices = last.choices.iter().map(ToString::to_string).collect();
+        Some(Self { question: state.asked(), step: last.step.clone(), message, expects, choices })
     }
 }
 

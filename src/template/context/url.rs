@@ -78,7 +78,7 @@ impl Machine for Url {
 
     fn insert(&mut self, _range: &Range<usize>, helper: Option<&'static str>) -> Result<Escape, Refusal> {
         // What `url` has encoded is not encoded again.
-        let encoded = helper == Some("url");
+        let encoded = matches!(helper, Some("url" | "url_path"));
         if std::mem::take(&mut self.open) > 0 {
             return Err(("a value inside a percent-encoded character", "write only the value: it is encoded for you"));
         }

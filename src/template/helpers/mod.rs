@@ -220,6 +220,7 @@ static HELPERS: &[Helper] = &[
     helper("json", "value", 1, 1, output::json),
     helper("sql", "value", 1, 1, output::sql),
     helper("url", "text", 1, 1, output::url),
+    helper("url_path", "text", 1, 1, output::url_path),
     helper("raw", "value", 1, 1, output::raw),
 ];
 

@@ -1,4 +1,4 @@
-//! `words json sql url raw`. `words` and `raw` act on the place where they stand: the context pass has dealt with them
+//! `words json sql url url_path raw`. `words` and `raw` act on the place where they stand: the context pass has dealt with them
 //! before evaluation, and has refused them everywhere else.
 
 use super::{Cx, Fault, list_arg, text_arg};
@@ -50,4 +50,13 @@ pub(super) fn url(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
         Value::Int(_) | Value::Host(_) => Ok(percent(&args[0].to_text().unwrap_or_default()).into()),
         _ => Ok(percent(text_arg(args, 0)?).into()),
     }
+}
+
+/// Several segments of a URL's path: each is encoded, and the `/` between them stay.
+pub(super) fn url_path(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let segments = text_arg(args, 0)?.split('/');
+    if segments.clone().any(|segment| matches!(segment, "." | "..")) {
+        return Err(Fault::Bad("`.` and `..` in a path lead to another folder".to_owned()));
+    }
+    Ok(segments.map(percent).collect::<Vec<_>>().join("/").into())
 }

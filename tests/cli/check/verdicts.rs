@@ -500,3 +500,26 @@ fn what_is_foreseen_is_what_a_run_does() {
     });
     tried.unwrap_or_else(|failed| panic!("{failed}"));
 }
+
+#[test]
+fn a_check_does_not_wait_for_what_an_earlier_step_brings_about() {
+    let guard =
+        "{ id: up, hosts: a, require: { command: 'echo >>OUT/asked; test $(wc -l <OUT/asked) = 3', within: 1m } }";
+    for (before, asked) in [("{ id: start, hosts: a, run: 'true' }, ", 1), ("", 3)] {
+        let env = crate::support::local_run::LocalRun::with(&format!(" [ {before}{guard} ]"));
+        env.refloat(&["check", "book.yaml", "-i", "inventory.yaml"]).is(0, "");
+        assert_eq!(env.read("out/asked").lines().count(), asked, "{before}");
+    }
+}
+
+#[test]
+fn an_outage_that_is_only_required_is_named_a_symptom() {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    let address = listener.local_addr().expect("an address");
+    let gone = format!("{{ id: gone, require: {{ down: {{ hosts: a, ports: [ '{address}' ] }} }} }}");
+    for (before, hinted) in [("", true), ("{ id: sick, symptom: { that: 'true' } }, ", false)] {
+        let env = crate::support::local_run::LocalRun::with(&format!(" [ {before}{gone} ]"));
+        let checked = env.refloat(&["check", "book.yaml", "-i", "inventory.yaml"]);
+        assert!(!checked.success() && checked.all().contains("make it a `symptom`") == hinted, "{checked:?}");
+    }
+}
