@@ -160,7 +160,7 @@ forms! {
         "then": {
             "properties": {
                 "include": { "type": "string", "description": "A part, whose steps take this place." },
-                "hosts": g.subschema_for::<crate::inventory::Selector>(),
+                "hosts": schema::described(g.subschema_for::<crate::inventory::Selector>(), "For steps without hosts."),
             },
             "additionalProperties": false,
         },

@@ -52,6 +52,7 @@ fn every_key_has_a_valid_example() {
     let part = "runbook: doc/part\nrisk: read-only\ntargets: { hosts: web }\n\
                 params: { release: { type: string, optional: true } }\nsteps: [ { id: it, note: it } ]\n";
     env.write("runbooks/doc/part.yaml", part);
+    env.write("runbooks/doc/settings.part.yaml", "part: doc/settings\ndefaults: { sudo: true }\n");
     env.write(
         "runbooks/shop/survey.yaml",
         &manual::read("docs/diagnose.md")

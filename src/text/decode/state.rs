@@ -155,7 +155,7 @@ impl<'a> State<'a> {
 
 /// The nearest name, else the choice when it is short.
 pub(super) fn hint(wrong: &str, known: &[&str]) -> Option<String> {
-    let all = || (1..=16).contains(&known.len()).then(|| format!("known keys: {}", listed(known)));
+    let all = || (1..=17).contains(&known.len()).then(|| format!("known keys: {}", listed(known)));
     suggest(wrong, known.iter().copied()).or_else(all)
 }
 
