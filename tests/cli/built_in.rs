@@ -63,10 +63,15 @@ fn a_copy_replaces_the_built_in_runbook_and_knows_when_it_is_old() {
     let near = env.ends(2, "runbooks copy consul/quorum-los").err;
     assert!(near.contains("did you mean consul/quorum-loss?"), "{near}");
     let copied = env.ends(0, "runbooks copy consul/quorum-loss").out;
-    for file in ["runbooks/consul/quorum-loss.test.yaml", "templates/consul/raft/peers.json.hbs"] {
+    for file in [
+        "runbooks/consul/quorum-loss.test.yaml",
+        "runbooks/consul/fence.part.yaml",
+        "runbooks/consul/raft.sh",
+        "templates/consul/raft/peers.json.hbs",
+    ] {
         assert!(copied.contains(file) && env.path(file).is_file(), "{copied}");
     }
-    assert!(!env.path("runbooks/consul/server.yaml").exists(), "a part stays built in");
+    assert!(!env.path("runbooks/consul/server.yaml").exists(), "what it uses stays built in");
     env.ends(4, "runbooks copy consul/quorum-loss");
     env.ends(0, "runbooks copy consul/kubernetes-quorum-loss");
     // it is valid as it is, and its test passes
@@ -96,4 +101,16 @@ fn a_built_in_drill_needs_nothing_else() {
     let output = drill.env("REFLOAT_CONSUL", consul_program().expect("Consul")).output().expect("it starts");
     let (said, errors) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     assert!(output.status.success() && said.contains("consul/healthy: "), "{said}\n{errors}");
+}
+
+#[test]
+fn quorum_loss_is_short_enough_to_review() {
+    let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("runbooks/consul");
+    let outline = fs::read_to_string(folder.join("quorum-loss.yaml")).expect("the runbook");
+    assert!(outline.lines().count() <= 160, "move steps to a part");
+    let files = fs::read_dir(&folder).expect("the folder").map(|entry| entry.expect("an entry").path());
+    let parts = files.filter(|file| file.to_string_lossy().ends_with(".part.yaml"));
+    for text in parts.map(|file| fs::read_to_string(file).expect("a part")).chain([outline]) {
+        assert_eq!(text.lines().find(|line| line.chars().count() > 120), None);
+    }
 }

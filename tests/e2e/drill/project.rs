@@ -206,7 +206,7 @@ fn without_fencing_there_are_two_leaders_and_the_drill_is_red() {
     }
     let range = Range::new();
     texts(&range);
-    let path = range.path("texts/runbooks/consul/quorum-loss.yaml");
+    let path = range.path("texts/runbooks/consul/fence.part.yaml");
     let text = fs::read_to_string(&path).expect("a text");
     let (before, rest) = text.split_once("  - id: fence-now\n").expect("the step that fences");
     let after = &rest[rest.find("\n  - id: ").expect("a step after it") + 1..];

@@ -118,7 +118,7 @@ fn not(that: &Value) -> Value {
     let all: Vec<&str> = that
         .as_array()
         .map_or_else(|| that.as_str().into_iter().collect(), |list| list.iter().filter_map(Value::as_str).collect());
-    json!(format!("not (and true ({}))", all.join(") (")))
+    json!(format!("not (({}))", all.join(") and (")))
 }
 
 /// A guard says the opposite: by its expression, else by its kind, else a probe must fail.
@@ -139,7 +139,7 @@ fn opposite(guard: &mut Value) {
             guard.insert(other.to_owned(), members);
         }
         (None, None) => {
-            let other = [("command", "ne result.exit 0"), ("service", "ne result.state \"running\"")];
+            let other = [("command", "result.exit != 0"), ("service", "result.state != \"running\"")];
             let other = other.iter().find(|(kind, _)| guard.contains_key(*kind));
             guard.insert("that".to_owned(), json!(other.unwrap_or_else(|| panic!("{guard:?}")).1));
         }

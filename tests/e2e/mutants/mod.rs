@@ -41,6 +41,25 @@ fn yaml(name: &str) -> Value {
     serde_yaml::from_str(&shipped(name)).expect("YAML")
 }
 
+/// A runbook or step with the steps of its parts in their places.
+fn with_parts(mut group: Value) -> Value {
+    let Some(steps) = group.get_mut("steps").and_then(Value::as_array_mut) else { return group };
+    for step in std::mem::take(steps) {
+        let Some(name) = step["include"].as_str() else {
+            steps.push(with_parts(step));
+            continue;
+        };
+        let part = with_parts(yaml(&format!("runbooks/{name}.part.yaml")));
+        for mut included in part["steps"].as_array().expect("steps").clone() {
+            if let (None, Some(hosts)) = (included.get("hosts"), step.get("hosts")) {
+                included["hosts"] = hosts.clone();
+            }
+            steps.push(included);
+        }
+    }
+    group
+}
+
 /// What becomes of a runbook in a test: the codes of its mistakes, or the cases that fail.
 fn judge(book: &Value, test: &Value) -> Result<Vec<String>, BTreeSet<String>> {
     let env = TestEnv::new();
@@ -82,7 +101,7 @@ fn noticed(mutant: &Mutant, test: &Value, by: Option<&str>) -> String {
 #[test]
 fn the_test_of_the_recovery_notices_every_mutant() {
     let test = yaml(TEST);
-    let mutants = mutants(&yaml(RUNBOOK));
+    let mutants = mutants(&with_parts(yaml(RUNBOOK)));
     let names: BTreeSet<&str> = mutants.iter().map(|mutant| &*mutant.name).collect();
     assert_eq!(names.len(), mutants.len(), "each has a name of its own");
     let gone: Vec<&str> =

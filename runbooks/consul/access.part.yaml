@@ -1,0 +1,26 @@
+part: consul/access
+description: How to reach Consul on a server. The runbook's first step is `server`, which uses consul/server.
+
+params:
+  datacenter: { type: string, optional: true, description: The datacenter that the servers must be in }
+  servers:
+    type: hosts
+    default: consul_servers
+    description: All servers of this datacenter, also those that are down
+  token:
+    type: secret
+    env: CONSUL_HTTP_TOKEN
+    optional: true
+    description: "Where ACLs are on: a management token"
+
+defaults:
+  sudo: true                   # Consul's data, certificates and processes belong to its own user
+  env:                         # read from each server; null values are omitted
+    PATH: "{{outputs.server.path}}"
+    CONSUL_HTTP_ADDR: "{{outputs.server.http_addr}}"
+    CONSUL_HTTP_TOKEN: "{{params.token}}"
+    CONSUL_CACERT: "{{outputs.server.ca}}"
+    CONSUL_CAPATH: "{{outputs.server.ca_path}}"
+    CONSUL_CLIENT_CERT: "{{outputs.server.cert}}"
+    CONSUL_CLIENT_KEY: "{{outputs.server.key}}"
+    CONSUL_TLS_SERVER_NAME: "{{outputs.server.tls_server_name}}"
