@@ -2,8 +2,11 @@
 
 use crate::base::diag::Diagnostics;
 use crate::base::span::Span;
+use crate::base::words::last_segment;
 use crate::template::{Plain, Shell, Text, check_stdin};
 use crate::text::{self, Sp, Tree};
+
+use super::script_file::{Shebang, Source};
 
 /// What an author has written of a command.
 #[derive(Clone, Copy, Debug)]
@@ -21,8 +24,7 @@ pub enum Program<'a> {
     /// A shell text.
     Inline(&'a Text<Shell>),
     Argv(&'a [Text<Plain>]),
-    /// The name of a script beside the runbook.
-    File(&'a Sp<String>),
+    Script(&'a Source),
 }
 
 /// Checks the words of an argument vector: an expression in a word that another interpreter would parse.
@@ -50,12 +52,18 @@ pub fn no_command(tree: &Tree, diags: &Diagnostics) {
     }
 }
 
-/// Says that `args` without a `script` have nobody who takes them.
+/// A command that is a script in place: it is in another language, or has a `#!` line and `args`.
+pub fn inline_script(text: &Text<Shell>, has_args: bool) -> Option<Source> {
+    let shebang = Shebang::of(text.source())?;
+    (has_args || shebang.interpreter().is_some()).then(|| Source::Inline(text.source().clone()))
+}
+
+/// Says that `args` without a script have nobody who takes them.
 pub fn args_of_script(tree: &Tree, has_script: bool, diags: &Diagnostics) {
     if let (Some(span), false) = (text::key_span(tree, "args"), has_script) {
         diags
             .error("not-together", span, "`args` belongs to `script`")
-            .help("write the arguments of a program into its `argv`");
+            .help("write the arguments of a program into its `argv`, or begin a `command` with a `#!` line");
     }
 }
 
@@ -94,7 +102,7 @@ pub fn posix(shell: Option<&Text<Plain>>, diags: &Diagnostics) {
     let Some(Sp { value, span }) = shell.map(Text::source) else { return };
     if OTHERS.contains(&value.rsplit('/').next().unwrap_or_default()) {
         let message = format!("`{value}` is not a POSIX shell");
-        let help = "pass the script by `stdin:`, or put it in a file beside the runbook and run that";
+        let help = format!("remove `shell`, and begin the script with `#!/usr/bin/env {}`", last_segment(value));
         diags.error("wrong-value", *span, message).help(help);
     }
 }

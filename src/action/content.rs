@@ -79,9 +79,9 @@ impl Forms {
         match (written.next(), written.next()) {
             (Some(one), None) => return Some(one),
             (None, _) if diags.has_errors_within(span) => {}
-            (None, _) => diags.push(
-                Diagnostic::error("no-content", span, "the file has no content").help(format!("add one of {choices}")),
-            ),
+            (None, _) => diags.push(Diagnostic::error("no-content", span, "the file has no content").help(format!(
+                "add one of {choices}; `edit` changes one line, and `permissions` only the owner or mode"
+            ))),
             (Some(first), Some(_)) => {
                 diags
                     .error("two-contents", span, "the file has more than one content")

@@ -1,5 +1,5 @@
-//! `directory`: a folder is there, with this owner and mode, or is absent. One level is made or taken away, never a tree:
-//! a folder that is not empty is refused, so that nothing is ever lost by it.
+//! `directory`: a folder is there, with this owner and mode, or is absent. One level is made or taken away. A folder
+//! that is not empty is refused, unless the author asks for the [`removal`] of the tree.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -17,7 +17,9 @@ use super::describe::owned;
 use super::leaf::{Decode, Entry};
 use super::permissions::{ATTRIBUTES, FUNCTIONS, WRITABLE};
 use super::simulated::{Call, Content, Kept, Machine, bad, good};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready, Script, written};
+use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready, Script, trees, written};
+
+mod removal;
 
 /// A folder to create or delete.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -34,6 +36,12 @@ pub struct Directory {
     group: Option<Text<Plain>>,
     /// Its permission bits, in quotes: `"0640"`.
     mode: Option<FileMode>,
+    /// With `state: absent`: whether to delete all that is in it. It is set aside, so that an undo can bring it back.
+    #[serde(default)]
+    recursive: bool,
+    /// With `recursive`: whether to delete it for good, which frees the space at once and cannot be undone.
+    #[serde(default)]
+    permanent: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq, JsonSchema)]
@@ -47,18 +55,33 @@ enum State {
 
 pub(super) const ENTRY: Entry = Entry {
     key: "directory",
-    about: "Creates or deletes a folder.",
+    about: "Creates a folder, or deletes a folder or a whole tree.",
     effect: "idempotent",
     example: "id: releases\nhosts: web\nsudo: true\ndirectory: { path: /srv/web/releases, owner: web, mode: \"0755\" }\n",
     schema: |g| g.subschema_for::<Directory>(),
     decode: Decode::Action(decode),
-    simulated: &[("directory", simulated), ("directory-undo", simulated_undo)],
+    simulated: &[
+        ("directory", simulated),
+        ("directory-undo", simulated_undo),
+        ("tree", removal::simulated),
+        ("tree-undo", removal::simulated_undo),
+    ],
 };
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     let action = text::decode::<Directory>(tree, diags)?;
     absolute([&action.path], diags);
     owners(action.owner.iter().chain(&action.group), diags);
+    let at = |key| text::key_span(tree, key).unwrap_or(tree.span);
+    if action.permanent && !action.recursive {
+        diags.error("not-on-this", at("permanent"), "`permanent` needs `recursive: true`").help("remove it");
+    }
+    if action.recursive && action.state != State::Absent {
+        let help = "missing parents need a step each; for the owner of a tree, write `permissions: { path: …, owner: …, recursive: true }`";
+        diags.error("not-on-this", at("recursive"), "`recursive` needs `state: absent`").help(help);
+    } else if action.recursive {
+        trees::check(&action.path, diags);
+    }
     Some(Box::new(action))
 }
 
@@ -68,7 +91,7 @@ impl Action for Directory {
     }
 
     fn undoes_itself(&self) -> bool {
-        true
+        !self.permanent
     }
 
     fn effect(&self) -> Effect {
@@ -85,11 +108,21 @@ impl Action for Directory {
         let owned = owned(self.owner.as_ref(), self.group.as_ref(), self.mode);
         match self.state {
             State::Present => Description::new(format!("creates the folder {path} if it is missing{owned}")),
+            State::Absent if self.permanent => {
+                Description::new(format!("deletes the folder {path} and all that is in it, for good"))
+            }
+            State::Absent if self.recursive => Description::new(format!(
+                "deletes the folder {path} and all that is in it; it is set aside for an undo, so no space is freed yet"
+            )),
             State::Absent => Description::new(format!("deletes the folder {path}, which must be empty")),
         }
     }
 
     fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {
+        if self.recursive {
+            let (path, work) = (trees::path(&self.path, cx)?, cx.login.work(cx.timeout));
+            return Ok(Box::new(removal::Removal { path, permanent: self.permanent, work }));
+        }
         let path = cx.path(&self.path)?;
         // with a slash at its end the name of a link would be what it leads to
         let path = match path.trim_end_matches('/') {
@@ -147,7 +180,7 @@ do=$1
 if [ "$state" = absent ]; then
   [ -d "$path" ] || { echo same; exit 0; }
   some=$(ls -A -- "$path")
-  [ -z "$some" ] || { echo "$path is not empty ($(printf '%s\n' "$some" | head -n 1)); move it instead, or delete its content first" >&2; exit 5; }
+  [ -z "$some" ] || { echo "$path is not empty ($(printf '%s\n' "$some" | head -n 1)); add recursive: true to delete all that is in it" >&2; exit 5; }
   say remove
   rmdir -- "$path"
   exit 0
@@ -288,7 +321,7 @@ fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
         None if absent => "same",
         Some(_) if absent => match host.files.first_in(path) {
             Some(first) => {
-                let why = "move it instead, or delete its content first";
+                let why = "add recursive: true to delete all that is in it";
                 return bad(5, format_args!("{path} is not empty ({first}); {why}"));
             }
             None => "remove",

@@ -40,12 +40,16 @@ pub struct Printed {
     pub background: bool,
     /// How it went, without a word of what was said: "status 403". A sensitive step tells only this.
     pub brief: Option<String>,
+    /// A file that it edited, and the lines that went and came.
+    pub diff: Option<(String, Vec<u8>)>,
+    /// What people should know afterwards.
+    pub note: Option<String>,
 }
 
 impl From<Done> for Printed {
     fn from(done: Done) -> Self {
         let Done { stdout, stderr, omitted, background, .. } = done;
-        Self { stdout, stderr, omitted, background, brief: None }
+        Self { stdout, stderr, omitted, background, ..Self::default() }
     }
 }
 

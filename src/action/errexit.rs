@@ -3,6 +3,8 @@
 
 use crate::template::ShellScript;
 
+use super::script_file::is_launch;
+
 /// What follows the reason of such a failure.
 pub const NOTE: &str = " (the script runs with `-e`, so it stopped at the first command that failed)";
 
@@ -29,6 +31,9 @@ fn own_codes(script: &ShellScript) -> Vec<Option<i32>> {
 
 /// What must run before a script, so that [`stopped`] can tell. Nothing, if the script could notice it.
 pub fn prelude(text: &str) -> &'static str {
+    if is_launch(text) {
+        return "";
+    }
     let script = ShellScript::new(text);
     let is_in_the_way = script.calls("trap").chain(script.calls("alias")).next().is_some()
         || script.calls("exec").any(|words| words.iter().all(|word| word.parse::<u8>().is_ok()))
@@ -38,7 +43,7 @@ pub fn prelude(text: &str) -> &'static str {
 
 /// Whether `-e` has ended a script. Takes what the prelude has said out of `stderr`.
 pub fn stopped(text: &str, exit: i32, stderr: &mut Vec<u8>) -> bool {
-    if exit == 0 {
+    if exit == 0 || is_launch(text) {
         return false;
     }
     let is_marked = stderr.ends_with(MARK);

@@ -2,6 +2,8 @@
 //! checksummed copy is staged beside the destination, then everywhere it is renamed into place. So a full disk on the
 //! last host leaves every host as it was, and no reader ever sees half a file. What it holds is [`Content`].
 
+use std::borrow::Cow;
+
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -14,7 +16,7 @@ use crate::base::digest::Digest;
 use crate::base::ids::UnitKey;
 use crate::template::{AnyText, Compiled, Context, EvalError, Plain, Text, Value};
 use crate::text::{self, FileMode, Sp, Tree, schema};
-use crate::transport::{Command, HostReader, HostWriter, Work};
+use crate::transport::{Answer, Command, Done, HostReader, HostWriter, LinkError, MAX_STDIN, Work};
 
 use super::check::{Makes, Prediction};
 use super::describe::{also, owned};
@@ -211,18 +213,24 @@ impl Action for File {
             owner: self.owner.as_ref().map(|text| cx.render(text)).transpose()?.unwrap_or_default(),
             group: self.group.as_ref().map(|text| cx.render(text)).transpose()?.unwrap_or_default(),
             mode: self.mode.map(|mode| mode.to_string()).unwrap_or_default(),
-            backup: if self.backup { format!("{path}.before-{}", cx.run) } else { String::new() },
+            backup: backup_path(&path, self.backup, cx),
             follow: if self.follow { "follow" } else { "" },
             identical: self.identical,
+            edit_of: None,
             work: cx.login.work(cx.timeout),
             path,
         }))
     }
 }
 
+/// Where the old file goes; empty: nowhere.
+fn backup_path(path: &str, wanted: bool, cx: &Cx<'_>) -> String {
+    if wanted { format!("{path}.before-{}", cx.run) } else { String::new() }
+}
+
 /// A rendered file.
-#[derive(Debug)]
-struct Target {
+#[derive(Clone, Debug)]
+pub(super) struct Target {
     path: String,
     /// `None`: absent.
     content: Option<Vec<u8>>,
@@ -236,6 +244,8 @@ struct Target {
     backup: String,
     follow: &'static str,
     identical: bool,
+    /// If the content was made from the old one: the digest of that, and the difference.
+    edit_of: Option<(Digest, String)>,
     work: Work,
 }
 
@@ -319,15 +329,34 @@ keep() {
 }
 "#;
 
+/// An edit names in `$9` what it has read, and must still find that. It keeps the digest of what it writes, which its undo
+/// cannot render, and prints the difference from its standard input, so that a resumed run has that too.
 const COMMIT: &str = r#"
 if same; then rm -f -- "$staged"; echo same; exit 0; fi
 [ "$(sum "$staged")" = "$digest" ] || { echo "the staged copy is missing or was modified" >&2; exit 7; }
 keep
+if [ -n "${9-}" ]; then
+  if [ ! -f "$path" ] || [ "$(sum "$path")" != "$9" ]; then
+    rm -rf -- "$refloat_kept" "$staged"
+    echo "$path has changed since it was read, so it was not edited; run the step again" >&2; exit 14
+  fi
+  echo "$digest" >"$refloat_kept/written"
+fi
 new=; [ -e "$path" ] || new=1
 mv -f -- "$staged" "$path"
 [ -z "$new" ] || policy_label "$path"
 sync -- "$dir" 2>/dev/null || sync
 echo changed
+[ -z "${9-}" ] || cat
+"#;
+
+/// Prints a file of at most `$9` bytes.
+const READ: &str = r#"
+[ -e "$path" ] || { echo "$path does not exist; create it with a file step" >&2; exit 15; }
+[ -f "$path" ] || { echo "$path is not a regular file" >&2; exit 6; }
+[ -r "$path" ] || { echo "$path cannot be read by $(id -un); add sudo: true" >&2; exit 10; }
+[ "$(stat -c %s -- "$path")" -le "$9" ] || { echo "$path is larger than $9 bytes, the limit for an edit" >&2; exit 16; }
+cat -- "$path"
 "#;
 
 const REMOVE: &str = r#"
@@ -341,6 +370,7 @@ echo changed
 /// is somebody else's. Earlier versions kept no `label`, and their copy has the label of the home, which must not come along.
 const UNDO: &str = r#"
 was=$refloat_kept/was
+[ ! -f "$refloat_kept/written" ] || read -r digest <"$refloat_kept/written"
 if [ -f "$was" ]; then
   if [ -f "$path" ] && [ "$(sum "$path")" = "$(sum "$was")" ] && [ "$(stat -c %u:%g:%a -- "$path")" = "$(stat -c %u:%g:%a -- "$was")" ]; then
     echo same; exit 0
@@ -398,7 +428,38 @@ const GONE: i32 = 7;
 /// under names of its own: what a host has done under a name it does not do again.
 const AGAIN: [(&str, &str); 3] = [("stage-2", "commit-2"), ("stage-3", "commit-3"), ("stage-4", "commit-4")];
 
-impl Target {
+/// What stages a file for [`commit`].
+pub(super) trait Staged: Sync {
+    /// The file as it was staged last.
+    fn target(&self) -> Cow<'_, Target>;
+    fn stage_as(
+        &self,
+        part: &'static str,
+        writer: &HostWriter<'_>,
+    ) -> impl Future<Output = Result<(), ActionError>> + Send;
+}
+
+/// Puts the staged copy in place, or deletes the file.
+pub(super) async fn commit(file: &impl Staged, writer: &HostWriter<'_>, logs: Logs) -> Result<Done, ActionError> {
+    let work = |part| Work { part, cursors: logs.sources.clone(), ..file.target().commit(writer) };
+    let mut sent = work("");
+    let mut done = writer.run(&sent, logs.noted).await?;
+    for (stage, commit) in AGAIN {
+        if done.exit != GONE || file.target().content.is_none() {
+            break;
+        }
+        file.stage_as(stage, writer).await?;
+        sent = work(commit);
+        done = writer.run(&sent, None).await?;
+    }
+    super::succeed(done, &sent)
+}
+
+impl Staged for Target {
+    fn target(&self) -> Cow<'_, Self> {
+        Cow::Borrowed(self)
+    }
+
     async fn stage_as(&self, part: &'static str, writer: &HostWriter<'_>) -> Result<(), ActionError> {
         let staged = super::staged_path(&self.path, writer);
         let command = Command {
@@ -408,6 +469,53 @@ impl Target {
         let work = Work { command, part, scratch: vec![staged], ..Work::default() };
         super::succeed(writer.run(&work, None).await?, &work)?;
         Ok(())
+    }
+}
+
+impl Target {
+    /// A file that is there, and whose new content is not known yet.
+    pub(super) fn existing(path: &str, backup: bool, follow: bool, cx: &Cx<'_>) -> Self {
+        Self {
+            path: path.to_owned(),
+            content: Some(Vec::new()),
+            secret: false,
+            digest: Some(Digest::of("")),
+            owner: String::new(),
+            group: String::new(),
+            mode: String::new(),
+            backup: backup_path(path, backup, cx),
+            follow: if follow { "follow" } else { "" },
+            identical: false,
+            edit_of: Some((Digest::of(""), String::new())),
+            // what the file holds besides may have passwords that nobody can mask
+            work: Command { secret: true, ..cx.login.command(cx.timeout) }.into(),
+        }
+    }
+
+    /// What the file holds now, or why it cannot be edited.
+    pub(super) async fn read(&self, look: &dyn HostReader) -> Result<Answer, LinkError> {
+        let mut script = self.script(("file-read", READ), "");
+        script.args.push(MAX_STDIN.to_string());
+        look.ask(&script.ask(&self.work)).await
+    }
+
+    /// The same file with a content that was made from the one that was `read`.
+    pub(super) fn edited(&self, read: &[u8], content: Vec<u8>, diff: &str) -> Self {
+        let edit_of = Some((Digest::of(read), diff.to_owned()));
+        Self { digest: Some(Digest::of(&content)), content: Some(content), edit_of, ..self.clone() }
+    }
+
+    /// Its body, with what else decides the content.
+    pub(super) fn body_with(&self, more: &[String]) -> String {
+        super::body(&self.work, &[&self.script(("", COMMIT), "").args, more].concat())
+    }
+
+    fn commit(&self, writer: &HostWriter<'_>) -> Work {
+        let (call, script) = if self.content.is_some() { ("file-commit", COMMIT) } else { ("file-remove", REMOVE) };
+        let mut script = self.script((call, &format!("{KEEP}{script}")), &super::staged_path(&self.path, writer));
+        script.args.extend(self.edit_of.iter().map(|(read, _)| read.to_string()));
+        let stdin = self.edit_of.as_ref().map(|(_, diff)| diff.as_bytes().to_vec()).unwrap_or_default();
+        Work { kept: vec![*writer.key()], ..Command { stdin, ..script.ask(&self.work) }.into() }
     }
 
     fn script(&self, (call, script): (&'static str, &str), staged: &str) -> Script {
@@ -437,7 +545,7 @@ impl Target {
 
 impl Ready for Target {
     fn unsendable(&self) -> Option<String> {
-        let (size, most) = (self.content.as_ref().map_or(0, Vec::len), crate::transport::MAX_STDIN);
+        let (size, most) = (self.content.as_ref().map_or(0, Vec::len), MAX_STDIN);
         (size > most).then(|| format!("a file of {size} bytes; the limit is {most}")).or_else(|| self.work.unsendable())
     }
 
@@ -462,7 +570,7 @@ impl Ready for Target {
     }
 
     fn body(&self) -> String {
-        super::body(&self.work, &self.script(("", COMMIT), "").args)
+        self.body_with(&[])
     }
 
     fn identical(&self) -> Option<Digest> {
@@ -515,19 +623,7 @@ impl Ready for Target {
 
     fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
-            let (call, script) = if self.content.is_some() { ("file-commit", COMMIT) } else { ("file-remove", REMOVE) };
-            let script = self.script((call, &format!("{KEEP}{script}")), &super::staged_path(&self.path, writer));
-            let mut work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..script.work(&self.work) };
-            let mut done = writer.run(&work, logs.noted).await?;
-            for (stage, commit) in AGAIN {
-                if done.exit != GONE || self.content.is_none() {
-                    break;
-                }
-                self.stage_as(stage, writer).await?;
-                work.part = commit;
-                done = writer.run(&work, None).await?;
-            }
-            let done = super::succeed(done, &work)?;
+            let done = commit(self, writer, logs).await?;
             let changed = done.stdout.starts_with(b"changed");
             let result = Value::map([
                 ("path", Value::str(&*self.path)),

@@ -18,6 +18,8 @@ pub struct Login {
     pub env: BTreeMap<String, SecretString>,
     /// The working folder; `/` when not written.
     pub cwd: Option<String>,
+    /// Where the author's commands run instead of `/`: the project's folder, on the controller.
+    pub folder: Option<String>,
     /// The shell of steps; the host's `/bin/sh` when not written.
     pub shell: Option<String>,
     /// What manages services there; found out when not written.

@@ -25,6 +25,7 @@ pub mod registry;
 pub mod schema;
 mod script_file;
 pub(crate) mod simulated;
+mod trees;
 mod undo_script;
 mod words;
 
@@ -41,12 +42,14 @@ macro_rules! actions {
 actions! {
     directory,
     download,
+    edit,
     file,
     http,
     link,
     r#move,
     note,
     pause,
+    set_permissions,
     reboot,
     run,
     service,
@@ -62,7 +65,7 @@ pub use http::SENT as REQUEST_SENT;
 pub use leaf::{Action, Cx, Effect, Holes, Logs, Ready};
 pub use login::{Login, Script};
 pub use output::Output;
-pub use script_file::{MAX_SCRIPT_FILE, ScriptFile, Shebang, typed};
+pub use script_file::{MAX_SCRIPT_FILE, ScriptFile, Shebang, Source, typed};
 pub use words::{absolute, clip, invalid, known, seconds};
 
 use ended::{blocked, stopped, succeed};

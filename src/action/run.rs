@@ -6,7 +6,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
 use tokio::sync::oneshot;
 
-use crate::action::script_file::{ScriptFile, Shebang};
+use crate::action::script_file::{ScriptFile, Shebang, Source, is_launch};
 use crate::action::words::{clip, exit_words, shell_name};
 use crate::base::BoxFuture;
 use crate::base::diag::Diagnostics;
@@ -16,6 +16,7 @@ use crate::text::{self, Node, Sp, Tree, schema};
 use crate::transport::{Done, HostReader, HostWriter, LinkError, Started, Work};
 
 use super::check::{Makes, Prediction};
+use super::command::inline_script;
 use super::leaf::{Decode, Entry};
 use super::{Action, ActionError, Applied, Cx, Description, Effect, Invoked, Logs, Output, Program, Ready, errexit};
 
@@ -34,21 +35,21 @@ pub struct RunCommand {
 enum What {
     Shell(Text<Shell>),
     Argv(Vec<Text<Plain>>),
-    /// A file beside the runbook, and its arguments.
-    Script(Sp<String>, Vec<Text<Plain>>),
+    /// A script and its arguments.
+    Script(Source, Vec<Text<Plain>>),
 }
 
 /// A command in its long form.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "command", deny_unknown_fields)]
 struct Fields {
-    /// A shell command.
+    /// A shell command, or a script with a `#!` line.
     command: Option<Text<Shell>>,
     /// A program and its arguments, run without a shell.
     argv: Option<Vec<Text<Plain>>>,
-    /// A shell script beside the runbook.
+    /// A script beside the runbook, in any language.
     script: Option<Sp<String>>,
-    /// The arguments of `script`.
+    /// The arguments of a script.
     args: Option<Vec<Text<Plain>>>,
     /// Its standard input; safe for secrets.
     stdin: Option<Text<Plain>>,
@@ -101,7 +102,10 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     let run = match &tree.value {
         Node::List(_) => bare(What::Argv(super::command::argv(text::decode(tree, diags)?, tree.span, diags))),
         Node::Map(_) => fields(tree, diags)?,
-        _ => bare(What::Shell(super::command::shell_text(tree, diags)?)),
+        _ => {
+            let text = super::command::shell_text(tree, diags)?;
+            bare(inline_script(&text, false).map_or(What::Shell(text), |source| What::Script(source, Vec::new())))
+        }
     };
     Some(Box::new(run))
 }
@@ -109,8 +113,10 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
 fn fields(tree: &Tree, diags: &Diagnostics) -> Option<RunCommand> {
     let Fields { command, argv: words, script, args, stdin, shell, ok_codes, idempotent, ends_connection } =
         text::decode(tree, diags)?;
-    super::command::args_of_script(tree, script.is_some(), diags);
+    let inline = command.as_ref().and_then(|text| inline_script(text, args.is_some()));
+    super::command::args_of_script(tree, script.is_some() || inline.is_some(), diags);
     let what = match (command, words, script) {
+        (Some(_), None, None) if let Some(source) = inline => What::Script(source, args.unwrap_or_default()),
         (Some(command), None, None) => {
             super::command::some(command.source(), command.source().span, diags);
             What::Shell(command)
@@ -119,7 +125,7 @@ fn fields(tree: &Tree, diags: &Diagnostics) -> Option<RunCommand> {
             super::command::shell_beside_argv(tree, diags);
             What::Argv(super::command::argv(list, tree.span, diags))
         }
-        (None, None, Some(name)) => What::Script(name, args.unwrap_or_default()),
+        (None, None, Some(name)) => What::Script(Source::File(name), args.unwrap_or_default()),
         _ => {
             super::command::no_command(tree, diags);
             return None;
@@ -158,7 +164,7 @@ impl Action for RunCommand {
         let program = match &self.what {
             What::Shell(text) => Program::Inline(text),
             What::Argv(words) => Program::Argv(words),
-            What::Script(name, _) => Program::File(name),
+            What::Script(source, _) => Program::Script(source),
         };
         Some(Invoked { program, shell: self.shell.as_ref(), stdin: self.stdin.as_ref(), ok_codes: &self.ok_codes })
     }
@@ -189,7 +195,7 @@ impl Action for RunCommand {
 
     fn files(&self) -> Vec<&Sp<String>> {
         match &self.what {
-            What::Script(name, _) => vec![name],
+            What::Script(source, _) => Vec::from_iter(source.name()),
             What::Shell(_) | What::Argv(_) => Vec::new(),
         }
     }
@@ -205,17 +211,15 @@ impl Action for RunCommand {
     fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {
         let mut command = cx.login.command(cx.timeout);
         let words = |list: &[Text<Plain>]| list.iter().map(|text| cx.render(text)).collect::<Result<Vec<_>, _>>();
-        let mut name = None;
+        let (mut name, mut inline) = (None, None);
         match &self.what {
             What::Shell(text) => command.script = cx.render(text)?,
             What::Argv(list) => command.argv = Some(words(list)?),
-            What::Script(file, args) => {
-                let content = cx.file(file)?;
-                let script = ScriptFile::named(&file.value, &content)?;
-                command.shell = script.shell.or(command.shell);
-                command.script = script.text;
+            What::Script(source, args) => {
+                source.load(cx.files)?.put_into(&mut command, source, false)?;
                 command.argv = Some(words(args)?);
-                name = Some(file.value.clone());
+                name = Some(source.label().to_owned());
+                inline = if let Source::Inline(text) = source { Some(text.value.clone()) } else { None };
             }
         }
         if let Some(shell) = &self.shell {
@@ -227,7 +231,8 @@ impl Action for RunCommand {
         let work = Work { command, idle: cx.idle_timeout, ..Work::default() };
         let (ok_codes, ends_connection) = (self.ok_codes.clone(), self.ends_connection);
         let shebang = self.shebang().map(str::to_owned);
-        Ok(Box::new(Invocation { work, name, shebang, ok_codes, ends_connection }))
+        let folder = cx.login.folder.clone();
+        Ok(Box::new(Invocation { work, name, inline, shebang, folder, ok_codes, ends_connection }))
     }
 }
 
@@ -237,8 +242,12 @@ struct Invocation {
     work: Work,
     /// The name of the script, if it is one.
     name: Option<String>,
+    /// Its text, if it is written in place.
+    inline: Option<String>,
     /// The shell that its text asks for. The text is in the digest of the work, and so this is not.
     shebang: Option<String>,
+    /// Where it runs without a `cwd`. It is not in the digest, since another controller may resume the run.
+    folder: Option<String>,
     ok_codes: Vec<i32>,
     ends_connection: bool,
 }
@@ -270,22 +279,23 @@ impl Ready for Invocation {
     fn makes(&self) -> Makes {
         let text = match (&self.work.argv, self.work.script.as_str()) {
             (Some(words), "") => shlex::try_join(words.iter().map(String::as_str)).unwrap_or_default(),
+            (_, script) if is_launch(script) => return Makes::default(),
             (_, script) => script.to_owned(),
         };
-        Makes {
-            brings: super::programs::brings(&text, self.work.cwd.as_deref().unwrap_or_default()),
-            ..Makes::default()
-        }
+        let cwd = self.work.cwd.as_ref().or(self.folder.as_ref());
+        Makes { brings: super::programs::brings(&text, cwd.map_or("", String::as_str)), ..Makes::default() }
     }
 
     fn check<'a>(&'a self, _look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
-        Box::pin(async { Ok(Prediction::WouldRun(self.text())) })
+        let inline = self.inline.as_ref().map(|text| format!("\n{text}")).unwrap_or_default();
+        Box::pin(async move { Ok(Prediction::WouldRun(self.text() + &inline)) })
     }
 
     fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
             let mut work = Work { cursors: logs.sources, ..self.work.clone() };
             work.command.shell = self.shebang.clone().or(work.command.shell);
+            work.command.cwd = work.command.cwd.or(self.folder.clone());
             work.command.prelude = errexit::prelude(&work.script);
             let mut done = if self.ends_connection {
                 match until_gone(writer, &work, logs.noted).await {

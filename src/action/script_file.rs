@@ -1,11 +1,14 @@
-//! A script that lies beside the runbook: a shell text. Its first line says which shell reads it, as it would on the host.
+//! A script, beside the runbook or written in place. Its first line says which program reads it, as it would on the host.
 //! It travels within the request, so nothing is left on the host and nothing there needs to be executable.
+
+use std::sync::Arc;
 
 use crate::action::words::invalid;
 use crate::base::diag::Diagnostics;
 use crate::base::words::last_segment;
 use crate::template::EvalError;
 use crate::text::{self, Sp};
+use crate::transport::Command;
 
 /// The largest script: it travels in one environment string of the host, in quotes.
 pub const MAX_SCRIPT_FILE: usize = 100_000;
@@ -17,7 +20,67 @@ pub struct ScriptFile {
     pub text: String,
     /// The shell; `None`: the one that all steps have.
     pub shell: Option<String>,
+    /// The program that reads it and its options, if that is no shell.
+    pub interpreter: Option<Vec<String>>,
 }
+
+/// Where a script is.
+#[derive(Clone, Debug)]
+pub enum Source {
+    /// Beside the runbook, by this name.
+    File(Sp<String>),
+    /// In the runbook. It is no template: values reach it as arguments, variables or input.
+    Inline(Sp<String>),
+}
+
+impl Source {
+    #[must_use]
+    pub fn name(&self) -> Option<&Sp<String>> {
+        if let Self::File(name) = self { Some(name) } else { None }
+    }
+
+    /// The script; `files` reads those beside the runbook.
+    pub fn load(&self, files: impl FnOnce(&str) -> Option<Arc<[u8]>>) -> Result<ScriptFile, EvalError> {
+        let script = match self {
+            Self::Inline(text) => ScriptFile::of(text.as_bytes()),
+            Self::File(name) => {
+                ScriptFile::of(&files(name).ok_or_else(|| invalid(format!("there is no file `{}`", name.value)))?)
+            }
+        };
+        script.map_err(|unfit| invalid(format!("{} {}", self.words(), unfit.why)))
+    }
+
+    /// What a message calls it.
+    #[must_use]
+    pub fn words(&self) -> String {
+        self.name().map_or_else(|| "the script".to_owned(), |name| format!("`{}`", name.value))
+    }
+
+    /// Its file, or the program of its first line.
+    #[must_use]
+    pub fn label(&self) -> &str {
+        match self {
+            Self::File(name) => name,
+            Self::Inline(text) => Shebang::of(text).map_or("", |shebang| shebang.program().0),
+        }
+    }
+}
+
+/// How the text begins that starts a script of another language.
+const HELD: &str = "refloat_script=";
+
+/// The rest of that text, after `refloat_name`. Not every interpreter reads a pipe, so the script gets a private file for as
+/// long as it runs. Nothing executes that file, so it may be on a file system with `noexec`.
+const LAUNCH: &str = r#"
+for refloat_dir in "${TMPDIR:-/tmp}" /dev/shm /var/tmp "${HOME:-/}" ''; do
+  [ -n "$refloat_dir" ] || { echo "no room for the script in /tmp, /dev/shm, /var/tmp or the home" >&2; exit 126; }
+  refloat_dir=$(mktemp -d "$refloat_dir/refloat-script.XXXXXX" 2>/dev/null) || continue
+  trap 'rm -rf -- "$refloat_dir"' EXIT
+  trap 'exit 143' TERM HUP INT
+  if printf %s "$refloat_script" 2>/dev/null >"$refloat_dir/$refloat_name"; then break; fi
+  rm -rf -- "$refloat_dir"
+done
+"#;
 
 /// What a script that is sent begins with when it names its file.
 const NAMED: &str = "# refloat: ";
@@ -28,7 +91,8 @@ const NAMED: &str = "# refloat: ";
 pub fn typed<'a>(script: &str, words: impl IntoIterator<Item = &'a str>) -> String {
     let first = script.lines().next().and_then(|line| line.strip_prefix(NAMED));
     let words = words.into_iter().map(|word| shlex::try_quote(word).unwrap_or_default());
-    let parts = std::iter::once(first.unwrap_or(script.trim()).into()).chain(words);
+    let held = script.strip_prefix(HELD).and_then(|rest| shlex::Shlex::new(rest).next());
+    let parts = std::iter::once(first.unwrap_or(held.as_deref().unwrap_or(script).trim()).into()).chain(words);
     parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ")
 }
 
@@ -40,15 +104,32 @@ pub struct Unfit {
 }
 
 impl ScriptFile {
-    /// The same; the error names the file.
-    pub fn named(name: &str, content: &[u8]) -> Result<Self, EvalError> {
-        Self::of(content).map_err(|unfit| invalid(format!("`{name}` {}", unfit.why)))
+    /// Makes a command run it. With `signed`, the name of its file is in the first line, where simulated hosts read it.
+    pub fn put_into(self, command: &mut Command, source: &Source, signed: bool) -> Result<(), EvalError> {
+        let name = source.name().filter(|_| signed || self.interpreter.is_some());
+        let first = name.map(|name| format!("{NAMED}{}\n", name.value)).unwrap_or_default();
+        let Some(words) = self.interpreter else {
+            command.script = first + &self.text;
+            command.shell = self.shell.or(command.shell.take());
+            return Ok(());
+        };
+        // some interpreters go by the ending of the name
+        let file = source.name().map_or("script", |name| last_segment(name));
+        let [text, file] = [self.text.trim_start(), file].map(shlex::try_quote);
+        let (text, file) = (text.map_err(invalid)?, file.map_err(invalid)?);
+        let program = shlex::try_join(words.iter().map(String::as_str)).map_err(invalid)?;
+        command.script = format!(
+            "{first}{HELD}{text}\nrefloat_name={file}{LAUNCH}{program} \"$refloat_dir/$refloat_name\" \"$@\"\n"
+        );
+        command.shell = None;
+        Ok(())
     }
 
-    /// The text, with the file's name in its first line: whoever finds it on a host knows what it is.
+    /// The program that a host needs for it, besides `sh`.
     #[must_use]
-    pub fn signed(&self, name: &str) -> String {
-        format!("{NAMED}{name}\n{}", self.text)
+    pub fn program(&self) -> Option<&str> {
+        let interpreter = self.interpreter.as_ref().and(Shebang::of(&self.text));
+        interpreter.map(|shebang| shebang.program().0).or(self.shell.as_deref())
     }
 
     /// Says where a runbook names it that it cannot be one.
@@ -74,17 +155,30 @@ impl ScriptFile {
         if text.trim().is_empty() {
             return Err(Unfit { why: "is empty".to_owned(), help: "write the script" });
         }
-        let Some(shebang) = Shebang::of(&text) else { return Ok(Self { text, shell: None }) };
+        let Some(shebang) = Shebang::of(&text) else { return Ok(Self { text, shell: None, interpreter: None }) };
+        if let Some(words) = shebang.interpreter() {
+            let interpreter = Some(words.into_iter().map(str::to_owned).collect());
+            return Ok(Self { text, shell: None, interpreter });
+        }
         let Some((shell, flags)) = shebang.shell() else {
             return Err(Unfit {
-                why: format!("is for `{}`, which is not a shell", shebang.0),
-                help: "send it with `file: { upload: …, mode: \"0755\" }`, then run it there",
+                why: format!("begins with `#!{}`, which is not supported", shebang.0),
+                help: "name a program there; set the options of a shell with `set` on the next line",
             });
         };
         let rest = text.trim_start().split_once('\n').map_or("", |(_, rest)| rest);
         let set = if flags.is_empty() { ":".to_owned() } else { format!("set -{flags}") };
-        Ok(Self { text: format!("{set}\n{rest}"), shell: shell.map(str::to_owned) })
+        Ok(Self { text: format!("{set}\n{rest}"), shell: shell.map(str::to_owned), interpreter: None })
     }
+}
+
+fn is_shell(program: &str) -> bool {
+    matches!(last_segment(program), "sh" | "bash" | "dash" | "ash" | "ksh" | "mksh" | "zsh")
+}
+
+/// Whether a text starts a script of another language. What a shell does with its own commands is then not its doing.
+pub(super) fn is_launch(text: &str) -> bool {
+    text.contains(LAUNCH)
 }
 
 /// What follows the `#!` at the start of a script.
@@ -103,8 +197,27 @@ impl<'a> Shebang<'a> {
     pub fn program(self) -> (&'a str, Vec<&'a str>) {
         let mut words = self.0.split_whitespace();
         let first = words.next().unwrap_or_default();
-        let program = if last_segment(first) == "env" { words.next().unwrap_or_default() } else { first };
+        let program = if last_segment(first) == "env" {
+            words.find(|word| !word.starts_with('-') && !word.contains('=')).unwrap_or_default()
+        } else {
+            first
+        };
         (program, words.collect())
+    }
+
+    /// The words that start its program, if that is no POSIX shell.
+    #[must_use]
+    pub fn interpreter(self) -> Option<Vec<&'a str>> {
+        let program = self.program().0;
+        let mut words: Vec<&str> = self.0.split_whitespace().collect();
+        if words.len() > 1 && last_segment(words[0]) == "env" {
+            words[0] = "env";
+            // the words are split already
+            if words[1] == "-S" {
+                words.remove(1);
+            }
+        }
+        (!program.is_empty() && !is_shell(program)).then_some(words)
     }
 
     /// If it names a shell: that shell, unless it is the one that all steps have, and the letters of its flags.
@@ -116,8 +229,9 @@ impl<'a> Shebang<'a> {
             [flags] => flags.strip_prefix('-').filter(|flags| flags.bytes().all(|b| b"euxvfaC".contains(&b)))?,
             _ => return None,
         };
-        let is_shell = matches!(last_segment(program), "sh" | "bash" | "dash" | "ash" | "ksh" | "mksh" | "zsh");
-        is_shell.then(|| ((last_segment(program) != "sh").then_some(program), flags))
+        // what `env` is told besides would be lost
+        let is_plain = self.0.split_whitespace().take(2).any(|word| word == program);
+        (is_shell(program) && is_plain).then(|| ((last_segment(program) != "sh").then_some(program), flags))
     }
 
     /// The shell that a script asks for, if it is not the one that all steps have.
@@ -146,10 +260,23 @@ mod tests {
     }
 
     #[test]
-    fn what_no_shell_reads_is_refused() {
+    fn another_language_has_its_interpreter() {
+        for (line, words, program) in [
+            ("#!/usr/bin/perl -w", "/usr/bin/perl -w", "/usr/bin/perl"),
+            ("#!/usr/bin/env python3", "env python3", "python3"),
+            ("#!/usr/bin/env -S TZ=UTC python3 -u", "env TZ=UTC python3 -u", "python3"),
+        ] {
+            let script = ScriptFile::of(format!("{line}\r\n1\r\n").as_bytes()).expect("a script");
+            assert_eq!(script.program(), Some(program));
+            assert_eq!(script.interpreter.expect("words").join(" "), words);
+        }
+    }
+
+    #[test]
+    fn what_no_program_reads_is_refused() {
         let long = "x".repeat(MAX_SCRIPT_FILE + 1);
         for text in [
-            "#!/usr/bin/python3\n",
+            "#!/usr/bin/env\n",
             "#!/usr/bin/env -S bash -e\n",
             "#!/bin/bash -c x\n",
             "#!/bin/sh -i\n",

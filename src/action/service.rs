@@ -1,5 +1,5 @@
-//! `service`: a service is started, stopped, restarted or reloaded, and enabled or disabled. The state that is read back
-//! until it has held for a second is believed, not the exit code of the manager's tool.
+//! `service`: a service is started, stopped, restarted or reloaded, enabled or disabled, and masked. The state that is
+//! read back until it has held for a second is believed, not the exit code of the manager's tool.
 
 use std::time::Duration;
 
@@ -30,6 +30,7 @@ pub struct Service {
     wait: bool,
     kill_after: Option<Duration>,
     enabled: Option<bool>,
+    masked: Option<bool>,
 }
 
 /// A service and its state.
@@ -47,11 +48,13 @@ struct Fields {
     kill_after: Option<Sp<Dur>>,
     /// Whether it starts at boot.
     enabled: Option<bool>,
+    /// Whether nothing can start it, not even another unit; only systemd has masks.
+    masked: Option<Sp<bool>>,
 }
 
 pub(super) const ENTRY: Entry = Entry {
     key: "service",
-    about: "Starts, stops, restarts or reloads a service, or sets whether it starts at boot.",
+    about: "Starts, stops, restarts, reloads or masks a service, or sets whether it starts at boot.",
     effect: "idempotent; `restarted` and `reloaded` act each time",
     example: "id: web\nhosts: web\nsudo: true\nservice: { name: web, state: started, enabled: true }\n",
     schema: |g| g.subschema_for::<Fields>(),
@@ -60,7 +63,7 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
-    let Fields { name, state, wait, kill_after, enabled } = text::decode(tree, diags)?;
+    let Fields { name, state, wait, kill_after, enabled, masked } = text::decode(tree, diags)?;
     let starts = matches!(state.as_ref().map(|state| state.value), Some(Wanted::Started | Wanted::Restarted));
     if let (Some(wait), false) = (&wait, starts) {
         diags.error("not-on-this", wait.span, "`wait` needs `state: started` or `state: restarted`").help("remove it");
@@ -69,17 +72,23 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     if let (Some(kill_after), false) = (&kill_after, stops) {
         diags.error("not-on-this", kill_after.span, "`kill_after` needs `state: stopped`").help("remove it");
     }
-    if state.is_none() && enabled.is_none() {
+    if let Some(masked) = masked.filter(|masked| masked.value && (enabled == Some(true) || (state.is_some() && !stops)))
+    {
+        let message = "a masked service can be neither started nor enabled";
+        diags.error("not-together", masked.span, message).help("write `state: stopped`, or `masked: false`");
+    }
+    let masked = masked.map(|masked| masked.value);
+    if state.is_none() && enabled.is_none() && masked.is_none() {
         if !diags.has_errors_within(tree.span) {
             diags
                 .error("no-state", tree.span, "no state is set for this service")
-                .help("add `state: started|stopped|restarted|reloaded` or `enabled: true|false`");
+                .help("add `state: started|stopped|restarted|reloaded`, `enabled: true|false` or `masked: true|false`");
         }
         return None;
     }
     let wait = wait.is_none_or(|wait| wait.value);
     let kill_after = kill_after.map(|after| after.value.0);
-    Some(Box::new(Service { name, state: state.map(|s| s.value), wait, kill_after, enabled }))
+    Some(Box::new(Service { name, state: state.map(|s| s.value), wait, kill_after, enabled, masked }))
 }
 
 impl Action for Service {
@@ -116,11 +125,13 @@ impl Action for Service {
             None => format!("{now}, without waiting until it is ready"),
         });
         let boot = self.enabled.map(|on| if on { "enables" } else { "disables" });
-        Description::new(match (now, boot) {
-            (Some(now), Some(boot)) => format!("{now}; {boot} it at boot"),
-            (None, Some(boot)) => format!("{boot} the service {name} at boot"),
-            (now, None) => now.unwrap_or_default(),
-        })
+        let mut parts = Vec::from_iter(now);
+        let mask = self.masked.map(|on| if on { ("masks", ", so that nothing can start it") } else { ("unmasks", "") });
+        for (verb, rest) in boot.map(|verb| (verb, " at boot")).into_iter().chain(mask) {
+            let it = if parts.is_empty() { format!("the service {name}") } else { "it".to_owned() };
+            parts.push(format!("{verb} {it}{rest}"));
+        }
+        Description::new(parts.join("; "))
     }
 
     fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {
@@ -141,6 +152,7 @@ impl Action for Service {
             wait: self.wait,
             kill_after: self.kill_after,
             enabled: self.enabled,
+            masked: self.masked,
             manager: cx.login.service_manager.clone().unwrap_or_default(),
             work: cx.login.work(cx.timeout),
         }))
@@ -155,6 +167,7 @@ struct Change {
     wait: bool,
     kill_after: Option<Duration>,
     enabled: Option<bool>,
+    masked: Option<bool>,
     manager: String,
     work: Work,
 }
@@ -162,18 +175,26 @@ struct Change {
 /// Prints the state before and after.
 const CHANGE: &str = include_str!("service/change.sh");
 
+/// Prints the state, unless `$3` asks for a mask that the manager does not have.
+const LOOK: &str = r#"
+manager "$2"
+can_mask "${3-}"
+state "$1"
+"#;
+
 /// In front of [`CHANGE`] for `kill_after`.
 const KILL: &str = include_str!("service/kill.sh");
 
 /// In front of [`CHANGE`] to undo it: the wish is the state that was kept.
 const UNDO: &str = r#"
 if [ ! -e "$refloat_kept" ]; then manager "$2"; s=$(state "$1"); echo "$s"; echo "$s"; exit 0; fi
-read -r was_run was_enabled _ <"$refloat_kept"
+read -r was_run was_enabled _ _ _ was_mask <"$refloat_kept"
 levels=$(sed 1d "$refloat_kept")
 refloat_kept=
 case $was_run in running) w=started;; stopped) w=stopped;; *) w=as-before;; esac
 case $was_enabled in yes|no) ;; *) was_enabled=-;; esac
-set -- "$1" "$2" "$w" "$was_enabled" "$5"
+[ -n "${8-}" ] && was_mask=${was_mask:--} || was_mask=
+set -- "$1" "$2" "$w" "$was_enabled" "$5" '' '' "$was_mask"
 "#;
 
 impl Change {
@@ -200,6 +221,10 @@ impl Change {
             None if self.wait => {}
             None => args.push("begun"),
         }
+        if let Some(masked) = self.masked {
+            args.resize(7, "");
+            args.push(if masked { "masked" } else { "-" });
+        }
         Script::new("service", self.text(if kill_after.is_some() { KILL } else { "" }), &args)
     }
 
@@ -209,7 +234,7 @@ impl Change {
         let soon = (!self.wait).then_some("not waited for");
         let kill = self.kill_after.map(|after| format!("killed after {} if needed", seconds(after)));
         let words = self.state.map(Wanted::word).into_iter().chain(soon).chain(kill.as_deref()).chain(enabled);
-        words.collect::<Vec<_>>().join(", ")
+        words.chain(self.masked.map(|masked| if masked { "masked" } else { "unmasked" })).collect::<Vec<_>>().join(", ")
     }
 
     /// The state before and after.
@@ -231,7 +256,8 @@ impl Change {
             Some(Wanted::Stopped) => state.run == manager::RunStatus::Stopped,
             Some(Wanted::Restarted | Wanted::Reloaded) => false,
         };
-        runs && self.enabled.is_none_or(|enabled| state.enabled == Some(enabled))
+        let mask = self.masked.is_none_or(|masked| state.mask.as_deref() == masked.then_some("masked"));
+        runs && mask && self.enabled.is_none_or(|enabled| state.enabled == Some(enabled))
     }
 }
 
@@ -254,8 +280,8 @@ impl Ready for Change {
 
     fn check<'a>(&'a self, look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
         Box::pin(async move {
-            let script = manager::script("manager \"$2\"\nstate \"$1\"\n");
-            let script = Script::new("service-state", script, &[&self.name, &self.manager]);
+            let mut script = Script::new("service-state", manager::script(LOOK), &[&self.name, &self.manager]);
+            script.args.extend((self.masked == Some(true)).then(|| "masked".to_owned()));
             let answer = look.ask(&script.ask(&self.work)).await?;
             let line = String::from_utf8_lossy(&answer.stdout).into_owned();
             Ok(match manager::parse(&line) {
@@ -300,7 +326,7 @@ impl Ready for Change {
             let work = Work { kept: applied.to_vec(), ..script.work(&self.work) };
             let done = super::succeed(writer.run(&work, None).await?, &work)?;
             let (before, after) = self.states(&done)?;
-            let changed = (before.run, before.enabled) != (after.run, after.enabled);
+            let changed = (before.run, before.enabled, &before.mask) != (after.run, after.enabled, &after.mask);
             let result = Value::map([("state".to_owned(), Value::str(after.word()))]);
             Ok(Applied { printed: done.into(), ..Applied::new(changed, result) })
         })
@@ -311,6 +337,10 @@ impl Ready for Change {
             Some("running") => format!("start the service {}, it was running", self.name),
             Some("stopped") => format!("stop the service {}, it was stopped", self.name),
             Some(_) | None => format!("restore the service {} to what it was", self.name),
+        };
+        let run = match self.masked {
+            Some(_) => format!("mask {} if {kept} has the word `masked`, else unmask it; {run}", self.name),
+            None => run,
         };
         Some(match self.enabled {
             Some(_) => format!("{run}; enable it if the second word in {kept} is `yes`, disable it if it is `no`"),

@@ -41,6 +41,7 @@ pub struct Machine {
 pub struct Service {
     pub running: bool,
     pub enabled: bool,
+    pub masked: bool,
 }
 
 /// The state before the change of a unit.
@@ -48,6 +49,10 @@ pub struct Service {
 pub enum Kept {
     /// What was at the path.
     Item(Option<Item>),
+    /// The file, and the digest of what an edit made of it.
+    Edited(Item, String),
+    /// What was at these paths.
+    Items(Vec<(String, Item)>),
     Service(Service),
     /// It was not moved yet.
     Moved,
@@ -126,7 +131,7 @@ impl Machine {
     pub fn boot(&mut self) {
         self.boots += 1;
         self.processes.clear();
-        self.services.values_mut().for_each(|service| service.running = service.enabled);
+        self.services.values_mut().for_each(|service| service.running = service.enabled && !service.masked);
     }
 
     /// Sets the state of a service and its processes.

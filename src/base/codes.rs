@@ -117,7 +117,7 @@ pub const CODES: &[Code] = &[
     error("no-runbook", "no runbook was found"),
     error("no-secret", "a secret cannot be read"),
     error("no-settle", "an expected line needs `settle`"),
-    error("no-state", "a service has neither `state` nor `enabled`"),
+    error("no-state", "a service or `permissions` has nothing to set"),
     error("no-such-fault", "a lab does not support this fault"),
     error("no-such-position", "a list of hosts is too short"),
     error("no-target", "the used runbook has no target `hosts`"),

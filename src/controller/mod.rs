@@ -3,6 +3,7 @@
 pub mod files;
 pub mod login;
 pub mod program;
+pub mod project;
 pub mod secrets;
 pub mod trust;
 

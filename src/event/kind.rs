@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::approval::Vote;
 use super::blob::BlobRef;
-use super::note::Note;
+use super::note::{Note, Shown};
 use super::outcome::{Forecast, Outcome, StepOutcome};
 use super::question_key::QuestionKey;
 use super::run::{Closed, Opened, Resumed};
@@ -251,12 +251,20 @@ impl EventKind {
         }
     }
 
+    /// The step, the origin and the text of what a step shows.
+    #[must_use]
+    pub fn shown(&self) -> Option<(&str, &Shown, &Redacted)> {
+        let Self::Noted { step: Some(step), text, note: Some(Note::Shown(shown)), .. } = self else { return None };
+        Some((step, shown, text))
+    }
+
     /// The bytes beside the journal that this event names.
     #[must_use]
     pub fn blob(&self) -> Option<&BlobRef> {
         match self {
             Self::RunOpened(opened) => Some(&opened.stored),
             Self::UnitOutput { blob, .. } => Some(blob),
+            Self::Noted { note: Some(Note::Shown(shown)), .. } => shown.whole.as_ref(),
             Self::RunResumed(_)
             | Self::HostReached { .. }
             | Self::HostUnreachable { .. }

@@ -33,7 +33,7 @@ pub use blob::BlobRef;
 pub use dry_run::{BlockedStep, Change, Obstacle, Symptom, WORDING};
 pub use illegal::Illegal;
 pub use kind::{Answer, Event, EventKind, GuardVerdict, Outputs};
-pub use note::{Note, RoundEnd};
+pub use note::{Note, RoundEnd, Shown};
 pub use outcome::{Forecast, Outcome, SkipReason, StepOutcome};
 pub use question::Question;
 pub use question_key::{QuestionKey, QuestionKind};

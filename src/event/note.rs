@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::blob::BlobRef;
 use super::kind::EventKind;
 use crate::base::secret::Redacted;
 
@@ -23,6 +24,8 @@ pub enum Note {
     TakenOver { run: String },
     /// The drill around the run found something that it did not expect.
     DrillFailed,
+    /// The text is for showing as it is: the output of a step, or the lines that an edit has changed.
+    Shown(Shown),
     /// A round of a `repeat` ended, and how for each host (`""`: of a step without hosts). The first has the index 0.
     RoundEnded { index: u32, hosts: BTreeMap<String, RoundEnd> },
 }
@@ -37,6 +40,19 @@ pub enum RoundEnd {
     Again,
     /// They do not hold, and no round is left.
     Spent,
+}
+
+/// Where a text that is shown comes from.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Shown {
+    pub host: String,
+    /// The stream, the probe, or the edited file.
+    pub name: Redacted,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub diff: bool,
+    /// All of it, if the text is cut.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub whole: Option<BlobRef>,
 }
 
 impl Note {

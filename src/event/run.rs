@@ -42,6 +42,9 @@ pub struct Opened {
     /// The files that it was planned from; runs of drills have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
+    /// The project's folder, in which commands on the controller run. Without it they run in `/`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub folder: Option<Redacted>,
     /// The step at which it began, when that is not the first: `--from`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,

@@ -31,6 +31,7 @@ use super::hosts::Hosts;
 use super::memory::Memory;
 use super::outputs;
 use super::place::Place;
+use super::show;
 
 /// How much of an output stands in the journal itself; the whole lies beside it.
 const TAIL: usize = 400;
@@ -221,6 +222,10 @@ impl<'a> Units<'a> {
             let tail = String::from_utf8_lossy(&masked[masked.len().saturating_sub(TAIL)..]).into_owned();
             let output = EventKind::UnitOutput { key, stream, blob, omitted, tail: self.log.redactor().redact(tail) };
             self.log.write([output]).await?;
+        }
+        show::printed(self.log, step, &part.placement.subject, printed).await?;
+        if let Some(note) = &printed.note {
+            self.log.note(Some(&step.path), format!("{}: {note}", part.writer.host())).await?;
         }
         if printed.background {
             let text = format!("{}: a background process that it started still runs", part.writer.host());

@@ -21,6 +21,7 @@ use super::halt::{Halt, Stop, StopKind};
 use super::outputs;
 use super::place::Place;
 use super::run::Run;
+use super::show;
 
 type Values = IndexMap<String, Value>;
 
@@ -62,6 +63,9 @@ impl Run {
                     return Err(Halt::from(stop));
                 }
             };
+            for (name, value) in found.iter().flatten() {
+                show::value(&self.log, step, &placement.subject, name, value).await?;
+            }
             let (outcome, outputs) = match &found {
                 Ok(values) if !step.sensitive => (Outcome::Ok, outputs::written(values, self.redactor())),
                 Ok(_) => (Outcome::Ok, outputs::written([], self.redactor())),

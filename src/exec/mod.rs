@@ -59,6 +59,7 @@ mod rounds;
 mod run;
 mod runbook_lock;
 mod sensitive;
+mod show;
 mod skip;
 mod survey;
 mod symptom;

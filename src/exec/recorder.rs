@@ -27,7 +27,7 @@ pub(super) fn hear(log: &RunLog) -> Recorder {
                 let mut told = program((work.call, &work.script, work.argv.as_deref()), said);
                 told["unit"] = unit.to_string().into();
                 told["part"] = work.part.into();
-                if work.call == "file-stage" && work.stdin.len() < MOST {
+                if work.call == "file-stage" && !work.secret && work.stdin.len() < MOST {
                     told["stdin"] = String::from_utf8_lossy(&work.stdin).into();
                 }
                 told

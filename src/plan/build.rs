@@ -57,6 +57,7 @@ pub fn build(
     );
     let (digest, stored) = (stored.name(), stored.bytes());
     Some(Plan {
+        file: Some(sources.get(runbook.name.span.source).name.to_string()),
         runbook,
         inventory,
         params: resolved.params,

@@ -37,6 +37,19 @@ pub(super) fn found(
     walk.found()
 }
 
+/// Whether a runbook speaks of hosts other than the controller.
+#[must_use]
+pub fn needs_inventory(runbook: &Runbook) -> bool {
+    let (none, limit) = (Inventory::default(), Limit::default());
+    let mut walk = Walk::new(&none, IndexMap::new(), Some(&limit));
+    for (name, target) in &runbook.targets {
+        let hosts = walk.resolve(&target.selector);
+        walk.targets.insert(name.clone(), hosts);
+    }
+    runbook.steps.iter().for_each(|step| walk.step(step));
+    walk.found.names_nobody || runbook.params.values().any(|param| param.limits.kind.value.is_target())
+}
+
 /// The hosts that guards and probes of these steps ask, without those that the steps are about. `targets` are then also
 /// those that were picked before.
 #[must_use]
@@ -69,6 +82,8 @@ pub(super) struct Found {
     pub(super) empty: BTreeSet<String>,
     /// Whether a step is about a host of the inventory, within the limit.
     has_work: bool,
+    /// Whether a selector comes to no host.
+    names_nobody: bool,
     /// What needs hosts that the limit leaves out.
     refused: Vec<Diagnostic>,
 }
@@ -111,7 +126,9 @@ impl<'a> Walk<'a> {
         let is_empty = |name: &Sp<String>| self.inventory.group(name).is_some_and(|group| group.hosts.is_empty());
         self.found.empty.extend(selector.names().into_iter().filter(is_empty).map(|name| name.value));
         // a selector that cannot be resolved was reported by `validate`
-        selector.resolve(&names).unwrap_or_default()
+        let hosts = selector.resolve(&names).unwrap_or_default();
+        self.found.names_nobody |= hosts.is_empty();
+        hosts
     }
 
     fn add(&mut self, selector: &Selector) {

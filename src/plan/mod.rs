@@ -33,7 +33,7 @@ mod view;
 pub use build::build;
 pub use describe::describe;
 pub use drift::{Drift, Now, drift};
-pub use hosts::{asked_by, touched};
+pub use hosts::{asked_by, needs_inventory, touched};
 pub use items::NoItems;
 pub use limit::Limit;
 pub use model::{Given, Plan, Secrets};

@@ -35,6 +35,8 @@ pub struct Given<'a> {
 #[derive(Debug)]
 pub struct Plan {
     pub runbook: Runbook,
+    /// The file that it was read from; a restored plan has none.
+    pub file: Option<String>,
     pub inventory: Inventory,
     /// The values of the params that are no targets.
     pub params: IndexMap<String, Value>,

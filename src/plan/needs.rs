@@ -8,14 +8,16 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 
 use crate::action::fleet::Placement;
-use crate::action::{Action, Effect, Holes, Ready};
+use crate::action::guard::Guard;
+use crate::action::probe::Probe;
+use crate::action::{Action, Effect, Holes, Invoked, Program, Ready};
 use crate::inventory::Selector;
-use crate::runbook::{Body, OnFailure, Pick, Step, Use};
+use crate::runbook::{Body, OnFailure, Pick, Step, Use, Wait};
 use crate::template::{Context, EvalErrorKind, Value};
 use crate::transport::{LogSource, MAX_SCRIPT};
 
 use super::condition::{Condition, condition};
-use super::render::{cwd, log_of, prepare, user};
+use super::render::{below, cwd, log_of, prepare, project_folder, user};
 use super::{Items, Plan, RunScope};
 
 /// What a step needs on a host.
@@ -305,15 +307,23 @@ impl<'a> Walk<'a, '_> {
     fn one(&self, step: &'a Step, placement: Placement, around: &Around<'a>) -> PlacedStep<'a> {
         let user = user(step, &placement, self.scope);
         let mut needs = vec![Needed::User];
-        needs.extend(cwd(step, &placement.subject, self.scope).map(Needed::Folder));
+        let cwd = cwd(step, &placement, self.scope);
+        needs.extend(cwd.clone().map(Needed::Folder));
         let action: Option<&dyn Action> = if let Body::Action(action) = &step.body { Some(&**action) } else { None };
         let reads = action.is_none_or(|action| action.effect() == Effect::Reads);
         if !reads {
             needs.push(Needed::Spool);
         }
         // with another PATH it is not known what is found
-        let programs = action.filter(|_| !step.surroundings.env.contains_key("PATH")).map(Action::programs);
-        needs.extend(programs.unwrap_or_default().into_iter().map(Needed::Program));
+        if !step.surroundings.env.contains_key("PATH") {
+            let folder = cwd.or_else(|| project_folder(&placement, user.as_deref(), self.scope));
+            let programs = action.map(Action::programs).unwrap_or_default().into_iter().chain(self.interpreters(step));
+            needs.extend(
+                programs.map(|name| {
+                    Needed::Program(if name.contains('/') { below(folder.as_deref(), name) } else { name })
+                }),
+            );
+        }
         let action = action.filter(|_| self.renders);
         let render = |holes| action.map(|action| prepare(action, step, &placement, self.scope, holes));
         let (action, unsendable) = match render(Holes::No) {
@@ -332,6 +342,27 @@ impl<'a> Walk<'a, '_> {
         let Around { certain, unless } = around.clone();
         let items = self.scope.items().cloned();
         PlacedStep { step, items, placement, user, certain, if_picked: None, unsendable, unless, needs, action, reads }
+    }
+
+    /// The programs that read the scripts of a step: of its action, and of the probes that it asks on its own host before it
+    /// can have installed them.
+    fn interpreters(&self, step: &Step) -> Vec<String> {
+        let (action, probes): (_, Vec<&Probe>) = match &step.body {
+            Body::Action(action) => (action.invoked(), Vec::new()),
+            Body::Gather(probes) => (None, probes.values().collect()),
+            Body::Judge(_, guards) | Body::Wait(Wait { until: guards, .. }) => {
+                (None, guards.iter().filter(|guard| guard.needs_host()).filter_map(Guard::probe).collect())
+            }
+            _ => (None, Vec::new()),
+        };
+        let probes = probes.into_iter().filter(|probe| probe.from.is_none() && !probe.optional);
+        let program = |invoked: Invoked<'_>| match invoked.program {
+            Program::Script(source) if invoked.shell.is_none() => {
+                source.load(|name| self.scope.file(name)).ok()?.program().map(str::to_owned)
+            }
+            _ => None,
+        };
+        action.into_iter().chain(probes.filter_map(Probe::invoked)).filter_map(program).collect()
     }
 
     /// The log of a step's watch, on each host where it is followed.

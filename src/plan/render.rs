@@ -34,9 +34,25 @@ fn default_user(placement: &Placement, scope: &RunScope) -> Option<String> {
     scope.plan().inventory.host(&placement.executor)?.connect.privilege.default_user().map(str::to_owned)
 }
 
-pub(super) fn cwd(step: &Step, host: &str, scope: &RunScope) -> Option<String> {
-    let view = View::new(scope, Some(host), None);
-    step.surroundings.cwd.as_ref()?.render(&view).ok().map(|rendered| rendered.text)
+/// The `cwd` of a step, if it has one that is known.
+pub(super) fn cwd(step: &Step, placement: &Placement, scope: &RunScope) -> Option<String> {
+    let view = View::new(scope, Some(&placement.subject), None);
+    let written = step.surroundings.cwd.as_ref()?.render(&view).ok()?.text;
+    Some(below(project_folder(placement, None, scope).as_deref(), written))
+}
+
+/// The project's folder, for a step on the controller. A user other than the login and root may be unable to enter it.
+pub(super) fn project_folder(placement: &Placement, user: Option<&str>, scope: &RunScope) -> Option<String> {
+    let is_ours = placement.executor == HostName::CONTROLLER && user.is_none_or(|user| user == "root");
+    scope.run().folder.clone().filter(|_| is_ours)
+}
+
+/// A path that may be relative to a folder.
+pub(super) fn below(folder: Option<&str>, path: String) -> String {
+    match folder {
+        Some(folder) if !path.starts_with('/') => format!("{folder}/{}", path.trim_start_matches("./")),
+        _ => path,
+    }
 }
 
 /// The surroundings of a step at a placement: texts in the eyes of the host it is about, what the inventory says of the one on
@@ -56,7 +72,9 @@ pub fn surroundings(step: &Step, placement: &Placement, scope: &RunScope) -> Res
             login.env.insert(name.clone(), SecretString::from(known(value)?));
         }
     }
-    login.cwd = written.cwd.as_ref().map(text).transpose()?;
+    let cwd = written.cwd.as_ref().map(text).transpose()?;
+    login.cwd = cwd.map(|cwd| below(project_folder(placement, None, scope).as_deref(), cwd));
+    login.folder = project_folder(placement, login.user.as_deref(), scope);
     if let Some(host) = scope.plan().inventory.host(&placement.executor) {
         login.shell.clone_from(&host.connect.shell);
         login.service_manager.clone_from(&host.connect.service_manager);

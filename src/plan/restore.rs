@@ -88,6 +88,7 @@ pub fn restore(
     }
     let names = |hosts: &Vec<String>| hosts.iter().map(|host| HostName::from(host.as_str())).collect();
     Some(Plan {
+        file: None,
         runbook,
         inventory,
         params,

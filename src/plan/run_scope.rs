@@ -33,6 +33,8 @@ pub struct RunFacts {
     pub mode: &'static str,
     /// Who runs it.
     pub operator: String,
+    /// The project's folder on the controller; none: its commands run in `/`.
+    pub folder: Option<String>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -211,7 +213,7 @@ impl RunScope {
     #[must_use]
     pub fn offline(plan: Arc<Plan>) -> Self {
         let run =
-            RunFacts { id: "RUN".to_owned(), started_at: "START".to_owned(), mode: "plan", operator: String::new() };
+            RunFacts { id: "RUN".to_owned(), started_at: "START".to_owned(), mode: "plan", ..RunFacts::default() };
         Self { offline: true, ..Self::new(plan, run) }
     }
 

@@ -18,7 +18,7 @@ use crate::text::{Sp, Tree};
 pub struct Inputs<'a> {
     /// The file of the runbook, or its name.
     pub runbook: &'a Path,
-    /// The files or folders of the inventory.
+    /// The files or folders of the inventory; without any, the controller is the only host.
     pub inventory: &'a [PathBuf],
     /// The params that the user sets.
     pub params: &'a [(String, String)],
@@ -48,8 +48,18 @@ pub struct Made {
 
 /// Makes a plan. `None` if there are errors.
 pub fn plan(inputs: Inputs<'_>, sources: &mut Sources, diags: &Diagnostics) -> Option<Made> {
-    let inventory = inventory(inputs.inventory, inputs.read, sources, diags);
+    let inventory = match inputs.inventory {
+        [] => Some(Inventory::of_hosts("none", Vec::new(), &[])),
+        paths => inventory(paths, inputs.read, sources, diags),
+    };
     plan_for(inventory, inputs, sources, diags)
+}
+
+/// Whether a runbook speaks of hosts other than the controller. What is wrong with it is told when it is planned.
+#[must_use]
+pub fn needs_inventory(file: &Path) -> bool {
+    let loaded = runbook(file, None, &mut Sources::default(), &Diagnostics::new());
+    loaded.is_some_and(|loaded| plan::needs_inventory(&loaded.runbook))
 }
 
 /// The same for an inventory that was read into `sources` before.

@@ -12,6 +12,7 @@ use super::Reporter;
 use super::escape::{escape, escape_lines};
 use super::evidence::Evidence;
 use super::run_view::{foreseen, run_view, status};
+use super::shown::{shown, shown_in, shown_lines};
 use super::style::{BOLD, DIM, Look, between, cut};
 use crate::event::{Event, EventKind, Phase, RunState};
 use crate::journal::Head;
@@ -49,12 +50,14 @@ pub struct Checks<W> {
     shown: usize,
     /// Texts that were shown as what is sent.
     sent: HashSet<String>,
+    /// What steps show, until their forecasts are written.
+    output: Vec<Event>,
 }
 
 impl<W: Write + Send> Checks<W> {
     /// Writes to `out`.
     pub fn new(out: W, look: Look, detail: Detail) -> Self {
-        Self { out, look, detail, shown: 0, sent: HashSet::new() }
+        Self { out, look, detail, shown: 0, sent: HashSet::new(), output: Vec::new() }
     }
 
     fn line(&mut self, text: &str) {
@@ -100,6 +103,12 @@ impl<W: Write + Send> Checks<W> {
             if !sends.is_empty() {
                 let sends = self.once(&sends);
                 self.line(&format!("      sends: {}", escape_lines(&sends).join("\n        ")));
+            }
+        }
+        for one in shown(&std::mem::take(&mut self.output)) {
+            self.line(&format!("      {}", self.look.paint(DIM, &escape(&one.heading()))));
+            for line in shown_lines(&one.text) {
+                self.line(format!("        {line}").trim_end());
             }
         }
     }
@@ -161,6 +170,7 @@ impl<W: Write + Send> Reporter for Checks<W> {
             EventKind::Noted { step: None, by: None, text, .. } => {
                 self.line(&format!("  {}", self.look.marked(Mark::Doubt, &escape(text.as_str()))));
             }
+            kind if kind.shown().is_some() => self.output.push(event.clone()),
             EventKind::StepClosed { .. } => self.foreseen(state),
             EventKind::RunClosed(_) => {
                 self.foreseen(state);
@@ -232,6 +242,7 @@ pub fn check_json(state: &RunState) -> serde_json::Value {
         "symptom": state.symptom(),
         "millis": closed.map(|_| millis(state)),
         "foreseen": foreseen.collect::<Vec<_>>(),
+        "shown": shown_in(state),
     })
 }
 

@@ -5,7 +5,7 @@ use crate::base::clock::Timestamp;
 use crate::base::exit::Exit;
 use crate::base::ids::UnitKey;
 use crate::base::secret::Redacted;
-use crate::event::{Answer, Event, EventKind, Forecast, GuardVerdict, Phase, RunState, Stream, Unit, Verdict};
+use crate::event::{Answer, Event, EventKind, Forecast, GuardVerdict, Note, Phase, RunState, Stream, Unit, Verdict};
 use crate::view::{EventView, Mark};
 
 /// What an event says, before its time is known.
@@ -176,6 +176,9 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
         }
         EventKind::NoReturn { step, host, seen } => {
             Words::new(Mark::Doubt, step, host, "past the point of no return: nothing is undone").with(seen)
+        }
+        EventKind::Noted { step, text, note: Some(Note::Shown(shown)), .. } => {
+            Words::new(Mark::Fact, step.as_deref().unwrap_or(""), &shown.host, shown.name.as_str()).with(text)
         }
         EventKind::Noted { step, by, text, .. } => {
             let by = by.as_ref().map_or_else(String::new, |by| format!(" by {by}"));

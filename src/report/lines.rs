@@ -63,7 +63,7 @@ impl<W: Write + Send> Reporter for Plain<W> {
             None => event_views(event, state).map(|view| with_leftovers(view, event, state)).collect(),
         };
         let is_prose = matches!(event.kind, EventKind::Asked { .. } | EventKind::Noted { note: Some(Note::Plain), .. });
-        self.write(views, is_prose && self.steps.is_some());
+        self.write(views, (is_prose && self.steps.is_some()) || event.kind.shown().is_some());
     }
 
     fn tick(&mut self, now: Timestamp, state: &RunState) {

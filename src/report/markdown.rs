@@ -3,8 +3,9 @@
 use super::escape::{escape_lines, in_markdown};
 use super::fold::LIST;
 use super::run::{event_words, when};
+use super::shown::shown_lines;
 use super::style::took;
-use crate::view::{HostState, Mark, Named, ResultView, RunView, StepRun, host_list};
+use crate::view::{HostState, Mark, Named, ResultView, RunView, ShownView, StepRun, host_list};
 
 /// The most entries of a list, and the most lines of an output.
 const MOST: usize = 20;
@@ -33,6 +34,7 @@ pub fn markdown(view: &RunView) -> String {
         ("Params", named(&view.params)),
         ("Steps", format!("| step | hosts | outcome | took |\n|---|---|---|---|{rows}")),
         ("Failures", few(&failures).join("\n\n")),
+        ("Output", view.shown.iter().map(shown).collect::<Vec<_>>().join("\n\n")),
         ("Evidence", list(few(&view.evidence))),
         ("Timeline", list(view.timeline.iter().map(|event| format!("{} {}", when(event), event_words(event))))),
     ];
@@ -65,6 +67,11 @@ fn row(step: &StepRun) -> String {
         step.millis().map(took).unwrap_or_default(),
     ];
     format!("\n| {} |", cells.map(|cell| in_markdown(&cell)).join(" | "))
+}
+
+/// What a step shows, indented like a failure.
+fn shown(one: &ShownView) -> String {
+    format!("**{}**\n\n    {}", in_markdown(&one.heading()), shown_lines(&one.text).join("\n    "))
 }
 
 /// What failed, and the end of its output. The block is indented, since output could close a fence.

@@ -40,6 +40,7 @@ pub mod run_list;
 mod run_view;
 mod runbook;
 mod sections;
+mod shown;
 mod step_lines;
 mod steps;
 mod style;
@@ -69,6 +70,7 @@ pub use reporter::Reporter;
 pub use routine::Verbosity;
 pub use run::{Report, timeline};
 pub use runbook::{runbook_json, runbook_markdown, runbook_text};
+pub use shown::shown_lines;
 pub use style::Look;
 pub use why::{NoUnit, why, why_json, why_text};
 

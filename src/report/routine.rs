@@ -1,6 +1,6 @@
 //! Which events of a run are routine, and which step stands for the steps of a part.
 
-use crate::event::{EventKind, GuardVerdict, Phase, RunState, SkipReason, StepOutcome};
+use crate::event::{EventKind, GuardVerdict, Note, Phase, RunState, SkipReason, StepOutcome};
 
 /// How much of a run is shown while it happens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,6 +20,7 @@ pub(super) fn is_routine(kind: &EventKind) -> bool {
         | EventKind::CursorTaken { .. }
         | EventKind::LogNoted { .. }
         | EventKind::TargetPicked { .. } => true,
+        EventKind::Noted { note: Some(Note::Shown(shown)), .. } => shown.diff,
         EventKind::UnitOutput { omitted, .. } => *omitted == 0,
         EventKind::UnitEnded { outcome, .. } => outcome.is_good(),
         EventKind::GuardJudged { verdict, .. } => *verdict == GuardVerdict::Holds,

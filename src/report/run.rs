@@ -12,6 +12,7 @@ use super::hosts::{CONTROLLER, hosts};
 use super::leftovers::past_views;
 use super::milestones::{milestones, people};
 use super::run_view::{kept, kept_on, kind, run_view, status};
+use super::shown::{shown, shown_lines};
 use super::steps::{Printed, matrix, steps};
 use super::style::{between, pad, time_of_day, took};
 use crate::base::clock::Timestamp;
@@ -66,7 +67,8 @@ impl<'a> Report<'a> {
         let mut evidence = Evidence::default();
         self.events.iter().for_each(|event| evidence.event(event));
         let mut view = run_view(self.state, self.status, &evidence);
-        view.events = past_views(self.events, self.state, |_| true);
+        view.events = past_views(self.events, self.state, |event| event.kind.shown().is_none());
+        view.shown = shown(self.events);
         view.recovery_millis = self.recovery_millis();
         view.facts.extend(view.recovery_millis.map(|millis| Named::new("recovery", took(millis))));
         view.journal = self.head.map(|head| format!("{} after {} events", head.digest, head.seq));
@@ -168,6 +170,13 @@ impl<'a> Report<'a> {
                 line(&row);
             }
         }
+        if !view.shown.is_empty() {
+            line("\noutput");
+        }
+        for one in &view.shown {
+            line(&format!("  {}", escape(&one.heading())));
+            shown_lines(&one.text).iter().for_each(|text| line(&format!("      {text}")));
+        }
         if !view.evidence.is_empty() {
             line("\nevidence");
             view.evidence.iter().for_each(|text| line(&format!("  {}", escape(text))));
@@ -225,6 +234,7 @@ impl<'a> Report<'a> {
             "undone": rows(HostState::Undone),
             "not_started": rows(HostState::NotStarted),
             "duties": duties.collect::<Vec<_>>(),
+            "shown": shown(self.events),
             "events": self.events,
         })
     }

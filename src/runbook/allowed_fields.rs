@@ -4,6 +4,7 @@
 use crate::action::Effect;
 use crate::base::diag::Diagnostics;
 use crate::base::span::Span;
+use crate::inventory::HostName;
 use crate::text::{self, Tree};
 
 use super::model::{Body, Step};
@@ -51,7 +52,11 @@ pub(super) fn check(step: &Step, tree: &Tree, each: Option<(&str, Span)>, tolera
         let help = format!("move `watch` to a step of its own after this one, with `since: {}`", step.id.value);
         diags.error("not-on-this", watch.span, message).and(span, "hosts may fail here").help(help);
     }
+    cwd(step, diags);
     without_effect(step, tree, diags);
+    if let (true, Some(span)) = (step.show && step.sensitive, at("show")) {
+        diags.error("not-together", span, "a `sensitive` step shows nothing").help("remove `show` or `sensitive`");
+    }
     if let Some(span) = at("retry") {
         retry(step, span, diags);
     }
@@ -87,6 +92,19 @@ fn one_loop(tree: &Tree, around: Option<(&str, Span)>, diags: &Diagnostics) {
         diags
             .error("not-together", span, "`done_when` cannot be used with `repeat`")
             .help("to skip all rounds where it holds already, put this step into a group, and set `done_when` there");
+    }
+}
+
+/// Only on the controller is there a folder for a `cwd` to be relative to.
+fn cwd(step: &Step, diags: &Diagnostics) {
+    let Some(cwd) = &step.surroundings.cwd else { return };
+    let may_be_relative = match step.flow.run_on.as_ref().or(step.hosts.as_ref()) {
+        Some(hosts) if hosts.single_name() == Some(HostName::CONTROLLER) => true,
+        Some(_) if matches!(step.body, Body::Action(_)) => false,
+        _ => step.probes().is_empty(),
+    };
+    if (!may_be_relative || cwd.source().starts_with('~')) && !diags.has_errors_within(cwd.source().span) {
+        crate::action::absolute([cwd], diags);
     }
 }
 
@@ -178,6 +196,11 @@ fn fields(step: &Step) -> Vec<(&'static str, bool, Option<&'static str>)> {
             Some("only `run` has an `idle_timeout`; every action has a `timeout`"),
         ),
         ("parse", action && ["run", "http"].contains(&body.key()), Some(parse(body))),
+        (
+            "show",
+            body.key() == "run" || matches!(body, Body::Gather(_)),
+            Some("set it on a `run` or `gather` step; a `note` shows any value"),
+        ),
         ("outputs", action, outputs(body)),
         ("undo", action || (group && step.undo.is_auto()), None),
         ("no_return", action || group || part, Some("set it on the action that cannot be undone")),

@@ -177,6 +177,8 @@ pub struct Step {
     pub reach: Reach,
     /// Whether its output is neither shown nor kept.
     pub sensitive: bool,
+    /// Whether its output is shown on screen and in the report.
+    pub show: bool,
     /// What it does. An empty group stands for what could not be understood.
     pub body: Body,
 }

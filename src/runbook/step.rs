@@ -81,6 +81,9 @@ pub(super) struct Fields {
     /// Do not show or store the output.
     #[serde(default)]
     sensitive: bool,
+    /// Show the output of `run`, or the values of `gather`, on screen and in the report.
+    #[serde(default)]
+    show: bool,
 }
 
 /// What a step inherits from its group.
@@ -199,6 +202,7 @@ impl Decoder<'_> {
             on_failure: fields.on_failure,
             reach: inner.reach,
             sensitive: fields.sensitive,
+            show: fields.show,
             body,
             id,
         };

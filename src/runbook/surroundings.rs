@@ -135,7 +135,6 @@ impl Surroundings {
                     .help("use letters, digits and `_`, and no digit first");
             }
         }
-        crate::action::absolute(&cwd, diags);
         if let Some(zero) = timeout.as_ref().filter(|timeout| timeout.value.0.is_zero()) {
             let message = "expected a timeout greater than 0";
             diags.error("wrong-value", zero.span, message).help("write for example `timeout: 30s`");

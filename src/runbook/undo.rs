@@ -104,6 +104,7 @@ impl Decoder<'_> {
             on_failure: None,
             reach: inner.reach,
             sensitive: false,
+            show: false,
             body,
         })))
     }

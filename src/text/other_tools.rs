@@ -13,13 +13,21 @@ pub(super) struct Answer {
 
 /// The answer to a key in a map that knows these keys.
 pub(super) fn answer(key: &str, known: &[&str]) -> Option<&'static Answer> {
-    let (_, answer) = ANSWERS.iter().find(|(keys, answer)| keys.contains(&key) && known.contains(&answer.ours))?;
-    Some(answer)
+    let found = ANSWERS.iter().find(|(keys, answer)| keys.contains(&module(key)) && known.contains(&answer.ours));
+    found.map(|(_, answer)| answer)
+}
+
+/// A module of Ansible without its collection: `service` of `ansible.builtin.service`.
+pub(super) fn module(key: &str) -> &str {
+    match key.split('.').collect::<Vec<_>>()[..] {
+        [_, _, module] => module,
+        _ => key,
+    }
 }
 
 /// The known key that an unknown one stands for: it is misspelled, or is the word of another tool.
 pub(super) fn meant<'a>(unknown: &str, known: &[&'a str]) -> Option<&'a str> {
-    answer(unknown, known).map(|answer| answer.ours).or_else(|| nearest(unknown, known.iter().copied()))
+    answer(unknown, known).map(|answer| answer.ours).or_else(|| nearest(module(unknown), known.iter().copied()))
 }
 
 const fn write(ours: &'static str, help: &'static str) -> Answer {
@@ -100,13 +108,24 @@ const ANSWERS: &[(&[&str], Answer)] = &[
     (&["apt", "dnf", "package", "yum"], write("run", "write `run: apt-get install -y web`")),
     (&["copy"], write("file", "write `file: { path: /etc/web.conf, upload: web.conf }`, a file beside the runbook")),
     (
-        &["template", "lineinfile", "blockinfile"],
+        &["lineinfile", "replace"],
+        write("edit", "write `edit: { path: /etc/web.conf, matches: '^workers ', line: workers 8 }`"),
+    ),
+    (&["ini_file"], write("edit", "write `edit: { path: /etc/web.ini, section: main, key: workers, value: 8 }`")),
+    (&["chown", "chmod"], write("permissions", "write `permissions: { path: /srv/web, owner: web, recursive: true }`")),
+    (
+        &["file"],
+        write("file", "write `file: { path: /etc/web.conf, state: absent }`, or `directory`, `link` or `permissions`"),
+    ),
+    (&["pause"], write("pause", "write `pause: 30s`, or `confirm` to wait for a person")),
+    (
+        &["template", "blockinfile"],
         write(
             "file",
             "write `file: { path: /etc/web.conf, template: web.conf.hbs }`, a file in the folder `templates`",
         ),
     ),
-    (&["systemd", "systemd_service"], write("service", "write `service: { name: web, state: restarted }`")),
+    (&["service", "systemd", "systemd_service"], write("service", "write `service: { name: web, state: restarted }`")),
     (&["uri"], write("http", "write `http: { url: \"http://127.0.0.1:8080/leave\", method: PUT }`")),
     (&["fetch"], write("download", "write `download: { path: /etc/web.conf, as: web.conf }`")),
     (
@@ -130,6 +149,13 @@ const ANSWERS: &[(&[&str], Answer)] = &[
     (&["executable"], write("shell", "write `shell: bash`")),
     (&["src"], write("upload", "write `upload: web.conf`, or `template: web.conf.hbs`")),
     (&["src"], write("to", "write `to: /srv/web/releases/2`")),
+    (&["regexp"], write("matches", "write `matches: '^workers '`")),
+    (&["option"], write("section", "write `key: workers`")),
+    (&["recurse"], write("recursive", "write `recursive: true`")),
+    (
+        &["recurse", "recursive"],
+        write("upload", "remove it: `permissions` sets the owner of a tree, and `directory` deletes one"),
+    ),
     (&["dest"], write("path", "write `path: /etc/web.conf`")),
     (&["daemon_reload"], write("enabled", "write a step with `run: systemctl daemon-reload`")),
     (&["status_code"], write("ok_status", "write `ok_status: [ 200 ]`")),
@@ -148,6 +174,8 @@ mod tests {
         assert_eq!(ours("name", &["id", "title", "steps"]), Some("title"));
         assert_eq!(ours("become", &["sudo", "env"]), Some("sudo"));
         assert_eq!(ours("become", &["address", "user"]), None);
+        assert_eq!(ours("ansible.builtin.service", &["run", "service"]), Some("service"));
+        assert_eq!(ours("community.general.ini_file", &["edit", "file"]), Some("edit"));
         assert_eq!(ours("colour", &["title"]), None);
     }
 

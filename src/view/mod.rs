@@ -31,8 +31,8 @@ pub use progress::{HostGroup, HostLine, Progress, RunningStep};
 pub use readiness::{LastDrill, Readiness, ReadinessRow, ReadinessView, diagnoses};
 pub use recovery_times::{Durations, RecoveryMonth, RecoveryTimes};
 pub use run::{
-    Answer, Cell, EventView, HostColumn, InventoryHost, OutputView, Period, ResultView, RunKind, RunView, StepEvidence,
-    StepRun,
+    Answer, Cell, EventView, HostColumn, InventoryHost, OutputView, Period, ResultView, RunKind, RunView, ShownView,
+    StepEvidence, StepRun,
 };
 
 /// The parts of a view that a document has, in this order.

@@ -66,6 +66,8 @@ pub struct RunView {
     pub matrix: Vec<HostColumn>,
     /// `evidence`, by the step that saw it.
     pub step_evidence: Vec<StepEvidence>,
+    /// What its steps show: output, and the lines that edits have changed.
+    pub shown: Vec<ShownView>,
     /// The events that are not routine.
     pub timeline: Vec<EventView>,
     /// What people did.
@@ -177,6 +179,29 @@ pub struct OutputView {
     pub text: String,
     /// Why the text is not all of it.
     pub note: Option<&'static str>,
+}
+
+/// What a step shows, of the hosts on which that is the same.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct ShownView {
+    /// The step.
+    pub step: String,
+    /// The hosts.
+    pub hosts: Vec<String>,
+    /// The stream, the probe, or the edited file.
+    pub name: String,
+    /// Whether the text is the lines that went and came.
+    pub diff: bool,
+    /// The text. If it is cut, its last line says where the whole is.
+    pub text: String,
+}
+
+impl ShownView {
+    /// `disk on web-1, web-2: stdout`.
+    #[must_use]
+    pub fn heading(&self) -> String {
+        format!("{} on {}: {}", self.step, host_list(&self.hosts, 400), self.name)
+    }
 }
 
 /// What the guards and watches of a step saw.

@@ -6,6 +6,8 @@ mod asides;
 mod attributes;
 mod conformance;
 mod containers;
+mod controller;
+mod edits;
 mod ends;
 mod files;
 mod gates;
@@ -18,10 +20,13 @@ mod parts;
 mod paths;
 mod reach;
 mod runs;
+mod scripts;
 mod secrets;
 mod services;
+mod shown;
 mod silences;
 mod statuses;
+mod trees;
 mod uses;
 mod wholes;
 mod written;
@@ -85,7 +90,17 @@ impl Bench {
         self.ran(&ran, steps)
     }
 
-    /// The same, on hosts that another run has left locked.
+    /// `refloat check --diff` of these steps.
+    pub fn check(&self, steps: &str) -> CommandOutput {
+        self.refloat(&["check", "book.yaml", "-i", "inventory.yaml", "--diff"], steps)
+    }
+
+    /// `refloat undo` of a run.
+    pub fn undo(&self, ran: &Ran) -> CommandOutput {
+        self.env.refloat(&["undo", ran.report["run"].as_str().expect("an id"), "--yes"])
+    }
+
+    /// A run on hosts that another run has left locked.
     pub fn over(&self, owner: &Ran, steps: &str) -> Ran {
         let owner = owner.report["run"].as_str().expect("an id");
         let ran = self.refloat(&["run", "book.yaml", "-i", "inventory.yaml", "--takeover", owner], steps);

@@ -17,10 +17,10 @@ fn a_script_gets_its_arguments_and_its_own_shell() {
     assert_eq!(ran.notes(), ["a b|controller|$(x)|y|in|"]);
     fs::write(bench.beside("scripts/say it.sh"), "echo before; false; echo after").expect("a file");
     bench.run(steps).failed("exit 1");
-    fs::write(bench.beside("scripts/say it.sh"), "#!/usr/bin/perl\nprint 1;").expect("a file");
+    fs::write(bench.beside("scripts/say it.sh"), "#!/bin/sh -i\necho").expect("a file");
     let output = bench.refloat(&["validate", "book.yaml"], steps);
     assert_eq!(output.code, Some(3));
-    assert!(output.err.contains("which is not a shell"), "{output:?}");
+    assert!(output.err.contains("which is not supported"), "{output:?}");
 }
 
 #[test]

@@ -90,6 +90,33 @@ ln -s /etc/sv/on /etc/sv/off /etc/service/
     boots_like_a_machine(&lab);
 }
 
+/// Masks the enabled service `on`, and unmasks it; each is undone.
+fn masks_a_service(lab: &TestLab) {
+    let env = Controller::at(lab);
+    let run = |wish: &str, rest: &str| {
+        let step = format!("{{ id: it, hosts: node-1, sudo: true, service: {{ name: 'on', {wish} }} }}");
+        let book = format!("runbook: test/mask\nrisk: reversible\non_failure: undo\nsteps: [ {step}{rest} ]\n");
+        env.run(&[&env.write("mask.yaml", &book), "-i", &env.inventory()]).said
+    };
+    let is = |state: &str| {
+        root(lab, "node-1", &format!("[ \"$(systemctl is-enabled on || :) $(systemctl is-active on)\" = '{state}' ]"));
+    };
+    let fails = ", { id: check, require: { that: false } }";
+    root(
+        lab,
+        "node-1",
+        "mv /etc/systemd/system/on.service /run/systemd/system/; systemctl daemon-reload; systemctl start on",
+    );
+    run("state: stopped, masked: true", fails).is(1, "stopped, masked");
+    is("enabled active");
+    run("state: stopped, masked: true", "").is(0, "changed");
+    is("masked inactive");
+    run("state: started, masked: false", fails).is(1, "started, unmasked");
+    is("masked inactive");
+    run("state: started, masked: false", "").is(0, "changed");
+    is("enabled active");
+}
+
 #[test]
 fn systemd_hosts_boot() {
     if !systemd() {
@@ -106,6 +133,7 @@ systemctl enable -q on
     root(&lab, "node-1", &format!("{WORKER}{units}"));
     boots_like_a_machine(&lab);
     root(&lab, "node-1", "systemctl is-system-running --wait");
+    masks_a_service(&lab);
 }
 
 #[test]

@@ -40,6 +40,16 @@ fn asking(server: &Server) -> String {
 }
 
 #[test]
+fn the_page_of_a_run_has_what_its_steps_show() {
+    let team = Team::new("");
+    let step = "{ id: look, hosts: web, show: true, gather: { up: { command: 'echo \"<i>$((6 * 7))\"' } } }";
+    team.write("runbooks/db/health.yaml", &format!("runbook: db/health\nrisk: read-only\nsteps: [ {step} ]\n"));
+    let server = team.serve(&[]);
+    let run = server.start_run("ada", "db/health");
+    until("the output", || page(&server, "vera", &format!("/runs/{run}")).contains("<samp>&lt;i&gt;42</samp>"));
+}
+
+#[test]
 fn each_route_is_tried_with_each_role() {
     let team = Team::new("");
     let server = team.serve(&[]);

@@ -5,6 +5,7 @@ use crate::transport::Answer;
 
 pub(super) const CALLS: Simulated = &[
     ("file-compare", |call, host| at_place(call, host, compare)),
+    ("file-read", |call, host| at_place(call, host, read)),
     ("file-stage", |call, host| at_place(call, host, stage)),
     ("file-unstage", |call, host| {
         host.staged.remove(call.arg(1));
@@ -58,6 +59,14 @@ fn place(call: &Call<'_>, host: &Machine) -> Result<PathState, Answer> {
     Ok(PathState { path, now, same, absent })
 }
 
+fn read(_: &Call<'_>, host: &mut Machine, PathState { path, now, .. }: &PathState) -> Answer {
+    if let Some(content) = now.as_ref().and_then(Item::content) {
+        return good(content);
+    }
+    host.unknown.insert(format!("file {path}"));
+    bad(15, format_args!("{path} does not exist; create it with a file step"))
+}
+
 fn compare(_: &Call<'_>, _: &mut Machine, place: &PathState) -> Answer {
     match &place.now {
         _ if place.same => good("same\n"),
@@ -92,20 +101,29 @@ fn put(call: &Call<'_>, host: &mut Machine, place: &PathState, made: Option<Item
     if place.same {
         return good("same\n");
     }
+    let read = call.arg(8);
+    match &place.now {
+        _ if read.is_empty() => call.keep(host, Kept::Item(place.now.clone())),
+        Some(was) if was.holds(read) => call.keep(host, Kept::Edited(was.clone(), call.arg(2).to_owned())),
+        _ => {
+            let why = "has changed since it was read, so it was not edited; run the step again";
+            return bad(14, format_args!("{} {why}", place.path));
+        }
+    }
     if let (Some(was), false) = (&place.now, call.arg(7).is_empty()) {
         host.files.put(call.arg(7), was.clone());
     }
-    call.keep(host, Kept::Item(place.now.clone()));
     host.files.set(&place.path, made);
-    good("changed\n")
+    good([b"changed\n", call.stdin].concat())
 }
 
 fn undo(call: &Call<'_>, host: &mut Machine, PathState { path, now, .. }: &PathState) -> Answer {
-    let was = match call.record(host) {
-        Some(Kept::Item(was)) if was != *now => was,
+    let (was, written) = match call.record(host) {
+        Some(Kept::Item(was)) if was != *now => (was, call.arg(2).to_owned()),
+        Some(Kept::Edited(was, written)) if Some(&was) != now.as_ref() => (Some(was), written),
         _ => return good("same\n"),
     };
-    let ours = |item: &Item| item.holds(call.arg(2)) || was.as_ref().is_some_and(|was| was.content() == item.content());
+    let ours = |item: &Item| item.holds(&written) || was.as_ref().is_some_and(|was| was.content() == item.content());
     if now.as_ref().is_some_and(|item| !ours(item)) {
         return bad(8, format_args!("{path} has been modified since"));
     }

@@ -1,8 +1,8 @@
 //! `command:` what a program says. It runs in the host's runner, without claim or spool; that it only reads is the
 //! author's promise.
 
-use crate::action::script_file::{ScriptFile, Shebang};
-use crate::action::words::{clip, invalid, known, seconds, shell_name, visible};
+use crate::action::script_file::Shebang;
+use crate::action::words::{clip, known, seconds, shell_name, visible};
 use crate::template::Value;
 use crate::transport::Answer;
 
@@ -16,6 +16,7 @@ pub(super) async fn ask(
     Asking { probe, look, login, scope }: Asking<'_>,
 ) -> Result<Found, ProbeError> {
     let mut ask = login.command(probe.timeout);
+    ask.cwd = ask.cwd.or(login.folder.clone());
     let (stdin, shell) = match command {
         Command::Shell { text, stdin, shell } => {
             ask.script = text.render(scope).and_then(visible)?;
@@ -26,12 +27,8 @@ pub(super) async fn ask(
             ask.argv = Some(argv.iter().map(|a| a.render(scope).and_then(visible)).collect::<Result<_, _>>()?);
             (stdin, None)
         }
-        Command::Script { name, args, stdin, shell } => {
-            let content = scope.file(&name.value);
-            let content = content.ok_or_else(|| invalid(format!("there is no file `{}`", name.value)))?;
-            let script = ScriptFile::named(&name.value, &content)?;
-            ask.script = script.signed(&name.value);
-            ask.shell = script.shell.or(ask.shell);
+        Command::Script { source, args, stdin, shell } => {
+            source.load(|name| scope.file(name))?.put_into(&mut ask, source, true)?;
             ask.argv = Some(args.iter().map(|a| a.render(scope).and_then(visible)).collect::<Result<_, _>>()?);
             (stdin, shell.as_ref())
         }

@@ -17,7 +17,7 @@ impl Probe {
                 let words: Vec<&str> = argv.iter().map(|word| word.source().value.as_str()).collect();
                 format!("the program `{}`", words.join(" "))
             }
-            ProbeKind::Command(Command::Script { name, .. }) => format!("the script `{}`", name.value),
+            ProbeKind::Command(Command::Script { source, .. }) => format!("the script `{}`", source.label()),
             ProbeKind::Read(text) => of("the file", text),
             ProbeKind::Path(text) => of("the path", text),
             ProbeKind::Http(request) => format!("the response of {}", request.describe()),
@@ -46,9 +46,9 @@ impl Probe {
                 let words: Option<Vec<String>> = argv.iter().map(|word| said("", word.render(scope))).collect();
                 words.map(|words| format!("program{}", words.concat()))
             }
-            ProbeKind::Command(Command::Script { name, args, .. }) => {
+            ProbeKind::Command(Command::Script { source, args, .. }) => {
                 let words: Option<Vec<String>> = args.iter().map(|word| said("", word.render(scope))).collect();
-                words.map(|words| format!("script {}{}", name.value, words.concat()))
+                words.map(|words| format!("script {}{}", source.label(), words.concat()))
             }
             ProbeKind::Read(text) => said("file", text.render(scope)),
             ProbeKind::Path(text) => said("path", text.render(scope)),

@@ -7,8 +7,9 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::action::check::Observes;
+use crate::action::command::inline_script;
 use crate::action::reach::{Asked, Parts};
-use crate::action::{Invoked, Program};
+use crate::action::{Invoked, Program, Source};
 use crate::base::diag::Diagnostics;
 use crate::base::span::Span;
 use crate::inventory::Selector;
@@ -100,9 +101,8 @@ pub enum Command {
     },
     /// A program and its arguments, no shell involved.
     Argv { argv: Vec<Text<Plain>>, stdin: Option<Text<Plain>> },
-    /// A file beside the runbook.
     Script {
-        name: Sp<String>,
+        source: Source,
         args: Vec<Text<Plain>>,
         stdin: Option<Text<Plain>>,
         /// The shell; else what its first line says, or the host's own.
@@ -158,13 +158,13 @@ pub(in crate::action) struct Fields {
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "probe-command", deny_unknown_fields)]
 pub(in crate::action) struct CommandFields {
-    /// A shell command.
+    /// A shell command, or a script with a `#!` line.
     command: Option<Text<Shell>>,
     /// A program and its arguments, run without a shell.
     argv: Option<Vec<Text<Plain>>>,
-    /// A shell script beside the runbook.
+    /// A script beside the runbook, in any language.
     script: Option<Sp<String>>,
-    /// The arguments of `script`.
+    /// The arguments of a script.
     args: Option<Vec<Text<Plain>>>,
     /// Its standard input.
     stdin: Option<Text<Plain>>,
@@ -326,7 +326,7 @@ impl Probe {
         let (program, shell, stdin) = match command {
             Command::Shell { text, stdin, shell } => (Program::Inline(text), shell.as_ref(), stdin),
             Command::Argv { argv, stdin } => (Program::Argv(argv), None, stdin),
-            Command::Script { name, stdin, shell, .. } => (Program::File(name), shell.as_ref(), stdin),
+            Command::Script { source, stdin, shell, .. } => (Program::Script(source), shell.as_ref(), stdin),
         };
         Some(Invoked { program, shell, stdin: stdin.as_ref(), ok_codes: self.ok.exit_codes() })
     }
@@ -334,7 +334,7 @@ impl Probe {
     /// The script beside the runbook that it runs, if it does.
     #[must_use]
     pub fn script(&self) -> Option<&Sp<String>> {
-        if let ProbeKind::Command(Command::Script { name, .. }) = &self.kind { Some(name) } else { None }
+        if let ProbeKind::Command(Command::Script { source, .. }) = &self.kind { source.name() } else { None }
     }
 
     /// Every text that is rendered before the question; `value` sees the answer and is not among them.
@@ -406,21 +406,30 @@ impl Command {
     fn decode(tree: &Tree, ok: &mut Success, diags: &Diagnostics) -> Option<Self> {
         if !matches!(tree.value, Node::Map(_)) {
             let text = crate::action::command::shell_text(tree, diags)?;
-            return Some(Self::Shell { text, stdin: None, shell: None });
+            return Some(match inline_script(&text, false) {
+                Some(source) => Self::Script { source, args: Vec::new(), stdin: None, shell: None },
+                None => Self::Shell { text, stdin: None, shell: None },
+            });
         }
         let CommandFields { command, argv, script, args, stdin, shell, ok_codes } = text::decode(tree, diags)?;
         ok.add_codes(ok_codes.as_ref(), diags);
-        crate::action::command::args_of_script(tree, script.is_some(), diags);
+        let inline = command.as_ref().and_then(|text| inline_script(text, args.is_some()));
+        crate::action::command::args_of_script(tree, script.is_some() || inline.is_some(), diags);
         if let Some(stdin) = &stdin {
-            let words = command
-                .as_ref()
-                .map(crate::action::command::plain_words)
-                .or_else(|| argv.as_ref().map(|list| list.iter().map(|word| word.source().value.clone()).collect()));
+            let words =
+                command.as_ref().filter(|_| inline.is_none()).map(crate::action::command::plain_words).or_else(|| {
+                    argv.as_ref().map(|list| list.iter().map(|word| word.source().value.clone()).collect())
+                });
             crate::action::command::read_as_program(&words.unwrap_or_default(), stdin, diags);
         }
         match (command, argv, script) {
+            (Some(_), None, None) if let Some(source) = inline => {
+                Some(Self::Script { source, args: args.unwrap_or_default(), stdin, shell })
+            }
             (Some(text), None, None) => Some(Self::Shell { text, stdin, shell }),
-            (None, None, Some(name)) => Some(Self::Script { name, args: args.unwrap_or_default(), stdin, shell }),
+            (None, None, Some(name)) => {
+                Some(Self::Script { source: Source::File(name), args: args.unwrap_or_default(), stdin, shell })
+            }
             (None, Some(argv), None) => {
                 crate::action::command::shell_beside_argv(tree, diags);
                 Some(Self::Argv { argv: crate::action::command::argv(argv, tree.span, diags), stdin })

@@ -1,6 +1,6 @@
 //! The words of `run`, as they are written.
 
-use crate::action::{Description, written};
+use crate::action::{Description, Source, written};
 use crate::template::{Plain, Text};
 
 use super::{RunCommand, What};
@@ -37,9 +37,16 @@ impl RunCommand {
                 Description::with(format!("runs this in {shell}{stdin}"), text.source())
             }
             What::Argv(words) => Description::with(format!("runs this program without a shell{stdin}"), &line(words)),
-            What::Script(name, args) => {
+            What::Script(source, args) => {
                 let with = if args.is_empty() { String::new() } else { format!(" with `{}`", line(args)) };
-                Description::new(format!("runs the script `{}` beside the runbook{with}{stdin}", name.value))
+                match source {
+                    Source::File(name) => {
+                        Description::new(format!("runs the script `{}` beside the runbook{with}{stdin}", name.value))
+                    }
+                    Source::Inline(text) => {
+                        Description::with(format!("runs this in {}{with}{stdin}", source.label()), text)
+                    }
+                }
             }
         }
     }

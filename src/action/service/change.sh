@@ -1,18 +1,19 @@
 # shellcheck shell=sh disable=SC2154
 # What `service` does on a host, behind manager.sh and `limit`, the seconds that there are. Its arguments are the name, the
 # manager, the wish, whether it is to be enabled, how many seconds a service may take that does not stay, `begun` where a
-# start is over when the main process runs, and `kill_after` in milliseconds.
-name=$1 wanted=$3 enabled=$4 patience=$5 begun=${6-} kill_after=${7-} said=
+# start is over when the main process runs, `kill_after` in milliseconds, and the word for its mask, or `-`.
+name=$1 wanted=$3 enabled=$4 patience=$5 begun=${6-} kill_after=${7-} mask=${8-} said=
 manager "$2"
 s=$(state "$name"); before=$s
 case $s in absent*) echo "service $name is not known to $m" >&2; exit 3;; esac
+can_mask "$mask"
 # to be put back when it is undone
 [ -z "$refloat_kept" ] || [ -e "$refloat_kept" ] || { echo "$s"; boot_levels "$name"; } >"$refloat_kept"
 nap() { sleep 0.2 2>/dev/null || sleep 1; }
 uptime() { cut -d. -f1 /proc/uptime; }
 look() {
   s=$(state "$name") || s='unknown ? - - -'
-  read -r run _ main active sub <<EOF
+  read -r run _ main active sub has_mask <<EOF
 $s
 EOF
 }
@@ -54,6 +55,12 @@ held() {
     nap
   done
 }
+# a mask is in the way of all else, so it goes first and comes last. It hides whether the service is enabled
+if [ "$mask" = - ] && look && [ -n "$has_mask" ]; then
+  set_mask -
+  s=$(state "$name")
+  [ -z "$refloat_kept" ] || echo "$s $has_mask" >"$refloat_kept"
+fi
 # a service that must stay down is disabled before it is stopped, one that must stay up is enabled before it is started
 case $enabled.$s in
 yes.*' yes '*|no.*' no '*) ;;
@@ -77,6 +84,7 @@ esac
 [ "$old" != - ] || old=none # it has no process to be told by
 rc=0
 [ -z "$word" ] || held "$word" || rc=5
+case $rc.$mask in 0.masked*) look; [ "$has_mask" = "$mask" ] || set_mask "$mask";; esac
 echo "$before"; state "$name" || :
 [ "$rc" = 0 ] || {
   what=$run; [ "$sub" = - ] || what="$active ($sub)"

@@ -33,6 +33,11 @@ pub(super) fn name(given: &str) -> &'static str {
     named(given).name
 }
 
+/// Whether a manager can mask a service.
+pub(super) fn has_masks(given: &str) -> bool {
+    named(given).functions.contains("set_mask()")
+}
+
 /// The manager's own words for a service that runs, or does not.
 pub(super) fn words(given: &str, running: bool) -> &'static str {
     named(given).words[usize::from(!running)]
@@ -101,6 +106,8 @@ pub struct State {
     pub active: Option<String>,
     /// systemd's `SubState`.
     pub sub: Option<String>,
+    /// `masked`, or `masked-runtime` until the next boot.
+    pub mask: Option<String>,
 }
 
 /// What else is known of a service.
@@ -149,6 +156,7 @@ impl fmt::Display for State {
             RunStatus::Running | RunStatus::Stopped => f.write_str(self.word())?,
         }
         match self.enabled {
+            _ if self.mask.is_some() => f.write_str(", masked"),
             Some(true) => f.write_str(", enabled"),
             Some(false) => f.write_str(", disabled"),
             None => Ok(()),
@@ -174,7 +182,7 @@ pub fn parse(line: &str) -> Option<State> {
     };
     let pid = words.next().and_then(|pid| pid.parse().ok());
     let (active, sub) = (words.next().and_then(word), words.next().and_then(word));
-    Some(State { run, enabled, pid, active, sub })
+    Some(State { run, enabled, pid, active, sub, mask: words.next().and_then(word) })
 }
 
 /// Reads what `facts` prints.
@@ -200,7 +208,7 @@ mod tests {
     fn the_line_of_the_script() {
         let state = parse("running no 73\n").expect("a state");
         let run = RunStatus::Running;
-        assert_eq!(state, State { run, enabled: Some(false), pid: Some(73), active: None, sub: None });
+        assert_eq!(state, State { run, enabled: Some(false), pid: Some(73), active: None, sub: None, mask: None });
         assert_eq!(state.to_string(), "running, disabled");
         assert_eq!(parse("absent ? -").expect("a state").pid, None);
         assert_eq!(parse("walking yes 1"), None);

@@ -3,7 +3,8 @@
 # their names. Such a file defines:
 #   manages       whether it manages the services of this machine
 #   state NAME    prints `running|stopped|changing|absent`, whether it starts at boot as `yes|no|?`, the pid or `-`, and the
-#                 manager's own words for its state and substate, or `-`. It leaves `pid`, and `type` and `user` where the
+#                 manager's own words for its state and substate, or `-`; then the word for its mask, if it has one.
+#                 It leaves `pid`, and `type` and `user` where the
 #                 manager knows them
 #   order WORD    start, stop, restart, reload, enable or disable the service `name`. What is so already is no error. `said`
 #                 is what the manager answered, `limit` how many seconds there are
@@ -19,6 +20,7 @@ common() {
   boot_levels() { :; } # prints what `order enable` needs in `levels`, to enable a service as it was
   main_pid() { :; }    # prints the main process of a service, also while it stops, unless the manager tracks all processes
   kill_service() { kill_remaining; } # kills the service `name`; fails instead if the manager would start it again
+  masks=        # whether it can mask a service; then it defines `set_mask WORD`, with `masked`, a word of `state`, or `-`
   clear_failure() { :; }             # makes the manager forget that the service `name` was killed
 }
 # manager [NAME]: the one that the inventory names, or the first that manages this machine
@@ -30,6 +32,10 @@ manager() {
     fi
   done
   echo "found no service manager ($managers); set connect.service_manager in the inventory" >&2; exit 1
+}
+# can_mask WORD: ends if a mask is wanted that the manager does not have
+can_mask() {
+  [ "$1.$masks" != masked. ] || { echo "$m cannot mask a service; write state: stopped and enabled: false" >&2; exit 6; }
 }
 # what else is known of the service whose state was just read: its type, its user, and the command line of its main process
 facts() {

@@ -6,7 +6,7 @@ use crate::transport::Answer;
 use super::manager;
 
 pub(super) const CALLS: Simulated = &[
-    ("service-state", |call, host| good(state(call, host))),
+    ("service-state", |call, host| cannot_mask(call, call.arg(2)).unwrap_or_else(|| good(state(call, host)))),
     ("service", change),
     ("service-undo", |call, host| {
         let was = match call.record(host) {
@@ -17,6 +17,13 @@ pub(super) const CALLS: Simulated = &[
     }),
 ];
 
+/// The refusal of a manager without masks.
+fn cannot_mask(call: &Call<'_>, mask: &str) -> Option<Answer> {
+    let manager = manager::name(call.arg(1));
+    let why = "cannot mask a service; write state: stopped and enabled: false";
+    (mask == "masked" && !manager::has_masks(manager)).then(|| bad(6, format_args!("{manager} {why}")))
+}
+
 /// The line that `state` prints.
 fn state(call: &Call<'_>, host: &mut Machine) -> String {
     let name = call.arg(0);
@@ -25,9 +32,10 @@ fn state(call: &Call<'_>, host: &mut Machine) -> String {
         return "absent ? - - -\n".to_owned();
     };
     let pid = host.pids(name).first().filter(|_| service.running).map_or("-".to_owned(), u32::to_string);
-    let enabled = if service.enabled { "yes" } else { "no" };
+    let enabled = if service.enabled && !service.masked { "yes" } else { "no" };
     let run = if service.running { "running" } else { "stopped" };
-    format!("{run} {enabled} {pid} {}\n", manager::words(call.arg(1), service.running))
+    let mask = if service.masked { " masked" } else { "" };
+    format!("{run} {enabled} {pid} {}{mask}\n", manager::words(call.arg(1), service.running))
 }
 
 /// Sets the state, and prints it before and after.
@@ -45,6 +53,13 @@ fn change(call: &Call<'_>, host: &mut Machine) -> Answer {
         host.unknown.insert(format!("service {name}"));
         return bad(3, format_args!("service {name} is not known to {}", manager::name(call.arg(1))));
     };
+    if let Some(refusal) = cannot_mask(call, call.arg(7)) {
+        return refusal;
+    }
+    let masked = call.arg(7) == "masked" || (was.masked && call.arg(7).is_empty());
+    if masked && (call.arg(3) == "yes" || call.arg(2) == "restarted" || (call.arg(2) == "started" && !was.running)) {
+        return bad(5, format_args!("service {name} is masked"));
+    }
     let running = match call.arg(2) {
         "started" | "restarted" => true,
         "stopped" => false,
@@ -57,5 +72,5 @@ fn change(call: &Call<'_>, host: &mut Machine) -> Answer {
         _ => was.enabled,
     };
     call.keep(host, Kept::Service(was));
-    set(call, host, Some(Service { running, enabled }))
+    set(call, host, Some(Service { running, enabled, masked }))
 }

@@ -15,7 +15,15 @@ EOF
   case $active in active) s=running;; inactive|failed) s=stopped;; *) s=changing;; esac
   case $unit in enabled|enabled-runtime|static|indirect|generated|alias) e=yes;; disabled|masked|masked-runtime|linked) e=no;; *) e='?';; esac
   [ "$pid" != 0 ] || pid=-
-  echo "$s $e $pid $active $sub"
+  case $unit.$load in masked-runtime.*) k=' masked-runtime';; masked.*|*.masked) k=' masked';; *) k=;; esac
+  echo "$s $e $pid $active ${sub:--}$k"
+}
+masks=1
+set_mask() {
+  if [ "$1" = masked ]; then systemctl mask --quiet -- "$name"; return; fi
+  systemctl unmask --quiet -- "$name"
+  if [ "$1" = - ]; then k=unmask; else k=mask; fi
+  systemctl "$k" --runtime --quiet -- "$name"
 }
 order() {
   case $1 in

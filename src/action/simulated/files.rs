@@ -1,6 +1,6 @@
 //! The files of a simulated host. A folder exists if something is in it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use schemars::{JsonSchema, json_schema};
 use serde::Deserialize;
@@ -225,6 +225,14 @@ impl Files {
                 self.0.insert(format!("{}{}", to.trim_end_matches('/'), &path[from.len()..]), item);
             }
         }
+    }
+
+    /// A path with everything in it, also the folders that exist only because something is in them.
+    pub fn entries(&self, path: &str) -> Vec<(String, Item)> {
+        let tree = self.tree(path);
+        let above = tree.iter().flat_map(|one| one.match_indices('/').map(|(at, _)| &one[..at]).chain([one.as_str()]));
+        let paths: BTreeSet<&str> = above.filter(|one| one.len() >= path.len()).collect();
+        paths.into_iter().filter_map(|path| Some((path.to_owned(), self.get(path)?))).collect()
     }
 
     pub fn append(&mut self, path: &str, line: &str) {

@@ -5,7 +5,9 @@ use std::path::{Path, PathBuf};
 
 use super::{Common, Output};
 use crate::base::diag::Diagnostics;
+use crate::base::exit::Exit;
 use crate::base::span::Sources;
+use crate::cli::runtime::OrExit as _;
 use crate::controller;
 use crate::discovery::{self, Refresh};
 use crate::inventory::{Inventory, Reader};
@@ -33,6 +35,14 @@ pub fn inventory<P: AsRef<Path>>(
     diags: &Diagnostics,
 ) -> Option<Inventory> {
     project::inventory(paths, &refresh, sources, diags)
+}
+
+/// Refuses to go on without an inventory, unless the runbooks need no host but the controller.
+pub fn require_inventory(inventory: &[PathBuf], runbooks: &[impl AsRef<Path>]) -> Result<(), Exit> {
+    let needy = || runbooks.iter().map(AsRef::as_ref).find(|file| project::needs_inventory(file));
+    let Some(file) = inventory.is_empty().then(needy).flatten() else { return Ok(()) };
+    let name = escape(&project::runbook_name(&find(file, ".yaml")));
+    Err(format!("no inventory, and {name} needs hosts; name one with --inventory <FILE>")).or_exit(Exit::Usage)
 }
 
 /// Prints which file a runbook is read from, if a user might expect another one.

@@ -57,7 +57,7 @@ pub struct Subject {
     #[arg(value_name = "RUNBOOK")]
     pub runbook: PathBuf,
     /// Inventory file, folder, program or list of hosts; repeatable.
-    #[arg(short, long, value_name = "FILE", required = true)]
+    #[arg(short, long, value_name = "FILE")]
     pub inventory: Vec<PathBuf>,
     /// Set a param, such as `lost=web-[1:3]`; repeatable.
     #[arg(short, long, value_name = "NAME=VALUE", value_parser = name_and_value)]

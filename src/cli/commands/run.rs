@@ -27,7 +27,7 @@ pub struct RunArgs {
     #[arg(value_name = "RUNBOOK", required_unless_present = "plan")]
     pub runbook: Option<PathBuf>,
     /// Inventory file, folder, program or list of hosts; repeatable.
-    #[arg(short, long, value_name = "FILE", required_unless_present = "plan")]
+    #[arg(short, long, value_name = "FILE")]
     pub inventory: Vec<PathBuf>,
     /// Set a param, such as `lost=web-[1:3]`; repeatable.
     #[arg(short, long, value_name = "NAME=VALUE", value_parser = name_and_value)]
@@ -68,7 +68,7 @@ impl RunArgs {
     }
 }
 
-const USAGE: &str = "refloat run [OPTIONS] <RUNBOOK> --inventory <FILE>\n       refloat run [OPTIONS] --plan <FILE>";
+const USAGE: &str = "refloat run [OPTIONS] <RUNBOOK>\n       refloat run [OPTIONS] --plan <FILE>";
 
 pub fn run(args: &RunArgs, common: &Common) -> Result<Exit, Exit> {
     operator::can_ask(args.step)?;

@@ -18,7 +18,7 @@ use crate::template::Value;
 
 use super::super::guards::{NOT_SHOWN, led};
 use super::super::halt::Halt;
-use super::super::outputs;
+use super::super::{outputs, show};
 use super::Check;
 
 /// For what guards are asked.
@@ -201,6 +201,7 @@ impl Check<'_> {
                     (None, Some(Ok(value))) => {
                         let told = || clip(&value.to_json().to_string());
                         read.push(format!("{name} = {}", if step.sensitive { NOT_SHOWN.to_owned() } else { told() }));
+                        show::value(&self.run.log, step, host, name, &value).await?;
                         if counts {
                             outputs::found(self.run.redactor(), self.at, step, host, name, value);
                         }

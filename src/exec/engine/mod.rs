@@ -22,7 +22,7 @@ use super::undo::{Undone, undo_run};
 use crate::base::clock::{Clock, SystemClock};
 use crate::base::ids::RunId;
 use crate::base::secret::Redactor;
-use crate::controller::{self, login};
+use crate::controller::{self, login, project};
 use crate::event::{
     BlobRef, Closed, Duty, Event, EventKind, Mode, Opened, Origin, PlannedStep, Resumed, RunState, WORDING,
 };
@@ -208,7 +208,10 @@ impl Engine {
         };
         // before the first event, so that a run that is refused here leaves none
         let lock = if mode == Mode::Run { self.lock(&plan, &run).await? } else { None };
+        let file = plan.file.as_deref().or(origin.as_ref().map(|origin| origin.runbook.as_str()));
+        let folder = file.and_then(project::folder_of).and_then(project::here);
         let facts = RunFacts {
+            folder: folder.clone(),
             id: run.to_string(),
             started_at: clock.now().rfc3339(),
             mode: if mode == Mode::Run { "run" } else { "check" },
@@ -237,6 +240,7 @@ impl Engine {
             wording: Some(WORDING),
             reason: reason.map(|reason| redactor.redact(reason)),
             origin,
+            folder: folder.map(|folder| redactor.redact(folder)),
             from,
             drill,
             diagnosis,
@@ -267,12 +271,13 @@ impl Engine {
         reason: Option<&str>,
         retry_failed: bool,
     ) -> Result<Claimed, EngineError> {
-        let Opened { run, operator, .. } = state.header();
+        let Opened { run, operator, folder, .. } = state.header();
         let redactor = plan.redactor();
         let lock = self.lock(&plan, run).await?;
         // templates see the same facts when another user resumes the run
         let (started_at, operator) = (state.opened().rfc3339(), operator.clone());
-        let facts = RunFacts { id: run.to_string(), started_at, mode: "run", operator };
+        let folder = folder.as_ref().and_then(|folder| project::here(folder.as_str().into()));
+        let facts = RunFacts { id: run.to_string(), started_at, mode: "run", operator, folder };
         let resumed = Resumed { retry_failed, ..self.resumed(verb, reason, &redactor) };
         let log = self.journal.with(redactor).resume_from(&state, resumed).await?;
         Ok(Claimed { plan, log, before: Some(state), facts, clock: Arc::clone(&self.clock), lock })

@@ -19,7 +19,7 @@ pub struct HostDescription {
     #[serde(default)]
     #[schemars(with = "IndexMap<String, crate::action::simulated::ItemForm>")]
     pub(super) files: IndexMap<String, Tree>,
-    /// Services: `running`, `stopped` (but enabled) or `disabled`.
+    /// Services: `running`, `stopped` (but enabled), `disabled` or `masked`.
     #[serde(default)]
     pub(super) services: IndexMap<String, Option<ServiceState>>,
     /// Number of processes by name; a running service has one with its name.
@@ -57,6 +57,8 @@ pub enum ServiceState {
     Stopped,
     /// Not running, and not enabled.
     Disabled,
+    /// Not running, and nothing can start it.
+    Masked,
 }
 
 /// The state of a port.

@@ -79,7 +79,11 @@ impl Host {
             match run {
                 Some(run) => self.machine.serve(
                     &name,
-                    Service { running: run == ServiceState::Running, enabled: run != ServiceState::Disabled },
+                    Service {
+                        running: run == ServiceState::Running,
+                        enabled: run != ServiceState::Disabled,
+                        masked: run == ServiceState::Masked,
+                    },
                 ),
                 None => drop(self.machine.services.shift_remove(&name)),
             }

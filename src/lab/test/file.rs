@@ -18,7 +18,8 @@ use crate::text::{self, Node, Sp, Tree};
 pub(super) struct Fields {
     /// Name of the runbook, as `area/name`.
     test: Sp<String>,
-    /// Hosts, by name or range.
+    /// Hosts, by name or range; none if the runbook needs only the controller.
+    #[serde(default)]
     inventory: IndexMap<Sp<String>, Option<SimpleHost>>,
     /// Params of the run.
     #[serde(default)]

@@ -193,12 +193,22 @@ impl Seen {
                 let mut words = verb.split(' ');
                 match (words.next(), words.next()) {
                     (Some("running"), _) => self.was("services", arg(0), "running".into()),
+                    _ if verb.ends_with(" masked") => self.was("services", arg(0), "masked".into()),
                     (Some("stopped"), Some("no")) => self.was("services", arg(0), "disabled".into()),
                     (Some("stopped" | "changing"), _) => self.was("services", arg(0), "stopped".into()),
                     _ => {}
                 }
             }
             "file-stage" => drop(self.staged.insert(arg(0).to_owned(), told["stdin"].clone())),
+            // of an edited file, a run keeps only the lines that went
+            "file-commit" if !arg(8).is_empty() => {
+                let went = stdout.split_inclusive('\n').filter_map(|line| line.strip_prefix('-'));
+                let content = match arg(0).rsplit('.').next() {
+                    Some("json" | "yaml" | "yml") => "{}".to_owned(),
+                    _ => went.collect(),
+                };
+                self.was("files", arg(0), content.into());
+            }
             "file-commit" if verb == "same" => {
                 let content = self.staged.remove(arg(0)).unwrap_or_default();
                 self.was("files", arg(0), owned(json!({ "content": content }), [arg(3), arg(4), arg(5)]));
@@ -212,6 +222,8 @@ impl Seen {
                 let whose = if verb == "same" { [arg(3), arg(4), arg(5)] } else { [""; 3] };
                 self.was("files", arg(1), owned(json!({ "kind": "directory" }), whose));
             }
+            "tree" if verb == "remove" => self.was("files", arg(1), json!({ "kind": "directory" })),
+            "permissions" if told["exit"] == 0 => self.was("files", arg(1), json!({ "kind": "directory" })),
             "link" if matches!(verb, "same" | "replace") => {
                 let target = stdout.split_once('\n').and_then(|(_, target)| target.strip_suffix('x'));
                 self.was("files", arg(1), json!({ "kind": "link", "target": target }));

@@ -96,6 +96,7 @@ fn lines(step: &Step, group: Option<&Step>, targets: &dyn TargetResolver<'_>) ->
         lines.push(say(format!("Checked again just before: {}.", ids.join(", "))));
     }
     body(step, targets, &mut lines);
+    lines.extend(step.show.then(|| say("Its output is shown.")));
     if let Some(watch) = &step.watch {
         watched(watch, targets, &mut lines);
     }

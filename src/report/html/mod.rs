@@ -16,7 +16,7 @@ use crate::view::RunView;
 
 pub use parts::{badge, pairs, section, text, tone};
 pub use sections::{evidence, heading, inputs, notes, people, record, summary, timeline};
-pub use steps::{matrix, steps};
+pub use steps::{matrix, shown, steps};
 pub(crate) use {parts::folded, steps::names};
 
 /// The styles of all sections: light, dark, narrow and print.
@@ -30,6 +30,7 @@ pub fn document(view: &RunView) -> Markup {
     let policy = format!("default-src 'none'; style-src 'sha256-{digest}'; base-uri 'none'; form-action 'none'");
     let sections = [
         ("Steps", steps(view)),
+        ("Output", shown(view)),
         ("Hosts", matrix(view)),
         ("Timeline", timeline(view)),
         ("Evidence", evidence(view)),

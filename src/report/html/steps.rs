@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 
 use super::parts::{badge, folded, section, text, tone};
+use crate::report::shown::shown_lines;
 use crate::report::style::took;
 use crate::view::{HostColumn, HostState, Mark, OutputView, ResultView, RunView, StepRun, TextKind, host_list};
 
@@ -84,6 +85,22 @@ pub(crate) fn names(hosts: &[String], most: usize) -> Markup {
             span { (text(&hosts.join(", "))) }
         }
     }
+}
+
+/// What the steps show.
+#[must_use]
+pub fn shown(view: &RunView) -> Markup {
+    let body = folded(&view.shown, 20, |all| {
+        html! {
+            @for one in all {
+                div.result {
+                    div.who { b { (text(&one.step)) } " " (names(&one.hosts, 6)) " " span.meta { (text(&one.name)) } }
+                    @if one.diff { (diff(&one.text)) } @else { pre tabindex="0" { samp { (shown_lines(&one.text).join("\n")) } } }
+                }
+            }
+        }
+    });
+    section("output", "Output", &body)
 }
 
 fn diff(diff: &str) -> Markup {

@@ -109,7 +109,8 @@ impl History {
         // while connecting, the number of hosts is not known
         let few = state.hosts().len() <= FEW && !matches!(event.kind, EventKind::HostUnreachable { .. });
         let is_due = few || view.host.is_empty();
-        self.urgent |= view.mark == Mark::Doubt || matches!(event.kind, EventKind::Noted { .. });
+        let is_note = matches!(event.kind, EventKind::Noted { .. }) && event.kind.shown().is_none();
+        self.urgent |= view.mark == Mark::Doubt || is_note;
         self.held.entry(under).or_default().push(Entry { view, work: None });
         is_due
     }
@@ -135,7 +136,7 @@ impl History {
                 state.unit(key).is_some_and(|unit| in_part(&unit.start.unit.step, unit.start.unit.phase))
             }
             EventKind::TargetPicked { name, hosts, .. } => hosts.is_empty() || in_part(name, Phase::Apply),
-            _ => false,
+            kind => kind.shown().is_some(),
         };
         folded && is_routine(&event.kind)
     }
@@ -210,6 +211,7 @@ impl Heading {
 /// Makes a note about a host a line of that host, and folds texts that name many.
 fn shortened(mut view: EventView, event: &Event, state: &RunState) -> EventView {
     if let EventKind::Noted { by: None, text, .. } = &event.kind
+        && event.kind.shown().is_none()
         && let Some((host, text)) = about(text.as_str(), state)
     {
         let mut lines = escape_lines(text).into_iter();

@@ -1,8 +1,11 @@
 //! Whether the shell will run a command as it is written: its `#!` line, syntax of bash, and lines that YAML has joined.
 
 use std::ops::Range;
+use std::sync::LazyLock;
 
-use crate::action::{Invoked, Program, ScriptFile, Shebang};
+use regex::Regex;
+
+use crate::action::{Invoked, Program, ScriptFile, Shebang, Source};
 use crate::base::diag::Diagnostic;
 use crate::base::words::last_segment;
 use crate::inventory::Inventory;
@@ -10,6 +13,13 @@ use crate::template::{Problem, ShellScript, Text};
 use crate::text::{self, Sp};
 
 use super::{Check, Templates};
+
+/// A value of the runbook in braces. Other braces are those of the script's own language.
+static VALUE: LazyLock<Regex> = LazyLock::new(|| {
+    let names = r"(?:params|vars|outputs|outcomes|targets|host|run)\.\w";
+    Regex::new(&format!(r#"\{{\{{(?:[^{{}}"']*\b{names}[^{{}}]*|\s*(?:item|index)\b[\w.]*\s*)\}}\}}"#))
+        .expect("it is valid")
+});
 
 fn is_sh(shell: &str) -> bool {
     matches!(last_segment(shell), "sh" | "dash")
@@ -25,7 +35,7 @@ impl Check<'_> {
         let shell = invoked.shell.map(|shell| shell.source().as_str());
         match invoked.program {
             Program::Inline(text) => self.inline(text.source(), shell, invoked.ok_codes),
-            Program::File(name) => self.script_file(name, shell),
+            Program::Script(source) => self.script(source, invoked.shell.map(Text::source)),
             Program::Argv(words) => self.given_to_sh(words, invoked.stdin),
         }
     }
@@ -73,16 +83,45 @@ impl Check<'_> {
         }
     }
 
-    fn script_file(&self, name: &Sp<String>, shell: Option<&str>) {
-        let content = self.templates.files.get(&Templates::name_in(self.part, name));
-        let Some(Ok(file)) = content.map(|content| ScriptFile::of(content)) else { return };
-        let problems = self.bash_syntax(&ShellScript::new(&file.text), shell.or(file.shell.as_deref()));
+    fn script(&self, source: &Source, shell: Option<&Sp<String>>) {
+        let (Source::File(written) | Source::Inline(written)) = source;
+        if let Source::Inline(text) = source {
+            self.inline_script(text);
+        }
+        let read = |name: &str| self.templates.files.get(&Templates::name_in(self.part, name)).cloned();
+        let Ok(file) = source.load(read) else { return };
+        if file.interpreter.is_some() {
+            if let Some(shell) = shell {
+                let message =
+                    format!("{} is for `{}`, not for a shell", source.words(), file.program().unwrap_or_default());
+                self.diags.error("script", shell.span, message).help("remove `shell`");
+            }
+            return;
+        }
+        let shell = shell.map(|shell| shell.as_str()).or(file.shell.as_deref());
+        let problems = self.bash_syntax(&ShellScript::new(&file.text), shell);
         // one correction mends them all
         if let Some(first) = problems.into_iter().next() {
             let line = file.text.bytes().take(first.range.start).filter(|byte| *byte == b'\n').count() + 1;
-            let message = format!("`{}`, line {line}: {}", name.value, first.message);
-            self.diags.push(Problem { message, ..first }.locate(|_| name.span));
+            let message = format!("{}, line {line}: {}", source.words(), first.message);
+            self.diags.push(Problem { message, ..first }.locate(|_| written.span));
         }
+    }
+
+    /// A script in place is sent as it is written.
+    fn inline_script(&self, text: &Sp<String>) {
+        if let Err(unfit) = ScriptFile::of(text.as_bytes()) {
+            self.diags.error("script", text.span, format!("the script {}", unfit.why)).help(unfit.help);
+        } else if !text.trim().contains('\n') {
+            let help = "begin it with `|`, so that YAML keeps its lines";
+            self.diags.error("no-command", text.span, "the script has only its `#!` line").help(help);
+        }
+        let help = "pass it by `args`, `env` or `stdin`, and read it from there";
+        let message = "a value cannot be inserted into a script";
+        self.report(
+            text,
+            VALUE.find_iter(text).map(|it| Problem::error("nested-interpreter", it.range(), message).help(help)),
+        );
     }
 
     /// `[ sh, -c, TEXT ]`, and `[ sh ]` with `stdin`.
@@ -105,18 +144,10 @@ fn shebang(text: &str, shell: Option<&str>) -> Option<Problem> {
     let start = text.len() - text.trim_start().len();
     let line: Range<usize> = start..start + text[start..].lines().next()?.len();
     let error = |message: String, help: String| Some(Problem::error("script", line.clone(), message).help(help));
-    let (program, options) = shebang.program();
     match (shebang.shell(), shell) {
-        (None, _) if last_segment(program).ends_with("sh") || program.starts_with('-') => error(
+        (None, _) => error(
             format!("`#!{}` is not supported", shebang.0),
             "write `#!/bin/bash`, and set its options with `set` on the next line".to_owned(),
-        ),
-        (None, _) => error(
-            format!("`{program}` is not a shell, and a shell would run this text"),
-            format!(
-                "write `argv: [ {} ]`, and pass the text as `stdin`",
-                [&[program][..], &options].concat().join(", ")
-            ),
         ),
         (Some((_, flags)), _) if flags.contains(|flag| flag != 'e') => error(
             "options on the `#!` line have no effect here".to_owned(),

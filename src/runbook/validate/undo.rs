@@ -21,10 +21,16 @@ fn changes_nothing(runbook: &Runbook, diags: &Diagnostics) {
         if let Body::Action(action) = &step.body
             && action.effect() != Effect::Reads
         {
+            let help = match action.key() {
+                "run" => {
+                    "if the command only reads, write `gather: { out: { command: … } }` and `show: true`; else `risk: reversible` or `risk: destructive`"
+                }
+                _ => "write `risk: reversible` or `risk: destructive`",
+            };
             diags
                 .error("risk", step.id.span, format!("`{}` may change a host", action.key()))
                 .and(runbook.risk.span, "a read-only runbook")
-                .help("write `risk: reversible` or `risk: destructive`");
+                .help(help);
         }
     }
 }

@@ -15,7 +15,7 @@ use crate::view::{Mark, Progress, RunView};
 pub(super) struct Sections {
     pub heading: Markup,
     pub summary: Section,
-    pub work: [Section; 2],
+    pub work: [Section; 3],
     pub notes: Section,
     pub record: [Section; 5],
 }
@@ -34,7 +34,11 @@ impl Sections {
                 @if let Some(reason) = &header.reason { p.meta { (text(reason.as_str())) } }
             },
             summary: Section::new("summary", &summary),
-            work: [Section::new("steps", &report::steps(view)), Section::new("hosts", &report::matrix(view))],
+            work: [
+                Section::new("steps", &report::steps(view)),
+                Section::new("output", &report::shown(view)),
+                Section::new("hosts", &report::matrix(view)),
+            ],
             notes: Section::new("notes", &notes(run.events)),
             record: [
                 Section::new("timeline", &report::timeline(view)),

@@ -113,7 +113,7 @@ static INTERPRETERS: &[Interpreter] = &[
     Interpreter {
         names: &["sed"],
         takes: Takes::First { code: "e", long: &["--expression"], with_argument: "l", file: "f", parsed: "" },
-        help: "write the file with a `file` step, or pass the value with `env:` to another program",
+        help: "change the line with `edit: { path: …, key: …, value: … }`, or pass the value with `env:` to another program",
     },
     Interpreter {
         names: &["jq"],

@@ -147,7 +147,7 @@ impl<'a> State<'a> {
                 self.meant.borrow_mut().insert((NodeId::of(of), meant.to_owned()));
             }
             let answer = other_tools::answer(&key.value, known).map(|answer| answer.help.to_owned());
-            finding = finding.maybe_help(answer.or_else(|| hint(&key.value, known)));
+            finding = finding.maybe_help(answer.or_else(|| hint(other_tools::module(&key.value), known)));
         }
         self.push(finding);
     }

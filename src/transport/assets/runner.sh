@@ -421,9 +421,20 @@ $1
 RF_END
 }
 rf_forget() { [ -z "$_K" ] || rf_remove "$_K"; _K=; echo clear >&8; }
+# trees that steps have set aside go with the records in the folder $1. In the background, for they may be large
+rf_purge() {
+  set +f; set -- "$1"/*.aside.kept; set -f
+  for _d in "$@"; do
+    [ -L "$_d" ] && _d=$(readlink -- "$_d") || continue
+    case $_d in /*.refloat-*.removed) ;; *) continue;; esac
+    [ -O "$_d" ] || continue
+    ( "$_setsid" find "$_d" -xdev -depth -delete </dev/null >/dev/null 2>&1 4>&- 7<&- 8>&- 9<&- & )
+  done
+}
 rf_reap() {
   { [ ! -L "$_root" ] && [ -d "$_root" ] && [ -O "$_root" ] && [ ! -L "$_r" ]; } || return
   _x=; if rf_mine; then _x=$_root/lock; elif rf_resumed; then return; fi
+  rf_purge "$_r"
   # as long as other runs have something here, so does the reserve
   _y=$_root/reserve; set +f
   for _f in "$_root"/*; do case $_f in "$_r"|"$_root/reserve"|"$_x") ;; *) _y=;; esac; done
@@ -443,7 +454,8 @@ rf_leave() {
   if [ -L "$_root" ] || [ -L "$_r" ] || [ ! -O "$_r" ] || [ ! -e "$1" ]; then rf_reap; return; fi
   rf_mine || ! rf_resumed || return
   set +f
-  for _f in "$_root"/*/over; do [ ! -e "$_f" ] || [ "$_f" = "$_r/over" ] || rm -rf -- "${_f%/over}"; done
+  for _f in "$_root"/*/over; do [ ! -e "$_f" ] || [ "$_f" = "$_r/over" ] || { rf_purge "${_f%/over}"; rm -rf -- "${_f%/over}"; }; done
+  set +f
   set -- "$_r"/*.kept; set -f
   if [ ! -e "$1" ]; then rf_reap; return; fi
   # a step has two or more records, and a run may have thousands of steps

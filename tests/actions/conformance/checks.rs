@@ -150,7 +150,9 @@ fn would_run(verdict: &Prediction) -> bool {
 const TRIED: &[Tried] = &[
     Tried { key: "directory", value: "{ path: OUT/d, mode: \"0750\" }", first: would_change },
     Tried { key: "directory", value: "{ path: OUT/empty, state: absent }", first: would_change },
+    Tried { key: "directory", value: "{ path: OUT/tree, state: absent, recursive: true }", first: would_change },
     Tried { key: "download", value: "{ path: OUT/there, as: kept }", first: would_run },
+    Tried { key: "edit", value: "{ path: OUT/there, key: a, value: 1 }", first: would_change },
     Tried { key: "file", value: "{ path: OUT/f, content: \"é\\n\", mode: \"0640\" }", first: would_change },
     Tried { key: "file", value: "{ path: OUT/there, content: other }", first: would_change },
     Tried { key: "file", value: "{ path: OUT/gone, state: absent }", first: would_change },
@@ -158,6 +160,11 @@ const TRIED: &[Tried] = &[
     Tried { key: "link", value: "{ path: OUT/l, to: OUT/there }", first: would_change },
     Tried { key: "link", value: "{ path: OUT/old, to: OUT/there }", first: would_change },
     Tried { key: "move", value: "{ from: OUT/from, to: OUT/to }", first: would_change },
+    Tried {
+        key: "permissions",
+        value: "{ path: OUT/d, directory_mode: \"0700\", recursive: true }",
+        first: would_change,
+    },
     Tried { key: "run", value: "{ command: \"echo x >>OUT/ran; printf 'é'\" }", first: would_run },
     Tried { key: "service", value: "{ name: web, state: started, enabled: true }", first: would_change },
     Tried { key: "service", value: "{ name: web, state: stopped, enabled: false }", first: would_change },
@@ -285,6 +292,7 @@ async fn checking_changes_nothing_and_holds_when_it_is_done() {
     let folder = tempfile::tempdir().expect("a folder");
     let out = folder.path().join("out");
     fs::create_dir_all(out.join("empty")).expect("a folder");
+    fs::create_dir_all(out.join("tree/in")).expect("a folder");
     for name in ["there", "gone", "from"] {
         fs::write(out.join(name), "x\u{e9}\n").expect("a file");
     }

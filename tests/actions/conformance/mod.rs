@@ -79,9 +79,11 @@ fn everything_that_a_step_can_do_is_explained() {
 /// A step for each action that promises that the second time changes nothing, on this machine.
 const TWICE: &[(&str, &str)] = &[
     ("directory", "directory: { path: OUT/d, mode: \"0750\" }"),
+    ("edit", "edit: { path: OUT/from, key: a, value: 1 }"),
     ("file", "file: { path: OUT/f, content: \"é\\n\", mode: \"0640\" }"),
     ("link", "link: { path: OUT/l, to: OUT/f }"),
     ("move", "move: { from: OUT/from, to: OUT/to }"),
+    ("permissions", "permissions: { path: OUT/to, mode: \"0604\" }"),
     ("service", "service: { name: web, state: started, enabled: true }"),
 ];
 

@@ -56,6 +56,25 @@ const TRIED: &[Tried] = &[
     Does("file", "{ path: OUT/to-f, content: through, follow: true }", &["to-f", "f"]),
     Since("file", ["{ path: OUT/since, content: a }", "{ path: OUT/since, content: b }"]),
     Since("file", ["{ path: OUT/since, content: c }", "{ path: OUT/since, state: absent }"]),
+    Does("edit", "{ path: OUT/f, key: a, value: 1 }", &["f"]),
+    Does("edit", "{ path: OUT/to-f, line: a=1, state: absent, follow: true }", &["f"]),
+    Does("edit", "{ path: OUT/to-f, line: x }", &[]),
+    Does("edit", "{ path: OUT/none, line: x }", &["none"]),
+    Does("edit", "{ path: OUT/f, key: a, value: 1, format: json }", &[]),
+    Since("edit", ["{ path: OUT/f, key: a, value: 2 }", "{ path: OUT/f, key: b, value: 3 }"]),
+    Does("permissions", "{ path: OUT/f, mode: \"0600\" }", &["f"]),
+    Does(
+        "permissions",
+        "{ path: OUT/tree, file_mode: \"0600\", directory_mode: \"2750\", recursive: true }",
+        &["tree/in", "tree/in/x"],
+    ),
+    Does("permissions", "{ path: OUT/none, mode: \"0600\" }", &[]),
+    Does("permissions", "{ path: OUT/old, mode: \"0600\" }", &[]),
+    Since("permissions", ["{ path: OUT/f, mode: \"0604\" }", "{ path: OUT/f, mode: \"0640\" }"]),
+    Does("directory", "{ path: OUT/tree/in, state: absent, recursive: true }", &["tree/in", "tree/in/x"]),
+    Does("directory", "{ path: OUT/tree, state: absent, recursive: true, permanent: true }", &["tree"]),
+    Does("directory", "{ path: OUT/old, state: absent, recursive: true }", &["old"]),
+    Since("directory", ["{ path: OUT/again, state: absent, recursive: true }", "{ path: OUT/again }"]),
     Does("link", "{ path: OUT/l, to: OUT/there }", &["l"]),
     Does("link", "{ path: OUT/old, to: OUT/there }", &["old"]),
     Does("link", "{ path: OUT/there, to: OUT/f }", &["there"]),
@@ -74,6 +93,7 @@ const TRIED: &[Tried] = &[
     Does("service", "{ name: web, state: started, enabled: true }", &[]),
     Does("service", "{ name: web, state: restarted }", &[]),
     Does("service", "{ name: none, state: stopped }", &[]),
+    Does("service", "{ name: web, masked: true }", &[]),
     Asks("service: web"),
     Asks("service: none"),
     Does("service", "{ name: web, state: stopped, kill_after: 5s }", &[]),
@@ -153,6 +173,8 @@ fn simulated(words: &dyn Fn(&str) -> String) -> Simulated {
   OUT/gone: \"xé\\n\"
   OUT/from: \"xé\\n\"
   OUT/full/x: \"xé\\n\"
+  OUT/tree/in/x: \"xé\\n\"
+  OUT/again/x: \"xé\\n\"
   OUT/empty: { kind: directory }
   OUT/old: { kind: link, target: /nowhere }
   OUT/to-f: { kind: link, target: f }
@@ -166,9 +188,10 @@ commands: { \"echo said; exit 3\": { exit: 3, stdout: \"said\\n\" } }
 }
 
 fn real(out: &Path) {
-    fs::create_dir_all(out.join("empty")).expect("a folder");
-    fs::create_dir_all(out.join("full")).expect("a folder");
-    for name in ["there", "gone", "from", "full/x"] {
+    for name in ["empty", "full", "tree/in", "again"] {
+        fs::create_dir_all(out.join(name)).expect("a folder");
+    }
+    for name in ["there", "gone", "from", "full/x", "tree/in/x", "again/x"] {
         fs::write(out.join(name), "xé\n").expect("a file");
     }
     for (name, to) in [("old", "/nowhere"), ("to-f", "f")] {

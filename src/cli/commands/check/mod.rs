@@ -31,7 +31,7 @@ use crate::base::ids::RunId;
 use crate::base::reason::{Code, Reason};
 use crate::base::span::Sources;
 use crate::cli::args::planned::{self, Planned};
-use crate::cli::args::{Common, Output, Subject, name_and_value, plan_file};
+use crate::cli::args::{Common, Output, Subject, load, name_and_value, plan_file};
 use crate::cli::runtime::{self, OrExit as _, Stop};
 use crate::cli::ui::execute::{self, Answers};
 use crate::cli::ui::passwords::PasswordArgs;
@@ -96,10 +96,6 @@ pub struct Shown {
 }
 
 pub fn run(args: &CheckArgs, common: &Common) -> Result<Exit, Exit> {
-    // clap cannot require it: it does not see a `--server` before the verb
-    if args.inventory.is_empty() && args.plan.is_none() {
-        return Err("no inventory; name one with --inventory <FILE>").or_exit(Exit::Usage);
-    }
     args.notify.can_sign()?;
     let mut table = Table::new(&args.inventory);
     let plans = match &args.plan {
@@ -124,6 +120,7 @@ fn make_plans(args: &CheckArgs, common: &Common, table: &mut Table) -> Result<Pl
     if diags.has_errors() {
         return Err(print::findings(&Sources::default(), &diags.into_sorted(), common));
     }
+    load::require_inventory(&args.inventory, &files)?;
     let shared = files.len() > 1;
     let inventory = LazyCell::new(|| {
         project::inventory(&args.inventory, &Refresh::Now, &mut Sources::default(), &diags)

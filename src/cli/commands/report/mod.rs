@@ -1,6 +1,7 @@
 //! `refloat report`: shows what a run did, verifies its history, or makes a test from it.
 
 mod downloads;
+mod shown;
 
 use clap::{Args, ValueEnum};
 
@@ -43,6 +44,9 @@ pub struct ReportArgs {
     /// Save the files that the run downloaded in this folder.
     #[arg(long, value_name = "FOLDER", conflicts_with_all = ["verify", "format", "as_test"])]
     pub downloads: Option<std::path::PathBuf>,
+    /// Print the output that steps have shown, without cuts.
+    #[arg(long, conflicts_with_all = ["verify", "format", "as_test", "downloads"])]
+    pub shown: bool,
 }
 
 pub fn run(args: &ReportArgs, common: &Common) -> Result<Exit, Exit> {
@@ -58,6 +62,9 @@ async fn show_run(args: &ReportArgs, common: &Common, location: &Location) -> Re
     let run = runtime::find_run(&journal, args.run.as_deref()).await?;
     if let Some(folder) = &args.downloads {
         return downloads::save(&journal, &run, folder, common).await;
+    }
+    if args.shown {
+        return shown::print(&journal, &run, common).await;
     }
     if args.verify {
         let head = args.head.as_deref().map(str::parse).transpose();

@@ -1,0 +1,162 @@
+//! A folder is deleted with all that is in it. One rename sets it aside, into a private folder beside it, and another brings
+//! it back. The runner deletes what was set aside together with the records of the run (`rf_purge`).
+
+use crate::action::check::{Makes, Prediction};
+use crate::action::permissions::WRITABLE;
+use crate::action::simulated::{Call, Content, Kept, Machine, bad, good};
+use crate::action::{ActionError, Applied, Logs, Ready, Script, blocked, body, put_back, staged_path, succeed, trees};
+use crate::base::BoxFuture;
+use crate::base::ids::UnitKey;
+use crate::template::Value;
+use crate::transport::{Answer, HostReader, HostWriter, Work};
+
+/// A rendered removal.
+#[derive(Debug)]
+pub(super) struct Removal {
+    pub(super) path: String,
+    pub(super) permanent: bool,
+    pub(super) work: Work,
+}
+
+/// `look` prints what would be done; `go` does it. The link to the place aside is made first, so that nothing is ever there
+/// without one.
+const SCRIPT: &str = r#"
+path=$2 permanent=$3 aside=$4
+[ ! -L "$path" ] || { echo "$path is a symbolic link; name the folder itself" >&2; exit 3; }
+[ -e "$path" ] || { echo same; exit 0; }
+[ -d "$path" ] || { echo "$path exists and is not a folder" >&2; exit 4; }
+bounded "$path"
+[ -z "$mounted" ] || { echo "$path is a mount point; unmount it, or name the folders in it" >&2; exit 18; }
+records=${refloat_kept:-$_root}
+for records in "$records" "$(cd -P -- "${records%/.refloat*}" 2>/dev/null && pwd)"; do
+  case $records/ in "$real"/*) echo "$path holds the records of refloat; name the folders in it" >&2; exit 17;; esac
+done
+writable "$(dirname -- "$path")"
+writable "$path"
+if [ "$1" = look ]; then echo remove; exit 0; fi
+if [ -n "$permanent" ]; then find "$path" -xdev -depth -delete; echo remove; exit 0; fi
+ln -s -- "${real%/*}/${aside##*/}" "${refloat_kept%.kept}.aside.kept"
+: >"$refloat_kept"
+(umask 077; mkdir -- "$aside")
+mv -- "$path" "$aside/tree" || { rmdir -- "$aside"; exit 1; }
+echo remove
+"#;
+
+const UNDO: &str = r#"
+path=$2
+aside=$(readlink -- "${refloat_kept%.kept}.aside.kept")
+if [ ! -d "$aside/tree" ]; then
+  [ -e "$path" ] || { echo "$aside is gone, so $path cannot come back" >&2; exit 4; }
+  [ ! -d "$aside" ] || rmdir -- "$aside"
+  echo same; exit 0
+fi
+if [ -e "$path" ] || [ -L "$path" ]; then echo "$path exists again; move it away, then undo again" >&2; exit 8; fi
+mv -- "$aside/tree" "$path"
+rmdir -- "$aside"
+echo changed
+"#;
+
+impl Removal {
+    fn script(&self, mode: &str, aside: &str) -> Script {
+        let permanent = if self.permanent { "permanent" } else { "" };
+        Script::new("tree", format!("{WRITABLE}{}{SCRIPT}", trees::functions()), &[mode, &self.path, permanent, aside])
+    }
+}
+
+impl Ready for Removal {
+    fn summary(&self) -> String {
+        format!("delete {} and all in it ({})", self.path, if self.permanent { "for good" } else { "set aside" })
+    }
+
+    fn sends(&self) -> Vec<String> {
+        vec![self.script("go", "").text]
+    }
+
+    fn makes(&self) -> Makes {
+        Makes::paths(&self.path, [&*self.path])
+    }
+
+    fn body(&self) -> String {
+        body(&self.work, &self.script("go", "").args)
+    }
+
+    fn check<'a>(&'a self, look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
+        Box::pin(async move {
+            let answer = look.ask(&self.script("look", "").ask(&self.work)).await?;
+            match answer.exit {
+                0 if answer.stdout.starts_with(b"same") => Ok(Prediction::Holds(format!("{} is absent", self.path))),
+                0 => Ok(Prediction::WouldChange(self.summary())),
+                _ => blocked(&answer),
+            }
+        })
+    }
+
+    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+        Box::pin(async move {
+            let aside = format!("{}.removed", staged_path(&self.path, writer));
+            let work = self.script("go", &aside).work(&self.work);
+            let work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..work };
+            let changed = !succeed(writer.run(&work, logs.noted).await?, &work)?.stdout.starts_with(b"same");
+            let mut applied = Applied::new(changed, Value::map([("path", Value::str(&*self.path))]));
+            applied.printed.note = (changed && !self.permanent).then(|| {
+                format!(
+                    "{} is set aside in {aside} for an undo. Its space is freed when a later run has changed this host \
+                     as the same user, or when you delete that folder",
+                    self.path
+                )
+            });
+            Ok(applied)
+        })
+    }
+
+    fn undoes(&self) -> Option<String> {
+        (!self.permanent).then(|| format!("{} as it was before", self.path))
+    }
+
+    fn undo<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        applied: &'a [UnitKey],
+    ) -> BoxFuture<'a, Result<Applied, ActionError>> {
+        let script = Script { call: "tree-undo", text: UNDO.to_owned(), ..self.script("go", "") };
+        Box::pin(put_back(writer, applied, script, &self.work))
+    }
+
+    fn undo_by_hand(&self, _outputs: &serde_json::Value, kept: &str) -> Option<String> {
+        let link = format!("{}.aside.kept", kept.trim_end_matches(".kept"));
+        (!self.permanent).then(|| format!("if {link}/tree exists, move it to {}", self.path))
+    }
+}
+
+/// A simulated host's answer to [`SCRIPT`].
+pub(super) fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
+    let path = call.arg(1);
+    match host.files.get(path).map(|item| item.kind) {
+        None => return good("same\n"),
+        Some(Content::Link(_)) => return bad(3, format_args!("{path} is a symbolic link; name the folder itself")),
+        Some(Content::File(_)) => return bad(4, format_args!("{path} exists and is not a folder")),
+        Some(Content::Folder) => {}
+    }
+    if call.arg(0) == "go" {
+        call.keep(host, Kept::Items(host.files.entries(path)));
+        host.files.set(path, None);
+    }
+    good("remove\n")
+}
+
+/// A simulated host's answer to [`UNDO`].
+pub(super) fn simulated_undo(call: &Call<'_>, host: &mut Machine) -> Answer {
+    let path = call.arg(1);
+    match call.record(host) {
+        Some(Kept::Items(was)) if host.files.entries(path) != was => {
+            if host.files.get(path).is_some() {
+                return bad(8, format_args!("{path} exists again; move it away, then undo again"));
+            }
+            for (path, item) in was {
+                host.files.put(&path, item);
+            }
+            good("changed\n")
+        }
+        _ => good("same\n"),
+    }
+}

@@ -1,0 +1,79 @@
+//! From the bytes of a file to its bytes after a change, and the difference. The encoding stays what it is.
+
+use std::fmt::Write as _;
+
+use super::model::{Change, Refusal};
+use super::{document, lines};
+
+const UTF8: &[u8] = b"\xef\xbb\xbf";
+const UTF16_LE: &[u8] = b"\xff\xfe";
+const UTF16_BE: &[u8] = b"\xfe\xff";
+
+/// A file after a change.
+#[derive(Debug)]
+pub struct Edited {
+    pub bytes: Vec<u8>,
+    /// The lines that go and come, below the number of the first; empty if nothing changes. The lines around them are left
+    /// out, since they may hold passwords.
+    pub diff: String,
+}
+
+pub fn edit(file: &[u8], change: &Change) -> Result<Edited, Refusal> {
+    let mark = [UTF8, UTF16_LE, UTF16_BE].into_iter().find(|mark| file.starts_with(mark)).unwrap_or_default();
+    let before = decode(mark, &file[mark.len()..]).filter(|text| !text.contains(&0)).ok_or(Refusal::Binary)?;
+    let only_returns = before.contains(&b'\r') && !before.contains(&b'\n');
+    let before = if only_returns { swapped(&before, b'\r', b'\n') } else { before };
+    let end = match before.iter().position(|byte| *byte == b'\n') {
+        Some(at) if before[..at].ends_with(b"\r") => "\r\n",
+        _ => "\n",
+    };
+    let after = match change {
+        Change::Line { section, line, find } => lines::line(&before, end, section.as_deref(), line.as_deref(), find),
+        Change::Setting { section, key, value } => {
+            lines::setting(&before, end, section.as_deref(), key, value.as_deref())
+        }
+        Change::Entry { syntax, key, value } => document::entry(&before, end, *syntax, key, value.as_ref()),
+    }?;
+    let diff = if before == after { String::new() } else { diff(&before, &after) };
+    let after = if only_returns { swapped(&after, b'\n', b'\r') } else { after };
+    Ok(Edited { bytes: [mark, &encode(mark, after)].concat(), diff })
+}
+
+fn swapped(text: &[u8], from: u8, to: u8) -> Vec<u8> {
+    text.iter().map(|byte| if *byte == from { to } else { *byte }).collect()
+}
+
+/// UTF-16 becomes UTF-8. All else has ASCII where it matters, and stays.
+fn decode(mark: &[u8], bytes: &[u8]) -> Option<Vec<u8>> {
+    let unit = match mark {
+        UTF16_LE => u16::from_le_bytes,
+        UTF16_BE => u16::from_be_bytes,
+        _ => return Some(bytes.to_vec()),
+    };
+    let (pairs, []) = bytes.as_chunks::<2>() else { return None };
+    String::from_utf16(&pairs.iter().map(|pair| unit(*pair)).collect::<Vec<_>>()).ok().map(String::into_bytes)
+}
+
+fn encode(mark: &[u8], text: Vec<u8>) -> Vec<u8> {
+    let pair = match mark {
+        UTF16_LE => u16::to_le_bytes,
+        UTF16_BE => u16::to_be_bytes,
+        _ => return text,
+    };
+    String::from_utf8_lossy(&text).encode_utf16().flat_map(pair).collect()
+}
+
+/// An edit changes one stretch of lines.
+fn diff(before: &[u8], after: &[u8]) -> String {
+    let [before, after] = [before, after].map(String::from_utf8_lossy);
+    let [old, new] = [&before, &after].map(|text| text.lines().collect::<Vec<_>>());
+    let head = old.iter().zip(&new).take_while(|(old, new)| old == new).count();
+    let tail = old[head..].iter().rev().zip(new[head..].iter().rev()).take_while(|(old, new)| old == new).count();
+    let mut diff = format!("@@ line {}\n", head + 1);
+    for (sign, lines) in [('-', &old), ('+', &new)] {
+        for line in &lines[head..lines.len() - tail] {
+            let _ = writeln!(diff, "{sign}{line}");
+        }
+    }
+    diff
+}

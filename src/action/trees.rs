@@ -1,0 +1,98 @@
+//! What actions on whole trees share: which folders they leave alone.
+
+use crate::action::words::invalid;
+use crate::base::diag::Diagnostics;
+use crate::template::{EvalError, Plain, Text};
+
+use super::Cx;
+
+/// Folders of the system.
+const PROTECTED: &str = "/ /bin /boot /dev /dev/shm /etc /home /lib /lib32 /lib64 /media /mnt /opt /proc /root /run /sbin /srv \
+    /sys /tmp /usr /usr/bin /usr/lib /usr/lib64 /usr/libexec /usr/local /usr/sbin /usr/share /var /var/cache /var/lib \
+    /var/lock /var/log /var/run /var/spool /var/tmp";
+
+const WHY: &str = "is a folder of the system; name a folder in it";
+
+/// `bounded PATH` ends unless a tree may be walked: links above it may lead to a folder of the system, and a mount in it
+/// is not part of it. It leaves the path without links in `real`, and in `mounted` whether that is a mount point itself.
+const BOUNDED: &str = r#"
+bounded() {
+  real=$(cd -P -- "$(dirname -- "$1")" && pwd) mounted=
+  real=${real%/}/${1##*/}
+  case " $protected " in *" $real "*) echo "$real $protected_why" >&2; exit 17;; esac
+  spelled=$(printf '%s\n' "$real" | sed 's/\\/\\134/g; s/ /\\040/g')
+  while read -r _ _ _ _ m _; do
+    case $m in
+    "$spelled") mounted=1;;
+    "$spelled"/*) echo "$m is mounted inside $1; unmount it first" >&2; exit 18;;
+    esac
+  done </proc/self/mountinfo
+}
+"#;
+
+/// The shell function `bounded`.
+pub(super) fn functions() -> String {
+    format!("protected='{PROTECTED}' protected_why='{WHY}'{BOUNDED}")
+}
+
+/// A path in its shortest form, if it may be the top of a tree. An empty value would make it the folder above.
+fn top(path: &str, written: &str) -> Result<String, EvalError> {
+    let parts = |path: &str| path.split('/').filter(|part| matches!(*part, "" | ".")).count();
+    let names: Vec<&str> = path.split('/').filter(|part| !matches!(*part, "" | ".")).collect();
+    let short = format!("/{}", names.join("/"));
+    // a value at the start brings the first slash, and one that is all of it may end with another
+    let after_first = written.strip_prefix("{{").and_then(|rest| rest.split_once("}}")).map(|(_, rest)| rest);
+    let is_hollow = parts(path) > parts(written) + usize::from(after_first.is_some()) || after_first == Some(path);
+    if PROTECTED.split_whitespace().any(|folder| folder == short) {
+        Err(invalid(format!("`{short}` {WHY}")))
+    } else if names.contains(&"..") || path.contains(char::is_control) {
+        Err(invalid(format!("the path of a tree cannot have `..` or control characters: {path:?}")))
+    } else if is_hollow && after_first != Some("") {
+        Err(invalid(format!("a value is empty or has a stray `/`, so `{written}` has become `{path}`")))
+    } else {
+        Ok(short)
+    }
+}
+
+/// The top of a tree, rendered.
+pub(super) fn path(text: &Text<Plain>, cx: &Cx<'_>) -> Result<String, EvalError> {
+    top(&cx.path(text)?, text.source())
+}
+
+/// Reports a path that is written out and cannot be the top of a tree.
+pub(super) fn check(text: &Text<Plain>, diags: &Diagnostics) {
+    let source = text.source();
+    if let (true, Err(why)) = (text.is_literal() && source.starts_with('/'), top(source, source)) {
+        diags.error("wrong-value", source.span, why.to_string());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::top;
+
+    #[test]
+    fn folders_of_the_system_and_empty_values_are_refused() {
+        for (path, written) in [
+            ("/", "/"),
+            ("//etc/./", "//etc/./"),
+            ("/var/lib", "{{params.dir}}"),
+            ("/srv/web/..", "/srv/web/.."),
+            ("/srv/web/", "/srv/web/{{params.release}}"),
+            ("/srv/web/.", "/srv/web/{{params.release}}"),
+            ("/srv//data", "/srv/{{params.name}}/data"),
+            ("/srv/web/", "{{vars.root}}/{{params.release}}"),
+            ("/data", "{{vars.root}}/data"),
+        ] {
+            assert!(top(path, written).is_err(), "{path} of {written}");
+        }
+        for (path, written) in [
+            ("/srv/web/", "/srv/web/"),
+            ("/srv/web/", "{{params.dir}}"),
+            ("/srv/web", "{{vars.root}}/web"),
+            ("/srv/web/", "/srv/{{params.name}}/"),
+        ] {
+            assert_eq!(top(path, written).expect("a tree"), "/srv/web");
+        }
+    }
+}

@@ -1,0 +1,27 @@
+//! The project's folder: where commands on the controller run.
+
+use std::path::{Path, PathBuf};
+
+use crate::text::built_in;
+
+/// The folder around the `runbooks` that a runbook lies in, else the folder of its file. A repository that is itself called
+/// `runbooks` is the project. A built-in runbook has none.
+#[must_use]
+pub fn folder_of(runbook: &str) -> Option<PathBuf> {
+    let file = std::path::absolute(runbook).ok().filter(|_| !built_in::is_below(Path::new(runbook)))?;
+    let own = file.parent()?;
+    let own = own.canonicalize().ok().filter(|_| own.iter().any(|part| part == "..")).unwrap_or_else(|| own.to_owned());
+    let folder = match own.ancestors().find(|folder| folder.ends_with("runbooks")) {
+        Some(repository) if repository.join(".git").exists() => repository,
+        Some(runbooks) => runbooks.parent()?,
+        None => &own,
+    };
+    Some(folder.to_owned())
+}
+
+/// A project's folder on this machine. Where it is missing, as on another controller, the working folder stands for it.
+#[must_use]
+pub fn here(folder: PathBuf) -> Option<String> {
+    let folder = if folder.is_dir() { folder } else { std::env::current_dir().ok()? };
+    folder.into_os_string().into_string().ok()
+}

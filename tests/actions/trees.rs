@@ -1,0 +1,124 @@
+//! Whole trees: they are deleted, or get owners and modes, within their bounds; an undo brings them back.
+
+use std::fs;
+use std::os::unix::fs::symlink;
+
+use super::Bench;
+use crate::support::{Capture as _, tier, until};
+
+const DELETE: &str = "  - { id: it, hosts: a, directory: { path: OUT/tree, state: absent, recursive: true } }\n";
+
+/// `OUT/tree` with odd names and a link to `OUT/outside`.
+fn bench() -> Bench {
+    let bench = Bench::new();
+    for name in ["tree/a b/-x \\n é", "tree/file", "outside/file"] {
+        bench.env.write(&format!("out/{name}"), name);
+    }
+    bench.env.chmod("out/tree/file", 0o604);
+    bench.env.chmod("out/tree/a b", 0o2751);
+    symlink("../outside", bench.out("tree/link")).expect("a link");
+    bench
+}
+
+/// Each entry with its inode, owner, group and mode.
+fn listing(bench: &Bench, name: &str) -> Vec<String> {
+    let found = bench.env.program("find", &[name, "-printf", "%i %U:%G %y%m %P\\n"]).capture();
+    let mut lines: Vec<String> = found.out.lines().map(str::to_owned).collect();
+    lines.sort();
+    lines
+}
+
+fn names(bench: &Bench) -> usize {
+    fs::read_dir(bench.out("")).expect("a folder").count()
+}
+
+#[test]
+fn a_deleted_tree_comes_back_until_a_later_run_frees_it() {
+    let bench = bench();
+    let (before, outside) = (listing(&bench, "out"), listing(&bench, "out/outside"));
+    bench.run(&DELETE.replace(", recursive: true", "")).failed("add recursive: true");
+    let ran = bench.run(DELETE);
+    ran.well(&["changed"]);
+    assert!(!bench.out("tree").exists());
+    assert!(ran.notes()[0].contains("is set aside in"), "{:?}", ran.notes());
+    bench.undo(&ran).is(0, "undone");
+    assert_eq!(listing(&bench, "out"), before);
+    bench.run(DELETE).well(&["changed"]);
+    assert_eq!(names(&bench), 2);
+    bench.run("  - { id: later, hosts: a, directory: { path: OUT/../later } }\n").well(&["changed"]);
+    until("the space is freed", || names(&bench) == 1);
+    assert_eq!(listing(&bench, "out/outside"), outside);
+}
+
+#[test]
+fn a_permanent_deletion_frees_the_space_at_once() {
+    let bench = bench();
+    bench.run(&DELETE.replace("true", "true, permanent: true")).well(&["changed"]);
+    assert_eq!((names(&bench), bench.env.read("out/outside/file").as_str()), (1, "outside/file"));
+}
+
+#[test]
+fn the_records_of_refloat_are_not_deleted() {
+    let bench = bench();
+    let home = bench.out("tree");
+    let bench = Bench { env: bench.env.with_var("HOME", home) };
+    bench.run(DELETE).failed("holds the records of refloat");
+}
+
+#[test]
+fn a_tree_with_a_mount_in_it_is_refused() {
+    let bench = bench();
+    let allowed = bench.env.program("unshare", &["-m", "true"]).capture().success();
+    if !tier("namespaces", if allowed { Ok(()) } else { Err("no mount namespaces".to_owned()) }) {
+        return;
+    }
+    let mount = ["unshare", "-m", "sh", "-ec", "mount --bind out/outside 'out/tree/a b'; exec \"$@\"", "sh"];
+    let modes = "  - { id: it, hosts: a, permissions: { path: OUT/tree, file_mode: 0600, recursive: true } }\n";
+    for (steps, why) in [
+        (DELETE, "is mounted inside"),
+        (modes, "is mounted inside"),
+        (&DELETE.replace("OUT/tree", "OUT/tree/a b"), "is a mount point"),
+    ] {
+        bench.plan(steps);
+        bench.env.behind(&mount, &["run", "book.yaml", "-i", "inventory.yaml"]).capture().is(4, why);
+    }
+}
+
+#[test]
+fn each_entry_gets_its_permissions_and_gets_them_back() {
+    let bench = bench();
+    // only root can give files away
+    let id = rustix::process::getuid().as_raw();
+    let owner = if id == 0 { 4711 } else { id };
+    let wanted = format!("owner: '{owner}', file_mode: 0640, directory_mode: 0750, recursive: true");
+    let step = format!("  - {{ id: it, hosts: a, permissions: {{ path: OUT/tree, {wanted} }} }}\n");
+    let (before, outside) = (listing(&bench, "out"), listing(&bench, "out/outside"));
+    bench.check(&step).is(0, if id == 0 { "5 paths" } else { "4 paths" });
+    let ran = bench.run(&step);
+    ran.well(&["changed"]);
+    for entry in listing(&bench, "out/tree") {
+        let words: Vec<&str> = entry.split(' ').collect();
+        assert!(words[1].starts_with(&format!("{owner}:")) && ["f640", "d750", "l777"].contains(&words[2]), "{entry}");
+    }
+    assert_eq!(listing(&bench, "out/outside"), outside);
+    bench.undo(&ran).is(0, "undone");
+    assert_eq!(listing(&bench, "out"), before);
+}
+
+#[test]
+fn an_undo_of_permissions_follows_no_new_link() {
+    let bench = bench();
+    bench.env.write("out/tree/in/file", "x");
+    let ran =
+        bench.run("  - { id: it, hosts: a, permissions: { path: OUT/tree, file_mode: 0600, recursive: true } }\n");
+    fs::remove_dir_all(bench.out("tree/in")).expect("a folder");
+    symlink("../outside", bench.out("tree/in")).expect("a link");
+    bench.env.chmod("out/outside/file", 0o600);
+    let outside = listing(&bench, "out/outside");
+    bench.undo(&ran).is(0, "undone");
+    assert_eq!(listing(&bench, "out/outside"), outside);
+    bench.env.write("out/tree/two\nlines", "x");
+    bench
+        .check("  - { id: it, hosts: a, permissions: { path: OUT/tree, file_mode: 0600, recursive: true } }\n")
+        .is(1, "line break");
+}
