@@ -1,8 +1,8 @@
 //! `http`: a request that changes something, sent from the host as the probe's is ([`reach`]). GET and HEAD only read. Redirects are not followed: they are answers that are not wanted, unless `ok_status` says so.
 //!
 //! The host claims the unit before the request leaves, and its record of it never says "done": who goes on with a run
-//! that was cut off is told to look. A request that left and was not answered is `unknown`, never failed. A person who
-//! ends the run waits for the answer or the timeout. Where the host sends the request itself, the claimed work is that.
+//! that was cut off is told to look. A request that left and was not answered is `unknown`, unless it is `idempotent`. A
+//! person who ends the run waits for the answer or the timeout. Where the host sends the request itself, the claimed work is that.
 
 use indexmap::IndexMap;
 use schemars::JsonSchema;
@@ -36,6 +36,7 @@ pub struct Http {
     body: Body,
     /// Empty: 200 to 299.
     ok_status: Vec<u16>,
+    idempotent: bool,
 }
 
 #[derive(Debug)]
@@ -65,6 +66,10 @@ struct Fields {
     body: Option<Text<Plain>>,
     /// A value to send as JSON.
     json: Option<Tree>,
+    /// The user of a basic login.
+    user: Option<Text<Plain>>,
+    /// The password of `user`.
+    password: Option<Text<Plain>>,
     /// The CA certificate, a file on the host.
     ca: Option<Text<Plain>>,
     /// The client certificate, a file on the host.
@@ -73,12 +78,15 @@ struct Fields {
     key: Option<Text<Plain>>,
     /// The status codes that count as success; 200 to 299 by default.
     ok_status: Option<OneOrMany<Sp<u16>>>,
+    /// Whether a second request does no harm; then the step may have `retry`.
+    #[serde(default)]
+    idempotent: bool,
 }
 
 pub(super) const ENTRY: Entry = Entry {
     key: "http",
     about: "Sends an HTTP request from the host.",
-    effect: "GET and HEAD only read; any other method acts each time",
+    effect: "GET and HEAD only read; any other method acts each time, unless it is `idempotent`",
     example: "id: leave\nhosts: web\nhttp: { url: \"http://127.0.0.1:8080/leave\", method: PUT }\nundo: none\nwhy: the next start joins again\n",
     schema: |g| g.subschema_for::<Fields>(),
     decode: Decode::Action(decode),
@@ -87,7 +95,8 @@ pub(super) const ENTRY: Entry = Entry {
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     let fields: Fields = text::decode(tree, diags)?;
-    let Fields { url, api, path, method, headers, body, json, ca, cert, key, ok_status } = fields;
+    let Fields { url, api, path, method, headers, body, json, user, password, ca, cert, key, ok_status, idempotent } =
+        fields;
     let word = method.as_ref().map_or("GET", |method| method.value.as_str());
     let found = METHODS.iter().find(|known| **known == word);
     if let (None, Some(method)) = (found, &method) {
@@ -114,8 +123,8 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
         (None, Some(tree)) => Body::Json(Data::from_tree(&tree)),
         (None, None) => Body::None,
     };
-    let asked = Asked::decode(Parts { url, api, path, headers, ca, cert, key }, tree, diags);
-    Some(Box::new(Http { asked, method: found.unwrap_or(&"GET"), body, ok_status }))
+    let asked = Asked::decode(Parts { url, api, path, headers, user, password, ca, cert, key }, tree, diags);
+    Some(Box::new(Http { asked, method: found.unwrap_or(&"GET"), body, ok_status, idempotent }))
 }
 
 /// Values in a body of a form that has its own quoting, which a text has not.
@@ -148,7 +157,11 @@ impl Action for Http {
     }
 
     fn effect(&self) -> Effect {
-        if matches!(self.method, "GET" | "HEAD") { Effect::Reads } else { Effect::Once }
+        match self.method {
+            "GET" | "HEAD" => Effect::Reads,
+            _ if self.idempotent => Effect::Idempotent,
+            _ => Effect::Once,
+        }
     }
 
     fn reads_secret(&self) -> bool {
@@ -194,6 +207,7 @@ impl Action for Http {
         Ok(Box::new(Request {
             sending: Sending { method: self.method, to, headers, body, files },
             reads: self.effect() == Effect::Reads,
+            once: self.effect() == Effect::Once,
             ok_status: self.ok_status.clone(),
             login: cx.login.clone(),
             // the claim is the login user's own
@@ -207,6 +221,8 @@ impl Action for Http {
 struct Request {
     sending: Sending,
     reads: bool,
+    /// Whether a second request may have a second effect.
+    once: bool,
     ok_status: Vec<u16>,
     login: Login,
     work: Work,
@@ -242,7 +258,7 @@ impl Request {
         if done.exit != SENT {
             return Err(ActionError::failed(format!("not sent: {}", clip(&String::from_utf8_lossy(&done.stderr)))));
         }
-        if String::from_utf8_lossy(&done.stdout).trim() != mark && !self.reads {
+        if String::from_utf8_lossy(&done.stdout).trim() != mark && self.once {
             let why = Why::Unasked("it was sent before, and its answer is unknown".to_owned());
             return Ok(Err(Unanswered { sent: true, why }));
         }
@@ -288,7 +304,12 @@ impl Ready for Request {
                 Ok(answer) => answer,
                 Err(Unanswered { sent: true, why }) if !self.reads => {
                     let reason = format!("{why}; the request was sent, so it may have taken effect");
-                    return Err(ActionError::Link(LinkError::Lost { reason }));
+                    // what may be sent again has only failed, so that `retry` applies
+                    return Err(if self.once {
+                        LinkError::Lost { reason }.into()
+                    } else {
+                        ActionError::failed(reason)
+                    });
                 }
                 Err(Unanswered { why, .. }) => {
                     let (reason, brief) = (why.to_string(), Some(why.brief().to_owned()));

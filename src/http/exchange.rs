@@ -5,12 +5,13 @@ use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Waker};
 
-use http_body_util::{BodyExt as _, Full, Limited};
+use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited};
 use hyper::body::Bytes;
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::base::Stream;
+use crate::text::Size;
 
 use super::target::Target;
 
@@ -42,6 +43,11 @@ impl Exchange {
 }
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
+
+/// A response has more than so many bytes.
+#[derive(Debug, thiserror::Error)]
+#[error("the response is larger than the limit of {}", Size(*.0 as u64))]
+pub struct TooLarge(pub usize);
 
 /// A request as it is sent.
 pub type Request = hyper::Request<Full<Bytes>>;
@@ -83,7 +89,9 @@ pub async fn exchange(
             .iter()
             .map(|(k, v)| (k.to_string(), String::from_utf8_lossy(v.as_bytes()).into_owned()))
             .collect();
-        let body = Limited::new(response.into_body(), most).collect().await?.to_bytes();
+        let body = Limited::new(response.into_body(), most).collect().await;
+        let named = |why: Error| if why.is::<LengthLimitError>() { TooLarge(most).into() } else { why };
+        let body = body.map_err(named)?.to_bytes();
         Ok::<_, Error>((status, headers, body.to_vec()))
     };
     tokio::pin!(work, connection);
@@ -133,5 +141,18 @@ impl AsyncWrite for Fetched {
 
     fn poll_shutdown(self: Pin<&mut Self>, _cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         Poll::Ready(Ok(()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_response_that_is_too_large_names_the_limit() {
+        let answer = format!("HTTP/1.1 200 OK\r\ncontent-length: 1025\r\n\r\n{}", "x".repeat(1025));
+        let stream = Box::new(Fetched::new(answer.into()));
+        let error = exchange(stream, Request::default(), &AtomicBool::new(false), 1024).await.expect_err("too large");
+        assert_eq!(error.to_string(), "the response is larger than the limit of 1KiB");
     }
 }

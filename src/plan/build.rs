@@ -23,6 +23,7 @@ pub fn build(
     let placed = params::place(given, sources);
     let resolved = params::resolve(&runbook, &inventory, &placed, given, diags);
     let parts = external_values::of_parts(&runbook, given, diags);
+    let runbook = runbook.with_params(&resolved.params, &parts, sources, diags);
     let vars: IndexMap<_, _> =
         runbook.books().flat_map(|book| external_values::of_vars(book, false, given, diags)).collect();
     let names = params::Static { inventory: &inventory, targets: &resolved.targets };

@@ -14,7 +14,7 @@ use super::blast_radius::{asks_for_undo, blast_radius, can_be_undone};
 use super::part::default_hosts;
 use super::target_resolver::{TargetResolver, names};
 
-pub(super) use step::{how, named};
+pub(super) use step::{how, named, set_by_params};
 
 /// Describes a runbook, with hosts by name where they are known.
 pub fn describe<'a>(book: &'a Runbook, targets: &mut dyn TargetResolver<'a>) -> RunbookView {
@@ -78,10 +78,10 @@ fn value(param: &Param, targets: &dyn TargetResolver<'_>) -> String {
     let of = param.of.as_ref().map(|of| format!(" of {}", of.words())).unwrap_or_default();
     let bound = |word: &str, bound: Option<f64>| bound.map(|n| format!(", {word} {n}")).unwrap_or_default();
     let default = match (&param.default, default_hosts(param).filter(|_| limits.kind.is_target())) {
-        (_, Some(hosts)) => format!("default {}", targets.whom(&hosts)),
+        (Some(_), Some(hosts)) => format!("default {}", targets.whom(&hosts)),
         (Some(tree), None) => format!("default `{}`", as_typed(&Value::as_written(tree))),
-        (None, None) if is_required(param) => "required".to_owned(),
-        (None, None) => "optional".to_owned(),
+        (None, _) if is_required(param) => "required".to_owned(),
+        (None, _) => "optional".to_owned(),
     };
     let env = param.env.as_ref().map(|env| format!(", or set {env}")).unwrap_or_default();
     let from = param.from.as_ref().map_or("", |_| ", or read from its `from`");

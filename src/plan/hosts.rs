@@ -1,7 +1,7 @@
 //! Which hosts a run may touch: every host that a step, a guard or a probe names, what is picked later standing for all
 //! that it may be picked from.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 
 use indexmap::{IndexMap, IndexSet};
 
@@ -99,6 +99,8 @@ impl Found {
 struct Walk<'a> {
     inventory: &'a Inventory,
     targets: IndexMap<String, Vec<HostName>>,
+    /// Those of them that picks decide: they have all candidates.
+    open: HashSet<String>,
     found: Found,
     /// Which of the hosts that a step is about count; `None`: only those that it asks do.
     about: Option<&'a Limit>,
@@ -108,7 +110,7 @@ struct Walk<'a> {
 
 impl<'a> Walk<'a> {
     fn new(inventory: &'a Inventory, targets: IndexMap<String, Vec<HostName>>, about: Option<&'a Limit>) -> Self {
-        Self { inventory, targets, found: Found::default(), about, container_logs: false }
+        Self { inventory, targets, open: HashSet::new(), found: Found::default(), about, container_logs: false }
     }
 
     fn found(self) -> Found {
@@ -126,9 +128,13 @@ impl<'a> Walk<'a> {
         let is_empty = |name: &Sp<String>| self.inventory.group(name).is_some_and(|group| group.hosts.is_empty());
         self.found.empty.extend(selector.names().into_iter().filter(is_empty).map(|name| name.value));
         // a selector that cannot be resolved was reported by `validate`
-        let hosts = selector.resolve(&names).unwrap_or_default();
+        let hosts = selector.candidates(&names, &|name| self.open.contains(name)).unwrap_or_default();
         self.found.names_nobody |= hosts.is_empty();
         hosts
+    }
+
+    fn is_open(&self, selector: &Selector) -> bool {
+        selector.names().iter().any(|name| self.open.contains(&name.value))
     }
 
     fn add(&mut self, selector: &Selector) {
@@ -139,23 +145,26 @@ impl<'a> Walk<'a> {
     /// The hosts that a part may touch, in its own names.
     fn part(&mut self, step: &Step, uses: &Use) {
         let Some(book) = &uses.book else { return };
-        let mut targets = IndexMap::new();
+        let (mut targets, mut open) = (IndexMap::new(), HashSet::new());
         for (name, param) in book.params.iter().filter(|(_, param)| param.limits.kind.value.is_target()) {
             let given = uses.params.get(name).and_then(|argument| argument.hosts.clone());
             if let Some(selector) = given.or_else(|| default_hosts(param)) {
                 targets.insert(name.clone(), self.resolve(&selector));
+                open.extend(self.is_open(&selector).then(|| name.clone()));
             }
             param.of.iter().for_each(|of| drop(self.resolve(of)));
         }
         if let (Some(_), Some(hosts)) = (uses.hosts, &step.hosts) {
             targets.insert(HOSTS.to_owned(), self.resolve(hosts));
+            open.extend(self.is_open(hosts).then(|| HOSTS.to_owned()));
         }
         let mut walk =
-            Walk { found: std::mem::take(&mut self.found), ..Walk::new(self.inventory, targets, self.about) };
+            Walk { open, found: std::mem::take(&mut self.found), ..Walk::new(self.inventory, targets, self.about) };
         for (name, target) in &book.targets {
             if !walk.targets.contains_key(name) {
                 let hosts = walk.resolve(&target.selector);
                 walk.targets.insert(name.clone(), hosts);
+                walk.open.extend(walk.is_open(&target.selector).then(|| name.clone()));
             }
         }
         let read: Vec<HostName> = walk.targets.values().flatten().cloned().collect();
@@ -248,6 +257,7 @@ impl<'a> Walk<'a> {
                     self.needs("pick", pick.name.span, &hosts);
                     self.found.touched.extend(hosts.iter().cloned());
                     self.targets.insert(pick.name.value.clone(), hosts);
+                    self.open.insert(pick.name.value.clone());
                 }
             }
             Body::Use(uses) => self.part(step, uses),

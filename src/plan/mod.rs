@@ -39,6 +39,7 @@ pub use limit::Limit;
 pub use model::{Given, Plan, Secrets};
 pub use needs::{Choice, Need, Needed, PlacedStep, as_other_users, coming, needs, needs_now};
 pub use outline::outline;
+pub use params::listed;
 pub use part::PartError;
 pub use plan_diff::differences;
 pub use plan_file::{PlanFile, PlanFileError};

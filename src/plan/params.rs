@@ -78,6 +78,10 @@ pub(super) fn resolve(
         let tree = match (written.or_else(from_env), &param.default) {
             (Some(tree), _) => tree,
             (None, Some(default)) => default.clone(),
+            (None, None) if param.limits.optional && param.limits.kind.is_target() => {
+                resolved.targets.insert(name.clone(), Vec::new());
+                continue;
+            }
             (None, None) if param.limits.optional => {
                 resolved.params.insert(name.clone(), Value::Null);
                 continue;
@@ -139,6 +143,12 @@ fn missing(param: &Param, given: &Given<'_>) -> Diagnostic {
     Diagnostic::error("missing-param", param.name.span, message).help(help)
 }
 
+/// Hosts as they are typed, with commas: a file of params and the API hand over a list as JSON.
+#[must_use]
+pub fn listed(text: &str) -> String {
+    serde_json::from_str::<Vec<String>>(text).map_or_else(|_| text.to_owned(), |names| names.join(","))
+}
+
 fn hosts_of(
     param: &Param,
     tree: &Tree,
@@ -148,6 +158,10 @@ fn hosts_of(
     diags: &Diagnostics,
 ) -> Option<Vec<HostName>> {
     let text = match &tree.value {
+        Node::Str(text) if listed(text) != *text => {
+            let tree = Tree::new(Node::Str(listed(text)), tree.span);
+            return hosts_of(param, &tree, runbook, inventory, resolved, diags);
+        }
         // what the shell hands over may list names with commas, as people do
         Node::Str(text) if text.contains(',') => {
             // a given text is a source of its own, so each part has its place
@@ -172,6 +186,9 @@ fn hosts_of(
     } else {
         resolve(&Selector::decode(&text, diags)?)?
     };
+    if hosts.is_empty() && param.limits.optional {
+        return Some(hosts);
+    }
     let wrong = |message: String| {
         diags.error("wrong-hosts", tree.span, message).and(param.name.span, "declared here");
     };

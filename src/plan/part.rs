@@ -160,12 +160,15 @@ impl RunScope {
     fn settled(&self, selector: &Selector) -> Result<Option<Vec<HostName>>, Diagnostic> {
         match selector.resolve(self) {
             Ok(hosts) => Ok(Some(hosts)),
-            Err(_) if self.is_offline() => Ok(None),
+            Err(_) if self.is_offline() && self.waits_for(selector).is_some() => Ok(None),
             Err(why) => Err(why),
         }
     }
 
     fn within(&self, param: &Param, hosts: Vec<HostName>) -> Result<Vec<HostName>, ArgumentError> {
+        if hosts.is_empty() && param.limits.optional {
+            return Ok(hosts);
+        }
         if let Some(Ok(allowed)) = param.of.as_ref().map(|of| of.resolve(self)) {
             let strangers: Vec<String> =
                 hosts.iter().filter(|host| !allowed.contains(host)).map(HostName::to_string).collect();
@@ -259,7 +262,11 @@ impl RunScope {
     }
 }
 
+/// The hosts of a param that nobody sets.
 pub(super) fn default_hosts(param: &Param) -> Option<Selector> {
+    if param.limits.optional {
+        return Some(Selector::nobody(param.name.span));
+    }
     // what is wrong with it was said when it was read
     Selector::decode(param.default.as_ref()?, &Diagnostics::new())
 }

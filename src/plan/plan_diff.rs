@@ -12,7 +12,7 @@ use indexmap::IndexMap;
 
 use crate::base::span::Span;
 use crate::inventory::HostName;
-use crate::runbook::{Body, Runbook, Step, Use};
+use crate::runbook::{Body, Runbook, Step, Use, as_typed};
 use crate::template::Expr;
 use crate::text::{Node, Tree};
 
@@ -189,6 +189,9 @@ struct Text<'a, 'w> {
 
 impl Text<'_, '_> {
     fn add(&mut self, key: &str, tree: &Tree) {
+        if let Some(setting) = self.scope.book().settings.iter().find(|setting| setting.span() == tree.span) {
+            return self.lines.extend(prefixed(key, &as_typed(&setting.value)));
+        }
         if !matches!(tree.value, Node::Map(_))
             && let Some(lines) = self.fields.take(tree.span, key, self.scope)
         {

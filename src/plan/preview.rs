@@ -12,7 +12,7 @@ use crate::runbook::{Body, Step, Use};
 use crate::view::{HostState, HostView, StepView};
 
 use super::condition::{Condition, condition, excluded_hosts, unknown_condition};
-use super::describe::{how, named};
+use super::describe::{how, named, set_by_params};
 use super::render::{hole, log_of, picked_later, user, watch_spec, what};
 use super::target_resolver::enter_part;
 use super::{Items, Plan, RunScope, View};
@@ -67,11 +67,16 @@ fn walk(steps: &[Step], first: usize, around: Around<'_>, scope: &mut RunScope, 
         let perhaps = around.perhaps || !step.when.is_empty() || !step.done_when.is_empty();
         let (mut shown, own) = one(step, at, around, scope);
         let each = own.as_deref().unwrap_or(around.each);
-        if perhaps {
+        let has_nobody = without_hosts(step, scope).is_some();
+        // its hosts are found before its own `when` is asked
+        if around.perhaps || (perhaps && !has_nobody) {
             shown.hosts.iter_mut().for_each(|host| host.state = HostState::Planned);
         }
         let number = shown.number.clone();
         into.push(shown);
+        if has_nobody {
+            continue;
+        }
         if let (Body::Controller(action), false, [None]) = (&step.body, perhaps, each) {
             foresee(&**action, step, scope);
         }
@@ -143,6 +148,9 @@ fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (Ste
             Err(_) => (Vec::new(), Some(picked_later(selector, scope))),
         },
     };
+    if let Some(row) = without_hosts(step, scope) {
+        return (StepView { hosts: vec![row], ..named(step, around.number, at) }, None);
+    }
     let some = !hosts.is_empty();
     hosts.retain(|host| !around.without.contains(host));
     let nobody = some && hosts.is_empty();
@@ -185,8 +193,19 @@ fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (Ste
     let mut how = [unknown_condition(step, &hosts, scope), how(step, hosts.len(), &whom)].concat();
     how.extend(step.flow.repeat.as_ref().map(|repeat| format!("at most {}", count(repeat.at_most as usize, "round"))));
     how.extend(step.flow.parallel_steps.then(|| "its steps run at the same time".to_owned()));
+    how.extend(scope.book().settings_of(step).map(set_by_params));
     let shown = StepView { on: later, how, hosts: rows, ..named(step, around.number, at) };
     (shown, own)
+}
+
+/// Why a step has no hosts, where no pick can change that.
+fn without_hosts(step: &Step, scope: &RunScope) -> Option<HostView> {
+    let selector = step.hosts.as_ref().filter(|selector| scope.waits_for(selector).is_none())?;
+    match scope.resolve(selector) {
+        Ok(hosts) if hosts.is_empty() => Some(on(None, format!("skipped: `{}` has no hosts", selector.text()), false)),
+        Ok(_) => None,
+        Err(why) => Some(on(None, format!("has no hosts: {why}"), true)),
+    }
 }
 
 /// What is done on a host, or that nothing of it can be done.

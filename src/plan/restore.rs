@@ -15,6 +15,7 @@ use crate::template::Value;
 use crate::text::{Node, Sp, Tree};
 
 use super::external_values::{external_value, of_vars};
+use super::params::listed;
 use super::stored::{StoredHost, VERSION};
 use super::{Given, Plan, Stored};
 
@@ -72,6 +73,7 @@ pub fn restore(
         Some((path.clone(), self::params(book, kept, given, diags)))
     };
     let parts = stored.part_params.iter().filter_map(part_params).collect();
+    let runbook = runbook.with_params(&params, &parts, sources, diags);
     let kept = stored.vars.iter().flat_map(|(book, vars)| {
         vars.iter().map(|(name, kept)| ((book.clone(), name.clone()), Value::from_json(kept)))
     });
@@ -127,7 +129,11 @@ pub fn keeps_param(plan: &Plan, name: &str, text: &str) -> bool {
         return plan.runbook.var_is_secret(var) == Some(true);
     }
     if let Some(hosts) = plan.targets.get(name).filter(|_| plan.runbook.params.contains_key(name)) {
-        let selector = Selector::parse(&Sp::new(Selector::normalize(text), Span::NOWHERE), &Diagnostics::new());
+        if listed(text).trim().is_empty() {
+            return hosts.is_empty();
+        }
+        let selector =
+            Selector::parse(&Sp::new(Selector::normalize(&listed(text)), Span::NOWHERE), &Diagnostics::new());
         let meant = selector.and_then(|selector| selector.resolve(&plan.inventory).ok());
         return meant.is_some_and(|meant| meant.len() == hosts.len() && meant.iter().all(|host| hosts.contains(host)));
     }

@@ -124,6 +124,10 @@ impl<'a> View<'a> {
         }
         match hosts.as_slice() {
             [one] => Ok(Read::new(Value::host(one.as_str()), 3)),
+            // an optional param without a host is null, and so is each of its fields
+            [] if self.scope.book().params.get(name).is_some_and(|param| param.limits.optional) => {
+                Ok(Read::new(Value::Null, 1 + path.len()))
+            }
             other => Err(ReadError::NotOne { target: format!("targets.{name}"), hosts: other.len() }),
         }
     }

@@ -105,22 +105,3 @@ fn rehearsed(book: &Runbook, inputs: Inputs<'_>) -> IndexMap<Sp<String>, Tree> {
     let all = book.rehearse.iter().filter(|(name, _)| inputs.dry && free(&name.value));
     all.map(|(name, value)| (name.clone(), value.clone())).collect()
 }
-
-/// A param that is set twice. The values may be secrets, so it has their positions, from 1.
-#[derive(Debug, thiserror::Error)]
-#[error("param `{name}` is set twice, by -p number {first} and number {second}; remove one")]
-pub struct DuplicateParam {
-    name: String,
-    first: usize,
-    second: usize,
-}
-
-/// Refuses a param that is set twice.
-pub fn given_once(params: &[(String, String)]) -> Result<(), DuplicateParam> {
-    for (at, (name, _)) in params.iter().enumerate() {
-        if let Some(before) = params[..at].iter().position(|(other, _)| other == name) {
-            return Err(DuplicateParam { name: name.clone(), first: before + 1, second: at + 1 });
-        }
-    }
-    Ok(())
-}

@@ -38,6 +38,7 @@ pub fn runbook(
     let mut files = vec![path.clone()];
     let templates = complete(&path, &mut runbook, &mut files, sources, diags);
     runbook::validate(&runbook, sources, &templates, inventory, diags);
+    let runbook = runbook.with_params(&IndexMap::new(), &IndexMap::new(), sources, diags);
     Some(Loaded { runbook, templates, files })
 }
 

@@ -123,6 +123,7 @@ fn retry(step: &Step, span: Span, diags: &Diagnostics) {
         let message = format!("retrying `{}` could apply it twice", step.body.key());
         let help = match step.body.key() {
             "run" => "add `done_when:`, or set `idempotent: true` in `run` if the command can safely run twice",
+            "http" => "add `done_when:`, or set `idempotent: true` in `http` if the request can safely be sent twice",
             _ => "add `done_when:` with a guard that holds once it is done",
         };
         diags.error("retry-once", span, message).help(help);

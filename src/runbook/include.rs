@@ -57,7 +57,7 @@ struct Part {
 /// The schema of a part.
 #[must_use]
 pub fn part_schema() -> serde_json::Value {
-    text::schema::whole(text::schema::fields::<Part>)
+    super::settings::allow_in(text::schema::whole(text::schema::fields::<Part>))
 }
 
 /// Checks what can be said of a part alone: its keys. Its steps are checked with the runbooks that include it.

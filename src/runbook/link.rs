@@ -38,22 +38,7 @@ struct Linker<'a, 'f, 'p> {
 
 impl Linker<'_, '_, '_> {
     fn steps(&mut self, steps: &mut [Step], chain: &mut Vec<String>) {
-        for step in steps {
-            self.steps(&mut step.flow.always, chain);
-            match &mut step.body {
-                Body::Group(members) => self.steps(members, chain),
-                Body::Use(uses) => {
-                    uses.book = self.book(&uses.runbook, &step.path, chain).map(Arc::new);
-                    let Some(book) = &uses.book else { continue };
-                    for (name, argument) in &mut uses.params {
-                        if book.params.get(name).is_some_and(|param| param.limits.kind.is_target()) {
-                            argument.hosts = Some(Selector::decode_anyway(&argument.tree, self.diags));
-                        }
-                    }
-                }
-                _ => {}
-            }
-        }
+        put_in(steps, self.diags, &mut |name, path| self.book(name, path, chain));
     }
 
     fn book(&mut self, name: &Sp<String>, path: &str, chain: &mut Vec<String>) -> Option<Runbook> {
@@ -76,5 +61,29 @@ impl Linker<'_, '_, '_> {
         self.steps(&mut book.steps, chain);
         chain.pop();
         Some(book)
+    }
+}
+
+/// Gives each `use` among these steps its runbook, which `book_of` has by its name and the path of the step.
+pub(super) fn put_in(
+    steps: &mut [Step],
+    diags: &Diagnostics,
+    book_of: &mut dyn FnMut(&Sp<String>, &str) -> Option<Runbook>,
+) {
+    for step in steps {
+        put_in(&mut step.flow.always, diags, book_of);
+        match &mut step.body {
+            Body::Group(members) => put_in(members, diags, book_of),
+            Body::Use(uses) => {
+                uses.book = book_of(&uses.runbook, &step.path).map(Arc::new);
+                let Some(book) = &uses.book else { continue };
+                for (name, argument) in &mut uses.params {
+                    if book.params.get(name).is_some_and(|param| param.limits.kind.is_target()) {
+                        argument.hosts = Some(Selector::decode_anyway(&argument.tree, diags));
+                    }
+                }
+            }
+            _ => {}
+        }
     }
 }

@@ -18,7 +18,7 @@ use crate::text::{Amount, Sp, Tree};
 
 use super::applies_to::AppliesTo;
 use super::diagnose::Proposal;
-use super::{Gate, Param, Pick, Repeat, Retry, Rolling, Surroundings, Var, Wait, Watch};
+use super::{Gate, Param, Pick, Repeat, Retry, Rolling, Setting, Surroundings, Var, Wait, Watch};
 
 #[derive(Debug)]
 pub struct Runbook {
@@ -48,6 +48,8 @@ pub struct Runbook {
     pub on_failure: OnFailure,
     /// What callers and reports get.
     pub outputs: IndexMap<String, Expr>,
+    /// The durations and counts that params decide.
+    pub settings: Vec<Setting>,
     /// Names of what is written and could not be understood.
     pub broken: Broken,
     /// Whether its steps are those of a drill, which uses the names of its runbook and declares none.

@@ -1,6 +1,7 @@
 //! `params` and `vars`: typed values. A param is one for the whole run, a var is one of each host.
 
 use std::str::FromStr as _;
+use std::sync::Arc;
 
 use regex::Regex;
 use schemars::JsonSchema;
@@ -9,7 +10,7 @@ use serde::Deserialize;
 use super::log::{LogError, LogName};
 use super::secret::SecretFrom;
 use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::Span;
+use crate::base::span::{SourceId, Span};
 use crate::inventory::Selector;
 use crate::template::{AnyText, Data, Value};
 use crate::text::{self, Dur, Node, ScalarError, Size, Sp, Tree};
@@ -56,8 +57,10 @@ pub enum ValueType {
     Size,
     /// An absolute path.
     Path,
-    /// A list of strings.
+    /// A list of strings, or of maps.
     List,
+    /// A map.
+    Map,
     /// A secret; never shown or stored.
     Secret,
     /// One host; it becomes a target.
@@ -78,6 +81,7 @@ impl ValueType {
         Self::Size,
         Self::Path,
         Self::List,
+        Self::Map,
         Self::Secret,
         Self::Host,
         Self::Hosts,
@@ -96,6 +100,7 @@ impl ValueType {
             Self::Size => "size",
             Self::Path => "path",
             Self::List => "list",
+            Self::Map => "map",
             Self::Secret => "secret",
             Self::Host => "host",
             Self::Hosts => "hosts",
@@ -184,6 +189,7 @@ pub(super) fn has_braces(tree: &Tree) -> bool {
     match &tree.value {
         Node::Str(text) => text.contains("{{"),
         Node::List(items) => items.iter().any(has_braces),
+        Node::Map(entries) => entries.iter().any(|(_, value)| has_braces(value)),
         _ => false,
     }
 }
@@ -225,9 +231,7 @@ fn limits(fields: &Fields, diags: &Diagnostics) -> Limits {
         regex.map_err(|error| diags.error("bad-regex", text.span, crate::template::regex_words(&error))).ok()
     });
     let optional = fields.optional.is_some_and(|optional| optional.value);
-    if let (Some(at), true) = (fields.optional, fields.r#type.value.is_target()) {
-        diags.error("optional", at.span, "`optional` cannot be used with hosts").help("set a selector as `default`");
-    } else if let (Some(at), Some(default), true) = (fields.optional, &fields.default, optional)
+    if let (Some(at), Some(default), true) = (fields.optional, &fields.default, optional)
         // an expression may come to null
         && !matches!(&default.value, Node::Str(text) if text.contains("{{"))
     {
@@ -289,7 +293,7 @@ fn is_map(name: &Sp<String>, tree: &Tree, diags: &Diagnostics) -> bool {
         return true;
     }
     let help = match &tree.value {
-        Node::Str(word) if ["string", "int", "float", "bool", "path", "list"].contains(&word.as_str()) => {
+        Node::Str(word) if ["string", "int", "float", "bool", "path", "list", "map"].contains(&word.as_str()) => {
             format!("write `{}: {{ type: {word} }}`", name.value)
         }
         _ => format!("write `{}: {{ type: string, default: … }}`", name.value),
@@ -301,7 +305,13 @@ fn is_map(name: &Sp<String>, tree: &Tree, diags: &Diagnostics) -> bool {
 
 /// The default of a param is a plain value.
 fn no_template(default: &Tree, diags: &Diagnostics) {
-    if has_braces(default) {
+    let is_template = |tree: &Tree| tree.text().is_some() && has_braces(tree);
+    let wrong = match &default.value {
+        // braces in a list of maps are text
+        Node::List(items) => items.iter().any(is_template),
+        _ => has_braces(default),
+    };
+    if wrong {
         let message = "the default of a param cannot have templates";
         let help = "build the value where it is used, or with a `set` step";
         diags.error("wrong-value", default.span, message).help(help);
@@ -498,7 +508,16 @@ impl Limits {
                 Value::List(_) => value.clone(),
                 // nothing is no item
                 Value::Str(text) if text.trim().is_empty() => Value::from(Vec::new()),
+                Value::Str(text) if is_document(text) => {
+                    document(text).filter(|list| list.as_list().is_some()).ok_or_else(wrong)?
+                }
                 Value::Str(text) => text.split(',').map(|item| Value::str(item.trim())).collect(),
+                _ => return Err(wrong()),
+            },
+            ValueType::Map => match value {
+                Value::Map(_) => value.clone(),
+                Value::Str(text) if text.trim().is_empty() => Value::Map(Arc::default()),
+                Value::Str(text) => document(text).filter(|map| matches!(map, Value::Map(_))).ok_or_else(wrong)?,
                 _ => return Err(wrong()),
             },
             ValueType::Secret => match (value, text) {
@@ -533,6 +552,7 @@ impl Limits {
             ValueType::Duration => "a duration such as `30s`",
             ValueType::Size => "a size such as `10MiB`",
             ValueType::List => "a list",
+            ValueType::Map => "a map such as `{ name: value }`",
         }
     }
 
@@ -567,11 +587,29 @@ impl Limits {
     }
 }
 
+/// Whether a list is typed as JSON, or as YAML with maps. Anything else is items with commas, such as `[::1]:80,[::2]:80`.
+fn is_document(text: &str) -> bool {
+    let inside = text.trim_start().strip_prefix('[');
+    inside.is_some_and(|inside| {
+        inside.trim_start().starts_with('{') || serde_json::from_str::<serde_json::Value>(text).is_ok()
+    })
+}
+
+/// The value of a text in YAML or JSON.
+fn document(text: &str) -> Option<Value> {
+    let diags = Diagnostics::new();
+    let tree = text::parse(SourceId::default(), text, &diags)?;
+    // decoding finds duplicate keys
+    text::decode::<Tree>(&tree, &diags);
+    (!diags.has_errors()).then(|| Value::as_written(&tree))
+}
+
 /// A value as a user types it.
 #[must_use]
 pub fn as_typed(value: &Value) -> String {
+    let is_word = |item: &Value| item.to_text().is_some_and(|text| !text.contains(','));
     match value {
-        Value::List(items) => items.iter().map(as_typed).collect::<Vec<_>>().join(","),
+        Value::List(items) if items.iter().all(is_word) => items.iter().map(as_typed).collect::<Vec<_>>().join(","),
         other => other.to_text().unwrap_or_else(|| other.to_json().to_string()),
     }
 }

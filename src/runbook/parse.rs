@@ -15,6 +15,7 @@ use crate::text::{self, Dur, Node, OneOrMany, Sp, Tree};
 
 use super::include::{self, FindPart};
 use super::model::{Broken, OnFailure, Risk, Runbook, Target};
+use super::settings::{self, Values};
 use super::step::{self, Outer};
 use super::{AppliesTo, Param, Proposal, Surroundings, Var};
 
@@ -72,6 +73,9 @@ struct Fields {
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "defaults", deny_unknown_fields)]
 pub(super) struct Defaults {
+    /// The hosts of each step that touches hosts or reads their values, and names none.
+    #[schemars(with = "Option<Selector>")]
+    hosts: Option<Tree>,
     /// Run commands as root (`true`) or as this user.
     #[schemars(with = "Option<super::schema::SudoForm>")]
     sudo: Option<Tree>,
@@ -96,13 +100,13 @@ struct Rehearse {
 /// The schema of a runbook.
 #[must_use]
 pub fn schema() -> serde_json::Value {
-    text::schema::whole(text::schema::fields::<Fields>)
+    settings::allow_in(text::schema::whole(text::schema::fields::<Fields>))
 }
 
 /// Reads a runbook that includes nothing. `None`: the file cannot be used at all; with `Some` there may be errors in
 /// `diags` as well.
 pub fn parse(source: SourceId, sources: &Sources, diags: &Diagnostics) -> Option<Runbook> {
-    decode(tree_of(source, sources, diags)?, IndexMap::new(), "", sources, diags)
+    decode(tree_of(source, sources, diags)?, IndexMap::new(), "", &Values::new(), sources, diags)
 }
 
 /// Reads a runbook with the parts that it includes. The paths of its steps begin with `path`.
@@ -114,7 +118,7 @@ pub fn parse_with_parts(
     diags: &Diagnostics,
 ) -> Option<Runbook> {
     let (tree, included) = include::expand(tree_of(source, sources, diags)?, find, sources, diags)?;
-    decode(tree, included, path, sources, diags)
+    decode(tree, included, path, &Values::new(), sources, diags)
 }
 
 fn tree_of(source: SourceId, sources: &Sources, diags: &Diagnostics) -> Option<Tree> {
@@ -126,14 +130,17 @@ fn tree_of(source: SourceId, sources: &Sources, diags: &Diagnostics) -> Option<T
     Some(tree)
 }
 
-fn decode(
+/// `params`: those that are known, for its settings.
+pub(super) fn decode(
     tree: Tree,
     included: IndexMap<String, SourceId>,
     path: &str,
+    params: &Values,
     sources: &Sources,
     diags: &Diagnostics,
 ) -> Option<Runbook> {
-    let fields: Fields = text::decode(&tree, diags)?;
+    let (filled, settings) = settings::fill(tree.clone(), params, diags);
+    let fields: Fields = text::decode(&filled, diags)?;
     if !fields.runbook.span.is_nowhere() && !fields.runbook.value.split('/').all(text::is_kebab) {
         diags
             .error(
@@ -178,8 +185,10 @@ fn decode(
             }
         }
     }
+    let default_hosts = fields.defaults.as_ref().and_then(|d| Some(Selector::decode_anyway(d.hosts.as_ref()?, diags)));
     let defaults = fields.defaults.map(|d| Surroundings::from_fields(d.sudo.as_ref(), d.env, d.cwd, d.timeout, diags));
-    let outer = Outer { surroundings: defaults.unwrap_or_default(), path: path.to_owned(), ..Outer::default() };
+    let outer =
+        Outer { surroundings: defaults.unwrap_or_default(), default_hosts, path: path.to_owned(), ..Outer::default() };
     let steps = step::decode_all(&fields.steps, &outer, diags, &mut broken);
     super::slips::check(&fields.steps, sources, diags);
     Some(Runbook {
@@ -198,6 +207,7 @@ fn decode(
         steps,
         on_failure: fields.on_failure.map(|f| f.value).unwrap_or_default(),
         outputs: fields.outputs,
+        settings,
         broken,
         of_drill: false,
         tree,
@@ -255,6 +265,7 @@ impl Runbook {
             lock: Vec::new(),
             outputs: IndexMap::new(),
             steps,
+            settings: Vec::new(),
             broken,
             of_drill: true,
             ..self

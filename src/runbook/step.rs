@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -15,9 +15,8 @@ use crate::inventory::Selector;
 use crate::template::{Expr, Plain, Text};
 use crate::text::{self, Dur, Node, OneOrMany, Sp, Tree};
 
-use super::flow;
 use super::model::{Body, Broken, Flow, Judge, OnFailure, Reach, Step, Use};
-use super::{Gate, Pick, Surroundings, Wait, Watch, allowed_fields, short_form};
+use super::{Gate, Pick, Surroundings, Wait, Watch, allowed_fields, default_hosts, flow, short_form};
 
 /// What a step can do besides the actions of the registry.
 const OWN: &[&str] = &["gather", "pick", "require", "symptom", "wait", "confirm", "ask", "manual", "use", "steps"];
@@ -32,7 +31,7 @@ pub(super) struct Fields {
     title: Option<String>,
     /// Why the step is needed.
     why: Option<String>,
-    /// The hosts it runs on; required for actions on hosts.
+    /// The hosts it runs on; required for actions on hosts, unless a group or `defaults` has them.
     #[schemars(with = "Option<Selector>")]
     hosts: Option<Tree>,
     /// Conditions; the step is skipped unless all are true.
@@ -90,6 +89,8 @@ pub(super) struct Fields {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Outer {
     pub hosts: Option<Selector>,
+    /// The `hosts` of `defaults`.
+    pub default_hosts: Option<Selector>,
     pub run_on: Option<Selector>,
     /// The key by which a group around it goes over items or rounds, and where.
     pub each: Option<(&'static str, Span)>,
@@ -102,7 +103,8 @@ pub(super) struct Outer {
 
 /// Decodes a list of steps. Names of what cannot be understood go to `broken`.
 pub(super) fn decode_all(trees: &[Tree], outer: &Outer, diags: &Diagnostics, broken: &mut Broken) -> Vec<Step> {
-    let mut decoder = Decoder { diags, broken, ids: written_ids(trees).into_iter().collect() };
+    let mut decoder =
+        Decoder { diags, broken, ids: written_ids(trees).into_iter().collect(), on_default_hosts: HashSet::new() };
     decoder.steps(trees, outer)
 }
 
@@ -122,12 +124,33 @@ pub(super) struct Decoder<'a> {
     pub(super) diags: &'a Diagnostics,
     broken: &'a mut Broken,
     /// The ids that are written anywhere, and those that were made so far.
-    ids: HashSet<String>,
+    ids: IndexSet<String>,
+    /// The ids of the steps so far that run on the `hosts` of `defaults`.
+    on_default_hosts: HashSet<String>,
 }
 
 impl Decoder<'_> {
     fn steps(&mut self, trees: &[Tree], outer: &Outer) -> Vec<Step> {
-        trees.iter().enumerate().filter_map(|(n, tree)| self.step(n, tree, outer)).collect()
+        trees.iter().enumerate().filter_map(|(n, tree)| self.with_hosts(n, tree, outer)).collect()
+    }
+
+    /// A step, with the `hosts` of `defaults` if it has none and needs some.
+    fn with_hosts(&mut self, n: usize, tree: &Tree, outer: &Outer) -> Option<Step> {
+        if outer.default_hosts.is_none() || outer.hosts.is_some() || tree.get("hosts").is_some() {
+            return self.step(n, tree, outer);
+        }
+        if !default_hosts::goes_over_hosts(tree) {
+            let ids = self.ids.len();
+            let step = self.step(n, tree, outer)?;
+            if !step.touches_hosts() && !step.reads_of_hosts(&self.on_default_hosts) {
+                return Some(step);
+            }
+            self.ids.truncate(ids);
+        }
+        let step = self.step(n, tree, &Outer { hosts: outer.default_hosts.clone(), ..outer.clone() })?;
+        let same = step.and_inside().into_iter().filter(|inner| inner.hosts == outer.default_hosts);
+        self.on_default_hosts.extend(same.map(|inner| inner.id.value.clone()));
+        Some(step)
     }
 
     fn step(&mut self, n: usize, tree: &Tree, outer: &Outer) -> Option<Step> {

@@ -6,6 +6,7 @@ use indexmap::IndexMap;
 use serde::Deserialize;
 
 use crate::base::diag::Diagnostics;
+use crate::base::span::Span;
 use crate::template::{AnyText, Plain, Text};
 use crate::text::{self, Dur, Node, Scalar, Sp, Tree};
 
@@ -19,6 +20,8 @@ pub struct Surroundings {
     pub env: IndexMap<String, Text<Plain>>,
     pub cwd: Option<Text<Plain>>,
     pub timeout: Option<Duration>,
+    /// Where that is written.
+    pub timeout_at: Option<Span>,
     /// How long a command may print nothing.
     pub idle_timeout: Option<Duration>,
 }
@@ -97,6 +100,7 @@ impl Surroundings {
             env,
             cwd: self.cwd.or_else(|| outer.cwd.clone()),
             timeout: self.timeout.or(outer.timeout),
+            timeout_at: self.timeout_at.or(outer.timeout_at),
             idle_timeout: self.idle_timeout.or(outer.idle_timeout),
         }
     }
@@ -144,6 +148,7 @@ impl Surroundings {
             env: env.into_iter().map(|(name, text)| (name.value, text)).collect(),
             cwd,
             timeout: timeout.map(|t| t.value.0),
+            timeout_at: timeout.map(|t| t.span),
             idle_timeout: None,
         }
     }

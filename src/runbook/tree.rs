@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Body, Pick, Runbook, Step, Use};
+use super::{Body, Pick, Runbook, Setting, Step, Use};
 use crate::action::guard::Guard;
 use crate::action::probe::Probe;
 
@@ -75,6 +75,16 @@ impl Runbook {
     /// The `ask` steps whose answers are neither shown nor stored, those of parts too.
     pub fn sensitive_asks(&self) -> impl Iterator<Item = &Step> {
         self.all_steps().into_iter().filter(|step| step.sensitive && step.body.key() == "ask")
+    }
+
+    /// The settings that are written in one of its own steps, and the `timeout` that an action inherits.
+    pub fn settings_of<'a>(&'a self, step: &'a Step) -> impl Iterator<Item = &'a Setting> {
+        self.settings.iter().filter(move |setting| {
+            let has = |step: &Step| step.span.contains(setting.span());
+            let is_default =
+                || matches!(step.body, Body::Action(_)) && step.surroundings.timeout_at == Some(setting.span());
+            if has(step) { !step.members().iter().chain(&step.flow.always).any(has) } else { is_default() }
+        })
     }
 
     /// The own step of an id.

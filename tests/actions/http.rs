@@ -5,6 +5,7 @@ use std::net::TcpListener;
 use std::sync::mpsc::{Receiver, channel};
 
 use super::Bench;
+use crate::support::TestEnv;
 
 /// A server that gives these answers in turn, an empty one being none at all, and tells what it was sent.
 fn server(answers: &'static [&'static str]) -> (u16, Receiver<String>) {
@@ -78,4 +79,31 @@ fn a_request_without_an_answer_is_unknown_and_one_that_never_left_failed() {
     assert_eq!(requests.iter().count(), 3);
     // the server is gone
     bench.run(&post(port)).failed("connection refused");
+}
+
+#[test]
+fn an_idempotent_request_is_retried_even_without_an_answer() {
+    let (port, requests) = server(&["503 No\r\ncontent-length: 0\r\n\r\n", "", NO_CONTENT]);
+    let put = format!(
+        "  - id: put\n    hosts: controller\n    retry: {{ attempts: 3, delay: 0 }}\n    http: {{ url: 'http://127.0.0.1:{port}/', method: PUT, idempotent: true }}\n"
+    );
+    let ran = Bench::new().run(&put);
+    assert_eq!(ran.code, Some(0), "{}", ran.shown);
+    assert_eq!(requests.iter().count(), 3);
+}
+
+#[test]
+fn a_basic_login_is_sent_and_not_shown() {
+    const LOGIN: &str = "YWRhOm9wZW4tc2VzYW1l";
+    let (port, requests) = server(&[NO_CONTENT, "200 OK\r\ncontent-length: 20\r\n\r\nYWRhOm9wZW4tc2VzYW1l"]);
+    let request = format!("url: 'http://127.0.0.1:{port}/', user: ada, password: '{{{{params.password}}}}'");
+    let env = TestEnv::with_runbook(&format!(
+        "runbook: a/b\nrisk: read-only\nparams: {{ password: {{ type: secret }} }}\ndefaults: {{ hosts: a-1 }}\nsteps:\n  - {{ id: action, http: {{ {request} }} }}\n  - {{ id: probe, gather: {{ echo: {{ http: {{ {request} }} }} }} }}\n  - {{ id: tell, note: '{{{{outputs.probe.echo}}}}' }}\n"
+    ));
+    let shown = env.ends(0, "run r.yaml -i i.yaml -p password=open-sesame").all();
+    assert!(!shown.contains(LOGIN), "{shown}");
+    assert_eq!(
+        requests.iter().filter(|request| request.contains(&format!("authorization: Basic {LOGIN}\r\n"))).count(),
+        2
+    );
 }

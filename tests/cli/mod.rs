@@ -13,6 +13,7 @@ mod include;
 mod logs;
 mod new;
 mod next;
+mod params;
 mod plan;
 mod readiness;
 mod report;

@@ -311,3 +311,12 @@ fn stored_plan_with_slips_still_opens() {
     assert!(plan::restore(stored.as_bytes(), Digest::of("a"), &given, &mut sources, &diags).is_some());
     assert_eq!(diags.sorted().iter().map(|found| found.code).collect::<Vec<_>>(), ["yaml-sign", "empty-value"]);
 }
+
+#[test]
+fn a_command_that_is_too_long_is_refused() {
+    let word = "x".repeat(120_000);
+    reported(&[
+        (&format!("run: echo {word}"), "script", "stdin"),
+        (&format!("run: [ echo, {word} ]"), "script", "stdin"),
+    ]);
+}

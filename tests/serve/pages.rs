@@ -4,7 +4,7 @@ use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpStream;
 
 use super::server::{Response, Server, Team, token};
-use crate::support::{diagnosis, until};
+use crate::support::{Capture as _, diagnosis, until};
 
 fn send(server: &Server, who: &str, method: &str, path: &str, form: &str) -> Response {
     let bearer = format!("Bearer {}", token(who));
@@ -213,4 +213,22 @@ fn board_leads_with_the_diagnosis() {
     diagnosis::found(&team, &serde_json::json!({}));
     team.ends(0, "check web/start -i inventory.yaml");
     assert!(!page(&server, "vera", "/").contains("leader"), "the newest check counts");
+}
+
+#[test]
+fn a_map_comes_from_the_form_the_api_or_a_file() {
+    let team = Team::new("");
+    team.write(
+        "runbooks/db/port.yaml",
+        "runbook: db/port\nrisk: read-only\nparams: { db: { type: map } }\nsteps: [ { id: a, require: { that: params.db.port == 5432 } } ]\n",
+    );
+    let server = team.serve(&[]);
+    assert!(page(&server, "ruth", "/runbooks/db/port").contains("<textarea name=\"param.db\""));
+    let subject = serde_json::json!({ "runbook": "db/port", "params": { "db": { "port": 5432, "name": "a" } } });
+    let plan = server.post("ruth", "/plans", &subject).json();
+    let form = send(&server, "ruth", "POST", "/plans", "runbook=db/port&param.db=port:+5432%0D%0Aname:+a%0D%0A");
+    assert!(form.body.contains(plan["plan"].as_str().expect("a digest")), "{form:?}");
+    team.write("p.yaml", "db: { port: 5432 }\n");
+    let mut check = team.command(&["check", "db/port", "--server", &server.url, "-p", "@p.yaml"]);
+    check.env("REFLOAT_TOKEN", token("ruth")).capture().is(0, "db/port");
 }

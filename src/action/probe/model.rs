@@ -190,6 +190,10 @@ pub(in crate::action) struct RequestFields {
     /// Headers; null omits one.
     #[serde(default)]
     headers: IndexMap<String, Text<Plain>>,
+    /// The user of a basic login.
+    user: Option<Text<Plain>>,
+    /// The password of `user`.
+    password: Option<Text<Plain>>,
     /// The CA certificate, a file on the host.
     ca: Option<Text<Plain>>,
     /// The client certificate, a file on the host.
@@ -447,14 +451,15 @@ fn request(tree: &Tree, ok: &mut Success, diags: &Diagnostics) -> Option<Asked> 
     if !matches!(tree.value, Node::Map(_)) {
         return text::decode(tree, diags).map(Asked::url);
     }
-    let RequestFields { url, api, path, method, headers, ca, cert, key, ok_status } = text::decode(tree, diags)?;
+    let RequestFields { url, api, path, method, headers, user, password, ca, cert, key, ok_status } =
+        text::decode(tree, diags)?;
     ok.add_status(ok_status, diags);
     if let Some(method) = method.filter(|m| m.value != "GET") {
         diags
             .error("probe-changes", method.span, format!("a probe only reads: method {} is not allowed", method.value))
             .help("a request that changes something is a step: use the action `http`");
     }
-    Some(Asked::decode(Parts { url, api, path, headers, ca, cert, key }, tree, diags))
+    Some(Asked::decode(Parts { url, api, path, headers, user, password, ca, cert, key }, tree, diags))
 }
 
 impl ProbeKind {

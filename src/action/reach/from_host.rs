@@ -9,6 +9,7 @@ use http_body_util::{BodyExt as _, Collected};
 use crate::action::words::clip;
 use crate::http::Target;
 use crate::http::exchange::Request;
+use crate::http::exchange::{MAX_ANSWER, TooLarge};
 use crate::transport::{Answer, Command, Done, Work};
 
 use super::error::Why;
@@ -39,7 +40,7 @@ impl From<Answer> for HostReply {
         let Answer { exit, stdout, stderr, timed_out, cut_stdout, .. } = answer;
         let broken = match (timed_out, cut_stdout) {
             (true, _) => Some("no answer in time".to_owned()),
-            (_, true) => Some("the answer is too large".to_owned()),
+            (_, true) => Some(TooLarge(MAX_ANSWER).to_string()),
             _ => None,
         };
         Self { exit, stdout, stderr, broken }
@@ -52,7 +53,7 @@ impl From<Done> for HostReply {
         let broken = match (timed_out, cancelled, truncated) {
             (true, ..) => Some("no answer in time".to_owned()),
             (_, true, _) => Some("ended before the answer came".to_owned()),
-            (.., true) => Some("the answer is too large".to_owned()),
+            (.., true) => Some(TooLarge(MAX_ANSWER).to_string()),
             _ => None,
         };
         Self { exit, stdout, stderr, broken }

@@ -1,6 +1,7 @@
 //! What an author writes of a request, the same in probes and in the action: where it goes, its headers, and the files that TLS
 //! needs.
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use indexmap::IndexMap;
 
 use crate::action::words::{invalid, known, visible};
@@ -54,6 +55,8 @@ pub struct Asked {
     /// The URL, or the path of the product.
     place: Text<Url>,
     headers: IndexMap<String, Text<Plain>>,
+    user: Option<Text<Plain>>,
+    password: Option<Text<Plain>>,
     ca: Option<Text<Plain>>,
     cert: Option<Text<Plain>>,
     key: Option<Text<Plain>>,
@@ -65,6 +68,8 @@ pub(in crate::action) struct Parts {
     pub api: Option<Sp<String>>,
     pub path: Option<Text<Url>>,
     pub headers: IndexMap<String, Text<Plain>>,
+    pub user: Option<Text<Plain>>,
+    pub password: Option<Text<Plain>>,
     pub ca: Option<Text<Plain>>,
     pub cert: Option<Text<Plain>>,
     pub key: Option<Text<Plain>>,
@@ -73,18 +78,35 @@ pub(in crate::action) struct Parts {
 impl Asked {
     /// A GET request to a URL and nothing more.
     pub(in crate::action) fn url(url: Text<Url>) -> Self {
-        Self { product: None, place: url, headers: IndexMap::new(), ca: None, cert: None, key: None }
+        Self {
+            product: None,
+            place: url,
+            headers: IndexMap::new(),
+            user: None,
+            password: None,
+            ca: None,
+            cert: None,
+            key: None,
+        }
     }
 
     /// Puts the keys of a map together, and says what is wrong with them. What is missing has a stand-in, so that the rest is
     /// checked too.
     pub(in crate::action) fn decode(parts: Parts, tree: &Tree, diags: &Diagnostics) -> Self {
-        let Parts { url, api, path, headers, ca, cert, key } = parts;
+        let Parts { url, api, path, headers, user, password, ca, cert, key } = parts;
         check_headers(&headers, diags);
         let at = |key: &str| text::key_span(tree, key).unwrap_or(tree.span);
         if key.is_some() && cert.is_none() {
             let message = "`key` without `cert`: a key belongs to a certificate";
             diags.error("missing-key", at("key"), message);
+        }
+        if password.is_some() && user.is_none() {
+            diags.error("missing-key", at("password"), "`password` without `user`").help("add `user:`");
+        }
+        if user.is_some() && headers.keys().any(|name| name.eq_ignore_ascii_case("authorization")) {
+            diags
+                .error("not-together", at("user"), "`user` beside the header `Authorization`")
+                .help("remove one of them");
         }
         let nothing = || Text::new(Sp::new(String::new(), Span::NOWHERE));
         let (product, place) = match (url, api, path) {
@@ -114,11 +136,12 @@ impl Asked {
                 (None, nothing())
             }
         };
-        Self { product, place, headers, ca, cert, key }
+        Self { product, place, headers, user, password, ca, cert, key }
     }
 
     pub(in crate::action) fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
         visit(&self.place);
+        self.user.iter().chain(&self.password).for_each(|text| visit(text));
         self.headers.values().chain(&self.ca).chain(&self.cert).chain(&self.key).for_each(|text| visit(text));
     }
 
@@ -170,7 +193,23 @@ impl Asked {
                 headers.push((name.clone(), known(text)?));
             }
         }
+        headers.extend(self.login(scope)?.map(|login| ("authorization".to_owned(), format!("Basic {login}"))));
         Ok(headers)
+    }
+
+    /// The basic login in base64, unless the user is null.
+    fn login(&self, scope: &dyn Scope) -> Result<Option<String>, EvalError> {
+        let render = |text: &Option<Text<Plain>>| match text {
+            Some(text) => text.render_unless_null(scope)?.map(known).transpose(),
+            None => Ok(None),
+        };
+        let Some(user) = render(&self.user)? else { return Ok(None) };
+        if user.contains(':') {
+            return Err(invalid("`user` cannot contain `:`; put the password into `password`".to_owned()));
+        }
+        let login = BASE64_STANDARD.encode(format!("{user}:{}", render(&self.password)?.unwrap_or_default()));
+        scope.derived(&login.as_str().into());
+        Ok(Some(login))
     }
 
     pub(in crate::action) fn files(&self, scope: &dyn Scope) -> Result<Files, EvalError> {
@@ -240,5 +279,5 @@ pub(in crate::action) fn slash_hint(to: &To, status: u16) -> &'static str {
 /// A request goes to a URL, or to the path of a product; a key belongs to a certificate.
 pub(in crate::action) fn url_or_api(schema: &mut schemars::Schema) {
     text::schema::exactly_one(schema, ["url"], vec![serde_json::json!({ "required": ["api", "path"] })]);
-    schema.insert("dependencies".to_owned(), serde_json::json!({ "key": ["cert"] }));
+    schema.insert("dependencies".to_owned(), serde_json::json!({ "key": ["cert"], "password": ["user"] }));
 }

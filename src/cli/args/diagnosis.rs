@@ -90,8 +90,12 @@ impl Diagnoser<'_> {
 
     /// Plans a runbook with those params that it has, or returns its first error.
     fn plan(&mut self, file: &Path, params: &[(String, String)]) -> Result<Arc<Plan>, Diagnostic> {
-        let subject =
-            Subject { runbook: file.to_owned(), inventory: self.paths.to_vec(), param: params.to_vec(), limit: None };
+        let subject = Subject {
+            runbook: file.to_owned(),
+            inventory: self.paths.to_vec(),
+            param: params.iter().cloned().collect(),
+            limit: None,
+        };
         let (inputs, diags) = (Inputs { shared: true, ..planned::inputs(&subject) }, Diagnostics::new());
         let made = project::plan_for(Some(self.inventory.clone()), inputs, &mut self.sources, &diags);
         match diags.into_sorted().into_iter().find(|finding| finding.severity == Severity::Error) {

@@ -2,6 +2,7 @@
 
 pub mod diagnosis;
 pub mod load;
+pub mod params;
 pub mod plan_file;
 pub mod planned;
 pub mod stored;
@@ -12,6 +13,7 @@ use clap::{Args, ValueEnum};
 
 use super::ui::help_text;
 use crate::base::ids::RunId;
+pub use params::Params;
 
 /// The options of every verb.
 #[derive(Args, Debug, Clone)]
@@ -59,9 +61,8 @@ pub struct Subject {
     /// Inventory file, folder, program or list of hosts; repeatable.
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Vec<PathBuf>,
-    /// Set a param, such as `lost=web-[1:3]`; repeatable.
-    #[arg(short, long, value_name = "NAME=VALUE", value_parser = name_and_value)]
-    pub param: Vec<(String, String)>,
+    #[command(flatten)]
+    pub param: Params,
     /// Limit the steps to these hosts, such as `web:!web-3`.
     #[arg(short, long, value_name = "SELECTOR")]
     pub limit: Option<String>,
@@ -70,8 +71,6 @@ pub struct Subject {
 /// The value of an option that several verbs have is not of its form.
 #[derive(Debug, thiserror::Error)]
 pub enum InvalidArg {
-    #[error("expected NAME=VALUE")]
-    NameAndValue,
     #[error("expected the full run ID from the refusal message")]
     Owner,
     #[error(
@@ -81,13 +80,6 @@ pub enum InvalidArg {
     ValueAtPlan,
     #[error("expected an age such as 90m, 36h, 7d or 4w")]
     Age,
-}
-
-pub fn name_and_value(text: &str) -> Result<(String, String), InvalidArg> {
-    match text.split_once('=') {
-        Some((name, value)) if !name.is_empty() => Ok((name.to_owned(), value.to_owned())),
-        _ => Err(InvalidArg::NameAndValue),
-    }
 }
 
 pub fn owner(text: &str) -> Result<RunId, InvalidArg> {

@@ -70,7 +70,6 @@ pub fn take(file: &Path, params: &[(String, String)], common: &Common) -> Result
         print::error(format!("cannot use plan {}: {why}", file.display()));
         Exit::Text
     };
-    project::given_once(params).or_exit(Exit::Usage)?;
     let bytes = std::fs::read(file).map_err(|error| wrong(&error))?;
     let saved = PlanFile::read(&bytes).map_err(|error| wrong(&error))?;
     let missing = drift::missing(&saved.origin);

@@ -9,7 +9,6 @@ use crate::base::exit::Exit;
 use crate::base::health::Diagnosed;
 use crate::base::secret::Redactor;
 use crate::base::span::Sources;
-use crate::cli::runtime::OrExit as _;
 use crate::cli::ui::print;
 use crate::controller::{self, secrets, trust};
 use crate::discovery::{self, Refresh};
@@ -61,9 +60,12 @@ impl Planned {
         sources: &mut Sources,
         diags: &Diagnostics,
     ) -> Result<Self, Exit> {
-        project::given_once(inputs.params).or_exit(Exit::Usage)?;
         let made = project::plan(inputs, sources, diags);
-        let exit = print::findings_of_a_plan(sources, &diags.sorted(), common);
+        if let Some(made) = &made {
+            subject.param.check_shapes(&made.plan.runbook, sources, diags);
+        }
+        let findings = subject.param.locate(diags.sorted(), sources);
+        let exit = print::findings_of_a_plan(sources, &findings, common);
         let made = made.filter(|_| exit == Exit::Ok).ok_or(Exit::Text)?;
         load::tell_which(&made.files[0], &made.plan.runbook.name.value, common);
         let origin = origin(subject, &made.plan);

@@ -8,21 +8,11 @@ use crate::base::digest::Digest;
 use crate::base::exit::Exit;
 use crate::base::secret::Redacted;
 use crate::base::span::Sources;
-use crate::cli::runtime::{self, OrExit as _};
 use crate::cli::ui::print;
 use crate::controller::{self, secrets};
 use crate::event::RunState;
-use crate::journal::Location;
 use crate::plan::{self, Given, Plan};
-use crate::project;
 use crate::report::escape;
-
-/// Where the journal is for a verb that continues a run, after a check of its params.
-pub fn location(params: &[(String, String)], common: &Common) -> Result<Location, Exit> {
-    let location = runtime::location(common)?;
-    project::given_once(params).or_exit(Exit::Usage)?;
-    Ok(location)
-}
 
 /// Restores a stored plan, and prints the findings.
 pub fn restore(stored: &[u8], digest: Digest, params: &[(String, String)], common: &Common) -> Result<Arc<Plan>, Exit> {

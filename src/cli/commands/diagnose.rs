@@ -15,7 +15,7 @@ use crate::base::health::Health;
 use crate::base::ids::RunId;
 use crate::base::span::Sources;
 use crate::cli::args::diagnosis::{Diagnoser, Fit, warn};
-use crate::cli::args::{Common, Output, load, name_and_value};
+use crate::cli::args::{Common, Output, Params, load};
 use crate::cli::env;
 use crate::cli::runtime::{self, OrExit as _};
 use crate::cli::ui::operator::{self, Lines};
@@ -45,15 +45,13 @@ pub struct DiagnoseArgs {
     /// Inventory file, folder, program or list of hosts; repeatable.
     #[arg(short, long, value_name = "FILE", required = true)]
     inventory: Vec<PathBuf>,
-    /// Set a param of the survey and the recoveries, such as `servers=dc2`; repeatable.
-    #[arg(short, long, value_name = "NAME=VALUE", value_parser = name_and_value)]
-    param: Vec<(String, String)>,
+    #[command(flatten)]
+    param: Params,
     #[command(flatten)]
     password: PasswordArgs,
 }
 
 pub fn run(args: &DiagnoseArgs, common: &Common) -> Result<Exit, Exit> {
-    load::given_once(&args.param).or_exit(Exit::Usage)?;
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let inventory = load::inventory(&args.inventory, Refresh::Now, &mut sources, &diags);
     let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);

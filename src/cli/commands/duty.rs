@@ -5,7 +5,7 @@ use clap::Args;
 use super::runs;
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
-use crate::cli::args::{Common, Output, name_and_value, stored, value_at_plan};
+use crate::cli::args::{Common, Output, Params, params, stored, value_at_plan};
 use crate::cli::job;
 use crate::cli::runtime::{self, Stop};
 use crate::cli::ui::execute::{self, Answers};
@@ -17,7 +17,7 @@ use crate::exec::{Engine, Served};
 use crate::journal::Location;
 
 #[derive(Args, Debug)]
-#[command(after_help = help_text::DUTY)]
+#[command(after_help = help_text::DUTY, mut_arg("param", params::of_secrets))]
 pub struct DutyArgs {
     /// ID or number of a run, such as `@2`; without it, list the duties of all runs.
     #[arg(value_name = "RUN")]
@@ -25,9 +25,8 @@ pub struct DutyArgs {
     /// HOST or HOST/STEP [default: all open duties of the run].
     #[arg(value_name = "DUTY")]
     pub duties: Vec<String>,
-    /// Set a secret, as `NAME=VALUE` or `HOST/NAME=VALUE`; repeatable.
-    #[arg(short, long, value_name = "NAME=VALUE", value_parser = name_and_value)]
-    pub param: Vec<(String, String)>,
+    #[command(flatten)]
+    pub param: Params,
     /// Confirm without asking, unless the runbook is destructive.
     #[arg(long)]
     pub yes: bool,
@@ -45,7 +44,7 @@ pub struct DutyArgs {
 }
 
 pub fn run(args: &DutyArgs, common: &Common) -> Result<Exit, Exit> {
-    let location = stored::location(&args.param, common)?;
+    let location = runtime::location(common)?;
     let Some(run) = &args.run else { return runs::duties(common) };
     runtime::block_on_hosts(finish_duties(args, run, common, &location))?.map_err(|stop| {
         stop.exit(|error| {

@@ -4,7 +4,7 @@ use clap::Args;
 
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
-use crate::cli::args::{Common, Output, name_and_value, owner, stored, value_at_plan};
+use crate::cli::args::{Common, Output, Params, owner, params, stored, value_at_plan};
 use crate::cli::job;
 use crate::cli::runtime::{self, Stop};
 use crate::cli::ui::execute::{self, Answers};
@@ -16,7 +16,7 @@ use crate::journal::Location;
 use crate::report::escape;
 
 #[derive(Args, Debug)]
-#[command(after_help = help_text::RESUME)]
+#[command(after_help = help_text::RESUME, mut_arg("param", params::of_secrets))]
 pub struct ResumeArgs {
     /// ID or number of a run, such as `@2` [default: the newest that can be resumed].
     #[arg(value_name = "RUN")]
@@ -30,9 +30,8 @@ pub struct ResumeArgs {
     /// Set the outcome of an unknown step; repeatable.
     #[arg(long, value_name = "UNIT=OUTCOME", value_parser = unit_and_outcome)]
     pub mark: Vec<(String, Mark)>,
-    /// Set a secret, as `NAME=VALUE` or `HOST/NAME=VALUE`; repeatable.
-    #[arg(short, long, value_name = "NAME=VALUE", value_parser = name_and_value)]
-    pub param: Vec<(String, String)>,
+    #[command(flatten)]
+    pub param: Params,
     /// Ask before each change.
     #[arg(long)]
     pub step: bool,
@@ -62,7 +61,7 @@ fn unit_and_outcome(text: &str) -> Result<(String, Mark), String> {
 
 pub fn run(args: &ResumeArgs, common: &Common) -> Result<Exit, Exit> {
     operator::can_ask(args.step)?;
-    let location = stored::location(&args.param, common)?;
+    let location = runtime::location(common)?;
     runtime::block_on_hosts(resume_run(args, common, &location))?.map_err(|stop| stop.exit(runtime::not_continued))
 }
 

@@ -9,7 +9,7 @@ use crate::base::exit::Exit;
 use crate::base::ids::RunId;
 use crate::base::reason::Code;
 use crate::cli::args::planned::{self, Planned};
-use crate::cli::args::{Common, Subject, name_and_value, owner, plan_file, value_at_plan};
+use crate::cli::args::{Common, Params, Subject, owner, plan_file, value_at_plan};
 use crate::cli::job;
 use crate::cli::runtime::{self, Stop};
 use crate::cli::ui::execute::{self, Answers};
@@ -29,9 +29,8 @@ pub struct RunArgs {
     /// Inventory file, folder, program or list of hosts; repeatable.
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Vec<PathBuf>,
-    /// Set a param, such as `lost=web-[1:3]`; repeatable.
-    #[arg(short, long, value_name = "NAME=VALUE", value_parser = name_and_value)]
-    pub param: Vec<(String, String)>,
+    #[command(flatten)]
+    pub param: Params,
     /// Limit the steps to these hosts, such as `web:!web-3`.
     #[arg(short, long, value_name = "SELECTOR", conflicts_with = "plan")]
     pub limit: Option<String>,

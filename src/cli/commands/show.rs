@@ -9,15 +9,16 @@ use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::exit::Exit;
 use crate::base::nearest::nearest;
 use crate::base::span::{Sources, Span};
-use crate::cli::args::{Common, Output, load, name_and_value};
+use crate::cli::args::{Common, Output, Params, load};
 use crate::cli::ui::last_runs::LastRuns;
 use crate::cli::ui::print;
 use crate::discovery::Refresh;
 use crate::inventory::Selector;
-use crate::plan::{InventoryTargets, describe};
+use crate::plan::{InventoryTargets, describe, listed};
+use crate::project::Loaded;
 use crate::report::{runbook_json, runbook_markdown, runbook_overview, runbook_text};
-use crate::runbook::Runbook;
-use crate::text::Sp;
+use crate::runbook::{Runbook, Values};
+use crate::text::{Node, Sp, Tree};
 
 /// `refloat show`
 #[derive(Args, Debug)]
@@ -29,9 +30,8 @@ pub struct ShowArgs {
     /// Show hosts by name, from this inventory; repeatable.
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Vec<PathBuf>,
-    /// Set a param of hosts, such as `lost=web-[1:3]`; repeatable.
-    #[arg(short, long, value_name = "NAME=HOSTS", value_parser = name_and_value, requires = "inventory")]
-    pub param: Vec<(String, String)>,
+    #[command(flatten)]
+    pub param: Params,
     /// Show every param, guard and command, however long that is.
     #[arg(long)]
     pub full: bool,
@@ -53,17 +53,17 @@ Exit codes:
   · 3    invalid runbook, inventory or param";
 
 pub fn run(args: &ShowArgs, common: &Common) -> Exit {
-    if let Err(why) = load::given_once(&args.param) {
-        print::error(why);
-        return Exit::Usage;
-    }
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let inventory = load::inventory(&args.inventory, Refresh::Never, &mut sources, &diags);
     let loaded = load::runbook(&args.runbook, inventory.as_ref(), &mut sources, &diags);
     let given = loaded.as_ref().map(|loaded| given(&args.param, &loaded.runbook, &mut sources, &diags));
-    let findings = diags.into_sorted();
+    let loaded = loaded.zip(given.as_ref()).map(|(loaded, (_, values))| Loaded {
+        runbook: loaded.runbook.with_params(values, &IndexMap::new(), &sources, &diags),
+        ..loaded
+    });
+    let findings = args.param.locate(diags.into_sorted(), &mut sources);
     let exit = print::findings_of_a_plan(&sources, &findings, common);
-    let (Some(loaded), Some(given), Exit::Ok) = (loaded, given, exit) else { return Exit::Text };
+    let (Some(loaded), Some((given, _)), Exit::Ok) = (loaded, given, exit) else { return Exit::Text };
     let book = &loaded.runbook;
     load::tell_which(&loaded.files[0], &book.name.value, common);
     let mut view = describe(book, &mut InventoryTargets::new(book, inventory.as_ref(), &given));
@@ -77,17 +77,23 @@ pub fn run(args: &ShowArgs, common: &Common) -> Exit {
     Exit::Ok
 }
 
-/// The values of `-p` for params of hosts.
+/// The values of `-p`: of params of hosts, and of those that set durations and counts.
 fn given(
     params: &[(String, String)],
     book: &Runbook,
     sources: &mut Sources,
     diags: &Diagnostics,
-) -> IndexMap<String, Selector> {
-    let mut given = IndexMap::new();
+) -> (IndexMap<String, Selector>, Values) {
+    let (mut given, mut values, settings) = (IndexMap::new(), Values::new(), book.setting_params());
     for (name, value) in params {
         match book.params.get(name) {
             Some(param) if param.limits.kind.is_target() => {}
+            Some(param) if settings.contains(name.as_str()) => {
+                let at = Span::new(sources.add(format!("-p {name}"), value.as_str()), 0..value.len());
+                let typed = param.limits.typed_or_say(&Tree::new(Node::Str(value.clone()), at), diags);
+                values.extend(typed.map(|typed| (name.clone(), typed)));
+                continue;
+            }
             // the same `-p` as for `run` is allowed, though it changes nothing here
             Some(_) => continue,
             None => {
@@ -101,6 +107,7 @@ fn given(
             }
         }
         // as for `run`, commas may separate names, and nothing is no host
+        let value = listed(value);
         let value = if value.trim().is_empty() {
             "all:!all".to_owned()
         } else {
@@ -112,5 +119,5 @@ fn given(
             given.insert(name.clone(), selector);
         }
     }
-    given
+    (given, values)
 }

@@ -4,7 +4,7 @@ use clap::Args;
 
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
-use crate::cli::args::{Common, Output, name_and_value, owner, stored, value_at_plan};
+use crate::cli::args::{Common, Output, Params, owner, params, stored, value_at_plan};
 use crate::cli::job;
 use crate::cli::runtime::{self, Stop};
 use crate::cli::ui::execute::{self, Answers};
@@ -17,7 +17,7 @@ use crate::journal::Location;
 use crate::report::escape;
 
 #[derive(Args, Debug)]
-#[command(after_help = help_text::UNDO)]
+#[command(after_help = help_text::UNDO, mut_arg("param", params::of_secrets))]
 pub struct UndoArgs {
     /// ID or number of a run; `@1` is the latest.
     #[arg(value_name = "RUN")]
@@ -28,9 +28,8 @@ pub struct UndoArgs {
     /// Confirm without a terminal, as `undo@PLAN`.
     #[arg(long, value_name = "VALUE@PLAN", value_parser = value_at_plan, allow_hyphen_values = true)]
     pub confirm: Vec<(String, String)>,
-    /// Set a secret, as `NAME=VALUE` or `HOST/NAME=VALUE`; repeatable.
-    #[arg(short, long, value_name = "NAME=VALUE", value_parser = name_and_value)]
-    pub param: Vec<(String, String)>,
+    #[command(flatten)]
+    pub param: Params,
     /// Take over hosts locked by another run.
     #[arg(long, value_name = "OWNER", value_parser = owner)]
     pub takeover: Option<RunId>,
@@ -42,7 +41,7 @@ pub struct UndoArgs {
 }
 
 pub fn run(args: &UndoArgs, common: &Common) -> Result<Exit, Exit> {
-    let location = stored::location(&args.param, common)?;
+    let location = runtime::location(common)?;
     runtime::block_on_hosts(undo_run(args, common, &location))?.map_err(|stop| stop.exit(runtime::not_continued))
 }
 

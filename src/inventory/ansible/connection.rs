@@ -174,6 +174,9 @@ impl<'a> Reader<'a> {
             Ok(Some(text)) if is_valid(text) && !text.contains("{{") => {
                 return Some(Sp::new(text.into(), place(value)));
             }
+            Ok(Some(text)) if text.contains(" #") || text.contains("\t#") || text.contains(" ;") => {
+                "the comment after it is part of the value, as in Ansible; move the comment to a line of its own"
+            }
             Ok(_) => "the value is invalid",
             Err(why) => why,
         };

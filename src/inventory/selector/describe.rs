@@ -40,6 +40,11 @@ fn term(term: &Term) -> String {
             Some(to) => format!("{}[{from}:{to}]", base.value),
             None => format!("{}[{from}]", base.value),
         },
+        Term::Slice { base, from: Some(1), .. } => format!("all but the first of {}", base.value),
+        Term::Slice { base, from, to } => {
+            let [from, to] = [from, to].map(|end| end.map(|at| at.to_string()).unwrap_or_default());
+            format!("{}[{from}:{to}]", base.value)
+        }
         Term::Range { range, .. } => range.to_string(),
     }
 }

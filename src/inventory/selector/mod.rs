@@ -1,6 +1,6 @@
 //! Selectors: sets of hosts by name.
 //!
-//! `web`, `a:b`, `a:!b`, `a:&b`, `web-*`, `consul-[1:3]`, `web[0]`, `web[1:3]`, `web[-1]`, `controller`, `all`; a list is
+//! `web`, `a:b`, `a:!b`, `a:&b`, `web-*`, `consul-[1:3]`, `web[0]`, `web[1:3]`, `web[-1]`, `web[1:]`, `controller`, `all`; a list is
 //! the union of its texts. What stands in brackets behind a name that means something is a position in it (`lost[0]`);
 //! behind anything else it is a range of host names (`consul-[1:3]`). Resolving is pure: all names come from [`Names`].
 
@@ -63,6 +63,12 @@ impl Selector {
     #[must_use]
     pub fn named(name: &str, span: Span) -> Self {
         Self { span, unions: vec![Union::named(name, span)], broken: false }
+    }
+
+    /// The selector of no host.
+    #[must_use]
+    pub const fn nobody(span: Span) -> Self {
+        Self { span, unions: Vec::new(), broken: false }
     }
 
     #[must_use]

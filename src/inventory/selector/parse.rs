@@ -33,6 +33,8 @@ pub(super) enum Term {
     Glob(Sp<String>),
     /// `base[from]` or `base[from:to]`: positions of what `base` means; else, if it can be one, a range of host names.
     Bracket { base: Sp<String>, from: i64, to: Option<i64>, range: Option<Box<Range>>, span: Span },
+    /// `base[from:]` or `base[:to]`: those of these positions that `base` has.
+    Slice { base: Sp<String>, from: Option<i64>, to: Option<i64> },
     /// Surely a range of host names.
     Range { range: Box<Range>, span: Span },
 }
@@ -59,10 +61,7 @@ impl Union {
     }
 
     pub(super) fn names(&self) -> impl Iterator<Item = Sp<String>> + '_ {
-        self.terms.iter().filter_map(|(_, term)| match term {
-            Term::Name(name) | Term::Bracket { base: name, .. } => Some(name.clone()),
-            Term::Glob(_) | Term::Range { .. } => None,
-        })
+        self.terms.iter().filter_map(|(_, term)| term.base().cloned())
     }
 
     pub(super) fn parse(text: &Sp<String>) -> Result<Self, Diagnostic> {
@@ -101,6 +100,14 @@ impl Union {
 }
 
 impl Term {
+    /// The name that it is, or whose positions it takes.
+    pub(super) fn base(&self) -> Option<&Sp<String>> {
+        match self {
+            Self::Name(base) | Self::Bracket { base, .. } | Self::Slice { base, .. } => Some(base),
+            Self::Glob(_) | Self::Range { .. } => None,
+        }
+    }
+
     fn parse(text: Sp<String>) -> Result<Self, Diagnostic> {
         let bad = |message: String| Err(Diagnostic::error("bad-selector", text.span, message));
         let name = text.value.as_str();
@@ -128,20 +135,32 @@ impl Term {
             || base.ends_with(['-', '_', '.'])
             || rest.starts_with('0') && rest.as_bytes().get(1).is_some_and(u8::is_ascii_digit);
         let span = text.span;
-        match (position, range) {
-            (Some((from, to)), range) if !only_range && is_name(base) => {
-                let base_span = if (span.end - span.start) as usize == name.len() {
-                    Span { end: span.end - u32::try_from(name.len() - base.len()).unwrap_or(0), ..span }
-                } else {
-                    span
-                };
-                let base = Sp::new(base.to_owned(), base_span);
+        let base_span = if (span.end - span.start) as usize == name.len() {
+            Span { end: span.end - u32::try_from(name.len() - base.len()).unwrap_or(0), ..span }
+        } else {
+            span
+        };
+        let base = Some(Sp::new(base.to_owned(), base_span)).filter(|base| !only_range && is_name(base));
+        if let (Some(base), Some((from, to))) = (&base, open_ends(rest)) {
+            return Ok(Self::Slice { base: base.clone(), from, to });
+        }
+        match (base.zip(position), range) {
+            (Some((base, (from, to))), range) => {
                 Ok(Self::Bracket { base, from, to, range: range.ok().flatten().map(Box::new), span })
             }
             (_, Ok(Some(range))) => Ok(Self::Range { range: Box::new(range), span }),
             (_, Ok(None)) => bad(format!("expected a position or a range, found `{name}`")),
             (_, Err(error)) => bad(format!("expected a position such as web[0], found `{name}`: {error}")),
         }
+    }
+}
+
+/// The ends of `1:]` or `:2]`.
+fn open_ends(rest: &str) -> Option<(Option<i64>, Option<i64>)> {
+    match rest.strip_suffix(']')?.split_once(':')? {
+        (from, "") => Some((Some(from.parse().ok()?), None)),
+        ("", to) => Some((None, Some(to.parse().ok()?))),
+        _ => None,
     }
 }
 

@@ -60,7 +60,24 @@ impl Selector {
     pub fn resolve(&self, names: &dyn Names) -> Result<Vec<HostName>, Diagnostic> {
         let mut all = IndexSet::<HostName>::new();
         for union in &self.unions {
-            all.extend(resolve(union, names)?);
+            all.extend(combine(union, |_, term| hosts(term, names))?);
+        }
+        Ok(all.into_iter().collect())
+    }
+
+    /// Every host that it may come to mean. A name that `is_open` stands for all that it may be chosen from, so any of
+    /// those may be at a position, and none is certainly left out.
+    pub fn candidates(&self, names: &dyn Names, is_open: &dyn Fn(&str) -> bool) -> Result<Vec<HostName>, Diagnostic> {
+        let mut all = IndexSet::<HostName>::new();
+        for union in &self.unions {
+            all.extend(combine(union, |operator, term| {
+                let hosts = hosts(term, names)?;
+                match (operator, term.base().filter(|base| is_open(base))) {
+                    (_, None) => Ok(hosts),
+                    (Operator::Not, Some(_)) => Ok(Vec::new()),
+                    (_, Some(base)) => named(base, names),
+                }
+            })?);
         }
         Ok(all.into_iter().collect())
     }
@@ -70,7 +87,9 @@ impl Selector {
     #[must_use]
     pub fn mentions(&self, names: &dyn Names) -> Vec<HostName> {
         let whole = |term: &Term| match term {
-            Term::Bracket { base, .. } => meanings(base, names).ok().flatten().or_else(|| hosts(term, names).ok()),
+            Term::Bracket { base, .. } | Term::Slice { base, .. } => {
+                meanings(base, names).ok().flatten().or_else(|| hosts(term, names).ok())
+            }
             other => hosts(other, names).ok(),
         };
         let terms = self.unions.iter().flat_map(|union| &union.terms);
@@ -85,10 +104,14 @@ impl Selector {
     }
 }
 
-fn resolve(union: &Union, names: &dyn Names) -> Result<Vec<HostName>, Diagnostic> {
+/// Applies the operators to the hosts of each term.
+fn combine(
+    union: &Union,
+    hosts_of: impl Fn(Operator, &Term) -> Result<Vec<HostName>, Diagnostic>,
+) -> Result<Vec<HostName>, Diagnostic> {
     let mut all = IndexSet::<HostName>::new();
     for (operator, term) in &union.terms {
-        let hosts = hosts(term, names)?;
+        let hosts = hosts_of(*operator, term)?;
         match operator {
             Operator::Or => all.extend(hosts),
             Operator::Not | Operator::And => {
@@ -104,6 +127,7 @@ fn hosts(term: &Term, names: &dyn Names) -> Result<Vec<HostName>, Diagnostic> {
     match term {
         Term::Name(name) => named(name, names),
         Term::Glob(pattern) => glob(pattern, names),
+        Term::Slice { base, from, to } => Ok(slice(named(base, names)?, *from, *to)),
         Term::Range { range, span } => ranged(range, *span, names),
         Term::Bracket { base, from, to, range, span } => match (meanings(base, names)?, range) {
             (Some(hosts), _) => position(base, &hosts, *from, *to, *span),
@@ -190,6 +214,14 @@ fn ranged(range: &Range, span: Span, names: &dyn Names) -> Result<Vec<HostName>,
         None => Err(unknown(&Sp::new(name, span), names)),
     };
     range.names().map(lookup).collect()
+}
+
+/// `web[1:]`, `web[:2]`, `web[-2:]`: as many of these positions as there are.
+fn slice(hosts: Vec<HostName>, from: Option<i64>, to: Option<i64>) -> Vec<HostName> {
+    let count = i64::try_from(hosts.len()).unwrap_or(i64::MAX);
+    let index = |at: i64| if at < 0 { count + at } else { at };
+    let wanted = from.map_or(0, index)..=to.map_or(count, index);
+    (0..).zip(hosts).filter(|(at, _)| wanted.contains(at)).map(|(_, host)| host).collect()
 }
 
 /// `web[0]`, `web[-1]`, `web[1:3]`: from 0, negative from the end, both ends included.

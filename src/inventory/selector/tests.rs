@@ -186,3 +186,32 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn an_open_slice_takes_the_positions_that_exist() {
+    for (text, wanted) in [
+        ("web[1:]", "web-2 web-3"),
+        ("web[:1]", "web-1 web-2"),
+        ("web[-2:]", "web-2 web-3"),
+        ("web[:-2]", "web-1 web-2"),
+        ("web[-9:]:!web[:0]", "web-2 web-3"),
+        ("web[:9]", "web-1 web-2 web-3"),
+        ("web[3:]", ""),
+        ("web[:-4]", ""),
+        ("none[0:]", ""),
+    ] {
+        assert_eq!(hosts(text), wanted, "{text}");
+    }
+    assert_eq!(refused("wbe[1:]").0, "unknown-hosts");
+    assert_eq!(refused("web[:]").0, "bad-selector");
+}
+
+#[test]
+fn any_candidate_of_an_open_name_may_be_meant() {
+    let candidates = |text| parsed(&[text]).candidates(&World, &|name| name == "lost").map(|hosts| hosts.len());
+    assert_eq!(candidates("lost[0]"), Ok(2));
+    assert_eq!(candidates("servers:!lost"), Ok(5));
+    assert_eq!(candidates("servers:&lost[1:]:!consul-2"), Ok(1));
+    assert_eq!(candidates("servers[0]"), Ok(1));
+    assert!(candidates("lost[2]").is_err());
+}

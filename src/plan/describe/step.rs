@@ -4,8 +4,8 @@ use crate::action::guard::Guard;
 use crate::action::{Description, seconds, written};
 use crate::inventory::Selector;
 use crate::runbook::{
-    Body, Judge, OnFailure, Pattern, Pick, Ranking, Reach, Repeat, Step, Sudo, Undo, UndoEntry, Use, Wait, Wants,
-    Watch, as_typed,
+    Body, Judge, OnFailure, Pattern, Pick, Ranking, Reach, Repeat, Setting, Step, Sudo, Undo, UndoEntry, Use, Wait,
+    Wants, Watch, as_typed,
 };
 use crate::template::{Expr, Value};
 use crate::view::{Line, StepView};
@@ -84,6 +84,7 @@ fn lines(step: &Step, group: Option<&Step>, targets: &dyn TargetResolver<'_>) ->
         };
         lines.push(say(format!("On {}{user}.", targets.whom(hosts))));
     }
+    lines.extend(targets.book().settings_of(step).map(|setting| say(format!("{}.", set_by_params(setting)))));
     if let Some(each) = &step.flow.for_each {
         lines.push(say(format!("Runs for each item of `{}`, in order.", each.words())));
     }
@@ -117,6 +118,17 @@ fn lines(step: &Step, group: Option<&Step>, targets: &dyn TargetResolver<'_>) ->
     undo(step, &mut lines);
     guards("Point of no return, on a host where it has started:", &step.no_return, &mut lines);
     lines
+}
+
+/// A duration or count that params decide, with its value.
+pub(in crate::plan) fn set_by_params(setting: &Setting) -> String {
+    let Setting { key, text, value, is_known, .. } = setting;
+    let value = match value {
+        Value::Null => "not set".to_owned(),
+        _ if *is_known => as_typed(value),
+        _ => format!("{} in this example", as_typed(value)),
+    };
+    format!("`{key}` is {value}, from `{}`", text.source().value)
 }
 
 /// Guards behind a sentence; nothing when there are none.

@@ -32,6 +32,8 @@ pub(super) enum Sort {
     Bool,
     Texts,
     Ints,
+    /// A list of anything.
+    Items,
     Secret,
 }
 
@@ -47,7 +49,8 @@ impl Sort {
             Self::Secret => Value::secret(text),
             Self::Texts if some => vec![Value::str(text)].into(),
             Self::Ints if some => vec![Value::Int(int)].into(),
-            Self::Texts | Self::Ints => Vec::new().into(),
+            Self::Items if some => vec![Value::unknown("it is known")].into(),
+            Self::Texts | Self::Ints | Self::Items => Vec::new().into(),
         }
     }
 
@@ -58,8 +61,8 @@ impl Sort {
             ValueType::Int => Self::Int,
             ValueType::Float => Self::Float,
             ValueType::Bool => Self::Bool,
-            ValueType::List => Self::Texts,
-            ValueType::Host | ValueType::Hosts => return None,
+            ValueType::List => Self::Items,
+            ValueType::Map | ValueType::Host | ValueType::Hosts => return None,
         })
     }
 

@@ -12,6 +12,7 @@ mod nulls;
 mod parallel;
 mod scripts;
 mod selectors;
+mod settings;
 mod texts;
 mod undo;
 mod uses;
@@ -21,7 +22,6 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use crate::action::guard::Guard;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::nearest::nearest;
 use crate::base::span::{SourceId, Sources};
@@ -94,6 +94,7 @@ fn whole(
     for step in &runbook.steps {
         check.step(step);
     }
+    runbook.settings.iter().for_each(|setting| check.setting(setting));
     // a default may be what a step reads
     for var in runbook.vars.values() {
         var.texts(&mut |text| check.texts.check(text, &check.known, &NameScope::host()));
@@ -274,14 +275,7 @@ impl Check<'_> {
 
     /// Whatever touches a host says which.
     fn whom(&self, step: &Step) {
-        let needs = match &step.body {
-            Body::Action(_) | Body::Gather(_) => true,
-            Body::Judge(_, guards) => guards.iter().any(Guard::needs_host),
-            Body::Wait(wait) => wait.until.iter().any(Guard::needs_host),
-            Body::Watch => step.watch.as_ref().is_some_and(|watch| watch.hosts.is_none()),
-            Body::Pick(_) | Body::Gate(_) | Body::Controller(_) | Body::Use(_) | Body::Group(_) => false,
-        } || step.guards().any(Guard::needs_host);
-        if needs && step.hosts.is_none() {
+        if step.touches_hosts() && step.hosts.is_none() {
             self.diags
                 .error("no-hosts", step.id.span, format!("step `{}` needs `hosts`", step.id.value))
                 .help("add `hosts:` with a target, a group or a host; `hosts: controller` is this machine");

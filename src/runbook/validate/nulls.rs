@@ -6,13 +6,15 @@ use std::collections::HashMap;
 use crate::action::guard::Guard;
 use crate::base::diag::Diagnostics;
 use crate::base::span::Sources;
+use crate::inventory::Selector;
 use crate::runbook::{Body, OnFailure, Runbook, Step, Watch};
 use crate::template::{AnyText, Context, RefBase, Reference};
 use crate::text;
 
 /// Looks at all texts of all steps.
 pub(super) fn check(runbook: &Runbook, sources: &Sources, diags: &Diagnostics) {
-    let mut nulls = Nulls { runbook, sources, diags, steps: HashMap::new(), whens: Vec::new(), done: Vec::new() };
+    let mut nulls =
+        Nulls { runbook, sources, diags, steps: HashMap::new(), whens: Vec::new(), done: Vec::new(), on: Vec::new() };
     nulls.steps(&runbook.steps);
 }
 
@@ -36,6 +38,8 @@ struct Nulls<'a> {
     whens: Vec<String>,
     /// The steps around and with `done_when`, this one too: none of them may run.
     done: Vec<String>,
+    /// The targets that this step and those around it run on: they have hosts, or it is skipped.
+    on: Vec<String>,
 }
 
 impl Nulls<'_> {
@@ -44,7 +48,10 @@ impl Nulls<'_> {
             let (outer, done) = (self.whens.len(), self.done.len());
             self.done.extend((!step.done_when.is_empty()).then(|| step.id.value.clone()));
             self.whens.extend(step.when.iter().map(|when| when.source().value.clone()));
+            let on = self.on.len();
+            self.on.extend(step.hosts.as_ref().and_then(Selector::single_name).map(str::to_owned));
             self.step(step);
+            self.on.truncate(on);
             self.add(step);
             self.whens.truncate(outer);
             self.done.truncate(done);
@@ -140,6 +147,10 @@ impl Nulls<'_> {
                 let optional = self.runbook.params.get(*param).is_some_and(|param| param.limits.optional);
                 let guarded = self.whens.iter().any(|when| when.contains(&name));
                 (optional && !guarded).then(|| (format!("`{param}` is optional"), name))
+            }
+            ["targets", param, "one", ..] if self.runbook.params.get(*param).is_some_and(|p| p.limits.optional) => {
+                let guarded = self.whens.iter().any(|when| when.contains(&format!("targets.{param}")));
+                (!guarded && !self.on.iter().any(|on| on == param)).then(|| (format!("`{param}` is optional"), name))
             }
             ["outputs", step, output, ..] | ["targets", _, _, "outputs", step, output, ..] => {
                 let read = format!("outputs.{step}");

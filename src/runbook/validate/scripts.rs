@@ -11,6 +11,7 @@ use crate::base::words::last_segment;
 use crate::inventory::Inventory;
 use crate::template::{Problem, ShellScript, Text};
 use crate::text::{self, Sp};
+use crate::transport::MAX_SCRIPT;
 
 use super::{Check, Templates};
 
@@ -33,10 +34,29 @@ pub(super) fn has_sh(inventory: &Inventory) -> bool {
 impl Check<'_> {
     pub(super) fn command(&self, invoked: Invoked<'_>) {
         let shell = invoked.shell.map(|shell| shell.source().as_str());
+        self.length(&invoked.program);
         match invoked.program {
             Program::Inline(text) => self.inline(text.source(), shell, invoked.ok_codes),
             Program::Script(source) => self.script(source, invoked.shell.map(Text::source)),
             Program::Argv(words) => self.given_to_sh(words, invoked.stdin),
+        }
+    }
+
+    /// Refuses a command that is too long before any value is inserted.
+    fn length(&self, program: &Program<'_>) {
+        let texts = match program {
+            Program::Inline(text) => vec![(text.source(), text.insertions())],
+            Program::Argv(words) => words.iter().map(|word| (word.source(), word.insertions())).collect(),
+            Program::Script(_) => return,
+        };
+        let written =
+            texts.iter().map(|(text, inserted)| text.len().saturating_sub(inserted.iter().map(Range::len).sum()));
+        let bytes: usize = written.sum();
+        if let Some((first, _)) = texts.first().filter(|_| bytes > MAX_SCRIPT) {
+            let at = self.texts.locate(first, 0..first.chars().next().map_or(0, char::len_utf8));
+            self.diags
+                .error("script", at, format!("the command has {bytes} bytes; the limit is {MAX_SCRIPT}"))
+                .help("pass its data as `stdin`, or write it to the host with `file`");
         }
     }
 

@@ -1,10 +1,13 @@
 //! Resolves every selector against the inventory, as far as it can be before params are given and targets are picked:
 //! what is chosen later stands for all that it may be chosen from.
 
+use std::collections::HashSet;
+
 use indexmap::IndexMap;
 
 use crate::base::diag::Diagnostics;
 use crate::inventory::{HostName, Inventory, Name, Names, Selector};
+use crate::runbook::HOSTS;
 use crate::runbook::model::Runbook;
 use crate::runbook::pick::Pick;
 
@@ -12,6 +15,8 @@ pub(super) struct Selectors<'a> {
     inventory: &'a Inventory,
     /// Targets, params of type host(s), picks: the hosts that each may be.
     targets: IndexMap<String, Vec<HostName>>,
+    /// The targets that the inventory alone decides.
+    fixed: HashSet<String>,
     /// Whether any name may be a target: those that are written could not be understood.
     open: bool,
     diags: &'a Diagnostics,
@@ -41,7 +46,7 @@ impl<'a> Selectors<'a> {
     pub(super) fn new(runbook: &Runbook, inventory: &'a Inventory, diags: &'a Diagnostics) -> Self {
         let broken = &runbook.broken;
         let open = ["params", "targets"].iter().any(|section| broken.sections.contains(section));
-        let mut this = Self { inventory, targets: IndexMap::new(), open, diags };
+        let mut this = Self { inventory, targets: IndexMap::new(), fixed: HashSet::new(), open, diags };
         for name in &broken.targets {
             this.targets.insert(name.clone(), inventory.all_hosts());
         }
@@ -65,6 +70,10 @@ impl<'a> Selectors<'a> {
                 continue;
             }
             let hosts = self.resolve(&target.selector);
+            // `use` replaces the target `hosts`
+            if name != HOSTS && !target.selector.names().iter().any(|used| self.is_open(used)) {
+                self.fixed.insert(name.clone());
+            }
             self.targets.insert(name.clone(), hosts);
         }
     }
@@ -100,9 +109,14 @@ impl<'a> Selectors<'a> {
         self.targets.insert(pick.name.value.clone(), hosts);
     }
 
+    /// Whether params or picks decide which hosts a name means.
+    fn is_open(&self, name: &str) -> bool {
+        self.targets.contains_key(name) && !self.fixed.contains(name)
+    }
+
     /// What is wrong stands for all hosts, so that it is reported once.
     fn resolve(&self, selector: &Selector) -> Vec<HostName> {
-        match selector.resolve(self) {
+        match selector.candidates(self, &|name| self.is_open(name)) {
             Ok(hosts) if !selector.is_broken() => hosts,
             Ok(_) => self.inventory.all_hosts(),
             Err(diagnostic) => {

@@ -26,6 +26,7 @@ impl Check<'_> {
         }
         let Some(book) = &uses.book else { return };
         self.arguments(uses, book);
+        self.setting_arguments(uses, book);
         let own = self.known.runbook();
         if book.risk.value > own.risk.value && !book.risk.span.is_nowhere() && !own.risk.span.is_nowhere() {
             let message = format!(

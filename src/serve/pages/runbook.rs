@@ -200,7 +200,10 @@ fn param(field: &ParamField, typed: &Fields) -> Markup {
     html! {
         label {
             (text(&field.name)) @if field.required { span.meta { " (required)" } }
-            @if field.choices.is_empty() {
+            @if field.choices.is_empty() && field.r#type == "map" {
+                textarea name=(name) rows="4" placeholder=(text(&default)) required[field.required]
+                    aria-describedby=(hint) autocapitalize="none" spellcheck="false" { (typed.text(&name)) }
+            } @else if field.choices.is_empty() {
                 input name=(name) value=(typed.text(&name)) placeholder=(text(&default)) required[field.required]
                     aria-describedby=(hint) autocapitalize="none" spellcheck="false";
             } @else {

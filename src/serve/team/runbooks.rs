@@ -31,6 +31,8 @@ pub struct RunbookDetails {
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ParamField {
     pub name: String,
+    /// As the runbook declares it, such as `int` or `map`.
+    pub r#type: &'static str,
     /// What it may be, in words.
     pub expects: String,
     /// All that it may be; empty if there is no such list.
@@ -49,6 +51,7 @@ impl ParamField {
         let secret = kind == ValueType::Secret;
         Self {
             name: param.name.value.clone(),
+            r#type: kind.word(),
             expects: limits.in_words(),
             choices: match kind {
                 ValueType::Bool => vec!["true".to_owned(), "false".to_owned()],

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use tokio::sync::Semaphore;
 
@@ -28,8 +28,9 @@ pub struct Subject {
     pub runbook: String,
     /// May be left out if the server has only one.
     pub inventory: Option<String>,
-    /// As `-p` takes them, without secrets.
-    #[serde(default)]
+    /// Values of their types, or strings as `-p` takes them; no secrets.
+    #[serde(default, deserialize_with = "as_typed")]
+    #[schemars(with = "IndexMap<String, Value>")]
     pub params: IndexMap<String, String>,
 }
 
@@ -52,9 +53,20 @@ pub struct NewCheck {
     pub runbooks: Vec<String>,
     /// May be left out if the server has only one.
     pub inventory: Option<String>,
-    /// As `-p` takes them, without secrets.
-    #[serde(default)]
+    /// Values of their types, or strings as `-p` takes them; no secrets.
+    #[serde(default, deserialize_with = "as_typed")]
+    #[schemars(with = "IndexMap<String, Value>")]
     pub params: IndexMap<String, String>,
+}
+
+/// Params as `-p` takes them. Null sets none.
+fn as_typed<'de, D: Deserializer<'de>>(params: D) -> Result<IndexMap<String, String>, D::Error> {
+    let typed = |(name, value)| match value {
+        Value::Null => None,
+        Value::String(text) => Some((name, text)),
+        other => Some((name, other.to_string())),
+    };
+    Ok(IndexMap::<String, Value>::deserialize(params)?.into_iter().filter_map(typed).collect())
 }
 
 impl App {

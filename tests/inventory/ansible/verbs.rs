@@ -7,7 +7,7 @@ use std::process::Command;
 use serde_json::json;
 
 use super::Tree;
-use crate::support::Capture as _;
+use crate::support::{Capture as _, TestEnv};
 
 const TEAM: &str = r#"
 @@ prod/hosts
@@ -273,4 +273,12 @@ fn known_hosts_count_even_if_the_inventory_discards_them() {
     let options = "-o UserKnownHostsFile=/dev/null -C -ouserknownhostsfile=/dev/null";
     let tree = Tree::new(&format!("@@ hosts\n[web]\na ansible_ssh_common_args='{options}'\n"));
     assert_eq!(tree.hosts("-i hosts")[0]["connect"]["ssh_options"]["value"], "-C");
+}
+
+#[test]
+fn a_comment_after_a_value_is_named_as_the_cause() {
+    let env =
+        TestEnv::with_runbook("runbook: a/b\nrisk: read-only\nsteps: [ { id: a, hosts: db, require: { path: / } } ]\n");
+    env.write("hosts.ini", "[db]\ndb-1\n[db:vars]\nansible_user=ops # the login\n");
+    env.ends(3, "plan r.yaml -i hosts.ini").is(3, "the comment after it");
 }

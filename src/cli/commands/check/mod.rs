@@ -31,7 +31,7 @@ use crate::base::ids::RunId;
 use crate::base::reason::{Code, Reason};
 use crate::base::span::Sources;
 use crate::cli::args::planned::{self, Planned};
-use crate::cli::args::{Common, Output, Subject, load, name_and_value, plan_file};
+use crate::cli::args::{Common, Output, Params, Subject, load, plan_file};
 use crate::cli::runtime::{self, OrExit as _, Stop};
 use crate::cli::ui::execute::{self, Answers};
 use crate::cli::ui::passwords::PasswordArgs;
@@ -59,9 +59,8 @@ pub struct CheckArgs {
     /// Inventory file, folder, program or list of hosts; repeatable.
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Vec<PathBuf>,
-    /// Set a param, such as `lost=web-[1:3]`; repeatable.
-    #[arg(short, long, value_name = "NAME=VALUE", value_parser = name_and_value)]
-    pub param: Vec<(String, String)>,
+    #[command(flatten)]
+    pub param: Params,
     /// Limit the steps to these hosts, such as `web:!web-3`.
     #[arg(short, long, value_name = "SELECTOR", conflicts_with = "plan")]
     pub limit: Option<String>,

@@ -1,0 +1,211 @@
+//! `-p`: params from the command line, and from the files that it names.
+
+use std::fs::File;
+use std::io::{self, Read as _};
+use std::ops::Deref;
+
+use clap::error::ErrorKind;
+use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
+use indexmap::IndexMap;
+
+use crate::base::diag::{Diagnostic, Diagnostics, Severity};
+use crate::base::span::{Sources, Span};
+use crate::report::escape;
+use crate::runbook::{Runbook, ValueType};
+use crate::template::Value;
+use crate::text::{self, MAX_BYTES, Node, NotText};
+
+/// The params of a command line, each name once. A list or map of a file is its JSON, which `-p` takes too.
+#[derive(Clone, Debug, Default)]
+pub struct Params {
+    pairs: Vec<(String, String)>,
+    /// Those that come from files.
+    places: IndexMap<String, Place>,
+}
+
+/// Where a file sets a param.
+#[derive(Clone, Debug)]
+struct Place {
+    file: String,
+    line: usize,
+    column: usize,
+    /// "a list" or "a map", if the value is one.
+    collection: Option<&'static str>,
+}
+
+/// One `-p`.
+#[derive(Clone, Debug)]
+enum Word {
+    Pair(String, String),
+    /// The entries of a file; null unsets a param.
+    File(IndexMap<String, (Option<String>, Place)>),
+}
+
+/// No message quotes a file, which may hold secrets.
+#[derive(Debug, thiserror::Error)]
+enum ParamError {
+    #[error("expected NAME=VALUE or @FILE")]
+    Form,
+    #[error("cannot read the file: {0}")]
+    Unreadable(#[from] io::Error),
+    #[error("the file is larger than {} MiB", MAX_BYTES >> 20)]
+    TooLarge,
+    #[error(transparent)]
+    NotText(#[from] NotText),
+    #[error("line {0}, column {1} is not valid YAML or JSON; check its indentation, and put its value in quotes")]
+    Syntax(usize, usize),
+    #[error("expected a map of params, such as `name: value` on each line, found {0}")]
+    NoMap(&'static str),
+    #[error("line {0} sets the same param as line {1}; remove one")]
+    SameKey(usize, usize),
+    #[error("param `{}` is set twice, by -p number {first} and number {second}; remove one", escape(name))]
+    Twice { name: String, first: usize, second: usize },
+}
+
+impl Word {
+    fn parse(typed: &str) -> Result<Self, ParamError> {
+        match (typed.strip_prefix('@'), typed.split_once('=')) {
+            (Some(file), _) => {
+                // a pipe too, so that a decrypted file need not touch the disk
+                let mut bytes = Vec::new();
+                File::open(file)?.take(MAX_BYTES as u64 + 1).read_to_end(&mut bytes)?;
+                Self::of_file(file, &bytes)
+            }
+            (None, Some((name, value))) if !name.is_empty() => Ok(Self::Pair(name.to_owned(), value.to_owned())),
+            _ => Err(ParamError::Form),
+        }
+    }
+
+    fn of_file(file: &str, bytes: &[u8]) -> Result<Self, ParamError> {
+        if bytes.len() > MAX_BYTES {
+            return Err(ParamError::TooLarge);
+        }
+        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let source = sources.add(file, text::from_bytes(bytes)?);
+        let tree = text::parse(source, &sources.get(source).text, &diags);
+        if let Some(error) = diags.into_sorted().into_iter().find(|found| found.severity == Severity::Error) {
+            let (line, column) = error.span.map_or((1, 1), |at| sources.position(at));
+            return Err(ParamError::Syntax(line, column));
+        }
+        let entries = match tree.map(|tree| tree.value) {
+            None | Some(Node::Null) => Vec::new(),
+            Some(Node::Map(entries)) => entries,
+            Some(other) => return Err(ParamError::NoMap(other.kind())),
+        };
+        let mut all = IndexMap::new();
+        for (name, tree) in entries {
+            let (line, column) = sources.position(name.span);
+            let collection = matches!(tree.value, Node::List(_) | Node::Map(_)).then(|| tree.value.kind());
+            let json = || collection.map(|_| Value::as_written(&tree).to_json().to_string());
+            let value = tree.value.text().map(str::to_owned).or_else(json);
+            let place = Place { file: file.to_owned(), line, column, collection };
+            if let Some((_, first)) = all.insert(name.value, (value, place)) {
+                return Err(ParamError::SameKey(line, first.line));
+            }
+        }
+        Ok(Self::File(all))
+    }
+}
+
+impl Params {
+    /// A later word wins, but two pairs of one name are a mistake.
+    fn of<'a>(words: impl IntoIterator<Item = &'a Word>) -> Result<Self, ParamError> {
+        let (mut values, mut places, mut numbers) = (IndexMap::new(), IndexMap::new(), IndexMap::new());
+        for (second, word) in (1..).zip(words) {
+            match word {
+                Word::Pair(name, value) => {
+                    if let Some(first) = numbers.insert(name, second) {
+                        return Err(ParamError::Twice { name: name.clone(), first, second });
+                    }
+                    values.insert(name, Some(value));
+                    places.swap_remove(name);
+                }
+                Word::File(entries) => {
+                    for (name, (value, place)) in entries {
+                        values.insert(name, value.as_ref());
+                        places.insert(name.clone(), place.clone());
+                    }
+                }
+            }
+        }
+        let pairs = values.into_iter().filter_map(|(name, value)| Some((name.clone(), value?.clone())));
+        Ok(Self { pairs: pairs.collect(), places })
+    }
+
+    /// Refuses a list or map of a file for a param that would take its JSON for a string.
+    pub fn check_shapes(&self, book: &Runbook, sources: &mut Sources, diags: &Diagnostics) {
+        for (name, place) in &self.places {
+            let param = book.params.get(name).filter(|param| param.limits.kind.value == ValueType::String);
+            if let (Some(param), Some(found)) = (param, place.collection) {
+                let message = format!("expected a string, found {found}");
+                diags
+                    .error("wrong-value", place.span(name, sources), message)
+                    .and(param.limits.kind.span, "declared here");
+            }
+        }
+    }
+
+    /// Moves the findings about params of files to their places in those files.
+    pub fn locate(&self, mut findings: Vec<Diagnostic>, sources: &mut Sources) -> Vec<Diagnostic> {
+        for at in findings.iter_mut().filter_map(|finding| finding.span.as_mut()) {
+            let name = sources.get(at.source).name.strip_prefix("-p ");
+            if let Some((name, place)) = name.and_then(|name| self.places.get_key_value(name)) {
+                *at = place.span(name, sources);
+            }
+        }
+        findings
+    }
+}
+
+impl Place {
+    /// The place of a name, in a copy of the file that has nothing else: a diagnostic shows no value, so no secret.
+    fn span(&self, name: &str, sources: &mut Sources) -> Span {
+        let before = "\n".repeat(self.line - 1) + &" ".repeat(self.column - 1);
+        let source = sources.add(self.file.as_str(), format!("{before}{name}: …"));
+        Span::new(source, before.len()..before.len() + name.len())
+    }
+}
+
+impl Deref for Params {
+    type Target = [(String, String)];
+
+    fn deref(&self) -> &Self::Target {
+        &self.pairs
+    }
+}
+
+impl FromIterator<(String, String)> for Params {
+    fn from_iter<I: IntoIterator<Item = (String, String)>>(pairs: I) -> Self {
+        Self { pairs: pairs.into_iter().collect(), places: IndexMap::new() }
+    }
+}
+
+const ID: &str = "param";
+
+/// The help of `-p` for verbs that continue a run.
+pub fn of_secrets(arg: Arg) -> Arg {
+    arg.help("Set a secret, as `NAME=VALUE`, `HOST/NAME=VALUE` or `@FILE`; repeatable")
+}
+
+impl Args for Params {
+    fn augment_args(command: Command) -> Command {
+        let arg = Arg::new(ID).short('p').long(ID).value_name("NAME=VALUE").action(ArgAction::Append);
+        command.arg(arg.value_parser(Word::parse).help("Set a param, or those in `@FILE`; repeatable"))
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl FromArgMatches for Params {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let params = Self::of(matches.get_many(ID).into_iter().flatten());
+        params.map_err(|why| clap::Error::raw(ErrorKind::ArgumentConflict, format!("{why}\n")))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = Self::from_arg_matches(matches)?;
+        Ok(())
+    }
+}

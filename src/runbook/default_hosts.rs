@@ -1,0 +1,51 @@
+//! Which steps get the `hosts` of `defaults`: those that would be invalid or pointless without any.
+
+use std::collections::HashSet;
+
+use super::model::{Body, Step};
+use crate::action::guard::{Guard, GuardKind};
+use crate::template::{AnyText, RefBase};
+use crate::text::Tree;
+
+/// Whether a step, as it is written, says how to go over its hosts.
+pub(super) fn goes_over_hosts(step: &Tree) -> bool {
+    ["run_on", "rolling", "parallel", "tolerate", "reach"].iter().any(|key| step.get(key).is_some())
+}
+
+impl Step {
+    /// Whether it does something on its hosts, or asks them.
+    #[must_use]
+    pub fn touches_hosts(&self) -> bool {
+        let itself = match &self.body {
+            Body::Action(_) | Body::Gather(_) => true,
+            Body::Judge(_, guards) => guards.iter().any(Guard::needs_host),
+            Body::Wait(wait) => wait.until.iter().any(Guard::needs_host),
+            Body::Watch => self.watch.as_ref().is_some_and(|watch| watch.hosts.is_none()),
+            Body::Pick(_) | Body::Gate(_) | Body::Controller(_) | Body::Use(_) | Body::Group(_) => false,
+        };
+        itself || self.guards().any(Guard::needs_host)
+    }
+
+    /// Whether it reads a value of its host: `host`, `vars`, or a result of one of these steps.
+    pub(super) fn reads_of_hosts(&self, steps: &HashSet<String>) -> bool {
+        let mut texts: Vec<&dyn AnyText> = Vec::new();
+        let mut guards: Vec<&Guard> = self.guards().collect();
+        match &self.body {
+            Body::Controller(action) => action.texts(&mut |text| texts.push(text)),
+            Body::Judge(_, own) => guards.extend(own),
+            Body::Wait(wait) => guards.extend(&wait.until),
+            _ => {}
+        }
+        let conditions = guards.into_iter().flat_map(|guard| match &guard.kind {
+            GuardKind::That(that) => that.as_slice(),
+            _ => &[],
+        });
+        texts.extend(self.when.iter().chain(&self.flow.for_each).chain(conditions).map(|one| one as &dyn AnyText));
+        let mut reads = texts.into_iter().flat_map(AnyText::references).filter(|read| read.base == RefBase::Root);
+        reads.any(|read| match read.path.as_slice() {
+            [root, step, ..] if root == "outputs" || root == "outcomes" => steps.contains(step),
+            [root, ..] => root == "host" || root == "vars",
+            [] => false,
+        })
+    }
+}
