@@ -47,6 +47,11 @@ pub trait Clock: Send + Sync {
     fn now(&self) -> Timestamp;
     /// Monotonic time since the clock was made.
     fn elapsed(&self) -> Duration;
+
+    /// The time until the next question of a wait that asks `every` so often. Simulated time may skip ahead.
+    fn interval(&self, every: Duration, _waited: Duration) -> Duration {
+        every
+    }
 }
 
 #[derive(Debug)]

@@ -211,8 +211,9 @@ impl Gates<'_> {
     ) -> Result<Opened, Halt> {
         let deadline = gate.and_then(|gate| gate.deadline);
         let itself = async {
+            let began = tokio::time::Instant::now();
             loop {
-                tokio::time::sleep(SEEN_EVERY).await;
+                tokio::time::sleep(self.guards.clock.interval(SEEN_EVERY, began.elapsed())).await;
                 if let Some(judgements) = self.guards.done_on_all(at, step, hosts).await? {
                     return Ok::<_, Halt>(Opened::Itself(judgements));
                 }

@@ -96,10 +96,12 @@ impl<'a> Guards<'a> {
         });
         let surface = &surface;
         let asked = asked.map(|(guard, placement)| async move {
-            let deadline = Instant::now() + within(guard);
+            let began = Instant::now();
+            let deadline = began + within(guard);
             let mut judged = guard::judge(guard, surface, placement.as_ref()).await;
             while judged.verdict != Truth::Holds && Instant::now() + AGAIN_EVERY <= deadline {
-                tokio::time::sleep(AGAIN_EVERY).await;
+                let next = Instant::now() + self.clock.interval(AGAIN_EVERY, began.elapsed());
+                tokio::time::sleep_until(next.min(deadline)).await;
                 judged = guard::judge(guard, surface, placement.as_ref()).await;
             }
             for seen in judged.seen.iter_mut().filter(|_| !step.sensitive) {

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
+use crate::action::reach::url_variables;
 use crate::journal::RunLog;
 use crate::transport::Port;
 use crate::transport::recording_link::{Recorder, Request};
@@ -17,6 +18,16 @@ pub(super) fn hear(log: &RunLog) -> Recorder {
     Arc::new(move |host: &str, request: Request<'_>| {
         let told = match request {
             Request::Ask(_) | Request::Dial(_) => return,
+            Request::Answer(ask, answer) if ask.call == "variables" => {
+                let printed = String::from_utf8_lossy(&answer.stdout);
+                let of_host =
+                    url_variables(&printed).into_iter().filter(|(name, _)| ask.env.iter().all(|(own, _)| own != name));
+                let env: Map<String, Value> = of_host.map(|(name, value)| (name.to_owned(), value.into())).collect();
+                if env.is_empty() {
+                    return;
+                }
+                json!({ "call": ask.call, "env": env })
+            }
             Request::Answer(ask, _) if ask.secret => return,
             Request::Answer(ask, answer) => {
                 let said = (answer.exit, &*answer.stdout, &*answer.stderr);

@@ -129,7 +129,8 @@ impl Guards<'_> {
     ) -> Result<(Vec<Judgement>, bool), Stop> {
         let cancelled = || Stop::cancelled("cancelled while waiting");
         let Patience { within, every, hold } = patience;
-        let deadline = Instant::now() + within;
+        let began = Instant::now();
+        let deadline = began + within;
         let mut since: Option<Instant> = None;
         let mut said = false;
         loop {
@@ -147,10 +148,8 @@ impl Guards<'_> {
                     self.note_waiting(step, within, &judgements).await;
                 }
             }
-            let next = match since {
-                Some(held_since) => (asked + every).min(held_since + hold),
-                None => asked + every,
-            };
+            let next = (asked + self.clock.interval(every, asked - began)).min(deadline).max(asked + every);
+            let next = since.map_or(next, |held_since| next.min(held_since + hold));
             // a question that is asked after the deadline proves nothing within it
             if next.max(Instant::now()) > deadline {
                 return Ok((judgements, false));

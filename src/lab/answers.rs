@@ -1,11 +1,15 @@
 //! Answers the questions of a run in a drill or a test, from the `answers` and `approvals` in its file.
 
+use std::sync::{Mutex, PoisonError};
+
 use futures_util::{StreamExt as _, stream};
 use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use super::times::Times;
 use crate::base::BoxFuture;
+use crate::base::words::{count, last_segment};
 use crate::exec::{Ballot, Call, Calls, Expects, NoApprovers, Operator, Person, Question, Reply};
 use crate::runbook::Approvers;
 use crate::text::Sp;
@@ -27,19 +31,44 @@ pub type Decisions = IndexMap<Sp<String>, Decision>;
 /// The answers by the path of their step.
 #[derive(Debug)]
 pub(super) struct Answers {
-    given: IndexMap<String, String>,
+    given: IndexMap<String, Times<String>>,
+    /// How often each step has asked.
+    asked: Mutex<IndexMap<String, usize>>,
     approvals: IndexMap<String, Decisions>,
     /// The operator that is recorded.
     by: &'static str,
 }
 
 impl Answers {
-    pub(super) fn new(given: IndexMap<String, String>, by: &'static str) -> Self {
-        Self { given, approvals: IndexMap::new(), by }
+    pub(super) fn new(given: IndexMap<String, Times<String>>, by: &'static str) -> Self {
+        Self { given, asked: Mutex::default(), approvals: IndexMap::new(), by }
     }
 
     pub(super) fn with_approvals(self, approvals: IndexMap<String, Decisions>) -> Self {
         Self { approvals, ..self }
+    }
+
+    /// A sentence for each step that has asked more often than its list of answers is long.
+    pub(super) fn used_up(&self) -> Vec<String> {
+        let asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
+        let short = |(step, times): (&String, &usize)| match self.given.get(step)? {
+            Times::Each(all) if all.len() < *times => Some(self.too_few(step, all.len())),
+            _ => None,
+        };
+        asked.iter().filter_map(short).collect()
+    }
+
+    fn too_few(&self, step: &str, answers: usize) -> String {
+        let (id, answers) = (last_segment(step), count(answers, "answer"));
+        format!("{} has {answers} for `{id}`, and the step asks once more; add one to its list in `answers`", self.by)
+    }
+
+    /// Counts a question of a step, and returns how many came before it.
+    fn turn(&self, step: &str) -> usize {
+        let mut asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
+        let times = asked.entry(step.to_owned()).or_default();
+        *times += 1;
+        *times - 1
     }
 }
 
@@ -58,8 +87,13 @@ impl Operator for Answers {
     }
 
     fn ask<'a>(&'a self, question: &'a Question) -> BoxFuture<'a, Reply> {
+        let typed = |text: &String| Reply::Typed { text: text.clone(), by: self.by.to_owned() };
         let reply = match self.given.get(&question.step) {
-            Some(text) => Reply::Typed { text: text.clone(), by: self.by.to_owned() },
+            Some(Times::Any(text)) => typed(text),
+            Some(Times::Each(all)) => {
+                let none_left = || Reply::Nobody(self.too_few(&question.step, all.len()));
+                all.get(self.turn(&question.step)).map_or_else(none_left, typed)
+            }
             None if let Expects::Answer { default: Some(text), .. } = &question.expects => {
                 Reply::Typed { text: text.clone(), by: format!("{} (the default)", self.by) }
             }

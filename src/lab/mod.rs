@@ -42,6 +42,7 @@ pub mod sim;
 mod spec;
 pub mod test;
 mod timed;
+mod times;
 mod up;
 mod web;
 

@@ -136,4 +136,9 @@ pub trait HostReader: Send + Sync {
 
     /// Says what was answered over such a connection, for those who write down what hosts say.
     fn page(&self, _url: &str, _status: u16, _body: &str) {}
+
+    /// Whether it is a host of a test. Its connections never leave this process, and speak no TLS.
+    fn is_simulated(&self) -> bool {
+        false
+    }
 }

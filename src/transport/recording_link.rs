@@ -86,6 +86,10 @@ impl HostReader for RecordingLink {
     fn page(&self, url: &str, status: u16, body: &str) {
         self.record(Request::Page(url, status, body));
     }
+
+    fn is_simulated(&self) -> bool {
+        self.link.is_simulated()
+    }
 }
 
 impl Link for RecordingLink {

@@ -245,6 +245,21 @@ impl Product {
     }
 }
 
+/// Of the variables that a host has printed for an API, those that only make its URL: never a token.
+#[must_use]
+pub fn url_variables(printed: &str) -> Vec<(&str, &str)> {
+    let makes_url = |name: &str| {
+        let own = |product: &Product| {
+            let name = name.strip_prefix(product.prefix)?;
+            product.variables.iter().find(|(known, _)| *known == name).map(|(_, means)| *means)
+        };
+        matches!(PRODUCTS.iter().find_map(own), Some(Means::Address | Means::Tls | Means::Argument(_)))
+    };
+    // an address may have a password
+    let all = printed.lines().filter_map(|line| line.split_once('='));
+    all.filter(|(name, value)| makes_url(name) && !value.contains('@')).collect()
+}
+
 /// As Go reads a truth.
 fn is_true(value: &str) -> Option<bool> {
     match value {

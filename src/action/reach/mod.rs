@@ -12,6 +12,7 @@ mod tls;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+pub use api::url_variables;
 pub(in crate::action) use error::{Unanswered, Why};
 pub use request::Asked;
 pub(in crate::action) use request::{Parts, Sending, To, is_ok, slash_hint, statuses, url_or_api};
@@ -28,9 +29,8 @@ use crate::transport::{Dialed, HostReader, Port, Work};
 use super::Login;
 use from_host::{FromHost, HostReply};
 
-/// A simulated host has files for TLS, though https is not simulated, and no program to send requests with.
-pub(super) const SIMULATED: Simulated =
-    &[("authorities", cat), ("identity", cat), ("token", cat), ("request-there", |_, _| bad(3, ""))];
+/// A simulated host has files with tokens, and no program to send requests with.
+pub(super) const SIMULATED: Simulated = &[("token", cat), ("request-there", |_, _| bad(3, ""))];
 
 /// The products whose APIs are known.
 pub(in crate::action) fn names() -> impl Iterator<Item = &'static str> {
@@ -94,7 +94,7 @@ async fn find(sending: &Sending, look: &dyn HostReader, login: &Login, timeout: 
             return Ok(Opened { way: Way::There(there), url, target, request });
         }
     };
-    if !target.tls {
+    if !target.tls || look.is_simulated() {
         return Ok(Opened { way: Way::Stream(stream, None), url, target, request });
     }
     let trust = tls::trust(&files, look, login, timeout).await?;

@@ -7,6 +7,7 @@ use serde::Deserialize;
 use crate::inventory::SimpleHost;
 use crate::lab::answers::Decisions;
 use crate::lab::random;
+use crate::lab::times::Times;
 use crate::text::{Sp, Tree};
 
 /// A drill: an outage in a lab, and its recovery by a runbook.
@@ -22,9 +23,9 @@ pub(super) struct Fields {
     /// Params of the run.
     #[serde(default)]
     pub(super) params: IndexMap<Sp<String>, Tree>,
-    /// Answers to questions, by step.
+    /// Answers to questions, by step. A list has one for each time that the step asks.
     #[serde(default)]
-    pub(super) answers: IndexMap<Sp<String>, Sp<String>>,
+    pub(super) answers: IndexMap<Sp<String>, Times<Sp<String>>>,
     /// Decisions of simulated approvers, by step and name.
     #[serde(default)]
     pub(super) approvals: IndexMap<Sp<String>, Decisions>,
@@ -73,9 +74,9 @@ pub(super) struct VariantFields {
     /// Params of the run.
     #[serde(default)]
     pub(super) params: IndexMap<Sp<String>, Tree>,
-    /// Answers to questions, by step.
+    /// Answers to questions, by step. A list has one for each time that the step asks.
     #[serde(default)]
-    pub(super) answers: IndexMap<Sp<String>, Sp<String>>,
+    pub(super) answers: IndexMap<Sp<String>, Times<Sp<String>>>,
     /// Decisions of simulated approvers, by step and name.
     #[serde(default)]
     pub(super) approvals: IndexMap<Sp<String>, Decisions>,

@@ -8,6 +8,7 @@ use crate::base::span::{SourceId, Sources, Span};
 use crate::inventory::Inventory;
 use crate::lab::answers::Decisions;
 use crate::lab::random::Random;
+use crate::lab::times::Times;
 use crate::lab::{Class, HostSpec, Kit, Spec};
 use crate::template::Value;
 use crate::text::{self, Sp, Tree};
@@ -42,7 +43,7 @@ pub struct Case {
     /// The params of the run.
     pub params: IndexMap<Sp<String>, Tree>,
     /// The answers to questions, by step.
-    pub answers: IndexMap<Sp<String>, Sp<String>>,
+    pub answers: IndexMap<Sp<String>, Times<Sp<String>>>,
     /// Decisions of simulated approvers, by step and name.
     pub approvals: IndexMap<Sp<String>, Decisions>,
     /// The lab, if it is valid.

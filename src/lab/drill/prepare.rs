@@ -13,6 +13,7 @@ use crate::inventory::{HostName, Inventory, Name, Names, Selector};
 use crate::lab::access;
 use crate::lab::answers::Decisions;
 use crate::lab::record::Record;
+use crate::lab::times::Times;
 use crate::lab::{Endpoint, Fault, Isolation, Spec};
 use crate::plan::{self, Given, Plan, RunScope};
 use crate::runbook::{self, Body, OnFailure, Runbook, SecretFrom, Templates};
@@ -214,7 +215,7 @@ pub fn approvals(approvals: &IndexMap<Sp<String>, Decisions>, runbook: &Runbook)
 }
 
 /// Checks that every answer belongs to a step with a question.
-pub fn check_answers(answers: &IndexMap<Sp<String>, Sp<String>>, runbook: &Runbook, diags: &Diagnostics) {
+pub fn check_answers(answers: &IndexMap<Sp<String>, Times<Sp<String>>>, runbook: &Runbook, diags: &Diagnostics) {
     for (id, _) in answers {
         step(id, runbook, diags);
         let asks = |step: &runbook::Step| {
@@ -300,7 +301,10 @@ impl Names for Loose<'_> {
 
 /// The answers by the path of their step.
 #[must_use]
-pub fn answers(answers: &IndexMap<Sp<String>, Sp<String>>, runbook: &Runbook) -> IndexMap<String, String> {
+pub fn answers(
+    answers: &IndexMap<Sp<String>, Times<Sp<String>>>,
+    runbook: &Runbook,
+) -> IndexMap<String, Times<String>> {
     let path = |step: &Sp<String>| path_of(&step.value, runbook).unwrap_or_else(|| step.value.clone());
-    answers.iter().map(|(step, text)| (path(step), text.value.clone())).collect()
+    answers.iter().map(|(step, given)| (path(step), given.map(|text| text.value.clone()))).collect()
 }

@@ -7,6 +7,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::lab::times::Times;
 use crate::text::{Dur, OneOrMany, Sp, Tree};
 
 /// The state of a simulated host, or changes to it.
@@ -34,6 +35,9 @@ pub struct HostDescription {
     /// HTTP responses by URL, of which the port, the path and the query count.
     #[serde(default)]
     pub(super) http: IndexMap<String, Option<HttpResponse>>,
+    /// Variables by which `api` finds a product, such as `VAULT_ADDR`.
+    #[serde(default)]
+    pub(super) env: IndexMap<String, Option<String>>,
     /// Results of commands; `*` in a command matches anything.
     #[serde(default)]
     pub(super) commands: IndexMap<String, Option<CommandResult>>,
@@ -41,9 +45,9 @@ pub struct HostDescription {
     pub(super) refuses: Option<OneOrMany<Sp<String>>>,
     /// Lines to write to the logs that the step watches.
     pub(super) log: Option<Vec<Line>>,
-    /// Changes after a step has succeeded.
+    /// Changes after a step has succeeded, or was done by hand. A list has them for each time on this host.
     #[serde(default)]
-    pub(super) after: IndexMap<Sp<String>, Self>,
+    pub(super) after: IndexMap<Sp<String>, Times<Self>>,
 }
 
 /// The state of a service.
@@ -129,7 +133,8 @@ impl Line {
 impl HostDescription {
     /// Merges a later description of the same host.
     pub fn merge(&mut self, over: Self) {
-        let Self { unreachable, files, services, processes, disks, ports, http, commands, refuses, log, after } = over;
+        let Self { unreachable, files, services, processes, disks, ports, http, env, commands, refuses, log, after } =
+            over;
         self.unreachable = unreachable.or(self.unreachable);
         self.files.extend(files);
         self.services.extend(services);
@@ -137,13 +142,15 @@ impl HostDescription {
         self.disks.extend(disks);
         self.ports.extend(ports);
         self.http.extend(http);
+        self.env.extend(env);
         self.commands.extend(commands);
         self.refuses = refuses.or(self.refuses.take());
         self.log = log.or(self.log.take());
         for (step, more) in after {
-            match self.after.iter_mut().find(|(known, _)| known.value == step.value) {
-                Some((_, known)) => known.merge(more),
-                None => drop(self.after.insert(step, more)),
+            match (self.after.iter_mut().find(|(known, _)| known.value == step.value), more) {
+                (Some((_, Times::Any(known))), Times::Any(more)) => known.merge(more),
+                (Some((_, known)), more) => *known = more,
+                (None, more) => drop(self.after.insert(step, more)),
             }
         }
     }

@@ -1,6 +1,6 @@
 //! A simulated host: its state, its future changes, and requests that the test does not describe.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::hash::Hash;
 use std::mem::replace;
 
@@ -11,6 +11,9 @@ use super::description::{CommandResult, HostDescription, HttpResponse, PortState
 use crate::action::registry;
 use crate::action::simulated::{Call, Item, Machine, Service};
 use crate::base::diag::Diagnostics;
+use crate::base::ids::UnitKey;
+use crate::http::Target;
+use crate::lab::times::Times;
 use crate::text::{OneOrMany, Sp};
 use crate::transport::{Answer, Done, LogSource};
 
@@ -26,11 +29,16 @@ pub(super) struct Host {
     pub(super) machine: Machine,
     ports: IndexMap<u16, PortState>,
     http: IndexMap<String, HttpResponse>,
+    pub(super) env: IndexMap<String, String>,
     commands: IndexMap<String, CommandResult>,
     refuses: OneOrMany<Sp<String>>,
-    after: IndexMap<String, HostDescription>,
+    after: IndexMap<String, Times<HostDescription>>,
+    /// How often a step has succeeded here since it began.
+    times: HashMap<String, u32>,
+    /// The units that are counted; one may have several parts.
+    pub(super) counted: HashSet<UnitKey>,
     /// The reverse of changes after a step, for its undo.
-    back: HashMap<String, HostDescription>,
+    back: HashMap<String, Vec<HostDescription>>,
     /// The lines in systemd's journal, by unit.
     pub(super) journal: IndexMap<String, Vec<String>>,
     due: Vec<(Instant, String, Vec<LogSource>)>,
@@ -62,6 +70,7 @@ impl Host {
             disks,
             ports,
             http,
+            env,
             commands,
             refuses,
             log,
@@ -99,17 +108,42 @@ impl Host {
             disks: put(&mut self.machine.disks, disks),
             ports: put(&mut self.ports, ports),
             http: put(&mut self.http, http),
+            env: put(&mut self.env, env),
             commands: put(&mut self.commands, commands),
             ..HostDescription::default()
         }
     }
 
-    /// Applies the changes after a step, once.
+    /// A step begins, for the first time or in another batch or round.
+    pub(super) fn before(&mut self, step: &str) {
+        self.times.remove(step);
+    }
+
+    /// A step has succeeded here: applies its changes, or the next ones of its list.
     pub(super) fn after(&mut self, step: &str, logs: &[LogSource]) {
+        *self.times.entry(step.to_owned()).or_default() += 1;
+        self.follow(step, logs, true);
+    }
+
+    /// A step has ended well, and was about this host so many times: applies what no work here has applied.
+    pub(super) fn catch_up(&mut self, step: &str, times: u32) {
+        self.follow(step, &[], false);
+        for _ in self.times.get(step).copied().unwrap_or(0)..times {
+            self.after(step, &[]);
+        }
+    }
+
+    /// Applies changes after a step, each once. A list goes on only if the step was about this host.
+    fn follow(&mut self, step: &str, logs: &[LogSource], is_about: bool) {
         for name in names(step) {
-            if let Some(things) = self.after.shift_remove(name) {
+            let things = match self.after.get_mut(name) {
+                Some(once @ Times::Any(_)) => replace(once, Times::Each(Vec::new())).values().first().cloned(),
+                Some(Times::Each(list)) if is_about && !list.is_empty() => Some(list.remove(0)),
+                _ => None,
+            };
+            if let Some(things) = things {
                 let back = self.change(things, logs);
-                self.back.insert(name.to_owned(), back);
+                self.back.entry(name.to_owned()).or_default().push(back);
             }
         }
     }
@@ -117,10 +151,15 @@ impl Host {
     /// Reverses the changes after a step that was undone.
     pub(super) fn undone(&mut self, step: &str) {
         for name in names(step) {
-            if let Some(things) = self.back.remove(name) {
+            for things in self.back.remove(name).into_iter().flatten().rev() {
                 self.change(things, &[]);
             }
         }
+    }
+
+    /// Whether the test has a URL with this name or address for this host.
+    pub(super) fn knows(&self, name: &str) -> bool {
+        self.http.keys().filter_map(|url| Target::parse(url)).any(|target| target.name == name)
     }
 
     pub(super) fn refuses(&self, step: &str) -> bool {

@@ -85,7 +85,8 @@ impl SimLink {
             }
             "variables" => {
                 let own = ask.env.iter().map(|(name, value)| format!("{name}={}\n", value.expose_secret()));
-                good(own.collect::<String>())
+                // the last one counts
+                good(host.env.iter().map(|(name, value)| format!("{name}={value}\n")).chain(own).collect::<String>())
             }
             "ready" => self.ready(&host, ask.argv.as_deref().unwrap_or_default()),
             "claimed" => bad(1, ""),
@@ -130,7 +131,8 @@ impl SimLink {
         let worked = answer.exit == if work.call == "request" { REQUEST_SENT } else { 0 };
         match &unit {
             Some(unit) if worked && !ASIDE.contains(&work.part) => match unit.phase {
-                Phase::Apply => host.after(&unit.step, &work.cursors),
+                Phase::Apply if host.counted.insert(*key) => host.after(&unit.step, &work.cursors),
+                Phase::Apply => {}
                 Phase::Undo => host.undone(&unit.step),
             },
             _ => {}
@@ -218,6 +220,10 @@ impl HostReader for SimLink {
             }
             Ok(dialed)
         })
+    }
+
+    fn is_simulated(&self) -> bool {
+        true
     }
 }
 

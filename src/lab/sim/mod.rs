@@ -5,7 +5,7 @@
 //! milliseconds.
 //!
 //! Limits: commands of authors do not run; the test describes their results. Folders exist when they are needed,
-//! permissions are not checked, and HTTPS is not supported.
+//! permissions are not checked, and HTTPS is answered without TLS.
 
 mod description;
 mod follow;
@@ -13,6 +13,7 @@ mod host;
 mod link;
 mod web;
 
+use std::collections::HashSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -24,10 +25,11 @@ use crate::base::BoxFuture;
 use crate::base::clock::{Clock, Timestamp};
 use crate::base::diag::Diagnostics;
 use crate::base::ids::UnitKey;
-use crate::event::{Phase, Stage, StepOutcome, Unit};
+use crate::event::{Phase, Stage, StepOutcome, StepState, Unit};
 use crate::exec::Hook;
 use crate::inventory::{HostName, Inventory};
 use crate::journal::RunLog;
+use crate::lab::times::Times;
 use crate::transport::{HostAddr, Link, LinkError, Transport};
 
 pub use description::HostDescription;
@@ -106,7 +108,7 @@ impl Hosts {
         }
     }
 
-    /// The host with an address, as seen from another host.
+    /// The host with an address, as seen from another host. That answers itself for other names in its `http`.
     fn at(&self, from: &str, address: &str) -> Option<String> {
         if address == "localhost" || address == "::1" || address.starts_with("127.") {
             return Some(from.to_owned());
@@ -114,7 +116,26 @@ impl Hosts {
         let is = |(name, host): &(&String, &Mutex<Host>)| {
             *name == address || host.lock().unwrap_or_else(PoisonError::into_inner).address == address
         };
-        self.all.iter().find(is).map(|(name, _)| name.clone())
+        let found = self.all.iter().find(is).map(|(name, _)| name.clone());
+        found.or_else(|| self.look(from)?.knows(address).then(|| from.to_owned()))
+    }
+
+    /// A person has done what a `manual` step asks for: applies its changes on the hosts that it is about.
+    pub fn done_by_hand(&self, step: &str) {
+        let about = self.with_step(step, |known| self.about(known)).unwrap_or_default();
+        about.iter().filter_map(|name| self.look(name)).for_each(|mut host| host.after(step, &[]));
+    }
+
+    /// The hosts of a step in this batch; all, if it has none.
+    fn about(&self, step: &StepState) -> HashSet<String> {
+        let hosts = step.openings.get(step.current).map_or(&[][..], |opening| &opening.hosts);
+        if hosts.is_empty() { self.all.keys().cloned().collect() } else { hosts.iter().cloned().collect() }
+    }
+
+    /// Asks the journal about a step that has begun.
+    fn with_step<T>(&self, step: &str, ask: impl FnOnce(&StepState) -> T) -> Option<T> {
+        let log = self.log.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
+        log.with_state(|state| state.step(step, Phase::Apply).map(ask))
     }
 
     /// The time since the run started, as all hosts did.
@@ -137,6 +158,13 @@ impl Clock for Hosts {
     fn elapsed(&self) -> Duration {
         self.uptime()
     }
+
+    /// Only steps and the lines of `log` change a simulated host, so a wait of a day needs about a hundred questions.
+    fn interval(&self, every: Duration, waited: Duration) -> Duration {
+        let due = self.all.keys().filter_map(|name| self.look(name)?.write_logs()).min();
+        let quiet = due.map_or(Duration::MAX, |due| due.saturating_duration_since(Instant::now()));
+        (waited / 10).min(quiet).max(every)
+    }
 }
 
 /// The transport to simulated hosts.
@@ -152,23 +180,20 @@ impl Transport for Simulated {
 
 /// When a step has succeeded, applies its `after` changes on all hosts, not only on those where it ran.
 impl Hook for Hosts {
-    fn before<'a>(&'a self, _step: &'a str) -> BoxFuture<'a, ()> {
+    fn before<'a>(&'a self, step: &'a str) -> BoxFuture<'a, ()> {
+        self.all.keys().filter_map(|name| self.look(name)).for_each(|mut host| host.before(step));
         Box::pin(std::future::ready(()))
     }
 
     fn after<'a>(&'a self, step: &'a str) -> BoxFuture<'a, ()> {
-        let log = self.log.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let went_well = log.is_some_and(|log| {
-            log.with_state(|state| {
-                let well = |stage: &Stage| {
-                    matches!(stage, Stage::Closed { outcome: StepOutcome::Ok | StepOutcome::Changed, .. })
-                };
-                state.steps().any(|known| known.step == step && known.phase == Phase::Apply && well(&known.stage))
-            })
-        });
-        if went_well {
-            for host in self.all.values() {
-                host.lock().unwrap_or_else(PoisonError::into_inner).after(step, &[]);
+        let went_well = |known: &StepState| {
+            matches!(known.stage, Stage::Closed { outcome: StepOutcome::Ok | StepOutcome::Changed, .. })
+                .then(|| (self.about(known), known.items.unwrap_or(1)))
+        };
+        if let Some((about, times)) = self.with_step(step, went_well).flatten() {
+            for (name, host) in &self.all {
+                let times = if about.contains(name) { times } else { 0 };
+                host.lock().unwrap_or_else(PoisonError::into_inner).catch_up(step, times);
             }
         }
         Box::pin(std::future::ready(()))
@@ -181,5 +206,5 @@ pub fn check(things: &HostDescription, diags: &Diagnostics) {
     for tree in things.files.values().chain(said) {
         let _ = Item::decode(tree, diags);
     }
-    things.after.values().for_each(|more| check(more, diags));
+    things.after.values().flat_map(Times::values).for_each(|more| check(more, diags));
 }

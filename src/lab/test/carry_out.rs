@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use tokio::task::JoinHandle;
 
+use super::person::Person;
 use super::prepare::Ready;
 use crate::base::clock::Clock;
 use crate::base::secret::Redactor;
@@ -67,14 +68,17 @@ async fn simulate(ready: Ready, journal: &Path, show: Option<Show>) -> Result<Ca
     hosts.attach(log.clone());
     // kept until the end, so that nothing cancels the run
     let (_canceller, cancel) = Cancel::pair();
-    let wiring = Wiring::new(Arc::new(Simulated(Arc::clone(&hosts))), Arc::new(answers), cancel);
+    let person = Arc::new(Person { answers, hosts: Arc::clone(&hosts) });
+    let wiring = Wiring::new(Arc::new(Simulated(Arc::clone(&hosts))), Arc::clone(&person) as _, cancel);
     let closed = session.execute(Wiring { hook: Arc::clone(&hosts) as _, ..wiring }).await?;
     hosts.detach();
     let state = log.state();
     let took = Clock::elapsed(&*hosts);
     let seen =
         Seen { verdict: closed.verdict, reason: &closed.reason, step: closed.step.as_deref(), took, state: &state };
-    let mut unmet = expect.unmet(&seen, &mut |host, path| hosts.file(host, path));
+    // also if a refusal is expected: it would come for the wrong reason
+    let mut unmet = person.answers.used_up();
+    unmet.extend(expect.unmet(&seen, &mut |host, path| hosts.file(host, path)));
     unmet.extend(expect.unmet_commands(&|host| hosts.ran(host)));
     if let Some(shown) = shown {
         let _ = shown.await;

@@ -10,6 +10,7 @@ use crate::base::span::{SourceId, Sources};
 use crate::event;
 use crate::inventory::SimpleHost;
 use crate::lab::answers::Decisions;
+use crate::lab::times::Times;
 use crate::text::{self, Node, Sp, Tree};
 
 /// A test: a runbook on simulated hosts.
@@ -24,9 +25,9 @@ pub(super) struct Fields {
     /// Params of the run.
     #[serde(default)]
     params: IndexMap<Sp<String>, Tree>,
-    /// Answers to questions, by step.
+    /// Answers to questions, by step. A list has one for each time that the step asks.
     #[serde(default)]
-    answers: IndexMap<Sp<String>, Sp<String>>,
+    answers: IndexMap<Sp<String>, Times<Sp<String>>>,
     /// Decisions of simulated approvers, by step and name.
     #[serde(default)]
     approvals: IndexMap<Sp<String>, Decisions>,
@@ -52,9 +53,9 @@ struct CaseFields {
     /// Params of the run.
     #[serde(default)]
     params: IndexMap<Sp<String>, Tree>,
-    /// Answers to questions, by step.
+    /// Answers to questions, by step. A list has one for each time that the step asks.
     #[serde(default)]
-    answers: IndexMap<Sp<String>, Option<Sp<String>>>,
+    answers: IndexMap<Sp<String>, Option<Times<Sp<String>>>>,
     /// Decisions of simulated approvers, by step and name.
     #[serde(default)]
     approvals: IndexMap<Sp<String>, Option<Decisions>>,
@@ -108,7 +109,7 @@ pub struct Case {
     /// The params of the run.
     pub params: IndexMap<Sp<String>, Tree>,
     /// The answers to questions, by step.
-    pub answers: IndexMap<Sp<String>, Sp<String>>,
+    pub answers: IndexMap<Sp<String>, Times<Sp<String>>>,
     /// Decisions of simulated approvers, by step and name.
     pub approvals: IndexMap<Sp<String>, Decisions>,
     /// The states of the hosts to merge, in order.

@@ -8,6 +8,7 @@ mod carry_out;
 mod differs;
 mod file;
 mod load;
+mod person;
 mod prepare;
 mod recorded;
 mod update;

@@ -9,13 +9,16 @@
 
 use std::time::Duration;
 
+use indexmap::IndexMap;
 use serde_json::{Map, Value, json};
 
 use super::world::World;
+use crate::action::REQUEST_SENT;
 use crate::event::{
     Event, EventKind, Mode, Outcome, Phase, QuestionKey, QuestionKind, Resumed, RunState, Stage, StepOutcome, Unit,
     UnitState,
 };
+use crate::exec::Expects;
 use crate::lab::drill::Wanted;
 use crate::plan::Plan;
 use crate::template;
@@ -94,8 +97,20 @@ impl Recorded<'_> {
         // a test is asked only the questions of its runbook
         let is_own = |key: &QuestionKey| !matches!(key.kind, QuestionKind::Step | QuestionKind::Takeover);
         let asked = self.state.questions().iter().filter(|asked| asked.key.as_ref().is_none_or(is_own));
-        let typed = asked.filter_map(|asked| Some((self.name(&asked.step), asked.accepted()?.1.into())));
-        Value::Object(typed.collect())
+        let mut all: IndexMap<String, Vec<&str>> = IndexMap::new();
+        for (step, text) in asked.filter_map(|asked| Some((&asked.step, asked.accepted()?.1))) {
+            // `done_when` may have answered instead of the person
+            all.entry(self.name(step)).or_default().push(if self.is_manual(step) { Expects::DONE } else { text });
+        }
+        let given = |texts: Vec<&str>| match texts.as_slice() {
+            [first, others @ ..] if others.iter().all(|other| other == first) => json!(first),
+            _ => json!(texts),
+        };
+        Value::Object(all.into_iter().map(|(step, texts)| (step, given(texts))).collect())
+    }
+
+    fn is_manual(&self, path: &str) -> bool {
+        self.plan.runbook.all_steps().iter().any(|step| step.path == path && step.body.key() == "manual")
     }
 
     /// The id of a step, or its path if another step has the same id.
@@ -133,13 +148,22 @@ impl Recorded<'_> {
         // the last step that worked
         let mut after: Option<String> = None;
         let end = self.state.last_seq();
+        // a person works from the question on
+        let by_hand = self.events.iter().filter_map(|event| match &event.kind {
+            EventKind::Asked { step, .. } if self.is_manual(step) => Some((event.seq, step)),
+            _ => None,
+        });
+        let mut by_hand = by_hand.peekable();
         for line in self.heard.iter().filter(|line| line["after"].as_u64().is_none_or(|after| after <= end)) {
+            while let Some((_, step)) = by_hand.next_if(|(asked, _)| Some(*asked) <= line["after"].as_u64()) {
+                after = Some(self.name(step));
+            }
             let (host, told) = (line["host"].as_str().unwrap_or_default(), &line["told"]);
             let unit = serde_json::from_value(told["unit"].clone()).ok().and_then(|key| self.state.unit(&key));
             world.tell(host, told, unit, after.as_ref());
             let Some(unit) = unit.map(|unit| &unit.start.unit) else { continue };
             let aside = told["part"].as_str().is_some_and(|part| part.contains("stage"));
-            if unit.phase == Phase::Apply && !aside && told["exit"] == 0 {
+            if unit.phase == Phase::Apply && !aside && has_worked(told) {
                 after = Some(self.name(&unit.step));
             }
         }
@@ -169,7 +193,7 @@ impl Recorded<'_> {
             |unit: &UnitState| matches!(unit.end.as_ref().map(|end| &end.outcome), Some(Outcome::Failed { .. }));
         let key = unit.start.key.to_string();
         let own =
-            |line: &Value| line["told"]["unit"] == *key && line["told"]["call"] != "" && line["told"]["exit"] != 0;
+            |line: &Value| line["told"]["unit"] == *key && line["told"]["call"] != "" && !has_worked(&line["told"]);
         unit.start.unit.phase == Phase::Apply
             && self.state.last_attempt(&first).is_some_and(failed)
             && self.heard.iter().any(own)
@@ -183,4 +207,9 @@ impl Recorded<'_> {
         let began = since.and_then(|since| steps.iter().find(|step| step.id.value == since.value));
         began.map_or_else(|| watching.to_owned(), |step| step.path.clone())
     }
+}
+
+/// Whether the work of a unit has ended well on its host. Of a request, the response decides later.
+fn has_worked(told: &Value) -> bool {
+    told["exit"] == if told["call"] == "request" { REQUEST_SENT } else { 0 }
 }

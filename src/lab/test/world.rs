@@ -182,6 +182,11 @@ impl Seen {
                 let file = file(stdout, known);
                 self.set(after, "files", arg(0), file);
             }
+            "variables" => {
+                for (name, value) in told["env"].as_object().into_iter().flatten() {
+                    self.was("env", name, value.clone());
+                }
+            }
             "process" => self.set(after, "processes", arg(0), stdout.lines().count().into()),
             "disk" => {
                 let used = verb.split(' ').find_map(|cell| cell.strip_suffix('%')?.parse::<u8>().ok());

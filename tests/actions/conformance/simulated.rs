@@ -115,9 +115,9 @@ const TRIED: &[Tried] = &[
 
 /// The texts that neither an action nor a probe above sends, and where else a simulated host shows that it knows them.
 const ELSEWHERE: &[(&str, &str)] = &[
-    ("authorities", "it is `read` of a file, and https is not simulated"),
+    ("authorities", "a simulated host speaks no TLS"),
     ("boot", "author::trying"),
-    ("identity", "it is `read` of a file, and https is not simulated"),
+    ("identity", "a simulated host speaks no TLS"),
     ("listening", "author::trying"),
     ("ports", "what_cannot_be_asked_is_simulated"),
     ("request-there", "what_cannot_be_asked_is_simulated"),

@@ -1,6 +1,7 @@
 //! `refloat test`: the shipped runbooks pass theirs, and what a person and a program are told of one that does not.
 
 mod recorded;
+mod sealed;
 
 use std::path::{Path, PathBuf};
 

@@ -1,0 +1,32 @@
+//! The person in a test: gives its answers, and does on the simulated hosts what a `manual` step asks for.
+
+use std::sync::Arc;
+
+use crate::base::BoxFuture;
+use crate::exec::{Calls, Expects, Operator, Question, Reply};
+use crate::lab::answers::Answers;
+use crate::lab::sim::Hosts;
+use crate::runbook::Approvers;
+
+pub(super) struct Person {
+    pub(super) answers: Answers,
+    pub(super) hosts: Arc<Hosts>,
+}
+
+impl Operator for Person {
+    fn approvers<'a>(&'a self, step: &'a str, approvers: &'a Approvers) -> Calls<'a> {
+        self.answers.approvers(step, approvers)
+    }
+
+    fn ask<'a>(&'a self, question: &'a Question) -> BoxFuture<'a, Reply> {
+        Box::pin(async move {
+            let reply = self.answers.ask(question).await;
+            // with `done_when`, the person need not say that it is done
+            let refuses = matches!(&reply, Reply::Typed { text, .. } if question.expects.accepts(text).is_err());
+            if matches!(question.expects, Expects::Deed) && !refuses {
+                self.hosts.done_by_hand(&question.step);
+            }
+            reply
+        })
+    }
+}

@@ -1,0 +1,62 @@
+//! What a test or drill says about a step that may come several times: one value, or a list with one for each time.
+
+use std::borrow::Cow;
+
+use schemars::{JsonSchema, Schema, SchemaGenerator};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer};
+
+use crate::text::{OneOrMany, Shape, Shaped, shaped};
+
+/// A list of one is not the same as its value: a list runs out.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Times<T> {
+    /// However often the step comes.
+    Any(T),
+    /// For the first time, the second, and so on.
+    Each(Vec<T>),
+}
+
+impl<T> Times<T> {
+    /// All values, in order.
+    pub fn values(&self) -> &[T] {
+        match self {
+            Self::Any(one) => std::slice::from_ref(one),
+            Self::Each(all) => all,
+        }
+    }
+
+    /// The same with each value changed.
+    pub fn map<U>(&self, mut change: impl FnMut(&T) -> U) -> Times<U> {
+        match self {
+            Self::Any(one) => Times::Any(change(one)),
+            Self::Each(all) => Times::Each(all.iter().map(change).collect()),
+        }
+    }
+}
+
+impl<T: DeserializeOwned> Shaped for Times<T> {
+    fn from_shape<'de, D: Deserializer<'de>>(shape: Shape, form: D) -> Result<Self, D::Error> {
+        if shape == Shape::List { Vec::deserialize(form).map(Self::Each) } else { T::deserialize(form).map(Self::Any) }
+    }
+}
+
+impl<'de, T: DeserializeOwned> Deserialize<'de> for Times<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        shaped(deserializer)
+    }
+}
+
+impl<T: JsonSchema> JsonSchema for Times<T> {
+    fn inline_schema() -> bool {
+        true
+    }
+
+    fn schema_name() -> Cow<'static, str> {
+        OneOrMany::<T>::schema_name()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        OneOrMany::<T>::json_schema(generator)
+    }
+}

@@ -1,0 +1,110 @@
+//! Tests of a service that speaks HTTPS and needs people: a manual step, and several answers.
+
+use std::fmt::Write as _;
+
+use crate::support::TestEnv;
+
+/// A runbook with these steps, and its test with this world on both hosts and these cases.
+fn project(steps: &str, world: &str, cases: &[&str]) -> TestEnv {
+    let env = TestEnv::with_runbook("");
+    let head = "runbook: vault/unseal\nrisk: destructive\nparams: { holders: { type: list, default: [ ada, bob ] } }\n";
+    env.write("runbooks/vault/unseal.yaml", &format!("{head}steps:{steps}"));
+    let mut test = format!(
+        "test: vault/unseal\ninventory: {{ \"vault-[1:2]\": {{ groups: [ vault ] }} }}\nworld:\n  vault:{world}\ncases:\n"
+    );
+    for (n, case) in cases.iter().enumerate() {
+        writeln!(test, "  - {{ name: case {n}, {case} }}").expect("written");
+    }
+    env.write("runbooks/vault/unseal.test.yaml", &test);
+    env
+}
+
+#[test]
+fn https_is_answered_without_certificates() {
+    let steps = r#"
+  - { id: usual, hosts: vault-1, require: { http: { api: vault, path: /v1/sys/health } } }
+  - id: mutual
+    hosts: vault
+    require: { http: { url: "https://vault.example:8300/v1/sys/health", ca: /etc/ca.pem, cert: /etc/me.pem } }
+  - { id: sure, confirm: { message: Step down? } }
+  - { id: step-down, hosts: vault-2, http: { api: vault, path: /v1/sys/step-down, method: PUT } }
+"#;
+    let world = r#"
+    http:
+      https://127.0.0.1:8200/v1/sys/health: { json: { sealed: false } }
+      https://vault.example:8300/v1/sys/health: {}
+      https://vault.example:8300/v1/sys/step-down: { status: 204 }"#;
+    let cases = [
+        "world: { vault-2: { env: { VAULT_ADDR: 'https://vault.example:8300' } } }, answers: { sure: 'yes' }, \
+         expect: { outcome: ok, changed: [ step-down ] }",
+        "answers: { sure: 'yes' }, expect: { outcome: failed, step: step-down, message: '404' }",
+        "world: { vault-1: { http: { 'https://127.0.0.1:8200/v1/sys/health': { status: 503 } } } }, \
+         expect: { outcome: refused, step: usual, message: '503' }",
+    ];
+    assert!(project(steps, world, &cases).ends(0, "test").out.contains("3 passed"));
+}
+
+const BY_HAND: &str = "
+  - { id: unseal, hosts: vault, timeout: 30d, manual: { instructions: Unseal it. }, done_when: { port: 8201 } }
+";
+
+#[test]
+fn after_says_what_the_person_did() {
+    let cases = [
+        "answers: { unseal: done }, expect: { outcome: ok }",
+        "expect: { outcome: ok, within: 2s }",
+        "answers: { unseal: 'no' }, expect: { outcome: refused, code: gate-refused }",
+    ];
+    let env = project(BY_HAND, " { after: { unseal: { ports: { 8201: open } } } }", &cases);
+    assert!(env.ends(0, "test").out.contains("3 passed"));
+}
+
+/// Asked twice a second, each of these would be millions of questions.
+#[test]
+fn a_month_of_waiting_in_vain_is_skipped() {
+    let cases = ["answers: { unseal: done }, expect: { outcome: refused }", "expect: { outcome: refused }"];
+    project(BY_HAND, " {}", &cases).ends(0, "test");
+    for step in ["wait: { until: { port: 8201 }, within: 30d }", "require: { port: 8201, within: 30d }"] {
+        let steps = format!("\n  - {{ id: open, hosts: vault, {step} }}\n");
+        let said = project(&steps, " {}", &["expect: { within: 29d }"]).ends(1, "test").out;
+        assert!(said.contains("within"), "{said}");
+    }
+}
+
+const KEYS: &str = r#"
+  - id: each
+    hosts: vault-1
+    for_each: params.holders
+    steps:
+      - { id: key, ask: { message: "The key of {{item}}?", default: none } }
+      - { id: give, run: "unseal {{outputs.key.answer}}" }
+"#;
+
+#[test]
+fn a_list_has_one_answer_for_each_question() {
+    let world = " { commands: { 'unseal *': {} } }";
+    let cases = [
+        "answers: { key: [ a, b ] }, expect: { outcome: ok, commands: { vault-1: [ unseal a, unseal b ] } }",
+        "answers: { key: a }, expect: { outcome: ok }",
+    ];
+    project(KEYS, world, &cases).ends(0, "test");
+    let said = project(KEYS, world, &["answers: { key: [ a ] }, expect: { outcome: failed }"]).ends(1, "test").out;
+    assert!(said.contains("the test has 1 answer for `key`, and the step asks once more"), "{said}");
+}
+
+#[test]
+fn a_list_of_changes_goes_on_only_where_the_step_is() {
+    let steps = "
+  - id: one-by-one
+    hosts: vault
+    rolling: 1
+    steps:
+      - { id: sealed, require: { port: 8201, that: not result.open } }
+      - { id: unseal, manual: { instructions: Unseal it. }, done_when: { port: 8201 } }
+";
+    let cases = [
+        "answers: { unseal: [ done, done ] }, expect: { outcome: ok }",
+        "world: { vault-2: { after: { unseal: [ {}, { ports: { 8201: open } } ] } } }, expect: { outcome: refused }",
+    ];
+    project(steps, " { after: { unseal: [ { ports: { 8201: open } } ] } }", &cases).ends(0, "test");
+}
