@@ -7,7 +7,7 @@ use regex::Regex;
 use super::ansible::{ini, var_files};
 use super::ssh_config::SshConfig;
 use crate::base::span::SourceId;
-use crate::text::{Node, Tree, yaml11};
+use crate::text::{Node, Tree, pasted, yaml11};
 
 const OWN_KEYS: [&str; 5] = ["inventory", "vars", "connect", "hosts", "groups"];
 
@@ -31,6 +31,8 @@ impl Format {
     pub(super) fn of(text: &str) -> Self {
         static YAML: LazyLock<Regex> =
             LazyLock::new(|| Regex::new(r"^([-{%]|[^=\#]*:([ \t]|$))").expect("a valid pattern"));
+        // the reader of the format names what a web page has left in it
+        let text = &*pasted::as_meant(text);
         let first =
             text.lines().map(str::trim).find(|line| !matches!(*line, "" | "---") && !line.starts_with(['#', ';']));
         match first {

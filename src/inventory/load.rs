@@ -142,7 +142,7 @@ impl<'a> Loader<'a> {
         let (data, diags) = (&mut self.ansible, self.diags);
         data.folder.clone_from(&folder);
         let report = |result: Result<(), Diagnostic>| result.unwrap_or_else(|error| diags.push(error));
-        let tree = || yaml11::parse(source, text);
+        let tree = || yaml11::read(source, text, diags);
         match format {
             Format::Own | Format::Empty | Format::Unknown => self.add_own(source, text, folder),
             Format::SshConfig => {

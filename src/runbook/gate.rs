@@ -195,6 +195,7 @@ impl Gate {
                 let wants = answer(fields.values.as_ref(), fields.r#type, fields.default.as_ref(), tree, diags);
                 (fields.message, wants, fields.deadline, fields.approvers)
             }
+            "manual" if tree.value.text().is_some() => (text::decode(tree, diags)?, Wants::Deed, None, None),
             "manual" => {
                 let fields: ManualFields = text::decode(tree, diags)?;
                 (fields.instructions, Wants::Deed, fields.deadline, fields.approvers)

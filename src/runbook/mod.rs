@@ -16,6 +16,7 @@ mod late;
 mod link;
 mod log;
 mod model;
+pub mod page;
 mod params;
 mod parse;
 mod pick;

@@ -64,7 +64,7 @@ const OWN: &[About] = &[
         about: "Wait for something done by hand; with `done_when`, the run continues once the guards hold.",
         effect: "a gate: nothing is touched",
         example: "id: power\nmanual: { instructions: \"Cut the power of {{join targets.all_web}}.\", deadline: 30m }\n",
-        schema: |g| g.subschema_for::<gate::ManualFields>(),
+        schema: |g| json_schema!({ "anyOf": [{ "type": "string" }, g.subschema_for::<gate::ManualFields>()] }),
     },
     About {
         key: "pick",

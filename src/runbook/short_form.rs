@@ -7,7 +7,7 @@ use super::schema;
 
 /// The error, if the action cannot be written so.
 pub(super) fn error(key: &str, value: &Tree) -> Option<Diagnostic> {
-    let word = value.value.text()?;
+    let word = value.value.text().filter(|_| key != "manual")?;
     let example = example(key)?;
     let help = match key {
         "wait" if word.parse::<Dur>().is_ok() => format!("write `pause: {word}`, or for example `{example}`"),
@@ -48,7 +48,9 @@ mod tests {
     fn every_action_that_is_a_map_shows_one() {
         let mut shown = Vec::new();
         for about in crate::runbook::bodies() {
-            let Some(example) = super::example(about.key).filter(|_| about.key != "watch") else { continue };
+            let Some(example) = super::example(about.key).filter(|_| !["manual", "watch"].contains(&about.key)) else {
+                continue;
+            };
             let help = format!("write for example `{example}`");
             let expected = ("expected a map, found a string".to_owned(), Some(help));
             assert_eq!(findings(&format!("{}: web", about.key)), [expected], "{}", about.key);
@@ -58,7 +60,7 @@ mod tests {
         for key in ["confirm", "gather", "pick", "service", "set", "use", "wait"] {
             assert!(shown.contains(&key), "{key}: {shown:?}");
         }
-        for fine in ["run: web", "note: web", "pause: 3s"] {
+        for fine in ["run: web", "note: web", "manual: web", "pause: 3s"] {
             assert_eq!(findings(fine), [], "{fine}");
         }
     }

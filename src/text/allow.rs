@@ -6,11 +6,12 @@ use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::nearest::suggest;
 use crate::base::span::{SourceId, Span};
 
-const WORDS: &str = "refloat: allow(";
+/// What an allowance begins with.
+pub const ALLOW: &str = "refloat: allow(";
 
 /// Reads the allowances of a file: from now on, allowed warnings are not recorded.
 pub fn allowances(source: SourceId, text: &str, diags: &Diagnostics) {
-    if !text.contains(WORDS) {
+    if !text.contains(ALLOW) {
         return;
     }
     let mut starts: Vec<usize> = vec![0];
@@ -62,7 +63,7 @@ fn unknown(name: &str, at: Span) -> Diagnostic {
 
 /// Where the words begin, if the line has them in a comment.
 fn comment(line: &str) -> Option<usize> {
-    let at = line.find(WORDS)?;
+    let at = line.find(ALLOW)?;
     let before = line[..at].trim_end();
     let (rest, sign) = ["#", "{{!", "{{!--"].iter().find_map(|sign| Some((before.strip_suffix(sign)?, sign)))?;
     (rest.is_empty() || rest.ends_with([' ', '\t']) || sign.starts_with('{')).then_some(at)
@@ -70,9 +71,9 @@ fn comment(line: &str) -> Option<usize> {
 
 /// The names, the reason, and where the names begin.
 fn parts(words: &str) -> (&str, &str, usize) {
-    let names = &words[WORDS.len()..];
+    let names = &words[ALLOW.len()..];
     let (names, reason) = names.split_once(')').unwrap_or((names, ""));
-    (names, reason.trim_end().trim_end_matches("}}").trim_matches(['-', ' ', ':', '\t']), WORDS.len())
+    (names, reason.trim_end().trim_end_matches("}}").trim_matches(['-', ' ', ':', '\t']), ALLOW.len())
 }
 
 fn is_comment(line: &str) -> bool {

@@ -12,6 +12,7 @@ mod limits;
 mod literal;
 mod other_tools;
 mod parse;
+pub mod pasted;
 mod place;
 pub mod scalar;
 pub mod schema;
@@ -22,7 +23,7 @@ mod tree;
 pub mod yaml;
 pub mod yaml11;
 
-pub use allow::allowances;
+pub use allow::{ALLOW, allowances};
 pub use decode::{decode, decode_beside};
 pub use file::{NotText, decode as from_bytes, edit, is_file, read};
 pub use limits::{MAX_ALIASES, MAX_BYTES, MAX_DEPTH, MAX_FINDINGS, MAX_NODES};

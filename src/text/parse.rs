@@ -14,8 +14,8 @@ use serde_yaml::options::DuplicateKeyPolicy;
 
 use super::limits::{MAX_ALIASES, MAX_BYTES, MAX_DEPTH, MAX_MIB, MAX_NODES};
 use super::literal::{Literal, Scalar};
-use super::syntax;
 use super::tree::{Node, Sp, Tree};
+use super::{pasted, syntax};
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::{SourceId, Span};
 
@@ -44,11 +44,15 @@ pub fn parse(source: SourceId, text: &str, diags: &Diagnostics) -> Option<Tree> 
                 Ok(raw) => {
                     let placer = Placer { source, text: &tried, found: RefCell::default() };
                     let tree = placer.tree(raw);
-                    let found = placer.found.into_inner();
+                    let mut found = placer.found.into_inner();
+                    found.extend(pasted::warning(source, text));
                     return (Some(tree), covered, found, syntax::dropped(source, &tried));
                 }
                 Err(error) => {
                     let finding = syntax::finding(source, &tried, &error);
+                    if let Some(cause) = pasted::cause(source, text, &finding) {
+                        return (None, covered, vec![cause], Vec::new());
+                    }
                     let cover = syntax::cover(&tried, &finding).filter(|_| covered.len() < MAX_COVERED);
                     let Some(range) = cover.filter(|range| tried[range.clone()].bytes().any(|b| b != b'x')) else {
                         return (None, covered, vec![finding], Vec::new());

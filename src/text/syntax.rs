@@ -204,11 +204,6 @@ fn scanner(source: SourceId, text: &str, at: Span, message: &str) -> Diagnostic 
     if message.contains("tabs") || (message.contains("tab") && line.text.trim_start_matches(' ').starts_with('\t')) {
         return Diagnostic::error("yaml-tab", at, "expected spaces, found a tab").help("indent with spaces");
     }
-    if let Some(blank) = line.text.find('\u{a0}') {
-        let at = Span::new(source, line.start + blank..line.start + blank + '\u{a0}'.len_utf8());
-        return Diagnostic::error("yaml-syntax", at, "expected a space, found a no-break space")
-            .help("replace it with a space; text copied from a web page often has such spaces");
-    }
     if value.starts_with("{{") && !message.contains("quote") {
         return template(source, text, Span::new(source, line.value_at()..line.value_at()));
     }

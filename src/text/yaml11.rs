@@ -10,9 +10,9 @@ use serde_yaml::granit_parser::{self as yaml, Event, ScalarStyle, Tag};
 
 use super::limits::{MAX_BYTES, MAX_DEPTH};
 use super::literal::{Literal, Scalar};
-use super::syntax;
 use super::tree::{Node, Sp, Tree};
-use crate::base::diag::Diagnostic;
+use super::{pasted, syntax};
+use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::{SourceId, Span};
 
 /// The key of an encrypted value.
@@ -44,6 +44,17 @@ const MAX_REPEATED: usize = 16 * MAX_BYTES;
 
 /// Parses one document. An empty text is null.
 pub fn parse(source: SourceId, text: &str) -> Result<Tree, Diagnostic> {
+    document(source, text).map_err(|error| pasted::cause(source, text, &error).unwrap_or(error))
+}
+
+/// The same for a file, with its warnings.
+pub fn read(source: SourceId, text: &str, diags: &Diagnostics) -> Result<Tree, Diagnostic> {
+    let tree = parse(source, text)?;
+    pasted::warning(source, text).into_iter().for_each(|warning| diags.push(warning));
+    Ok(tree)
+}
+
+fn document(source: SourceId, text: &str) -> Result<Tree, Diagnostic> {
     let mut reader = Reader {
         source,
         text,

@@ -12,6 +12,7 @@ mod hosts;
 mod include;
 mod logs;
 mod new;
+mod new_from_page;
 mod next;
 mod params;
 mod plan;

@@ -120,3 +120,30 @@ fn the_deepest_text_is_read_on_a_runtime_of_one_thread() {
     let seen = worker.expect("a thread").join().expect("no panic");
     assert_eq!(seen, (None, Some("text-too-large")));
 }
+
+#[test]
+fn what_a_web_page_leaves_in_any_yaml_file_is_named() {
+    let files = [
+        ("runbooks/a/b.yaml", "runbook: a/b\nrisk: read-only\nsteps:\n  - note: hello\n"),
+        ("runbooks/a/b.test.yaml", "test: a/b\ninventory:\n  web-1: {}\ncases: [ { name: one } ]\n"),
+        ("runbooks/a/b.drill.yaml", "drill: a/b\nlab:\n  kit: bare\n"),
+        ("refloat.yaml", "notify:\n  ops: { webhook: { url: 'http://127.0.0.1/' } }\n"),
+        ("serve.yaml", "listen: 127.0.0.1:8080\nusers:\n  ada: {}\n"),
+        ("own.yaml", "inventory: here\nhosts:\n  web-1: {}\n"),
+        ("ansible.yaml", "all:\n  vars: { a: b }\n  hosts:\n    web-1:\n"),
+    ];
+    for (file, text) in files {
+        for (pasted, cause) in [
+            (text.replacen(": ", ":\u{a0}", 1), "no-break space"),
+            (text.replace("  ", "\u{a0}\u{a0}"), "no-break space"),
+            (format!("```yaml\n{text}```\n"), "Markdown fence"),
+        ] {
+            let env = TestEnv::with_runbook("");
+            env.write(file, &pasted);
+            let is_inventory = ["own.yaml", "ansible.yaml"].contains(&file);
+            let said =
+                if is_inventory { env.refloat(&["hosts", "-i", file]) } else { env.refloat(&["validate", file]) };
+            assert!(said.err.contains(cause), "{pasted}\n{}", said.err);
+        }
+    }
+}

@@ -412,10 +412,12 @@ At a terminal it asks for what you leave out.
 Examples:
   refloat new web/restart
   refloat new shop/api-is-down --pattern fail-over --service api --hosts shop
+  refloat new db/restore --from wiki/restore.md
 
 Exit codes:
   · 0    written
   · 2    wrong command line
+  · 3    the page cannot be read, is empty or is too large
   · 4    a file exists already, nothing was written
   · 6    cannot write";
 

@@ -7,6 +7,7 @@ use crate::action::{MAX_DOWNLOAD, MAX_SCRIPT_FILE};
 use crate::exec::Ballot;
 use crate::http::MAX_ANSWER;
 use crate::inventory::MAX_NAMES;
+use crate::runbook::page;
 use crate::template::{self, MAX_RENDERED};
 use crate::text::{MAX_ALIASES, MAX_BYTES, MAX_DEPTH, MAX_FINDINGS, MAX_NODES, Size};
 use crate::transport::{ASK_CAP, MAX_SCRIPT, MAX_STDIN, Work};
@@ -24,6 +25,9 @@ pub fn limits() -> String {
         ),
         ("values in such a file, with those that aliases repeat", MAX_NODES.to_string(), "refused"),
         ("the answer of an Ansible script or plugin", size(crate::discovery::MAX_ANSWER), "refused"),
+        ("a page for `new --from`", size(page::MAX_PAGE), "refused; split it"),
+        ("steps made of such a page", page::MAX_STEPS.to_string(), "refused"),
+        ("different placeholders on it", page::MAX_PARAMS.to_string(), "refused"),
         ("nested maps and lists", MAX_DEPTH.to_string(), "refused"),
         ("aliases (`*name`) in a file", MAX_ALIASES.to_string(), "refused"),
         ("mistakes shown for a file", MAX_FINDINGS.to_string(), "the rest of the file is not checked"),

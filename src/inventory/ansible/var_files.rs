@@ -82,7 +82,7 @@ fn file(path: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<VarFi
         return Some(VarFile { source, vars: Arc::default(), encrypted: Some(Span::new(source, 0..header.len())) });
     }
     let source = sources.add(name, text.as_str());
-    let vars = yaml11::parse(source, &text)
+    let vars = yaml11::read(source, &text, diags)
         .and_then(|tree| Ok(entries(&tree)?.iter().map(|(name, value)| (name.value.clone(), value.clone())).collect()));
     let vars: Vars = vars.map_err(|error| diags.push(error)).unwrap_or_default();
     Some(VarFile { source, vars: Arc::new(vars), encrypted: None })

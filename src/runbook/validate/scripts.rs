@@ -1,4 +1,5 @@
-//! Whether the shell will run a command as it is written: its `#!` line, syntax of bash, and lines that YAML has joined.
+//! Whether the shell will run a command as it is written: its `#!` line, syntax of bash, lines that YAML has joined, and
+//! what a wiki has left in it.
 
 use std::ops::Range;
 use std::sync::LazyLock;
@@ -9,7 +10,7 @@ use crate::action::{Invoked, Program, ScriptFile, Shebang, Source};
 use crate::base::diag::Diagnostic;
 use crate::base::words::last_segment;
 use crate::inventory::Inventory;
-use crate::template::{Problem, ShellScript, Text};
+use crate::template::{Problem, ShellScript, Text, leftovers_of_argument};
 use crate::text::{self, Sp};
 use crate::transport::MAX_SCRIPT;
 
@@ -38,7 +39,17 @@ impl Check<'_> {
         match invoked.program {
             Program::Inline(text) => self.inline(text.source(), shell, invoked.ok_codes),
             Program::Script(source) => self.script(source, invoked.shell.map(Text::source)),
-            Program::Argv(words) => self.given_to_sh(words, invoked.stdin),
+            Program::Argv(words) => {
+                self.pasted_arguments(words);
+                self.given_to_sh(words, invoked.stdin);
+            }
+        }
+    }
+
+    fn pasted_arguments(&self, words: &[Text]) {
+        let program = words.first().map_or("", |word| last_segment(word.source()));
+        for word in words.iter().map(Text::source).filter(|word| !word.span.is_nowhere()) {
+            self.report(word, leftovers_of_argument(word, program));
         }
     }
 
@@ -83,6 +94,9 @@ impl Check<'_> {
             return;
         }
         let script = ShellScript::of_template(source);
+        if Shebang::of(source).is_none_or(|shebang| shebang.shell().is_some()) {
+            self.report(source, script.leftovers());
+        }
         let whole = &self.texts.sources.get(source.span.source).text;
         self.report(source, script.joined(&text::folds(whole, source.span, source)));
         if self.diags.has_errors_within(source.span) {
@@ -153,7 +167,11 @@ impl Check<'_> {
             None => stdin.filter(|_| arguments.iter().all(|word| word.source().starts_with('-'))),
         };
         let Some(text) = text.map(Text::source).filter(|text| !text.span.is_nowhere()) else { return };
-        let problems = self.bash_syntax(&ShellScript::of_template(text), Some(shell.source()));
+        let script = ShellScript::of_template(text);
+        if is_sh(shell.source()) || last_segment(shell.source()) == "bash" {
+            self.report(text, script.leftovers());
+        }
+        let problems = self.bash_syntax(&script, Some(shell.source()));
         self.report(text, problems.into_iter().map(|problem| problem.help("write `bash` instead of `sh`")));
     }
 }

@@ -12,7 +12,9 @@ mod regex;
 mod shell;
 mod shell_bash;
 mod shell_habits;
+mod shell_pasted;
 mod shell_script;
+mod shell_session;
 mod shell_words;
 mod url;
 pub(super) mod word;
@@ -23,7 +25,9 @@ use super::problem::Problem;
 
 pub use escape::percent;
 pub(super) use escape::{Escape, apply};
+pub use shell_pasted::leftovers_of_argument;
 pub use shell_script::ShellScript;
+pub use shell_session::{SessionLine, is_command, session};
 
 /// What a text is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -94,6 +94,9 @@ pub(super) struct Lexer {
     /// The commands so far, each when it has ended.
     pub(super) simple: Vec<Simple>,
     pub(super) comments: Vec<Range<usize>>,
+    /// The places that are read outside of quotes, comments and here-documents, in order.
+    pub(super) bare: Vec<usize>,
+    pub(super) quotes: Vec<Range<usize>>,
     /// Operators and expansions that only bash has: where, and which.
     pub(super) bash: Vec<(Range<usize>, String)>,
 }
@@ -167,6 +170,7 @@ impl Lexer {
         let mut closed = until == Until::End;
         while let Some(item) = self.peek(0) {
             let at = self.place();
+            self.bare.push(at);
             self.bash_operator(&command);
             match item {
                 Item::Hole(hole) => {
@@ -249,6 +253,7 @@ impl Lexer {
             '\'' | '"' => {
                 self.at += 1;
                 let inside = if c == '"' { self.double(at) } else { self.single(at) };
+                self.quotes.push(at..self.place());
                 command.push(Piece::Quoted(inside.0, inside.1.clone()), at);
                 found.extend(inside.1);
             }

@@ -95,7 +95,9 @@ pub struct ShellScript {
     pub(super) commands: Vec<Simple>,
     pub(super) habits: Vec<Problem>,
     pub(super) bash: Vec<(Range<usize>, String)>,
-    comments: Vec<Range<usize>>,
+    pub(super) comments: Vec<Range<usize>>,
+    pub(super) bare: Vec<usize>,
+    pub(super) quotes: Vec<Range<usize>>,
 }
 
 impl ShellScript {
@@ -128,8 +130,8 @@ impl ShellScript {
             }
         }
         lexer.commands(Until::End);
-        let Lexer { simple, habits, bash, comments, .. } = lexer;
-        Self { source: source.to_owned(), commands: without_patterns(simple), habits, bash, comments }
+        let Lexer { simple, habits, bash, comments, bare, quotes, .. } = lexer;
+        Self { source: source.to_owned(), commands: without_patterns(simple), habits, bash, comments, bare, quotes }
     }
 
     /// Whether it has nothing but comments.

@@ -1,6 +1,14 @@
 //! Tests of a service that speaks HTTPS and needs people: a manual step, and several answers.
 
 use std::fmt::Write as _;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::TcpListener;
+use std::sync::Arc;
+
+use tokio_rustls::rustls::crypto::ring;
+use tokio_rustls::rustls::pki_types::pem::PemObject as _;
+use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use tokio_rustls::rustls::{ServerConfig, ServerConnection, StreamOwned};
 
 use crate::support::TestEnv;
 
@@ -107,4 +115,51 @@ fn a_list_of_changes_goes_on_only_where_the_step_is() {
         "world: { vault-2: { after: { unseal: [ {}, { ports: { 8201: open } } ] } } }, expect: { outcome: refused }",
     ];
     project(steps, " { after: { unseal: [ { ports: { 8201: open } } ] } }", &cases).ends(0, "test");
+}
+
+/// A server with TLS that is sealed at the first request, and not at later ones. Returns its port.
+fn unsealed_soon() -> u16 {
+    let cert = CertificateDer::from_pem_slice(include_bytes!("../../fixtures/tls/server.pem")).expect("a certificate");
+    let key = PrivateKeyDer::from_pem_slice(include_bytes!("../../fixtures/tls/server.key")).expect("a key");
+    let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()));
+    let config = config.with_safe_default_protocol_versions().expect("versions").with_no_client_auth();
+    let config = Arc::new(config.with_single_cert(vec![cert], key).expect("a pair"));
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let port = listener.local_addr().expect("an address").port();
+    std::thread::spawn(move || {
+        for (n, socket) in listener.incoming().flatten().enumerate() {
+            let mut stream = StreamOwned::new(ServerConnection::new(Arc::clone(&config)).expect("TLS"), socket);
+            BufReader::new(&mut stream).lines().map_while(Result::ok).find(String::is_empty);
+            let body = format!("{{\"sealed\": {}}}", n == 0);
+            let _ =
+                stream.write_all(format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}", body.len()).as_bytes());
+        }
+    });
+    port
+}
+
+#[test]
+fn a_run_with_https_and_a_manual_step_becomes_a_test() {
+    let book = r#"
+runbook: vault/unseal
+risk: reversible
+steps:
+  - id: unseal
+    hosts: a-1
+    manual: Unseal it.
+    done_when: { http: { api: vault, path: /v1/sys/seal-status }, parse: json, that: not result.body.sealed }
+  - { id: step-down, hosts: a-1, http: { api: vault, path: /v1/sys/step-down, method: PUT }, undo: none, why: Harmless. }
+"#;
+    let address = format!("https://localhost:{}", unsealed_soon());
+    let env = TestEnv::with_runbook(book)
+        .with_var("VAULT_ADDR", &address)
+        .with_var("VAULT_TOKEN", "hidden-token")
+        .with_var("VAULT_CACERT", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/tls/ca.pem"));
+    env.ends(0, "run r.yaml -i i.yaml");
+    let test = env.ends(0, "report --as-test").out;
+    assert!(test.contains("unseal: done") && test.contains("sealed: true") && !test.contains("hidden-token"), "{test}");
+    let elsewhere = TestEnv::with_runbook("");
+    elsewhere.write("runbooks/vault/unseal.yaml", book);
+    elsewhere.write("runbooks/vault/unseal.test.yaml", &test);
+    elsewhere.ends(0, "test");
 }

@@ -3,6 +3,8 @@
 //! The patterns are files below `new/`, with `@name@`, `@service@`, `@hosts@` and `@host@` to be filled in. Existing files
 //! are never overwritten.
 
+mod from_page;
+
 use std::io::{self, BufRead as _, IsTerminal as _};
 use std::path::{Path, PathBuf};
 
@@ -12,6 +14,7 @@ use crate::base::exit::Exit;
 use crate::cli::args::{Common, Output};
 use crate::cli::runtime::OrExit as _;
 use crate::cli::ui::{files, help_text, print, welcome};
+use crate::inventory::HostName;
 use crate::text::is_kebab;
 
 /// `refloat new`
@@ -26,11 +29,14 @@ pub struct NewArgs {
     /// Start from this pattern. Default: the one that NAME ends with, or `restart`.
     #[arg(long, value_enum, value_name = "PATTERN")]
     pub pattern: Option<Pattern>,
+    /// Start from a Markdown page instead. Its headings, prose and commands become `manual` steps.
+    #[arg(long, value_name = "PAGE", conflicts_with_all = ["pattern", "service"])]
+    pub from: Option<PathBuf>,
     /// Service to recover, as systemd or runit knows it. Default: the area.
     #[arg(long, value_name = "SERVICE", value_parser = service)]
     pub service: Option<String>,
-    /// Inventory group that runs the service. Default: the area.
-    #[arg(long, value_name = "GROUP", value_parser = group)]
+    /// Inventory group that runs the service. Default: the area. With --from: the hosts of the page's commands.
+    #[arg(long, value_name = "GROUP", value_parser = hosts)]
     pub hosts: Option<String>,
 }
 
@@ -86,6 +92,13 @@ struct Subject {
 }
 
 pub fn run(args: &NewArgs, common: &Common) -> Result<Exit, Exit> {
+    if let Some(page) = &args.from {
+        return from_page::run(&args.name, page, args.hosts.as_deref(), common);
+    }
+    if args.hosts.as_deref() == Some(HostName::CONTROLLER) {
+        print::error("a pattern needs a group of hosts; `--hosts controller` is for --from");
+        return Err(Exit::Usage);
+    }
     let files = ENDINGS.map(|ending| Path::new("runbooks").join(format!("{}{ending}", args.name)));
     if let Some(file) = files.iter().find(|file| file.symlink_metadata().is_ok()) {
         return Err(files::not_written(file, &io::ErrorKind::AlreadyExists.into()));
@@ -201,6 +214,10 @@ fn service(text: &str) -> Result<String, String> {
     }
     let fine = is_word(text, "_.@");
     if fine { Ok(text.to_owned()) } else { Err(format!("`{text}` is not a service name")) }
+}
+
+fn hosts(text: &str) -> Result<String, String> {
+    if text == HostName::CONTROLLER { Ok(text.to_owned()) } else { group(text) }
 }
 
 fn group(text: &str) -> Result<String, String> {

@@ -1,0 +1,174 @@
+//! Cuts a page at its headings and at its blocks of commands.
+
+use std::ops::Range;
+
+use indexmap::IndexMap;
+use pulldown_cmark::{CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEnd};
+
+use super::commands::Commands;
+
+/// A page in pieces.
+#[derive(Default)]
+pub(super) struct Outline {
+    /// Its only heading of the first level, or the `title` of its front matter.
+    pub title: Option<String>,
+    pub front_matter: String,
+    /// The first has no heading.
+    pub sections: Vec<Section>,
+}
+
+/// A heading, and what stands below it up to the next one.
+#[derive(Default)]
+pub(super) struct Section {
+    /// From 1; 0 without a heading.
+    pub level: usize,
+    /// As it is written, on one line.
+    pub title: String,
+    /// The same without markup.
+    pub words: String,
+    pub blocks: Vec<Block>,
+}
+
+pub(super) enum Block {
+    /// Markdown as it is written.
+    Prose(String),
+    Commands(Commands),
+}
+
+pub(super) fn read(page: &str) -> Outline {
+    let (front_matter, body) = front_matter(page);
+    let mut cutter = Cutter { page: body, done: 0, links: IndexMap::new(), sections: vec![Section::default()] };
+    let mut events = Parser::new_ext(body, Options::ENABLE_TABLES).into_offset_iter();
+    let mut depth = 0_usize;
+    while let Some((event, range)) = events.next() {
+        match event {
+            // in a list or a quote, a heading is a part of that
+            Event::Start(Tag::Heading { level, .. }) if depth == 0 => {
+                let words = text_until(&mut events, TagEnd::Heading(level));
+                cutter.cut(&range);
+                let title = heading(&body[range]);
+                cutter.sections.push(Section { level: level as usize, title, words, blocks: Vec::new() });
+            }
+            Event::Start(Tag::CodeBlock(kind)) => {
+                let code = text_until(&mut events, TagEnd::CodeBlock);
+                let info = match kind {
+                    CodeBlockKind::Fenced(_) => body[range.clone()].lines().next().unwrap_or_default(),
+                    CodeBlockKind::Indented => "",
+                };
+                if let Some(commands) = Commands::of(info.trim().trim_start_matches(['`', '~']).trim(), &code) {
+                    cutter.cut(&range);
+                    cutter.add(Block::Commands(commands));
+                }
+            }
+            Event::Start(tag) => {
+                depth += 1;
+                if let Tag::Link { link_type, id, dest_url, .. } | Tag::Image { link_type, id, dest_url, .. } = tag
+                    && matches!(link_type, LinkType::Reference | LinkType::Collapsed | LinkType::Shortcut)
+                {
+                    cutter.links.insert(id.into_string(), dest_url.into_string());
+                }
+            }
+            Event::End(_) => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+    }
+    cutter.cut(&(body.len()..body.len()));
+    let mut sections = cutter.sections;
+    let title = take_title(&mut sections).or_else(|| title_in(front_matter));
+    Outline { title, front_matter: front_matter.to_owned(), sections }
+}
+
+struct Cutter<'a> {
+    page: &'a str,
+    /// Where the text begins that is in no block yet.
+    done: usize,
+    /// The targets of its reference links, by label.
+    links: IndexMap<String, String>,
+    sections: Vec<Section>,
+}
+
+impl Cutter<'_> {
+    /// Makes prose of all that stands before a heading or commands, and goes on behind them.
+    fn cut(&mut self, at: &Range<usize>) {
+        let mut prose = tidy(&self.page[self.done..at.start.max(self.done)]);
+        self.done = at.end.max(self.done);
+        // a step is shown alone, so it needs the targets of its links
+        let links = std::mem::take(&mut self.links).into_iter().take(100);
+        let targets = links.map(|(label, target)| format!("\n[{label}]: {target}"));
+        let missing: String = targets.filter(|line| line.len() < 1000 && !prose.contains(&line[1..])).collect();
+        if !missing.is_empty() {
+            prose.extend(["\n", &missing]);
+        }
+        if !prose.is_empty() {
+            self.add(Block::Prose(prose));
+        }
+    }
+
+    fn add(&mut self, block: Block) {
+        self.sections.last_mut().expect("the first section is always there").blocks.push(block);
+    }
+}
+
+/// The text of the events up to the end of an element.
+fn text_until<'a>(events: &mut impl Iterator<Item = (Event<'a>, Range<usize>)>, end: TagEnd) -> String {
+    let mut text = String::new();
+    for (event, _) in events.take_while(|(event, _)| *event != Event::End(end)) {
+        match event {
+            Event::Text(part) | Event::Code(part) => text.push_str(&part),
+            Event::SoftBreak | Event::HardBreak => text.push(' '),
+            _ => {}
+        }
+    }
+    text
+}
+
+/// A heading without its `#` or its underline.
+fn heading(written: &str) -> String {
+    let written = written.trim();
+    let mut words: Vec<&str> = match written.rsplit_once('\n') {
+        Some((above, _)) => above.split_whitespace().collect(),
+        None => written.trim_start_matches('#').split_whitespace().collect(),
+    };
+    words.pop_if(|last| last.bytes().all(|b| b == b'#'));
+    words.join(" ")
+}
+
+/// Lines without their common indent, and without the empty lines and rules around them.
+fn tidy(text: &str) -> String {
+    let says_something = |line: &&str| line.contains(|c: char| !c.is_whitespace() && !">-*_".contains(c));
+    let mut lines: Vec<&str> = text.lines().map(str::trim_end).skip_while(|line| !says_something(line)).collect();
+    lines.truncate(lines.iter().rposition(says_something).map_or(0, |last| last + 1));
+    let indents =
+        lines.iter().filter(|line| !line.is_empty()).map(|line| line.len() - line.trim_start_matches(' ').len());
+    let indent = indents.min().unwrap_or(0);
+    lines.iter().map(|line| line.get(indent..).unwrap_or_default()).collect::<Vec<_>>().join("\n")
+}
+
+/// The settings between `---` or `+++` at the top of a page, and the rest of it.
+fn front_matter(page: &str) -> (&str, &str) {
+    let split = |mark: &str| {
+        let rest = page.strip_prefix(mark)?.trim_start_matches(' ').strip_prefix('\n')?;
+        rest.lines().next().filter(|first| first.contains([':', '=']))?;
+        let mut ends = rest.match_indices('\n').map(|(at, _)| at);
+        let end = ends.find(|at| rest[at + 1..].lines().next().is_some_and(|line| line.trim_end() == mark))?;
+        Some((&rest[..end], &rest[end + 1 + mark.len()..]))
+    };
+    ["---", "+++"].into_iter().find_map(split).unwrap_or(("", page))
+}
+
+fn title_in(front_matter: &str) -> Option<String> {
+    let title =
+        front_matter.lines().find_map(|line| line.strip_prefix("title")?.trim_start().strip_prefix([':', '=']))?;
+    Some(title.trim().trim_matches(['"', '\'']).to_owned()).filter(|title| title.contains(char::is_alphanumeric))
+}
+
+/// Takes the heading of the whole page away; what stands below it belongs to the start.
+fn take_title(sections: &mut Vec<Section>) -> Option<String> {
+    let [_, first, others @ ..] = sections.as_slice() else { return None };
+    if first.level > 1 || first.title.is_empty() || others.iter().any(|other| other.level == 1) {
+        return None;
+    }
+    let Section { title, blocks, .. } = sections.remove(1);
+    sections[0].blocks.extend(blocks);
+    Some(title)
+}
