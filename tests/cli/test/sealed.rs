@@ -163,3 +163,33 @@ steps:
     elsewhere.write("runbooks/vault/unseal.test.yaml", &test);
     elsewhere.ends(0, "test");
 }
+
+#[test]
+fn each_host_asks_for_keys_until_it_is_unsealed() {
+    let steps = r#"
+  - id: each
+    hosts: vault
+    rolling: 1
+    steps:
+      - id: unseal
+        repeat:
+          until: { http: { api: vault, path: /v1/sys/seal-status }, parse: json, that: not result.value.sealed }
+          at_most: 4
+        steps:
+          - { id: key, ask: { message: Next key? } }
+          - { id: give, run: "unseal {{outputs.key.answer}}" }
+"#;
+    let world = r#"
+    commands: { "unseal *": {} }
+    http: { "https://127.0.0.1:8200/v1/sys/seal-status": { json: { sealed: true } } }
+    after:
+      give: [ {}, {}, { http: { "https://127.0.0.1:8200/v1/sys/seal-status": { json: { sealed: false } } } } ]"#;
+    let cases = [
+        "answers: { key: [ a, b, c, d, e, f ] }, expect: { outcome: ok, commands: \
+         { vault-1: [ unseal a, unseal b, unseal c ], vault-2: [ unseal d, unseal e, unseal f ] } }",
+        "answers: { key: wrong }, world: { vault-2: { after: { give: [] } } }, expect: { outcome: failed, step: unseal }",
+    ];
+    project(steps, world, &cases).ends(0, "test");
+    let said = project(steps, world, &["answers: { key: [ a, b ] }, expect: { outcome: ok }"]).ends(1, "test").out;
+    assert!(said.contains("the test has 2 answers for `key`"), "{said}");
+}
