@@ -137,7 +137,7 @@ fn literal(text: &str, before_value: bool) -> String {
         match signs {
             "{{" if !touches => "\\{{".to_owned(),
             // there is no escape for a backslash before braces, or for three braces
-            _ if touches || signs.contains("{{") => format!("{{{{trim \"{}\"}}}}", signs.replace('\\', "\\\\")),
+            _ if touches || signs.contains("{{") => format!("{{{{\"{}\"}}}}", signs.replace('\\', "\\\\")),
             _ => signs.to_owned(),
         }
     };

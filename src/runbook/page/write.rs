@@ -148,8 +148,7 @@ fn wrapped(prose: &str, width: usize) -> String {
         };
         for (n, word) in words.split(is_gap).enumerate() {
             let length = word.chars().count();
-            // a literal in braces stays on one line
-            if n > 0 && column + 1 + length > width && !word.is_empty() && !text.ends_with("{{trim") {
+            if n > 0 && column + 1 + length > width && !word.is_empty() {
                 text.extend(["\n", indent]);
                 column = indent.len();
             } else if n > 0 {
