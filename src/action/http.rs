@@ -136,15 +136,12 @@ fn unquoted(body: &Text<Plain>, headers: &IndexMap<String, Text<Plain>>, diags: 
         };
         headers.iter().any(of_kind)
     };
-    let bare = body.insertions().into_iter().filter_map(|range| value.get(range)).any(|tag| {
-        let helper = tag.trim_start_matches('{').split_whitespace().next().unwrap_or_default();
-        !matches!(helper, "json" | "url" | "raw")
-    });
+    let bare = !body.insertions_without(&["json", "url", "raw"]).is_empty();
     let help = match value.trim_start().chars().next() {
         _ if !bare => return,
         Some('{' | '[') => "write the document below `json:`: values are escaped there, and the header is set",
         _ if says("json") => "write the document below `json:`: values are escaped there, and the header is set",
-        _ if says("urlencoded") => "write `{{url x}}` for each value",
+        _ if says("urlencoded") => "write `{{url(x)}}` for each value",
         _ => return,
     };
     let message = "a value in this body is not escaped for its format";

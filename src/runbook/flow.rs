@@ -25,7 +25,8 @@ pub(super) struct Fields {
     /// The host that runs the action instead, once for each of `hosts`.
     #[schemars(with = "Option<Selector>")]
     run_on: Option<Tree>,
-    /// A list; the step runs once for each `item`, in order.
+    /// A list, or an expression that gives one; the step runs once for each `item`, in order.
+    #[schemars(with = "Option<super::schema::ItemsForm>")]
     for_each: Option<Expr>,
     /// Run the step again and again until guards hold; `index` counts the rounds from 0.
     #[schemars(with = "Option<repeat::Fields>")]
@@ -49,12 +50,8 @@ impl Flow {
     pub(super) fn decode(tree: &Tree, diags: &Diagnostics) -> Self {
         let keys: Vec<&str> = KEYS.iter().copied().filter(|key| *key != "always").collect();
         let (own, _) = text::split(tree, &keys);
-        if let Some(list) = tree.get("for_each").filter(|list| matches!(list.value, Node::List(_))) {
-            diags.error("wrong-type", list.span, "expected an expression, found a list").help(
-                "declare the list as a param: `params: { names: { type: list, default: [ a, b ] } }`, and `for_each: params.names`",
-            );
-            return Self { broken: true, ..Self::default() };
-        }
+        let list = tree.get("for_each").filter(|list| matches!(list.value, Node::List(_)));
+        let own = if list.is_some() { text::split(&own, &["for_each"]).1 } else { own };
         let Some(fields) = text::decode::<Fields>(&own, diags) else {
             return Self { broken: true, ..Self::default() };
         };
@@ -62,7 +59,7 @@ impl Flow {
         Self {
             broken: matches!(repeat, Some(None)),
             run_on: fields.run_on.map(|tree| Selector::decode_anyway(&tree, diags)),
-            for_each: fields.for_each,
+            for_each: list.map(Expr::of_list).or(fields.for_each),
             repeat: repeat.flatten(),
             rolling: fields.rolling.and_then(|tree| Rolling::decode(&tree, diags)),
             parallel: fields.parallel.and_then(|n| at_least_one(&n, "host", diags)),

@@ -63,7 +63,7 @@ const OWN: &[About] = &[
         key: "manual",
         about: "Wait for something done by hand; with `done_when`, the run continues once the guards hold.",
         effect: "a gate: nothing is touched",
-        example: "id: power\nmanual: { instructions: \"Cut the power of {{join targets.all_web}}.\", deadline: 30m }\n",
+        example: "id: power\nmanual: { instructions: \"Cut the power of {{targets.all_web}}.\", deadline: 30m }\n",
         schema: |g| json_schema!({ "anyOf": [{ "type": "string" }, g.subschema_for::<gate::ManualFields>()] }),
     },
     About {
@@ -184,6 +184,8 @@ forms! {
         { "type": "array" },
         { "type": "string", "pattern": "\\{\\{" },
     ] });
+    /// A list, or an expression that gives one.
+    ItemsForm, "items" => |g| json_schema!({ "anyOf": [{ "type": "array" }, g.subschema_for::<crate::template::Expr>()] });
     /// `true` for root, or the name of a user.
     SudoForm, "sudo" => |_| json_schema!({ "type": ["boolean", "string"], "examples": [true, "postgres"] });
     /// How to undo a step: `auto`, `none`, or a list of actions. In a list, `auto` undoes what the step did.

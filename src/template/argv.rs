@@ -42,10 +42,6 @@ pub fn check_words(words: &[&Text<Plain>]) -> Vec<(usize, Problem)> {
 pub fn check_stdin(words: &[String], stdin: &Text<Plain>) -> Vec<Problem> {
     let words: Vec<Word> = words.iter().map(|text| Word { text: text.clone(), ..Word::default() }).collect();
     let Some(finding) = interpreter::reads_program(&words) else { return Vec::new() };
-    let bare = |range: &Range<usize>| {
-        let tag = stdin.source().get(range.clone()).unwrap_or_default().trim_start_matches('{');
-        // a statement is what `sql` quotes for
-        !matches!(tag.split_whitespace().next(), Some("sql" | "raw"))
-    };
-    stdin.insertions().into_iter().filter(bare).map(|range| finding.problem(range)).collect()
+    // a statement is what `sql` quotes for
+    stdin.insertions_without(&["sql", "raw"]).into_iter().map(|range| finding.problem(range)).collect()
 }

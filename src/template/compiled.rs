@@ -71,8 +71,15 @@ impl Compiled {
     /// The places in the source where a value is inserted or a block opens.
     #[must_use]
     pub fn insertions(&self) -> Vec<Range<usize>> {
+        self.insertions_without(&[])
+    }
+
+    /// The same, less the values that one of these functions has made fit for their place.
+    #[must_use]
+    pub fn insertions_without(&self, functions: &[&str]) -> Vec<Range<usize>> {
         let place = |node: &Node| match node {
             Node::Text { .. } => None,
+            Node::Insert { ex, .. } if ex.helper().is_some_and(|name| functions.contains(&name)) => None,
             Node::Insert { range, .. } => Some(range.clone()),
             Node::Block(block) => Some(block.range.clone()),
         };

@@ -78,7 +78,7 @@ pub enum EvalErrorKind {
     #[error("`{helper}`: {reason}")]
     BadValue { helper: &'static str, reason: String },
     /// Null in text.
-    #[error("`{written}` is null; write `… ?? \"fallback\"` where it may be missing")]
+    #[error("`{written}` is null; write `{} ?? \"…\"` where it may be missing", operand(written))]
     Null { written: String },
     /// A list or map in text.
     #[error("`{written}` is {kind} and cannot be inserted; {instead}")]
@@ -121,6 +121,11 @@ fn place(position: Option<usize>) -> String {
         Some(2) => " as third argument".to_owned(),
         Some(n) => format!(" as argument {}", n + 1),
     }
+}
+
+/// An expression before `??`, as far as it can be repeated there.
+fn operand(written: &str) -> &str {
+    if written.contains(' ') { "(…)" } else { written }
 }
 
 /// `+` joins strings and lists in other languages.

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::compiled::{CompiledExpr, refuse_invalid};
 use super::context::Context;
+use super::data::Data;
 use super::error::EvalError;
 use super::eval::Evaluator;
 use super::finding::{Finding, Inspection};
@@ -12,13 +13,15 @@ use super::reference::Reference;
 use super::scope::Scope;
 use super::text::AnyText;
 use super::value::Value;
-use crate::text::Sp;
+use crate::text::{Sp, Tree};
 
 /// An expression with its place.
 #[derive(Clone)]
 pub struct Expr {
     source: Sp<String>,
     compiled: Arc<CompiledExpr>,
+    /// It is a list of YAML, and `source` is only its likeness.
+    items: Option<Arc<Data>>,
 }
 
 impl Expr {
@@ -26,7 +29,25 @@ impl Expr {
     #[must_use]
     pub fn new(source: Sp<String>) -> Self {
         let compiled = Arc::new(CompiledExpr::new(&source.value));
-        Self { source, compiled }
+        Self { source, compiled, items: None }
+    }
+
+    /// A list that is written in YAML: its strings are texts, which may insert values.
+    #[must_use]
+    pub fn of_list(list: &Tree) -> Self {
+        let (items, mut references) = (Data::untyped(list), Vec::new());
+        items.texts(&mut |text| references.extend_from_slice(text.references()));
+        Self {
+            source: Sp::new(Value::as_written(list).to_json().to_string(), list.span),
+            compiled: Arc::new(CompiledExpr { ex: None, problems: Vec::new(), references }),
+            items: Some(Arc::new(items)),
+        }
+    }
+
+    /// The items of a list that is written in YAML. Each has its own place and problems.
+    #[must_use]
+    pub fn items(&self) -> Option<&Data> {
+        self.items.as_deref()
     }
 
     /// As it is written.
@@ -74,6 +95,9 @@ impl Expr {
     }
 
     pub fn eval(&self, scope: &dyn Scope) -> Result<Value, EvalError> {
+        if let Some(items) = &self.items {
+            return items.value(scope);
+        }
         refuse_invalid(self.problems())?;
         self.compiled.ex.as_ref().map_or(Ok(Value::Null), |ex| Evaluator::new(scope, &self.source).eval(ex, false))
     }

@@ -112,7 +112,7 @@ fn classify(source: &str, range: Range<usize>, problems: &mut Vec<Problem>) -> O
             let name = trimmed.trim_matches(['{', '}', '&', ' ', '~']);
             fail(
                 "three braces are not supported",
-                format!("write `{{{{{name}}}}}`, or `{{{{raw {name}}}}}` for a value that is not escaped"),
+                format!("write `{{{{{name}}}}}`, or `{{{{raw({name})}}}}` for a value that is not escaped"),
             )
         }
         Some('.') if !trimmed.starts_with("..") && !trimmed.starts_with("./") => {

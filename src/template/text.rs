@@ -68,7 +68,13 @@ impl<C: InContext> Text<C> {
     /// The places in the source where a value is inserted.
     #[must_use]
     pub fn insertions(&self) -> Vec<Range<usize>> {
-        self.compiled.as_ref().map(|c| c.insertions()).unwrap_or_default()
+        self.insertions_without(&[])
+    }
+
+    /// The same, less the values that one of these functions has made fit for their place.
+    #[must_use]
+    pub fn insertions_without(&self, functions: &[&str]) -> Vec<Range<usize>> {
+        self.compiled.as_ref().map(|c| c.insertions_without(functions)).unwrap_or_default()
     }
 
     /// Its value: of the expression, when the text is one and nothing else; else the rendered text.

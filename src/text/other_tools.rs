@@ -56,8 +56,11 @@ const ANSWERS: &[(&[&str], Answer)] = &[
     (&["runs-on"], write("hosts", "write `hosts: web`")),
     (&["run_once"], write("hosts", "write `hosts: web[0]` for the first host of `web`")),
     (&["delegate_to"], write("run_on", "write `run_on: controller`, or the name of another host")),
-    (&["if"], write("when", "write `when: eq params.mode \"full\"`, without braces")),
-    (&["loop", "with_items", "with_list", "matrix", "strategy"], write("for_each", "write `for_each: params.names`")),
+    (&["if"], write("when", "write `when: params.mode == \"full\"`, without braces")),
+    (
+        &["loop", "with_items", "with_list", "matrix", "strategy"],
+        write("for_each", "write `for_each: [ a, b ]`, or `for_each: params.names`"),
+    ),
     (&["serial"], write("rolling", "write `rolling: [ 1, \"25%\" ]`: the last size repeats")),
     (&["throttle", "max-parallel"], write("parallel", "write `parallel: 2`")),
     (&["needs"], write("done_when", "remove it: steps run in the order of the file")),
@@ -135,7 +138,7 @@ const ANSWERS: &[(&[&str], Answer)] = &[
     (&["stat", "setup", "slurp"], write("gather", "write `gather: { config: { read: /etc/web.conf } }`")),
     (
         &["assert", "fail"],
-        write("require", "write `require: { that: eq params.mode \"full\", message: expected a full run }`"),
+        write("require", "write `require: { that: params.mode == \"full\", message: expected a full run }`"),
     ),
     (&["debug"], write("note", "write `note: The old release is still there`")),
     (

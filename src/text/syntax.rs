@@ -77,11 +77,19 @@ fn tag(source: SourceId, text: &str, node: &yaml::Span) -> Option<Diagnostic> {
 /// A value that starts with `!`. Its author means "not".
 fn negation(text: &str, at: Span, value: &str) -> Diagnostic {
     let before = text[..at.start as usize].trim_end_matches([' ', '[', '-', '\n']);
-    let finding = quote(at, '!', value);
+    let mut finding = quote(at, '!', value);
     if !["when:", "that:", "where:"].iter().any(|key| before.ends_with(key)) {
         return finding;
     }
+    // where nothing else is on the line, the rest of it belongs to the expression
+    let (start, line) = (at.start as usize, Line::around(text, at.start as usize));
+    let rest = line.from(start).split(" #").next().unwrap_or(value).trim_end();
+    let is_joined = line.value_at() == start && (rest.contains("&&") || rest.contains("||"));
     let help = match value.trim_start_matches(['!', ' ']).trim_start_matches(['|', '>']) {
+        _ if is_joined => {
+            finding = quote(Span::new(at.source, start..start + rest.len()), '!', rest);
+            "write `not`, `and` and `or` for `!`, `&&` and `||`".to_owned()
+        }
         "" => "write `not (…)`".to_owned(),
         rest if rest.starts_with(['"', '\'']) => "write `not (…)`".to_owned(),
         rest if rest.contains(' ') && !rest.starts_with('(') => format!("write `not ({rest})`"),
@@ -229,6 +237,7 @@ fn scanner(source: SourceId, text: &str, at: Span, message: &str) -> Diagnostic 
             "inside [ ] and { }, quote a string that contains a comma, a bracket or `: `"
         }
         '[' => &format!("YAML reads a value that starts with `[` as a list; quote it: {}", quoted(value)),
+        _ if has("mapping values are not allowed") && is_condition(line.text, value) => "write `b if a else c`",
         _ if has("mapping values are not allowed") && (value.contains(": ") || value.ends_with(':')) => {
             &format!("quote a value that contains `: `: {}", quoted(value))
         }
@@ -240,6 +249,12 @@ fn scanner(source: SourceId, text: &str, at: Span, message: &str) -> Diagnostic 
         _ => return finding,
     };
     finding.help(help)
+}
+
+/// Whether the value of a line is `a ? b : c` where an expression stands.
+fn is_condition(line: &str, value: &str) -> bool {
+    let is_expression = ["when:", "that:", "where:", "value:", "for_each:"].iter().any(|key| line.contains(key));
+    is_expression && value.split_once(" ? ").is_some_and(|(_, cases)| cases.contains(": "))
 }
 
 fn template(source: SourceId, text: &str, at: Span) -> Diagnostic {

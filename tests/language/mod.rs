@@ -3,6 +3,7 @@
 mod any_text;
 mod contract;
 mod corpus;
+mod expressions;
 mod page;
 mod schema;
 mod slips;

@@ -4,5 +4,6 @@ mod addition;
 mod architecture;
 mod docs;
 mod examples;
+mod forms;
 mod generated;
 mod words;

@@ -57,7 +57,7 @@ impl Guard {
         if !matches!(tree.value, Node::Map(_)) {
             diags
                 .error("wrong-type", tree.span, format!("a guard must be a map, found {}", tree.value.kind()))
-                .help("write for example `{ that: eq params.x 1, message: … }`");
+                .help("write for example `{ that: params.x == 1, message: … }`");
             return None;
         }
         let (_, own) = text::split(tree, PROBE_KEYS);

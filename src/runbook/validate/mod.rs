@@ -151,7 +151,7 @@ impl Check<'_> {
             step.hosts.iter().chain(&step.flow.run_on).for_each(|selector| selectors.check(selector));
         }
         // the list itself is not yet of an item
-        step.flow.for_each.iter().for_each(|e| self.texts.list(e, &self.known, &place));
+        step.flow.for_each.iter().for_each(|e| self.texts.items(e, &self.known, &place));
         let outside = self.known.each(Loop::of(step));
         self.whom(step);
         self.around(step);

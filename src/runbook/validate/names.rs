@@ -512,7 +512,7 @@ impl<'a> Known<'a> {
             target.map_or_else(|| "declare the hosts as a target `t`, and write".to_owned(), |_| "write".to_owned());
         let target = target.unwrap_or("t");
         Err(wrong.help(format!(
-            "{of} `(pluck targets.{target} \"{whole}\")` for all values, or `targets.PICKED.one.{whole}` for one{}",
+            "{of} `targets.{target}.map(h => h.{whole})` for all values, or `targets.PICKED.one.{whole}` for one{}",
             if *root == "outputs" && place.can_have { "; or add `hosts:` to this step" } else { "" }
         )))
     }
@@ -530,7 +530,7 @@ impl<'a> Known<'a> {
         let target = self.targets.keys().next().map_or("t", String::as_str);
         let add = if place.can_have { "add `hosts:` to the step, or " } else { "" };
         let help = format!(
-            "{add}write `targets.{target}.one.{field}` for its only host, or `join (pluck targets.{target} \"{field}\")` for all"
+            "{add}write `targets.{target}.one.{field}` for its only host, or `join(targets.{target}.map(h => h.{field}))` for all"
         );
         Err(Wrong::new("needs-host", format!("`{}` needs a host", path.join("."))).help(help))
     }
@@ -569,10 +569,14 @@ impl<'a> Known<'a> {
                 let owned: Vec<String> = rest.iter().map(|part| (*part).to_owned()).collect();
                 self.check_at_host(&owned)
             }
+            Some((&("length" | "len" | "size" | "count"), _)) => {
+                Err(Wrong::new("list-field", format!("`targets.{name}` is a list, and has no fields"))
+                    .help(format!("write `len(targets.{name})`")))
+            }
             Some((other, _)) => {
                 Err(Wrong::new("list-field", format!("`targets.{name}` is a list of hosts and has no `{other}`")).help(
                     format!(
-                        "write `targets.{name}.one.{other}` for its only host, or `pluck targets.{name} \"{other}\"`"
+                        "write `targets.{name}.one.{other}` for its only host, or `targets.{name}.map(h => h.{other})`"
                     ),
                 ))
             }

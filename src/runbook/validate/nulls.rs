@@ -1,5 +1,5 @@
 //! Null in templates: the outputs of optional probes and params, and of steps that may be skipped, can be null,
-//! and inserting null fails the run. So the author is told to write `default`.
+//! and inserting null fails the run. So the author is told to write `??`.
 
 use std::collections::HashMap;
 
@@ -132,7 +132,7 @@ impl Nulls<'_> {
             self.diags
                 .warning("maybe-null", at, format!("`{name}` may be null"))
                 .label(why)
-                .help(format!("write `default {name} \"…\"`, or skip the step with `when`"));
+                .help(format!("write `{name} ?? \"…\"`, or skip the step with `when`"));
         }
     }
 

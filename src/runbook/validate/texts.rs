@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::{SourceId, Sources, Span};
-use crate::template::{AnyText, Compiled, Context, EvalErrorKind, Expr, Problem, RefBase, Reference, Value};
+use crate::template::{AnyText, Compiled, Context, EvalErrorKind, Expr, Problem, RefBase, Reference, Value, respelled};
 use crate::text::{self, MAX_FINDINGS, Sp};
 
 use super::names::{Known, NameScope, Wrong};
@@ -87,21 +87,41 @@ impl Texts<'_> {
             let message = format!("`{written}` is null for an empty list");
             self.diags
                 .warning("maybe-null", self.locate(source, range), message)
-                .help(format!("write `default ({written}) \"…\"`"));
+                .help(format!("write `{} ?? \"…\"`", respelled(&written)));
         }
     }
 
     /// An expression that decides something: it is true or false.
     pub(super) fn truth(&self, expression: &Expr, known: &Known<'_>, place: &NameScope) {
         let fits = |value: &Value| matches!(value, Value::Bool(_));
-        let help = "compare it: `eq a b`, `gt a 0`, `not (empty a)`";
+        let help = "compare it: `a == b`, `a > 0`, `not empty(a)`";
         self.wanted(expression, known, place, fits, ("true or false", help));
     }
 
     /// An expression whose items are gone over.
+    pub(super) fn items(&self, expression: &Expr, known: &Known<'_>, place: &NameScope) {
+        match expression.items() {
+            Some(items) => items.texts(&mut |item| self.item(item, known, place)),
+            None => self.list(expression, known, place),
+        }
+    }
+
+    /// A text or an expression that gives a list.
     pub(super) fn list(&self, expression: &dyn AnyText, known: &Known<'_>, place: &NameScope) {
         let fits = |value: &Value| matches!(value, Value::List(_));
-        self.wanted(expression, known, place, fits, ("a list", "`split` makes a list of a string"));
+        self.wanted(expression, known, place, fits, ("a list", "write `[a, b]`, `range(3)`, or `text.split(\",\")`"));
+    }
+
+    /// A string in a list of YAML. One that names a value was meant as an expression.
+    fn item(&self, item: &dyn AnyText, known: &Known<'_>, place: &NameScope) {
+        self.check(item, known, place);
+        let source = item.source();
+        let path: Vec<String> = source.split('.').map(str::to_owned).collect();
+        if path.len() > 1 && known.check(&path, place).is_ok() {
+            self.diags
+                .error("wrong-kind", source.span, format!("`{}` is a string here, not its value", source.value))
+                .help(format!("write `\"{{{{{}}}}}\"`", source.value));
+        }
     }
 
     fn wanted(
@@ -201,6 +221,7 @@ impl Texts<'_> {
             let checked = match &reference.base {
                 RefBase::Root => known
                     .check(&reference.path, place)
+                    .map_err(|wrong| subtraction(wrong, reference, known, place))
                     .and_then(|()| no_secret(reference, context, known))
                     .and_then(|()| same_kind(reference, known)),
                 RefBase::HostsOf(list) if list.first().is_some_and(|root| root == "targets") => {
@@ -214,6 +235,16 @@ impl Texts<'_> {
                 return;
             }
         }
+    }
+}
+
+/// `-` is a letter of names, so `params.n-1` is one name.
+fn subtraction(wrong: Wrong, reference: &Reference, known: &Known<'_>, place: &NameScope) -> Wrong {
+    let written = reference.dotted();
+    let is_value = |left: &str| known.check(&left.split('.').map(str::to_owned).collect::<Vec<_>>(), place).is_ok();
+    match written.rsplit_once('-').filter(|(left, _)| is_value(left)) {
+        Some((left, right)) => wrong.help(format!("to subtract, write `{left} - {right}`")),
+        None => wrong,
     }
 }
 
@@ -232,7 +263,7 @@ fn same_kind(reference: &Reference, known: &Known<'_>) -> Result<(), Wrong> {
     }
     let message = format!("cannot compare `{root}.{name}`, {kind}, with {with}");
     Err(Wrong::new("kinds-differ", message).help(match kind {
-        "a string" => format!("quote the other value, or write `(int {root}.{name})`"),
+        "a string" => format!("quote the other value, or write `int({root}.{name})`"),
         "a boolean" => format!("write `{root}.{name}`, or `not {root}.{name}`"),
         _ => "remove the quotes".to_owned(),
     }))

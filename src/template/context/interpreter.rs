@@ -72,7 +72,7 @@ static INTERPRETERS: &[Interpreter] = &[
     Interpreter {
         names: &["cqlsh"],
         takes: Takes::Option { code: "e", long: &["--execute"], with_argument: "upk" },
-        help: "pass the statement with `stdin:`, and the value as `{{sql x}}`",
+        help: "pass the statement with `stdin:`, and the value as `{{sql(x)}}`",
     },
     Interpreter {
         names: &["python", "python2", "python3"],
@@ -97,7 +97,7 @@ static INTERPRETERS: &[Interpreter] = &[
     Interpreter {
         names: &["mysql", "mariadb"],
         takes: Takes::Option { code: "e", long: &["--execute", "--init-command"], with_argument: "DhPSu" },
-        help: "pass the statement with `stdin:`, and the value as `{{sql x}}`",
+        help: "pass the statement with `stdin:`, and the value as `{{sql(x)}}`",
     },
     Interpreter {
         names: &["mongosh", "mongo"],
@@ -123,7 +123,7 @@ static INTERPRETERS: &[Interpreter] = &[
     Interpreter {
         names: &["sqlite3"],
         takes: Takes::Behind { with_argument: "" },
-        help: "pass the statement with `stdin:`, and the value as `{{sql x}}`",
+        help: "pass the statement with `stdin:`, and the value as `{{sql(x)}}`",
     },
     Interpreter {
         names: &["ssh"],

@@ -118,7 +118,7 @@ fn outputs_in_place(context: Context, nodes: &mut [Node], problems: &mut Vec<Pro
                             range.clone(),
                             "`words` can only be used in a shell command",
                         )
-                        .help("write `join list \" \"`"),
+                        .help("write `list.join(\" \")`"),
                     ),
                     _ => {}
                 }
@@ -141,8 +141,12 @@ pub(super) fn inner_outputs(ex: &Ex, outermost_is_fine: bool, problems: &mut Vec
     if !outermost_is_fine && matches!(call.helper.name, "raw" | "words") {
         let name = call.helper.name;
         problems.push(
-            Problem::error("output-helper-inside", ex.range.clone(), format!("`{name}` must be the outermost helper"))
-                .help(format!("write `{{{{{name} (…)}}}}`")),
+            Problem::error(
+                "output-helper-inside",
+                ex.range.clone(),
+                format!("`{name}` must be the outermost function"),
+            )
+            .help(format!("write `{{{{{name}(…)}}}}`")),
         );
     }
     for arg in &call.args {

@@ -47,7 +47,7 @@ pub(super) fn settle(nodes: &mut [Node], problems: &mut Vec<Problem>) {
                 blocks = true;
                 problems.push(
                     Problem::error("block-in-shell", block.range.clone(), "blocks are not supported in shell commands")
-                        .help("write `{{cond test a b}}`, a step with `when`, or `script` with a file"),
+                        .help("write `{{b if a else c}}`, a step with `when`, or `script` with a file"),
                 );
             }
         }
@@ -519,7 +519,7 @@ impl Lexer {
                 Item::Char(_) => {}
                 Item::Hole(hole) => {
                     found.push(hole);
-                    self.refuse(hole, "a value inside `$(( ))`", "compute it in the expression: `{{add (int x) 1}}`");
+                    self.refuse(hole, "a value inside `$(( ))`", "compute it in the expression: `{{int(x) + 1}}`");
                 }
             }
         }

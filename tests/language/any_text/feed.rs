@@ -8,7 +8,9 @@ use refloat::base::span::{SourceId, Sources, Span};
 use refloat::inventory::{Inventory, Reader, Selector};
 use refloat::report::diagnostics;
 use refloat::runbook::{self, Templates};
-use refloat::template::{Base, Compiled, Context, Expr, Problem, Read, ReadError, Scope, ShellScript, Value};
+use refloat::template::{
+    Base, Compiled, Context, Expr, Problem, Read, ReadError, Scope, ShellScript, Value, respelled,
+};
 use refloat::text::{self, Sp};
 
 /// `fuzz/run.sh` numbers its first inputs by this order.
@@ -87,6 +89,7 @@ fn template(text: &str) {
     for context in [Context::Plain, Context::Json, Context::Yaml, Context::Url, Context::Regex] {
         in_context(text, context);
     }
+    problems(text, Compiled::of_file(text, Context::Plain).problems());
 }
 
 fn shell(text: &str) {
@@ -101,7 +104,7 @@ fn shell(text: &str) {
 fn expression(text: &str) {
     let expression = Expr::from(text);
     problems(text, expression.problems());
-    drop((expression.eval(&Anything), expression.words(), expression.against(&Anything)));
+    drop((expression.eval(&Anything), expression.words(), expression.against(&Anything), respelled(text)));
 }
 
 fn selector(text: &str) {

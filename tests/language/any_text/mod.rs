@@ -9,7 +9,8 @@ use refloat::base::span::{Sources, Span};
 use refloat::report::diagnostics::render;
 
 /// What our parsers give a meaning to, and characters of every width; `¦` separates them.
-const PIECES: &str = "a¦b: ¦ ¦\n¦\n  ¦- ¦\t¦\r¦\r\n¦é¦語¦😀¦\u{301}¦\u{200d}¦\u{feff}¦\u{a0}¦\0¦\u{1b}¦{¦}¦{{¦}}¦[¦]¦(¦)¦,¦\"¦'¦\\¦`¦|¦>¦<¦<<¦\
+const PIECES: &str = " ?? ¦?.¦ if ¦ else ¦ in ¦ == ¦.all(x => ¦.map(x => x¦[-1]¦[0:¦len(¦\
+    a¦b: ¦ ¦\n¦\n  ¦- ¦\t¦\r¦\r\n¦é¦語¦😀¦\u{301}¦\u{200d}¦\u{feff}¦\u{a0}¦\0¦\u{1b}¦{¦}¦{{¦}}¦[¦]¦(¦)¦,¦\"¦'¦\\¦`¦|¦>¦<¦<<¦\
     &¦*¦!¦! ¦#¦ #¦$¦${¦$(¦$((¦;¦;;¦=¦:¦.¦..¦/¦@¦%¦~¦?¦1¦-1¦99999999999999999999¦#if ¦#each ¦/if¦else¦eq ¦where ¦get ¦not ¦\
     case a in ¦[[ ¦#!/bin/bash\n¦[web]\n¦[web:vars]\n¦ ansible_host=¦Host ¦Match ¦all:\n  hosts:\n    ¦inventory: a\nhosts: ¦\
     runbook: a/b\nrisk: reversible\nsteps:\n  - hosts: a\n    ¦run: ¦when: ¦require: ¦that: ¦command: ";

@@ -250,19 +250,16 @@ fn numbers_and_output() {
 #[test]
 fn mistakes_are_said_with_the_corrected_line() {
     refuses(&[
-        ("a == b", "write `eq a b`"),
-        ("params.n > 3 && params.flag", "write `and (gt params.n 3) params.flag`"),
         ("!params.flag", "write `not params.flag`"),
         ("{{params.flag}}", "write `params.flag`"),
-        ("{{params.n}} == 3", "write `eq params.n 3`"),
-        ("params.a and params.b", "write `and params.a params.b`"),
+        ("{{params.n}} == 3", "write `params.n == 3`"),
         ("eqq 1 2", "did you mean `eq`?"),
-        ("gt 1", "`gt` needs 2 arguments, found 1 | write `gt a b`"),
-        ("len", "missing arguments for the helper `len`"),
+        ("gt 1", "`gt` needs 2 arguments, found 1 | write `a > b`"),
+        ("len", "missing arguments for the function `len`"),
         ("(gt 1 2", "`(` is not closed"),
         ("gt 1 2)", "unmatched `)`"),
-        ("params.list params.n", "there is no helper `params.list`"),
-        ("join params.list separator=\",\"", "helpers take no named arguments"),
+        ("params.list params.n", "there is no function `params.list`"),
+        ("join params.list separator=\",\"", "functions take no named arguments"),
         ("upper \"abc", "missing closing quote"),
         ("not (raw params.flag)", "outermost"),
     ]);

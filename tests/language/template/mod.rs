@@ -2,7 +2,9 @@
 
 mod contexts;
 mod expressions;
+mod forms;
 mod hostile;
+mod infix;
 mod kleene;
 mod language;
 mod shells;
