@@ -47,7 +47,7 @@ comparison() {
 diagnose:
   survey: consul/survey
   rank: start
-  when: eq found.state "outage"
+  when: found.state == "outage"
   params: { lost: "consul-2:consul-3" }
   does: Force a quorum on consul-1
   loses: writes that only the others have

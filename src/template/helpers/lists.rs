@@ -138,9 +138,15 @@ fn distinct<'a>(elements: impl IntoIterator<Item = &'a Value> + Clone) -> Result
     Ok(seen)
 }
 
+/// Among hosts, a string is the name of one.
 pub(super) fn is_in(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     let args = &cx.pair(args);
-    Ok(has(list_arg(args, 1)?, &args[0])?.into())
+    let list = list_arg(args, 1)?;
+    let element = match (&args[0], list.first()) {
+        (Value::Str(name), Some(Value::Host(_))) => Value::Host(name.clone()),
+        (other, _) => other.clone(),
+    };
+    Ok(has(list, &element)?.into())
 }
 
 pub(super) fn join(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {

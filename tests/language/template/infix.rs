@@ -61,6 +61,7 @@ fn operators_bind_as_usual() {
         ("1 if false else 2 if true else 3", json!(2)),
         ("result.status in [429, 503] and result.out not in ['a', 'b',]", json!(true)),
         ("result.out in ['ok']", json!(true)),
+        ("host.name in targets.survivors and 'consul-3' not in targets.survivors", json!(true)),
     ]);
 }
 
