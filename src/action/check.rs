@@ -15,6 +15,15 @@ pub enum Prediction {
     Blocked(String, Missing<'static>),
 }
 
+/// How much a look is to find out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Depth {
+    /// Only whether the action is blocked.
+    Obstacles,
+    /// Also whether it would change something, which may take long.
+    Changes,
+}
+
 /// The changes that an action makes on its host. They can invalidate later forecasts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Makes {
@@ -64,6 +73,8 @@ pub enum Missing<'a> {
     /// A user or a group, or the right to be that user.
     User,
     Room,
+    /// The file that the action reads, which may be on another host.
+    Source,
     /// Something at the place of the action: a folder, a right.
     Other,
 }
@@ -122,6 +133,8 @@ impl Makes {
     #[must_use]
     pub fn may_provide(&self, missing: Missing<'_>) -> bool {
         match (&self.reach, missing) {
+            // it is asked for by its path, of the changes on its host
+            (_, Missing::Source) => false,
             (Affects::Anything, _) if self.brings == MayCreate::Everything => true,
             (_, Missing::Host) | (Affects::Anything | Affects::AnyPath, Missing::User) => false,
             (Affects::Anything, missing) => match (&self.brings, missing) {

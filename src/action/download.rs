@@ -111,7 +111,7 @@ impl Ready for Fetch {
             Ok(match answer.exit {
                 0 => Prediction::WouldRun(self.summary()),
                 3 => Prediction::Blocked(format!("{} is a folder", self.path), Missing::Other),
-                4 => Prediction::Blocked(format!("{} is larger than {MAX_DOWNLOAD} bytes", self.path), Missing::Other),
+                4 => Prediction::Blocked(self.too_large(), Missing::Other),
                 _ => Prediction::Blocked(format!("{} cannot be read", self.path), Missing::Other),
             })
         })
@@ -149,6 +149,10 @@ impl Ready for Fetch {
 }
 
 impl Fetch {
+    fn too_large(&self) -> String {
+        format!("{} is larger than {MAX_DOWNLOAD} bytes; fetch it with `copy` and `hosts: controller`", self.path)
+    }
+
     /// All that the host sends, and how it ended.
     async fn transfer(&self, writer: &HostWriter<'_>) -> Result<(Vec<u8>, Answer), ActionError> {
         // the digest comes after the content and of the same file, so that a torn transfer is noticed
@@ -162,7 +166,7 @@ impl Fetch {
             }
             bytes.extend_from_slice(&piece);
             if bytes.len() as u64 > MAX_DOWNLOAD {
-                return Err(ActionError::failed(format!("{} is larger than {MAX_DOWNLOAD} bytes", self.path)));
+                return Err(ActionError::failed(self.too_large()));
             }
         }
     }

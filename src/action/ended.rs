@@ -150,10 +150,14 @@ pub(super) fn blocked(answer: &Answer) -> Result<Prediction, ActionError> {
     if answer.timed_out {
         return Err(ActionError::failed(format!("the host did not answer in time: {why}")));
     }
-    let missing = match answer.exit {
+    Ok(Prediction::Blocked(why, missing(answer.exit)))
+}
+
+/// What one of our scripts lacks that ends with this code.
+pub(super) fn missing(exit: i32) -> Missing<'static> {
+    match exit {
         permissions::NO_ROOM => Missing::Room,
         permissions::NOBODY => Missing::User,
         _ => Missing::Other,
-    };
-    Ok(Prediction::Blocked(why, missing))
+    }
 }

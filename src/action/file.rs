@@ -19,9 +19,11 @@ use crate::text::{self, FileMode, Sp, Tree, schema};
 use crate::transport::{Answer, Command, Done, HostReader, HostWriter, LinkError, MAX_STDIN, Work};
 
 use super::check::{Makes, Prediction};
+use super::copy::{self, CopyFile};
 use super::describe::{also, owned};
 use super::leaf::{Decode, Entry};
 use super::permissions::{ATTRIBUTES, FUNCTIONS, WRITABLE};
+use super::staging::{COMMON, PLACE, SETTLE};
 use super::{Action, ActionError, Applied, Cx, Description, Effect, Holes, Logs, Ready, Script, written};
 
 mod simulated;
@@ -54,7 +56,7 @@ struct Fields {
     json: Option<Tree>,
     /// A value that is written as YAML.
     yaml: Option<Tree>,
-    /// A file beside the runbook, copied as it is.
+    /// A file beside the runbook, copied as it is. With `{{ }}`: an absolute path on the controller.
     upload: Option<Sp<String>>,
     /// `absent` deletes the file.
     state: Option<Sp<State>>,
@@ -104,6 +106,20 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     let Fields { template, content, json, yaml, upload, state, .. } = fields;
     let forms = Forms { template, content, json, yaml, upload, state };
     let content = forms.only(context(fields.validate, &fields.path.source().value), tree.span, diags)?;
+    if let Content::Upload(name) = &content
+        && name.value.contains("{{")
+    {
+        let help = "write `copy: { from: PATH, from_host: controller, to: PATH }`";
+        if !name.value.starts_with(['/', '{']) {
+            diags.error("relative-path", name.span, "an `upload` with `{{ }}` must be an absolute path").help(help);
+        } else if fields.validate.is_some() || fields.identical {
+            let message = "an `upload` with `{{ }}` cannot have `validate` or `identical`";
+            diags.error("not-on-this", name.span, message).help(format!("{help}; its `sha256` pins the content"));
+        }
+        let Fields { path, owner, group, mode, backup, follow, .. } = fields;
+        let target = copy::Target { owner, group, mode, backup, follow };
+        return Some(Box::new(CopyFile::upload(ENTRY.key, Text::new(name.clone()), path, target, name.span)));
+    }
     Some(Box::new(File {
         path: fields.path,
         content,
@@ -249,37 +265,8 @@ pub(super) struct Target {
     work: Work,
 }
 
-/// Where it is, and where the staged copy lies. Whoever writes through a link means what it leads to: that is replaced.
-const PLACE: &str = r#"
-path=$1 staged=$2 digest=$3 owner=$4 group=$5 mode=$6 follow=$7 backup=$8
-if [ "$follow" = follow ] && [ -n "$digest" ] && [ -L "$path" ]; then
-  to=$(readlink -f -- "$path") || { echo "$path is a broken link" >&2; exit 4; }
-  path=$to
-  staged=$(dirname -- "$path")/${staged##*/}
-fi
-"#;
-
-/// What the scripts that read or write the file know. A symbolic link or a folder that others can write would let somebody
-/// else decide what is written where.
-const COMMON: &str = r#"
-dir=$(dirname -- "$path")
-[ -d "$dir" ] || { echo "$dir is not a folder" >&2; exit 3; }
-if [ "$follow" != follow ]; then
-  [ ! -L "$path" ] || { echo "$path is a symbolic link; add follow: true to write through it" >&2; exit 4; }
-  case $(stat -c %a -- "$dir") in
-  *[2367]) echo "others can write to $dir; add follow: true to allow it" >&2; exit 5;;
-  esac
-fi
-[ ! -d "$path" ] || { echo "$path is a folder" >&2; exit 6; }
-sum() { s=$(sha256sum <"$1"); echo "${s%% *}"; }
-same() {
-  [ -f "$path" ] && [ "$(sum "$path")" = "$digest" ] && owned "$path"
-}
-"#;
-
-/// Owner and mode of the file that is replaced are kept where none are written, and its attributes always. Those come last,
-/// since writing and `chown` drop capabilities. The copy is never open to more users than it ends up: a folder's default
-/// access list overrides the umask, and another mode is first put on an empty file.
+/// Writes the copy, for [`SETTLE`] to finish. Until then only its owner can read it: a folder's default access list overrides
+/// the umask.
 const STAGE: &str = r#"
 writable "$dir"
 if same; then exit 0; fi
@@ -291,24 +278,6 @@ set -- $(stat -c '%u %g %a' -- "$staged"; [ ! -f "$path" ] || stat -c '%u %g %a'
 [ "$3" = 600 ] || chmod 600 -- "$staged" 2>/dev/null || :
 cat >"$staged"
 [ "$(sum "$staged")" = "$digest" ] || { echo "the staged copy differs from what was sent; the disk may be full" >&2; exit 7; }
-u=${4-$1} g=${5-$2}
-[ -z "$owner" ] || u=$(uid "$owner")
-[ -z "$group" ] || g=$(gid "$group")
-[ "$u" = "$1" ] || chown "$u" -- "$staged"
-[ "$g" = "$2" ] || chgrp "$g" -- "$staged"
-if [ $# = 3 ]; then
-  chmod "${mode:-0644}" -- "$staged"
-elif [ -z "$mode" ] || [ "${mode#0}" = "$6" ]; then
-  copy_attributes "$path" "$staged"
-else
-  : >"$staged.mode"
-  copy_attributes "$path" "$staged.mode"
-  chmod "$mode" -- "$staged.mode"
-  copy_attributes "$staged.mode" "$staged"
-  rm -f -- "$staged.mode"
-fi
-[ $# = 3 ] || relabel "$(label "$path")" "$staged" "$path"
-sync -- "$staged" 2>/dev/null || sync
 "#;
 
 /// What is there before anything is changed, in a folder that is there as a whole or not at all: with the file and its
@@ -464,7 +433,7 @@ impl Staged for Target {
         let staged = super::staged_path(&self.path, writer);
         let command = Command {
             stdin: self.content.clone().unwrap_or_default(),
-            ..self.script(("file-stage", STAGE), &staged).ask(&self.work)
+            ..self.script(("file-stage", &format!("{STAGE}{SETTLE}")), &staged).ask(&self.work)
         };
         let work = Work { command, part, scratch: vec![staged], ..Work::default() };
         super::succeed(writer.run(&work, None).await?, &work)?;
@@ -546,7 +515,9 @@ impl Target {
 impl Ready for Target {
     fn unsendable(&self) -> Option<String> {
         let (size, most) = (self.content.as_ref().map_or(0, Vec::len), MAX_STDIN);
-        (size > most).then(|| format!("a file of {size} bytes; the limit is {most}")).or_else(|| self.work.unsendable())
+        (size > most)
+            .then(|| format!("a file of {size} bytes; the limit is {most}, and `copy` has none"))
+            .or_else(|| self.work.unsendable())
     }
 
     fn summary(&self) -> String {
@@ -561,7 +532,8 @@ impl Ready for Target {
     }
 
     fn sends(&self) -> Vec<String> {
-        let all = if self.content.is_some() { &[STAGE, COMMIT][..] } else { &[REMOVE] };
+        let stage = format!("{STAGE}{SETTLE}");
+        let all = if self.content.is_some() { &[&stage, COMMIT][..] } else { &[REMOVE] };
         all.iter().map(|script| self.script(("", script), "").text).collect()
     }
 

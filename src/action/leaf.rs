@@ -20,6 +20,7 @@ use super::describe::Description;
 use super::ended::{ActionError, Applied};
 use super::login::Login;
 use super::simulated::Simulated;
+use super::transfer::{Route, Source, Transfer};
 use super::{check, words};
 
 /// A leaf of a runbook.
@@ -83,6 +84,8 @@ pub struct Cx<'a> {
     pub files: &'a (dyn Fn(&str) -> Option<Arc<[u8]>> + Send + Sync),
     /// Where values may be missing that are not known yet: always [`Holes::No`] for what is carried out.
     pub holes: Holes,
+    /// Between whom its [`Transfer`] goes, if it has one.
+    pub route: Route,
 }
 
 /// Where marked holes may stand for values that are not known yet, so that the rest can be shown.
@@ -133,6 +136,10 @@ pub trait Action: Debug + Send + Sync {
     }
     /// The command of the author's that it runs, if it does.
     fn invoked(&self) -> Option<Invoked<'_>> {
+        None
+    }
+    /// The file that it reads and writes elsewhere, if it does.
+    fn transfer(&self) -> Option<&Transfer> {
         None
     }
     /// The programs that it starts on the host, as far as its text says so plainly.
@@ -196,6 +203,19 @@ pub trait Ready: Debug + Send + Sync {
     }
     /// Whether the state that it makes is there already.
     fn check<'a>(&'a self, look: &'a dyn HostReader) -> BoxFuture<'a, Result<check::Prediction, ActionError>>;
+    /// The file that it reads, if it does. [`HostWriter::source`] then leads to that host.
+    fn source(&self) -> Option<&Source> {
+        None
+    }
+    /// [`Ready::check`], with a look at the host of its source.
+    fn check_with<'a>(
+        &'a self,
+        look: &'a dyn HostReader,
+        _source: &'a dyn HostReader,
+        _depth: check::Depth,
+    ) -> BoxFuture<'a, Result<check::Prediction, ActionError>> {
+        self.check(look)
+    }
     /// Refloat's own texts that would be sent, in order; none: the body says all of it.
     fn sends(&self) -> Vec<String> {
         Vec::new()

@@ -25,6 +25,8 @@ pub mod registry;
 pub mod schema;
 mod script_file;
 pub(crate) mod simulated;
+mod staging;
+pub mod transfer;
 mod trees;
 mod undo_script;
 mod words;
@@ -40,6 +42,7 @@ macro_rules! actions {
 }
 
 actions! {
+    copy,
     directory,
     download,
     edit,
@@ -66,7 +69,7 @@ pub use leaf::{Action, Cx, Effect, Holes, Logs, Ready};
 pub use login::{Login, Script};
 pub use output::Output;
 pub use script_file::{MAX_SCRIPT_FILE, ScriptFile, Shebang, Source, typed};
-pub use words::{absolute, clip, invalid, known, seconds};
+pub use words::{absolute, clip, invalid, is_relative, known, seconds};
 
 use ended::{blocked, stopped, succeed};
 use login::body;

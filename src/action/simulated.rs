@@ -12,7 +12,7 @@ use indexmap::{IndexMap, IndexSet};
 use crate::base::ids::UnitKey;
 use crate::transport::Answer;
 
-pub use files::{Content, Files, Item, ItemForm};
+pub use files::{Content, Files, Item, ItemForm, sha256};
 
 /// The scripts that a file of ours sends to hosts, by name, with what a simulated host answers.
 pub type Simulated = &'static [(&'static str, fn(&Call<'_>, &mut Machine) -> Answer)];
@@ -49,6 +49,11 @@ pub struct Service {
 pub enum Kept {
     /// What was at the path.
     Item(Option<Item>),
+    /// The same, and the SHA-256 of the file that took its place.
+    Replaced {
+        was: Option<Item>,
+        by: String,
+    },
     /// The file, and the digest of what an edit made of it.
     Edited(Item, String),
     /// What was at these paths.

@@ -34,15 +34,19 @@ pub fn invalid(reason: impl Display) -> EvalError {
 
 /// Says which of these texts cannot become an absolute path: they begin with something else than `/` or a value.
 pub fn absolute<'a>(paths: impl IntoIterator<Item = &'a Text<Plain>>, diags: &Diagnostics) {
-    for path in paths {
+    for path in paths.into_iter().filter(|path| is_relative(path)) {
         let Sp { value, span } = path.source();
-        let open = path.insertions().first().is_some_and(|value| value.start == 0);
-        if !open && !value.starts_with('/') && path.problems().is_empty() {
-            diags
-                .error("relative-path", *span, format!("`{value}` is not an absolute path"))
-                .help("write the full path, starting with `/`");
-        }
+        diags
+            .error("relative-path", *span, format!("`{value}` is not an absolute path"))
+            .help("write the full path, starting with `/`");
     }
+}
+
+/// Whether a text begins with something else than `/` or a value.
+#[must_use]
+pub fn is_relative(path: &Text<Plain>) -> bool {
+    let open = path.insertions().first().is_some_and(|value| value.start == 0);
+    !open && !path.source().value.starts_with('/') && path.problems().is_empty()
 }
 
 /// Says which of these texts cannot be the name of a user or group.

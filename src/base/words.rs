@@ -41,6 +41,17 @@ fn said(line: &str) -> &str {
     rest
 }
 
+/// A size in words: `12 bytes`, `1.5 GiB`.
+#[must_use]
+pub fn bytes(size: u64) -> String {
+    let units = [("TiB", 40), ("GiB", 30), ("MiB", 20), ("KiB", 10)];
+    let Some((unit, shift)) = units.into_iter().find(|(_, shift)| size >> shift > 0) else {
+        return format!("{size} byte{}", if size == 1 { "" } else { "s" });
+    };
+    let tenths = (u128::from(size) * 10) >> shift;
+    format!("{}.{} {unit}", tenths / 10, tenths % 10)
+}
+
 /// A duration in words: `10s`, `1.5s`, `2m`.
 #[must_use]
 pub fn seconds(duration: Duration) -> String {

@@ -14,6 +14,8 @@ pub struct Activity {
     pub reconnecting: BTreeSet<String>,
     /// The last line of output of some running units.
     pub last_lines: HashMap<UnitKey, Redacted>,
+    /// How far the long work of some running units is.
+    pub progress: HashMap<UnitKey, Redacted>,
     /// Whether the run is being cancelled.
     pub cancelling: bool,
     /// How long earlier runs of the runbook took, in milliseconds.

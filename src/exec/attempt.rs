@@ -20,7 +20,7 @@ use crate::journal::{JournalError, RunLog};
 use crate::plan::{Plan, View};
 use crate::runbook::{Step, ValueType};
 use crate::template::Value;
-use crate::transport::{HostWriter, LinkError};
+use crate::transport::{HostWriter, Link, LinkError};
 
 use super::cancel::{Cancel, CancelLevel};
 use super::evidence;
@@ -53,6 +53,8 @@ pub(super) struct Part<'a> {
     pub(super) writer: HostWriter<'a>,
     /// Whether its host has claimed it already: a process before this one had sent it.
     pub(super) begun: bool,
+    /// When this process began with it, by the run's clock.
+    pub(super) since: Duration,
 }
 
 pub(super) type Done = Result<Applied, ActionError>;
@@ -118,7 +120,6 @@ impl<'a> Units<'a> {
         work: BoxFuture<'_, Done>,
         cut: CancellationToken,
     ) -> Result<Done, JournalError> {
-        let began = self.clock.elapsed();
         tokio::pin!(work);
         let mut cancelled = false;
         let done = tokio::select! {
@@ -131,6 +132,7 @@ impl<'a> Units<'a> {
                 }
             } => {
                 cancelled = wanted;
+                part.writer.interrupt();
                 if let Some(link) = self.hosts.link(&part.placement.executor) {
                     // an error here shows in the work's own end
                     let _ = link.cancel(part.writer.key(), GRACE).await;
@@ -138,7 +140,7 @@ impl<'a> Units<'a> {
                 work.await
             }
         };
-        let millis = millis_since(self.clock, began);
+        let millis = millis_since(self.clock, part.since);
         self.log.activity().send_if_modified(|activity| activity.last_lines.remove(part.writer.key()).is_some());
         let done = match kept_quiet(step, done) {
             Err(error) if cut.is_cancelled() && !cancelled && !matches!(error, ActionError::Link(_)) => {
@@ -249,21 +251,22 @@ impl<'a> Units<'a> {
         if parts.is_empty() {
             return Ok(None);
         }
-        let staged = join_all(parts.iter().map(|part| part.ready.stage(&part.writer))).await;
+        let staged = self.stage_all(&parts).await;
         if staged.iter().all(Result::is_ok) {
             return Ok(None);
         }
         // a copy that cannot be taken back is removed by the host's runner when it ends
         let good = parts.iter().zip(&staged).filter(|(_, staged)| staged.is_ok());
         join_all(good.map(|(part, _)| part.ready.unstage(&part.writer))).await;
+        let gave_up = |staged: &Result<(), ActionError>| matches!(staged, Ok(()) | Err(ActionError::Cancelled { .. }));
+        let cut_off =
+            |staged: &Result<(), ActionError>| matches!(staged, Err(ActionError::Link(LinkError::Unreachable { .. })));
+        let failed = !staged.iter().all(gave_up);
+        let only_cut_off = failed && staged.iter().all(|staged| gave_up(staged) || cut_off(staged));
         let mut stop: Option<Stop> = None;
         for (part, staged) in parts.into_iter().zip(staged) {
             let done = match staged {
-                Ok(()) => Err(ActionError::Cancelled {
-                    reason: "rolled back: staging failed on another host".to_owned(),
-                    printed: Printed::default(),
-                }),
-                Err(error) => {
+                Err(error) if !failed || !matches!(error, ActionError::Cancelled { .. }) => {
                     let this = stop_of(part.placement, &error, &step.path);
                     stop = Some(match stop.take() {
                         None => this,
@@ -275,12 +278,50 @@ impl<'a> Units<'a> {
                     });
                     Err(error)
                 }
+                // a resumed run then begins anew on all of them
+                _ if only_cut_off => {
+                    Err(LinkError::Unreachable { reason: "rolled back: another host was lost".to_owned() }.into())
+                }
+                _ => Err(ActionError::Cancelled {
+                    reason: "rolled back: staging failed on another host".to_owned(),
+                    printed: Printed::default(),
+                }),
             };
-            self.record_end(at, step, part, &done, 0, true).await?;
+            self.record_end(at, step, part, &done, millis_since(self.clock, part.since), true).await?;
         }
         let stop = stop.unwrap_or_else(|| Stop::new(StopKind::Failed, Code::ActionFailed, "staging failed"));
         let text = format!("{} (this step changed no host)", stop.reason);
         Ok(Some(stop.saying(text)))
+    }
+
+    /// Stages all parts at once. When one fails or the run is cancelled, those that take long give up.
+    async fn stage_all(&self, parts: &[&Part<'_>]) -> Vec<Result<(), ActionError>> {
+        let interrupt = || parts.iter().for_each(|part| part.writer.interrupt());
+        let all = join_all(
+            parts.iter().map(|part| async move { part.ready.stage(&part.writer).await.inspect_err(|_| interrupt()) }),
+        );
+        tokio::pin!(all);
+        tokio::select! {
+            staged = &mut all => staged,
+            () = self.cancel.reached(CancelLevel::StopHosts) => {
+                interrupt();
+                all.await
+            }
+        }
+    }
+
+    /// A writer whose progress is on screen.
+    fn writer(&self, link: &'a dyn Link, permit: Permit, ready: &dyn Ready) -> HostWriter<'a> {
+        let (log, key) = (self.log, *permit.key());
+        HostWriter::new(link, permit).reading(self.hosts.source(ready, link)).telling(move |line| {
+            log.activity().send_if_modified(|activity| match line {
+                Some(line) => {
+                    activity.progress.insert(key, log.redactor().redact(line));
+                    true
+                }
+                None => activity.progress.remove(&key).is_some(),
+            });
+        })
     }
 
     /// Records the start of all attempts, then stages actions that have two phases.
@@ -302,11 +343,13 @@ impl<'a> Units<'a> {
         let permits = self.permits(step, starts.collect()).await?;
         // hosts without a connection were left out before
         let links = attempts.iter().filter_map(|attempt| self.hosts.link(&attempt.placement.executor));
-        let writers = permits.into_iter().zip(links).zip(boots);
-        let writers = writers.map(|((permit, link), boot)| HostWriter::new(&**link, permit).of_boot(boot));
+        let (writers, since) = (permits.into_iter().zip(links).zip(boots), self.clock.elapsed());
         let all = attempts.iter().map(|attempt| &attempt.placement).zip(ready).zip(writers).zip(begun);
-        let parts: Vec<Part<'a>> =
-            all.map(|(((placement, ready), writer), begun)| Part { placement, ready, writer, begun }).collect();
+        let parts = all.map(|(((placement, ready), ((permit, link), boot)), begun)| {
+            let writer = self.writer(&**link, permit, &*ready).of_boot(boot);
+            Part { placement, ready, writer, begun, since }
+        });
+        let parts: Vec<Part<'a>> = parts.collect();
         match self.stage(at, step, &parts).await? {
             None => Ok(parts),
             Some(stop) => Err(stop.into()),

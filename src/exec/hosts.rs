@@ -8,6 +8,7 @@ use futures_util::stream::FuturesUnordered;
 use indexmap::IndexMap;
 use tokio::sync::{OnceCell, Semaphore};
 
+use crate::action::Ready;
 use crate::base::ids::RunId;
 use crate::base::reason::{Code, Reason};
 use crate::event::{EventKind, Note, RunState};
@@ -43,6 +44,15 @@ impl Hosts {
     /// The link to a host that can be reached.
     pub(super) fn link(&self, host: &str) -> Option<&Arc<dyn Link>> {
         self.links.get(host)?.as_ref().ok()
+    }
+
+    /// The link to the host that an action on this link reads: another one, or the same.
+    pub(super) fn source<'a>(&'a self, ready: &dyn Ready, own: &'a dyn Link) -> Result<&'a dyn Link, LinkError> {
+        let Some(source) = ready.source() else { return Ok(own) };
+        match self.links.get(&source.host) {
+            Some(link) => link.as_deref().map_err(Clone::clone),
+            None => Err(LinkError::Unreachable { reason: "not connected".to_owned() }),
+        }
     }
 
     /// The hosts that could not be reached.

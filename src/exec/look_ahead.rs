@@ -7,7 +7,8 @@ use std::collections::HashMap;
 use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 
-use crate::action::check::{Affects, Makes, Missing, Prediction};
+use crate::action::check::{Affects, Depth, Makes, Missing, Prediction};
+use crate::action::transfer::Source;
 use crate::action::{ActionError, Ready};
 use crate::base::reason::{Code, Reason};
 use crate::plan::{self, Choice, PlacedStep};
@@ -120,11 +121,15 @@ impl Preflight<'_> {
             if let Some(Prediction::Blocked(why, missing)) = verdicts.remove(&n) {
                 let at = if let Affects::Paths(paths) = &own.reach { paths.clone() } else { Vec::new() };
                 let brings = |makes: &Makes| makes.may_mend(missing, &own);
-                found.push(Lack {
-                    of: one,
-                    why: own.blocked(missing, why),
-                    unless: unless(before_it, missing, &at, brings),
-                });
+                let mut mended = unless(before_it, missing, &at, brings);
+                // the source may be there by then, or have another size
+                if let (Unless::No, Missing::Source | Missing::Room, Some(Source { host, path })) =
+                    (&mended, missing, one.action.as_ref().and_then(|action| action.source()))
+                {
+                    let (there, file) = (before.get(host.as_str()).map_or(&[][..], Vec::as_slice), Missing::Path(path));
+                    mended = unless(there, file, std::slice::from_ref(path), |makes: &Makes| makes.may_provide(file));
+                }
+                found.push(Lack { of: one, why: own.blocked(missing, why), unless: mended });
             }
             if !one.reads {
                 let root = self.is_root(one.user.as_deref(), on);
@@ -190,7 +195,8 @@ impl Preflight<'_> {
             let mut verdicts = Vec::new();
             let Some(link) = self.hosts.link(host) else { return verdicts };
             for (n, action) in actions {
-                match action.check(link.look()).await {
+                let Ok(source) = self.hosts.source(action, &**link) else { continue };
+                match action.check_with(link.look(), source.look(), Depth::Obstacles).await {
                     Ok(verdict) => verdicts.push((n, verdict)),
                     // who may not be that user is told by what the step needs
                     Err(ActionError::Link(LinkError::Lost { .. })) => break,

@@ -83,6 +83,12 @@ impl Walk {
         {
             add(if changes { &mut self.blast.changes } else { &mut self.blast.looks_at }, step, on, targets);
         }
+        if let Some(source) = step.source_host().filter(|_| !idle) {
+            match targets.hosts(source) {
+                Some(hosts) => self.blast.looks_at.hosts.extend(hosts),
+                None => drop(self.blast.looks_at.later.insert(targets.later(source))),
+            }
+        }
         if changes && !can_be_undone(step) {
             self.blast.for_good.push(step.path.clone());
             self.blast.for_good_words.extend((!idle).then(|| step.title.as_ref().unwrap_or(&step.path).clone()));

@@ -234,6 +234,7 @@ impl<'a> Walk<'a> {
             step.flow.always.iter().for_each(|member| self.step(member));
         }
         step.flow.run_on.iter().for_each(|selector| self.add(selector));
+        step.source_host().into_iter().for_each(|selector| self.add(selector));
         if let Some(watch) = &step.watch {
             let hosts = watch.hosts.as_ref().map(|selector| self.resolve(selector)).unwrap_or_default();
             self.needs("watch", watch.span, &hosts);

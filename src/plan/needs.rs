@@ -17,7 +17,7 @@ use crate::template::{Context, EvalErrorKind, Value};
 use crate::transport::{LogSource, MAX_SCRIPT};
 
 use super::condition::{Condition, condition};
-use super::render::{below, cwd, log_of, prepare, project_folder, user};
+use super::render::{below, cwd, log_of, prepare, project_folder, source_user, sources, user};
 use super::{Items, Plan, RunScope};
 
 /// What a step needs on a host.
@@ -299,9 +299,34 @@ impl<'a> Walk<'a, '_> {
             let here = Around { certain, unless: around.unless.clone() };
             for on in elsewhere.as_deref().unwrap_or(std::slice::from_ref(host)) {
                 let one = self.one(step, Placement { subject: host.clone(), executor: on.clone() }, &here);
+                let readers = self.readers(step, &one.placement, &here);
+                self.all.extend(readers);
                 self.all.push(one);
             }
         }
+    }
+
+    /// A step on the host of its source, if it reads there as another user than the login.
+    fn readers(&self, step: &'a Step, placement: &Placement, around: &Around<'a>) -> Vec<PlacedStep<'a>> {
+        let Some(transfer) = step.transfer() else { return Vec::new() };
+        let certain = around.certain && !transfer.selector().is_some_and(|host| self.is_guessed(host));
+        let reader = |executor| {
+            let placement = Placement { subject: placement.subject.clone(), executor };
+            Some(PlacedStep {
+                step,
+                items: self.scope.items().cloned(),
+                user: Some(source_user(transfer, step, &placement, self.scope).ok()??),
+                placement,
+                certain,
+                if_picked: None,
+                unsendable: None,
+                unless: around.unless.clone(),
+                needs: Vec::new(),
+                action: None,
+                reads: true,
+            })
+        };
+        sources(transfer, placement, self.scope).unwrap_or_default().into_iter().filter_map(reader).collect()
     }
 
     fn one(&self, step: &'a Step, placement: Placement, around: &Around<'a>) -> PlacedStep<'a> {

@@ -4,10 +4,11 @@ use secrecy::SecretString;
 
 use crate::action::fleet::Placement;
 use crate::action::guard::Amount;
+use crate::action::transfer::{Route, SourceHost, SourceUser, Transfer};
 use crate::action::{Action, Cx, Holes, Login, Ready, clip, invalid, known, seconds};
 use crate::inventory::{HostName, Selector};
 use crate::runbook::{Body, Entry, LogName, Pattern, Step, Sudo, Wants, Watch};
-use crate::template::{EvalError, Text};
+use crate::template::{EvalError, Text, UnknownReason};
 use crate::transport::LogSource;
 use crate::watch::matcher;
 
@@ -91,19 +92,77 @@ pub fn prepare(
     holes: Holes,
 ) -> Result<Box<dyn Ready>, EvalError> {
     let login = surroundings(step, placement, scope)?;
-    ready(action, step, &View::new(scope, Some(&placement.subject), None), &login, scope, holes)
+    ready(action, step, Some(placement), &login, scope, holes)
+}
+
+/// The hosts that a transfer would read at a placement. A run wants exactly one.
+pub(super) fn sources(transfer: &Transfer, placement: &Placement, scope: &RunScope) -> Result<Vec<String>, EvalError> {
+    match &transfer.host {
+        SourceHost::Receiver => Ok(vec![placement.executor.clone()]),
+        SourceHost::Subject => Ok(vec![placement.subject.clone()]),
+        SourceHost::Named(selector) => match scope.waits_for(selector) {
+            Some(step) => Err(EvalError::unknown(0..0, &UnknownReason::Until(step.into()))),
+            None => scope.resolve(selector).map_err(|why| invalid(why.message)),
+        },
+    }
+}
+
+/// Who reads the source of a transfer, at a placement on the host of that source; none: the login user.
+pub(super) fn source_user(
+    transfer: &Transfer,
+    step: &Step,
+    placement: &Placement,
+    scope: &RunScope,
+) -> Result<Option<String>, EvalError> {
+    match &transfer.user {
+        SourceUser::Step => Ok(user(step, placement, scope)),
+        SourceUser::Login => Ok(None),
+        SourceUser::Other(user) => known(user.render(&View::new(scope, Some(&placement.subject), None))?).map(Some),
+    }
+}
+
+fn route(
+    transfer: &Transfer,
+    step: &Step,
+    placement: &Placement,
+    scope: &RunScope,
+    holes: Holes,
+) -> Result<Route, EvalError> {
+    let written = || transfer.selector().map(Selector::text).unwrap_or_default();
+    let source = match sources(transfer, placement, scope).map(<[String; 1]>::try_from) {
+        Ok(Ok([one])) => one,
+        Ok(Err(hosts)) => {
+            let found = if hosts.is_empty() { "none".to_owned() } else { hosts.join(", ") };
+            return Err(invalid(format!("`from_host: {}` must be one host, found {found}", written())));
+        }
+        Err(error) if holes == Holes::Anywhere && error.waits_for().is_some() => written(),
+        Err(error) => return Err(error),
+    };
+    let there = Placement { subject: placement.subject.clone(), executor: source };
+    Ok(Route {
+        source_user: source_user(transfer, step, &there, scope)?,
+        subject: there.subject,
+        source: there.executor,
+        receiver: placement.executor.clone(),
+        project: scope.run().folder.clone(),
+        timeout_is_set: step.surroundings.timeout.is_some(),
+        no_undo: !step.undo.has_auto(),
+    })
 }
 
 fn ready(
     action: &dyn Action,
     step: &Step,
-    view: &View<'_>,
+    placement: Option<&Placement>,
     login: &Login,
     scope: &RunScope,
     holes: Holes,
 ) -> Result<Box<dyn Ready>, EvalError> {
+    let nowhere = Placement::at("");
+    let route = action.transfer().map(|transfer| route(transfer, step, placement.unwrap_or(&nowhere), scope, holes));
     action.prepare(&Cx {
-        scope: view,
+        route: route.transpose()?.unwrap_or_default(),
+        scope: &View::new(scope, placement.map(|placement| placement.subject.as_str()), None),
         login,
         timeout: step.surroundings.timeout(),
         idle_timeout: step.surroundings.idle_timeout,
@@ -118,7 +177,12 @@ fn ready(
 pub(super) fn what(step: &Step, host: Option<&str>, scope: &RunScope) -> Result<String, EvalError> {
     let view = View::new(scope, host, None);
     Ok(match &step.body {
-        Body::Action(action) => ready(&**action, step, &view, &Login::default(), scope, Holes::No)?.summary(),
+        Body::Action(action) => {
+            let elsewhere = step.flow.run_on.as_ref().and_then(|on| scope.resolve(on).ok()?.into_iter().next());
+            let placement =
+                host.map(|host| Placement { subject: host.to_owned(), executor: elsewhere.unwrap_or(host.to_owned()) });
+            ready(&**action, step, placement.as_ref(), &Login::default(), scope, Holes::No)?.summary()
+        }
         Body::Controller(action) => action.render(&view)?.summary,
         Body::Gather(probes) => format!("reads {}", probes.keys().cloned().collect::<Vec<_>>().join(", ")),
         Body::Pick(picks) => {

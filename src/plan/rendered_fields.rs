@@ -323,6 +323,9 @@ impl<'a> Finder<'a, '_> {
         match body {
             Body::Action(action) => {
                 action.texts(&mut |text| self.text(text, own));
+                if let Some(selector) = action.transfer().and_then(|transfer| transfer.selector()) {
+                    self.hosts(selector);
+                }
                 let files = action.files().into_iter().map(Field::File);
                 let templates = action.templates().into_iter().map(|(name, context)| {
                     let text = self.scope.template(&name.value).unwrap_or_default();

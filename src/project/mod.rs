@@ -10,6 +10,7 @@ mod files;
 mod plan;
 mod runbook;
 mod surveys;
+mod typed_paths;
 
 pub use applicable::{left_out, runbook_name};
 pub use catalog::{COPY_OF, Listed, built_in, built_in_digest, catalog, is_in_area, secret_vars, warn_of_old_copy};

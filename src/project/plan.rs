@@ -6,6 +6,7 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 
 use super::runbook::runbook;
+use super::typed_paths;
 use crate::base::diag::Diagnostics;
 use crate::base::span::Sources;
 use crate::inventory::{Inventory, Reader};
@@ -76,6 +77,7 @@ pub fn plan_for(
     files.extend(inventory.hosts().filter_map(|host| host.connect.ssh_config.clone()));
     let known = |name: &str| !inputs.shared || loaded.runbook.params.contains_key(name);
     let params: Vec<_> = inputs.params.iter().filter(|(name, _)| known(name)).cloned().collect();
+    let params = typed_paths::absolute(&loaded.runbook, params, inputs.env);
     let values = rehearsed(&loaded.runbook, inputs);
     let rehearsed: Vec<String> = values.keys().map(|name| name.value.clone()).collect();
     let written = values.keys().next().map(|name| (&values, name.span));

@@ -179,7 +179,11 @@ fn beside(runbook: &Path, name: &Sp<String>, diags: &Diagnostics) -> Option<(Pat
     let why = match built_in::get(&file).map_or_else(|| std::fs::read(&file), |content| Ok(content.to_vec())) {
         // it is sent as the standard input of one request
         Ok(content) if content.len() <= MAX_STDIN => return Some((file, content.into())),
-        Ok(_) => format!("{} is larger than {} MiB", file.display(), MAX_STDIN >> 20),
+        Ok(_) => format!(
+            "{} is larger than {} MiB; send it with `copy` and `from_host: controller`",
+            file.display(),
+            MAX_STDIN >> 20
+        ),
         Err(error) => format!("cannot read {}: {error}", file.display()),
     };
     unreadable(name, why, diags);

@@ -2,9 +2,12 @@
 
 use std::io::Write;
 
+use tokio::sync::watch;
+
 use super::escape::{escape, inert};
 use super::events::event_views;
 use super::leftovers::with_leftovers;
+use super::progress_lines::ProgressLines;
 use super::reporter::Reporter;
 use super::routine::Verbosity;
 use super::run::{event_words, when};
@@ -12,7 +15,7 @@ use super::step_lines::StepLines;
 use super::style::Look;
 use super::summary::Summary;
 use crate::base::clock::Timestamp;
-use crate::event::{Event, EventKind, Note, RunState};
+use crate::event::{Activity, Event, EventKind, Note, RunState};
 use crate::journal::Head;
 use crate::view::EventView;
 
@@ -21,6 +24,7 @@ pub struct Plain<W> {
     out: W,
     /// None: every event has its line.
     steps: Option<StepLines>,
+    progress: Option<(ProgressLines, watch::Receiver<Activity>)>,
     summary: Summary,
     terminal: Option<Look>,
 }
@@ -29,13 +33,19 @@ impl<W: Write + Send> Plain<W> {
     /// Writes to `out`.
     pub fn new(out: W, verbosity: Verbosity) -> Self {
         let steps = (verbosity == Verbosity::Steps).then(StepLines::default);
-        Self { out, steps, summary: Summary::default(), terminal: None }
+        Self { out, steps, progress: None, summary: Summary::default(), terminal: None }
     }
 
     /// Fits the summary on the screen of a terminal.
     #[must_use]
     pub fn on(self, terminal: Option<Look>) -> Self {
         Self { terminal, ..self }
+    }
+
+    /// Says now and then how far long work is.
+    #[must_use]
+    pub fn with_progress(self, activity: watch::Receiver<Activity>) -> Self {
+        Self { progress: Some((ProgressLines::default(), activity)), ..self }
     }
 
     /// `apart`: what was seen keeps its own lines, as a question or a table needs.
@@ -67,7 +77,8 @@ impl<W: Write + Send> Reporter for Plain<W> {
     }
 
     fn tick(&mut self, now: Timestamp, state: &RunState) {
-        if let Some(views) = self.steps.as_mut().map(|steps| steps.tick(now, state)) {
+        let progress = self.progress.as_mut().and_then(|(lines, activity)| lines.tick(now, state, &activity.borrow()));
+        if let Some(views) = progress.or_else(|| self.steps.as_mut().map(|steps| steps.tick(now, state))) {
             self.write(views, false);
         }
     }

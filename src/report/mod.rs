@@ -30,6 +30,7 @@ mod metrics;
 mod milestones;
 mod overview;
 mod progress;
+mod progress_lines;
 pub mod readiness;
 mod readiness_text;
 pub mod recovery_times;
@@ -95,7 +96,7 @@ pub fn for_stdout(
         Box::new(Live::new(out, Look::of_stdout, verbosity, activity.subscribe()))
     } else {
         let terminal = out.is_terminal().then(Look::of_stdout);
-        Box::new(Plain::new(out, verbosity).on(terminal))
+        Box::new(Plain::new(out, verbosity).on(terminal).with_progress(activity.subscribe()))
     }
 }
 

@@ -114,7 +114,7 @@ fn running(step: &StepState, state: &RunState, activity: &Activity, now: Timesta
 
 fn doing<'a>(unit: &'a UnitState, activity: &'a Activity) -> Doing<'a> {
     let Some(end) = &unit.end else {
-        let line = activity.last_lines.get(&unit.start.key);
+        let line = activity.progress.get(&unit.start.key).or_else(|| activity.last_lines.get(&unit.start.key));
         return (Mark::Start, "running".to_owned(), line.map(Redacted::as_str));
     };
     let why = end.outcome.reason().filter(|_| !end.outcome.is_good());

@@ -193,8 +193,8 @@ fn fields(step: &Step) -> Vec<(&'static str, bool, Option<&'static str>)> {
         ("timeout", action || gate || group, time(body)),
         (
             "idle_timeout",
-            (action && body.key() == "run") || group,
-            Some("only `run` has an `idle_timeout`; every action has a `timeout`"),
+            (action && body.key() == "run") || step.transfer().is_some() || group,
+            Some("only `run` and `copy` have an `idle_timeout`; every action has a `timeout`"),
         ),
         ("parse", action && ["run", "http"].contains(&body.key()), Some(parse(body))),
         (

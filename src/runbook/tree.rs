@@ -5,8 +5,29 @@ use std::sync::Arc;
 use super::{Body, Pick, Runbook, Setting, Step, Use};
 use crate::action::guard::Guard;
 use crate::action::probe::Probe;
+use crate::action::transfer::Transfer;
+use crate::inventory::Selector;
+use crate::template::{Plain, Text};
 
 impl Step {
+    /// The file that its action reads and writes elsewhere, if it does.
+    #[must_use]
+    pub fn transfer(&self) -> Option<&Transfer> {
+        if let Body::Action(action) = &self.body { action.transfer() } else { None }
+    }
+
+    /// The host that has this file, if the step names one.
+    #[must_use]
+    pub fn source_host(&self) -> Option<&Selector> {
+        self.transfer()?.selector()
+    }
+
+    /// The paths that it and its `undo` copy from and to, and whether each is on the controller.
+    pub fn transferred(&self) -> impl Iterator<Item = (&Text<Plain>, bool)> {
+        let all = std::iter::once(self).chain(self.undo.steps()).filter_map(Self::transfer);
+        all.flat_map(|transfer| transfer.paths(self.hosts.as_ref(), self.flow.run_on.as_ref()))
+    }
+
     /// Itself and all steps inside of it, in the order in which they run.
     #[must_use]
     pub fn and_inside(&self) -> Vec<&Self> {

@@ -109,7 +109,6 @@ const ANSWERS: &[(&[&str], Answer)] = &[
     ),
     (&["script"], write("run", "write `run: { script: restart.sh }`, a file beside the runbook")),
     (&["apt", "dnf", "package", "yum"], write("run", "write `run: apt-get install -y web`")),
-    (&["copy"], write("file", "write `file: { path: /etc/web.conf, upload: web.conf }`, a file beside the runbook")),
     (
         &["lineinfile", "replace"],
         write("edit", "write `edit: { path: /etc/web.conf, matches: '^workers ', line: workers 8 }`"),
@@ -130,6 +129,7 @@ const ANSWERS: &[(&[&str], Answer)] = &[
     ),
     (&["service", "systemd", "systemd_service"], write("service", "write `service: { name: web, state: restarted }`")),
     (&["uri"], write("http", "write `http: { url: \"http://127.0.0.1:8080/leave\", method: PUT }`")),
+    (&["synchronize"], write("copy", "write `copy: { from: dump.db, from_host: controller, to: /srv/dump.db }`")),
     (&["fetch"], write("download", "write `download: { path: /etc/web.conf, as: web.conf }`")),
     (
         &["set_fact", "vars"],
@@ -150,6 +150,11 @@ const ANSWERS: &[(&[&str], Answer)] = &[
     (&["creates", "removes"], write("argv", "write `done_when: { path: /srv/web }` on the step")),
     (&["cmd"], write("argv", "write `command: web restart`")),
     (&["executable"], write("shell", "write `shell: bash`")),
+    (&["src"], write("from", "write `from: /srv/web.db`; for a file of this machine, add `from_host: controller`")),
+    (&["dest"], write("from_host", "write `to: /etc/web.conf`")),
+    (&["remote_src"], write("from_host", "remove it: without `from_host`, the file is on the same host")),
+    (&["content"], write("from_host", "remove it, and write the step with `file` instead of `copy`")),
+    (&["checksum"], write("sha256", "write `sha256: \"{{params.sha256}}\"`")),
     (&["src"], write("upload", "write `upload: web.conf`, or `template: web.conf.hbs`")),
     (&["src"], write("to", "write `to: /srv/web/releases/2`")),
     (&["regexp"], write("matches", "write `matches: '^workers '`")),

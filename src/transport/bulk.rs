@@ -11,7 +11,7 @@ use tokio::time::timeout;
 use super::LinkError;
 use super::channel::{Channel, NoGreeting};
 use super::frame::{Kept, Reader};
-use super::host_reader::Answer;
+use super::host_reader::{Answer, Command};
 use super::link::Bulk;
 use super::quote::word;
 use crate::base::task;
@@ -28,8 +28,10 @@ pub(super) struct Streaming {
     errors: Reader,
     kept: Kept,
     nonce: String,
-    /// Open as long as the command is wanted; with input, closed behind it.
-    _input: Option<Box<dyn AsyncWrite + Send + Unpin>>,
+    /// What ends its output. It begins with what no line ends in, so that none waits for the next one.
+    mark: Vec<u8>,
+    /// Open as long as the command is wanted; with input that is known beforehand, closed behind it.
+    input: Option<Box<dyn AsyncWrite + Send + Unpin>>,
     /// Its mark has not come yet.
     output_open: bool,
     errors_open: bool,
@@ -44,7 +46,7 @@ impl Streaming {
         permit: Arc<OwnedSemaphorePermit>,
         script: &str,
         path: Option<&str>,
-        stdin: &[u8],
+        Command { stdin, fed, .. }: &Command,
         patience: Duration,
     ) -> Result<Self, NoGreeting> {
         let Channel { mut input, output, errors, guard } = channel;
@@ -52,7 +54,7 @@ impl Streaming {
         let nonce = ids::nonce();
         let begin = async {
             crash::point("before a bulk request");
-            let (path, fed) = (word(path.unwrap_or("")), u8::from(!stdin.is_empty()));
+            let (path, fed) = (word(path.unwrap_or("")), u8::from(*fed || !stdin.is_empty()));
             let run = format!("rf_text() {{ set -e; eval {}; }}\nrf_bulk {nonce} {path} {fed}", word(script));
             let head = format!("LC_ALL=C\n{PRELUDE}{run}; exit\n");
             let _ = input.write_all(head.as_bytes()).await;
@@ -79,7 +81,7 @@ impl Streaming {
         let input = if stdin.is_empty() {
             Some(input)
         } else {
-            let stdin = stdin.to_vec();
+            let stdin = stdin.clone();
             // The command may write before it has read everything.
             task::spawn(async move {
                 let _ = input.write_all(&stdin).await;
@@ -92,8 +94,9 @@ impl Streaming {
             output,
             errors,
             kept,
+            mark: format!("\u{4}{nonce}\n").into_bytes(),
             nonce,
-            _input: input,
+            input,
             output_open: true,
             errors_open: true,
             _guard: guard,
@@ -103,23 +106,52 @@ impl Streaming {
 
     /// The next bytes of standard output; empty at its end. Standard error is kept meanwhile. Cancel-safe.
     async fn more(&mut self) -> Result<Vec<u8>, LinkError> {
-        // it begins with what no line ends in, so that none waits for the next one
-        let mark = format!("\u{4}{}\n", self.nonce);
         while self.output_open {
-            let (bytes, ended) = self.output.before(mark.as_bytes());
+            let (bytes, ended) = self.output.before(&self.mark);
             self.output_open = !ended;
             if !bytes.is_empty() {
                 return Ok(bytes);
             }
-            if self.output_open {
-                tokio::select! {
-                    // without its mark it is not whole
-                    more = self.output.fill() => if !more? { return Err(LinkError::lost("the connection ended")) },
-                    more = self.errors.fill(), if self.errors_open => self.keep(more.unwrap_or(false)),
-                }
-            }
+            self.read().await?;
         }
         Ok(Vec::new())
+    }
+
+    async fn block(&mut self, block: &mut Vec<u8>) -> Result<(), LinkError> {
+        block.clear();
+        while self.output_open {
+            self.output_open = !self.output.before_last(&self.mark, block);
+            if !block.is_empty() {
+                break;
+            }
+            self.read().await?;
+        }
+        Ok(())
+    }
+
+    /// Waits for more of either stream, unless the output has ended. Cancel-safe.
+    async fn read(&mut self) -> Result<(), LinkError> {
+        if self.output_open {
+            tokio::select! {
+                // without its mark it is not whole
+                more = self.output.fill() => if !more? { return Err(LinkError::lost("the connection ended")) },
+                more = self.errors.fill(), if self.errors_open => self.keep(more.unwrap_or(false)),
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes input, and listens meanwhile: a command that has failed reads no more of it.
+    async fn write(&mut self, bytes: &[u8]) -> bool {
+        let Some(mut input) = self.input.take() else { return false };
+        let ended = async { while self.more().await.is_ok_and(|output| !output.is_empty()) {} };
+        let written = tokio::select! {
+            biased;
+            () = ended => false,
+            written = input.write_all(bytes) => written.is_ok(),
+        };
+        self.input = Some(input);
+        written
     }
 
     /// Keeps what was read of standard error, up to its mark.
@@ -147,6 +179,14 @@ impl Streaming {
 impl Bulk for Streaming {
     fn next(&mut self) -> BoxFuture<'_, Result<Vec<u8>, LinkError>> {
         Box::pin(self.more())
+    }
+
+    fn next_block<'a>(&'a mut self, block: &'a mut Vec<u8>) -> BoxFuture<'a, Result<(), LinkError>> {
+        Box::pin(self.block(block))
+    }
+
+    fn feed<'a>(&'a mut self, bytes: &'a [u8]) -> BoxFuture<'a, bool> {
+        Box::pin(self.write(bytes))
     }
 
     fn end(self: Box<Self>) -> BoxFuture<'static, Result<Answer, LinkError>> {

@@ -156,6 +156,9 @@ impl Kept {
     }
 }
 
+/// The room for one read of bulk data, in bytes.
+const BLOCK: usize = 256 << 10;
+
 /// A byte stream with a look ahead.
 pub(super) struct Reader {
     inner: Box<dyn AsyncRead + Send + Unpin>,
@@ -226,6 +229,21 @@ impl Reader {
         (bytes, found)
     }
 
+    /// The same for a mark behind which nothing comes, so that only the last bytes are looked at. The bytes take the place of
+    /// those in `block`, whose memory serves the next read.
+    pub(super) fn before_last(&mut self, mark: &[u8], block: &mut Vec<u8>) -> bool {
+        let from = self.buffer.len().saturating_sub(mark.len());
+        let (at, found) = find(&self.buffer[from..], mark);
+        std::mem::swap(&mut self.buffer, block);
+        self.buffer.clear();
+        self.buffer.reserve(BLOCK);
+        if !found {
+            self.buffer.extend_from_slice(&block[from + at..]);
+        }
+        block.truncate(from + at);
+        found
+    }
+
     async fn more(&mut self) -> Result<(), LinkError> {
         if self.fill().await? { Ok(()) } else { Err(LinkError::lost("the connection ended")) }
     }
@@ -283,6 +301,21 @@ mod tests {
             assert_eq!(kept.bytes(), b"one\ntwo\nN");
             assert_eq!(reader.line().await.expect("a line"), b"rest");
             assert!(matches!(reader.line().await, Err(LinkError::Lost { .. })));
+        }
+    }
+
+    #[tokio::test]
+    async fn a_last_mark_is_found_however_the_bytes_are_cut() {
+        let text = b"\x04N one\x04\x04N\x04N\n";
+        for size in 1..=text.len() {
+            let (mut far, near) = tokio::io::duplex(size);
+            tokio::spawn(async move { far.write_all(text).await });
+            let (mut reader, mut block, mut all) = (Reader::new(Box::new(near)), Vec::new(), Vec::new());
+            while !reader.before_last(b"\x04N\n", &mut block) {
+                all.extend_from_slice(&block);
+                assert!(reader.fill().await.expect("bytes"), "the mark was missed");
+            }
+            assert_eq!([all, block].concat(), b"\x04N one\x04\x04N");
         }
     }
 

@@ -21,6 +21,8 @@ pub struct Command {
     pub argv: Option<Vec<String>>,
     /// Standard input; empty: `/dev/null`.
     pub stdin: Vec<u8>,
+    /// Its standard input comes by [`Bulk::feed`](super::Bulk::feed) instead.
+    pub fed: bool,
     /// As whom, through `sudo -n -u`; none: the login user.
     pub user: Option<String>,
     /// Variables. They travel on standard input, never in an argument vector.
@@ -43,6 +45,7 @@ impl Default for Command {
             prelude: "",
             argv: None,
             stdin: Vec::new(),
+            fed: false,
             user: None,
             env: Vec::new(),
             cwd: None,

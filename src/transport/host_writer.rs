@@ -1,6 +1,7 @@
 //! What can change a host: made from a link and a permit, so that work that was not written down first does not compile.
 
 use tokio::sync::oneshot;
+use tokio_util::sync::CancellationToken;
 
 use super::LinkError;
 use super::host_reader::{Command, HostReader};
@@ -9,24 +10,84 @@ use super::work::{Done, Started, Work};
 use crate::base::ids::UnitKey;
 use crate::base::permit::Permit;
 
+/// Hears how far long work is; none: it is over.
+type Listener<'a> = Box<dyn Fn(Option<&str>) + Send + Sync + 'a>;
+
+/// Another host, which a unit only reads.
+pub struct SourceHost<'a>(&'a dyn Link);
+
+impl<'a> SourceHost<'a> {
+    #[must_use]
+    pub fn look(&self) -> &'a dyn HostReader {
+        self.0.look()
+    }
+
+    /// Reads beside the control channel.
+    pub async fn bulk(&self, ask: &Command) -> Result<Box<dyn Bulk>, LinkError> {
+        self.0.bulk(ask).await
+    }
+}
+
 /// Changes one host on behalf of one unit.
 pub struct HostWriter<'a> {
     link: &'a dyn Link,
     permit: Permit,
     boot: Option<String>,
+    source: Result<&'a dyn Link, LinkError>,
+    listener: Listener<'a>,
+    interrupt: CancellationToken,
 }
 
 impl<'a> HostWriter<'a> {
     /// A writer for the unit whose start is durable.
     #[must_use]
     pub fn new(link: &'a dyn Link, permit: Permit) -> Self {
-        Self { link, permit, boot: None }
+        Self {
+            link,
+            permit,
+            boot: None,
+            source: Ok(link),
+            listener: Box::new(|_| {}),
+            interrupt: CancellationToken::new(),
+        }
     }
 
     /// The same for a unit that may have been started on this boot of the host: it is started on no other.
     #[must_use]
     pub fn of_boot(self, boot: Option<String>) -> Self {
         Self { boot, ..self }
+    }
+
+    /// The same for a unit that reads another host, or cannot reach it.
+    #[must_use]
+    pub fn reading(self, source: Result<&'a dyn Link, LinkError>) -> Self {
+        Self { source, ..self }
+    }
+
+    /// The same with somebody who hears of its progress.
+    #[must_use]
+    pub fn telling(self, listener: impl Fn(Option<&str>) + Send + Sync + 'a) -> Self {
+        Self { listener: Box::new(listener), ..self }
+    }
+
+    /// The host that the unit reads: its own, unless it was given another.
+    pub fn source(&self) -> Result<SourceHost<'a>, LinkError> {
+        self.source.clone().map(SourceHost)
+    }
+
+    /// Says in a line how far long work is; none: it is over.
+    pub fn tell(&self, progress: Option<&str>) {
+        (self.listener)(progress);
+    }
+
+    /// Asks the unit to give up what this process does for it. What the host has claimed is ended by [`Link::cancel`].
+    pub fn interrupt(&self) {
+        self.interrupt.cancel();
+    }
+
+    /// Waits until that is asked.
+    pub async fn interrupted(&self) {
+        self.interrupt.cancelled().await;
     }
 
     /// Eyes only.
@@ -54,7 +115,7 @@ impl<'a> HostWriter<'a> {
         }
     }
 
-    /// Reads beside the control channel: for what is too much for it.
+    /// Reads or writes beside the control channel: for what is too much for it.
     pub async fn bulk(&self, ask: &Command) -> Result<Box<dyn Bulk>, LinkError> {
         self.link.bulk(ask).await
     }

@@ -59,6 +59,21 @@ pub trait Bulk: Send {
     /// The next bytes of standard output; empty at its end.
     fn next(&mut self) -> BoxFuture<'_, Result<Vec<u8>, LinkError>>;
 
+    /// The same in place of what `block` holds, at no cost for each byte. Only for a command that leaves nothing behind
+    /// that prints.
+    fn next_block<'a>(&'a mut self, block: &'a mut Vec<u8>) -> BoxFuture<'a, Result<(), LinkError>> {
+        Box::pin(async move {
+            *block = self.next().await?;
+            Ok(())
+        })
+    }
+
+    /// Sends input to a command that is [fed](Command::fed), and drops its output. `false`: it takes no more, and `end` says
+    /// why.
+    fn feed<'a>(&'a mut self, _bytes: &'a [u8]) -> BoxFuture<'a, bool> {
+        Box::pin(async { false })
+    }
+
     /// Waits for the end, without further output: exit code and standard error.
     fn end(self: Box<Self>) -> BoxFuture<'static, Result<Answer, LinkError>>;
 }

@@ -29,7 +29,7 @@ use crate::base::permit::Permit;
 use crate::base::privilege::Method;
 use crate::base::sync::Mutex;
 
-/// Channels for bulk output at the same time.
+/// Channels for bulk output at the same time, and as many for bulk input.
 const BULKS: usize = 3;
 
 /// How late a request may reach the host and still start something.
@@ -52,6 +52,8 @@ pub(super) struct RunnerLink {
     /// The token with which this run has locked the host.
     token: OnceLock<String>,
     bulks: Arc<Semaphore>,
+    /// Apart from those, so that copies that hold one of each cannot wait for each other.
+    feeds: Arc<Semaphore>,
     /// The users that may have had claimed work: the login user, and all others that this link has worked as.
     workers: Mutex<BTreeSet<Option<String>>>,
     /// The running commands of authors, by key: the user, and the path of the record.
@@ -86,6 +88,7 @@ impl RunnerLink {
             root,
             token: OnceLock::new(),
             bulks: Arc::new(Semaphore::new(BULKS)),
+            feeds: Arc::new(Semaphore::new(BULKS)),
             workers: Mutex::new(BTreeSet::from([None])),
             running: Mutex::default(),
             tailing: tokio::sync::Mutex::default(),
@@ -296,11 +299,11 @@ impl RunnerLink {
         self.open_for_requests()?;
         let text = ask.text("")?;
         let user = self.user(ask.user.as_deref());
-        let permit = Arc::clone(&self.bulks).acquire_owned().await;
+        let permit = Arc::clone(if ask.fed { &self.feeds } else { &self.bulks }).acquire_owned().await;
         let permit = permit.map_err(|_| LinkError::lost("the connection is closed"))?;
         let permit = Arc::new(permit);
         let start =
-            |channel| Streaming::start(channel, Arc::clone(&permit), &text, self.path.as_deref(), &ask.stdin, PATIENCE);
+            |channel| Streaming::start(channel, Arc::clone(&permit), &text, self.path.as_deref(), ask, PATIENCE);
         Ok(Box::new(self.pool.shells.open(&*self.opener, user.as_deref(), start).await?))
     }
 

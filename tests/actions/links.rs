@@ -5,6 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use refloat::action::registry::{self, Leaf};
+use refloat::action::transfer::Route;
 use refloat::action::{Cx, Holes, Login, Logs, Ready};
 use refloat::base::diag::Diagnostics;
 use refloat::base::digest::Digest;
@@ -73,6 +74,7 @@ fn prepared(key: &str, text: &str) -> Box<dyn Ready> {
         template: &|_| None,
         files: &|_| None,
         holes: Holes::No,
+        route: Route::default(),
     };
     action.prepare(&cx).expect("it can be carried out")
 }

@@ -7,6 +7,7 @@ mod attributes;
 mod conformance;
 mod containers;
 mod controller;
+mod copies;
 mod edits;
 mod ends;
 mod files;

@@ -8,8 +8,10 @@ cargo fmt --check
 rustfmt --check --edition 2024 src/action/*.rs
 git ls-files -z '*.sh' .ci/run ':!tests/fixtures/corpus/wrong' | xargs -0 shellcheck
 # the other Python files are older than this check
-typed=benches/outage.py python=${CARGO_TARGET_DIR:-target}/lint
+typed='benches/copy_file.py benches/outage.py' python=${CARGO_TARGET_DIR:-target}/lint
 [ -x "$python/bin/mypy" ] || { python3 -m venv "$python" && "$python/bin/pip" install --quiet ruff==0.17.8 mypy==2.5.0; }
+# shellcheck disable=SC2086 # several files
 "$python/bin/ruff" check --no-cache $typed
+# shellcheck disable=SC2086
 "$python/bin/mypy" --strict --cache-dir "$python/cache" $typed
 cargo clippy --locked --all-targets -- -D warnings

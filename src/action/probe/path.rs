@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use crate::action::simulated::{Call, Content, Machine, good};
+use crate::action::simulated::{Call, Content, Machine, good, sha256};
 use crate::action::words::clip;
-use crate::base::digest::Digest;
 use crate::template::{Plain, Text, Value};
 use crate::transport::Answer;
 
@@ -86,7 +85,7 @@ pub(super) fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
         Content::Folder => ("directory", 4096, ""),
         Content::Link(target) => ("symbolic link", target.len(), target.as_str()),
     };
-    let digest = item.content().map(|content| format!("{}  -", Digest::of(content))).unwrap_or_default();
+    let digest = item.content().map(|content| format!("{}  -", sha256(content))).unwrap_or_default();
     let (mode, changed) = (item.mode.trim_start_matches('0'), call.now - item.age);
     good(format!("{kind}|{size}|{mode}|{}|{}|{changed}\n{}\n{target}\n{digest}\n", item.owner, item.group, call.now))
 }

@@ -48,6 +48,17 @@ enum Word {
 /// The maximum `size`, in bytes.
 const MOST: usize = 16 << 20;
 
+/// How the content of a file begins of which only the SHA-256 is known. That follows, so it goes wherever the content does.
+const KNOWN_BY: &str = "\0sha256:";
+
+/// The SHA-256 of a simulated file.
+pub fn sha256(content: &[u8]) -> String {
+    match content.strip_prefix(KNOWN_BY.as_bytes()).and_then(|rest| rest.get(..64)) {
+        Some(sum) => String::from_utf8_lossy(sum).into_owned(),
+        None => Digest::of(content).to_string(),
+    }
+}
+
 /// The form with more than a string.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
@@ -64,6 +75,8 @@ struct Fields {
     /// Size in bytes, for a file with unknown content.
     #[serde(default)]
     size: usize,
+    /// SHA-256 of a file with unknown content.
+    sha256: Option<String>,
     /// Owner; root by default.
     owner: Option<String>,
     /// Group; root by default.
@@ -117,7 +130,11 @@ impl Item {
         let content = match (&fields.json, fields.content) {
             (Some(json), _) => Value::from_tree(json).to_json().to_string(),
             (None, Some(content)) => content,
-            (None, None) => "x".repeat(fields.size.min(MOST)),
+            (None, None) => {
+                let known = fields.sha256.map(|sum| format!("{KNOWN_BY}{sum:0<64}")).unwrap_or_default();
+                let rest = "x".repeat(fields.size.min(MOST).saturating_sub(known.len()));
+                known + &rest
+            }
         };
         let mut item = Self::new(match fields.kind {
             Word::File => Content::File(content.into_bytes()),
@@ -142,7 +159,7 @@ impl Item {
 
     /// Whether it is a file with this digest.
     pub fn holds(&self, digest: &str) -> bool {
-        self.content().is_some_and(|content| Digest::of(content).to_string() == digest)
+        self.content().is_some_and(|content| sha256(content) == digest)
     }
 
     /// Whether it has this owner, group and mode; empty means any.

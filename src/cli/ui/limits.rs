@@ -47,12 +47,12 @@ pub fn limits() -> String {
         (
             "the content of a `file`, and `stdin`",
             size(MAX_STDIN),
-            "the run is refused, or the step if its size is known only then",
+            "the run is refused, or the step if its size is known only then; use `copy`",
         ),
         (
             "a `download`",
             Size(MAX_DOWNLOAD).to_string(),
-            "the run is refused, or the step fails if the file grows until then",
+            "the run is refused, or the step fails if the file grows until then; use `copy`",
         ),
         ("an HTTP response", size(MAX_ANSWER), "the result is unknown, and the reason is shown"),
         ("standard output or error of a step", Size(Work::default().cap).to_string(), "the middle is left out"),

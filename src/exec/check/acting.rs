@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use futures_util::future::join_all;
 
-use crate::action::check::{Makes, Missing, Observes, Prediction};
+use crate::action::check::{Depth, Makes, Missing, Observes, Prediction};
 use crate::action::fleet::Placement;
 use crate::action::{Action, ActionError, Effect, Holes, Ready};
 use crate::base::digest::Digest;
@@ -49,7 +49,10 @@ impl Check<'_> {
         let verdicts = join_all(placements.iter().zip(&rendered).map(|(placement, rendered)| async move {
             let Rendered::Ready(ready, _) = rendered else { return None };
             let link = links.get(&placement.executor)?.as_ref().ok().filter(|_| ready.unsendable().is_none())?;
-            Some(ready.check(link.look()).await)
+            Some(match self.run.hosts.source(&**ready, &**link) {
+                Ok(source) => ready.check_with(link.look(), source.look(), Depth::Changes).await,
+                Err(error) => Err(error.into()),
+            })
         }));
         let verdicts = self.run.cancel.unless_stopped(verdicts).await?;
         let acting: Vec<String> = placements.iter().map(|placement| placement.executor.clone()).collect();
@@ -136,6 +139,12 @@ impl Check<'_> {
                 let forecast = self.forecast(step, placement, &*ready, hole, verdict);
                 (forecast, Some(makes), Some(body))
             }
+            (Rendered::Ready(ref ready, _), Some(Err(_)))
+                if let Some(source) = ready.source().filter(|source| self.run.hosts.link(&source.host).is_none()) =>
+            {
+                let why = self.run.hosts.why_not(&placement.subject, std::slice::from_ref(&source.host));
+                (self.blocked(&why), None, None)
+            }
             (Rendered::Ready(..), Some(Err(error))) => (self.blocked(&error.reason()), None, None),
             (Rendered::Ready(..), None) => {
                 let why = Reason::new(Code::Unreachable, format!("not connected to {}", placement.executor));
@@ -191,7 +200,17 @@ impl Check<'_> {
             step: step.to_owned(),
             reason: shown(format!("{words}{text}")),
         };
+        let feeds = ready.source().and_then(|source| {
+            let mut there = known.changes.get(&source.host)?.iter().rev();
+            there.find(|change| !change.blocked && change.makes.may_provide(Missing::Path(&source.path)))
+        });
         match (verdict, hole, same) {
+            (Prediction::Blocked(why, Missing::Source | Missing::Room), ..) if let Some(before) = feeds => {
+                unknown(&before.step, "not possible now: ", why)
+            }
+            (Prediction::Holds(text), None, _) if let Some(before) = feeds => {
+                unknown(&before.step, "holds now: ", text)
+            }
             (Prediction::WouldRun(command), ..) => Forecast::WouldRun { command: redact(command) },
             (Prediction::Blocked(why, missing), ..) => match changes().find(able(missing)) {
                 Some(before) => unknown(&before.step, "not possible now: ", why),

@@ -245,7 +245,7 @@ impl Undoer<'_> {
         let writers: Vec<HostWriter<'_>> =
             permits.into_iter().zip(links).map(|(permit, link)| HostWriter::new(&**link, permit)).collect();
         let part = |((placement, keys, ready), writer): ((_, &'_ Vec<UnitKey>, _), _)| {
-            (keys.clone(), Part { placement, ready, writer, begun: false })
+            (keys.clone(), Part { placement, ready, writer, begun: false, since: self.units.clock.elapsed() })
         };
         let parts: Vec<(Vec<UnitKey>, Part<'_>)> = ready.into_iter().zip(writers).map(part).collect();
         let work = parts.iter().map(|(keys, part)| {

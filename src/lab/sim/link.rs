@@ -28,8 +28,8 @@ use crate::transport::{
 /// The login user of simulated hosts.
 const LOGIN: &str = "ops";
 
-/// Parts of a unit's work that prepare or clean up.
-const ASIDE: &[&str] = &["stage", "stage-2", "stage-3", "stage-4", "unstage"];
+/// How the parts of a unit's work begin that prepare or clean up.
+const ASIDE: &[&str] = &["stage", "unstage"];
 
 pub(super) struct SimLink {
     hosts: Arc<Hosts>,
@@ -90,7 +90,7 @@ impl SimLink {
             }
             "ready" => self.ready(&host, ask.argv.as_deref().unwrap_or_default()),
             "claimed" => bad(1, ""),
-            call => host.call(&self.call(call, ask.argv.as_ref(), ask.user.as_deref())),
+            call => host.call(&Call { stdin: &ask.stdin, ..self.call(call, ask.argv.as_ref(), ask.user.as_deref()) }),
         })
     }
 
@@ -130,7 +130,7 @@ impl SimLink {
         };
         let worked = answer.exit == if work.call == "request" { REQUEST_SENT } else { 0 };
         match &unit {
-            Some(unit) if worked && !ASIDE.contains(&work.part) => match unit.phase {
+            Some(unit) if worked && !ASIDE.iter().any(|aside| work.part.starts_with(aside)) => match unit.phase {
                 Phase::Apply if host.counted.insert(*key) => host.after(&unit.step, &work.cursors),
                 Phase::Apply => {}
                 Phase::Undo => host.undone(&unit.step),
@@ -164,6 +164,9 @@ impl SimLink {
     }
 
     fn stream(&self, ask: &Command) -> Result<Box<dyn Bulk>, LinkError> {
+        if ask.fed {
+            return Ok(Box::new(Fed(Self::new(Arc::clone(&self.hosts), &self.name), ask.clone())));
+        }
         if !ask.call.starts_with("follow") {
             let mut answer = self.answer(ask)?;
             return Ok(Box::new(Whole(Some(std::mem::take(&mut answer.stdout)), answer)));
@@ -177,6 +180,24 @@ impl SimLink {
         let (hosts, host) = (Arc::clone(&self.hosts), self.name.clone());
         let followed = Followed { hosts, host, log, mark: word(1), at, begun: false };
         Ok(Box::new(Following(followed, Instant::now())))
+    }
+}
+
+/// A command that is answered when it has all its input.
+struct Fed(SimLink, Command);
+
+impl Bulk for Fed {
+    fn next(&mut self) -> BoxFuture<'_, Result<Vec<u8>, LinkError>> {
+        now(Ok(Vec::new()))
+    }
+
+    fn feed<'a>(&'a mut self, bytes: &'a [u8]) -> BoxFuture<'a, bool> {
+        self.1.stdin.extend_from_slice(bytes);
+        now(true)
+    }
+
+    fn end(self: Box<Self>) -> BoxFuture<'static, Result<Answer, LinkError>> {
+        now(self.0.answer(&self.1))
     }
 }
 

@@ -167,6 +167,19 @@ impl<'a> World<'a> {
 }
 
 impl Seen {
+    /// Adds what a `copy` has found of a file to what is known of it. Its content is never recorded.
+    fn copied(&mut self, after: Option<&String>, path: &str, found: &Value) {
+        let mut file = match self.last.get(&("files", path.to_owned())) {
+            Some(Value::String(_)) => return,
+            Some(Value::Object(known)) if found.get("size").is_none_or(|size| known.get("size") == Some(size)) => {
+                known.clone()
+            }
+            _ => Map::new(),
+        };
+        file.extend(found.as_object().cloned().unwrap_or_default());
+        self.set(after, "files", path, Value::Object(file));
+    }
+
     /// Adds the response of a script of refloat. The changes of a step are simulated, so only the state before is
     /// needed.
     fn own(&mut self, told: &Value, after: Option<&String>) {
@@ -221,6 +234,27 @@ impl Seen {
             "file-commit" => {
                 let content = self.staged.remove(arg(0)).unwrap_or_default();
                 self.made.insert(arg(0).to_owned(), content.as_str().map_or(0, str::len));
+            }
+            "copy-source" if told["exit"] == 0 && !self.made.contains_key(arg(0)) => {
+                if let [_, size, mode, ..] = verb.split(' ').collect::<Vec<_>>()[..] {
+                    let file = json!({ "size": size.parse::<u64>().unwrap_or(0), "mode": format!("{mode:0>4}") });
+                    self.copied(after, arg(0), &file);
+                }
+            }
+            "copy-target" => {
+                if let [_, size, right] = verb.split(' ').collect::<Vec<_>>()[..]
+                    && let Ok(size) = size.parse::<u64>()
+                    && !self.made.contains_key(arg(0))
+                {
+                    let whose = if right == "right" { [arg(3), arg(4), arg(5)] } else { [""; 3] };
+                    self.copied(after, arg(0), &owned(json!({ "size": size }), whose));
+                }
+            }
+            "copy-sum" if arg(0) == "sha256" && self.last.contains_key(&("files", arg(1).to_owned())) => {
+                self.copied(after, arg(1), &json!({ "sha256": verb }));
+            }
+            "copy-commit" if verb.starts_with("changed") => {
+                self.made.insert(arg(0).to_owned(), arg(10).parse().unwrap_or(0));
             }
             "file-remove" if verb == "changed" => self.was("files", arg(0), "".into()),
             "directory" if matches!(verb, "change" | "remove") || verb == "same" && arg(2) != "absent" => {

@@ -154,6 +154,7 @@ impl Check<'_> {
         step.flow.for_each.iter().for_each(|e| self.texts.items(e, &self.known, &place));
         let outside = self.known.each(Loop::of(step));
         self.whom(step);
+        self.transfers(step);
         self.around(step);
         self.still(self.known.runbook(), step);
         // these are of each host that anything is asked of, also in a step that is about none; a part has its own
@@ -267,10 +268,32 @@ impl Check<'_> {
         let content = self.templates.files.get(&Templates::name_in(self.part, &name.value)).cloned();
         if content.is_none() {
             let message = format!("there is no file `{}`", name.value);
-            let help = "use a path below the folder of the runbook, without `..`";
+            let help = "use a path below the folder of the runbook, without `..`; `copy` with `from_host: controller` sends any other file";
             self.diags.error("no-file", name.span, message).help(help);
         }
         content
+    }
+
+    /// A file comes from one host, and only the controller has relative paths.
+    fn transfers(&self, step: &Step) {
+        let on_hosts = step.transferred().filter(|(_, on_controller)| !on_controller);
+        for (path, _) in on_hosts.filter(|(path, _)| crate::action::is_relative(path)) {
+            let Sp { value, span } = path.source();
+            self.diags.error("relative-path", *span, format!("`{value}` is not an absolute path")).help(
+                "write the full path; for a file of the project, set `from_host: controller` or `hosts: controller`",
+            );
+        }
+        let Some(selectors) = &self.selectors else { return };
+        for source in std::iter::once(step).chain(step.undo.steps()).filter_map(Step::source_host) {
+            selectors.check(source);
+            if let Some(size) = selectors.size(source, &self.known.sizes).filter(|size| *size > 1) {
+                let message = format!("expected one host, found {size} in `{}`", source.text());
+                self.diags.error("wrong-value", source.span(), message).help(
+                    "choose one, as in `web[0]`; to fetch from each of `hosts`, write `from_host: \"{{host.name}}\"` \
+                     and `run_on: controller`",
+                );
+            }
+        }
     }
 
     /// Whatever touches a host says which.

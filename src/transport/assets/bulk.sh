@@ -20,6 +20,7 @@ rf_bulk() {
   [ -z "$_w" ] || kill -KILL "$_w" 2>/dev/null
   printf '\004%s\n' "$_n"
   printf '\n%s %s\n' "$_n" "$_rc" >&2
-  IFS= read -r _x
+  # input that the text has left is no reason to end before the marks are seen
+  if [ "$_i" = 1 ]; then cat >/dev/null; else IFS= read -r _x; fi
   exit 0
 }

@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use refloat::action::check::Prediction;
 use refloat::action::registry::{self, Leaf};
+use refloat::action::transfer::Route;
 use refloat::action::{Action, Cx, Effect, Holes, Login, Logs, Ready};
 use refloat::base::BoxFuture;
 use refloat::base::diag::Diagnostics;
@@ -148,6 +149,8 @@ fn would_run(verdict: &Prediction) -> bool {
 
 /// `OUT` is a folder of the test, `PORT` a server that counts its requests.
 const TRIED: &[Tried] = &[
+    Tried { key: "copy", value: "{ from: OUT/there, to: OUT/copied }", first: would_change },
+    Tried { key: "copy", value: "{ from: OUT/there, to: OUT/copied, mode: \"0600\" }", first: would_change },
     Tried { key: "directory", value: "{ path: OUT/d, mode: \"0750\" }", first: would_change },
     Tried { key: "directory", value: "{ path: OUT/empty, state: absent }", first: would_change },
     Tried { key: "directory", value: "{ path: OUT/tree, state: absent, recursive: true }", first: would_change },
@@ -319,6 +322,7 @@ async fn checking_changes_nothing_and_holds_when_it_is_done() {
         template: &|_| None,
         files: &|_| None,
         holes: Holes::No,
+        route: Route::default(),
     };
 
     for (n, tried) in TRIED.iter().enumerate().filter(|(_, tried)| runit || tried.key != "service") {

@@ -78,6 +78,7 @@ fn everything_that_a_step_can_do_is_explained() {
 
 /// A step for each action that promises that the second time changes nothing, on this machine.
 const TWICE: &[(&str, &str)] = &[
+    ("copy", "copy: { from: OUT/from, to: OUT/copied }"),
     ("directory", "directory: { path: OUT/d, mode: \"0750\" }"),
     ("edit", "edit: { path: OUT/from, key: a, value: 1 }"),
     ("file", "file: { path: OUT/f, content: \"é\\n\", mode: \"0640\" }"),

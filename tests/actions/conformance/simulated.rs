@@ -12,11 +12,12 @@ use std::time::Duration;
 use indexmap::IndexMap;
 use refloat::action::probe::Probe;
 use refloat::action::registry;
+use refloat::action::transfer::{Route, Transfer};
 use refloat::action::{ActionError, Applied, Cx, Effect, Holes, Login, Logs, Ready};
 use refloat::base::diag::Diagnostics;
 use refloat::base::ids::RunId;
 use refloat::base::span::SourceId;
-use refloat::inventory::Inventory;
+use refloat::inventory::{Inventory, Selector};
 use refloat::lab::sim::{HostDescription, Hosts, Simulated};
 use refloat::text::{self, Tree};
 use refloat::transport::local::LocalTransport;
@@ -75,6 +76,20 @@ const TRIED: &[Tried] = &[
     Does("directory", "{ path: OUT/tree, state: absent, recursive: true, permanent: true }", &["tree"]),
     Does("directory", "{ path: OUT/old, state: absent, recursive: true }", &["old"]),
     Since("directory", ["{ path: OUT/again, state: absent, recursive: true }", "{ path: OUT/again }"]),
+    Does("copy", "{ from: OUT/f, to: OUT/c }", &["c"]),
+    Does("copy", "{ from: OUT/from, from_host: other, to: OUT/c, backup: true }", &["c", "c.before-01TEST"]),
+    Does("copy", "{ from: OUT/from, from_host: other, to: OUT/c, mode: \"0600\" }", &["c"]),
+    Does("copy", "{ from: OUT/from, to: OUT/to-f, follow: true }", &["to-f", "f"]),
+    Does("copy", "{ from: OUT/from, to: OUT/to-f }", &["to-f"]),
+    Does("copy", "{ from: OUT/none, to: OUT/c }", &["c"]),
+    Does("copy", "{ from: OUT/full, to: OUT/c }", &["c"]),
+    Does("copy", "{ from: OUT/from, to: OUT/full }", &["full"]),
+    Does(
+        "copy",
+        "{ from: OUT/there, to: OUT/c, sha256: e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855 }",
+        &["c"],
+    ),
+    Since("copy", ["{ from: OUT/there, to: OUT/later }", "{ from: OUT/from, to: OUT/later }"]),
     Does("link", "{ path: OUT/l, to: OUT/there }", &["l"]),
     Does("link", "{ path: OUT/old, to: OUT/there }", &["old"]),
     Does("link", "{ path: OUT/there, to: OUT/f }", &["there"]),
@@ -258,6 +273,7 @@ async fn transcript(link: &Counting, login: &Login, services: bool, words: &dyn 
         template: &|_| None,
         files: &|_| None,
         holes: Holes::No,
+        route: Route::default(),
     };
     let whose = Regex::new(r"owner \S+, group [^, ]+").expect("a pattern");
     let mut said = Vec::new();
@@ -268,6 +284,9 @@ async fn transcript(link: &Counting, login: &Login, services: bool, words: &dyn 
         };
         let prepare = |key: &str, value: &str| {
             let action = decode(key, &words(value));
+            // both ends are this link, and the bytes pass through this process if their names differ
+            let source = action.transfer().and_then(Transfer::selector).map(Selector::text).unwrap_or_default();
+            let cx = Cx { route: Route { source, ..Route::default() }, ..cx };
             (action.prepare(&cx).unwrap_or_else(|error| panic!("{value}: {error}")), action)
         };
         let title = match tried {

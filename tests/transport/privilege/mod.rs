@@ -367,3 +367,22 @@ fn a_password_in_an_ansible_inventory_is_used_and_not_stored() {
     let search = format!("tar xf bundle.tgz; grep -rla {CANARY} .");
     assert_eq!(printed(Command::new("sh").args(["-ec", &search]).current_dir(fleet.folder()), 0), "./hosts.ini\n");
 }
+
+#[test]
+fn both_ends_of_a_copy_become_their_users() {
+    let Some(fleet) = Fleet::up(2) else { return };
+    fleet.root(1, "seq 100000 >/etc/dump; chmod 600 /etc/dump");
+    fleet.root(2, "mkdir -p /srv/app; chown app /srv/app");
+    let steps = "
+  - { id: root, hosts: node-2, sudo: true, copy: { from: /etc/dump, from_host: node-1, to: /etc/dump, owner: app } }
+  - { id: app, hosts: node-2, sudo: app, copy: { from: /etc/dump, from_host: node-1, from_sudo: true, to: /srv/app/dump } }
+";
+    fleet.prepare(&["", RIGHT[1]], steps);
+    has(&fleet.refloat(RUN, REFUSED), "node-2 (on node-1)");
+    fleet.prepare(&RIGHT[..2], &steps.replace("from_sudo: true", "from_sudo: false"));
+    has(&fleet.refloat(RUN, REFUSED), "/etc/dump cannot be read by ops");
+    fleet.prepare(&RIGHT[..2], steps);
+    fleet.refloat(RUN, 0);
+    let found = "for f in /etc/dump /srv/app/dump; do seq 100000 | cmp - $f && stat -c '%U %a' $f; done";
+    assert_eq!(fleet.output(2, found), "app 600\napp 600");
+}

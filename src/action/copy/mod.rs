@@ -1,0 +1,264 @@
+//! `copy`: a file of any size gets from one place to another, on one host or between two. Like `file` it is staged beside the
+//! destination on all hosts of the step, and then renamed into place on all. The bytes pass through this process in blocks.
+
+use std::sync::{Arc, Weak};
+
+use schemars::{JsonSchema, json_schema};
+use serde::Deserialize;
+
+use crate::base::diag::Diagnostics;
+use crate::base::span::Span;
+use crate::base::sync::Mutex;
+use crate::inventory::{HostName, Selector};
+use crate::template::{AnyText, EvalError, Plain, Text};
+use crate::text::schema::forms;
+use crate::text::{self, FileMode, Node, Scalar, Sp, Tree};
+use crate::transport::Command;
+
+use super::describe::{also, owned};
+use super::leaf::{Decode, Entry};
+use super::transfer::{Source, SourceHost, SourceUser, Transfer};
+use super::words::{invalid, owners, whole_path};
+use super::{Action, Cx, Description, Effect, Holes, Ready, written};
+
+mod ends;
+mod job;
+mod scripts;
+mod simulated;
+mod stream;
+
+use ends::{Patience, Receiver, Sender, Sums, whole};
+use job::Job;
+
+/// A file, and where and how its copy is to be.
+#[derive(Debug)]
+pub struct CopyFile {
+    /// The key under which it is written.
+    key: &'static str,
+    transfer: Transfer,
+    target: Target,
+    sha256: Option<Text<Plain>>,
+    /// Those of the hosts that get their copies now.
+    sums: Mutex<Weak<Sums>>,
+}
+
+/// The keys that `copy` has in common with `file`.
+#[derive(Debug)]
+pub(super) struct Target {
+    pub owner: Option<Text<Plain>>,
+    pub group: Option<Text<Plain>>,
+    pub mode: Option<FileMode>,
+    pub backup: bool,
+    pub follow: bool,
+}
+
+/// A file to copy.
+#[derive(Deserialize, JsonSchema)]
+#[schemars(rename = "copy", deny_unknown_fields)]
+struct Fields {
+    /// The file to read. On the controller it may be relative to the project's folder.
+    from: Text<Plain>,
+    /// The one host that has it, or `controller`; by default the host that gets the copy.
+    #[schemars(with = "Option<Selector>")]
+    from_host: Option<Tree>,
+    /// Who reads it: `true` for root, a user, or `false` for the login; by default as the step's `sudo`.
+    #[schemars(with = "Option<UserForm>")]
+    from_sudo: Option<Tree>,
+    /// The path of the copy. On the controller it may be relative to the project's folder.
+    to: Text<Plain>,
+    /// Owner of the copy.
+    owner: Option<Text<Plain>>,
+    /// Group of the copy.
+    group: Option<Text<Plain>>,
+    /// Permission bits of the copy, in quotes: `"0640"`.
+    mode: Option<FileMode>,
+    /// Whether to keep the replaced file beside it.
+    #[serde(default)]
+    backup: bool,
+    /// Whether to write through a symbolic link and into a folder that others can write.
+    #[serde(default)]
+    follow: bool,
+    /// The SHA-256 that the file must have; else nothing is written.
+    sha256: Option<Text<Plain>>,
+}
+
+forms! {
+    /// The forms of `from_sudo`.
+    UserForm, "copy-from-sudo" => |_| json_schema!({ "type": ["boolean", "string"], "examples": [false, "postgres"] });
+}
+
+pub(super) const ENTRY: Entry = Entry {
+    key: "copy",
+    about: "Copies a file of any size: from the controller, to it, on a host or between hosts.",
+    effect: "idempotent",
+    example: "id: send\nhosts: web\ncopy: { from: dumps/web.db, from_host: controller, to: /var/lib/web/web.db, mode: \"0600\" }\n",
+    schema: |g| g.subschema_for::<Fields>(),
+    decode: Decode::Action(decode),
+    simulated: simulated::CALLS,
+};
+
+fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
+    let Fields { from, from_host, from_sudo, to, owner, group, mode, backup, follow, sha256 } =
+        text::decode(tree, diags)?;
+    owners(owner.iter().chain(&group), diags);
+    for Sp { value: path, span } in [from.source(), to.source()] {
+        if path.ends_with('/') {
+            let message = format!("`{path}` ends with a slash, so it names a folder, not a file");
+            diags.error("wrong-value", *span, message).help("add the name of the file; pack a folder with `tar` first");
+        }
+    }
+    if let Some(Sp { value, span }) = sha256.as_ref().filter(|sum| sum.is_literal()).map(Text::source)
+        && !is_sha256(value)
+    {
+        diags.error("wrong-value", *span, not_sha256(value));
+    }
+    let host = from_host.map_or(SourceHost::Receiver, |tree| source_host(&tree, diags));
+    let user = from_sudo.map_or(Some(SourceUser::Step), |tree| source_user(&tree, diags))?;
+    let (transfer, target) = (Transfer { from, host, user, to }, Target { owner, group, mode, backup, follow });
+    Some(Box::new(CopyFile { key: ENTRY.key, transfer, target, sha256, sums: Mutex::default() }))
+}
+
+fn source_host(tree: &Tree, diags: &Diagnostics) -> SourceHost {
+    match tree.value.text() {
+        Some(text) if text.replace(' ', "") == "{{host.name}}" => SourceHost::Subject,
+        _ => SourceHost::Named(Selector::decode_anyway(tree, diags)),
+    }
+}
+
+fn source_user(tree: &Tree, diags: &Diagnostics) -> Option<SourceUser> {
+    let user = match &tree.value {
+        Node::Literal(literal) if literal.scalar() == Scalar::Bool(false) => return Some(SourceUser::Login),
+        Node::Literal(literal) if literal.scalar() == Scalar::Bool(true) => {
+            Text::new(Sp::new("root".to_owned(), tree.span))
+        }
+        _ => text::decode(tree, diags)?,
+    };
+    owners([&user], diags);
+    Some(SourceUser::Other(user))
+}
+
+fn is_sha256(text: &str) -> bool {
+    text.len() == 64 && text.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
+fn not_sha256(text: &str) -> String {
+    format!("expected a SHA-256 of 64 hexadecimal digits, found `{text}`")
+}
+
+impl CopyFile {
+    /// What a `file` is whose `upload` is only known in a run: a copy of a file that the user of the controller reads.
+    pub(super) fn upload(key: &'static str, from: Text<Plain>, to: Text<Plain>, target: Target, span: Span) -> Self {
+        let host = SourceHost::Named(Selector::controller(span));
+        let transfer = Transfer { from, host, user: SourceUser::Login, to };
+        Self { key, transfer, target, sha256: None, sums: Mutex::default() }
+    }
+
+    /// The path that a text means on a host, and the folder in which it begins if it is relative. It stays so, since a test
+    /// describes it wherever the project is.
+    fn path(&self, text: &Text<Plain>, host: &str, cx: &Cx<'_>) -> Result<(String, Option<String>), EvalError> {
+        let path = cx.render(text)?;
+        if path.is_empty() || path.ends_with('/') {
+            return Err(invalid(format!("`{path}` names no file")));
+        }
+        if path.starts_with('/') || host != HostName::CONTROLLER || self.key != ENTRY.key {
+            return Ok((whole_path(path, text.source())?, None));
+        }
+        whole_path(format!("/{path}"), text.source())?;
+        Ok((path, cx.route.project.clone()))
+    }
+
+    /// The checksums of sources, shared with the other hosts for which the step is rendered now.
+    fn sums(&self) -> Arc<Sums> {
+        let mut shared = self.sums.lock();
+        let sums = shared.upgrade().unwrap_or_default();
+        *shared = Arc::downgrade(&sums);
+        sums
+    }
+}
+
+impl Action for CopyFile {
+    fn key(&self) -> &'static str {
+        self.key
+    }
+
+    fn effect(&self) -> Effect {
+        Effect::Idempotent
+    }
+
+    fn undoes_itself(&self) -> bool {
+        true
+    }
+
+    fn writes_files(&self) -> bool {
+        true
+    }
+
+    fn outputs(&self) -> &'static [&'static str] {
+        &["path", "size_bytes", "changed"]
+    }
+
+    fn transfer(&self) -> Option<&Transfer> {
+        Some(&self.transfer)
+    }
+
+    fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
+        let Transfer { from, to, user, .. } = &self.transfer;
+        let user = if let SourceUser::Other(user) = user { Some(user) } else { None };
+        let Target { owner, group, .. } = &self.target;
+        [from, to].into_iter().chain(user).chain(owner).chain(group).chain(&self.sha256).for_each(|text| visit(text));
+    }
+
+    fn describe(&self) -> Description {
+        let Transfer { from, to, host, .. } = &self.transfer;
+        let host = match host {
+            SourceHost::Receiver => String::new(),
+            SourceHost::Subject => " from each host".to_owned(),
+            SourceHost::Named(selector) => format!(" from {}", selector.text()),
+        };
+        let Target { owner, group, mode, backup, .. } = &self.target;
+        let whose = owned(owner.as_ref(), group.as_ref(), *mode);
+        let more = also([
+            self.sha256.as_ref().map(|sum| format!("only if its SHA-256 is {}", written(sum))),
+            backup.then(|| "a backup is kept beside it".to_owned()),
+        ]);
+        Description::new(format!("copies the file {}{host} to {}{whose}{more}", written(from), written(to)))
+    }
+
+    fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {
+        let (route, target) = (&cx.route, &self.target);
+        let render = |text: &Option<Text<Plain>>| text.as_ref().map(|text| cx.render(text)).transpose();
+        let sha256 = render(&self.sha256)?.map(|sum| sum.trim().to_ascii_lowercase());
+        if let Some(sum) = sha256.as_ref().filter(|sum| !is_sha256(sum) && cx.holes != Holes::Anywhere) {
+            return Err(invalid(not_sha256(sum)));
+        }
+        let (from, from_folder) = self.path(&self.transfer.from, &route.source, cx)?;
+        let (path, folder) = self.path(&self.transfer.to, &route.receiver, cx)?;
+        let patience = Patience {
+            total: route.timeout_is_set.then_some(cx.timeout),
+            idle: cx.idle_timeout.unwrap_or(cx.timeout),
+            request: cx.timeout,
+        };
+        let sender = Sender {
+            source: Source { host: route.source.clone(), path: whole(from_folder.as_deref(), &from) },
+            path: from,
+            // the step's folder and variables are meant for the other end
+            command: Command { user: route.source_user.clone(), cwd: from_folder, ..Command::default() },
+            sums: self.sums(),
+            patience,
+        };
+        let receiver = Receiver {
+            host: route.receiver.clone(),
+            subject: route.subject.clone(),
+            owner: render(&target.owner)?.unwrap_or_default(),
+            group: render(&target.group)?.unwrap_or_default(),
+            mode: target.mode.map(|mode| mode.to_string()).unwrap_or_default(),
+            backup: if target.backup { format!("{path}.before-{}", cx.run) } else { String::new() },
+            follow: target.follow,
+            keeps: !route.no_undo,
+            command: Command { shell: None, cwd: folder, ..cx.login.command(cx.timeout) },
+            patience,
+            path,
+        };
+        Ok(Box::new(Job::new(sender, receiver, sha256)))
+    }
+}

@@ -1,0 +1,131 @@
+//! What a simulated host answers to the scripts of `copy`. It has no `cksum`, so all its checksums are SHA-256.
+
+use crate::action::simulated::{Call, Content, Item, Kept, Machine, Simulated, bad, good, sha256};
+use crate::transport::Answer;
+
+use super::scripts::GONE;
+
+/// Where the arguments of one script begin, behind those that all scripts of the receiver have.
+const OWN: usize = 9;
+
+pub(super) const CALLS: Simulated = &[
+    ("copy-source", source),
+    ("copy-sum", |call, host| {
+        let staged = host.staged.get(call.arg(1)).and_then(|item| item.content().map(<[u8]>::to_vec));
+        match staged.or_else(|| host.files.read(call.arg(1))) {
+            Some(content) => good(format!("{}\n", sha256(&content))),
+            None => bad(GONE, format_args!("{} has gone", call.arg(1))),
+        }
+    }),
+    ("copy-send", crate::action::simulated::cat),
+    ("copy-target", target),
+    ("copy-room", room),
+    ("copy-create", room),
+    ("copy-receive", |call, host| fill(call, host, call.stdin.to_vec())),
+    ("copy-duplicate", |call, host| {
+        let content = host.files.read(call.arg(OWN)).unwrap_or_default();
+        fill(call, host, content)
+    }),
+    ("copy-seal", seal),
+    ("copy-unstage", |call, host| {
+        host.staged.retain(|path, _| !name(path).starts_with(name(call.arg(1))));
+        good("")
+    }),
+    ("copy-commit", commit),
+    ("copy-undo", undo),
+];
+
+fn name(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path)
+}
+
+/// The path that is written, and what is there.
+fn place(call: &Call<'_>, host: &Machine) -> (String, Option<Item>) {
+    let path = if call.arg(6) == "follow" { host.files.through(call.arg(0)) } else { call.arg(0).to_owned() };
+    let now = host.files.get(&path);
+    (path, now)
+}
+
+fn source(call: &Call<'_>, host: &mut Machine) -> Answer {
+    let path = call.arg(0);
+    match host.files.get(&host.files.through(path)) {
+        Some(Item { kind: Content::File(content), mode, .. }) => {
+            good(format!("sha256 {} {mode} {}\n", content.len(), sha256(&content)))
+        }
+        Some(_) => bad(1, format_args!("{path} is a folder; pack it with tar first")),
+        None => {
+            host.unknown.insert(format!("file {path}"));
+            bad(1, format_args!("{path} does not exist"))
+        }
+    }
+}
+
+fn target(call: &Call<'_>, host: &mut Machine) -> Answer {
+    let (path, now) = place(call, host);
+    let Some(item) = now else { return good(format!("sha256 - wrong\n{path}\n")) };
+    match &item.kind {
+        Content::Link(_) => bad(4, format_args!("{path} is a symbolic link; add follow: true to write through it")),
+        Content::Folder => bad(6, format_args!("{path} is a folder")),
+        Content::File(content) => {
+            let right = if item.belongs_to(call.access(3)) { "right" } else { "wrong" };
+            good(format!("sha256 {} {right}\n{path}\n", content.len()))
+        }
+    }
+}
+
+/// Only a disk with nothing free is too small.
+fn room(call: &Call<'_>, host: &mut Machine) -> Answer {
+    let (path, _) = place(call, host);
+    let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);
+    if host.free(&path) > 0 {
+        return good("");
+    }
+    bad(crate::action::permissions::NO_ROOM, format_args!("no room in {folder}: 0 KiB are free"))
+}
+
+fn fill(call: &Call<'_>, host: &mut Machine, content: Vec<u8>) -> Answer {
+    host.staged.insert(call.arg(1).to_owned(), call.own(Content::File(content)));
+    good("")
+}
+
+fn seal(call: &Call<'_>, host: &mut Machine) -> Answer {
+    let (_, now) = place(call, host);
+    let Some(staged) = host.staged.get_mut(call.arg(1)) else { return bad(GONE, "the staged copy is missing") };
+    match &now {
+        Some(was) => staged.give([&was.owner, &was.group, &was.mode]),
+        None => staged.give(["", "", call.arg(OWN)]),
+    }
+    staged.give(call.access(3));
+    good("sealed\n")
+}
+
+fn commit(call: &Call<'_>, host: &mut Machine) -> Answer {
+    let ((path, now), size) = (place(call, host), call.arg(OWN + 1));
+    if call.arg(OWN) == "same" {
+        return good(format!("same {size}\n"));
+    }
+    let staged = host.staged.keys().find(|staged| name(staged) == name(call.arg(1))).cloned();
+    let Some(made) = staged.and_then(|staged| host.staged.remove(&staged)) else {
+        return bad(GONE, "the staged copy is missing");
+    };
+    if let (Some(was), false) = (&now, call.arg(7).is_empty()) {
+        host.files.put(call.arg(7), was.clone());
+    }
+    call.keep(host, Kept::Replaced { was: now, by: call.arg(OWN + 3).to_owned() });
+    host.files.set(&path, Some(made));
+    good(format!("changed {size}\n"))
+}
+
+fn undo(call: &Call<'_>, host: &mut Machine) -> Answer {
+    let (path, now) = place(call, host);
+    let (was, by) = match call.record(host) {
+        Some(Kept::Replaced { was, by }) if was != now => (was, by),
+        _ => return good("same\n"),
+    };
+    let ours = |item: &Item| item.holds(&by) || was.as_ref().is_some_and(|was| was.content() == item.content());
+    if now.as_ref().is_some_and(|item| !ours(item)) {
+        return bad(8, format_args!("{path} has been modified since"));
+    }
+    host.files.set(&path, was);
+    good("changed\n")
+}
