@@ -11,7 +11,7 @@ use indexmap::IndexMap;
 use crate::action::guard::{Judgement, Truth};
 use crate::base::reason::Code;
 use crate::base::words::count;
-use crate::event::{Note, Outcome, Phase, RoundEnd, RunState};
+use crate::event::{Left, Note, Outcome, Phase, RoundEnd, RunState};
 use crate::plan::Items;
 use crate::runbook::{Body, Repeat, Step};
 
@@ -119,7 +119,9 @@ impl Run {
             let at = &self.enter_round(at, step, &hosts, round.clone());
             ended = Some(self.round(at, &mut looping, &round).await?.after(ended));
             let left = self.left_in_round(at, step);
-            round.of.retain(|host, _| !left.contains(host));
+            round.of.retain(|host, _| !left.contains_key(host));
+            // an earlier process may have been cut off while it undid them
+            self.undo_spent(at, step, |host| looping.before.end(round.index, host) == Some(RoundEnd::Spent)).await?;
             if !self.driver.repeats(self, at, step, &hosts_with(step, &hosts, &round)).await.map_err(here)? {
                 break;
             }
@@ -143,7 +145,7 @@ impl Run {
     async fn round(&self, at: &Place, looping: &mut Looping<'_>, round: &Items) -> Result<Ended, Failed> {
         let Looping { step, before, tally, .. } = looping;
         let hosts: Vec<String> = round.of.keys().filter(|_| step.hosts.is_some()).cloned().collect();
-        let left = self.left_in_round(at, step);
+        let left: Vec<String> = self.left_in_round(at, step).into_keys().collect();
         let stayed = round.of.keys().filter(|host| self.retries_failed() || !left.contains(host));
         let ends: Option<Vec<RoundEnd>> = stayed.map(|host| before.end(round.index, host)).collect();
         let stands = ends.filter(|ends| !ends.is_empty()).is_some_and(|ends| {
@@ -169,13 +171,11 @@ impl Run {
         self.memory.as_ref().is_some_and(|memory| memory.again.retry_failed)
     }
 
-    /// The hosts that have failed in a round, where that is tolerated.
-    fn left_in_round(&self, at: &Place, step: &Step) -> Vec<String> {
-        self.log.with_state(|state| {
-            let left =
-                state.left().iter().filter(|it| is_within(&it.step, &step.path) && it.pass.starts_with(&at.pass));
-            left.map(|left| left.host.clone()).collect()
-        })
+    /// The hosts that have failed in a round where that is tolerated, and why.
+    fn left_in_round(&self, at: &Place, step: &Step) -> IndexMap<String, String> {
+        let here = |left: &&Left| is_within(&left.step, &step.path) && left.pass.starts_with(&at.pass);
+        let told = |left: &Left| (left.host.clone(), left.reason.text.to_string());
+        self.log.with_state(|state| state.left().iter().filter(here).map(told).collect())
     }
 
     /// Asks the guards after a round and records what they say. Gives the next round, which may have no hosts.
@@ -244,16 +244,21 @@ impl Run {
 
     /// No round is left for the hosts of a stop: they have failed, as in any other way.
     async fn give_up(&self, at: &Place, looping: &mut Looping<'_>, stop: Stop) -> Result<(), Failed> {
-        let (step, hosts) = (looping.step, stop.hosts.clone());
+        let step = looping.step;
         let is_group = matches!(step.body, Body::Group(_));
         let at = &if is_group { at.inside(Group::default()) } else { at.same() };
-        let tolerated = self.tolerates(at, step, &mut looping.tally, &stop).await;
-        let (left, result) = match tolerated {
-            Ok(true) => (hosts.iter().map(|host| (host.clone(), stop.reason.text.clone())).collect(), Ok(())),
-            Ok(false) => (IndexMap::new(), Err((step.path.clone(), stop.into()))),
-            Err(halt) => return Err((step.path.clone(), halt)),
-        };
-        if is_group { self.undo_failed(at, step, &hosts, left, result).await } else { result }
+        if self.tolerates(at, step, &mut looping.tally, &stop).await.map_err(|halt| (step.path.clone(), halt))? {
+            return self.undo_spent(at, step, |host| stop.hosts.contains(host)).await;
+        }
+        let (hosts, failed) = (stop.hosts.clone(), Err((step.path.clone(), stop.into())));
+        if is_group { self.undo_failed(at, step, &hosts, IndexMap::new(), failed).await } else { failed }
+    }
+
+    /// The `on_failure: undo` of a group, for hosts that have left it after their last round.
+    async fn undo_spent(&self, at: &Place, step: &Step, is_spent: impl Fn(&String) -> bool) -> Result<(), Failed> {
+        let mut left = self.left_in_round(at, step);
+        left.retain(|host, _| is_spent(host) && matches!(step.body, Body::Group(_)));
+        self.undo_failed(at, step, &[], left, Ok(())).await
     }
 }
 

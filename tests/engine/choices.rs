@@ -1,7 +1,7 @@
 //! `ask` with values that the run finds.
 
 use super::loops::answering;
-use super::parallel::{RUN, env};
+use super::parallel::{RUN, env, log};
 use crate::support::local_run::LocalRun;
 use crate::support::terminal::Terminal;
 
@@ -64,4 +64,21 @@ fn a_list_that_offers_nothing_fails_and_says_why() {
 fn a_check_shows_the_list_or_where_it_comes_from() {
     asks(LISTS, "").refloat(&CHECK).is(0, "one of old, new");
     asks("run: ls, parse: lines", "").refloat(&CHECK).is(0, "one of {{outputs.list.value}}");
+}
+
+#[test]
+fn hosts_are_chosen_by_name_and_a_check_knows_no_answer() {
+    let env = env("
+  - { id: see, pick: { up: { from: 'a:b', reachable: true } } }
+  - id: both
+    hosts: a
+    steps:
+      - { id: which, ask: { message: Which?, values: '{{targets.up}}' } }
+      - { id: say, run: 'LOG {{outputs.which.answer}}' }
+");
+    let checked = env.refloat(&CHECK);
+    checked.is(0, "one of a, b");
+    checked.is(0, "unknown until which");
+    answering(&env, &RUN, &["b"]).is(0, "");
+    assert_eq!(log(&env), "b");
 }

@@ -42,11 +42,11 @@ fn a_host_is_done_once_the_guards_hold_for_it() {
 
 #[test]
 fn the_limit_fails_with_what_was_found_and_only_a_retry_adds_rounds() {
-    let repeat = "repeat: { until: { that: eq outputs.try.value '4' }, at_most: 2, delay: 1ms }";
+    let repeat = "repeat: { until: { that: outputs.try.value == '4' }, at_most: 2, delay: 1ms }";
     let env = env(&format!(" [ {{ id: try, hosts: a, run: 'LOG {{{{index}}}}; echo {{{{index}}}}', {repeat} }} ]"));
     let ran = env.refloat(&RUN);
     ran.is(1, "`until` does not hold after 2 rounds: expected");
-    ran.is(1, "found \"1\"");
+    ran.is(1, "expected 4, found 1 on a");
     assert_eq!(env.report()["code"], "repeat-unmet");
     env.refloat(&RESUME).is(1, "after 2 rounds");
     assert_eq!(log(&env), "0 1");
@@ -135,13 +135,27 @@ fn each_round_is_undone_with_its_own_values() {
 #[test]
 fn a_host_without_a_round_left_has_failed_like_any_other() {
     let member = "{ id: try, run: 'LOG {{host.name}}-{{index}}', undo: [ { run: 'LOG {{host.name}}-undo' } ] }";
-    let until = "repeat: { until: { that: eq host.name 'a' }, at_most: 2, delay: 1ms }";
+    let until = "repeat: { until: { that: host.name == 'a' }, at_most: 2, delay: 1ms }";
     for (keys, code, said) in [("", 1, "undone on b"), (", tolerate: 1", 0, "left behind: b")] {
         let env =
             env(&format!(" [ {{ id: all, hosts: 'a:b', on_failure: undo{keys}, {until}, steps: [ {member} ] }} ]"));
         env.refloat(&RUN).is(code, said);
         assert_eq!([of(&env, "a"), of(&env, "b")], ["a-0", "b-0 b-1 b-undo b-undo"], "{keys}");
     }
+}
+
+#[test]
+fn a_resume_finishes_the_undo_of_a_host_without_a_round_left() {
+    let member = "{ id: try, run: 'true', undo: [ { run: 'touch OUT/started; AWAIT go; LOG undo-{{index}}' } ] }";
+    let until = "repeat: { until: { that: host.name == 'a' }, at_most: 2, delay: 1ms }";
+    let env =
+        env(&format!(" [ {{ id: all, hosts: 'a:b', on_failure: undo, tolerate: 1, {until}, steps: [ {member} ] }} ]"));
+    let going = env.run();
+    going.signal(Signal::KILL);
+    going.end();
+    env.touch("go");
+    env.refloat(&RESUME).is(0, "left behind: b");
+    assert_eq!(log(&env), "undo-1 undo-0");
 }
 
 #[test]
@@ -161,7 +175,7 @@ fn failures_count_over_all_rounds() {
 
 #[test]
 fn hosts_that_the_step_leaves_out_have_no_rounds() {
-    for keys in ["when: eq host.name 'a'", "reach: best-effort"] {
+    for keys in ["when: host.name == 'a'", "reach: best-effort"] {
         let run = "run: 'LOG {{host.name}}-{{index}}'";
         let env = repeating(&format!(" [ {{ id: try, hosts: 'a:b', {keys}, UNTIL {{{{host.name}}}}-1, {run} }} ]"));
         if keys.contains("reach") {
@@ -177,11 +191,11 @@ fn a_check_looks_at_one_round_and_knows_nothing_after_it() {
     let env = env("
   - id: all
     hosts: a
-    repeat: { until: { that: eq outputs.see.n '2' }, at_most: 3, delay: 1h }
+    repeat: { until: { that: outputs.see.n == '2' }, at_most: 3, delay: 10m }
     steps:
       - { id: see, gather: { n: { command: 'echo {{index}}' } } }
       - { id: try, run: 'LOG {{index}}' }
-  - { id: after, hosts: a, require: { that: eq outputs.see.n '2' } }
+  - { id: after, hosts: a, require: { that: outputs.see.n == '2' } }
 ");
     env.refloat(&["check", "book.yaml", "-i", "inventory.yaml"]).is(0, "");
     let report = env.report();
@@ -189,5 +203,14 @@ fn a_check_looks_at_one_round_and_knows_nothing_after_it() {
     let steps: Vec<&str> = foreseen.iter().filter_map(|event| event["unit"]["step"].as_str()).collect();
     assert_eq!((steps, log(&env)), (vec!["all/see", "all/try", "all", "after"], String::new()));
     env.refloat(&["plan", "book.yaml", "-i", "inventory.yaml"]).is(0, "at most 3 rounds");
-    env.refloat(&["show", "book.yaml", "--full"]).is(0, "Runs in at most 3 rounds, 1h apart, until this holds:");
+    env.refloat(&["show", "book.yaml", "--full"]).is(0, "Runs in at most 3 rounds, 10m apart, until this holds:");
+}
+
+#[test]
+fn params_set_the_limit_and_the_pause() {
+    let repeat = "repeat: { until: { path: OUT/none }, at_most: '{{params.rounds}}', delay: '{{params.pause}}' }";
+    let params = "params: { rounds: { type: int }, pause: { type: duration } }";
+    let env = env(&format!(" [ {{ id: try, hosts: a, run: 'LOG {{{{index}}}}', {repeat} }} ]\n{params}"));
+    env.refloat(&[&RUN[..], &["-p", "rounds=2", "-p", "pause=1ms"]].concat()).is(1, "after 2 rounds");
+    assert_eq!(log(&env), "0 1");
 }

@@ -102,7 +102,9 @@ impl Check<'_> {
         let question = self.run.gates().question(self.at, gate, step, Holes::Anywhere);
         let question = question.map_err(|why| super::stop(why.to_string()))?;
         self.run.progress.silent.lock().clear();
-        self.at.scope.foresee(&step.id.value, "");
+        for host in hosts.iter().map(String::as_str).chain([""]) {
+            self.at.scope.foresee(&step.id.value, host);
+        }
         if let Some(judgements) = opened {
             self.run.guards().write_judgements(&step.path, &judgements).await?;
             if gate.approvers.is_none() && self.gate_decided_by(&step.done_when, hosts).is_none() {

@@ -514,9 +514,7 @@ fn a_check_does_not_wait_for_what_an_earlier_step_brings_about() {
 
 #[test]
 fn an_outage_that_is_only_required_is_named_a_symptom() {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
-    let address = listener.local_addr().expect("an address");
-    let gone = format!("{{ id: gone, require: {{ down: {{ hosts: a, ports: [ '{address}' ] }} }} }}");
+    let gone = "{ id: gone, require: { no_quorum: { hosts: a, of: a } } }";
     for (before, hinted) in [("", true), ("{ id: sick, symptom: { that: 'true' } }, ", false)] {
         let env = crate::support::local_run::LocalRun::with(&format!(" [ {before}{gone} ]"));
         let checked = env.refloat(&["check", "book.yaml", "-i", "inventory.yaml"]);
