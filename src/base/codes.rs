@@ -163,6 +163,7 @@ pub const CODES: &[Code] = &[
     error("same-variant", "two variants of a drill, or two cases of a test, have the same name"),
     error("script", "a script cannot be run"),
     error("secret-default", "a secret is written in the runbook"),
+    error("secret-in-drill", "a drill passes a secret to a place that would show or store it"),
     error("secret-in-command", "a secret is in a command line, where other users of the host can read it"),
     warning("secret-shown", "a step that reads a secret is not `sensitive`"),
     error("shell-syntax", "a shell command has a syntax error"),

@@ -56,11 +56,7 @@ fn barred(host: &HostAddr) -> Option<String> {
 
 /// What labs need to know of this machine.
 pub fn machine() -> Machine {
-    Machine {
-        path: controller::path(),
-        cache: controller::cache().unwrap_or_else(|| "/.cache/refloat".into()),
-        consul: controller::var("REFLOAT_CONSUL").map(PathBuf::from),
-    }
+    Machine { path: controller::path(), cache: controller::cache().unwrap_or_else(|| "/.cache/refloat".into()) }
 }
 
 /// The variable that shows every event of a run, as `-v` does, but leaves the log as it is.

@@ -15,6 +15,12 @@ pub fn var(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
 
+/// All variables that are set and not empty.
+pub fn vars() -> impl Iterator<Item = (String, String)> {
+    let all = std::env::vars_os().filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
+    all.filter(|(_, value)| !value.is_empty())
+}
+
 /// The user's home: `HOME`, else the one of the user database, as ssh has it. A systemd unit may set no `HOME`.
 #[must_use]
 pub fn home() -> Option<PathBuf> {

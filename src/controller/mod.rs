@@ -9,4 +9,6 @@ pub mod trust;
 
 mod env;
 
-pub use env::{SERVED_FOR, cache, home, local_link, name, operator, path, served_for, ssh_options, user_state, var};
+pub use env::{
+    SERVED_FOR, cache, home, local_link, name, operator, path, served_for, ssh_options, user_state, var, vars,
+};

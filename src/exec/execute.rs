@@ -56,6 +56,7 @@ pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
         run.hosts.links.clear();
         Ok(run.detached())
     });
+    run.hook.ended(&at.scope);
     let changed = run.has_changed_hosts();
     let claims = match &ended {
         Err(_) => Claims::Keep,

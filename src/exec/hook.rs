@@ -2,6 +2,7 @@
 //! then. A seam; whoever has nothing to do there is [`Idle`].
 
 use crate::base::BoxFuture;
+use crate::plan::RunScope;
 
 /// Awaited at the boundaries of each step and each group, in the order of the run.
 pub trait Hook: Send + Sync {
@@ -9,6 +10,8 @@ pub trait Hook: Send + Sync {
     fn before<'a>(&'a self, step: &'a str) -> BoxFuture<'a, ()>;
     /// After a step was closed, however it ended.
     fn after<'a>(&'a self, step: &'a str) -> BoxFuture<'a, ()>;
+    /// After the last step, with all that the steps have found.
+    fn ended(&self, _scope: &RunScope) {}
 }
 
 /// Nobody.

@@ -7,12 +7,11 @@ use indexmap::IndexMap;
 use serde_json::json;
 
 use crate::base::process;
+use crate::text::yaml;
 
 use super::error::LabError;
 use super::files::{read, run, write};
 use super::record::{Endpoint, Record};
-use super::secure;
-use super::spec::Isolation;
 
 /// Keys for the operator and each host.
 pub(super) fn write_keys(dir: &Path, places: &[Endpoint]) -> Result<(), LabError> {
@@ -61,15 +60,13 @@ fn ssh_path(path: &Path) -> String {
 }
 
 /// The lab's inventory, in refloat's own form. Values are written as JSON, which YAML contains.
-pub(super) fn inventory(record: &Record, places: &[Endpoint]) -> String {
-    let spec = &record.spec;
+pub(super) fn inventory(record: &Record) -> Result<String, LabError> {
+    let (spec, places) = (&record.spec, &record.places);
     let manager = spec.class.name();
     let mut text = String::from("# Written by `refloat lab up`.\ninventory: lab\n");
-    if let Some(kit) = spec.kit.consul().filter(|_| record.mode != Isolation::Loopback) {
-        let _ = writeln!(text, "vars:\n  consul_log: {}", spec.class.log_of("consul"));
-        for (name, value) in secure::VARS.iter().filter(|_| kit.secure) {
-            let _ = writeln!(text, "  {name}: {value}");
-        }
+    let vars = spec.vars(record.mode)?;
+    if !vars.is_empty() {
+        text.push_str(&yaml::data(&json!({ "vars": vars })));
     }
     text.push_str("hosts:\n");
     let mut groups: IndexMap<&str, Vec<&str>> = IndexMap::new();
@@ -96,5 +93,5 @@ pub(super) fn inventory(record: &Record, places: &[Endpoint]) -> String {
     for (group, members) in groups {
         let _ = write!(text, "  {group}:\n    hosts: [{}]\n", members.join(", "));
     }
-    text
+    Ok(text)
 }

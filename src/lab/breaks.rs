@@ -5,14 +5,14 @@
 
 use super::error::LabError;
 use super::fault::Fault;
-use super::kit::Kit;
+use super::kit::Data;
 use super::power::{self, inside};
 use super::spec::Isolation;
 use super::timed::Limit;
 use super::{Lab, address, files};
 
 /// The file in the lab's folder that lists which host cannot reach which addresses.
-const WALLS: &str = "walls.list";
+pub(super) const WALLS: &str = "walls.list";
 
 pub(super) fn apply(lab: &Lab, fault: &Fault, cancelled: &dyn Fn() -> bool) -> Result<(), LabError> {
     if lab.mode() == Isolation::Loopback {
@@ -40,8 +40,8 @@ pub(super) fn apply(lab: &Lab, fault: &Fault, cancelled: &dyn Fn() -> bool) -> R
         Fault::Slow { host, millis, loss } => slow(lab, host, *millis, loss),
         Fault::KeepData { host } => data(lab, host, "keep"),
         Fault::StaleData { host } => {
-            let (_, service) = kit_data(lab)?;
-            match kill(lab, host, service, true) {
+            let Data { service, process, .. } = kit_data(lab)?;
+            match kill(lab, host, process.as_ref().unwrap_or(service), true) {
                 Ok(()) => data(lab, host, "back").and_then(|()| manage(lab, host, "start", service)),
                 Err(LabError::NoPower { .. } | LabError::NotRunning { .. }) => data(lab, host, "back"),
                 Err(error) => Err(error),
@@ -49,8 +49,10 @@ pub(super) fn apply(lab: &Lab, fault: &Fault, cancelled: &dyn Fn() -> bool) -> R
         }
         Fault::WipeData { host, path } => spoil(lab, host, path, "wipe"),
         Fault::DamageData { host, path } => spoil(lab, host, path, "damage"),
-        Fault::Run { host, command, timeout } => Limit::new(*timeout, cancelled).run(lab, host, command),
-        Fault::WaitUntil { host, command, timeout } => Limit::new(*timeout, cancelled).until(lab, host, command),
+        Fault::Run { host, command, timeout } => Limit::new(*timeout, cancelled).run(lab, host, command).map(drop),
+        Fault::WaitUntil { host, command, timeout } => {
+            Limit::new(*timeout, cancelled).until(lab, host, command).map(drop)
+        }
         Fault::Wait { time } => Limit::new(*time, cancelled).sleep(),
         Fault::FillDisk { host, path } => disk(lab, host, path, "full"),
         Fault::FreeDisk { host, path } => disk(lab, host, path, "free"),
@@ -132,18 +134,14 @@ fn without_netem(error: LabError) -> LabError {
     }
 }
 
-/// The data folder of the kit, and the service that writes there.
-fn kit_data(lab: &Lab) -> Result<(&'static str, &'static str), LabError> {
-    match lab.record.spec.kit {
-        Kit::Bare | Kit::Web => Err(LabError::Fault { why: "the kit of this lab has no data".to_owned() }),
-        Kit::Consul(_) => Ok(("/var/lib/consul", "consul")),
-    }
+fn kit_data(lab: &Lab) -> Result<&Data, LabError> {
+    lab.record.data.as_ref().ok_or_else(|| LabError::Fault { why: "the kit of this lab has no `data`".to_owned() })
 }
 
 fn data(lab: &Lab, host: &str, what: &str) -> Result<(), LabError> {
     lab.place(host)?;
-    let (folder, service) = kit_data(lab)?;
-    lab.script("data.sh", &[host, folder, service, what]).map(drop)
+    let Data { path, service, process } = kit_data(lab)?;
+    lab.script("data.sh", &[host, path, process.as_ref().unwrap_or(service), what]).map(drop)
 }
 
 fn disk(lab: &Lab, host: &str, path: &str, what: &str) -> Result<(), LabError> {

@@ -121,45 +121,24 @@ pub enum LabError {
     /// The thread that causes faults has died.
     #[error(transparent)]
     Thread(#[from] tokio::task::JoinError),
-    /// Consul cannot be found or fetched.
-    #[error("cannot get Consul for the lab")]
-    Consul(#[from] ConsulError),
-}
-
-/// Why there is no Consul.
-#[derive(Debug, thiserror::Error)]
-pub enum ConsulError {
-    /// `REFLOAT_CONSUL` is not a program.
-    #[error("REFLOAT_CONSUL is {}, which is not a program", .0.display())]
-    NotAProgram(PathBuf),
-    /// No apt.
-    #[error(
-        "`consul` is not in PATH, and this machine has no apt to fetch it; set REFLOAT_CONSUL to Consul 1.8 or newer"
-    )]
-    NoApt,
-    /// apt has no source with a mirror of Debian.
-    #[error("`consul` is not in PATH, and apt has no source for it; set REFLOAT_CONSUL to Consul 1.8 or newer")]
-    NoSource,
-    /// apt failed.
-    #[error(
-        "`consul` is not in PATH, and apt cannot fetch it from {release} ({what}: {said}); set REFLOAT_CONSUL to Consul 1.8 or newer"
-    )]
-    Fetch {
-        /// The release that has it.
-        release: &'static str,
-        /// The step that failed.
-        what: &'static str,
-        /// Its error output.
-        said: String,
+    /// A text or a command of the kit failed.
+    #[error("kit {kit}: {why}")]
+    Kit {
+        /// Its name.
+        kit: String,
+        /// What failed.
+        why: String,
     },
-    /// The cache cannot be used.
-    #[error("{}", path.display())]
-    Cache {
-        /// Which path.
-        path: PathBuf,
-        /// Why.
-        #[source]
-        source: std::io::Error,
+    /// Others could have changed the kit.
+    #[error(transparent)]
+    Untrusted(#[from] crate::controller::trust::Untrusted),
+    /// A drill cannot use this running lab.
+    #[error("this drill cannot use the lab in {}: {why}", dir.display())]
+    Unfit {
+        /// The lab's folder.
+        dir: PathBuf,
+        /// Why, and what to do.
+        why: String,
     },
 }
 
@@ -169,9 +148,16 @@ pub enum Missing {
     /// A program.
     Program {
         /// Its name.
-        program: &'static str,
+        program: String,
         /// The Debian package that brings it.
-        package: &'static str,
+        package: String,
+    },
+    /// A program that no package brings.
+    Unpackaged {
+        /// Its name.
+        program: String,
+        /// How to get it.
+        help: String,
     },
     /// Namespaces are not allowed.
     Namespaces {
@@ -194,13 +180,13 @@ fn sentence(missing: &[Missing]) -> String {
 
 /// The Debian packages that bring the programs that are missing, each once.
 #[must_use]
-pub fn packages(missing: &[Missing]) -> Vec<&'static str> {
+pub fn packages(missing: &[Missing]) -> Vec<String> {
     let mut packages = Vec::new();
     for one in missing {
         if let Missing::Program { package, .. } = one
             && !packages.contains(package)
         {
-            packages.push(*package);
+            packages.push(package.clone());
         }
     }
     packages
@@ -210,7 +196,8 @@ pub fn packages(missing: &[Missing]) -> Vec<&'static str> {
 #[must_use]
 pub fn words(missing: &[Missing]) -> String {
     let word = |one: &Missing| match one {
-        Missing::Program { program, .. } => (*program).to_owned(),
+        Missing::Program { program, .. } => program.clone(),
+        Missing::Unpackaged { program, help } => format!("{program} ({help})"),
         Missing::Namespaces { said } => format!(
             "namespaces, which are forbidden ({said}): allow them (kernel.unprivileged_userns_clone=1, \
              user.max_user_namespaces, no seccomp ban), be root, or use --loopback"
@@ -228,9 +215,9 @@ mod tests {
     #[test]
     fn missing_packages_are_one_line_of_apt() {
         let missing = [
-            Missing::Program { program: "sshd", package: "openssh-server" },
-            Missing::Program { program: "sv", package: "runit" },
-            Missing::Program { program: "svlogd", package: "runit" },
+            Missing::Program { program: "sshd".into(), package: "openssh-server".into() },
+            Missing::Program { program: "sv".into(), package: "runit".into() },
+            Missing::Program { program: "svlogd".into(), package: "runit".into() },
         ];
         assert_eq!(sentence(&missing), "sshd, sv, svlogd; to install it: apt-get install openssh-server runit");
     }

@@ -173,7 +173,7 @@ impl Fault {
         Self::Run { host: host.to_owned(), command: command.to_owned(), timeout: Self::TIMEOUT }
     }
 
-    /// Reads a fault from words, as in `refloat lab break power-off consul-1`.
+    /// Reads a fault from words, as in `refloat lab break power-off db-1`.
     pub fn parse<S: AsRef<str>>(words: &[S]) -> Result<Self, LabError> {
         let words: Vec<&str> = words.iter().map(AsRef::as_ref).collect();
         let own = |s: &str| s.to_owned();
@@ -311,9 +311,9 @@ mod tests {
 
     #[test]
     fn a_kill_may_be_for_good() {
-        let kill = |keep_down| Fault::Kill { host: "a".into(), process: "consul".into(), keep_down };
-        assert_eq!(parse("kill a consul"), Ok(kill(false)));
-        assert_eq!(parse("kill a consul keep-down"), Ok(kill(true)));
+        let kill = |keep_down| Fault::Kill { host: "a".into(), process: "db".into(), keep_down };
+        assert_eq!(parse("kill a db"), Ok(kill(false)));
+        assert_eq!(parse("kill a db keep-down"), Ok(kill(true)));
     }
 
     #[test]

@@ -65,7 +65,7 @@ pub(super) fn start(lab: &Lab) -> Result<(), LabError> {
     }
     let mut command = process::blocking("setsid");
     command.args(["--fork", "bash"]).arg(dir.join("script/loopback.sh")).arg(&record.id);
-    up::environment(&mut command, dir, record, None);
+    up::environment(&mut command, dir, record);
     command.stdout(std::process::Stdio::null()).stderr(std::process::Stdio::null());
     files::run(&mut command)?;
     let up = || dir.join("state").exists();
@@ -158,9 +158,9 @@ mod tests {
 
     #[test]
     fn two_labs_get_different_addresses() {
-        let first = places(&Spec::consul(2)).unwrap();
+        let first = places(&Spec::numbered("node", 2, "nodes")).unwrap();
         let _taken = TcpListener::bind((first[1].address, PORT)).unwrap();
-        let second = places(&Spec::consul(2)).unwrap();
+        let second = places(&Spec::numbered("node", 2, "nodes")).unwrap();
         assert_ne!(first[0].address, second[0].address);
         assert_eq!(second[1].address.octets()[3], 12);
     }

@@ -6,8 +6,8 @@
 //!
 //! ```text
 //! outer (net, mount, pid, for an ordinary user also user)      br0 10.66.0.1, disks of all hosts
-//! ├── consul-1 (net, mount, pid, uts, ipc; systemd: cgroup)    eth0 10.66.0.11, /usr of this machine read-only
-//! └── consul-2 ...                                             PID 1: runsvdir or systemd
+//! ├── db-1 (net, mount, pid, uts, ipc; systemd: cgroup)        eth0 10.66.0.11, /usr of this machine read-only
+//! └── db-2 ...                                                 PID 1: runsvdir or systemd
 //! ```
 //!
 //! refloat itself runs inside the outer network namespace ([`Lab::enter`]), so `ssh_config` needs no proxy.
@@ -24,7 +24,7 @@ mod access;
 mod address;
 mod answers;
 mod breaks;
-mod consul;
+mod class;
 pub mod drill;
 mod error;
 mod fault;
@@ -32,19 +32,19 @@ mod files;
 pub mod job_labs;
 mod kit;
 mod loopback;
+mod names;
 mod needs;
 mod power;
 pub mod random;
 mod record;
-mod secure;
 mod seed;
 pub mod sim;
 mod spec;
+mod stored;
 pub mod test;
 mod timed;
 mod times;
 mod up;
-mod web;
 
 use std::path::{Path, PathBuf};
 use std::process::Output;
@@ -52,11 +52,10 @@ use std::time::Duration;
 
 use crate::base::process;
 
-pub use consul::{Machine, obtain as obtain_consul, origin as origin_of_consul};
-pub use error::{ConsulError, LabError, Missing, packages, words as missing_words};
+pub use error::{LabError, Missing, packages, words as missing_words};
 pub use fault::{Fault, USAGE as FAULT_USAGE};
-pub use kit::{ConsulKit, Kit};
-pub use needs::{best_mode, is_root, needs, programs};
+pub use kit::{Kit, Machine, schema as kit_schema};
+pub use needs::{best_mode, is_root, needs};
 pub use record::Endpoint;
 pub use spec::{Class, HostSpec, Isolation, Spec};
 
@@ -70,7 +69,7 @@ pub struct Lab {
 }
 
 impl Lab {
-    /// Starts a lab in a folder, and waits until its hosts answer and its Consul servers have a leader.
+    /// Starts a lab in a folder, and waits until its hosts answer and its kit is set up.
     ///
     /// `progress` gets a few words on each phase. A lab that fails to start is removed.
     pub fn up(dir: &Path, spec: Spec, machine: &Machine, progress: &mut dyn FnMut(&str)) -> Result<Self, LabError> {
@@ -148,10 +147,9 @@ impl Lab {
         words
     }
 
-    /// Variables for programs inside its network: for a secure kit, the tokens of its API.
-    pub fn env(&self) -> Result<Vec<(&'static str, String)>, LabError> {
-        let names = self.record.spec.kit.variables().iter().filter(|_| self.record.mode != Isolation::Loopback);
-        names.map(|name| Ok((*name, secure::variable(&self.dir, name)?))).collect()
+    /// Variables for programs inside its network, from its kit: the tokens of an API, for example.
+    pub fn env(&self) -> Result<Vec<(String, String)>, LabError> {
+        kit::Made::read(&self.dir).map(|made| made.env)
     }
 
     /// The lab's folder.
@@ -182,6 +180,11 @@ impl Lab {
     #[must_use]
     pub fn mode(&self) -> Isolation {
         self.record.mode
+    }
+
+    /// Whether a partition separates some of its hosts.
+    fn is_partitioned(&self) -> bool {
+        self.dir.join(breaks::WALLS).metadata().is_ok_and(|list| list.len() > 0)
     }
 
     /// The process whose death ends the lab.
@@ -251,7 +254,7 @@ impl Lab {
         };
         let mut command = process::blocking(program);
         command.args(rest).arg("bash").arg(self.dir.join("script").join(name)).args(args);
-        up::environment(&mut command, &self.dir, &self.record, None);
+        up::environment(&mut command, &self.dir, &self.record);
         files::run(&mut command).map_err(|error| match error {
             LabError::Program { stderr, .. } => LabError::Program { program: name.to_owned(), stderr },
             other => other,

@@ -44,7 +44,7 @@ pub fn needs(path: &OsStr, mode: Isolation, class: Class) -> Vec<Missing> {
     }
     if class == Class::Systemd {
         if !std::path::Path::new("/usr/lib/systemd/systemd").exists() {
-            missing.push(Missing::Program { program: "systemd", package: "systemd" });
+            missing.push(Missing::Program { program: "systemd".to_owned(), package: "systemd".to_owned() });
         }
         if mode != Isolation::Root {
             missing.push(Missing::Root);
@@ -60,11 +60,12 @@ pub fn needs(path: &OsStr, mode: Isolation, class: Class) -> Vec<Missing> {
 }
 
 /// Which of these programs are missing; with each goes the Debian package that brings it.
-#[must_use]
-pub fn programs(path: &OsStr, wanted: &[(&'static str, &'static str)]) -> Vec<Missing> {
+fn programs(path: &OsStr, wanted: &[(&str, &str)]) -> Vec<Missing> {
     let path = with_sbin(path);
     let missing = wanted.iter().filter(|(program, _)| process::find(program, &path).is_none());
-    missing.map(|&(program, package)| Missing::Program { program, package }).collect()
+    missing
+        .map(|&(program, package)| Missing::Program { program: program.to_owned(), package: package.to_owned() })
+        .collect()
 }
 
 /// The best mode that this machine allows this user. A root without rights may still make what every user may.

@@ -14,6 +14,7 @@ use crate::base::ids::RunId;
 
 use super::error::LabError;
 use super::files::{self, at};
+use super::kit::Data;
 use super::spec::{Isolation, Spec};
 
 /// The address of a host for connections. On loopback it differs from the specification.
@@ -47,15 +48,22 @@ pub(super) struct Record {
     pub user: String,
     /// The present addresses of its hosts.
     pub places: Vec<Endpoint>,
+    /// The name and the digest of its kit.
+    #[serde(default)]
+    pub kit: (String, String),
+    /// The data of its kit.
+    #[serde(default)]
+    pub data: Option<Data>,
 }
 
 impl Record {
-    pub(super) fn path(dir: &Path) -> PathBuf {
-        dir.join("lab.json")
+    pub(super) fn new(spec: Spec, mode: Isolation, user: String, places: Vec<Endpoint>) -> Self {
+        let (kit, data) = ((spec.kit.name().to_owned(), spec.kit.digest.clone()), spec.kit.data().cloned());
+        Self { id: format!("refloat-lab-{}", RunId::generate()), spec, mode, user, places, kit, data }
     }
 
-    pub(super) fn new_id() -> String {
-        format!("refloat-lab-{}", RunId::generate())
+    pub(super) fn path(dir: &Path) -> PathBuf {
+        dir.join("lab.json")
     }
 
     pub(super) fn load(dir: &Path) -> Result<Option<Self>, LabError> {

@@ -9,15 +9,17 @@ use std::net::Ipv4Addr;
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
+pub use super::class::Class;
 use super::error::LabError;
-use super::kit::{BALANCER_GROUP, CONSUL_GROUP, ConsulKit, Kit, WEB_GROUP};
+use super::kit::Kit;
 
 /// A lab to start.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Spec {
     /// Its hosts, in one /16 network. The first address is that of the operator.
     pub hosts: Vec<HostSpec>,
-    /// What runs on them beside sshd.
+    /// What runs on them beside sshd. It is only needed for the start, and a lab's record does not have it.
+    #[serde(skip)]
     pub kit: Kit,
     /// Their service manager.
     pub class: Class,
@@ -40,34 +42,6 @@ pub struct HostSpec {
     pub vars: IndexMap<String, serde_json::Value>,
 }
 
-/// The service manager of the hosts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Class {
-    /// runit: `sv`, logs under `/var/log`.
-    Runit,
-    /// systemd as PID 1 of each host: `systemctl`, the journal. Only root can make such hosts.
-    Systemd,
-}
-
-impl Class {
-    /// Its name in the inventory.
-    pub(super) fn name(self) -> &'static str {
-        match self {
-            Self::Runit => "runit",
-            Self::Systemd => "systemd",
-        }
-    }
-
-    /// Where the log of a service is, as `watch` names it.
-    pub(super) fn log_of(self, service: &str) -> String {
-        match self {
-            Self::Runit => format!("/var/log/{service}/current"),
-            Self::Systemd => format!("journal:{service}.service"),
-        }
-    }
-}
-
 /// How the hosts are isolated from this machine and from each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -87,7 +61,7 @@ impl Isolation {
         match self {
             Self::Root => &[],
             Self::User => &[
-                "hosts have one user: `ops` and `consul` are the same",
+                "hosts have one user: `ops` and the users of the kit are the same",
                 "sudo is a stand-in: it runs commands as that user",
                 "no systemd hosts",
             ],
@@ -114,67 +88,51 @@ pub struct Disk {
 pub const MOST: usize = 600;
 
 /// How many hosts share the first three numbers of their addresses.
-const ROW: u16 = 200;
+const ROW: usize = 200;
 
 impl Spec {
-    /// `n` Consul servers `consul-1..n` from 10.66.0.11 on, as `refloat lab up N` starts them.
-    #[must_use]
-    pub fn consul(n: u16) -> Self {
-        Self::of(Kit::Consul(ConsulKit::default()), n)
-    }
-
-    /// The lab of `refloat lab up N --kit NAME`. It has the hosts of [`Spec::consul`], except with the kit `web`: then
-    /// `n` web hosts from `web-01` on, and two load balancers `lb-1` and `lb-2`.
+    /// The lab of `refloat lab up N --kit NAME`: the hosts of the kit's groups, from 10.66.0.11 on.
     #[must_use]
     pub fn of(kit: Kit, n: u16) -> Self {
-        if kit != Kit::Web {
-            return Self { kit, ..Self::numbered("consul", n, CONSUL_GROUP) };
-        }
-        let mut spec = Self { kit, ..Self::numbered("web", n.saturating_add(2), WEB_GROUP) };
-        for (i, host) in (1..).zip(&mut spec.hosts) {
-            if i > usize::from(n) {
-                host.name = format!("lb-{}", i - usize::from(n));
-                host.groups = vec![BALANCER_GROUP.to_owned()];
-            } else {
-                host.name = format!("web-{i:02}");
-            }
-        }
-        spec
+        Self::with_hosts(kit.hosts(n), kit)
+    }
+
+    /// The same for a built-in kit.
+    #[must_use]
+    pub fn built_in(kit: &str, n: u16) -> Self {
+        Self::of(Kit::built_in(kit), n)
     }
 
     /// The lab of `refloat lab up N --group GROUP`: the hosts are named after their group.
-    pub fn grouped(kit: &Kit, n: u16, group: &str) -> Result<Self, LabError> {
-        if *kit != Kit::Bare {
-            return Err(LabError::Spec { why: "only hosts of the kit `bare` can have another group".to_owned() });
+    pub fn grouped(kit: Kit, n: u16, group: &str) -> Result<Self, LabError> {
+        if let Some(own) = kit.named_groups().next() {
+            let (name, own) = (kit.name(), &own.value);
+            return Err(LabError::Spec { why: format!("the kit `{name}` is for the group {own}; leave out --group") });
         }
-        Ok(Self::numbered(&group.replace('_', "-"), n, group))
+        Ok(Self { kit, ..Self::numbered(&group.replace('_', "-"), n, group) })
     }
 
-    /// `n` hosts `prefix-1..n` from 10.66.0.11 on, in one group, without a kit.
+    /// `n` hosts `prefix-1..n` in one group, with the kit `bare`.
     #[must_use]
     pub fn numbered(prefix: &str, n: u16, group: &str) -> Self {
-        let byte = |n: u16| u8::try_from(n).unwrap_or(u8::MAX);
-        let host = |i: u16| HostSpec {
-            name: format!("{prefix}-{i}"),
-            address: Ipv4Addr::new(10, 66, byte((i - 1) / ROW), byte(11 + (i - 1) % ROW)),
-            groups: vec![group.to_owned()],
+        Self::with_hosts((1..=n).map(|i| (format!("{prefix}-{i}"), group.to_owned())).collect(), Kit::built_in("bare"))
+    }
+
+    /// Hosts with these names and groups.
+    fn with_hosts(hosts: Vec<(String, String)>, kit: Kit) -> Self {
+        let byte = |n: usize| u8::try_from(n).unwrap_or(u8::MAX);
+        let host = |(i, (name, group))| HostSpec {
+            name,
+            address: Ipv4Addr::new(10, 66, byte(i / ROW), byte(11 + i % ROW)),
+            groups: vec![group],
             vars: IndexMap::new(),
         };
         Self {
-            hosts: (1..=n).map(host).collect(),
-            kit: Kit::Bare,
+            hosts: hosts.into_iter().enumerate().map(host).collect(),
+            kit,
             class: Class::Runit,
             mode: None,
             disks: vec![Disk { path: "/var/lib".to_owned(), mib: 512 }],
-        }
-    }
-
-    /// The hosts that run Consul.
-    #[must_use]
-    pub fn consul_servers(&self) -> Vec<&HostSpec> {
-        match self.kit {
-            Kit::Bare | Kit::Web => Vec::new(),
-            Kit::Consul(_) => self.hosts.iter().filter(|h| h.groups.iter().any(|g| g == CONSUL_GROUP)).collect(),
         }
     }
 
@@ -193,11 +151,29 @@ impl Spec {
 
     /// Checks the specification.
     pub fn check(&self) -> Result<(), LabError> {
+        self.check_hosts()?;
+        let (kit, refuse) = (self.kit.name(), |why: String| Err(LabError::Spec { why }));
+        let is_empty = |group: &&str| !self.hosts.iter().flat_map(|host| &host.groups).any(|own| own == group);
+        if let Some(group) = self.kit.required_groups().find(is_empty) {
+            return refuse(format!("the kit `{kit}` needs hosts in the group {group}"));
+        }
+        if let Some(only) = self.kit.manager().filter(|only| *only != self.class) {
+            let how = if only == Class::Systemd { "; add --systemd, or in a drill `systemd: true`" } else { "" };
+            return refuse(format!("the kit `{kit}` supports only {} hosts{how}", only.name()));
+        }
+        if self.class == Class::Systemd && matches!(self.mode, Some(Isolation::User | Isolation::Loopback)) {
+            return refuse("systemd hosts need root and namespaces".to_owned());
+        }
+        Ok(())
+    }
+
+    /// Checks its hosts and their disks.
+    pub(super) fn check_hosts(&self) -> Result<(), LabError> {
         let refuse = |why: String| Err(LabError::Spec { why });
         if self.hosts.is_empty() || self.hosts.len() > MOST {
             return refuse(format!("a lab can have 1 to {MOST} hosts, not {}", self.hosts.len()));
         }
-        if self.mode == Some(Isolation::Loopback) && self.hosts.len() > usize::from(ROW) {
+        if self.mode == Some(Isolation::Loopback) && self.hosts.len() > ROW {
             return refuse(format!("a lab without namespaces can have 1 to {ROW} hosts, not {}", self.hosts.len()));
         }
         let mut names = BTreeSet::new();
@@ -221,20 +197,6 @@ impl Spec {
             if !plain || !disk.path.starts_with("/var/") || disk.path.contains("..") || disk.mib == 0 {
                 return refuse(format!("`{}` cannot be a disk; use a folder below /var, with a size", disk.path));
             }
-        }
-        if let Kit::Consul(kit) = &self.kit {
-            if self.consul_servers().is_empty() {
-                return refuse(format!("a Consul kit needs hosts in the group {CONSUL_GROUP}"));
-            }
-            if !matches!(kit.raft_protocol, 2 | 3) || !(1..=10).contains(&kit.raft_multiplier) {
-                return refuse("raft_protocol must be 2 or 3, and raft_multiplier 1 to 10".to_owned());
-            }
-        }
-        if self.kit == Kit::Web && self.class == Class::Systemd {
-            return refuse("the web kit supports only runit hosts".to_owned());
-        }
-        if self.class == Class::Systemd && matches!(self.mode, Some(Isolation::User | Isolation::Loopback)) {
-            return refuse("systemd hosts need root and namespaces".to_owned());
         }
         Ok(())
     }
@@ -260,22 +222,23 @@ mod tests {
 
     #[test]
     fn the_default_lab_is_fine() {
-        let spec = Spec::consul(5);
+        let spec = Spec::built_in("consul", 5);
         assert_eq!(why(&spec), "fine");
         assert_eq!(spec.hosts[4].address.to_string(), "10.66.0.15");
         assert_eq!(spec.gateway().to_string(), "10.66.0.1");
-        assert_eq!(spec.consul_servers().len(), 5);
+        let names: Vec<String> = Spec::built_in("web", 1).hosts.into_iter().map(|host| host.name).collect();
+        assert_eq!(names, ["web-01", "lb-1", "lb-2"]);
     }
 
     #[test]
     fn bare_hosts_are_named_after_their_group() {
-        let spec = Spec::grouped(&Kit::Bare, 2, "redis_cache").unwrap();
+        let spec = Spec::grouped(Kit::built_in("bare"), 2, "redis_cache").unwrap();
         assert_eq!(why(&spec), "fine");
         assert_eq!(
             (spec.hosts[1].name.as_str(), &spec.hosts[1].groups),
             ("redis-cache-2", &vec!["redis_cache".into()])
         );
-        assert!(Spec::grouped(&Kit::Web, 2, "redis").is_err());
+        assert!(Spec::grouped(Kit::built_in("web"), 2, "redis").is_err());
     }
 
     #[test]
@@ -293,7 +256,7 @@ mod tests {
             (|s| (s.class, s.mode) = (Class::Systemd, Some(Isolation::User)), "need root"),
         ];
         for (damage, expected) in broken {
-            let mut spec = Spec::consul(3);
+            let mut spec = Spec::built_in("consul", 3);
             damage(&mut spec);
             assert!(why(&spec).contains(expected), "{} should say {expected}", why(&spec));
         }

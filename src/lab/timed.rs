@@ -1,5 +1,6 @@
-//! Faults that take time: commands and waits. Each ends at its time limit, or when it is cancelled.
+//! Commands and waits of faults and kits. Each ends at its time limit, or when it is cancelled.
 
+use std::fs::File;
 use std::io::{Read as _, Seek as _};
 use std::process::Stdio;
 use std::time::Duration;
@@ -7,7 +8,7 @@ use std::time::Duration;
 use crate::base::clock::{Clock as _, SystemClock};
 
 use super::error::LabError;
-use super::{Lab, files, power};
+use super::{Lab, files, power, up};
 
 const RUN: &str = include_str!("assets/run.sh");
 
@@ -21,11 +22,18 @@ pub(super) struct Limit<'a> {
     clock: SystemClock,
     time: Duration,
     cancelled: &'a dyn Fn() -> bool,
+    /// Whether the output of commands is read.
+    output: bool,
 }
 
 impl<'a> Limit<'a> {
     pub(super) fn new(time: Duration, cancelled: &'a dyn Fn() -> bool) -> Self {
-        Self { clock: SystemClock::default(), time, cancelled }
+        Self { clock: SystemClock::default(), time, cancelled, output: false }
+    }
+
+    /// Commands return their output, and not an empty text.
+    pub(super) fn with_output(self) -> Self {
+        Self { output: true, ..self }
     }
 
     /// Waits for a condition. False if the time is over first.
@@ -52,28 +60,45 @@ impl<'a> Limit<'a> {
     }
 
     /// Runs a bash command on a host. What it leaves running in the background stays, unless it is late.
-    pub(super) fn run(&self, lab: &Lab, host: &str, script: &str) -> Result<(), LabError> {
+    pub(super) fn run(&self, lab: &Lab, host: &str, script: &str) -> Result<String, LabError> {
+        let mut command = power::command_on(lab, host, &[])?;
+        command.env("PATH", format!("/opt/lab/bin:{}", up::PATH));
+        self.run_by(command, host, script)
+    }
+
+    /// The same by a program that runs its arguments on a host.
+    pub(super) fn run_by(
+        &self,
+        mut command: std::process::Command,
+        host: &str,
+        script: &str,
+    ) -> Result<String, LabError> {
         let failed = |stderr: String| LabError::Program { program: format!("the command on {host}"), stderr };
         let broken = |error: std::io::Error| failed(error.to_string());
         // a pipe would stay open for as long as a daemon that the command starts
-        let mut errors = tempfile::tempfile().map_err(broken)?;
-        let mut command = power::command_on(lab, host, &["setsid", "--wait", "bash", "-c", RUN])?;
-        command.env("REFLOAT_LAB_COMMAND", script);
-        command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(errors.try_clone().map_err(broken)?);
+        let (mut output, mut errors) = (tempfile::tempfile().map_err(broken)?, tempfile::tempfile().map_err(broken)?);
+        let stdout = if self.output { output.try_clone().map_err(broken)?.into() } else { Stdio::null() };
+        command.args(["setsid", "--wait", "bash", "-c", RUN]).env("REFLOAT_LAB_COMMAND", script);
+        command.stdin(Stdio::piped()).stdout(stdout).stderr(errors.try_clone().map_err(broken)?);
         let mut child = command.spawn().map_err(broken)?;
         let in_time = self.allows(|| !matches!(child.try_wait(), Ok(None)));
         // closes the input, which kills a command that still runs
         let status = child.wait().map_err(broken)?;
-        let mut said = Vec::new();
-        errors.rewind().and_then(|()| errors.read_to_end(&mut said)).map_err(broken)?;
+        let read = |file: &mut File| {
+            let mut bytes = Vec::new();
+            file.rewind().and_then(|()| file.read_to_end(&mut bytes)).map(|_| bytes).map_err(broken)
+        };
         if !in_time? {
             return Err(self.late("a command", format!("it was killed on {host}")));
         }
-        if status.success() { Ok(()) } else { Err(failed(format!("{status}: {}", files::tail(&said)))) }
+        if !status.success() {
+            return Err(failed(format!("{status}: {}", files::tail(&read(&mut errors)?))));
+        }
+        Ok(String::from_utf8_lossy(&read(&mut output)?).into_owned())
     }
 
     /// Repeats a command until it succeeds.
-    pub(super) fn until(&self, lab: &Lab, host: &str, script: &str) -> Result<(), LabError> {
+    pub(super) fn until(&self, lab: &Lab, host: &str, script: &str) -> Result<String, LabError> {
         let mut last = None;
         loop {
             match self.run(lab, host, script) {

@@ -1,18 +1,16 @@
 //! Starts a lab. All decisions are made here; the scripts in `assets/` do the work that needs a process inside the lab.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::base::process;
 
-use super::consul::{self, Machine};
 use super::error::LabError;
 use super::files::{self, at};
-use super::kit::Kit;
+use super::kit::{self, Machine, Starter};
 use super::needs::{self, needs};
 use super::record::{self, Endpoint, Record, wait_for};
-use super::secure;
 use super::seed;
 use super::spec::{Class, Isolation, Spec};
 use super::{Lab, access, loopback};
@@ -29,8 +27,6 @@ const SCRIPTS: &[(&str, &str)] = &[
     ("data.sh", include_str!("assets/data.sh")),
     ("fill-disk.sh", include_str!("assets/fill-disk.sh")),
     ("wait-banner.sh", include_str!("assets/wait-banner.sh")),
-    ("wait-leader.sh", include_str!("assets/wait-leader.sh")),
-    ("agent-token.sh", include_str!("assets/agent-token.sh")),
 ];
 
 /// The search path of the lab's own scripts and hosts.
@@ -39,11 +35,10 @@ pub(super) const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin
 const OUTER: u64 = 60;
 /// The timeout for sshd on all hosts, in seconds.
 const BANNER: u64 = 60;
-/// The timeout for the first election, in seconds.
-const LEADER: u64 = 60;
 
 pub(super) fn up(dir: &Path, spec: Spec, machine: &Machine, progress: &mut dyn FnMut(&str)) -> Result<Lab, LabError> {
     spec.check()?;
+    spec.kit.check_owners()?;
     let dir = std::path::absolute(dir).map_err(at(dir))?;
     let mode = match (spec.mode, spec.class) {
         (Some(mode), _) => mode,
@@ -52,14 +47,13 @@ pub(super) fn up(dir: &Path, spec: Spec, machine: &Machine, progress: &mut dyn F
     };
     let mut missing = needs(&machine.path, mode, spec.class);
     if mode != Isolation::Loopback {
-        missing.extend(needs::programs(&machine.path, spec.kit.programs()));
+        missing.extend(spec.kit.missing(machine));
     }
     if !missing.is_empty() {
         return Err(LabError::Missing(missing));
     }
     make_way(&dir)?;
-    let kit = matches!(spec.kit, Kit::Consul(_)) && mode != Isolation::Loopback;
-    let consul = if kit { Some(consul::obtain(machine, progress)?) } else { None };
+    let programs = if mode == Isolation::Loopback { Vec::new() } else { spec.kit.obtain(machine, progress)? };
     for lost in mode.lost() {
         progress(&format!("note: {lost}"));
     }
@@ -69,10 +63,10 @@ pub(super) fn up(dir: &Path, spec: Spec, machine: &Machine, progress: &mut dyn F
         _ => Endpoint::of(&spec),
     };
     let user = if mode == Isolation::Loopback { loopback::login()? } else { "ops".to_owned() };
-    let record = Record { id: Record::new_id(), spec, mode, user, places };
+    let record = Record::new(spec, mode, user, places);
     record.store(&dir)?;
     let lab = Lab { dir, record };
-    let result = make(&lab, consul.as_deref(), progress);
+    let result = make(&lab, &programs, machine, progress);
     if result.is_err() {
         // the first error is the one that matters
         let _ = Lab::remove(&lab.dir);
@@ -92,7 +86,12 @@ fn make_way(dir: &Path) -> Result<(), LabError> {
     if empty { Ok(()) } else { Err(LabError::NotALab { dir: dir.to_owned() }) }
 }
 
-fn make(lab: &Lab, consul: Option<&Path>, progress: &mut dyn FnMut(&str)) -> Result<(), LabError> {
+fn make(
+    lab: &Lab,
+    programs: &[(String, PathBuf)],
+    machine: &Machine,
+    progress: &mut dyn FnMut(&str),
+) -> Result<(), LabError> {
     let (dir, record) = (&lab.dir, &lab.record);
     let spec = &record.spec;
     for folder in ["bin", "key", "run", "disk", "script"] {
@@ -100,43 +99,28 @@ fn make(lab: &Lab, consul: Option<&Path>, progress: &mut dyn FnMut(&str)) -> Res
     }
     access::write_keys(dir, &record.places)?;
     files::write(&dir.join("ssh_config"), 0o644, &access::ssh_config(dir, &record.places, &record.user))?;
-    files::write(&dir.join("inventory.yaml"), 0o644, &access::inventory(record, &record.places))?;
+    files::write(&dir.join("inventory.yaml"), 0o644, &access::inventory(record)?)?;
     for (name, text) in SCRIPTS {
         files::write(&dir.join("script").join(name), 0o644, text)?;
     }
     if record.mode == Isolation::Loopback {
         progress(&format!("starting {} sshd on loopback addresses", spec.hosts.len()));
         loopback::start(lab)?;
-    } else {
-        if let (Some(program), Some(kit)) = (consul, spec.kit.consul()) {
-            files::write(&dir.join("bin/consul"), 0o755, "")?;
-            files::write(&dir.join("bin/consul-admin"), 0o755, &secure::admin(kit))?;
-            if kit.secure {
-                secure::make(dir, program, &spec.consul_servers())?;
-            }
-        }
-        seed::write_seeds(dir, record)?;
-        progress(&format!("starting {} hosts", spec.hosts.len()));
-        start(lab, consul)?;
-        let names: Vec<&str> = spec.hosts.iter().map(|h| h.name.as_str()).collect();
-        lab.script("power-on.sh", &names)?;
+        progress("waiting for sshd");
+        return wait_banners(lab, &record.places);
     }
+    kit::provide(dir, &spec.kit, programs)?;
+    let mut starter = Starter::new(lab, spec, record.mode, machine);
+    starter.make_values(progress)?;
+    seed::write_seeds(dir, record)?;
+    kit::install(dir, &starter.texts)?;
+    progress(&format!("starting {} hosts", spec.hosts.len()));
+    start(lab)?;
+    let names: Vec<&str> = spec.hosts.iter().map(|h| h.name.as_str()).collect();
+    lab.script("power-on.sh", &names)?;
     progress("waiting for sshd");
     wait_banners(lab, &record.places)?;
-    if let (Kit::Consul(kit), true) = (&spec.kit, consul.is_some()) {
-        let servers = spec.consul_servers();
-        if kit.autostart && kit.bootstrap_expect.unwrap_or(servers.len()) <= servers.len() {
-            progress("waiting for a Consul leader");
-            let mut args = vec![LEADER.to_string()];
-            args.extend(servers.iter().map(|s| s.name.clone()));
-            let args: Vec<&str> = args.iter().map(String::as_str).collect();
-            lab.script("wait-leader.sh", &args).map_err(late("a Consul leader", LEADER))?;
-            if kit.secure {
-                lab.script("agent-token.sh", &args[..2]).map_err(late("the ACLs of Consul", LEADER))?;
-            }
-        }
-    }
-    Ok(())
+    starter.set_up(progress)
 }
 
 fn late(what: &'static str, seconds: u64) -> impl FnOnce(LabError) -> LabError {
@@ -147,7 +131,7 @@ fn late(what: &'static str, seconds: u64) -> impl FnOnce(LabError) -> LabError {
 }
 
 /// Starts the outer namespaces, detached from this process.
-fn start(lab: &Lab, consul: Option<&Path>) -> Result<(), LabError> {
+fn start(lab: &Lab) -> Result<(), LabError> {
     let (dir, record) = (&lab.dir, &lab.record);
     let mut command = process::blocking("setsid");
     command.args(["--fork", "bash"]).arg(dir.join("script/start.sh")).arg(dir).arg(&record.id);
@@ -155,7 +139,7 @@ fn start(lab: &Lab, consul: Option<&Path>) -> Result<(), LabError> {
     if record.mode == Isolation::User {
         command.args(["--user", "--map-root-user"]);
     }
-    environment(&mut command, dir, record, consul);
+    environment(&mut command, dir, record);
     command.stdout(std::process::Stdio::null()).stderr(std::process::Stdio::null());
     files::run(&mut command)?;
     let log = || files::tail(&fs::read(dir.join("outer.log")).unwrap_or_default());
@@ -195,7 +179,7 @@ fn with_log(lab: &Lab, mut error: LabError) -> LabError {
 }
 
 /// Sets the variables for the scripts.
-pub(super) fn environment(command: &mut std::process::Command, dir: &Path, record: &Record, consul: Option<&Path>) {
+pub(super) fn environment(command: &mut std::process::Command, dir: &Path, record: &Record) {
     let gateway = record.spec.gateway();
     let mode = match record.mode {
         Isolation::Root => "root",
@@ -209,7 +193,6 @@ pub(super) fn environment(command: &mut std::process::Command, dir: &Path, recor
         .env("REFLOAT_LAB_MODE", mode)
         .env("REFLOAT_LAB_GATEWAY", gateway.to_string())
         .env("REFLOAT_LAB_BRIDGE", format!("{gateway}/16"))
-        .env("REFLOAT_LAB_CONSUL", consul.unwrap_or(Path::new("")))
         .env("PATH", PATH)
         .env("LC_ALL", "C");
 }

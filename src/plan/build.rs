@@ -70,6 +70,7 @@ pub fn build(
         files: templates.files.clone(),
         stored,
         digest,
+        of_drill: IndexMap::new(),
         redactors: Mutex::default(),
     })
 }

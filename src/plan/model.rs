@@ -44,6 +44,8 @@ pub struct Plan {
     pub parts: IndexMap<String, IndexMap<String, Value>>,
     /// The vars that come from elsewhere than the inventory, by the name of their runbook and their own.
     pub vars: IndexMap<(String, String), Value>,
+    /// What a drill gives by name: only its own steps read it, and all runs mask its secrets. It is not stored.
+    pub of_drill: IndexMap<String, Value>,
     /// The static targets, params of type host(s) among them.
     pub targets: IndexMap<String, Vec<HostName>>,
     /// The hosts that steps may be about.

@@ -102,6 +102,7 @@ pub fn restore(
         files,
         stored: bytes.to_vec(),
         digest,
+        of_drill: IndexMap::new(),
         redactors: Mutex::default(),
     })
 }

@@ -43,6 +43,9 @@ impl Plan {
             }
         };
         self.params.values().chain(self.parts.values().flat_map(IndexMap::values)).for_each(&mut learn);
+        self.of_drill
+            .values()
+            .for_each(|value| value.secrets(&mut |secret| learn(&Value::Secret(secret.clone().into()))));
         let mut scope = RunScope::offline_parts(self);
         let parts = self.runbook.parts().map(|(step, ..)| step.path.as_str());
         for part in std::iter::once("").chain(parts) {

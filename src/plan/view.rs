@@ -182,6 +182,7 @@ impl Scope for View<'_> {
             "outputs" => Ok(self.output(self.host, &path[1..])),
             "outcomes" => Ok(Read::new(self.scope.read_outcome(name, self.host), 2)),
             "targets" => self.target(&path[1..]),
+            _ if let Some(value) = self.scope.plan().of_drill.get(root) => Ok(Read::new(value.clone(), 1)),
             "result" | "item" | "index" => {
                 let value = match root {
                     "result" => self.result.clone(),

@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use indexmap::IndexMap;
+
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::inventory::Inventory;
 use crate::text::{self, Sp, built_in};
@@ -12,6 +14,8 @@ const CONFIG: &str = "refloat.yaml";
 const SERVER: &str = "serve.yaml";
 /// How the file of a part ends.
 const PART: &str = ".part.yaml";
+/// The file of a kit, in its folder.
+const KIT: &str = "kit.yaml";
 /// Keys that only the settings of the server have.
 const SERVER_KEYS: [&str; 7] = ["inventories:", "runbooks:", "schedules:", "listen:", "url:", "tls:", "roles:"];
 
@@ -26,6 +30,8 @@ pub enum FileKind {
     Test,
     /// Cases in a lab.
     Drill,
+    /// What the hosts of a lab run.
+    Kit,
     /// Hosts and groups.
     Inventory,
     /// The settings of the project.
@@ -53,9 +59,16 @@ impl FileKind {
         let keys = [
             ("test:", Self::Test),
             ("drill:", Self::Drill),
+            ("kit: ", Self::Kit),
             ("inventory:", Self::Inventory),
             ("source:", Self::Inventory),
         ];
+        if name == KIT
+            && path.ancestors().nth(2).is_some_and(|folder| folder.ends_with("kits"))
+            && !text.contains("runbook:")
+        {
+            return Self::Kit;
+        }
         let found = keys.into_iter().find(|(key, _)| text.lines().any(|line| line.starts_with(key)));
         // a runbook with mistakes must not pass for an inventory
         let has_key =
@@ -118,6 +131,14 @@ pub fn files_of(kind: FileKind, named: &[PathBuf], diags: &Diagnostics) -> Vec<P
 }
 
 fn walk(folder: &Path, files: &mut Vec<PathBuf>) {
+    let kit = folder.join(KIT);
+    // the other files of a kit are for its hosts
+    if kit.is_file()
+        && folder.parent().is_some_and(|above| above.ends_with("kits"))
+        && FileKind::of(&kit) == FileKind::Kit
+    {
+        return files.push(kit);
+    }
     let Ok(entries) = std::fs::read_dir(folder) else { return };
     let mut paths: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
     paths.sort();
@@ -184,6 +205,39 @@ pub(super) fn find_part(from: &Path, name: &Sp<String>, diags: &Diagnostics) -> 
             .help("the part `web/drain` is the file runbooks/web/drain.part.yaml; to run another runbook, write `use`");
     }
     found
+}
+
+/// The file of a built-in kit, there or not.
+#[must_use]
+pub fn built_in_kit(name: &str) -> PathBuf {
+    Path::new(built_in::ROOT).join("runbooks/kits").join(name).join(KIT)
+}
+
+/// Finds the kit that another file names: by name as a runbook is found, or by the path of its folder or file.
+#[must_use]
+pub fn find_kit(from: &Path, name: &str) -> Option<PathBuf> {
+    if !name.contains(['/', '.']) {
+        return nearest(from, |folder| kit_folders(folder).map(|kits| kits.join(name).join(KIT)).to_vec());
+    }
+    let path = from.parent().filter(|_| !built_in::is_below(from)).unwrap_or(Path::new("")).join(name);
+    [path.join(KIT), path].into_iter().find(|file| file.is_file())
+}
+
+/// The kits that a file can name, with their files.
+#[must_use]
+pub fn kits(from: &Path) -> IndexMap<String, PathBuf> {
+    let above = from.ancestors().skip(1).filter(|_| !built_in::is_below(from)).chain([Path::new("")]);
+    let own = above.flat_map(kit_folders).flat_map(std::fs::read_dir).flatten().flatten().map(|entry| entry.path());
+    let built_in = built_in::files().into_iter().filter(|file| file.ends_with(KIT));
+    let folders = own.chain(built_in.filter_map(|file| file.parent().map(Path::to_owned)));
+    let names = folders.filter_map(|folder| folder.file_name()?.to_str().map(str::to_owned));
+    let mut kits: IndexMap<_, _> = names.filter_map(|name| find_kit(from, &name).map(|file| (name, file))).collect();
+    kits.sort_keys();
+    kits
+}
+
+fn kit_folders(folder: &Path) -> [PathBuf; 2] {
+    [folder.join("kits"), folder.join("runbooks/kits")]
 }
 
 /// The first file that exists in the folders above another file, else the built-in one. From a built-in file, the

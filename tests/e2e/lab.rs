@@ -6,7 +6,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::Command;
 
-use refloat::lab::{Class, Fault, Isolation, Kit, Lab, LabError, Spec};
+use refloat::lab::{Class, Fault, Isolation, Lab, LabError, Spec};
 
 use crate::support::lab::{TestLab, consul, consul_program, machine, namespaces, sshd, systemd};
 use crate::support::{Capture as _, TestEnv, until};
@@ -91,7 +91,7 @@ fn as_an_ordinary_user() {
     drop(lab);
     traces.are_gone();
     if std::env::var_os("REFLOAT_CONSUL").is_some() {
-        let lab = TestLab::up(Spec::consul(3));
+        let lab = TestLab::up(Spec::built_in("consul", 3));
         assert_eq!(lab.say("consul-1", "consul operator raft list-peers").matches("true").count(), 3);
     }
 }
@@ -371,7 +371,7 @@ fn consul_elects_dies_and_comes_back() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::consul(3));
+    let lab = TestLab::up(Spec::built_in("consul", 3));
     assert_eq!(peers(&lab, "consul-1"), ["follower", "follower", "leader"]);
     lab.say("consul-1", "consul kv put greeting hello");
     fault(&lab, "kill consul-1 consul");
@@ -395,7 +395,7 @@ fn hosts_with_systemd() {
     if !systemd() || !consul() {
         return;
     }
-    let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::consul(3) });
+    let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::built_in("consul", 3) });
     assert_eq!(lab.say("consul-1", "cat /proc/1/comm; sudo -n systemctl is-active consul"), "systemd\nactive");
     assert!(lab.try_say("consul-1", "sudo -n systemctl --failed --no-legend --no-pager").1.is_empty());
     assert_eq!(peers(&lab, "consul-2"), ["follower", "follower", "leader"]);
@@ -436,7 +436,7 @@ fn without_namespaces_there_is_loopback() {
         return;
     }
     let had_privsep = fs::exists("/run/sshd").unwrap();
-    let spec = Spec { mode: Some(Isolation::Loopback), kit: Kit::Bare, ..bare(2) };
+    let spec = Spec { mode: Some(Isolation::Loopback), ..bare(2) };
     let mut said = Vec::new();
     let folder = tempfile::tempdir().unwrap();
     let lab = Lab::up(&folder.path().join("lab"), spec.clone(), &machine(), &mut |m| said.push(m.to_owned())).unwrap();

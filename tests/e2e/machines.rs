@@ -205,7 +205,7 @@ fn consul_starts_at_new_address() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::consul(1));
+    let lab = TestLab::up(Spec::built_in("consul", 1));
     fault(&lab, "new-address consul-1");
     fault(&lab, "restart consul-1 consul");
     fault(&lab, "wait consul-1 consul members | grep 10.66.1.11:8301");

@@ -18,6 +18,7 @@ fn place(text: &str) -> Option<String> {
     text.lines().find_map(|line| match line.split_once(": ")? {
         ("runbook", name) => Some(format!("runbooks/{name}.yaml")),
         (kind @ ("drill" | "test" | "part"), name) => Some(format!("runbooks/{name}.{kind}.yaml")),
+        ("kit", name) => Some(format!("runbooks/kits/{name}/kit.yaml")),
         ("inventory", _) => Some("inventory.yaml".to_owned()),
         _ => None,
     })
@@ -192,9 +193,13 @@ fn every_key_is_explained_and_the_keys_of_runbooks_are_shown() {
     let runbook = keys(&env, "runbook");
     assert!(runbook.len() > 100, "{runbook:?}");
     assert_eq!(missing(&runbook, &manual::read("docs/language.md").text), none, "docs/language.md explains each key");
-    for (of, page) in
-        [("drill", "drills"), ("test", "testing"), ("inventory", "inventories"), ("config", "notifications")]
-    {
+    for (of, page) in [
+        ("drill", "drills"),
+        ("test", "testing"),
+        ("kit", "kits"),
+        ("inventory", "inventories"),
+        ("config", "notifications"),
+    ] {
         let keys = keys(&env, of);
         let mut text = manual::read(&format!("docs/{page}.md")).text;
         if of == "drill" {

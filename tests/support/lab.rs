@@ -4,7 +4,7 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use refloat::lab::{Class, Isolation, Kit, Lab, Machine, Spec, best_mode, needs, programs};
+use refloat::lab::{Class, Isolation, Kit, Lab, Machine, Spec, best_mode, needs};
 use tempfile::TempDir;
 
 use super::tier;
@@ -36,14 +36,15 @@ pub fn consul() -> bool {
 
 /// Whether labs with nginx and haproxy can be made here.
 pub fn web() -> bool {
-    let missing = programs(&machine().path, Kit::Web.programs());
+    let missing = Kit::built_in("web").missing(&machine());
     namespaces() && tier("web", if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) })
 }
 
 /// The Consul of the tests.
 pub fn consul_program() -> Result<PathBuf, String> {
     static FOUND: OnceLock<Result<PathBuf, String>> = OnceLock::new();
-    FOUND.get_or_init(|| refloat::lab::obtain_consul(&machine(), &mut |_| {}).map_err(|e| e.to_string())).clone()
+    let obtain = || Kit::built_in("consul").obtain(&machine(), &mut |_| {}).map_err(|e| e.to_string());
+    FOUND.get_or_init(|| obtain().map(|mut all| all.remove(0).1)).clone()
 }
 
 /// This machine, as the tests see it: the cache is in the build folder, and the demo has the same.
@@ -51,7 +52,6 @@ pub fn machine() -> Machine {
     Machine {
         path: std::env::var_os("PATH").unwrap_or_default(),
         cache: Path::new(env!("CARGO_TARGET_TMPDIR")).join("refloat"),
-        consul: std::env::var_os("REFLOAT_CONSUL").map(PathBuf::from),
     }
 }
 
@@ -64,13 +64,8 @@ pub struct TestLab {
 impl TestLab {
     /// Makes a lab.
     pub fn up(spec: Spec) -> Self {
-        Self::of(spec, &machine())
-    }
-
-    /// Makes a lab of another machine: with something else as its Consul.
-    pub fn of(spec: Spec, machine: &Machine) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let lab = Lab::up(&folder.path().join("lab"), spec, machine, &mut |_| {}).unwrap_or_else(|e| panic!("{e}"));
+        let lab = Lab::up(&folder.path().join("lab"), spec, &machine(), &mut |_| {}).unwrap_or_else(|e| panic!("{e}"));
         Self { lab, _folder: folder }
     }
 

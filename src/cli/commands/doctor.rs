@@ -30,22 +30,22 @@ pub struct DoctorArgs {
 const OLD: Duration = Duration::from_hours(24 * 180);
 
 struct Finding {
-    what: &'static str,
+    what: String,
     /// What was found, or what is wrong and how to fix it.
     found: Result<String, String>,
     /// The Debian packages that bring what is missing.
-    packages: Vec<&'static str>,
+    packages: Vec<String>,
 }
 
 impl Finding {
-    fn new(what: &'static str, found: Result<String, String>) -> Self {
-        Self { what, found, packages: Vec::new() }
+    fn new(what: &str, found: Result<String, String>) -> Self {
+        Self { what: what.to_owned(), found, packages: Vec::new() }
     }
 
     /// `found` if no program is missing.
-    fn of_programs(what: &'static str, missing: &[Missing], found: impl Into<String>) -> Self {
+    fn of_programs(what: &str, missing: &[Missing], found: impl Into<String>) -> Self {
         let found = if missing.is_empty() { Ok(found.into()) } else { Err(lab::missing_words(missing)) };
-        Self { what, found, packages: lab::packages(missing) }
+        Self { what: what.to_owned(), found, packages: lab::packages(missing) }
     }
 }
 
@@ -80,7 +80,7 @@ fn print(purposes: &[(&str, Vec<Finding>)]) {
             outln!("  {mark:7}  {:12}  {text}", one.what);
         }
     }
-    let mut packages: Vec<&str> =
+    let mut packages: Vec<String> =
         purposes.iter().flat_map(|(_, all)| all).flat_map(|one| one.packages.clone()).collect();
     packages.sort_unstable();
     packages.dedup();
@@ -92,7 +92,10 @@ fn print(purposes: &[(&str, Vec<Finding>)]) {
 
 fn ssh() -> Finding {
     let Some(program) = process::find("ssh", &controller::path()) else {
-        return Finding { what: "ssh", found: Err("not in PATH".to_owned()), packages: vec!["openssh-client"] };
+        return Finding {
+            packages: vec!["openssh-client".to_owned()],
+            ..Finding::new("ssh", Err("not in PATH".to_owned()))
+        };
     };
     let asked = process::blocking(program).arg("-V").stderr(Stdio::piped()).output();
     let version = asked.map(|output| String::from_utf8_lossy(&output.stderr).trim().to_owned());
@@ -197,12 +200,20 @@ fn labs() -> Vec<Finding> {
             "namespaces are forbidden here: labs are sshds on loopback addresses, and drills do not work"
         }
     };
-    let consul = lab::origin_of_consul(&machine).map_err(|error| error.to_string());
-    let web = Kit::Web.programs();
-    let names: Vec<&str> = web.iter().map(|(program, _)| *program).collect();
-    vec![
-        Finding::of_programs("lab", &lab::needs(&machine.path, mode, Class::Runit), hosts),
-        Finding::new("kit consul", consul),
-        Finding::of_programs("kit web", &lab::programs(&machine.path, web), names.join(", ")),
-    ]
+    let mut findings = vec![Finding::of_programs("lab", &lab::needs(&machine.path, mode, Class::Runit), hosts)];
+    // kits that need the same programs have one line
+    let mut seen = vec![(Vec::new(), Vec::new())];
+    for (name, kit) in Kit::all() {
+        let what = format!("kit {name}");
+        let Some(kit) = kit else {
+            findings.push(Finding::new(&what, Err("it has errors: refloat validate".to_owned())));
+            continue;
+        };
+        let needs = (kit.missing(&machine), kit.origins(&machine));
+        if !seen.contains(&needs) {
+            findings.push(Finding::of_programs(&what, &needs.0, needs.1.join(", ")));
+            seen.push(needs);
+        }
+    }
+    findings
 }

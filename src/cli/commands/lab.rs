@@ -4,15 +4,20 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-use clap::builder::{ArgPredicate, PossibleValuesParser};
+use clap::builder::ArgPredicate;
 use clap::{Args, Subcommand};
 
+use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
 use crate::base::process;
+use crate::base::span::{Sources, Span};
+use crate::cli::args::Common;
 use crate::cli::env;
 use crate::cli::ui::{help_text, print};
 use crate::controller;
 use crate::lab::{Class, FAULT_USAGE, Fault, Isolation, Kit, Lab, LabError, Spec};
+use crate::project;
+use crate::text::{self, Sp, built_in};
 
 /// Create and manage test hosts on this machine.
 #[derive(Args, Clone, Debug)]
@@ -32,13 +37,13 @@ pub struct LabArgs {
 #[derive(Subcommand, Clone, Debug)]
 pub enum LabVerb {
     /// Start a lab, by default with Consul servers.
-    #[command(after_help = format!("Kits:\n{}", kit_lines()))]
+    #[command(after_help = format!("Built-in kits:\n{}\n\nYour own are in runbooks/kits/NAME/kit.yaml.", kit_lines()))]
     Up {
         /// Number of hosts.
         #[arg(default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=600))]
         hosts: u16,
-        /// What the hosts run.
-        #[arg(long, default_value = "consul", default_value_if("group", ArgPredicate::IsPresent, "bare"), value_parser = PossibleValuesParser::new(kits()), hide_possible_values = true)]
+        /// What the hosts run: the name of a kit, or the path of its folder.
+        #[arg(long, default_value = "consul", default_value_if("group", ArgPredicate::IsPresent, "bare"))]
         kit: String,
         /// Same as `--kit bare`.
         #[arg(long, conflicts_with = "kit")]
@@ -56,7 +61,7 @@ pub enum LabVerb {
     /// Stop a lab and delete its data.
     Down,
     /// Run a command inside the lab's network, such as refloat.
-    #[command(after_help = "With a secure kit, `CONSUL_HTTP_TOKEN` is set in the command's environment.")]
+    #[command(after_help = "The command gets the variables of the kit: with `consul-secure`, `CONSUL_HTTP_TOKEN`.")]
     Run {
         /// Command and its arguments.
         #[arg(trailing_var_arg = true, allow_hyphen_values = true, required = true)]
@@ -79,21 +84,34 @@ pub enum LabVerb {
     },
 }
 
-fn kits() -> impl Iterator<Item = &'static str> {
-    Kit::ALL.iter().map(|(name, _)| *name)
-}
-
+/// The built-in kits. Every command builds this help, so their files are not parsed.
 fn kit_lines() -> String {
-    let width = kits().map(str::len).max().unwrap_or_default();
-    Kit::ALL.iter().map(|(name, what)| format!("  {name:width$}  {what}")).collect::<Vec<_>>().join("\n")
+    let described = |file: &PathBuf| {
+        let text = text::read(file).ok()?;
+        let key = |key: &str| text.lines().find_map(|line| line.strip_prefix(key)).map(str::to_owned);
+        key("kit: ").zip(key("description: "))
+    };
+    let kits: Vec<_> =
+        built_in::files().iter().filter(|file| file.ends_with("kit.yaml")).filter_map(described).collect();
+    let width = kits.iter().map(|(name, _)| name.len()).max().unwrap_or_default();
+    kits.iter().map(|(name, what)| format!("  {name:width$}  {what}")).collect::<Vec<_>>().join("\n")
 }
 
 /// Runs `refloat lab`.
-pub fn run(args: &LabArgs) -> Exit {
-    match execute(args) {
-        Ok(()) => Exit::Ok,
-        Err(error) => failed(&error),
-    }
+pub fn run(args: &LabArgs, common: &Common) -> Exit {
+    let kit = match &args.verb {
+        LabVerb::Up { kit, bare, .. } => load_kit(if *bare { "bare" } else { kit }, common),
+        _ => Ok(Kit::default()),
+    };
+    kit.and_then(|kit| execute(args, kit).map_err(|error| failed(&error))).err().unwrap_or(Exit::Ok)
+}
+
+fn load_kit(name: &str, common: &Common) -> Result<Kit, Exit> {
+    let (mut sources, diags, here) = (Sources::default(), Diagnostics::new(), Path::new(built_in::ROOT));
+    let name = Sp::new(name.to_owned(), Span::new(sources.add("--kit", name), 0..name.len()));
+    let kit = Kit::named(&name, here, &mut sources, &diags);
+    let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
+    kit.ok_or_else(|| if project::find_kit(here, &name).is_some() { exit } else { Exit::Usage })
 }
 
 /// Prints an error of a lab with its causes, and returns its exit code.
@@ -112,11 +130,13 @@ pub fn failed(error: &LabError) -> Exit {
         | LabError::NotALab { .. }
         | LabError::NoPower { .. }
         | LabError::NoFaultsHere { .. }
-        | LabError::Consul(_) => Exit::Refused,
+        | LabError::Untrusted(_)
+        | LabError::Unfit { .. } => Exit::Refused,
         LabError::Program { .. }
         | LabError::HasPower { .. }
         | LabError::NotRunning { .. }
         | LabError::NoFile { .. }
+        | LabError::Kit { .. }
         | LabError::Late { .. }
         | LabError::File { .. }
         | LabError::Record { .. }
@@ -124,18 +144,17 @@ pub fn failed(error: &LabError) -> Exit {
     }
 }
 
-fn execute(args: &LabArgs) -> Result<(), LabError> {
+fn execute(args: &LabArgs, kit: Kit) -> Result<(), LabError> {
     let dir = folder(args)?;
     match &args.verb {
-        LabVerb::Up { hosts, kit, bare, group, systemd, loopback } => {
+        LabVerb::Up { hosts, group, systemd, loopback, .. } => {
             if args.dir.is_none()
                 && let Some(state) = dir.ancestors().nth(2)
             {
                 create_state_folder(state).map_err(|source| LabError::File { path: state.to_owned(), source })?;
             }
-            let kit = if *bare { Kit::Bare } else { kit.parse()? };
             let mut spec = match group {
-                Some(group) => Spec::grouped(&kit, *hosts, group)?,
+                Some(group) => Spec::grouped(kit, *hosts, group)?,
                 None => Spec::of(kit, *hosts),
             };
             if *systemd {
@@ -168,7 +187,7 @@ fn execute(args: &LabArgs) -> Result<(), LabError> {
 }
 
 /// Replaces this process, so that signals, the terminal and the exit code are the program's own.
-fn become_program(words: &[String], env: Vec<(&str, String)>) -> Result<(), LabError> {
+fn become_program(words: &[String], env: Vec<(String, String)>) -> Result<(), LabError> {
     let mut command = process::blocking(&words[0]);
     command.args(&words[1..]).envs(env).stdin(Stdio::inherit()).stdout(Stdio::inherit()).stderr(Stdio::inherit());
     let error = command.exec();

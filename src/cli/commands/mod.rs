@@ -144,7 +144,7 @@ impl Verb {
             Self::Validate(args) => Ok(validate::run(args, common)),
             Self::Test(args) => test::run(args, common),
             Self::Drill(args) => drill::run(args, common),
-            Self::Lab(args) => Ok(lab::run(args)),
+            Self::Lab(args) => Ok(lab::run(args, common)),
             Self::Actions(args) => actions::run(args, common),
             Self::Schema(args) => Ok(schema::run(args)),
             Self::Doctor(args) => Ok(doctor::run(args, common)),

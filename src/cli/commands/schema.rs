@@ -24,6 +24,7 @@ pub enum SchemaOf {
     Part,
     Drill,
     Test,
+    Kit,
     Inventory,
     Config,
     Serve,
@@ -39,6 +40,7 @@ pub fn run(args: &SchemaArgs) -> Exit {
         SchemaOf::Serve => crate::serve::settings::Settings::schema(),
         SchemaOf::Openapi => crate::serve::api::document().clone(),
         SchemaOf::Drill => lab::drill::schema(),
+        SchemaOf::Kit => lab::kit_schema(),
         SchemaOf::Test => lab::test::schema(),
     };
     print::json(&schema);

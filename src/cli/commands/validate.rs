@@ -13,7 +13,8 @@ use crate::cli::args::{Common, Output, load};
 use crate::cli::ui::{help_text, print};
 use crate::discovery::Refresh;
 use crate::inventory::Inventory;
-use crate::lab::drill::load_drill;
+use crate::lab::Kit;
+use crate::lab::drill::{Stage, load_drill};
 use crate::lab::test::load_test;
 use crate::plan::unsupported;
 use crate::project::{self, FileKind};
@@ -22,7 +23,7 @@ use crate::runbook::{Runbook, check_part};
 #[derive(Args, Debug)]
 #[command(after_help = help_text::VALIDATE)]
 pub struct ValidateArgs {
-    /// Runbooks, tests, drills, inventories, settings, or folders [default: runbooks, refloat.yaml].
+    /// Runbooks, tests, drills, kits, inventories, settings, or folders [default: runbooks, refloat.yaml].
     #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
     /// Also check hosts and selectors against this inventory; repeatable.
@@ -50,6 +51,7 @@ pub fn run(args: &ValidateArgs, common: &Common) -> Exit {
             }
             FileKind::Test => test(file, &mut sources, &diags),
             FileKind::Drill => drill(file, &mut sources, &diags),
+            FileKind::Kit => drop(Kit::load(file, &mut sources, &diags)),
             FileKind::Config | FileKind::Server => drop(notify::read(file, &mut sources, &diags)),
             FileKind::Inventory => {
                 load::inventory(std::slice::from_ref(file), Refresh::Never, &mut sources, &diags);
@@ -113,7 +115,7 @@ fn codes(common: &Common) -> Exit {
 fn drill(file: &Path, sources: &mut Sources, diags: &Diagnostics) {
     let Some(mut loaded) = load_drill(file, sources, diags) else { return };
     for case in loaded.drill.cases.clone() {
-        loaded.prepare(&case, None, sources, diags);
+        loaded.prepare(&case, Stage::Files, sources, diags);
     }
 }
 

@@ -96,6 +96,7 @@ pub const DRILL: &str = "\
 Examples:
   refloat drill consul/quorum-loss
   refloat drill consul/quorum-loss --variant main -n 5
+  refloat drill consul/quorum-loss --variant main --keep    # then again with --lab FOLDER
   refloat drill --history
   refloat drill consul/outages --random 20 --seed 1 --jobs 2
 

@@ -23,7 +23,12 @@ network() { # HOST COMMAND...
 while read -r host _; do
     edit "$host" /etc/hosts "s/^${old//./\\.} /$new /"
 done <hosts.list
-edit "$name" /etc/consul.d/10-server.hcl "s/^bind_addr = \"${old//./\\.}\"/bind_addr = \"$new\"/"
+# the lines that the kit names
+while IFS=$'\t' read -r path start; do
+    # shellcheck disable=SC2001  # a class of characters
+    start=$(sed 's,[][\\/.*^$],\\&,g' <<<"$start")
+    edit "$name" "$path" "/^[[:space:]]*$start/s/\\b${old//./\\.}\\b/$new/g"
+done <moves.list
 # a partition separates hosts, not addresses
 [ ! -e walls.list ] || while read -r host address; do
     [ "$address" != "$new" ] ||

@@ -1,7 +1,8 @@
 #!/bin/bash
 # PID 1 of a lab: sets up its bridge and the disks of its hosts. When it dies, the kernel removes the whole lab.
 # Disks are mounted here and not in the hosts, so that they survive a host's power-off.
-# Files: hosts.list (NAME ADDRESS), disks.list (NAME PATH SIZE), owners.list (UID:GID PATH), seed/ and seed.NAME/.
+# Files: hosts.list (NAME ADDRESS), disks.list (NAME PATH SIZE), owners.NAME (UID:GID PATH), mounts.list (PROGRAM FILE),
+# seed/ and seed.NAME/.
 set -eu
 cd "$REFLOAT_LAB_DIR"
 mount --make-rprivate /
@@ -11,9 +12,9 @@ ip link set lo up
 ip link add br0 address 02:00:00:00:00:01 type bridge
 ip addr add "$REFLOAT_LAB_BRIDGE" dev br0
 ip link set br0 up
-if [ -n "$REFLOAT_LAB_CONSUL" ]; then
-    mount --bind "$REFLOAT_LAB_CONSUL" bin/consul
-fi
+while read -r program file; do
+    mount --bind "$file" "bin/$program"
+done <mounts.list
 while read -r name path size; do
     mkdir -p "disk/$name$path"
     mount -t tmpfs -o "mode=755,size=$size" lab "disk/$name$path"
@@ -24,8 +25,8 @@ while read -r name _; do
         [ ! -e "/etc/$item" ] || cp -a --no-preserve=ownership "/etc/$item" "disk/$name/etc/"
     done
     while read -r owner path; do
-        chown -R "$owner" "disk/$name$path"
-    done <owners.list
+        chown -hR "$owner" "disk/$name$path"
+    done <"owners.$name"
 done <hosts.list
 echo up >state
 # `wait` reaps orphans of the hosts, which become children of this process.

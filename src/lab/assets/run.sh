@@ -1,14 +1,14 @@
 #!/bin/bash
-# Runs $REFLOAT_LAB_COMMAND on this host. If the input ends first, kills it with all that it has started.
-# Runs as the leader of a session. The command is no argument, so that its `pkill -f` does not match this script.
-command=$REFLOAT_LAB_COMMAND
-unset REFLOAT_LAB_COMMAND
+# Runs $REFLOAT_LAB_COMMAND. If the input ends first, kills it with all that it has started.
+# Runs as the leader of a session. The command is no argument: it may hold a secret, and its `pkill -f` must not match
+# this script.
 {
     read -r _
     kill -KILL 0
 } <&0 &
 disown
-PATH=/opt/lab/bin:$PATH bash -c "$command" </dev/null
+# shellcheck disable=SC2016  # for the inner bash
+bash -c 'eval "unset REFLOAT_LAB_COMMAND; $REFLOAT_LAB_COMMAND"' </dev/null
 status=$?
 kill -KILL $!
 exit "$status"

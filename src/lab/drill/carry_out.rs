@@ -6,40 +6,54 @@ use std::time::Duration;
 use indexmap::IndexMap;
 
 use crate::base::clock::Clock;
+use crate::base::secret::Redactor;
 use crate::event::{Closed, Event, Mode, RunState, Verdict};
 use crate::exec::{Cancel, CancelLevel, Canceller, Dry, Hook, Idle, Operator, Wiring};
 use crate::journal::JournalError;
 use crate::lab::answers::Answers;
 use crate::lab::{Fault, Lab};
 use crate::plan::Plan;
+use crate::template::Value;
 
 use super::compare::Seen;
 use super::dry_run::{DryRun, RunResult, wrong};
-use super::expect::Wanted;
+use super::expect::{Expect, Wanted};
 use super::fault::When;
 use super::file::{Case, Drill};
 use super::hook::{Breaker, PendingFaults, apply};
+use super::kept::Kept;
 use super::observer::{Begin, DrillObserver, Phase};
 use super::outcome::{Outcome, findings, step_times};
+use super::outputs::Taker;
 use super::prepare::{self, Part, Ready};
+
+/// What a drill does about its setup.
+pub struct Setup<'a> {
+    /// Whether it has run in this lab already.
+    pub is_done: bool,
+    /// Whether the lab outlasts the drill, and so keeps the outputs.
+    pub is_kept: bool,
+    /// Prepares the case again with the outputs. It reports what is wrong.
+    pub prepare: &'a mut (dyn FnMut(&Value) -> Option<Ready> + Send),
+}
 
 /// Runs a case in its lab, whose network this process has joined.
 pub async fn carry_out(
     observer: Arc<dyn DrillObserver>,
     (drill, case): (&Drill, &Case),
-    ready: Ready,
+    (ready, setup): (Ready, Setup<'_>),
     lab: &Lab,
     clock: Arc<dyn Clock>,
     (canceller, cancel): (Arc<Canceller>, Cancel),
 ) -> Outcome {
-    let book = &ready.recover.runbook;
-    let answers = Answers::new(prepare::answers(&case.answers, book), "the drill")
-        .with_approvals(prepare::approvals(&case.approvals, book));
     let mut drill = RunningDrill { observer, lab, clock, canceller, cancel, outcome: Outcome::new(drill, case) };
-    let ended = drill.all(case, ready, answers).await;
+    let ended = drill.all(case, ready, setup).await;
     let mut outcome = drill.outcome;
     if let Err(why) = ended {
         outcome.unmet.push(why);
+    }
+    for why in &mut outcome.unmet {
+        Redactor::of_process().redact(why.as_str()).as_str().clone_into(why);
     }
     outcome.interrupted = drill.cancel.level() >= CancelLevel::StopHosts;
     outcome.as_expected = outcome.unmet.is_empty() && !outcome.interrupted;
@@ -64,20 +78,37 @@ struct Ran {
 }
 
 impl RunningDrill<'_> {
-    /// Runs all parts. The error is why the drill stopped early.
-    async fn all(&mut self, case: &Case, ready: Ready, answers: Answers) -> Result<(), String> {
-        let Ready { setup, night, recover, verify, faults } = ready;
-        let copies: Vec<Fault> = faults.iter().flat_map(|(_, _, faults)| faults).filter_map(copy).collect();
+    /// Runs `setup`, and returns the case with its outputs.
+    async fn set_up(&mut self, case: &Case, ready: Ready, setup: Setup<'_>) -> Result<Ready, String> {
+        let lab = self.lab;
+        let note =
+            |outputs| if setup.is_kept { Kept::set_up(lab, case, outputs).map_err(|e| e.to_string()) } else { Ok(()) };
+        note(None)?;
+        let copies: Vec<Fault> = ready.faults.iter().flat_map(|(_, _, faults)| faults).filter_map(copy).collect();
         if !copies.is_empty() {
-            apply(self.lab, copies, &self.cancel).await.map_err(|error| error.to_string())?;
+            apply(lab, copies, &self.cancel).await.map_err(|error| error.to_string())?;
         }
-        let ran = self.steps(Part::Setup, setup).await?;
-        if let Some(ran) = ran {
+        let taker = Arc::new(Taker::default());
+        if let Some(ran) = self.steps(Part::Setup, Arc::clone(&ready.setup), taker.clone()).await? {
             self.outcome.before = findings(&ran.events);
             well(Part::Setup, &ran.closed)?;
         }
+        let outputs = taker.outputs(Redactor::of_process());
+        note(Some(&outputs))?;
+        if !ready.is_partial {
+            return Ok(ready);
+        }
+        (setup.prepare)(&outputs).ok_or_else(|| "the outputs of `setup` do not fit the drill".to_owned())
+    }
+
+    /// Runs all parts. The error is why the drill stopped early.
+    async fn all(&mut self, case: &Case, ready: Ready, setup: Setup<'_>) -> Result<(), String> {
+        let ready = if setup.is_done { ready } else { self.set_up(case, ready, setup).await? };
+        let Ready { night, recover, verify, faults, answers, expect, .. } = ready;
+        let answers = Answers::new(prepare::answers(&answers, &recover.runbook), "the drill")
+            .with_approvals(prepare::approvals(&case.approvals, &recover.runbook));
         let (first, later): (Vec<_>, Vec<_>) = faults.into_iter().partition(|(when, ..)| *when == When::First);
-        if !first.is_empty() && case.expect.outcome == Wanted::Ok {
+        if !first.is_empty() && expect.outcome == Wanted::Ok {
             self.outcome.whole = Some(self.dry_run(&night, Dry::default()).await?);
         }
         self.break_first(first).await?;
@@ -85,8 +116,8 @@ impl RunningDrill<'_> {
         self.outcome.broken = Some(self.dry_run(&recover, Dry { now: true, ..Dry::default() }).await?);
         let ran = self.recover(recover, later, answers).await?;
         let well_done = ran.closed.verdict == Verdict::Recovered;
-        self.judge(case, &ran, surprised);
-        let verified = self.steps(Part::Verify, verify).await?;
+        self.judge(&expect, &ran, surprised);
+        let verified = self.steps(Part::Verify, verify, Arc::new(Idle)).await?;
         if let Some(ran) = &verified {
             self.outcome.after = findings(&ran.events);
             well(Part::Verify, &ran.closed)?;
@@ -143,7 +174,7 @@ impl RunningDrill<'_> {
         Ok(DryRun::new(&ran.closed, &ran.state))
     }
 
-    fn judge(&mut self, case: &Case, ran: &Ran, surprised: bool) {
+    fn judge(&mut self, expect: &Expect, ran: &Ran, surprised: bool) {
         let Closed { verdict, reason, step, outputs, .. } = &ran.closed;
         let outcome = &mut self.outcome;
         outcome.run = Some(ran.state.header().run.to_string());
@@ -155,8 +186,7 @@ impl RunningDrill<'_> {
         outcome.steps = step_times(&ran.state);
         outcome.events.clone_from(&ran.events);
         let seen = Seen { verdict: *verdict, reason, step: step.as_deref(), took: ran.took, state: &ran.state };
-        let unmet =
-            tokio::task::block_in_place(|| case.expect.unmet(&seen, &mut |host, path| self.lab.file(host, path)));
+        let unmet = tokio::task::block_in_place(|| expect.unmet(&seen, &mut |host, path| self.lab.file(host, path)));
         self.outcome.unmet.extend(unmet);
         let outline = &ran.state.header().outline;
         let asked =
@@ -173,12 +203,12 @@ impl RunningDrill<'_> {
     }
 
     /// Runs the steps of setup or verify, if there are any.
-    async fn steps(&mut self, part: Part, plan: Arc<Plan>) -> Result<Option<Ran>, String> {
+    async fn steps(&mut self, part: Part, plan: Arc<Plan>, hook: Arc<dyn Hook>) -> Result<Option<Ran>, String> {
         if plan.runbook.steps.is_empty() {
             return Ok(None);
         }
         let nobody = Arc::new(Answers::new(IndexMap::new(), "the drill"));
-        self.execute(part, None, plan, nobody, Arc::new(Idle)).await.map(Some)
+        self.execute(part, None, plan, nobody, hook).await.map(Some)
     }
 
     async fn execute(

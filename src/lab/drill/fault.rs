@@ -222,7 +222,7 @@ impl What {
                     .label("all hosts of a lab share this machine's clock")
                     .help(
                         "Linux has no namespace for the clock, and a preloaded library does not reach programs that \
-                             ask the kernel directly, such as Consul",
+                             ask the kernel directly, such as those written in Go",
                     );
                 None
             }

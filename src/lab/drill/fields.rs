@@ -56,7 +56,7 @@ pub(super) struct Fields {
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "lab", deny_unknown_fields)]
 pub(in crate::lab) struct LabFields {
-    /// What the hosts run; see `refloat lab up --help`.
+    /// What the hosts run: the name of a kit, or the path of its folder.
     pub(super) kit: Sp<String>,
     /// Run systemd on the hosts instead of runit; needs root.
     #[serde(default)]

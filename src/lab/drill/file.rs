@@ -1,21 +1,21 @@
 //! Reads a drill file, and merges its variants.
 
+use std::cell::RefCell;
+use std::path::Path;
+
 use indexmap::IndexMap;
 
 use crate::base::diag::Diagnostics;
-use crate::base::nearest::suggest;
 use crate::base::span::{SourceId, Sources, Span};
 use crate::inventory::Inventory;
 use crate::lab::answers::Decisions;
 use crate::lab::random::Random;
-use crate::lab::times::Times;
 use crate::lab::{Class, HostSpec, Kit, Spec};
 use crate::template::Value;
 use crate::text::{self, Sp, Tree};
 
-use super::expect::{Expect, FileKind};
-use super::fault::Moment;
 use super::fields::{Fields, LabFields};
+use super::fill::{Inputs, Written};
 
 /// The name of the drill itself, beside those of its variants.
 pub const MAIN: &str = "main";
@@ -40,10 +40,8 @@ pub struct Case {
     pub name: Sp<String>,
     /// A one-line title.
     pub title: Option<String>,
-    /// The params of the run.
-    pub params: IndexMap<Sp<String>, Tree>,
-    /// The answers to questions, by step.
-    pub answers: IndexMap<Sp<String>, Times<Sp<String>>>,
+    /// Its params, answers, faults and expectations.
+    pub written: Written,
     /// Decisions of simulated approvers, by step and name.
     pub approvals: IndexMap<Sp<String>, Decisions>,
     /// The lab, if it is valid.
@@ -52,17 +50,13 @@ pub struct Case {
     pub kit: String,
     /// The steps before the faults.
     pub setup: Vec<Tree>,
-    /// The faults, in order.
-    pub faults: Vec<Moment>,
     /// The steps that must succeed after the run.
     pub verify: Vec<Tree>,
-    /// The expected result of the run.
-    pub expect: Expect,
 }
 
 impl Drill {
     /// Parses a drill. `None` if it cannot be decoded. A drill that is returned may still have findings.
-    pub fn parse(source: SourceId, sources: &Sources, diags: &Diagnostics) -> Option<Self> {
+    pub fn parse(source: SourceId, path: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<Self> {
         let tree = text::parse(source, &sources.get(source).text, diags)?;
         let fields: Fields = text::decode(&tree, diags)?;
         for name in [&fields.drill, &fields.runbook] {
@@ -72,20 +66,28 @@ impl Drill {
                     .help("use kebab-case with slashes, such as `consul/quorum-loss`");
             }
         }
-        let moments = |trees: &[Tree]| trees.iter().filter_map(|tree| Moment::decode(tree, diags)).collect::<Vec<_>>();
-        let expect = |tree: &Option<Tree>| tree.as_ref().and_then(|tree| Expect::decode(tree, FileKind::Drill, diags));
+        let kits = RefCell::new((sources, IndexMap::new()));
+        let spec = |lab: &LabFields, span| {
+            let (sources, kits) = &mut *kits.borrow_mut();
+            let known = kits.get(&lab.kit.value).cloned();
+            let kit = known.or_else(|| Kit::named(&lab.kit, path, sources, diags));
+            kits.extend(kit.clone().map(|kit: Kit| (lab.kit.value.clone(), kit)));
+            lab.spec(kit, &fields.drill.value, span, diags)
+        };
         let main = Case {
             name: Sp::new(MAIN.to_owned(), fields.drill.span),
             title: fields.title,
-            params: fields.params,
-            answers: fields.answers,
+            written: Written {
+                params: fields.params,
+                answers: fields.answers,
+                faults: fields.faults,
+                expect: fields.expect,
+            },
             approvals: fields.approvals,
-            lab: fields.lab.value.spec(&fields.drill.value, fields.lab.span, diags),
+            lab: spec(&fields.lab, fields.lab.span),
             kit: fields.lab.value.kit.value.clone(),
             setup: fields.setup,
-            faults: moments(&fields.faults),
             verify: fields.verify,
-            expect: expect(&fields.expect).unwrap_or_default(),
         };
         let mut cases = vec![main.clone()];
         for variant in fields.variants {
@@ -97,30 +99,31 @@ impl Drill {
             }
             let mut case = main.clone();
             case.title = None;
-            merge(&mut case.params, variant.params);
-            merge(&mut case.answers, variant.answers);
+            merge(&mut case.written.params, variant.params);
+            merge(&mut case.written.answers, variant.answers);
             merge(&mut case.approvals, variant.approvals);
             if let Some(lab) = &variant.lab {
-                case.lab = lab.value.spec(&fields.drill.value, lab.span, diags);
+                case.lab = spec(lab, lab.span);
                 case.kit.clone_from(&lab.value.kit.value);
             }
             if let Some(setup) = variant.setup {
                 case.setup = setup;
             }
             if let Some(faults) = variant.faults {
-                case.faults = moments(&faults);
+                case.written.faults = faults;
             }
             if let Some(verify) = variant.verify {
                 case.verify = verify;
             }
-            if let Some(expected) = expect(&variant.expect) {
-                case.expect = expected;
-            }
+            case.written.expect = variant.expect.or(case.written.expect);
             case.name = variant.name;
             cases.push(case);
         }
-        let spec = |lab: &Tree| text::decode::<LabFields>(lab, diags)?.spec(&fields.drill.value, lab.span, diags);
-        let random = fields.random.map(|random| Random::new(random, &spec, diags));
+        let of_tree = |lab: &Tree| spec(&text::decode::<LabFields>(lab, diags)?, lab.span);
+        let random = fields.random.map(|random| Random::new(random, &of_tree, diags));
+        for case in &cases {
+            Inputs::unknown().fill(&case.written, kits.borrow().0, diags);
+        }
         Some(Self { name: fields.drill, runbook: fields.runbook, cases, random })
     }
 }
@@ -135,8 +138,7 @@ fn merge<T>(into: &mut IndexMap<Sp<String>, T>, more: IndexMap<Sp<String>, T>) {
 
 impl LabFields {
     /// The specification of the lab; reports all findings.
-    fn spec(&self, drill: &str, span: Span, diags: &Diagnostics) -> Option<Spec> {
-        let kit = kit(&self.kit, diags);
+    fn spec(&self, kit: Option<Kit>, drill: &str, span: Span, diags: &Diagnostics) -> Option<Spec> {
         let hosts = self.hosts.iter().map(|(name, host)| (name.clone(), host.clone().unwrap_or_default())).collect();
         let mine = Diagnostics::new();
         let inventory = Inventory::simple(drill, &hosts, &mine);
@@ -159,7 +161,7 @@ impl LabFields {
             all.push(HostSpec { name: host.name.to_string(), address, groups: host.groups.clone(), vars });
         }
         let class = if self.systemd { Class::Systemd } else { Class::Runit };
-        let spec = Spec { hosts: all, kit: kit?, class, ..Spec::consul(1) };
+        let spec = Spec { hosts: all, class, ..Spec::of(kit?, 0) };
         match spec.check() {
             Ok(()) => Some(spec),
             Err(why) => {
@@ -168,17 +170,6 @@ impl LabFields {
             }
         }
     }
-}
-
-fn kit(name: &Sp<String>, diags: &Diagnostics) -> Option<Kit> {
-    let kit = Kit::named(&name.value);
-    if kit.is_none() && !name.span.is_nowhere() {
-        let known: Vec<&str> = Kit::ALL.iter().map(|(name, _)| *name).collect();
-        let help =
-            suggest(&name.value, known.iter().copied()).unwrap_or_else(|| format!("available: {}", known.join(", ")));
-        diags.error("unknown-kit", name.span, format!("no kit `{}`", name.value)).help(help);
-    }
-    kit
 }
 
 #[cfg(test)]
@@ -206,7 +197,7 @@ variants:
     fn parse(text: &str) -> (Option<Drill>, Vec<String>) {
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
         let source = sources.add("drill", text);
-        let drill = Drill::parse(source, &sources, &diags);
+        let drill = Drill::parse(source, Path::new(text::built_in::ROOT), &mut sources, &diags);
         (drill, diags.into_sorted().into_iter().map(|finding| finding.message).collect())
     }
 
@@ -219,17 +210,20 @@ variants:
         let params = |case: &Case| {
             let text =
                 |(name, tree): (&Sp<String>, &Tree)| format!("{}={}", name.value, Value::from_tree(tree).to_json());
-            case.params.iter().map(text).collect::<Vec<_>>()
+            case.written.params.iter().map(text).collect::<Vec<_>>()
         };
         assert_eq!(
             (params(main), params(other)),
             (vec!["one=1".into(), "two=2".into()], vec!["one=1".into(), "two=3".into(), "three=4".into()])
         );
-        assert_eq!((main.name.value.as_str(), other.answers.len(), other.setup.len()), (MAIN, 1, 1));
+        assert_eq!((main.name.value.as_str(), other.written.answers.len(), other.setup.len()), (MAIN, 1, 1));
         assert_eq!((main.verify.len(), other.verify.len()), (1, 0));
-        assert_eq!(main.faults[0].when, When::First);
-        assert!(matches!(&other.faults[0].when, When::After(step) if step.value == "start"));
-        assert_eq!(other.faults[0].words, "kill c consul, kept down");
+        let first = |case: &Case| {
+            Inputs::unknown().fill(&case.written, &Sources::default(), &Diagnostics::new()).faults.remove(0)
+        };
+        assert_eq!(first(main).when, When::First);
+        assert!(matches!(&first(other).when, When::After(step) if step.value == "start"));
+        assert_eq!(first(other).words, "kill c consul, kept down");
     }
 
     #[test]

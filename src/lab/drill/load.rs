@@ -2,12 +2,18 @@
 
 use std::path::{Path, PathBuf};
 
-use super::{Case, Drill, LabAccess, Part, Ready, inventory_text, moves, prepare};
+use super::file::{Case, Drill};
+use super::moves;
+use super::prepare::{LabAccess, Part, Ready, prepare};
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::{SourceId, Sources};
-use crate::lab::{Lab, LabError};
+use crate::controller;
+use crate::lab::kit::Made;
+use crate::lab::record::Record;
+use crate::lab::{Endpoint, Isolation, Lab, LabError, Spec, access};
 use crate::project;
 use crate::runbook::Runbook;
+use crate::template::Value;
 
 /// A drill, and the source of its runbook.
 pub struct LoadedDrill {
@@ -21,14 +27,26 @@ pub struct LoadedDrill {
     pub files: Vec<PathBuf>,
 }
 
+/// How far a drill has come, and so what is known.
+#[derive(Clone, Copy)]
+pub enum Stage<'a> {
+    /// It is only checked.
+    Files,
+    /// It is about to start, in this environment.
+    Start,
+    /// Its lab is running. The value is the outputs of `setup`, if that has run.
+    Lab(&'a Lab, Option<&'a Value>),
+}
+
 /// Reads a drill and finds its runbook. `None` if it cannot be parsed.
 pub fn load_drill(path: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<LoadedDrill> {
     let path = project::find(path, ".drill.yaml");
     let source = project::read(&path, sources, diags)?;
-    let drill = Drill::parse(source, sources, diags)?;
+    let drill = Drill::parse(source, &path, sources, diags)?;
     let runbook_path = project::find_runbook(&path, &drill.runbook, "the drill", diags)?;
     let runbook = project::read(&runbook_path, sources, diags)?;
-    let files = vec![path.clone(), runbook_path.clone()];
+    let kits = drill.cases.iter().flat_map(|case| &case.lab).flat_map(|spec| spec.kit.files.clone());
+    let files = [path.clone(), runbook_path.clone()].into_iter().chain(kits).collect();
     Some(LoadedDrill { drill, path, runbook, runbook_path, files })
 }
 
@@ -37,31 +55,20 @@ impl LoadedDrill {
     pub fn prepare(
         &mut self,
         case: &Case,
-        lab: Option<&Lab>,
+        stage: Stage<'_>,
         sources: &mut Sources,
         diags: &Diagnostics,
     ) -> Option<Ready> {
-        let from_lab = if let Some(lab) = lab {
-            let failed = |error: LabError| diags.push(Diagnostic::placeless("lab", error.to_string()));
-            let env = lab.env().map_err(failed).ok()?;
-            let inventory = project::read(&lab.inventory_path(), sources, diags)?;
-            LabAccess { inventory, folder: lab.dir().to_owned(), env }
-        } else {
-            let spec = case.lab.as_ref()?;
-            let name = format!("{} (its lab)", self.path.display());
-            let env = spec.kit.variables().iter().map(|name| (*name, format!("{name} of the lab"))).collect();
-            LabAccess { inventory: sources.add(name, inventory_text(spec)), folder: PathBuf::new(), env }
-        };
-        let LabAccess { inventory, folder, env } = from_lab;
-        let access = |inventory| LabAccess { inventory, folder: folder.clone(), env: env.clone() };
-        let mut ready = self.plans(case, access(inventory), sources, diags)?;
-        let first = sources.get(inventory).text.to_string();
+        let spec = case.lab.as_ref()?;
         let failed = |error: LabError| diags.push(Diagnostic::error("lab", case.name.span, error.to_string()));
-        let moved = moves::settle(case.lab.as_ref()?, &first, &mut ready.faults).map_err(failed).ok()?;
+        let (lab, places) = self.access(spec, stage, sources).map_err(failed).ok()?;
+        let mut ready = self.plans(case, &lab, sources, diags)?;
+        let first = sources.get(lab.inventory).text.to_string();
+        let moved = moves::settle(spec, places, &first, &mut ready.faults).map_err(failed).ok()?;
         // only addresses differ, so there are no new findings
         let mut with = |text: String| {
             let inventory = sources.add(format!("{} (its lab)", self.path.display()), text);
-            self.plans(case, access(inventory), sources, &Diagnostics::new())
+            self.plans(case, &LabAccess { inventory, ..lab.clone() }, sources, &Diagnostics::new())
         };
         if moved.at_run != first {
             ready.recover = with(moved.at_run)?.recover;
@@ -72,7 +79,45 @@ impl LoadedDrill {
         Some(ready)
     }
 
-    fn plans(&mut self, case: &Case, from_lab: LabAccess, sources: &mut Sources, diags: &Diagnostics) -> Option<Ready> {
+    /// What is known of the lab, and where its hosts are.
+    fn access(
+        &self,
+        spec: &Spec,
+        stage: Stage<'_>,
+        sources: &mut Sources,
+    ) -> Result<(LabAccess, Vec<Endpoint>), LabError> {
+        let variables = match stage {
+            Stage::Files => Value::unknown("the drill"),
+            Stage::Start | Stage::Lab(..) => {
+                Value::map(controller::vars().map(|(name, value)| (name, Value::str(value))))
+            }
+        };
+        if let Stage::Lab(lab, outputs) = stage {
+            let (Made { values, env }, path) = (Made::read(lab.dir())?, lab.inventory_path());
+            let values = Value::map(values.into_iter().map(|(name, value)| (name, value.value())));
+            let inventory = sources.add(path.display().to_string(), crate::lab::files::read(&path)?);
+            let (folder, outputs) = (lab.dir().to_owned(), outputs.cloned());
+            return Ok((LabAccess { inventory, folder, env, variables, values, outputs }, lab.hosts().to_vec()));
+        }
+        let record = Record::new(spec.clone(), Isolation::Root, "ops".to_owned(), Endpoint::of(spec));
+        let lab = LabAccess {
+            inventory: sources.add(format!("{} (its lab)", self.path.display()), access::inventory(&record)?),
+            folder: PathBuf::new(),
+            env: spec.kit.variables().map(|name| (name.to_owned(), format!("{name} of the lab"))).collect(),
+            variables,
+            values: Value::map(spec.kit.values().map(|(name, _)| (name, Value::unknown("the lab")))),
+            outputs: None,
+        };
+        Ok((lab, record.places))
+    }
+
+    fn plans(
+        &mut self,
+        case: &Case,
+        from_lab: &LabAccess,
+        sources: &mut Sources,
+        diags: &Diagnostics,
+    ) -> Option<Ready> {
         let (path, runbook_path, files) = (&self.path, &self.runbook_path, &mut self.files);
         let mut complete = |part, book: &mut Runbook, sources: &mut Sources| {
             let from = if part == Part::Recover { runbook_path } else { path };

@@ -1,7 +1,7 @@
 //! Drills: break a real cluster in a lab, recover it with a runbook, and measure the time.
 //!
 //! A file `*.drill.yaml` names a runbook, a lab, the faults and the expected result ([`Drill`]). It has a [`Case`] for
-//! the drill itself and one for each variant. [`prepare`] checks a case offline and reports all mistakes. [`carry_out`]
+//! the drill itself and one for each variant. [`LoadedDrill::prepare`] checks a case offline and reports all mistakes. [`carry_out`]
 //! runs it inside the network of its lab: setup, a dry run, the faults, another dry run, the runbook, verify. The dry
 //! runs must predict the run correctly. The result is an [`Outcome`], and its duration is added to the [`History`].
 //!
@@ -18,16 +18,19 @@ mod fault_fields;
 mod fault_yaml;
 mod fields;
 mod file;
+mod fill;
 mod history;
 mod hook;
+mod kept;
 mod load;
 mod moves;
 mod observer;
 mod outcome;
+mod outputs;
 mod prepare;
 mod schema;
 
-pub use carry_out::carry_out;
+pub use carry_out::{Setup, carry_out};
 pub use compare::Seen;
 pub use dry_run::DryRun;
 pub use expect::{Expect, Fields as ExpectForm, FileKind, Wanted};
@@ -35,10 +38,9 @@ pub use fault::When;
 pub(super) use fields::LabFields;
 pub use file::{Case, Drill, MAIN};
 pub use history::{History, Times};
-pub use load::{LoadedDrill, load_drill};
+pub use kept::Kept;
+pub use load::{LoadedDrill, Stage, load_drill};
 pub use observer::{Begin, DrillObserver, Phase};
 pub use outcome::{Outcome, StepTime};
-pub use prepare::{
-    LabAccess, Part, Ready, answers, approvals, check_answers, check_approvals, inventory_text, prepare, step,
-};
+pub use prepare::{Part, Ready, answers, approvals, check_answers, check_approvals, step};
 pub use schema::schema;

@@ -15,10 +15,10 @@ pub(super) struct Inventories {
 /// Gives each [`Fault::NewAddress`] its address, and follows the moves in the inventory.
 pub(super) fn settle(
     spec: &Spec,
+    mut places: Vec<Endpoint>,
     inventory: &str,
     faults: &mut [(When, String, Vec<Fault>)],
 ) -> Result<Inventories, LabError> {
-    let mut places = Endpoint::of(spec);
     let mut text = inventory.to_owned();
     let mut follow = |first: bool| -> Result<String, LabError> {
         let due = faults.iter_mut().filter(|(when, ..)| (*when == When::First) == first);

@@ -22,6 +22,9 @@ pub struct Outcome {
     pub kit: String,
     /// How many hosts the lab had.
     pub hosts: usize,
+    /// Of a lab that was running already: what is known of its state, one line each.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reused: Option<Vec<String>>,
     /// Whether everything was as expected.
     pub as_expected: bool,
     /// What was not as expected, one sentence each.

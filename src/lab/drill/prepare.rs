@@ -10,17 +10,20 @@ use crate::base::nearest::suggest;
 use crate::base::secret::SecretError;
 use crate::base::span::{SourceId, Sources};
 use crate::inventory::{HostName, Inventory, Name, Names, Selector};
-use crate::lab::access;
+use crate::lab::Fault;
 use crate::lab::answers::Decisions;
-use crate::lab::record::Record;
+use crate::lab::names::{self, ENV};
 use crate::lab::times::Times;
-use crate::lab::{Endpoint, Fault, Isolation, Spec};
 use crate::plan::{self, Given, Plan, RunScope};
-use crate::runbook::{self, Body, OnFailure, Runbook, SecretFrom, Templates};
+use crate::runbook::{self, Body, OnFailure, Runbook, SecretFrom, Templates, ValueType};
+use crate::template::Value;
 use crate::text::{Sp, Tree};
 
+use super::expect::Expect;
 use super::fault::When;
 use super::file::{Case, Drill};
+use super::fill::{self, Filled, Inputs, OUTPUTS, SETUP, VALUES};
+use super::outputs;
 
 /// A part of a drill with steps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,102 +61,140 @@ pub struct Ready {
     pub verify: Arc<Plan>,
     /// The faults, with their time (steps by path) and description.
     pub faults: Vec<(When, String, Vec<Fault>)>,
+    /// The answers to questions, by step.
+    pub answers: IndexMap<Sp<String>, Times<Sp<String>>>,
+    /// The expected result of the run.
+    pub expect: Expect,
+    /// Whether something is not known yet. Then only the plan of `setup` can run.
+    pub is_partial: bool,
 }
 
-/// The inventory that a lab would write, to check a drill without a lab.
-#[must_use]
-pub fn inventory_text(spec: &Spec) -> String {
-    let places = Endpoint::of(spec);
-    let record = Record {
-        id: String::new(),
-        spec: spec.clone(),
-        mode: Isolation::Root,
-        user: "ops".to_owned(),
-        places: places.clone(),
-    };
-    access::inventory(&record, &places)
-}
-
-/// The information of a lab for its drill.
-pub struct LabAccess {
+/// The information of a lab for its drill. Values may be unknown.
+#[derive(Clone)]
+pub(super) struct LabAccess {
     /// The source of its inventory.
     pub inventory: SourceId,
     /// The folder that paths in it are relative to.
     pub folder: PathBuf,
-    /// Variables with credentials for the APIs of its hosts. The user's own variables are not used.
-    pub env: Vec<(&'static str, String)>,
+    /// Variables with credentials for the APIs of its hosts. Params with `env` read only these.
+    pub env: Vec<(String, String)>,
+    /// The user's own variables, for `env.NAME`.
+    pub variables: Value,
+    /// The values of its kit.
+    pub values: Value,
+    /// The outputs of `setup`, if it has run.
+    pub outputs: Option<Value>,
+}
+
+impl LabAccess {
+    fn inputs(&self, case: &Case, setup: &Runbook) -> Inputs {
+        let names = names::Names::default()
+            .with(ENV, self.variables.clone())
+            .with(VALUES, self.values.clone())
+            .with(OUTPUTS, self.outputs.clone().unwrap_or_else(|| outputs::foreseen(setup)));
+        let values = case.lab.iter().flat_map(|spec| spec.kit.values()).filter(|(_, is_secret)| *is_secret);
+        let sensitive = setup.own_steps().into_iter().filter(|step| step.sensitive);
+        let secrets = values.map(|(name, _)| [VALUES, name]).chain(sensitive.map(|step| [OUTPUTS, step.id.as_str()]));
+        Inputs { names, secrets: secrets.map(|path| path.map(str::to_owned)).collect() }
+    }
 }
 
 /// Prepares a case. `runbook` is the source of its runbook. `templates` finds the template files of a part, and links
 /// the runbooks that it uses. `None` if there are errors.
-pub fn prepare(
+pub(super) fn prepare(
     drill: &Drill,
     case: &Case,
     runbook: SourceId,
-    lab: LabAccess,
+    lab: &LabAccess,
     templates: &mut dyn FnMut(Part, &mut Runbook, &mut Sources) -> Templates,
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> Option<Ready> {
-    let parts = [(lab.inventory, lab.folder)];
-    let env = |name: &str| lab.env.iter().find(|(known, _)| *known == name).map(|(_, value)| value.clone());
-    let load = |sources: &Sources, diags: &Diagnostics| Inventory::from_sources(&parts, sources, diags);
-    let inventory = load(sources, diags)?;
+    let parts = [(lab.inventory, lab.folder.clone())];
+    let env = |name: &str| lab.env.iter().find(|(known, _)| known == name).map(|(_, value)| value.clone());
+    let inventory = Inventory::from_sources(&parts, sources, diags)?;
     let mut main = crate::project::parse(runbook, sources, diags)?;
     if main.name.value != drill.runbook.value {
         let message = format!("the name of this runbook is `{}`", main.name.value);
         diags.error("name", drill.runbook.span, message).and(main.name.span, "named here");
     }
-    let mut main_files = Some(templates(Part::Recover, &mut main, sources));
-    look(case, &main, &inventory, diags);
+    let main_files = templates(Part::Recover, &mut main, sources);
     let again = |sources: &mut Sources| crate::project::parse(runbook, sources, &Diagnostics::new());
-    let other = |part: Part, steps: &[Tree], sources: &mut Sources| {
+    let mut other = |part: Part, steps: &[Tree], sources: &mut Sources| {
         let name = Sp::new(format!("{}/{}", drill.name.value, part.word()), drill.name.span);
-        let steps = again(sources)?.with_steps(name, steps, diags);
-        own_hosts_only(part, &steps, diags);
-        Some(steps)
+        let mut book = again(sources)?.with_steps(name, steps, diags);
+        own_hosts_only(part, &book, diags);
+        let files = templates(part, &mut book, sources);
+        Some((book, files))
     };
-    let books = [
-        (Part::Setup, other(Part::Setup, &case.setup, sources)?),
-        (Part::Recover, main),
-        (Part::Verify, other(Part::Verify, &case.verify, sources)?),
-    ];
-    let mut plans = Vec::new();
-    // the user's own secrets are not used
-    let secrets = |_: &SecretFrom| Err(SecretError::NotGiven("drill"));
-    for (part, mut book) in books {
-        let found = if part == Part::Recover { main_files.take() } else { None };
-        let files = found.unwrap_or_else(|| templates(part, &mut book, sources));
-        runbook::validate(&book, sources, &files, Some(&inventory), diags);
-        let given = Given {
-            params: &[],
-            written: Some((&case.params, case.name.span)),
-            limit: None,
-            env: &env,
-            secrets: &secrets,
-        };
-        // the lab was checked above, and params are checked once
-        let nobody = Diagnostics::new();
-        let diags = if part == Part::Recover { diags } else { &nobody };
-        let inventory = load(sources, &nobody)?;
-        plans.extend(plan::build(book, inventory, &files, &given, sources, diags).map(Arc::new));
-    }
-    let [setup, recover, verify] = <[Arc<Plan>; 3]>::try_from(plans).ok()?;
-    let params = recover.runbook.rehearsed(&case.params);
-    let mut rehearsed = || {
-        let nobody = Diagnostics::new();
-        let mut book = again(sources)?;
-        let files = templates(Part::Recover, &mut book, sources);
+    let (setup, verify) = (other(Part::Setup, &case.setup, sources)?, other(Part::Verify, &case.verify, sources)?);
+    let inputs = lab.inputs(case, &setup.0);
+    let filled = inputs.fill(&case.written, sources, diags);
+    fill::check_steps(&case.setup, &inputs.of_steps(false), sources, diags);
+    fill::check_steps(&case.verify, &inputs.of_steps(true), sources, diags);
+    let found = Diagnostics::new();
+    look(case, &filled, &main, &inventory, &found);
+    filled.later.report_others(found, diags);
+    keep_secrets(&filled, &main, diags);
+    let is_later = |name: &Sp<String>| filled.params.get(name).is_some_and(|tree| filled.later.touch(tree.span));
+    let later: Vec<&Sp<String>> =
+        filled.params.keys().filter(|name| is_later(name) && main.params.contains_key(name.as_str())).collect();
+    let build = |(mut book, files): (Runbook, Templates),
+                 params: &IndexMap<Sp<String>, Tree>,
+                 sources: &mut Sources,
+                 diags: &Diagnostics| {
+        let gone = leave_out(&mut book, &later);
+        let mut params = params.clone();
+        params.retain(|name, _| !gone.contains(name));
+        // the user's own secrets are not used
+        let secrets = |_: &SecretFrom| Err(SecretError::NotGiven("drill"));
         let given =
             Given { params: &[], written: Some((&params, case.name.span)), limit: None, env: &env, secrets: &secrets };
-        plan::build(book, load(sources, &nobody)?, &files, &given, sources, &nobody).map(Arc::new)
+        let inventory = Inventory::from_sources(&parts, sources, &Diagnostics::new())?;
+        let mut plan = plan::build(book, inventory, &files, &given, sources, diags)?;
+        plan.params
+            .extend(later.iter().map(|name| (name.value.clone(), Value::unasked("the outputs of `setup` make it"))));
+        plan.of_drill = inputs.of_steps(true).0;
+        Some(Arc::new(plan))
     };
-    let known = params.len() == case.params.len();
+    let mut plans = Vec::new();
+    for (part, (book, files)) in [(Part::Setup, setup), (Part::Recover, (main, main_files)), (Part::Verify, verify)] {
+        runbook::validate(&book, sources, &files, Some(&inventory), diags);
+        // params are checked once
+        let nobody = Diagnostics::new();
+        plans.extend(build(
+            (book, files),
+            &filled.params,
+            sources,
+            if part == Part::Recover { diags } else { &nobody },
+        ));
+    }
+    let [setup, recover, verify] = <[Arc<Plan>; 3]>::try_from(plans).ok()?;
+    let params = recover.runbook.rehearsed(&filled.params);
+    let mut rehearsed = || {
+        let mut book = again(sources)?;
+        let files = templates(Part::Recover, &mut book, sources);
+        build((book, files), &params, sources, &Diagnostics::new())
+    };
+    let known = params.len() == filled.params.len();
     let night = if known { None } else { rehearsed() }.unwrap_or_else(|| Arc::clone(&recover));
-    let world = RunScope::offline(Arc::clone(&recover));
+    // hosts that are not known yet can be in any selector
+    let nobody = Diagnostics::new();
+    let faults = faults(&filled, &recover, if filled.later.is_empty() { diags } else { &nobody });
+    let is_partial = !filled.later.is_empty() || (lab.outputs.is_none() && fill::mentions(&case.verify, SETUP));
+    if lab.outputs.is_some() && !diags.has_errors() {
+        filled.later.report_unknown(diags);
+    }
+    let Filled { answers, expect, .. } = filled;
+    (!diags.has_errors()).then_some(Ready { setup, night, recover, verify, faults, answers, expect, is_partial })
+}
+
+/// The faults of a case on their hosts.
+fn faults(filled: &Filled, plan: &Arc<Plan>, diags: &Diagnostics) -> Vec<(When, String, Vec<Fault>)> {
+    let world = RunScope::offline(Arc::clone(plan));
     let mut faults = Vec::new();
-    for moment in &case.faults {
-        let path = |step: &Sp<String>| step.clone().map(|step| path_of(&step, &recover.runbook).unwrap_or(step));
+    for moment in &filled.faults {
+        let path = |step: &Sp<String>| step.clone().map(|step| path_of(&step, &plan.runbook).unwrap_or(step));
         let when = match &moment.when {
             When::First => When::First,
             When::Before(step) => When::Before(path(step)),
@@ -164,15 +205,59 @@ pub fn prepare(
             Err(why) => diags.push(why),
         }
     }
-    (!diags.has_errors()).then_some(Ready { setup, night, recover, verify, faults })
+    faults
+}
+
+/// Removes params from a runbook, with the params and targets whose hosts follow from them. Returns all these names.
+fn leave_out(book: &mut Runbook, params: &[&Sp<String>]) -> Vec<String> {
+    let mut gone: Vec<String> = params.iter().map(|name| name.value.clone()).collect();
+    let mut done = 0;
+    while let Some(name) = gone.get(done).cloned() {
+        done += 1;
+        book.params.shift_remove(&name);
+        book.targets.shift_remove(&name);
+        let has_it = |hosts: &Selector| hosts.names().iter().any(|own| own.value == name);
+        let follows = |param: &runbook::Param| {
+            let default = param.default.as_ref().filter(|_| param.limits.kind.value.is_target());
+            param.of.iter().chain(&default.and_then(|it| Selector::decode(it, &Diagnostics::new()))).any(has_it)
+        };
+        gone.extend(book.params.iter().filter(|(_, param)| follows(param)).map(|(name, _)| name.clone()));
+        gone.extend(book.targets.iter().filter(|(_, target)| has_it(&target.selector)).map(|(name, _)| name.clone()));
+    }
+    gone
+}
+
+/// Refuses a secret for a param or a question that does not keep it.
+fn keep_secrets(filled: &Filled, runbook: &Runbook, diags: &Diagnostics) {
+    for (name, tree) in filled.params.iter().filter(|(_, tree)| filled.secret.touch(tree.span)) {
+        if let Some(param) = runbook.params.get(name.as_str()).filter(|it| it.limits.kind.value != ValueType::Secret) {
+            diags
+                .error("secret-in-drill", tree.span, format!("this is a secret, and the param `{}` is not", name.value))
+                .and(param.name.span, "declared here")
+                .help("give the param `type: secret`");
+        }
+    }
+    let answers = filled.answers.iter().flat_map(|(id, given)| given.values().iter().map(move |text| (id, text)));
+    for (id, text) in answers.filter(|(_, text)| filled.secret.touch(text.span)) {
+        let path = path_of(id, runbook);
+        if runbook.all_steps().iter().any(|step| Some(&step.path) == path.as_ref() && !step.sensitive) {
+            diags
+                .error(
+                    "secret-in-drill",
+                    text.span,
+                    format!("this is a secret, and step `{}` would store it", id.value),
+                )
+                .help("give the step `sensitive: true`");
+        }
+    }
 }
 
 /// Checks the references of a case to its runbook and its lab.
-fn look(case: &Case, runbook: &Runbook, inventory: &Inventory, diags: &Diagnostics) {
+fn look(case: &Case, filled: &Filled, runbook: &Runbook, inventory: &Inventory, diags: &Diagnostics) {
     let hosts = runbook.params.iter().filter(|(_, param)| param.limits.kind.value.is_target()).map(|(name, _)| name);
     let targets = runbook.targets.keys().chain(hosts).cloned();
     let names = Loose { inventory, targets: targets.collect() };
-    for moment in &case.faults {
+    for moment in &filled.faults {
         for selector in moment.selectors() {
             selector.check(&names).into_iter().for_each(|finding| diags.push(finding));
             not_the_controller(selector, "a fault", diags);
@@ -182,9 +267,9 @@ fn look(case: &Case, runbook: &Runbook, inventory: &Inventory, diags: &Diagnosti
             When::First => {}
         }
     }
-    check_answers(&case.answers, runbook, diags);
+    check_answers(&filled.answers, runbook, diags);
     check_approvals(&case.approvals, runbook, diags);
-    case.expect.check(runbook, inventory, diags);
+    filled.expect.check(runbook, inventory, diags);
 }
 
 /// Checks that every approval belongs to a gate that takes it. Simulated approvers are members of every group.

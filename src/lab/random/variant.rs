@@ -72,11 +72,16 @@ mod tests {
         let head = "drill: a\nrunbook: b\nlab: { kit: bare, hosts: { a: } }\nfaults: []\nvariants:\n";
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
         let source = sources.add("drill", format!("{head}{}", variant(&random, &outage, &record)));
-        let drill = Drill::parse(source, &sources, &diags);
+        let drill = Drill::parse(source, crate::text::built_in::ROOT.as_ref(), &mut sources, &diags);
         assert!(!diags.has_errors(), "{:?}", diags.sorted());
         let case = drill.unwrap().cases.remove(1);
-        let kinds: Vec<&str> = case.faults.iter().filter_map(|fault| fault.words.split(' ').next()).collect();
-        assert_eq!(kinds, ["kill", "wipe-data", "start", "wait", "run", "partition"]);
-        assert_eq!((case.params.len(), case.lab.unwrap().hosts.len()), (1, 3));
+        let kinds: Vec<&str> = case
+            .written
+            .faults
+            .iter()
+            .filter_map(|fault| fault.entries().iter().map(|(key, _)| key.as_str()).find(|key| *key != "after"))
+            .collect();
+        assert_eq!(kinds, ["kill", "wipe_data", "start", "wait", "run", "partition"]);
+        assert_eq!((case.written.params.len(), case.lab.unwrap().hosts.len()), (1, 3));
     }
 }

@@ -368,6 +368,8 @@ impl<'a> Known<'a> {
             "index" if self.each != Loop::None => Ok(()),
             "item" => Err(Wrong::new("no-item", "`item` needs a `for_each`")),
             "index" => Err(Wrong::new("no-item", "`index` needs a `for_each` or a `repeat`")),
+            // the drill checks these
+            "env" | "values" | "setup" if self.runbook.of_drill => Ok(()),
             "env" => Err(Wrong::new("no-env", "there is no `env.X`").help("declare a param with `env: NAME`")),
             other => {
                 let wrong = Wrong::unknown(

@@ -65,7 +65,7 @@ fn a_healthy_datacenter_is_ready_and_whatever_a_run_would_miss_is_named() {
     if !consul() || !strace_is_here() {
         return;
     }
-    let lab = TestLab::up(Spec::consul(5));
+    let lab = TestLab::up(Spec::built_in("consul", 5));
     let env = Controller::at(&lab);
     let (runbook, inventory) = (project("runbooks/consul/quorum-loss.yaml"), env.inventory());
     let night = Night { env, runbook, inventory };

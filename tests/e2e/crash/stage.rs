@@ -2,18 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::process::ExitStatusExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
-use refloat::lab::{ConsulKit, Fault, Kit, Machine, Spec};
+use refloat::base::diag::Diagnostics;
+use refloat::base::span::Sources;
+use refloat::lab::{Fault, Kit, Spec};
 use serde_json::Value;
 
 use crate::support::TestEnv;
-use crate::support::lab::{TestLab, machine};
+use crate::support::lab::TestLab;
 
 /// Four servers, of which two are lost: the other two are no majority, and a step has more than one host.
 pub const SURVIVORS: [&str; 2] = ["consul-1", "consul-2"];
@@ -79,17 +80,19 @@ pub struct Truth {
 impl Stage {
     pub fn up(cast: Cast, silent: bool) -> Self {
         let folder = tempfile::Builder::new().prefix("rf").tempdir().unwrap();
-        let (spec, machine) = match cast {
-            Cast::Consul => (Spec::consul(4), machine()),
+        let kit = match cast {
+            Cast::Consul => Kit::built_in("consul"),
             Cast::StandIn => {
-                let program = folder.path().join("standin");
-                fs::write(&program, include_str!("standin.pl")).unwrap();
-                fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
-                let kit = ConsulKit { autostart: false, ..ConsulKit::default() };
-                (Spec { kit: Kit::Consul(kit), ..Spec::consul(4) }, Machine { consul: Some(program), ..machine() })
+                let own = tempfile::tempdir().unwrap();
+                let kit = "kit: stand-in\nextends: consul\nprograms: { consul: { script: standin } }\n\
+                           settings: { autostart: false }\n";
+                fs::write(own.path().join("standin"), include_str!("standin.pl")).unwrap();
+                fs::write(own.path().join("kit.yaml"), kit).unwrap();
+                let kit = Kit::load(&own.path().join("kit.yaml"), &mut Sources::default(), &Diagnostics::new());
+                kit.expect("a valid kit")
             }
         };
-        let lab = TestLab::of(spec, &machine);
+        let lab = TestLab::up(Spec::of(kit, 4));
         let outer = lab.outer_pid().unwrap();
         let disks = PathBuf::from(format!("/proc/{outer}/root{}/disk", lab.dir().display()));
         let env = TestEnv::in_folder(folder).with_cwd(env!("CARGO_MANIFEST_DIR")).with_control();

@@ -1,5 +1,6 @@
 //! Drills by the real program: what they tell, what they leave, and that those of this project are as expected.
 
+mod kits;
 mod outages;
 mod project;
 mod small;

@@ -133,7 +133,7 @@ fn a_dead_consul_server_is_fenced_when_it_comes_back() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::consul(3));
+    let lab = TestLab::up(Spec::built_in("consul", 3));
     let env = Controller::at(&lab);
     lab.say("consul-1", "consul kv put demo/old 'from before'");
     for dead in ["consul-2", "consul-3"] {

@@ -3,7 +3,7 @@
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
-use refloat::lab::{Kit, Spec};
+use refloat::lab::Spec;
 
 use super::secret::{kept, nowhere, said};
 use crate::support::controller::{Controller, Ran, fault, project};
@@ -12,7 +12,7 @@ use crate::support::until;
 
 /// A lab of three servers of a kit, of which two are lost, with a key from before.
 fn broken(kit: &str) -> TestLab {
-    let lab = TestLab::up(Spec::of(kit.parse::<Kit>().expect("a kit"), 3));
+    let lab = TestLab::up(Spec::built_in(kit, 3));
     lab.say("consul-1", "consul-admin kv put demo/old 'from before'");
     fault(&lab, "kill consul-2 consul keep-down");
     fault(&lab, "kill consul-3 consul keep-down");
@@ -92,7 +92,7 @@ fn a_datacenter_that_trusts_nobody_is_recovered_and_its_token_stands_nowhere() {
     assert_ne!(recovery, token);
     for (token, why) in [(&*recovery, "which cannot write"), ("5eed0000-0000-4000-8000-000000000000", "knows `token`")]
     {
-        let env = Controller::at(&lab).env(name, token);
+        let env = Controller::at(&lab).env(&name, token);
         let confirm = format!("dc1@{}", &env.plan(&subject)[..8]);
         env.run(&[&subject[..], &["--confirm", &confirm]].concat()).ended(4, "server/may-write", why);
     }
@@ -101,7 +101,7 @@ fn a_datacenter_that_trusts_nobody_is_recovered_and_its_token_stands_nowhere() {
     let config = lab.ssh_config_path().display().to_string();
     let text = text.replace("ssh_config: ssh_config", &format!("ssh_config: {config}"));
     let other = outside.write("other.yaml", &text.replace("/etc/consul.d/ca.pem", "/home/ops/other.pem"));
-    let wrong = Controller::at(&lab).env(name, &token);
+    let wrong = Controller::at(&lab).env(&name, &token);
     let astray = [&*runbook, "-i", &other, "-p", "lost=consul-[2:3]", "-p", "canary_key=demo/old"];
     let confirm = format!("dc1@{}", &wrong.plan(&astray)[..8]);
     let why = "its certificate is not signed by /home/ops/other.pem";
@@ -110,7 +110,7 @@ fn a_datacenter_that_trusts_nobody_is_recovered_and_its_token_stands_nowhere() {
     let step = if ran.closed()["step"] == "choose" { "choose" } else { "lost-quorum" };
     ran.ended(4, step, why);
 
-    let env = Controller::at(&lab).env(name, &token);
+    let env = Controller::at(&lab).env(&name, &token);
     let (over, ended) = channel::<()>();
     let seen = std::thread::scope(|scope| {
         let token = &token;

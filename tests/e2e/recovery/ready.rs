@@ -153,7 +153,7 @@ fn a_lone_consul_that_systemd_waits_for_is_joined_to_itself() {
     if !(consul() && systemd()) {
         return;
     }
-    let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::consul(3) });
+    let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::built_in("consul", 3) });
     lab.say("consul-1", "consul kv put demo/old 'from before'");
     for dead in ["consul-2", "consul-3"] {
         fault(&lab, &format!("power-off {dead}"));

@@ -14,7 +14,7 @@ fn the_data_is_there_again_where_systemd_manages_services() {
     if !(consul() && systemd()) {
         return;
     }
-    let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::consul(3) });
+    let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::built_in("consul", 3) });
     let env = Controller::at(&lab).broken();
     let enter = lab.enter();
     let routes = Command::new(&enter[0]).args(&enter[1..]).args(["ip", "route", "show", "default"]).output();

@@ -30,7 +30,7 @@ fn two_of_three_servers_are_lost_and_the_data_is_there_again() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::consul(3));
+    let lab = TestLab::up(Spec::built_in("consul", 3));
     let env = Controller::at(&lab).replaying();
     lab.say("consul-1", "consul kv put demo/old 'from before'");
     // the one that led survives: its log says so from its former life

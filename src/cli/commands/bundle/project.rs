@@ -13,7 +13,7 @@ use crate::base::span::Sources;
 use crate::cli::ui::print;
 use crate::controller;
 use crate::inventory::Inventory;
-use crate::lab::drill::load_drill;
+use crate::lab::drill::{Stage, load_drill};
 use crate::lab::test::load_test;
 use crate::project::{self, FileKind};
 use crate::runbook::{Runbook, SecretFrom};
@@ -66,7 +66,7 @@ fn tests_and_drills() -> Vec<PathBuf> {
     for file in project::files_of(FileKind::Drill, &[], &diags) {
         let Some(mut drill) = load_drill(&file, &mut sources, &diags) else { continue };
         for case in drill.drill.cases.clone() {
-            drill.prepare(&case, None, &mut sources, &diags);
+            drill.prepare(&case, Stage::Files, &mut sources, &diags);
         }
         files.append(&mut drill.files);
     }

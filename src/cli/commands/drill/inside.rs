@@ -25,28 +25,37 @@ use crate::event::{Mode, Note};
 use crate::exec::{Cancel, Canceller, Claimed, Dry, Engine, EngineError, NewRun};
 use crate::journal::{Journal, JournalError, Location};
 use crate::lab::Lab;
-use crate::lab::drill::{Begin, DrillObserver, Outcome, Part, Phase, carry_out, load_drill};
+use crate::lab::drill::{Begin, DrillObserver, Kept, Outcome, Part, Phase, Setup, Stage, carry_out, load_drill};
 use crate::plan::Plan;
 use crate::report;
+use crate::template::Value;
 use crate::transport::route::Routes;
 
 /// The file in the lab's folder for the result.
 pub const RESULT: &str = "drill.json";
 
-/// Runs a drill in the lab of a folder.
-pub fn run(file: &Path, variant: Option<&str>, quiet: bool, common: &Common, dir: &Path) -> Result<Exit, Exit> {
+/// Runs a drill in the lab of a folder. `is_kept` if the lab outlasts it.
+pub fn run(
+    file: &Path,
+    variant: Option<&str>,
+    (quiet, is_kept): (bool, bool),
+    common: &Common,
+    dir: &Path,
+) -> Result<Exit, Exit> {
     if controller::served_for().is_some() {
         print::errors_for_server();
     }
     let lab = Lab::open(dir).map_err(|error| lab::failed(&error))?;
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let outputs = Kept::read(&lab).map_err(|error| lab::failed(&error))?.outputs();
     let made = load_drill(file, &mut sources, &diags).and_then(|mut loaded| {
         let case = loaded.drill.cases.iter().find(|case| Some(case.name.value.as_str()) == variant)?.clone();
-        let ready = loaded.prepare(&case, Some(&lab), &mut sources, &diags)?;
-        Some((loaded.drill, case, ready))
+        let ready = loaded.prepare(&case, Stage::Lab(&lab, outputs.as_ref()), &mut sources, &diags)?;
+        Some((loaded, case, ready))
     });
     print::findings(&sources, &diags.into_sorted(), common);
-    let (drill, case, ready) = made.ok_or(Exit::Text)?;
+    let (mut loaded, case, ready) = made.ok_or(Exit::Text)?;
+    let drill = loaded.drill.clone();
     let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());
     let observer = Arc::new(Observer {
         location: runtime::location(common)?,
@@ -65,7 +74,18 @@ pub fn run(file: &Path, variant: Option<&str>, quiet: bool, common: &Common, dir
         for plan in [&ready.setup, &ready.recover, &ready.verify] {
             plan.register_secrets(&secrets);
         }
-        let mut outcome = carry_out(observer.clone(), (&drill, &case), ready, &lab, clock, (canceller, cancel)).await;
+        let prepare = &mut |outputs: &Value| {
+            let diags = Diagnostics::new();
+            let ready = loaded.prepare(&case, Stage::Lab(&lab, Some(outputs)), &mut sources, &diags);
+            match &ready {
+                Some(ready) => ready.recover.register_secrets(&secrets),
+                None => drop(print::findings(&sources, &diags.into_sorted(), common)),
+            }
+            ready
+        };
+        let setup = Setup { is_done: outputs.is_some(), is_kept, prepare };
+        let mut outcome =
+            carry_out(observer.clone(), (&drill, &case), (ready, setup), &lab, clock, (canceller, cancel)).await;
         // a run that lost the journal says nothing about the runbook, so a server repeats the drill
         let lost = observer.recovering.load(Ordering::SeqCst) && outcome.run.is_none();
         outcome.interrupted |= lost && controller::served_for().is_some();

@@ -28,7 +28,7 @@ use crate::cli::{env, job};
 use crate::controller::{self, trust};
 use crate::exec::Engine;
 use crate::journal::{DrillResult, Location, Relay};
-use crate::lab::drill::{Case, Drill, Outcome, load_drill};
+use crate::lab::drill::{Case, Drill, Kept, Outcome, Stage, load_drill};
 use crate::lab::{Isolation, Lab, LabError, job_labs};
 use crate::project::{self, FileKind};
 use crate::runbook::Risk;
@@ -51,6 +51,9 @@ pub struct DrillArgs {
     /// Keep the lab running afterwards.
     #[arg(long)]
     pub keep: bool,
+    /// Use the running lab of this folder as it is, and keep it; a setup that has run there does not run again.
+    #[arg(long, value_name = "FOLDER", conflicts_with_all = ["history", "random", "outage"])]
+    pub lab: Option<PathBuf>,
     /// Show only the result of each drill.
     #[arg(short, long)]
     pub quiet: bool,
@@ -72,7 +75,7 @@ pub fn run(args: &DrillArgs, common: &Common) -> Result<Exit, Exit> {
         let _ = rustix::process::set_parent_process_death_signal(Some(rustix::process::Signal::TERM));
         let _held = job_labs::hold(dir);
         let file = args.files.first().ok_or(Exit::Usage)?;
-        return inside::run(file, args.variant.as_deref(), args.quiet, common, dir);
+        return inside::run(file, args.variant.as_deref(), (args.quiet, args.keep), common, dir);
     }
     if args.random.is_given() {
         return random::run(&args.files, &args.random, common);
@@ -102,7 +105,9 @@ fn choose(args: &DrillArgs, common: &Common) -> Result<Vec<Selected>, Exit> {
         let Some(mut loaded) = load_drill(&path, &mut sources, &diags) else { continue };
         let drill = Arc::new(loaded.drill.clone());
         for case in &drill.cases {
-            let ready = loaded.prepare(case, None, &mut sources, &diags);
+            // other variants may need other variables
+            let runs = args.variant.as_ref().is_none_or(|wanted| *wanted == case.name.value);
+            let ready = loaded.prepare(case, if runs { Stage::Start } else { Stage::Files }, &mut sources, &diags);
             destructive |= ready.is_some_and(|ready| ready.recover.runbook.risk.value == Risk::Destructive);
             let (file, drill, case) = (loaded.path.clone(), Arc::clone(&drill), case.clone());
             selected.push(Selected { file, drill, case });
@@ -149,7 +154,7 @@ impl Runner<'_> {
                     break;
                 }
                 progress::begin(self.quiet(), &one.drill, &one.case, (outcomes.len() + 1, all));
-                match self.run_one(one) {
+                match self.args.lab.as_ref().map_or_else(|| self.run_one(one), |dir| self.run_again(one, dir)) {
                     Ok(outcome) => {
                         if !outcome.as_expected && worst == Exit::Ok {
                             worst = Exit::Failed;
@@ -165,7 +170,7 @@ impl Runner<'_> {
         }
         if self.common.output == Output::Json {
             print::json(&progress::document(&outcomes, all));
-        } else if all > 1 {
+        } else if all > 1 && self.args.lab.is_none() {
             history::print(&self.location, selected.iter().map(|one| (&*one.drill, &one.case)));
         }
         if self.interrupt.is_set() { Exit::Cancelled } else { worst }
@@ -190,19 +195,11 @@ impl Runner<'_> {
         let up = clock.elapsed();
         let what = format!("{} hosts, kit {}", lab.hosts().len(), case.kit);
         progress::phase(self.quiet(), "lab", &what, up);
-        let seen = self.run_inside(selected, &lab);
-        outcome = match seen {
-            Ok(outcome) => outcome,
-            Err(why) => {
-                outcome.unmet.push(why);
-                outcome
-            }
-        };
+        outcome = self.run_in(selected, &lab);
         outcome.phases.insert(0, ("lab".to_owned(), up.as_secs_f64()));
-        outcome.interrupted |= self.interrupt.is_set();
         if self.args.keep && !outcome.interrupted {
             let kept = folder.keep();
-            progress::kept(self.common, &kept, &lab);
+            progress::kept(self.common, &kept, &lab, &selected.file, &case.name);
         } else {
             match lab.down() {
                 Ok(()) => self.close_duties(&outcome),
@@ -219,6 +216,37 @@ impl Runner<'_> {
         let times = history.and_then(|history| history.ok()?.of(&outcome.drill, &outcome.variant));
         progress::finish(self.common, &outcome, times.as_ref());
         Ok(outcome)
+    }
+
+    /// Runs a drill in a lab that is up. Its time says nothing about a new lab, so the history does not get it.
+    fn run_again(&self, selected: &Selected, dir: &Path) -> Result<Outcome, LabError> {
+        let lab = Lab::open(dir)?;
+        let (_claim, kept) = (Kept::claim(&lab)?, Kept::read(&lab)?);
+        kept.check(&lab, &selected.case)?;
+        let state = kept.state(&lab);
+        progress::reused(self.common, kept.outputs().is_some(), &state);
+        let outcome = Outcome { reused: Some(state), ..self.run_in(selected, &lab) };
+        progress::finish(self.common, &outcome, None);
+        Ok(outcome)
+    }
+
+    /// Runs a drill in a lab, and notes it there.
+    fn run_in(&self, selected: &Selected, lab: &Lab) -> Outcome {
+        let Selected { drill, case, .. } = selected;
+        let begun = Kept::begin(lab, &progress::name(&drill.name.value, &case.name.value));
+        let failed = |why| Outcome { unmet: vec![why], ..Outcome::new(drill, case) };
+        let mut outcome = begun
+            .map_err(|error| error.to_string())
+            .and_then(|()| self.run_inside(selected, lab))
+            .unwrap_or_else(failed);
+        outcome.interrupted |= self.interrupt.is_set();
+        outcome.as_expected &= !outcome.interrupted;
+        if !outcome.interrupted
+            && let Err(error) = Kept::end(lab, progress::line(&outcome, None))
+        {
+            print::error(error);
+        }
+        outcome
     }
 
     /// Closes the duties of the run: its hosts are gone.
@@ -269,6 +297,11 @@ impl Runner<'_> {
         if self.quiet() {
             words.push("--quiet".to_owned());
         }
+        if self.args.keep || self.args.lab.is_some() {
+            words.push("--keep".to_owned());
+        }
+        // that of an earlier drill
+        let _ = std::fs::remove_file(lab.dir().join(inside::RESULT));
         let mut command = process::blocking(&words[0]);
         command.args(&words[1..]).stdout(Stdio::inherit()).stderr(Stdio::inherit());
         // the lab's network has no route to the store

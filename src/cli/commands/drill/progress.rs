@@ -61,11 +61,13 @@ pub fn phase(quiet: bool, name: &str, what: &str, took: Duration) {
 }
 
 /// How to use a lab that was kept.
-pub fn kept(common: &Common, dir: &Path, lab: &Lab) {
+pub fn kept(common: &Common, dir: &Path, lab: &Lab, file: &Path, variant: &str) {
     let host = lab.hosts().first().map(|host| host.name.as_str()).unwrap_or_default();
     let text = format!(
         "The lab is still running:\n  refloat lab --dir {dir} ssh {host}\n  \
-         refloat lab --dir {dir} run -- refloat hosts -i {inventory} --ping\n  refloat lab --dir {dir} down",
+         refloat lab --dir {dir} run -- refloat hosts -i {inventory} --ping\n  \
+         refloat drill {file} --variant {variant} --lab {dir}\n  refloat lab --dir {dir} down",
+        file = file.display(),
         dir = dir.display(),
         inventory = lab.inventory_path().display(),
     );
@@ -75,10 +77,25 @@ pub fn kept(common: &Common, dir: &Path, lab: &Lab) {
     }
 }
 
+/// What is known of a lab that a drill uses again.
+pub fn reused(common: &Common, is_set_up: bool, state: &[String]) {
+    let setup = if is_set_up { "; its setup does not run again" } else { "" };
+    let head = format!("  lab      used as it is, and nothing is reset{setup}");
+    let text = state.iter().fold(head, |text, line| text + "\n           " + &escape(line));
+    match common.output {
+        Output::Text => outln!("{text}"),
+        Output::Json => errln!("{text}"),
+    }
+}
+
+/// The name of a drill, and its result.
+pub fn line(outcome: &Outcome, times: Option<&Times>) -> String {
+    format!("{}: {}", name(&outcome.drill, &outcome.variant), sentence(outcome, times))
+}
+
 /// How a drill ended.
 pub fn finish(common: &Common, outcome: &Outcome, times: Option<&Times>) {
-    let line = format!("{}: {}", name(&outcome.drill, &outcome.variant), sentence(outcome, times));
-    let mut lines = vec![escape(&line)];
+    let mut lines = vec![escape(&line(outcome, times))];
     lines.extend(outcome.unmet.iter().map(|why| format!("  - {}", escape(why))));
     if let (false, Some(run)) = (outcome.as_expected, &outcome.run) {
         lines.push(format!("  timeline: refloat report {run}"));
@@ -92,7 +109,7 @@ pub fn finish(common: &Common, outcome: &Outcome, times: Option<&Times>) {
 
 fn sentence(outcome: &Outcome, times: Option<&Times>) -> String {
     if outcome.interrupted {
-        return "cancelled; its lab was removed".to_owned();
+        return if outcome.reused.is_some() { "cancelled" } else { "cancelled; its lab was removed" }.to_owned();
     }
     let took = outcome.recovery_seconds.map(|seconds| format!(" in {seconds:.1} s")).unwrap_or_default();
     if !outcome.as_expected {

@@ -115,7 +115,7 @@ fn what_is_not_safe_is_refused_by_name_and_changes_nothing() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::consul(4));
+    let lab = TestLab::up(Spec::built_in("consul", 4));
     lab.say("consul-1", "consul kv put demo/old 'from before'");
     let mut outage = Outage {
         env: Controller::at(&lab).replaying(),

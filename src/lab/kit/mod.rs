@@ -1,0 +1,23 @@
+//! Kits: what the hosts of a lab run beside sshd. A kit is a folder with a `kit.yaml`, and its scripts and templates.
+//!
+//! A lab uses it in this order: `programs` are found, `values` are made on this machine, `files` and `services` go to the
+//! disks of the hosts, the hosts boot, and `setup` runs on them.
+
+mod check;
+mod fields;
+mod install;
+mod load;
+mod model;
+mod programs;
+mod services;
+mod steps;
+mod texts;
+
+pub(super) use fields::Data;
+pub use fields::schema;
+pub(super) use install::install;
+pub use model::Kit;
+pub use programs::Machine;
+pub(super) use programs::provide;
+pub(super) use services::{runit_service, systemd_unit};
+pub(super) use steps::{Made, Starter};

@@ -1,0 +1,131 @@
+//! Runs the commands of a kit, and keeps the values that they make.
+
+use std::ffi::OsString;
+use std::path::Path;
+use std::time::Duration;
+
+use indexmap::IndexMap;
+use serde::{Deserialize, Serialize};
+
+use super::fields::{Format, Output};
+use super::model::Command;
+use super::programs::{Machine, TOOLS};
+use super::texts::Texts;
+use crate::base::process;
+use crate::base::secret::Redactor;
+use crate::lab::error::LabError;
+use crate::lab::needs::with_sbin;
+use crate::lab::spec::{HostSpec, Isolation, Spec};
+use crate::lab::stored::{self, Stored};
+use crate::lab::timed::Limit;
+use crate::lab::{Lab, files};
+use crate::template::{Value, without_newline};
+
+const TIMEOUT: Duration = Duration::from_mins(1);
+const FILE: &str = "values.json";
+
+/// What the kit of a lab has made.
+#[derive(Default, Serialize, Deserialize)]
+pub(in crate::lab) struct Made {
+    /// Its values; one of each host is a map by host.
+    pub values: IndexMap<String, Stored>,
+    /// Its variables of the environment.
+    pub env: Vec<(String, String)>,
+}
+
+impl Made {
+    pub(in crate::lab) fn read(dir: &Path) -> Result<Self, LabError> {
+        stored::read(&dir.join(FILE)).map(Option::unwrap_or_default)
+    }
+}
+
+/// Starts a kit in a lab.
+pub(in crate::lab) struct Starter<'a> {
+    pub texts: Texts<'a>,
+    lab: &'a Lab,
+    /// The search path of commands on this machine.
+    path: OsString,
+    secrets: Redactor,
+}
+
+impl<'a> Starter<'a> {
+    pub(in crate::lab) fn new(lab: &'a Lab, spec: &'a Spec, mode: Isolation, machine: &Machine) -> Self {
+        let mut path = lab.dir().join(TOOLS).into_os_string();
+        path.push(":");
+        path.push(with_sbin(&machine.path));
+        Self { texts: Texts::new(spec, mode), lab, path, secrets: Redactor::default() }
+    }
+
+    /// Runs `values`.
+    pub(in crate::lab) fn make_values(&mut self, progress: &mut dyn FnMut(&str)) -> Result<(), LabError> {
+        self.texts.kit().commands().filter(|command| !command.on_hosts).try_for_each(|it| self.step(it, progress))
+    }
+
+    /// Runs `setup`, and stores what the kit has made.
+    pub(in crate::lab) fn set_up(mut self, progress: &mut dyn FnMut(&str)) -> Result<(), LabError> {
+        let kit = self.texts.kit();
+        kit.commands().filter(|command| command.on_hosts).try_for_each(|command| self.step(command, progress))?;
+        let env = kit.fields.env.iter().map(|(name, text)| Ok((name.value.clone(), self.texts.render(text, None)?)));
+        let values = self.texts.values.iter().map(|(name, (value, _))| (name.clone(), Stored::of(value))).collect();
+        stored::write(&self.lab.dir().join(FILE), &Made { values, env: env.collect::<Result<_, LabError>>()? })
+    }
+
+    fn step(&mut self, command: Command<'_>, progress: &mut dyn FnMut(&str)) -> Result<(), LabError> {
+        let Command { name, step, on_hosts } = command;
+        let hosts = if command.has_host() { self.texts.spec.hosts.iter().map(Some).collect() } else { vec![None] };
+        let mut outputs = Vec::new();
+        for host in hosts {
+            if (step.once && !outputs.is_empty())
+                || !self.texts.is_for(host, step.hosts.as_ref(), step.when.as_ref())?
+            {
+                continue;
+            }
+            step.title.iter().filter(|_| outputs.is_empty()).for_each(|title| progress(title));
+            let output = self.run(command, host).and_then(|output| self.value(command, &output)).map_err(|error| {
+                let key = if on_hosts { "setup" } else { "values" };
+                let host = host.map(|host| format!(" for {}", host.name)).unwrap_or_default();
+                let why = if let LabError::Kit { why, .. } = error { why } else { error.to_string() };
+                self.texts.failed(self.secrets.redact(format!("{key}.{}{host}: {why}", name.value)).as_str().to_owned())
+            })?;
+            outputs.push((host.map(|host| host.name.as_str()).unwrap_or_default(), output));
+        }
+        if command.output().is_some() {
+            let per_host = command.is_per_host();
+            let value = if per_host { Value::map(outputs) } else { outputs.pop().map_or(Value::Null, |(_, one)| one) };
+            self.texts.values.insert(name.value.clone(), (value, per_host));
+        }
+        Ok(())
+    }
+
+    /// Runs a command, and returns its output.
+    fn run(&self, command: Command<'_>, host: Option<&HostSpec>) -> Result<String, LabError> {
+        let step = command.step;
+        let Some(text) = step.run.as_ref().or(step.until.as_ref()) else { return Ok(String::new()) };
+        let script = format!("set -e; {}", self.texts.render(text, host)?);
+        let time = step.timeout.as_ref().map_or(TIMEOUT, |time| time.0);
+        let limit = Limit::new(time, &|| false).with_output();
+        match host.filter(|_| command.on_hosts) {
+            Some(host) if step.until.is_some() => limit.until(self.lab, &host.name, &script),
+            Some(host) => limit.run(self.lab, &host.name, &script),
+            None => {
+                let folder = self.lab.dir().join("values");
+                files::folder(&folder, 0o700)?;
+                let mut here = process::blocking("env");
+                here.current_dir(folder).env("PATH", &self.path);
+                limit.run_by(here, "this machine", &script)
+            }
+        }
+    }
+
+    fn value(&self, command: Command<'_>, output: &str) -> Result<Value, LabError> {
+        let value = match command.step.parse {
+            Some(Format::Json) => serde_json::from_str(output)
+                .map(|json| Value::from_json(&json))
+                .map_err(|error| self.texts.failed(format!("its output is not JSON: {error}")))?,
+            None => Value::str(without_newline(output)),
+        };
+        let value = if command.output() == Some(Output::Secret) { value.concealed() } else { value };
+        stored::learn(&value, &self.secrets);
+        Ok(value)
+    }
+}
