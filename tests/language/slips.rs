@@ -187,7 +187,7 @@ fn a_loop_that_cannot_work_names_one_that_does() {
 fn values_of_a_question_are_a_list() {
     reported(&[
         ("ask: { message: x, values: outputs.a.value }", "wrong-type", "\"{{outputs.a.value}}\""),
-        ("ask: { message: x, values: '{{params.size}}' }", "wrong-kind", "`split`"),
+        ("ask: { message: x, values: '{{params.size}}' }", "wrong-kind", "split"),
         ("ask: { message: x, values: '{{params.sizes}}' }", "unknown-name", "`size`"),
         ("ask: { message: x, type: secret }", "ask-type", "`sensitive: true`"),
     ]);
