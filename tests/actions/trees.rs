@@ -122,3 +122,21 @@ fn an_undo_of_permissions_follows_no_new_link() {
         .check("  - { id: it, hosts: a, permissions: { path: OUT/tree, file_mode: 0600, recursive: true } }\n")
         .is(1, "line break");
 }
+
+#[test]
+fn the_programs_of_busybox_do_the_same() {
+    let bench = bench();
+    let bin = bench.env.mkdir("bin").display().to_string();
+    let installed = bench.env.program("busybox", &["--install", "-s", &bin]).status();
+    if !tier("busybox", installed.map(drop).map_err(|error| format!("busybox: {error}"))) {
+        return;
+    }
+    let step = |action: &str| format!("  - {{ id: it, hosts: a, env: {{ PATH: {bin} }}, {action} }}\n");
+    let before = listing(&bench, "out");
+    let ran = bench.run(&step("permissions: { path: OUT/tree, file_mode: 0640, recursive: true }"));
+    assert_eq!(listing(&bench, "out/tree").iter().filter(|entry| entry.contains(" f640 ")).count(), 2, "{}", ran.shown);
+    bench.undo(&ran).is(0, "undone");
+    assert_eq!(listing(&bench, "out"), before);
+    bench.run(&step("directory: { path: OUT/tree, state: absent, recursive: true, permanent: true }")).well(&["changed"]);
+    assert_eq!(names(&bench), 1);
+}

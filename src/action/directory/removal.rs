@@ -34,7 +34,10 @@ done
 writable "$(dirname -- "$path")"
 writable "$path"
 if [ "$1" = look ]; then echo remove; exit 0; fi
-if [ -n "$permanent" ]; then find "$path" -xdev -depth -delete; echo remove; exit 0; fi
+if [ -n "$permanent" ]; then
+  one=--one-file-system; rm -f $one 2>/dev/null || one=
+  rm -rf $one -- "$path"; echo remove; exit 0
+fi
 ln -s -- "${real%/*}/${aside##*/}" "${refloat_kept%.kept}.aside.kept"
 : >"$refloat_kept"
 (umask 077; mkdir -- "$aside")

@@ -23,10 +23,12 @@ judge() {
   program=$1; shift
   top=$path me=$(id -u) awk -v u="$u" -v g="$g" -v f="$file_mode" -v d="$directory_mode" '
     function fail(why) { print why | "cat >&2"; exit 5 }
+    # as stat prints them; to some awks a number with a leading zero is octal
+    BEGIN { while (f ~ /^0./) f = substr(f, 2); while (d ~ /^0./) d = substr(d, 2) }
     $1 == "!" { fail(ENVIRON["top"] substr($0, 2)) }
     { type = substr($4, 1, 1); name = $0; sub(/^[^ ]* [^ ]* [^ ]* [^ ]* /, "", name)
       mode = type == "d" ? d : type == "l" ? "" : f
-      want[1] = u == "" ? $1 : u; want[2] = g == "" ? $2 : g; want[3] = mode == "" ? $3 : mode + 0 }
+      want[1] = u == "" ? $1 : u; want[2] = g == "" ? $2 : g; want[3] = mode == "" ? $3 : mode }
     '"$program" "$@"
 }
 # chown drops setuid and setgid, and an undo must not give them to a file that another user could write meanwhile

@@ -428,7 +428,8 @@ rf_purge() {
     [ -L "$_d" ] && _d=$(readlink -- "$_d") || continue
     case $_d in /*.refloat-*.removed) ;; *) continue;; esac
     [ -O "$_d" ] || continue
-    ( "$_setsid" find "$_d" -xdev -depth -delete </dev/null >/dev/null 2>&1 4>&- 7<&- 8>&- 9<&- & )
+    _one=--one-file-system; rm -f $_one || _one=
+    ( "$_setsid" rm -rf $_one -- "$_d" </dev/null >/dev/null 2>&1 4>&- 7<&- 8>&- 9<&- & )
   done
 }
 rf_reap() {

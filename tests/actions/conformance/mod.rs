@@ -125,7 +125,7 @@ fn what_is_idempotent_changes_nothing_the_second_time_and_its_outputs_survive_th
             let ran = bench.run(&step);
             ran.well(&[outcome, "ok"]);
             // what a later step reads is what the journal keeps, and a program reads back
-            let read: Value = serde_json::from_str(ran.notes()[0]).expect("JSON");
+            let read: Value = serde_json::from_str(ran.notes().last().expect("a note")).expect("JSON");
             let kept = ran.events("unit_ended").next().expect("an end");
             let mut kept = kept["outputs"].clone();
             kept["changed"] = Value::Bool(changed);
