@@ -43,7 +43,8 @@ fn a_deleted_tree_comes_back_until_a_later_run_frees_it() {
     assert!(ran.notes()[0].contains("is set aside in"), "{:?}", ran.notes());
     bench.undo(&ran).is(0, "undone");
     assert_eq!(listing(&bench, "out"), before);
-    bench.run(DELETE).well(&["changed"]);
+    let open = "  - { id: open, hosts: a, permissions: { path: OUT, directory_mode: 0755, recursive: true } }\n";
+    bench.run(&format!("{DELETE}{open}")).well(&["changed", "ok"]);
     assert_eq!(names(&bench), 2);
     bench.run("  - { id: later, hosts: a, directory: { path: OUT/../later } }\n").well(&["changed"]);
     until("the space is freed", || names(&bench) == 1);
@@ -137,6 +138,8 @@ fn the_programs_of_busybox_do_the_same() {
     assert_eq!(listing(&bench, "out/tree").iter().filter(|entry| entry.contains(" f640 ")).count(), 2, "{}", ran.shown);
     bench.undo(&ran).is(0, "undone");
     assert_eq!(listing(&bench, "out"), before);
-    bench.run(&step("directory: { path: OUT/tree, state: absent, recursive: true, permanent: true }")).well(&["changed"]);
+    bench
+        .run(&step("directory: { path: OUT/tree, state: absent, recursive: true, permanent: true }"))
+        .well(&["changed"]);
     assert_eq!(names(&bench), 1);
 }

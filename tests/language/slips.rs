@@ -213,7 +213,7 @@ fn a_request_that_misleads_is_reported() {
 #[test]
 fn shell_must_fit_its_script() {
     reported(&[
-        ("run: |\n  #!/usr/bin/env python3\n  print(1)", "script", "`argv: [ python3 ]`"),
+        ("run:\n  shell: sh\n  command: |\n    #!/usr/bin/env python3\n    print(1)", "script", "remove `shell`"),
         ("run: |\n  #!/bin/bash -eu\n  a", "script", "`set -eu`"),
         ("run:\n  shell: sh\n  command: |\n    #!/bin/bash\n    a", "script", "remove one"),
         ("run: |\n  #!/bin/sh\n  [[ -e a ]]", "bash-syntax", "`shell: bash`"),

@@ -1,3 +1,5 @@
+//! What becomes of the bytes of a file. Every edit here is made twice.
+
 use proptest::prelude::*;
 use serde_json::{Value as Json, json};
 

@@ -11,10 +11,11 @@ givable || exit 12
 u=; [ -z "$owner" ] || u=$(uid "$owner")
 g=; [ -z "$group" ] || g=$(gid "$group")
 
-# A name with a line break would be two lines, so it is an error, like a folder that cannot be read.
+# A name with a line break would be two lines, so it is an error, like a folder that cannot be read. What a step has set aside
+# stays private.
 entries() {
   if [ -n "$recursive" ]; then set -- -xdev; else set -- -maxdepth 0; fi
-  find "$path" "$@" -name '*
+  find "$path" "$@" -name '.refloat-*.removed' -prune -o -name '*
 *' -prune -exec printf '! has a name with a line break in it\n' ';' -o -exec stat -c '%u %g %a %A %n' {} + ||
     echo "! cannot be read as a whole by $(id -un)"
 }

@@ -25,7 +25,7 @@ pub fn run(args: &ActionsArgs, common: &Common) -> Result<Exit, Exit> {
             Output::Json => print::json(&json!({ "actions": all.iter().map(document).collect::<Vec<_>>() })),
             Output::Text => {
                 for about in &all {
-                    outln!("{:10} {}", about.key, about.about);
+                    outln!("{:11} {}", about.key, about.about);
                 }
                 outln!("\nFor the keys and an example of an action: refloat actions NAME");
             }

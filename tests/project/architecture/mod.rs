@@ -22,7 +22,7 @@ const PLACES: &[(&str, &[&str], &str)] = &[
     ("use tokio::process::Command", &["src/base/process.rs"], "programs are started in one place"),
     ("env::var", &["src/cli/", "src/controller/env.rs"], "the environment is read in few places"),
     ("env::args", &["src/cli/", "src/main.rs"], "the environment is read by the command line"),
-    ("env::current_dir", &["src/cli/"], "the environment is read by the command line"),
+    ("env::current_dir", &["src/cli/", "src/controller/project.rs"], "the environment is read in few places"),
     ("env::current_exe", &["src/cli/"], "the environment is read by the command line"),
     ("env::home_dir", &["src/controller/env.rs"], "the environment is read in few places"),
     ("env::temp_dir", &["src/cli/"], "the environment is read by the command line"),
