@@ -6,7 +6,7 @@ description: |
 owner: platform-team
 risk: destructive
 applies_to: { group: consul_servers, exactly: 1 }
-lock: 'consul-{{default params.datacenter (first (pluck targets.servers "name"))}}'
+lock: "consul-{{params.datacenter ?? first(targets.servers.map(h => h.name))}}"
 
 params:
   datacenter: { type: string, optional: true, description: The datacenter that the servers must be in }
@@ -28,7 +28,7 @@ diagnose:
   rank: start
   when: found.misplaced
   params: { moved: "{{found.best}}" }
-  does: "Restart {{join found.best}} with its new address in raft/peers.json"
+  does: "Restart {{join(found.best)}} with its new address in raft/peers.json"
 
 defaults:
   sudo: true                   # Consul's data, certificates and processes belong to its own user
@@ -56,28 +56,28 @@ steps:
     symptom:
       - http: &raft { api: consul, path: /v1/operator/raft/configuration }
         parse: json
-        that: same_set (pluck result.body.Servers "ID") (split (default outputs.server.node_id "unknown") ",")
+        that: same_set(result.body.Servers.map(s => s.ID), [outputs.server.node_id ?? "unknown"])
         message: "Raft has other servers than this one, and peers.json would drop them: see consul/rejoin-after-leave"
       - http: *raft
         parse: json
-        that: empty (find result.body.Servers "Address" outputs.server.rpc_address)
+        that: not result.body.Servers.any(s => s.Address == outputs.server.rpc_address)
         message: Raft has it at the right address
 
   - id: safe
     title: Is it safe to write peers.json?
     hosts: moved
     require:
-      - { path: "{{outputs.server.data_dir}}/raft/peers.info", that: gt result.size_bytes 0, message: "peers.info is missing, so Consul would delete peers.json without reading it" }
-      - { that: eq outputs.server.rpc_address outputs.server.own_rpc_address, message: "Consul has another address than the inventory says: remove `rpc_address` and `consul_address` there" }
-      - { that: not (empty outputs.server.datacenter), message: "it does not report its datacenter: set `consul_datacenter` in the inventory" }
-      - { disk: "{{outputs.server.data_dir}}", that: gt result.free_percent 1, message: the disk is full }
+      - { path: "{{outputs.server.data_dir}}/raft/peers.info", that: result.size_bytes > 0, message: "peers.info is missing, so Consul would delete peers.json without reading it" }
+      - { that: outputs.server.rpc_address == outputs.server.own_rpc_address, message: "Consul has another address than the inventory says: remove `rpc_address` and `consul_address` there" }
+      - { that: not empty(outputs.server.datacenter), message: "it does not report its datacenter: set `consul_datacenter` in the inventory" }
+      - { disk: "{{outputs.server.data_dir}}", that: result.free_percent > 1, message: the disk is full }
 
   - id: agree
     confirm:
       message: |
-        {{join targets.moved}} is restarted, and Raft gets its address {{targets.moved.one.outputs.server.rpc_address}}.
+        {{join(targets.moved)}} is restarted, and Raft gets its address {{targets.moved.one.outputs.server.rpc_address}}.
         No data is lost. Consul takes no writes for some seconds.
-      type: '{{default targets.moved.one.outputs.server.datacenter "yes"}}'
+      type: '{{targets.moved.one.outputs.server.datacenter ?? "yes"}}'
 
   - id: recover
     title: Stop it, write its address to peers.json, start it
@@ -87,7 +87,7 @@ steps:
       - id: stop
         still: [ has-moved ]
         service: { name: "{{outputs.server.service}}", state: stopped }
-        verify: { command: { script: agents.sh }, parse: json, that: empty result.value, message: Consul still runs }
+        verify: { command: { script: agents.sh }, parse: json, that: empty(result.value), message: Consul still runs }
 
       - id: peers
         file:
@@ -101,7 +101,7 @@ steps:
         watch:
           log: "{{outputs.server.log}}"
           within: 60s
-          until: { http: { api: consul, path: /v1/status/leader }, parse: json, that: not (empty result.body), message: it is not the leader }
+          until: { http: { api: consul, path: /v1/status/leader }, parse: json, that: not empty(result.body), message: it is not the leader }
           never: [ { line: Error starting agent } ]
         no_return: { path: "{{outputs.server.data_dir}}/raft/peers.json", that: not result.exists, message: Consul has read peers.json }
 
@@ -109,14 +109,14 @@ steps:
         title: Is it ready?
         why: With `Type=notify`, Consul is ready only after it has joined a server, even if that is itself.
         timeout: 60s
-        env: { CONSUL_HTTP_TOKEN: "{{default params.recovery_token params.token}}" }
+        env: { CONSUL_HTTP_TOKEN: "{{params.recovery_token ?? params.token}}" }
         run: { command: "consul join {{outputs.server.serf_address}}", idempotent: true }
         done_when: { service: "{{outputs.server.service}}", message: its service is not ready }
         undo: none
 
   - id: proof
     title: Check that old data can be read and new data written
-    use: { runbook: consul/proof, params: { servers: moved, expected: "{{len targets.servers}}", token: "{{params.token}}" } }
+    use: { runbook: consul/proof, params: { servers: moved, expected: "{{len(targets.servers)}}", token: "{{params.token}}" } }
 
 outputs:
   leader: outputs.proof.leader

@@ -36,7 +36,7 @@ verify:                        # what must hold after the run
     sudo: true
     require:
       - { service: @service@ }
-      - { disk: /var/lib, that: gte result.free_percent 5 }
+      - { disk: /var/lib, that: result.free_percent >= 5 }
       - { path: /var/lib/@service@/backups/new, message: a new file was deleted }
 
 variants:

@@ -23,20 +23,20 @@ steps:
   - id: is-full
     title: Is a disk full?
     symptom:
-      count: { hosts: @hosts@, that: lt outputs.see.free 5, at_least: 1 }
+      count: { hosts: @hosts@, that: outputs.see.free < 5, at_least: 1 }
       message: every disk has 5% left
 
   - id: choose
     title: Which hosts are affected?
     pick:
-      full: { from: @hosts@, where: lt outputs.see.free 5, at_least: 0 }
+      full: { from: @hosts@, where: outputs.see.free < 5, at_least: 0 }
 
   # What makes it safe, asked before the first change.
   - id: is-old
     title: Is there something to delete?
     hosts: full
     require:
-      that: not (empty outputs.see.old)
+      that: not empty(outputs.see.old)
       message: "{{vars.folder}} has no old files: find out what fills the disk"
 
   - id: agree
@@ -45,17 +45,17 @@ steps:
       message: |
         These files will be deleted:
         {{#each targets.full}}
-        {{name}}: {{join outputs.see.old}}
+        {{name}}: {{join(outputs.see.old)}}
         {{/each}}
       type: delete
 
   - id: delete
     title: Delete exactly these files
     hosts: full
-    run: { command: "rm -f -- {{words outputs.see.old}}", idempotent: true }
+    run: { command: "rm -f -- {{words(outputs.see.old)}}", idempotent: true }
     verify:
       disk: "{{vars.folder}}"
-      that: gte result.free_percent 5
+      that: result.free_percent >= 5
       message: the disk is still full
 
   - id: start

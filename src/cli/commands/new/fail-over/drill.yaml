@@ -32,7 +32,7 @@ verify:                        # what must hold after the run
   - id: runs-on-standby
     hosts: @host@-2
     sudo: true
-    require: { service: @service@, that: [ eq result.state "running", result.enabled ] }
+    require: { service: @service@, that: [ result.state == "running", result.enabled ] }
 
 variants:
   - name: only the service is down

@@ -30,19 +30,19 @@ steps:
   - id: is-down
     title: Does it run nowhere?
     symptom:
-      every: { hosts: "standby:alive", that: ne outputs.see.state "running" }
+      every: { hosts: "standby:alive", that: outputs.see.state != "running" }
       message: "@service@ runs: there is nothing to fail over"
 
   # What makes it safe, asked before the first change.
   - id: is-installed
     title: Can the standby run it?
     hosts: standby
-    require: { that: ne outputs.see.state "absent", message: "{{host.name}} has no service {{vars.service}}" }
+    require: { that: outputs.see.state != "absent", message: "{{host.name}} has no service {{vars.service}}" }
 
   - id: is-off
     title: Is the failed host off?
     why: It does not answer, so only you can tell. On two hosts at once, @service@ may damage its data.
-    when: empty targets.alive
+    when: empty(targets.alive)
     confirm:
       message: |
         {{targets.failed.one.name}} does not answer. Switch it off.

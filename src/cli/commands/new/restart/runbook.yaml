@@ -18,7 +18,7 @@ steps:
   - id: is-down
     title: Is it down somewhere?
     symptom:
-      - count: { hosts: @hosts@, that: ne outputs.see.state "running", at_least: 1 }
+      - count: { hosts: @hosts@, that: outputs.see.state != "running", at_least: 1 }
         message: "@service@ runs on all hosts"
 
   # What makes it safe, asked on all hosts before the first change.
@@ -27,14 +27,14 @@ steps:
     hosts: @hosts@
     require:
       service: "{{vars.service}}"
-      that: ne result.enabled false
+      that: result.enabled != false
       message: "@service@ is disabled: somebody stopped it on purpose"
 
   - id: restart
     title: Restart it where it is down
     why: Hosts on which it runs are left alone.
     hosts: @hosts@
-    when: ne outputs.see.state "running"
+    when: outputs.see.state != "running"
     service: { name: "{{vars.service}}", state: restarted }
 
   # The proof that it helped.

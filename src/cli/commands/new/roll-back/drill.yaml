@@ -20,7 +20,7 @@ faults:                        # what breaks; all faults: refloat schema drill
 verify:                        # what must hold after the run
   - id: is-rolled-back
     hosts: @hosts@
-    require: { http: "http://127.0.0.1:8080/", that: starts_with result.body "release 2" }
+    require: { http: "http://127.0.0.1:8080/", that: result.body.starts_with("release 2") }
 
 variants:
   - name: the other release is broken too
@@ -30,7 +30,7 @@ variants:
     verify:
       - id: is-undone
         hosts: @hosts@
-        require: { path: /srv/web/current, that: eq result.target "releases/1" }
+        require: { path: /srv/web/current, that: result.target == "releases/1" }
 
   - name: nothing is broken
     faults: []

@@ -20,7 +20,7 @@ steps:
     hosts: @hosts@
     symptom:
       http: "{{vars.health_url}}"
-      that: ne result.status 200
+      that: result.status != 200
       message: the current release is healthy
 
   # What makes it safe, asked on all hosts before the first change.
@@ -29,7 +29,7 @@ steps:
     hosts: @hosts@
     require:
       path: "{{params.release}}"
-      that: eq result.kind "directory"
+      that: result.kind == "directory"
       message: "there is no folder {{params.release}}"
 
   - id: roll-back
@@ -55,4 +55,4 @@ steps:
         wait:
           within: 30s
           hold: 2s
-          until: { http: "{{vars.health_url}}", that: eq result.status 200 }
+          until: { http: "{{vars.health_url}}", that: result.status == 200 }
