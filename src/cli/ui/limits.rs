@@ -32,7 +32,9 @@ pub fn limits() -> String {
         ("aliases (`*name`) in a file", MAX_ALIASES.to_string(), "refused"),
         ("mistakes shown for a file", MAX_FINDINGS.to_string(), "the rest of the file is not checked"),
         ("names in a range, such as `web-[1:9]`", MAX_NAMES.to_string(), "refused; write several ranges"),
-        ("nested blocks or parentheses in a template", template::MAX_DEPTH.to_string(), "refused"),
+        ("nested blocks in a template, and levels of an expression", template::MAX_DEPTH.to_string(), "refused"),
+        ("numbers of `range(…)`", template::MAX_RANGE.to_string(), "the expression fails"),
+        ("values that the loops of an expression read or make", template::MAX_WORK.to_string(), "the expression fails"),
         ("a rendered template", size(MAX_RENDERED), "the step is refused"),
         (
             "a command with its arguments and variables, in bytes",

@@ -48,7 +48,7 @@ impl Helper {
 
     /// Whether its name alone is a mistake. The others have always named a field inside `#each`.
     pub(super) fn is_reserved(&self) -> bool {
-        !matches!(self.name, "range" | "keys" | "values" | "ends_with" | "base64")
+        !matches!(self.name, "range" | "keys" | "values" | "ends_with" | "base64" | "url_path")
     }
 }
 
