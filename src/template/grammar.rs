@@ -142,7 +142,7 @@ impl<'a> Reader<'a> {
 
     /// Reads something that may contain itself.
     fn nested(&mut self, read: impl FnOnce(&mut Self) -> Reading) -> Reading {
-        if self.depth > 2 * MAX_DEPTH {
+        if self.depth > MAX_DEPTH {
             return Err(too_deep(self.here()));
         }
         self.depth += 1;

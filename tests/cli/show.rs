@@ -49,7 +49,7 @@ fn a_reader_sees_whom_it_touches_what_it_asks_and_what_can_be_undone() {
         "  When work fails, this is undone, newest first: work/make.",
         "  1. [look]",
         "     - name: the command `hostname`",
-        "     - the path `/tmp`: `result.kind is not empty` (else: there is no place)",
+        "     - the path `/tmp`: `not (empty result.kind)` (else: there is no place)",
         "    4.1. [make]",
         "       Creates the folder `/tmp/made-{{run.id}}` if it is missing.",
         "       Runs this in a shell:",

@@ -4,7 +4,7 @@ use crate::support::TestEnv;
 
 fn book(steps: &str) -> TestEnv {
     let env = TestEnv::local();
-    let head = "runbook: a/b\nrisk: read-only\ntargets: { mine: all }\nparams: { n: { type: int, default: 2 }, \
+    let head = "runbook: a/b\nrisk: destructive\ntargets: { mine: all }\nparams: { n: { type: int, default: 2 }, \
                 waits: { type: list, default: [ 1s ] }, token: { type: secret, optional: true } }\nsteps:\n";
     let see = "  - { id: see, hosts: mine, gather: { name: { command: echo a } } }\n";
     env.write("b.yaml", &format!("{head}{see}{steps}\n"));
@@ -57,7 +57,7 @@ fn for_each_takes_a_list_or_a_range() {
   - { id: b, for_each: [ { name: db, port: 5 } ], note: \"<{{item.name}}:{{item.port * 2}}>\" }
   - { id: c, for_each: range(params.n), note: \"<{{item}}>\" }",
     );
-    let said = env.ends(0, "run b.yaml --yes");
+    let said = env.ends(0, "run b.yaml -i inventory.yaml --yes");
     let text = format!("{}{}", said.out, said.err);
     for note in ["<web>", "<1.10>", "<n3>", "<db:10>", "<0>", "<1>"] {
         assert!(text.contains(note), "{note}\n{text}");

@@ -166,7 +166,7 @@ async fn all_are_evaluated() {
 async fn a_guard_that_cannot_be_judged_has_only_the_reason() {
     for (that, speaks, what) in [
         ("eq vars.n 2", true, "expected"),
-        ("eq vars.n \"1\"", false, "write `(int …)` around the string"),
+        ("eq vars.n \"1\"", false, "write `int(…)` around the string"),
         ("add 1 1", false, "expected true or false"),
     ] {
         let judgement = judged(&format!("{{ every: {{ hosts: n1, that: '{that}' }}, message: too many }}")).await;

@@ -69,7 +69,7 @@ fn shell_refuses_what_cannot_be_made_safe() {
             ("cat <<EOF\n{{x}}\nEOF", "here-document"),
             ("cat <<'EOF'\n{{x}}\nEOF", "a line of the value could end it"),
             ("echo `id {{x}}`", "write `$( … )`"),
-            ("echo $((1 + {{x}}))", "{{add (int x) 1}}"),
+            ("echo $((1 + {{x}}))", "{{int(x) + 1}}"),
             ("echo ${y:-{{x}}}", "assign it first"),
             ("echo \"${y:-{{x}}}\"", "assign it first"),
             ("echo \\\\{{x}}", "directly after a backslash"),
@@ -116,7 +116,7 @@ fn shell_refuses_values_that_another_interpreter_parses() {
             ("python3 -c 'print(\"{{x}}\")'", "sys.argv"),
             ("psql -XAtc \"select '{{x}}'\"", "psql -v"),
             ("psql --command=\"select '{{x}}'\"", "psql -v"),
-            ("mysql -e \"select '{{x}}'\"", "sql x"),
+            ("mysql -e \"select '{{x}}'\"", "sql(x)"),
             ("A=1 sh -c \"$(echo {{x}})\"", "sh -c"),
             ("{{x}} -c \"{{x}}\"", "an unknown program"),
             ("echo {{x}} | sh", "sh"),
@@ -159,7 +159,7 @@ fn shell_values_are_checked_when_they_are_inserted() {
     assert!(render::<Shell>("echo {{x}}", "a\0b").expect_err("NUL").contains("NUL"));
     let error = render::<Shell>("echo \"{{x}}\"", Value::secret("hunter22")).expect_err("a secret");
     assert!(error.contains("`env`") && !error.contains("hunter22"), "{error}");
-    assert!(render::<Shell>("echo {{x}}", Value::Null).expect_err("null").contains("default x"));
+    assert!(render::<Shell>("echo {{x}}", Value::Null).expect_err("null").contains("x ?? "));
     assert!(render::<Shell>("echo {{x}}", vec![Value::from("a")]).expect_err("a list").contains("words"));
     assert_eq!(ok::<Shell>("echo {{x}} >f", HOSTILE), "echo 'x\"; touch /tmp/pwn; $(id)' >f");
     // Harmless values stay readable, but never where they could be more than a word.
@@ -213,7 +213,7 @@ fn json_reads_back_equal() {
             ("{{#each x}}\"{{/each}}", "the branches of `#each`"),
         ],
     );
-    assert!(render::<Json>("[{{x}}]", Value::Null).expect_err("null").contains("default"));
+    assert!(render::<Json>("[{{x}}]", Value::Null).expect_err("null").contains("??"));
 }
 
 #[test]
@@ -341,7 +341,7 @@ fn plain_text_and_blocks() {
     let nested = "{{#each targets.survivors as |h|}}{{#each ../params.list}}{{h.name}}{{@index}}{{@../index}} {{/each}}{{/each}}";
     assert_eq!(ok::<Plain>(nested, 1), "consul-100 consul-110 consul-201 consul-211 ");
     for (source, part) in [
-        ("{{outputs.see.down}}", "is null; write `default outputs.see.down"),
+        ("{{outputs.see.down}}", "is null; write `outputs.see.down ??"),
         ("{{params.list}}", "is a list and cannot be inserted"),
         ("{{params.map}}", "is a map"),
         ("{{#if params.n}}a{{/if}}", "`#if` needs a boolean"),

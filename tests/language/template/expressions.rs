@@ -112,7 +112,7 @@ fn logic() {
     ]);
     refuses(&[
         ("and true 1", "`and` needs a boolean as second argument, but `1` is a whole number"),
-        ("not null", "`not` needs a boolean as first argument"),
+        ("not null", "`not` needs a boolean, but `null` is null"),
         ("cond 1 2 3", "`cond` needs a boolean as first argument"),
         ("default params.gone 1", "does not exist"),
     ]);

@@ -95,15 +95,19 @@ fn leaves() -> Kinds {
         number: words(&["0", "2", "-3", "7", "1.5", "params.n", "params.map.a", "outputs.later.x"]),
         text: words(&["\"a\"", "'b c'", "result.line", "secret", "params.map.b-c.d", "outputs.later.x"]),
         texts: words(&["params.list", "params.empty", "open", "outputs.later.x"]),
-        rows: words(&["result.rows", "params.empty", "outputs.later.x"]),
+        rows: prop_oneof![
+            4 => words(&["result.rows", "params.empty", "outputs.later.x"]),
+            1 => Just(both("(where result.rows 'id' open.1)", "result.rows.filter(r => r.id == open[1])", VALUE)),
+        ]
+        .boxed(),
     }
 }
 
 fn deeper(Kinds { truth, number, text, texts, rows }: &Kinds) -> Kinds {
     const ORDERS: &[(&str, &str)] =
         &[("eq", "=="), ("ne", "!="), ("gt", ">"), ("gte", ">="), ("lt", "<"), ("lte", "<=")];
-    // not a secret, which `where` does not take, and nothing that fails, which a loop without items does not notice
-    let wanted = words(&["\"a\"", "\"z\"", "result.line", "outputs.later.x", "null"]);
+    // not a secret, which `where` does not take, and nothing unknown or wrong, which a loop without items never reads
+    let wanted = words(&["\"a\"", "\"z\"", "result.line", "null"]);
     let search = |prefix: &'static str, infix: &'static str| {
         (rows.clone(), wanted.clone()).prop_map(move |(rows, id)| {
             let fill = |form: &str, rows: &str| form.replace("ROWS", rows).replace("ID", &id.infix);
