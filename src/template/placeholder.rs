@@ -16,7 +16,7 @@ const TAGS: &str = "a b blockquote body br center code dd details div dl dt em h
 
 /// What programs print for nothing, and keys to press.
 const NO_VALUES: &str =
-    "cr ctrl empty enter esc invalid nil none null pending redacted return snip space tab unknown unset";
+    "cr ctrl empty enter esc idle invalid nil none null pending redacted return snip space tab unknown unnamed";
 
 /// A place where the reader is to fill in a value.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -129,7 +129,7 @@ fn capitals(text: &str) -> impl Iterator<Item = Placeholder<'_>> {
     });
     let is_free = |found: &regex::Match<'_>| {
         !text[..found.start()].ends_with(|c: char| c.is_alphanumeric() || "${]".contains(c))
-            && !text[found.end()..].starts_with(['=', '(', '['])
+            && !text[found.end()..].starts_with(|c: char| c.is_alphanumeric() || "=([".contains(c))
             && !text[found.range().end - 1..].starts_with("]:")
     };
     let all = CAPITALS.find_iter(text).filter(is_free);

@@ -99,3 +99,14 @@ fn a_page_past_a_limit_is_refused() {
     assert_eq!(refusal(&placeholders(MAX_PARAMS)), None);
     assert_eq!(refusal(&placeholders(MAX_PARAMS + 1)), Some(PageError::TooManyParams));
 }
+
+#[test]
+fn only_what_a_shell_can_run_is_marked_as_a_command() {
+    let counts = |page: &str| draft("wiki/page", page, None).map(|draft| (draft.steps, draft.commands));
+    for code in
+        ["```sh\nshop=# select 1;", "```\nselect 1 from a;", "```\nNAME  READY", "```bash\n{\"a\": 1}", "```sql\nls x"]
+    {
+        assert_eq!(counts(&format!("{code}\n```")), Ok((1, 0)), "{code}");
+    }
+    assert_eq!(counts("```\nweb stop\n```\n\n[a]: https://example.com"), Ok((1, 1)), "the target of a link is no step");
+}

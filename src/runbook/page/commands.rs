@@ -1,6 +1,6 @@
 //! Tells commands from other code, and makes a script of a copy of a terminal.
 
-use crate::template::{SessionLine, is_command, session};
+use crate::template::{SessionLine, is_command, is_for_another_program, session};
 
 /// Languages of blocks that are scripts.
 const SHELLS: &[&str] = &["bash", "ksh", "sh", "shell", "shell-script", "shellscript", "zsh"];
@@ -31,12 +31,10 @@ impl Commands {
         }
         let script = match session(code, is_terminal) {
             Some(lines) => without_prompts(&lines),
-            None if !is_text && is_command(code) || is_shell && !code.trim_start().starts_with(['{', '<']) => {
-                code.to_owned()
-            }
+            None if !is_text && is_command(code) || is_shell && !is_for_another_program(code) => code.to_owned(),
             None => return None,
         };
-        let script = script.lines().map(str::trim_end).collect::<Vec<_>>().join("\n").trim_matches('\n').to_owned();
+        let script = unindented(&script.lines().collect::<Vec<_>>()).trim_matches('\n').to_owned();
         let has_command = script.lines().any(|line| !line.is_empty() && !line.trim_start().starts_with('#'));
         has_command.then(|| Self { info: info.to_owned(), script })
     }
@@ -61,4 +59,11 @@ fn without_prompts(session: &[SessionLine<'_>]) -> String {
         }
     }
     lines.join("\n")
+}
+
+/// Lines without their common indent, and without spaces at their ends.
+pub(super) fn unindented(lines: &[&str]) -> String {
+    let filled = lines.iter().filter(|line| !line.trim().is_empty());
+    let indent = filled.map(|line| line.len() - line.trim_start_matches(' ').len()).min().unwrap_or(0);
+    lines.iter().map(|line| line.get(indent..).unwrap_or_default().trim_end()).collect::<Vec<_>>().join("\n")
 }

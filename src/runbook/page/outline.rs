@@ -5,14 +5,15 @@ use std::ops::Range;
 use indexmap::IndexMap;
 use pulldown_cmark::{CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEnd};
 
-use super::commands::Commands;
+use super::commands::{Commands, unindented};
 
 /// A page in pieces.
 #[derive(Default)]
 pub(super) struct Outline {
     /// Its only heading of the first level, or the `title` of its front matter.
     pub title: Option<String>,
-    pub front_matter: String,
+    /// Its front matter, and pieces that tell the reader nothing to do.
+    pub description: String,
     /// The first has no heading.
     pub sections: Vec<Section>,
 }
@@ -37,7 +38,8 @@ pub(super) enum Block {
 
 pub(super) fn read(page: &str) -> Outline {
     let (front_matter, body) = front_matter(page);
-    let mut cutter = Cutter { page: body, done: 0, links: IndexMap::new(), sections: vec![Section::default()] };
+    let mut cutter =
+        Cutter { page: body, done: 0, links: IndexMap::new(), asides: Vec::new(), sections: vec![Section::default()] };
     let mut events = Parser::new_ext(body, Options::ENABLE_TABLES).into_offset_iter();
     let mut depth = 0_usize;
     while let Some((event, range)) = events.next() {
@@ -75,7 +77,9 @@ pub(super) fn read(page: &str) -> Outline {
     cutter.cut(&(body.len()..body.len()));
     let mut sections = cutter.sections;
     let title = take_title(&mut sections).or_else(|| title_in(front_matter));
-    Outline { title, front_matter: front_matter.to_owned(), sections }
+    let parts = std::iter::once(front_matter).chain(cutter.asides.iter().map(String::as_str));
+    let description = parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n\n");
+    Outline { title, description, sections }
 }
 
 struct Cutter<'a> {
@@ -84,6 +88,8 @@ struct Cutter<'a> {
     done: usize,
     /// The targets of its reference links, by label.
     links: IndexMap<String, String>,
+    /// Pieces that are no steps.
+    asides: Vec<String>,
     sections: Vec<Section>,
 }
 
@@ -99,7 +105,9 @@ impl Cutter<'_> {
         if !missing.is_empty() {
             prose.extend(["\n", &missing]);
         }
-        if !prose.is_empty() {
+        if prose.lines().all(is_markup) {
+            self.asides.push(prose);
+        } else {
             self.add(Block::Prose(prose));
         }
     }
@@ -107,6 +115,15 @@ impl Cutter<'_> {
     fn add(&mut self, block: Block) {
         self.sections.last_mut().expect("the first section is always there").blocks.push(block);
     }
+}
+
+/// Whether a line shows nothing on the page: it is empty, the target of a link, or a closing tag.
+fn is_markup(line: &str) -> bool {
+    line.is_empty() || is_link_target(line) || line.starts_with("</") && line.find('>') == Some(line.len() - 1)
+}
+
+pub(super) fn is_link_target(line: &str) -> bool {
+    line.starts_with('[') && line.split_once("]: ").is_some_and(|(_, target)| !target.trim().contains(' '))
 }
 
 /// The text of the events up to the end of an element.
@@ -138,10 +155,7 @@ fn tidy(text: &str) -> String {
     let says_something = |line: &&str| line.contains(|c: char| !c.is_whitespace() && !">-*_".contains(c));
     let mut lines: Vec<&str> = text.lines().map(str::trim_end).skip_while(|line| !says_something(line)).collect();
     lines.truncate(lines.iter().rposition(says_something).map_or(0, |last| last + 1));
-    let indents =
-        lines.iter().filter(|line| !line.is_empty()).map(|line| line.len() - line.trim_start_matches(' ').len());
-    let indent = indents.min().unwrap_or(0);
-    lines.iter().map(|line| line.get(indent..).unwrap_or_default()).collect::<Vec<_>>().join("\n")
+    unindented(&lines)
 }
 
 /// The settings between `---` or `+++` at the top of a page, and the rest of it.

@@ -17,7 +17,8 @@ const USUAL: &str = "BASH_SOURCE DISPLAY EDITOR EUID HOME HOSTNAME IFS LANG LINE
     PIPESTATUS PPID PWD RANDOM REPLY SECONDS SHELL TERM TMPDIR UID USER";
 
 /// What the names of secrets end with.
-const SECRETS: &[&str] = &["api_key", "passphrase", "passwd", "password", "secret_key", "token", "unseal_key"];
+const SECRETS: &[&str] =
+    &["_auth", "_pass", "api_key", "passphrase", "passwd", "password", "secret_key", "token", "unseal_key"];
 
 /// A value that the page leaves to its reader.
 pub(super) struct Param {
@@ -178,7 +179,10 @@ fn variables(line: &str) -> impl Iterator<Item = Placeholder<'_>> {
         Regex::new(r"\$(?:\{([A-Za-z][A-Za-z0-9_]+)\}|([A-Za-z][A-Za-z0-9_]+))").expect("a valid pattern")
     });
     let (mut counted, mut is_quoted) = (0, false);
-    named(&NAME, line, "\\$").filter(move |found| {
+    let is_whole = move |found: &Placeholder<'_>| {
+        line[..found.range.end].ends_with('}') || !line[found.range.end..].starts_with(char::is_alphanumeric)
+    };
+    named(&NAME, line, "\\$").filter(is_whole).filter(move |found| {
         is_quoted ^= line[counted..found.range.start].matches('\'').count() % 2 == 1;
         counted = found.range.start;
         !is_quoted && !is_among(USUAL, found.words)

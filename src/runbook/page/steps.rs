@@ -45,7 +45,7 @@ pub(super) fn of(outline: &Outline, params: &mut Params<'_>) -> Vec<Step> {
     };
     steps.extend(maker.sections(sections));
     // a page may be nothing but its title
-    let all_there_is = outline.title.as_deref().unwrap_or(outline.front_matter.trim());
+    let all_there_is = outline.title.as_deref().unwrap_or(outline.description.trim());
     if steps.is_empty() && !all_there_is.is_empty() {
         let body = Body::Prose(maker.params.prose(all_there_is));
         steps.push(Step { id: stem.to_owned(), title: String::new(), body });

@@ -1,6 +1,6 @@
 //! Writes the runbook of a page as YAML for people, with comments that say how to go on.
 
-use super::outline::Outline;
+use super::outline::{Outline, is_link_target};
 use super::params::Param;
 use super::steps::{Body, Step};
 use crate::text::pasted::fence;
@@ -25,8 +25,8 @@ pub(super) fn runbook<'a>(
     if let Some(title) = &outline.title {
         file.entry(0, "title", title);
     }
-    if !outline.front_matter.is_empty() {
-        file.block(0, "description", &outline.front_matter, "");
+    if !outline.description.is_empty() {
+        file.block(0, "description", &outline.description, "");
     }
     file.line(0, "risk: destructive  # until you know better: read-only or reversible");
     if params.len() > 0 {
@@ -135,7 +135,12 @@ fn wrapped(prose: &str, width: usize) -> String {
         in_code ^= fence(line);
         let words = line.trim_start_matches(' ');
         let indent = &line[..line.len() - words.len()];
-        if in_code || indent.len() >= 4 || words.starts_with(['|', '\t']) || line.chars().count() <= width {
+        if in_code
+            || is_link_target(line)
+            || indent.len() >= 4
+            || words.starts_with(['|', '\t'])
+            || line.chars().count() <= width
+        {
             text.extend([line, "\n"]);
             continue;
         }

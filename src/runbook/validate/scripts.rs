@@ -133,9 +133,13 @@ impl Check<'_> {
             return;
         }
         let shell = shell.map(|shell| shell.as_str()).or(file.shell.as_deref());
-        let problems = self.bash_syntax(&ShellScript::new(&file.text), shell);
-        // one correction mends them all
-        if let Some(first) = problems.into_iter().next() {
+        let script = ShellScript::new(&file.text);
+        let leftovers = script.leftovers().into_iter().map(|found| match found.code {
+            "pasted-placeholder" => found.help("pass the value by `args` or `env`, and read it from there"),
+            _ => found,
+        });
+        // one correction mends all syntax of bash
+        for first in self.bash_syntax(&script, shell).into_iter().take(1).chain(leftovers) {
             let line = file.text.bytes().take(first.range.start).filter(|byte| *byte == b'\n').count() + 1;
             let message = format!("{}, line {line}: {}", source.words(), first.message);
             self.diags.push(Problem { message, ..first }.locate(|_| written.span));

@@ -27,7 +27,7 @@ pub use escape::percent;
 pub(super) use escape::{Escape, apply};
 pub use shell_pasted::leftovers_of_argument;
 pub use shell_script::ShellScript;
-pub use shell_session::{SessionLine, is_command, session};
+pub use shell_session::{SessionLine, is_command, is_for_another_program, session};
 
 /// What a text is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -56,7 +56,9 @@ impl ShellScript {
         // nothing more is said of a line that has to go
         let gone: Vec<_> = all.iter().map(|found| found.range.clone()).collect();
         let more = self.characters().chain(self.placeholders()).chain(self.line_breaks());
-        all.extend(more.filter(|found| !gone.iter().any(|line| line.contains(&found.range.start))));
+        let stays = |at: usize| !gone.iter().any(|line| line.contains(&at));
+        let next_line = |found: &Leftover| found.range.end + usize::from(found.code == "lost-line-break");
+        all.extend(more.filter(|found| stays(found.range.start) && stays(next_line(found))));
         problems(&self.source, all)
     }
 
@@ -304,6 +306,7 @@ mod tests {
         let codes = |source| found(source).into_iter().map(|(code, _)| code).collect::<Vec<_>>();
         assert_eq!(codes("```sh\nls\n```"), ["pasted-fence", "pasted-fence"]);
         assert_eq!(codes("$ ls\na <b>\nc"), ["pasted-prompt", "pasted-output"]);
+        assert_eq!(codes("ls -l\n-rw-r--r-- 1 ada ada 5 x"), ["pasted-output"]);
         assert_eq!(codes("kubectl get pods\nNAME   READY\nweb-1  1/1"), ["pasted-output"]);
     }
 

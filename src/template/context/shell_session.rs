@@ -34,16 +34,18 @@ pub fn session(text: &str, is_terminal: bool) -> Option<Vec<SessionLine<'_>>> {
     if !of_user && !is_of_root(text, is_terminal) {
         return None;
     }
-    let mut open = Open::default();
+    let (mut open, mut has_begun) = (Open::default(), false);
     let read = |line| {
         let begins = if of_user { prompt(line) } else { root_prompt(line) };
         let length = match begins {
             Some(length) if open.document.is_none() => {
-                open = Open::default();
+                (open, has_begun) = (Open::default(), true);
                 length
             }
             _ if open.goes_on() => usize::from(line == ">") + 2 * usize::from(line.starts_with("> ")),
             _ if is_aside(line) => return SessionLine::Aside(line),
+            // the first prompt is often not copied
+            _ if !has_begun && is_command(line) => 0,
             _ => return SessionLine::Printed(line),
         };
         let (prompt, command) = line.split_at(length);
@@ -97,7 +99,8 @@ fn has_known_program(line: &str) -> bool {
         || ["ctl", "adm", "-cli"].iter().any(|end| name.ends_with(end))
 }
 
-/// Whether a line is nothing that anybody would run: the head or rule of a table, `Active: running`, or `...`.
+/// Whether a line is nothing that anybody would run: the head or rule of a table, `Active: running`, a file in
+/// a listing, or `...`.
 pub(super) fn is_output(line: &str) -> bool {
     let mut words = line.split_whitespace();
     let first = words.next().unwrap_or_default();
@@ -105,7 +108,9 @@ pub(super) fn is_output(line: &str) -> bool {
     let is_label = first.strip_suffix(':').is_some_and(|label| {
         label.starts_with(|c: char| c.is_ascii_uppercase()) && label.bytes().all(|b| b.is_ascii_alphabetic())
     });
+    let is_mode = first.len() == 10 && first.contains('r') && first.bytes().all(|b| b"-dlrwxst".contains(&b));
     is_label
+        || is_mode && first.contains('-')
         || is_head(first) && !first.starts_with('-') && line.trim().contains("  ") && words.next().is_some_and(is_head)
         || ["+--", "---", "===", "...", "[...]", "…", "●"].iter().any(|start| first.starts_with(start))
 }
@@ -120,7 +125,18 @@ pub fn is_command(text: &str) -> bool {
     let assigns = first.split_once('=').is_some_and(|(name, _)| !name.is_empty() && is_plain(name));
     let names_program = first.starts_with(|c: char| c.is_ascii_lowercase() || "/~".contains(c)) && is_plain(first);
     let has_argument = words.next().is_none_or(|word| !word.starts_with(['=', '{', '(', ':']));
-    has_known_program(line) || assigns || names_program && has_argument
+    !is_for_another_program(text) && (has_known_program(line) || assigns || names_program && has_argument)
+}
+
+/// Whether a text begins like data, with SQL, or with the prompt of a console such as `postgres=#` or `mysql>`.
+#[must_use]
+pub fn is_for_another_program(text: &str) -> bool {
+    let line = text.lines().find(|line| !is_aside(line)).unwrap_or_default();
+    let first = line.split_whitespace().next().unwrap_or_default().to_ascii_lowercase();
+    first.starts_with(['{', '<']) && !line.trim_start().starts_with("{ ") && !first.starts_with("{{")
+        || first.ends_with("=#")
+        || first.ends_with('>') && !first.contains('<') && first.starts_with(char::is_alphabetic)
+        || is_among("alter explain grant insert select update vacuum with", &first)
 }
 
 /// What a command has left open at the end of a line.
