@@ -97,6 +97,9 @@ impl Parser<'_> {
             (Some(_), _) if self.is_handlebars => unknown(at).help("compute the value in a `set` step"),
             (Some(helper), _) => needs_lambda(helper, at),
             (None, Some(near)) => unknown(at).help(format!("did you mean `{near}`?")),
+            (None, None) if name.contains('.') && !self.is_handlebars => {
+                unknown(at).help("put an operator between two values: `a == b`")
+            }
             (None, None) => unknown(at),
         }
     }

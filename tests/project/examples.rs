@@ -8,7 +8,7 @@ use crate::support::TestEnv;
 use crate::support::manual;
 
 const PAGE: &str = "docs/language.md";
-const EXPRESSIONS: &str = "Expressions";
+const EXPRESSIONS: [&str; 2] = ["Expressions", "Functions"];
 
 /// What the examples speak of.
 const PARAMS: &str = "params: { release: { type: string, default: \"2.1\" }, names: { type: list, default: [ a ] }, \
@@ -64,7 +64,7 @@ fn every_key_has_a_valid_example() {
     );
 
     let page = manual::read(PAGE);
-    let examples: Vec<_> = page.examples().into_iter().filter(|(heading, _)| *heading != EXPRESSIONS).collect();
+    let examples: Vec<_> = page.examples().into_iter().filter(|(heading, _)| !EXPRESSIONS.contains(heading)).collect();
     assert!(examples.len() > 100, "{examples:?}");
     let file = |n: usize, way: usize| format!("runbooks/doc/{n}-{way}.yaml");
     for (n, (_, example)) in examples.iter().enumerate() {
@@ -89,7 +89,7 @@ fn every_expression_is_true() {
         "runbook: doc/true\nrisk: read-only\ntargets: { web_hosts: web }\nsteps:\n  - id: all\n    require:\n"
             .to_owned();
     let page = manual::read(PAGE);
-    let examples: Vec<_> = page.examples().into_iter().filter(|(heading, _)| *heading == EXPRESSIONS).collect();
+    let examples: Vec<_> = page.examples().into_iter().filter(|(heading, _)| EXPRESSIONS.contains(heading)).collect();
     assert!(examples.len() > 30, "{examples:?}");
     for (_, example) in examples {
         let _ = write!(runbook, "      - that: >-\n          {example}\n");

@@ -60,7 +60,7 @@ fn a_plan_leaves_out_the_hosts_that_a_group_leaves_out() {
     );
     write(&env, "i.yaml", "inventory: two\nhosts: { a-1: { address: 10.0.0.1 }, a-2: { address: 10.0.0.2 } }\n");
     let shown = env.ends(0, "plan r.yaml -i i.yaml").out;
-    for line in ["a-2: skipped: `host.name is \"a-1\"` is false", "skipped: its group leaves out", "a-1: echo all"] {
+    for line in ["a-2: skipped: `eq host.name \"a-1\"` is false", "skipped: its group leaves out", "a-1: echo all"] {
         assert!(shown.contains(line), "{line:?} is not in\n{shown}");
     }
     assert!(!shown.contains("echo own") && !shown.contains("a-2: echo all"), "{shown}");

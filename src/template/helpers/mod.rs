@@ -1,7 +1,7 @@
 //! The helpers of the language, one table. Type-strict: what is not asked for is an error that names both kinds.
 
 mod compare;
-mod fields;
+pub(super) mod fields;
 mod lists;
 mod logic;
 mod numbers;
@@ -17,7 +17,6 @@ use super::scope::Scope;
 use super::value::Value;
 use crate::base::nearest::nearest;
 
-pub(super) use fields::or_null;
 pub(super) use logic::{Lazy, Loop, is_empty};
 pub use text::plain_regex_error;
 
