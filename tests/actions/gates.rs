@@ -107,7 +107,7 @@ fn a_plan_says_what_is_not_carried_out_and_what_that_depends_on() {
         + &step("perhaps", "empty outputs.see.up");
     let plan = Bench::new().plan(&steps);
     for line in
-        ["a: skipped: `host.name is not \"a\"` is false", "only when `outputs.see.up is empty`", "a: echo perhaps"]
+        ["a: skipped: `ne host.name \"a\"` is false", "only when `empty outputs.see.up`", "a: echo perhaps"]
     {
         assert!(plan.contains(line), "{line:?} is not in\n{plan}");
     }
