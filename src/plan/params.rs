@@ -241,8 +241,10 @@ pub(super) fn check_vars(runbook: &Runbook, inventory: &Inventory, hosts: &[Host
         let is_open = |name: &str| !host.details.passwords.contains(name);
         for (name, tree) in host.vars.iter().filter(|(name, _)| is_open(name) && runbook.vars.contains_key(*name)) {
             // one with expressions has its type when it is read
-            if let (Some(var), VarValue::Value(_)) = (runbook.vars.get(name), VarValue::new(tree)) {
-                var.limits.typed_or_say(&var.limits.converted(tree), diags);
+            let limits = &runbook.vars[name].limits;
+            match VarValue::new(tree) {
+                VarValue::Value(_) => drop(limits.typed_or_say(&limits.converted(tree), diags)),
+                VarValue::Data(_) => limits.refuse_secrets(&Value::as_written(tree), diags),
             }
         }
     }

@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::params::Param;
+use super::params::{Param, as_typed};
 use crate::template::{Base, Data, EvalError, Expr, Plain, Read, ReadError, Scope, Text, Value};
 use crate::text::{OneOrMany, Sp, Tree};
 
@@ -124,7 +124,7 @@ impl Proposal {
 /// A value as `-p` takes it.
 fn argument(value: &Value) -> Option<String> {
     match value {
-        Value::List(items) => Some(items.iter().map(Value::to_text).collect::<Option<Vec<_>>>()?.join(",")),
+        Value::List(_) | Value::Map(_) if !value.holds_secret() => Some(as_typed(value)),
         other => other.to_text(),
     }
 }

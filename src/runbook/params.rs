@@ -11,7 +11,7 @@ use super::log::{LogError, LogName};
 use super::secret::SecretFrom;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::{SourceId, Span};
-use crate::inventory::Selector;
+use crate::inventory::{Selector, looks_secret};
 use crate::template::{AnyText, Data, Value};
 use crate::text::{self, Dur, Node, ScalarError, Size, Sp, Tree};
 
@@ -438,7 +438,10 @@ impl Limits {
     /// The value of a node, of this type and within the limits; a mistake is recorded.
     pub fn typed_or_say(&self, tree: &Tree, diags: &Diagnostics) -> Option<Value> {
         match self.typed(&Value::as_written(tree)) {
-            Ok(value) => Some(value),
+            Ok(value) => {
+                self.refuse_secrets(&value, diags);
+                Some(value)
+            }
             Err(why) => {
                 let null = tree.value == Node::Null && tree.span.start < tree.span.end;
                 let help = null.then_some("YAML reads this word as null; quote it to make it a string");
@@ -447,6 +450,21 @@ impl Limits {
                 diags.push(wrong.maybe_help(help));
                 None
             }
+        }
+    }
+
+    /// A map is stored with each run as a whole, so no secret can be in it. The error does not point at the
+    /// value, which would show it.
+    pub fn refuse_secrets(&self, value: &Value, diags: &Diagnostics) {
+        if let Some(key) = secret_key(value).filter(|_| self.kind.value == ValueType::Map) {
+            diags
+                .error(
+                    "wrong-value",
+                    self.kind.span,
+                    format!("`{key}` looks like a secret, and a map is stored with the run"),
+                )
+                .label("the value of this map has that key")
+                .help("move it to a param or var of its own, with `type: secret`");
         }
     }
 
@@ -584,6 +602,18 @@ impl Limits {
             return Err(ValueError::NoMatch { pattern: pattern.to_string(), found: text.to_owned() });
         }
         Ok(())
+    }
+}
+
+/// A key, at any depth, whose name suggests a secret and whose value is written out.
+fn secret_key(value: &Value) -> Option<&str> {
+    let is_written = |value: &Value| value.as_str().is_some_and(|text| !text.is_empty() && !text.contains("{{"));
+    match value {
+        Value::List(items) => items.iter().find_map(secret_key),
+        Value::Map(entries) => entries.iter().find_map(|(key, value)| {
+            if looks_secret(key) && is_written(value) { Some(key.as_str()) } else { secret_key(value) }
+        }),
+        _ => None,
     }
 }
 

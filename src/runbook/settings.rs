@@ -4,13 +4,14 @@
 //! param passes the same checks as a written one. While a param has no value, a stand-in takes its place.
 
 use indexmap::{IndexMap, IndexSet};
+use schemars::{JsonSchema as _, SchemaGenerator};
 use serde_json::{Value as Json, json};
 
 use super::slips::DATA;
 use crate::base::diag::Diagnostics;
 use crate::base::span::Span;
 use crate::template::{AnyText, Base, Plain, Read, ReadError, RefBase, Scope, Text, Value};
-use crate::text::{self, Node, Sp, Tree};
+use crate::text::{self, Amount, Node, Sp, Tree};
 
 /// The values of params that are known.
 pub type Values = IndexMap<String, Value>;
@@ -169,6 +170,7 @@ fn node(value: &Value, at: Span) -> Tree {
 
 /// Lets the schema of a runbook take a template for each setting.
 pub(super) fn allow_in(mut schema: Json) -> Json {
+    let amount = Amount::json_schema(&mut SchemaGenerator::default());
     let definitions = schema.get_mut("definitions").and_then(Json::as_object_mut).into_iter().flatten();
     for (name, definition) in definitions.filter(|(name, _)| !matches!(name.as_str(), "approvers" | "applies-to")) {
         let properties = definition.get_mut("properties").and_then(Json::as_object_mut).into_iter().flatten();
@@ -178,7 +180,12 @@ pub(super) fn allow_in(mut schema: Json) -> Json {
                 continue;
             }
             let description = property.as_object_mut().and_then(|property| property.shift_remove("description"));
-            *property = json!({ "anyOf": [property.take(), { "type": "string", "pattern": "\\{\\{" }] });
+            let template = json!({ "type": "string", "pattern": "\\{\\{" });
+            let mut forms = vec![property.take(), template.clone()];
+            if Measure::of(key) == Some(Measure::Batches) {
+                forms.push(json!({ "type": "array", "items": { "anyOf": [amount, template] } }));
+            }
+            *property = json!({ "anyOf": forms });
             if let Some(description) = description {
                 property["description"] = description;
             }

@@ -17,7 +17,7 @@ const CONDITIONS: &[&str] = &["line", "matches", "revoked_by", "still", "that", 
 const TEXTS: &[&str] = &["body", "content", "line", "matches", "regex", "revoked_by", "stdin"];
 
 /// Below these, the author chooses the keys.
-pub(super) const DATA: &[&str] = &["env", "headers", "json", "outputs", "params", "set", "yaml"];
+pub(super) const DATA: &[&str] = &["default", "env", "headers", "json", "outputs", "params", "set", "value", "yaml"];
 
 /// Checks steps that are decoded already, so that nothing is reported twice.
 pub(super) fn check(steps: &[Tree], sources: &Sources, diags: &Diagnostics) {

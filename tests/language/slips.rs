@@ -317,6 +317,8 @@ fn a_command_that_is_too_long_is_refused() {
     let word = "x".repeat(120_000);
     reported(&[
         (&format!("run: echo {word}"), "script", "stdin"),
+        (&format!("run: echo {word} {{{{host.name}}}}"), "script", "stdin"),
+        (&format!("require: {{ command: echo {word} }}"), "script", "stdin"),
         (&format!("run: [ echo, {word} ]"), "script", "stdin"),
     ]);
 }

@@ -57,6 +57,10 @@ pub fn run(args: &ShowArgs, common: &Common) -> Exit {
     let inventory = load::inventory(&args.inventory, Refresh::Never, &mut sources, &diags);
     let loaded = load::runbook(&args.runbook, inventory.as_ref(), &mut sources, &diags);
     let given = loaded.as_ref().map(|loaded| given(&args.param, &loaded.runbook, &mut sources, &diags));
+    if args.inventory.is_empty() && given.as_ref().is_some_and(|(hosts, _)| !hosts.is_empty()) {
+        print::error("a param of hosts needs an inventory; name one with --inventory <FILE>");
+        return Exit::Usage;
+    }
     let loaded = loaded.zip(given.as_ref()).map(|(loaded, (_, values))| Loaded {
         runbook: loaded.runbook.with_params(values, &IndexMap::new(), &sources, &diags),
         ..loaded

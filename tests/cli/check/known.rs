@@ -13,11 +13,10 @@ fn what_is_too_large_to_send_refuses_the_run() {
     let (long, megabyte) = ("x".repeat(130_000), "y".repeat(1 << 20));
     let five = format!("\n  - {{ id: big, set: {{ text: {megabyte} }} }}{FIRST}");
     let times = "{{outputs.big.text}}".repeat(5);
-    let see = "\n  - { id: see, hosts: a, gather: { word: { command: echo a } } }";
+    // `validate` refuses a command that is too long as it is written
+    let word = format!("\n  - {{ id: long, set: {{ word: {long} }} }}{FIRST}");
     let rows = [
-        format!("{FIRST}\n  - {{ id: late, hosts: a, run: echo {long} }}"),
-        format!("{FIRST}{see}\n  - {{ id: late, hosts: a, run: 'echo {long} {{{{outputs.see.word}}}}' }}"),
-        format!("{FIRST}\n  - {{ id: late, hosts: a, require: {{ command: echo {long} }} }}"),
+        format!("{word}\n  - {{ id: late, hosts: a, run: 'echo {{{{outputs.long.word}}}}' }}"),
         format!("{five}\n  - {{ id: late, hosts: a, run: {{ command: cat, stdin: '{times}' }} }}"),
         format!("{five}\n  - {{ id: late, hosts: a, file: {{ path: OUT/big, content: '{times}' }} }}"),
     ];
@@ -26,7 +25,7 @@ fn what_is_too_large_to_send_refuses_the_run() {
         let said = env.refloat(&RUN);
         assert!(said.code == Some(4) && said.out.contains("the limit is"), "row {n}: {:?}", said.code);
         assert!(!env.out("changed"), "row {n}");
-        if n < 2 {
+        if n == 0 {
             assert_eq!(checked(&env, &["book.yaml"]).0, Some(1), "row {n}");
         }
     }

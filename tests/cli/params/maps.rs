@@ -51,3 +51,16 @@ fn a_map_reaches_a_part_and_a_resumed_run() {
     env.ends(0, "resume @1 --retry-failed");
     assert_eq!(env.read("marks"), "7 7\n");
 }
+
+#[test]
+fn a_map_with_a_password_is_refused() {
+    let head = "params: { one: { type: map, optional: true } }\nvars: { db: { type: map, optional: true } }";
+    let env = env(head, &[&mark("id: a, hosts: all", "x")]);
+    env.write("p.yaml", "one: { users: [ { password: hunter22 } ] }");
+    let inventory = env.read("i.yaml") + "vars: { db: { name: '{{host.name}}', password: hunter22 } }\n";
+    env.write("other.yaml", &inventory);
+    for flags in ["-i i.yaml -p @p.yaml", "-i other.yaml"] {
+        let said = env.ends(3, &format!("plan r.yaml {flags}")).err;
+        assert!(said.contains("`password` looks like a secret") && !said.contains("hunter22"), "{said}");
+    }
+}

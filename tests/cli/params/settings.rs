@@ -76,7 +76,7 @@ fn show_has_the_default_the_given_value_or_an_example() {
     let wait = "{ id: up, hosts: pair, wait: { within: '{{params.patience}}', until: { port: 1 } } }";
     let env = env(HEAD, &[wait]);
     has(&env.ends(0, "show r.yaml --full").out, &["`within` is 10m, from `{{params.patience}}`", "up to 10m"]);
-    has(&env.ends(0, "show r.yaml --full -p patience=2h").out, &["`within` is 2h", "up to 2h"]);
+    has(&env.ends(0, "show r.yaml --full -p patience=3m").out, &["`within` is 3m", "up to 3m"]);
     write(&env, "r.yaml", "test/params", "params: { patience: { type: duration } }", &[wait]);
     has(&env.ends(0, "show r.yaml --full").out, &["`within` is 1s in this example"]);
 }
