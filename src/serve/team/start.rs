@@ -30,7 +30,7 @@ pub struct Subject {
     pub inventory: Option<String>,
     /// Values of their types, or strings as `-p` takes them; no secrets.
     #[serde(default, deserialize_with = "as_typed")]
-    #[schemars(with = "IndexMap<String, Value>")]
+    #[schemars(with = "IndexMap<String, ParamValue>")]
     pub params: IndexMap<String, String>,
 }
 
@@ -55,8 +55,15 @@ pub struct NewCheck {
     pub inventory: Option<String>,
     /// Values of their types, or strings as `-p` takes them; no secrets.
     #[serde(default, deserialize_with = "as_typed")]
-    #[schemars(with = "IndexMap<String, Value>")]
+    #[schemars(with = "IndexMap<String, ParamValue>")]
     pub params: IndexMap<String, String>,
+}
+
+crate::text::schema::forms! {
+    /// The value of a param.
+    ParamValue, "ParamValue" => |_| schemars::json_schema!({
+        "type": ["string", "number", "boolean", "array", "object", "null"],
+    });
 }
 
 /// Params as `-p` takes them. Null sets none.
