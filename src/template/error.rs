@@ -142,7 +142,9 @@ fn joining(helper: &str, found: &str) -> &'static str {
 fn counting(path: &str, kind: &str, segment: &str) -> String {
     match (kind, segment) {
         ("a list" | "a string", "length" | "len" | "size" | "count") => format!("; write `len({path})`"),
-        ("a whole number" | "a number", _) => "; to divide, put spaces around `/`".to_owned(),
+        ("a whole number" | "a number", _) if segment.parse::<u64>().is_ok() => {
+            "; to divide, put spaces around `/`".to_owned()
+        }
         _ => String::new(),
     }
 }
