@@ -106,9 +106,7 @@ fn a_plan_says_what_is_not_carried_out_and_what_that_depends_on() {
         + &step("never", "ne host.name \"a\"")
         + &step("perhaps", "empty outputs.see.up");
     let plan = Bench::new().plan(&steps);
-    for line in
-        ["a: skipped: `ne host.name \"a\"` is false", "only when `empty outputs.see.up`", "a: echo perhaps"]
-    {
+    for line in ["a: skipped: `ne host.name \"a\"` is false", "only when `empty outputs.see.up`", "a: echo perhaps"] {
         assert!(plan.contains(line), "{line:?} is not in\n{plan}");
     }
     assert!(!plan.contains("echo never"), "{plan}");

@@ -229,7 +229,10 @@ fn environment_variables_are_listed() {
     let names = |pattern: &Regex, text: &str| -> BTreeSet<String> {
         pattern.captures_iter(text).map(|found| found[1].to_owned()).collect()
     };
-    let (code, page) = (sources(&root().join("src")), manual::read("docs/environment.md").text);
+    let (code, page) = (
+        sources(&root().join("src")) + &sources(&root().join("runbooks/kits")),
+        manual::read("docs/environment.md").text,
+    );
     assert_eq!(names(&own, &page), names(&own, &code), "docs/environment.md lists refloat's own variables");
     let others = names(&read, &code);
     assert!(others.len() > 10, "{others:?}");
