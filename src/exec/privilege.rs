@@ -52,7 +52,9 @@ impl<'a> Preflight<'a> {
                 unit.start.unit.step == of.step.path && unit.start.unit.on.as_ref() == Some(&of.placement.executor)
             };
             let is_open = |state: &RunState| state.units().filter(|unit| unit.is_unresolved()).any(is_it);
-            let comes = of.certain && of.unless.is_empty() && !of.reads && !self.is_over(at, of.step);
+            // a copy changes nothing on the host of its source, and cannot do without it
+            let acts = !of.reads || of.step.transfer().is_some();
+            let comes = of.certain && of.unless.is_empty() && acts && !self.is_over(at, of.step);
             comes || self.log.with_state(is_open)
         };
         let mut told = IndexSet::new();

@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
 use crate::action::check::{Depth, Makes, Prediction};
-use crate::action::staging::SETTLE;
+use crate::action::staging::{PLACE, SETTLE};
 use crate::action::transfer::Source;
 use crate::action::{ActionError, Applied, Logs, Printed, Ready, Script, body, put_back, succeed};
 use crate::base::ids::UnitKey;
@@ -22,7 +22,7 @@ use crate::template::Value;
 use crate::transport::{Command, Done, HostReader, HostWriter, LinkError, Work};
 
 use super::ends::{self, Fault, Found, Kind, Original, Receiver, Sender};
-use super::scripts::{COMMIT, CREATE, DUPLICATE, FILLING, GONE, RECEIVE, ROOM, SEAL, SEND, STAMP, UNDO, UNSTAGE};
+use super::scripts::{COMMIT, CREATE, DUPLICATE, FILLING, GONE, RECEIVE, RECEIVER, ROOM, SEAL, SEND, STAMP, UNDO, UNSTAGE};
 use super::stream::{self, Moved, Relayed};
 
 /// A staged file goes with the connection over which it came. Then another one is made, under names of its own: what a host
@@ -367,6 +367,8 @@ impl Ready for Job {
         Box::pin(async move {
             let receiver = &self.receiver;
             let script = receiver.script(("copy-unstage", UNSTAGE), &receiver.staged(&receiver.path, None), &[]);
+            // whatever stands at the destination
+            let script = Script { text: format!("{PLACE}{RECEIVER}{UNSTAGE}"), ..script };
             claim(writer, Work { part: "unstage", ..receiver.command(script, 0).into() }).await.map(drop)
         })
     }

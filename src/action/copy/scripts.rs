@@ -79,7 +79,7 @@ if [ -f "$path" ]; then
   records=${refloat_kept:-$_root}
   until [ -d "${records:-/}" ]; do records=${records%/*}; done
   if [ -n "$keeps" ] && [ "$(stat -c %d -- "${records:-/}")" != "$(stat -c %d -- "$path")" ]; then
-    fits "${records:-/}" "$(stat -c %s -- "$path")" 0 " to keep the old $path for an undo" "; make room, or write undo: none"
+    fits "${records:-/}" "$(stat -c %s -- "$path")" 0 " to keep the old file" "; make room, or set undo: none"
   fi
 fi
 "#;

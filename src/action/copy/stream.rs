@@ -87,7 +87,7 @@ pub(super) async fn watch<T>(
         }
         if since.elapsed() >= idle {
             let reason = format!("no progress for {}, at {} of {}", seconds(idle), bytes(now), bytes(size));
-            return Err(ActionError::TimedOut { after: began.elapsed(), reason, printed: Printed::default() });
+            return Err(ActionError::TimedOut { after: Duration::from_secs(began.elapsed().as_secs()), reason, printed: Printed::default() });
         }
         tell(&progress(now, size, began.elapsed()));
     }

@@ -93,7 +93,9 @@ fn a_long_copy_shows_its_progress_and_can_be_cancelled() {
         env.write("out/to/f", "old");
         let going = env.halfway();
         going.says("out", "1.0 MiB of 3.0 MiB (33%)");
-        going.signal(Signal::TERM);
+        going.signal(Signal::INT);
+        going.says("err", "Cancelling after");
+        going.signal(Signal::INT);
         let ended = going.end();
         assert!(ended.all().contains("stopped before the copy was whole"), "{ended:?}");
         is_as_it_was(&env);
@@ -114,7 +116,7 @@ fn a_source_that_changes_fails_the_copy() {
         let going = env.halfway();
         change(fs::File::options().write(true).open(env.path("out/source")).expect("a file"));
         env.let_go();
-        going.end().is(1, "changed during the copy");
+        going.end().is(4, "changed during the copy");
         is_as_it_was(&env);
     }
 }
@@ -125,7 +127,7 @@ fn a_written_time_limit_ends_a_copy() {
         let env = Copies::new(&ONE.replace("id: send,", &format!("id: send, {limit}: 2s,")));
         env.write("out/to/f", "old");
         env.touch("hold");
-        env.says(RUN).is(1, why);
+        env.says(RUN).is(4, why);
         is_as_it_was(&env);
     }
 }

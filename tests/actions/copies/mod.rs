@@ -183,7 +183,7 @@ fn a_damaged_copy_is_not_put_in_place() {
         }
         env.write("out/to/f", "old");
         let said = env.says(RUN);
-        said.is(1, "the copy is damaged");
+        said.is(4, "the copy is damaged");
         assert_eq!(said.all().contains(&Digest::of(&env.content).to_string()), without_cksum, "{said:?}");
         assert_eq!((env.read("out/to/f"), env.arrived().len()), ("old".to_owned(), 1));
     }
@@ -219,7 +219,7 @@ fn a_missing_source_blocks_unless_a_step_on_its_host_makes_it() {
 
 #[test]
 fn a_source_is_one_host_and_may_be_picked() {
-    let env = Copies::new(&ONE.replace("from_host: a", "from_host: all"));
+    let env = Copies::new(&ONE.replace("from_host: a", "from_host: [ a, b ]"));
     env.says("validate book.yaml -i inventory.yaml").is(3, "expected one host, found 2");
     let pick = "\n  - { id: choose, pick: { first: { from: all, lowest: host.name } } }";
     let env = Copies::new(&format!("{pick}{}", ONE.replace("from_host: a", "from_host: first")));
@@ -241,7 +241,7 @@ fn room_is_checked_before_anything_is_sent() {
         env.behind(&["unshare", "-rm", "sh", "-c", &mount], &[]).capture()
     };
     fs::write(env.path("out/to/f"), &env.content[1..]).expect("a file");
-    for (folder, why) in [("out/to", "3072 KiB are needed, and 1024 KiB are free"), ("home-b", "write undo: none")] {
+    for (folder, why) in [("out/to", "3072 KiB are needed, and 1024 KiB are free"), ("home-b", "or set undo: none")] {
         for verb in [CHECK, RUN] {
             let said = on_small(folder, verb);
             assert!(!said.success() && said.all().contains(why), "{said:?}");
@@ -259,7 +259,7 @@ fn a_receiver_that_fails_says_why() {
         "dd",
         "#!/bin/sh\ncase $* in *count=0*) exit;; esac\necho 'dd: No space left on device' >&2; exit 1\n",
     );
-    env.says(RUN).is(1, "No space left on device");
+    env.says(RUN).is(4, "No space left on device");
     assert!(env.arrived().is_empty());
 }
 
@@ -297,6 +297,13 @@ fn a_relative_path_of_the_controller_begins_in_the_project() {
     assert!(!env.path("fetched").exists() && !env.out("again") && env.arrived().is_empty());
     let env = Copies::new(&ONE.replace("OUT/source", "out/source"));
     env.says("validate book.yaml").is(3, "not an absolute path");
+}
+
+#[test]
+fn the_keys_of_ansible_lead_to_ours() {
+    let env = LocalRun::with("\n  - { id: send, hosts: a, copy: { src: web.conf, dest: /etc/web.conf } }\n");
+    let said = env.ends(3, "validate book.yaml").all();
+    assert!(said.contains("write `from: ") && said.contains("write `to: ") && !said.contains("missing-key"), "{said}");
 }
 
 #[test]
