@@ -127,7 +127,11 @@ fn templates(
             let Some(file) = template(from(name), name) else { continue };
             match text::read(&file) {
                 Ok(text) => {
-                    templates.texts.insert(kept_as(name), sources.add(file.display().to_string(), text));
+                    let source = sources.add(file.display().to_string(), text);
+                    let other = templates.texts.insert(kept_as(name), source);
+                    if other.is_some_and(|other| sources.get(other).text != sources.get(source).text) {
+                        two_files(name, diags);
+                    }
                     files.push(file);
                 }
                 Err(error) => unreadable(name, format!("cannot read {}: {error}", file.display()), diags),
@@ -138,8 +142,7 @@ fn templates(
             if let Some((file, content)) = beside(from(name), name, diags) {
                 let other = templates.files.insert(kept_as(&name.value), Arc::clone(&content));
                 if other.is_some_and(|other| other != content) {
-                    let message = format!("this runbook and its parts have two files `{}`", name.value);
-                    diags.error("include", name.span, message).help("rename one of them");
+                    two_files(name, diags);
                 }
                 if !files.contains(&file) {
                     files.push(file);
@@ -194,4 +197,10 @@ fn beside(runbook: &Path, name: &Sp<String>, diags: &Diagnostics) -> Option<(Pat
 fn unreadable(name: &Sp<String>, why: String, diags: &Diagnostics) {
     diags.error("unreadable", name.span, why);
     diags.settle(name.span);
+}
+
+/// A plan keeps files by the names that are written, so one name cannot stand for two.
+fn two_files(name: &Sp<String>, diags: &Diagnostics) {
+    let message = format!("this runbook and its parts have two files `{}`", name.value);
+    diags.error("include", name.span, message).help("rename one of them");
 }

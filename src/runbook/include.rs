@@ -6,14 +6,14 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::base::diag::Diagnostics;
-use crate::base::span::{SourceId, Sources};
+use crate::base::span::{SourceId, Sources, Span};
 use crate::inventory::Selector;
 use crate::text::{self, Node, OneOrMany, Sp, Tree};
 
 /// The key, at the top of a file and in a list of steps.
 const KEY: &str = "include";
 
-/// What a part declares for the runbook, and how many levels of it are merged by key. Below that, the first wins whole.
+/// What a part declares for the runbook, and how many levels of it are merged by key. Below that, the file around it wins.
 const DECLARED: [(&str, usize); 5] = [("lock", 0), ("params", 1), ("vars", 1), ("targets", 1), ("defaults", 2)];
 
 /// Gives the text of a part by its name, for the runbook of the first name, and says what is wrong when there is none.
@@ -79,11 +79,20 @@ pub(super) fn expand(
     diags: &Diagnostics,
 ) -> Option<(Tree, IndexMap<String, SourceId>)> {
     let runbook = tree.get("runbook").and_then(|name| name.text()).unwrap_or_default().to_owned();
-    let mut all = Includes { runbook, find, sources, diags, parts: IndexMap::new(), trees: Vec::new(), whole: true };
+    let around = vec![tree.span.source];
+    let mut all =
+        Includes { runbook, find, sources, diags, parts: IndexMap::new(), around, trees: Vec::new(), whole: true };
     all.file(&mut tree);
-    for part in &all.trees {
+    for (part, around) in &all.trees {
         for (key, depth) in DECLARED {
-            merge(&mut tree, part, key, depth);
+            for (kept, other) in merge(&mut tree, part, key, depth) {
+                if !around.contains(&kept.source) {
+                    diags
+                        .error("include", other.span, format!("two parts declare `{}`", other.value))
+                        .and(kept, "also here")
+                        .help("declare it in the runbook, or in one part that both include");
+                }
+            }
         }
     }
     all.whole.then_some((tree, all.parts))
@@ -95,8 +104,10 @@ struct Includes<'a, 'f> {
     sources: &'a mut Sources,
     diags: &'a Diagnostics,
     parts: IndexMap<String, SourceId>,
-    /// The parts, each before those that it includes.
-    trees: Vec<Tree>,
+    /// The files that are being expanded, the runbook first.
+    around: Vec<SourceId>,
+    /// The parts, each before those that it includes, and with the files around it, which may overrule it.
+    trees: Vec<(Tree, Vec<SourceId>)>,
     /// Without a part, every name of it would be reported as unknown.
     whole: bool,
 }
@@ -148,16 +159,24 @@ impl Includes<'_, '_> {
                 .help("its steps can have only one place; to run steps twice, make them a runbook and `use` it");
         }
         let mut steps = self.part(&name).unwrap_or_default();
-        steps.iter_mut().for_each(|included| merge(included, &step, "hosts", 0));
+        for included in &mut steps {
+            merge(included, &step, "hosts", 0);
+        }
         steps
     }
 
     /// Reads a part, and gives its steps. `None` if it was read before, or cannot be read.
     fn part(&mut self, name: &Sp<String>) -> Option<Vec<Tree>> {
-        if self.parts.contains_key(&name.value) {
+        let source = (self.find)(&self.runbook, name, self.sources, self.diags);
+        if let (Some(source), Some(&first)) = (source, self.parts.get(&name.value)) {
+            if source != first {
+                let [one, other] = [first, source].map(|source| &self.sources.get(source).name);
+                self.diags
+                    .error("include", name.span, format!("two files are the part `{}`: {one} and {other}", name.value))
+                    .help("rename yours, or copy the built-in part that includes it too");
+            }
             return None;
         }
-        let source = (self.find)(&self.runbook, name, self.sources, self.diags);
         let Some((mut tree, part)) = source.and_then(|source| read(source, self.sources, self.diags)) else {
             self.whole = false;
             return None;
@@ -167,8 +186,10 @@ impl Includes<'_, '_> {
             self.diags.error("name", name.span, message).and(part.part.span, "its name");
         }
         self.parts.insert(name.value.clone(), tree.span.source);
-        self.trees.push(text::split(&tree, &["steps"]).1);
+        self.trees.push((text::split(&tree, &["steps"]).1, self.around.clone()));
+        self.around.push(tree.span.source);
         self.file(&mut tree);
+        self.around.pop();
         match tree.get("steps").map(|steps| &steps.value) {
             Some(Node::List(steps)) => Some(steps.clone()),
             _ => Some(Vec::new()),
@@ -176,19 +197,22 @@ impl Includes<'_, '_> {
     }
 }
 
-/// Gives a map what another has under a key, unless it has that itself. What it gets comes before its own.
-fn merge(own: &mut Tree, other: &Tree, key: &str, depth: usize) {
-    let (Node::Map(entries), Some(given)) = (&mut own.value, other.entries().iter().find(|(k, _)| k.value == key))
-    else {
-        return;
-    };
-    match entries.iter_mut().find(|(k, _)| k.value == key) {
-        None => entries.insert(0, given.clone()),
-        Some((_, kept)) if depth > 0 => {
-            for (inner, _) in given.1.entries().iter().rev() {
-                merge(kept, &given.1, inner, depth - 1);
-            }
+/// Gives a map what another has under a key, before its own entries. Returns the keys that both have, and that it kept.
+fn merge(own: &mut Tree, other: &Tree, key: &str, depth: usize) -> Vec<(Span, Sp<String>)> {
+    let given = other.entries().iter().find(|(known, _)| known.value == key);
+    let (Node::Map(entries), Some((name, given))) = (&mut own.value, given) else { return Vec::new() };
+    match entries.iter_mut().find(|(known, _)| known.value == key) {
+        None => {
+            entries.insert(0, (name.clone(), given.clone()));
+            Vec::new()
         }
-        Some(_) => {}
+        Some((_, kept)) if depth > 0 && matches!(given.value, Node::Map(_)) => {
+            // a key without a value declares nothing
+            if kept.value == Node::Null {
+                kept.value = Node::Map(Vec::new());
+            }
+            given.entries().iter().rev().flat_map(|(inner, _)| merge(kept, given, inner, depth - 1)).collect()
+        }
+        Some((kept, _)) => vec![(kept.span, name.clone())],
     }
 }

@@ -88,3 +88,27 @@ fn wrong_includes_say_what_to_write() {
     assert!(env.ends(3, "validate r.yaml").err.contains("included twice"), "a circle");
     assert!(env.ends(3, &format!("plan {SAY_FILE} -i i.yaml")).err.contains("expected a runbook, found a part"));
 }
+
+#[test]
+fn nothing_of_a_part_is_dropped_silently() {
+    let refused = |includes: &str, files: &[(&str, &str)], words: &str| {
+        let env = project(&RUNBOOK.replace("include: doc/settings", &format!("include: [ doc/settings, {includes} ]")));
+        for (name, text) in files {
+            env.write(name, text);
+        }
+        let said = env.ends(3, "validate r.yaml").err;
+        assert!(said.contains(words), "{words}: {said}");
+    };
+    let other = [("runbooks/doc/other.part.yaml", "part: doc/other\nparams: { out: { type: secret } }\n")];
+    refused("doc/other", &other, "two parts declare `out`");
+    let own = [("runbooks/consul/access.part.yaml", "part: consul/access\n")];
+    refused("consul/recovery, consul/access", &own, "two files are the part");
+
+    let write = |id: &str| format!("  - {{ id: {id}, hosts: a-1, file: {{ path: /x, template: x.hbs }} }}\n");
+    let env = project(&format!("{RUNBOOK}{}", write("outer")));
+    env.write(SAY_FILE, &format!("{SAY}{}", write("inner")));
+    env.write("templates/x.hbs", "outer");
+    env.ends(0, "validate r.yaml");
+    env.write("runbooks/doc/templates/x.hbs", "inner");
+    assert!(env.ends(3, "validate r.yaml").err.contains("two files `x.hbs`"));
+}
