@@ -2,11 +2,6 @@ part: consul/access
 description: How to reach Consul on a server. The runbook's first step is `server`, which uses consul/server.
 
 params:
-  datacenter: { type: string, optional: true, description: The datacenter that the servers must be in }
-  servers:
-    type: hosts
-    default: consul_servers
-    description: All servers of this datacenter, also those that are down
   token:
     type: secret
     env: CONSUL_HTTP_TOKEN

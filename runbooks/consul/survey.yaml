@@ -6,6 +6,7 @@ description: |
 owner: platform-team
 risk: read-only
 applies_to: { group: consul_servers }
+include: consul/access
 
 params:
   servers: { type: hosts, default: consul_servers, description: "All servers of this datacenter, also those that are down" }
@@ -21,18 +22,7 @@ params:
     description: "Where ACLs are on: acl.tokens.agent_recovery (agent_master before 1.11). A server without a leader may know no other token"
 
 defaults:
-  sudo: true                   # Consul's data, certificates and processes belong to its own user
-  env:                         # read from each server; null values are omitted
-    PATH: "{{outputs.server.path}}"
-    CONSUL_HTTP_ADDR: "{{outputs.server.http_addr}}"
-    CONSUL_HTTP_TOKEN: "{{params.token}}"
-    CONSUL_RECOVERY_TOKEN: "{{params.recovery_token}}"
-    CONSUL_CACERT: "{{outputs.server.ca}}"
-    CONSUL_CAPATH: "{{outputs.server.ca_path}}"
-    CONSUL_CLIENT_CERT: "{{outputs.server.cert}}"
-    CONSUL_CLIENT_KEY: "{{outputs.server.key}}"
-    CONSUL_TLS_SERVER_NAME: "{{outputs.server.tls_server_name}}"
-    RAFT_DIR: "{{outputs.server.data_dir}}/raft"
+  env: { CONSUL_RECOVERY_TOKEN: "{{params.recovery_token}}", RAFT_DIR: "{{outputs.server.data_dir}}/raft" }
 
 steps:
   - id: server
