@@ -306,7 +306,11 @@ impl<'a> Evaluator<'a> {
         match lazy {
             Lazy::Each(kind) => self.each(kind, call),
             Lazy::Index | Lazy::Maybe => self.index(call, range, lazy == Lazy::Maybe, lenient),
-            Lazy::List => call.args.iter().map(|item| self.eval(item, false)).collect(),
+            Lazy::List => {
+                // nested loops could otherwise build a list that takes for ever to weigh
+                let list: Value = call.args.iter().map(|item| self.eval(item, false)).collect::<Result<_, _>>()?;
+                self.spend(if self.loops > 0 { list.weight() } else { 0 }, range).map(|()| list)
+            }
             Lazy::And | Lazy::Or => lazy.fold((0..call.args.len()).map(|position| self.boolean(call, position))),
             Lazy::Not => match self.boolean(call, 0)? {
                 Value::Bool(b) => Ok(Value::Bool(!b)),

@@ -60,7 +60,7 @@ impl Parser<'_> {
         let (helper, [of, keys @ ..]) = (helpers::find_bracket(&call.name)?, call.args.as_slice()) else { return None };
         let lenient = lenient || call.name == MAYBE;
         let (of, keys) = match &of.kind {
-            TermKind::Path(written) if call.name == INDEX => {
+            TermKind::Path(written) if call.name == INDEX || has_declared_fields(written) => {
                 let more = literal_keys(keys);
                 let (literal, keys) = keys.split_at(more.len());
                 if keys.is_empty() {
@@ -108,6 +108,15 @@ impl Parser<'_> {
 fn needs_lambda(helper: &Helper, at: Range<usize>) -> Problem {
     Problem::error("helper-arguments", at, format!("`{}` needs a list and `x => …`", helper.name))
         .help(format!("write `{}`", usage(helper)))
+}
+
+/// Whether a path leads to `result` or to the outputs of a step. Their fields are known, so `?.` excuses no other name.
+fn has_declared_fields(written: &str) -> bool {
+    match written.split('.').collect::<Vec<_>>().as_slice() {
+        ["result"] | ["outputs", _] | ["targets", .., "outputs", _] => true,
+        [item, "outputs", _] => !["result", "params", "vars", "item"].contains(item),
+        _ => false,
+    }
 }
 
 /// The first keys, as far as they can be segments of a path.

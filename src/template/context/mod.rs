@@ -83,7 +83,7 @@ markers!(Plain, Shell, Json, Yaml, Url, Regex);
 pub(super) fn settle(context: Context, source: &str, nodes: &mut [Node], problems: &mut Vec<Problem>) {
     outputs_in_place(context, nodes, problems);
     match context {
-        Context::Plain => {}
+        Context::Plain => no_names_in_a_word(nodes),
         Context::Shell => shell::settle(nodes, problems),
         Context::Json => machine::walk(&mut json::Json::default(), nodes, problems),
         Context::Yaml => machine::walk(&mut yaml::Yaml::default(), nodes, problems),
@@ -94,6 +94,19 @@ pub(super) fn settle(context: Context, source: &str, nodes: &mut [Node], problem
         }
     }
     debug_assert!(source.len() >= problems.iter().map(|p| p.range.end).max().unwrap_or(0), "problems are in the text");
+}
+
+/// A string without a space is a path or a name, not a sentence: `web-1, web-2` would break it.
+fn no_names_in_a_word(nodes: &mut [Node]) {
+    let is_prose = |node: &Node| matches!(node, Node::Text { text, .. } if text.contains(char::is_whitespace));
+    if nodes.len() == 1 || nodes.iter().any(is_prose) {
+        return;
+    }
+    for node in nodes {
+        if let Node::Insert { escape: escape @ Escape::Names, .. } = node {
+            *escape = Escape::Plain;
+        }
+    }
 }
 
 /// `raw` and `words` are about a place, so they must be outermost; `raw` gives its place up.

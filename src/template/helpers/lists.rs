@@ -86,27 +86,39 @@ pub(super) fn unique(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     distinct(list_arg(args, 0)?).map(Value::from)
 }
 
-/// A list whose elements are looked for one after the other: texts, and names of hosts, by their hashes.
+/// A list whose elements are looked for one after the other: texts, hosts and whole numbers by their hashes.
 struct Lookup<'a> {
     list: &'a [Value],
     words: Option<HashSet<Word<'a>>>,
 }
 
-/// A text, or the name of a host; the first says which of them.
-type Word<'a> = (bool, &'a str);
+/// What equals only its own kind, and only with the same hash.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Word<'a> {
+    Text(&'a str),
+    Host(&'a str),
+    Number(i128),
+}
+
+impl Word<'_> {
+    fn is_like(&self, other: &Self) -> bool {
+        std::mem::discriminant(self) == std::mem::discriminant(other)
+    }
+}
 
 fn word(value: &Value) -> Option<Word<'_>> {
     match value {
-        Value::Str(text) => Some((false, text)),
-        Value::Host(name) => Some((true, name)),
+        Value::Str(text) => Some(Word::Text(text)),
+        Value::Host(name) => Some(Word::Host(name)),
+        Value::Int(number) => Some(Word::Number(*number)),
         _ => None,
     }
 }
 
-/// The words of a list, when it has nothing else and all are of one kind: only these are compared by their letters.
+/// The words of a list, when it has nothing else and all are of one kind: only these are compared by their hashes.
 fn words<'a>(list: impl IntoIterator<Item = &'a Value>) -> Option<Vec<Word<'a>>> {
     let words = list.into_iter().map(word).collect::<Option<Vec<_>>>()?;
-    words.windows(2).all(|pair| pair[0].0 == pair[1].0).then_some(words)
+    words.windows(2).all(|pair| pair[0].is_like(&pair[1])).then_some(words)
 }
 
 impl<'a> Lookup<'a> {
@@ -115,9 +127,10 @@ impl<'a> Lookup<'a> {
     }
 
     fn has(&self, value: &Value) -> Result<bool, Fault> {
-        let is_of_kind = |words: &HashSet<Word<'_>>, kind: bool| words.iter().next().is_none_or(|(of, _)| *of == kind);
         match (&self.words, word(value)) {
-            (Some(words), Some(word)) if is_of_kind(words, word.0) => Ok(words.contains(&word)),
+            (Some(words), Some(word)) if words.iter().next().is_none_or(|any| any.is_like(&word)) => {
+                Ok(words.contains(&word))
+            }
             _ => has(self.list, value),
         }
     }

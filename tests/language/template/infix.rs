@@ -304,3 +304,26 @@ fn findings_name_the_items() {
     });
     assert_eq!(told, rows.map(|(_, sentence)| sentence));
 }
+
+#[test]
+fn maybe_excuses_no_name_that_is_declared() {
+    for (source, read) in [("result?.exist", "result.exist"), ("outputs.see?.leeder", "outputs.see.leeder")] {
+        let expr = Expr::from(source);
+        assert_eq!(expr.references().iter().map(|name| name.path.join(".")).collect::<Vec<_>>(), [read]);
+    }
+    refuses(&[("empty(result?.staus)", "staus")]);
+}
+
+#[test]
+fn hosts_are_joined_only_in_a_sentence() {
+    assert!(render("on {{targets.servers}}").starts_with("on consul-1, consul-2"));
+    assert!(Compiled::new("/srv/{{targets.servers}}", Context::Plain).render(&world()).is_err());
+}
+
+#[test]
+fn work_on_long_lists_is_bounded() {
+    gives(&[("len(unique(range(100000)))", json!(100_000)), ("range(100000).minus(range(99999))", json!([99_999]))]);
+    let level = |inner: String| format!("[[x,x,x,x,x,x,x,x,x,x]].map(x => {inner})");
+    let nested = (0..10).fold("1".to_owned(), |inner, _| level(inner));
+    assert!(eval(&format!("[1].map(x => {nested})")).is_err());
+}
