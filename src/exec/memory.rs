@@ -173,7 +173,7 @@ impl Memory {
     /// Whether the round of this place has work left although it has ended: a unit without an outcome, or a failure that
     /// the run went on over, and that is now retried or skipped.
     pub(super) fn reopens_round(&self, at: &Place, step: &Step) -> bool {
-        let mut open = self.state.open_units().map(|unit| &unit.start.unit);
+        let mut open = self.state.open_units().map(|unit| &unit.start.unit).filter(|unit| unit.phase == Phase::Apply);
         open.any(|unit| is_within(&unit.step, &step.path) && unit.item == at.scope.index())
             || self.again.goes_on() && self.has_failed_inside(&step.path, &at.pass)
     }

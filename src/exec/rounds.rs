@@ -146,8 +146,10 @@ impl Run {
         let Looping { step, before, tally, .. } = looping;
         let hosts: Vec<String> = round.of.keys().filter(|_| step.hosts.is_some()).cloned().collect();
         let left: Vec<String> = self.left_in_round(at, step).into_keys().collect();
-        let stayed = round.of.keys().filter(|host| self.retries_failed() || !left.contains(host));
-        let ends: Option<Vec<RoundEnd>> = stayed.map(|host| before.end(round.index, host)).collect();
+        // a host that has failed in the round has no end of it, and needs none unless it is retried
+        let ends = round.of.keys().map(|host| (host, before.end(round.index, host)));
+        let ends = ends.filter(|(host, end)| end.is_some() || self.retries_failed() || !left.contains(host));
+        let ends: Option<Vec<RoundEnd>> = ends.map(|(_, end)| end).collect();
         let stands = ends.filter(|ends| !ends.is_empty()).is_some_and(|ends| {
             // later steps read the last round, and a sensitive answer is not in the journal
             let is_needed = ends.contains(&RoundEnd::Done) && self.is_needed_again(at, step);

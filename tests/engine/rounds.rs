@@ -146,7 +146,8 @@ fn a_host_without_a_round_left_has_failed_like_any_other() {
 
 #[test]
 fn a_resume_finishes_the_undo_of_a_host_without_a_round_left() {
-    let member = "{ id: try, run: 'true', undo: [ { run: 'touch OUT/started; AWAIT go; LOG undo-{{index}}' } ] }";
+    let member = "{ id: n, set: { v: '{{index}}' } }, \
+        { id: try, run: 'true', undo: [ { run: 'touch OUT/started; AWAIT go; LOG undo-{{outputs.n.v}}' } ] }";
     let until = "repeat: { until: { that: host.name == 'a' }, at_most: 2, delay: 1ms }";
     let env =
         env(&format!(" [ {{ id: all, hosts: 'a:b', on_failure: undo, tolerate: 1, {until}, steps: [ {member} ] }} ]"));
