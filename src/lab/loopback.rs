@@ -19,8 +19,8 @@ use super::error::LabError;
 use super::files::{self, at, folder, write};
 use super::needs;
 use super::record::{self, Endpoint, Record, wait_for};
+use super::scripts;
 use super::spec::Spec;
-use super::up;
 
 const PORT: u16 = 2222;
 const PRIVSEP: &str = "/run/sshd";
@@ -65,7 +65,7 @@ pub(super) fn start(lab: &Lab) -> Result<(), LabError> {
     }
     let mut command = process::blocking("setsid");
     command.args(["--fork", "bash"]).arg(dir.join("script/loopback.sh")).arg(&record.id);
-    up::environment(&mut command, dir, record);
+    scripts::environment(&mut command, dir, record);
     command.stdout(std::process::Stdio::null()).stderr(std::process::Stdio::null());
     files::run(&mut command)?;
     let up = || dir.join("state").exists();
@@ -89,7 +89,7 @@ fn sshd_config(dir: &Path, record: &Record, place: &Endpoint) -> String {
         key = quoted(dir.join("key").join(name)),
         authorized = quoted(dir.join("id.pub")),
         dir = dir.display(),
-        path = up::PATH,
+        path = scripts::PATH,
         services = services(dir, record, place).display(),
         id = record.id,
     )

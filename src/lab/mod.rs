@@ -37,6 +37,7 @@ mod needs;
 mod power;
 pub mod random;
 mod record;
+mod scripts;
 mod seed;
 pub mod sim;
 mod spec;
@@ -254,7 +255,7 @@ impl Lab {
         };
         let mut command = process::blocking(program);
         command.args(rest).arg("bash").arg(self.dir.join("script").join(name)).args(args);
-        up::environment(&mut command, &self.dir, &self.record);
+        scripts::environment(&mut command, &self.dir, &self.record);
         files::run(&mut command).map_err(|error| match error {
             LabError::Program { stderr, .. } => LabError::Program { program: name.to_owned(), stderr },
             other => other,

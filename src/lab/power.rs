@@ -8,7 +8,7 @@ use crate::base::process;
 use super::error::LabError;
 use super::record::wait_for;
 use super::spec::Class;
-use super::{Lab, files, up};
+use super::{Lab, files, scripts};
 
 /// The timeout for a shutdown and a boot. systemd gives a service 90 s to stop.
 const BOOT: Duration = Duration::from_mins(2);
@@ -19,7 +19,7 @@ pub(super) fn on(lab: &Lab, host: &str) -> Result<(), LabError> {
         return Err(LabError::HasPower { host: host.to_owned() });
     }
     lab.script("power-on.sh", &[host])?;
-    up::wait_banners(lab, &[place])
+    scripts::wait_banners(lab, &[place])
 }
 
 pub(super) fn off(lab: &Lab, host: &str) -> Result<(), LabError> {
@@ -36,7 +36,7 @@ pub(super) fn reboot(lab: &Lab, host: &str) -> Result<(), LabError> {
     files::run(&mut command(&lab.enter_all(), &["bash", "-c", r#"kill -s "$0" "$1""#, signal, &before]))?;
     wait_for("a shutdown", BOOT, || init(lab, host).as_ref() != Some(&before), || host.to_owned())?;
     init_of(lab, host)?;
-    up::wait_banners(lab, &[lab.place(host)?.clone()])
+    scripts::wait_banners(lab, &[lab.place(host)?.clone()])
 }
 
 fn run_file(lab: &Lab, host: &str, name: &str) -> PathBuf {
@@ -68,7 +68,7 @@ pub(super) fn init_of(lab: &Lab, host: &str) -> Result<String, LabError> {
 pub(super) fn command(enter: &[String], argv: &[&str]) -> std::process::Command {
     // an empty prefix means that the lab has ended, and the command must not run on this machine instead
     let mut command = process::blocking(enter.first().map_or("false", String::as_str));
-    command.args(enter.iter().skip(1)).args(argv).env("PATH", up::PATH).env("LC_ALL", "C");
+    command.args(enter.iter().skip(1)).args(argv).env("PATH", scripts::PATH).env("LC_ALL", "C");
     command
 }
 

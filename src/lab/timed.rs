@@ -8,7 +8,7 @@ use std::time::Duration;
 use crate::base::clock::{Clock as _, SystemClock};
 
 use super::error::LabError;
-use super::{Lab, files, power, up};
+use super::{Lab, files, power, scripts};
 
 const RUN: &str = include_str!("assets/run.sh");
 
@@ -62,7 +62,7 @@ impl<'a> Limit<'a> {
     /// Runs a bash command on a host. What it leaves running in the background stays, unless it is late.
     pub(super) fn run(&self, lab: &Lab, host: &str, script: &str) -> Result<String, LabError> {
         let mut command = power::command_on(lab, host, &[])?;
-        command.env("PATH", format!("/opt/lab/bin:{}", up::PATH));
+        command.env("PATH", format!("/opt/lab/bin:{}", scripts::PATH));
         self.run_by(command, host, script)
     }
 

@@ -11,6 +11,7 @@ use super::files::{self, at};
 use super::kit::{self, Machine, Starter};
 use super::needs::{self, needs};
 use super::record::{self, Endpoint, Record, wait_for};
+use super::scripts::{environment, wait_banners};
 use super::seed;
 use super::spec::{Class, Isolation, Spec};
 use super::{Lab, access, loopback};
@@ -29,12 +30,8 @@ const SCRIPTS: &[(&str, &str)] = &[
     ("wait-banner.sh", include_str!("assets/wait-banner.sh")),
 ];
 
-/// The search path of the lab's own scripts and hosts.
-pub(super) const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /// The timeout for the outer namespaces in seconds, long enough for a machine under load.
 const OUTER: u64 = 60;
-/// The timeout for sshd on all hosts, in seconds.
-const BANNER: u64 = 60;
 
 pub(super) fn up(dir: &Path, spec: Spec, machine: &Machine, progress: &mut dyn FnMut(&str)) -> Result<Lab, LabError> {
     spec.check()?;
@@ -123,13 +120,6 @@ fn make(
     starter.set_up(progress)
 }
 
-fn late(what: &'static str, seconds: u64) -> impl FnOnce(LabError) -> LabError {
-    move |error| match error {
-        LabError::Program { stderr, .. } => LabError::Late { what, seconds, detail: stderr },
-        other => other,
-    }
-}
-
 /// Starts the outer namespaces, detached from this process.
 fn start(lab: &Lab) -> Result<(), LabError> {
     let (dir, record) = (&lab.dir, &lab.record);
@@ -155,46 +145,6 @@ fn is_up(lab: &Lab) -> bool {
 fn has_failed(lab: &Lab) -> bool {
     let pid = fs::read_to_string(lab.dir.join("outer.pid")).ok().and_then(|t| t.trim().parse().ok());
     pid.is_some_and(record::is_over) && !is_up(lab)
-}
-
-/// Waits until sshd answers at each place.
-pub(super) fn wait_banners(lab: &Lab, places: &[Endpoint]) -> Result<(), LabError> {
-    let mut words = lab.enter();
-    words.push("bash".to_owned());
-    words.push(lab.dir.join("script/wait-banner.sh").display().to_string());
-    words.push(BANNER.to_string());
-    words.extend(places.iter().map(|p| format!("{}:{}", p.address, p.port)));
-    let waited = files::run(process::blocking(&words[0]).args(&words[1..]));
-    waited.map(drop).map_err(late("sshd", BANNER)).map_err(|error| with_log(lab, error))
-}
-
-/// Adds the log of the first host that has one.
-fn with_log(lab: &Lab, mut error: LabError) -> LabError {
-    let log =
-        |place: &Endpoint| fs::read(lab.dir.join("run").join(&place.name).join("log")).ok().filter(|l| !l.is_empty());
-    if let (LabError::Late { detail, .. }, Some(said)) = (&mut error, lab.record.places.iter().find_map(log)) {
-        *detail = format!("{detail}; log of a host: {}", files::tail(&said));
-    }
-    error
-}
-
-/// Sets the variables for the scripts.
-pub(super) fn environment(command: &mut std::process::Command, dir: &Path, record: &Record) {
-    let gateway = record.spec.gateway();
-    let mode = match record.mode {
-        Isolation::Root => "root",
-        Isolation::User => "user",
-        Isolation::Loopback => "loopback",
-    };
-    command
-        .env("REFLOAT_LAB_DIR", dir)
-        .env("REFLOAT_LAB_ID", &record.id)
-        .env("REFLOAT_LAB_CLASS", record.spec.class.name())
-        .env("REFLOAT_LAB_MODE", mode)
-        .env("REFLOAT_LAB_GATEWAY", gateway.to_string())
-        .env("REFLOAT_LAB_BRIDGE", format!("{gateway}/16"))
-        .env("PATH", PATH)
-        .env("LC_ALL", "C");
 }
 
 /// Removes the empty cgroup folders that systemd hosts leave.

@@ -6,7 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use crate::base::clock::{Clock as _, SystemClock};
-use crate::lab::{Lab, LabError, power, up};
+use crate::lab::{Lab, LabError, power, scripts};
 
 use super::file::Random;
 use super::record::{Disks, Look};
@@ -69,7 +69,7 @@ impl<'a> Client<'a> {
 
     /// Runs a bash command on a host as root, without SSH, and returns its output.
     pub(super) fn shell(&self, host: &str, command: &str, limit: Duration) -> Result<String, LabError> {
-        let (path, limit) = (format!("PATH=/opt/lab/bin:{}", up::PATH), limit.as_secs().to_string());
+        let (path, limit) = (format!("PATH=/opt/lab/bin:{}", scripts::PATH), limit.as_secs().to_string());
         power::inside(self.lab, host, &["env", "-i", &path, "timeout", &limit, "bash", "-c", command])
     }
 
