@@ -170,13 +170,14 @@ fn a_lab_that_is_kept_can_be_used_as_the_drill_says() {
     let said = range.refloat(&["drill", "test/mend.drill.yaml", "--variant", "nothing is broken", "--keep"]);
     let run = |line: &str| {
         let line = line.replace(" -- refloat ", &format!(" -- {} ", TestEnv::bin()));
-        range.refloat(&line.split(' ').collect::<Vec<_>>())
+        let words = shlex::split(&line).expect("a command line");
+        range.refloat(&words.iter().map(String::as_str).collect::<Vec<_>>())
     };
     let ended: Vec<CommandOutput> =
         said.out.lines().filter_map(|line| line.strip_prefix("  refloat ")).map(run).collect();
     range.nothing_is_left();
     assert!(said.out.contains("  the outage is absent, so a run would be refused\n"), "{said:?}");
-    assert_eq!(ended.iter().map(|said| said.code).collect::<Vec<_>>(), [Some(0); 3], "{ended:?}");
+    assert_eq!(ended.iter().map(|said| said.code).collect::<Vec<_>>(), [Some(0); 4], "{ended:?}");
     assert!(ended[1].out.contains("web-2") && ended[1].out.contains("yes, as ops"), "{ended:?}");
 }
 

@@ -62,12 +62,14 @@ pub fn phase(quiet: bool, name: &str, what: &str, took: Duration) {
 
 /// How to use a lab that was kept.
 pub fn kept(common: &Common, dir: &Path, lab: &Lab, file: &Path, variant: &str) {
+    let quoted = |word: &str| shlex::try_quote(word).map_or_else(|_| word.to_owned(), String::from);
     let host = lab.hosts().first().map(|host| host.name.as_str()).unwrap_or_default();
     let text = format!(
         "The lab is still running:\n  refloat lab --dir {dir} ssh {host}\n  \
          refloat lab --dir {dir} run -- refloat hosts -i {inventory} --ping\n  \
          refloat drill {file} --variant {variant} --lab {dir}\n  refloat lab --dir {dir} down",
-        file = file.display(),
+        file = quoted(&file.to_string_lossy()),
+        variant = quoted(variant),
         dir = dir.display(),
         inventory = lab.inventory_path().display(),
     );
