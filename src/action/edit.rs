@@ -213,7 +213,7 @@ impl Edit {
                 let pattern = matches.as_ref().map(|pattern| cx.render(pattern)).transpose()?;
                 let find = pattern.clone().unwrap_or_else(|| format!("^{}$", regex::escape(whole)));
                 let find = regex::Regex::new(&find).map_err(|error| invalid(crate::template::regex_words(&error)))?;
-                let shown = if secret { "with a secret".to_owned() } else { format!("`{whole}`") };
+                let shown = if secret { "with a secret".to_owned() } else { format!("`{}`", bytes::masked(whole)) };
                 let words = match (absent, pattern) {
                     (false, _) => format!("set the line {shown}"),
                     (true, None) => format!("delete the line {shown}"),
@@ -233,9 +233,10 @@ impl Edit {
                 let text = value.as_ref().map(|NewValue { json, written }| {
                     written.clone().or(json.as_str().map(str::to_owned)).unwrap_or_else(|| json.to_string())
                 });
+                let looks_secret = |line: String| bytes::masked(&line) != line;
                 let words = match &text {
                     None => format!("delete {key}"),
-                    Some(_) if secret => format!("set {key} to a secret"),
+                    Some(text) if secret || looks_secret(format!("{key}: {text}")) => format!("set {key} to a secret"),
                     Some(text) => format!("set {key} to `{text}`"),
                 };
                 let change = match (syntax(*format, path), value) {

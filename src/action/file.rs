@@ -23,7 +23,7 @@ use super::copy::{self, CopyFile};
 use super::describe::{also, owned};
 use super::leaf::{Decode, Entry};
 use super::permissions::{ATTRIBUTES, FUNCTIONS, WRITABLE};
-use super::staging::{COMMON, PLACE, SETTLE};
+use super::staging::{BACKUP, COMMON, PLACE, SETTLE};
 use super::{Action, ActionError, Applied, Cx, Description, Effect, Holes, Logs, Ready, Script, written};
 
 mod simulated;
@@ -294,7 +294,7 @@ keep() {
     fi
     mv -- "$refloat_kept.new" "$refloat_kept"
   fi
-  if [ -n "$backup" ] && [ -f "$path" ]; then copy "$path" "$backup" -L; fi
+  back_up
 }
 "#;
 
@@ -481,7 +481,8 @@ impl Target {
 
     fn commit(&self, writer: &HostWriter<'_>) -> Work {
         let (call, script) = if self.content.is_some() { ("file-commit", COMMIT) } else { ("file-remove", REMOVE) };
-        let mut script = self.script((call, &format!("{KEEP}{script}")), &super::staged_path(&self.path, writer));
+        let mut script =
+            self.script((call, &format!("{BACKUP}{KEEP}{script}")), &super::staged_path(&self.path, writer));
         script.args.extend(self.edit_of.iter().map(|(read, _)| read.to_string()));
         let stdin = self.edit_of.as_ref().map(|(_, diff)| diff.as_bytes().to_vec()).unwrap_or_default();
         Work { kept: vec![*writer.key()], ..Command { stdin, ..script.ask(&self.work) }.into() }

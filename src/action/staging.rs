@@ -28,6 +28,18 @@ same() {
 }
 "#;
 
+/// `back_up` copies the file to its backup, whole or not at all. The first backup of a run stays: it has what was there before
+/// the run. It is no link, which would change with whatever else is one.
+pub const BACKUP: &str = r#"
+back_up() {
+  [ -n "$backup" ] && [ -f "$path" ] || return 0
+  [ ! -f "$backup" ] || [ -L "$backup" ] || return 0
+  rm -f -- "$backup" "$backup.new"
+  copy "$path" "$backup.new" -L || { rm -f -- "$backup.new"; exit 1; }
+  mv -- "$backup.new" "$backup"
+}
+"#;
+
 /// Gives the staged copy its owner, mode and attributes, and writes it to disk. The arguments are owner, group and mode of the
 /// copy, then those of the file that it replaces, which are kept where none are written. Attributes come last, since writing
 /// and `chown` drop capabilities. The copy is never open to more users than it ends up: another mode is first put on an empty

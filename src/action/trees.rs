@@ -40,14 +40,13 @@ fn top(path: &str, written: &str) -> Result<String, EvalError> {
     let parts = |path: &str| path.split('/').filter(|part| matches!(*part, "" | ".")).count();
     let names: Vec<&str> = path.split('/').filter(|part| !matches!(*part, "" | ".")).collect();
     let short = format!("/{}", names.join("/"));
-    // a value at the start brings the first slash, and one that is all of it may end with another
-    let after_first = written.strip_prefix("{{").and_then(|rest| rest.split_once("}}")).map(|(_, rest)| rest);
-    let is_hollow = parts(path) > parts(written) + usize::from(after_first.is_some()) || after_first == Some(path);
+    // a value at the start brings the first slash
+    let is_hollow = parts(path) > parts(written) + usize::from(written.starts_with("{{"));
     if PROTECTED.split_whitespace().any(|folder| folder == short) {
         Err(invalid(format!("`{short}` {WHY}")))
     } else if names.contains(&"..") || path.contains(char::is_control) {
         Err(invalid(format!("the path of a tree cannot have `..` or control characters: {path:?}")))
-    } else if is_hollow && after_first != Some("") {
+    } else if is_hollow {
         Err(invalid(format!("a value is empty or has a stray `/`, so `{written}` has become `{path}`")))
     } else {
         Ok(short)
@@ -56,7 +55,12 @@ fn top(path: &str, written: &str) -> Result<String, EvalError> {
 
 /// The top of a tree, rendered.
 pub(super) fn path(text: &Text<Plain>, cx: &Cx<'_>) -> Result<String, EvalError> {
-    top(&cx.path(text)?, text.source())
+    let (path, written) = (cx.path(text)?, text.source().as_str());
+    let is_empty = |value: &&str| cx.render(&Text::<Plain>::from(*value)).is_ok_and(|text| text.is_empty());
+    match text.insertions().into_iter().filter_map(|range| written.get(range)).find(is_empty) {
+        Some(value) => Err(invalid(format!("`{value}` is empty, so `{written}` has become `{path}`"))),
+        None => top(&path, written),
+    }
 }
 
 /// Reports a path that is written out and cannot be the top of a tree.
@@ -82,13 +86,15 @@ mod tests {
             ("/srv/web/.", "/srv/web/{{params.release}}"),
             ("/srv//data", "/srv/{{params.name}}/data"),
             ("/srv/web/", "{{vars.root}}/{{params.release}}"),
-            ("/data", "{{vars.root}}/data"),
+            ("/srv/web/", "{{item}}"),
+            ("/srv/web/.", "{{item}}"),
+            ("/srv//data", "{{item}}"),
         ] {
             assert!(top(path, written).is_err(), "{path} of {written}");
         }
         for (path, written) in [
             ("/srv/web/", "/srv/web/"),
-            ("/srv/web/", "{{params.dir}}"),
+            ("/srv/web", "{{params.dir}}"),
             ("/srv/web", "{{vars.root}}/web"),
             ("/srv/web/", "/srv/{{params.name}}/"),
         ] {

@@ -107,3 +107,13 @@ fn a_run_that_is_killed_during_an_edit_resumes_with_its_diff_and_undo() {
     env.ends(0, &format!("undo {} --yes", env.id()));
     assert_eq!(env.read("out/web.conf"), "a=1\n");
 }
+
+#[test]
+fn a_key_that_looks_like_a_secret_is_shown_without_its_values() {
+    let bench = Bench::new();
+    bench.env.write("out/web.conf", "password = hunter1\n");
+    let checked =
+        bench.check("  - { id: it, hosts: a, edit: { path: OUT/web.conf, key: password, value: hunter2 } }\n");
+    checked.is(0, "set password to a secret");
+    assert!(!checked.all().contains("hunter"), "{checked:?}");
+}

@@ -143,3 +143,26 @@ fn the_programs_of_busybox_do_the_same() {
         .well(&["changed"]);
     assert_eq!(names(&bench), 1);
 }
+
+#[test]
+fn an_empty_value_does_not_widen_a_deletion() {
+    let bench = bench();
+    for (each, path, why) in [
+        ("OUT/tree/", "{{item}}", "a value is empty or has a stray `/`"),
+        ("", "{{item}}OUT/tree/{{host.name}} b", "`{{item}}` is empty"),
+        ("", "OUT/tree{{item}}", "`{{item}}` is empty"),
+    ] {
+        let delete = format!("directory: {{ path: '{path}', state: absent, recursive: true }}");
+        bench.run(&format!("  - {{ id: it, hosts: a, for_each: [ '{each}' ], {delete} }}\n")).failed(why);
+        assert!(bench.out("tree/a b").exists(), "{path}");
+    }
+}
+
+#[test]
+fn a_new_folder_does_not_pass_for_the_tree_that_is_gone() {
+    let bench = bench();
+    let ran = bench.run(DELETE);
+    assert!(bench.env.program("sh", &["-c", "rm -r out/.refloat-*.removed && mkdir out/tree"]).capture().success());
+    let undone = bench.undo(&ran);
+    assert!(!undone.success() && undone.all().contains("cannot come back"), "{undone:?}");
+}

@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
 use crate::action::check::{Depth, Makes, Prediction};
-use crate::action::staging::{PLACE, SETTLE};
+use crate::action::staging::{BACKUP, PLACE, SETTLE};
 use crate::action::transfer::Source;
 use crate::action::{ActionError, Applied, Logs, Printed, Ready, Script, body, put_back, succeed};
 use crate::base::ids::UnitKey;
@@ -22,7 +22,7 @@ use crate::template::Value;
 use crate::transport::{Command, Done, HostReader, HostWriter, LinkError, Work};
 
 use super::ends::{self, Fault, Found, Kind, Original, Receiver, Sender};
-use super::scripts::{COMMIT, CREATE, DUPLICATE, FILLING, GONE, RECEIVE, RECEIVER, ROOM, SEAL, SEND, STAMP, UNDO, UNSTAGE};
+use super::scripts::{COMMIT, CREATE, DUPLICATE, FILLING, GONE, RECEIVE, RECEIVER, ROOM, SEAL, SEND, STAMP, UNDO, UNSTAGE, WRITTEN_TO};
 use super::stream::{self, Moved, Relayed};
 
 /// A staged file goes with the connection over which it came. Then another one is made, under names of its own: what a host
@@ -261,7 +261,8 @@ impl Job {
     async fn commit(&self, writer: &HostWriter<'_>, part: &'static str, logs: Logs) -> Result<Done, ActionError> {
         let Staged { round, stamp, size, old_size, kind, sum } = self.staged.lock().clone();
         let staged = self.receiver.staged(&self.receiver.path, Some((writer.key(), round)));
-        let script = self.receiver.script(("copy-commit", COMMIT), &staged, &[&stamp, &size.to_string(), kind, &sum]);
+        let text = format!("{BACKUP}{COMMIT}");
+        let script = self.receiver.script(("copy-commit", &text), &staged, &[&stamp, &size.to_string(), kind, &sum]);
         let (cursors, kept) = (logs.sources, vec![*writer.key()]);
         let work = Work { part, cursors, kept, ..self.receiver.command(script, old_size).into() };
         succeed(writer.run(&work, logs.noted).await?, &work)
@@ -407,7 +408,15 @@ impl Ready for Job {
             let staged = receiver.staged(&receiver.whole_path(), Some((writer.key(), 0)));
             let script: Script = receiver.script(("copy-undo", UNDO), &staged, &[]);
             let work = Work { scratch: vec![staged], ..receiver.command(script.clone(), size).into() };
-            put_back(writer, applied, script, &work).await
+            let mut undone = put_back(writer, applied, script, &work).await?;
+            undone.printed.note = undone.printed.stderr.ends_with(WRITTEN_TO).then(|| {
+                format!(
+                    "{} is back, but not as it was: the old file was written to after it was replaced, as by a process \
+                     that held it open. Check its content",
+                    receiver.path
+                )
+            });
+            Ok(undone)
         })
     }
 

@@ -76,6 +76,9 @@ for left in "${staged%-*}"-*; do [ ! -f "$left" ] || swept=$((swept + $(stat -c 
 fits "$dir" "$1" "$swept" '' ''
 if [ -f "$path" ]; then
   keepable "$path"
+  if [ -n "$backup" ] && [ ! -f "$backup" ]; then
+    fits "$dir" "$(($1 + $(stat -c %s -- "$path")))" "$swept" " with the backup" "; make room, or remove backup: true"
+  fi
   records=${refloat_kept:-$_root}
   until [ -d "${records:-/}" ]; do records=${records%/*}; done
   if [ -n "$keeps" ] && [ "$(stat -c %d -- "${records:-/}")" != "$(stat -c %d -- "$path")" ]; then
@@ -124,7 +127,7 @@ set -- $(stat -c '%u %g %a' -- "$staged"; [ ! -f "$path" ] || stat -c '%u %g %a'
 pub(super) const STAMP: &str = r#"stat -c '%s %i %y' -- "$staged""#;
 
 /// `$1` is the stamp of the staged file, or `same`; `$2` its size, `$3` and `$4` its checksum. The replaced file is kept by a
-/// link where that can be, since it may be large.
+/// link where that can be, since it may be large. Whoever holds it open can still write to it, which its `stamp` shows.
 pub(super) const COMMIT: &str = r#"
 if [ "$1" = same ]; then
   sweep
@@ -140,15 +143,13 @@ if [ -n "$keeps" ] && [ ! -d "$refloat_kept" ]; then
   if [ -f "$path" ]; then
     not_widened "$path" "$dir"
     ln -- "$path" "$refloat_kept.new/was" 2>/dev/null || copy "$path" "$refloat_kept.new/was" -L
+    stat -c '%s %y' -- "$refloat_kept.new/was" >"$refloat_kept.new/stamp"
     label "$path" >"$refloat_kept.new/label"
   fi
   echo "$3 $4" >"$refloat_kept.new/written"
   mv -- "$refloat_kept.new" "$refloat_kept"
 fi
-if [ -n "$backup" ] && [ -f "$path" ]; then
-  rm -f -- "$backup"
-  ln -- "$path" "$backup" 2>/dev/null || copy "$path" "$backup" -L
-fi
+back_up
 new=; [ -e "$path" ] || new=1
 mv -f -- "$staged" "$path"
 [ -z "$new" ] || policy_label "$path"
@@ -159,7 +160,7 @@ echo "changed $2"
 pub(super) const UNSTAGE: &str = "sweep";
 
 /// What was kept comes back with one rename. A file that is neither what was written nor what was there before is somebody
-/// else's. It must not become a link of the backup, which would then change with it.
+/// else's.
 pub(super) const UNDO: &str = r#"
 was=$refloat_kept/was
 read -r kind written <"$refloat_kept/written"
@@ -175,12 +176,18 @@ if [ ! -f "$was" ]; then rm -f -- "$path"; echo changed; exit 0; fi
 umask 077
 sweep
 trap 'rm -f -- "$staged"' EXIT
-{ [ -z "$backup" ] && ln -- "$was" "$staged" 2>/dev/null; } || copy "$was" "$staged"
+ln -- "$was" "$staged" 2>/dev/null || copy "$was" "$staged"
 read -r wanted <"$refloat_kept/label" || wanted=
 relabel "$wanted" "$staged" "$path"
 alike %u:%g:%a "$staged" || { echo "cannot restore owner and mode" >&2; exit 9; }
 sync -- "$staged" 2>/dev/null || sync
 mv -f -- "$staged" "$path"
 sync -- "$dir" 2>/dev/null || sync
+if [ -f "$refloat_kept/stamp" ] && [ "$(stat -c '%s %y' -- "$was")" != "$(cat -- "$refloat_kept/stamp")" ]; then
+  echo "written to" >&2
+fi
 echo changed
 "#;
+
+/// The last words of [`UNDO`] if the file that came back is not as it was kept.
+pub(super) const WRITTEN_TO: &[u8] = b"written to\n";

@@ -19,7 +19,7 @@ pub(super) struct Removal {
 }
 
 /// `look` prints what would be done; `go` does it. The link to the place aside is made first, so that nothing is ever there
-/// without one.
+/// without one. `moved` says that the tree has left its place, until an undo brings it back.
 const SCRIPT: &str = r#"
 path=$2 permanent=$3 aside=$4
 [ ! -L "$path" ] || { echo "$path is a symbolic link; name the folder itself" >&2; exit 3; }
@@ -42,19 +42,22 @@ ln -s -- "${real%/*}/${aside##*/}" "${refloat_kept%.kept}.aside.kept"
 : >"$refloat_kept"
 (umask 077; mkdir -- "$aside")
 mv -- "$path" "$aside/tree" || { rmdir -- "$aside"; exit 1; }
+: >"${refloat_kept%.kept}.moved.kept"
 echo remove
 "#;
 
 const UNDO: &str = r#"
-path=$2
+path=$2 moved=${refloat_kept%.kept}.moved.kept
 aside=$(readlink -- "${refloat_kept%.kept}.aside.kept")
 if [ ! -d "$aside/tree" ]; then
   [ -e "$path" ] || { echo "$aside is gone, so $path cannot come back" >&2; exit 4; }
+  [ ! -e "$moved" ] || { echo "$aside is gone, so $path cannot come back; what is there now was put there since" >&2; exit 4; }
   [ ! -d "$aside" ] || rmdir -- "$aside"
   echo same; exit 0
 fi
 if [ -e "$path" ] || [ -L "$path" ]; then echo "$path exists again; move it away, then undo again" >&2; exit 8; fi
 mv -- "$aside/tree" "$path"
+rm -f -- "$moved"
 rmdir -- "$aside"
 echo changed
 "#;

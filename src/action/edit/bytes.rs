@@ -1,6 +1,12 @@
 //! From the bytes of a file to its bytes after a change, and the difference. The encoding stays what it is.
 
 use std::fmt::Write as _;
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+use crate::base::secret::MASK;
+use crate::inventory::looks_secret;
 
 use super::model::{Change, Refusal};
 use super::{document, lines};
@@ -34,7 +40,7 @@ pub fn edit(file: &[u8], change: &Change) -> Result<Edited, Refusal> {
         }
         Change::Entry { syntax, key, value } => document::entry(&before, end, *syntax, key, value.as_ref()),
     }?;
-    let diff = if before == after { String::new() } else { diff(&before, &after) };
+    let diff = if before == after { String::new() } else { diff(&before, &after, change) };
     let after = if only_returns { swapped(&after, b'\n', b'\r') } else { after };
     Ok(Edited { bytes: [mark, &encode(mark, after)].concat(), diff })
 }
@@ -63,17 +69,35 @@ fn encode(mark: &[u8], text: Vec<u8>) -> Vec<u8> {
     String::from_utf8_lossy(&text).encode_utf16().flat_map(pair).collect()
 }
 
-/// An edit changes one stretch of lines.
-fn diff(before: &[u8], after: &[u8]) -> String {
-    let [before, after] = [before, after].map(String::from_utf8_lossy);
-    let [old, new] = [&before, &after].map(|text| text.lines().collect::<Vec<_>>());
+/// An edit changes one stretch of lines. In a document they may hold other entries too, so there it is the entry alone.
+fn diff(before: &[u8], after: &[u8], change: &Change) -> String {
+    let texts = [before, after].map(String::from_utf8_lossy);
+    let [old, new] = texts.each_ref().map(|text| text.lines().collect::<Vec<_>>());
     let head = old.iter().zip(&new).take_while(|(old, new)| old == new).count();
     let tail = old[head..].iter().rev().zip(new[head..].iter().rev()).take_while(|(old, new)| old == new).count();
     let mut diff = format!("@@ line {}\n", head + 1);
-    for (sign, lines) in [('-', &old), ('+', &new)] {
-        for line in &lines[head..lines.len() - tail] {
-            let _ = writeln!(diff, "{sign}{line}");
+    for (sign, file, lines) in [('-', before, &old), ('+', after, &new)] {
+        let mut show = |line: &str| {
+            let _ = writeln!(diff, "{sign}{}", masked(line));
+        };
+        if let Change::Entry { syntax, key, .. } = change {
+            if let Some(value) = document::value(file, *syntax, key) {
+                show(&format!("{}: {value}", key.parts.join(".")));
+            }
+        } else {
+            lines[head..lines.len() - tail].iter().copied().for_each(show);
         }
     }
     diff
+}
+
+/// A line without what follows the first name that suggests a secret.
+pub fn masked(line: &str) -> String {
+    static NAME: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#"([\w.\-]+)["'\]]*(?:\s*[=:>]+\s*|\s+)"#).expect("a valid pattern"));
+    let secret = NAME.captures_iter(line).find(|name| name[1].split('.').any(looks_secret));
+    match secret.and_then(|name| name.get(0)).filter(|name| name.end() < line.len()) {
+        Some(name) => format!("{}{MASK}", &line[..name.end()]),
+        None => line.to_owned(),
+    }
 }

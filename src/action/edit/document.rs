@@ -68,6 +68,15 @@ pub fn entry(
     if got == wanted { Ok(after) } else { Err(entangled()) }
 }
 
+/// The value of a key on one line, if the document has it.
+pub fn value(bytes: &[u8], syntax: Syntax, key: &KeyPath) -> Option<String> {
+    let root = parse(&readable(bytes), syntax).ok()?;
+    let found = walk(&root, key).ok().filter(|found| found.missing.is_empty())?;
+    let tree = found.steps.last()?.value;
+    let written = tree.value.text().filter(|_| matches!(tree.value, Node::Literal(_)));
+    Some(written.map_or_else(|| data(tree).to_string(), str::to_owned))
+}
+
 /// The text with a letter for each byte that is not UTF-8, so that all places stay.
 fn readable(bytes: &[u8]) -> String {
     bytes.utf8_chunks().map(|chunk| chunk.valid().to_owned() + &"x".repeat(chunk.invalid().len())).collect()

@@ -25,6 +25,12 @@ static QUOTED: LazyLock<Regex> = LazyLock::new(|| pattern(r#"^("(?:[^"\\]|\\.)*"
 
 static COMMENT: LazyLock<Regex> = LazyLock::new(|| pattern(r"[ \t]+[#;]"));
 
+/// The start of a block that only the next one ends, as in the files of SSH.
+static BLOCK: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(?:[ \t]*(?:Match|Host)|(?i:match|host))[ \t]+[^=:\s]"));
+
+/// A value in which a shell expands nothing.
+static INERT: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(?:[^$`]*|'[^']*')$"));
+
 /// A pattern for bytes of any encoding.
 fn pattern(text: &str) -> Regex {
     Regex::new(&format!("(?s-u){text}")).expect("the patterns of this file are valid")
@@ -61,6 +67,21 @@ impl<'a> Lines<'a> {
         &self.text[self.all[n].clone()]
     }
 
+    fn indent(&self, n: usize) -> &'a [u8] {
+        let line = self.get(n);
+        &line[..line.len() - line.trim_ascii_start().len()]
+    }
+
+    fn has_content(&self, n: usize) -> bool {
+        !matches!(self.get(n).trim_ascii().first(), None | Some(b'#' | b';'))
+    }
+
+    /// Whether the next line with content is indented further, which continues a value in an INI file.
+    fn hangs(&self, n: usize) -> bool {
+        let next = (n + 1..self.all.len()).find(|n| self.has_content(*n)).filter(|n| !HEADING.is_match(self.get(*n)));
+        next.and_then(|next| self.indent(next).strip_prefix(self.indent(n))).is_some_and(|more| !more.is_empty())
+    }
+
     /// The only line that is wanted.
     fn find(&self, wanted: impl Fn(&[u8]) -> bool) -> Result<Option<usize>, Refusal> {
         match self.within.iter().copied().filter(|n| wanted(self.get(*n))).collect::<Vec<_>>()[..] {
@@ -92,9 +113,7 @@ impl<'a> Lines<'a> {
     /// At the end of the file, or after the last setting of the section. A missing section is added.
     fn append(&self, line: &[u8]) -> Vec<u8> {
         let end = self.end.as_bytes();
-        let counts = |n: &&usize| {
-            self.section.is_none() || !matches!(self.get(**n).trim_ascii().first(), None | Some(b'#' | b';'))
-        };
+        let counts = |n: &&usize| self.section.is_none() || self.has_content(**n);
         let (after, new) = match (self.within.iter().rfind(counts), self.section) {
             (Some(n), _) => (self.all.get(*n), line.to_vec()),
             (None, None) => (None, line.to_vec()),
@@ -109,9 +128,19 @@ impl<'a> Lines<'a> {
         }
     }
 
-    /// The indentation, the separator and the end of a new setting: those of the last one, best of its section.
+    /// A new setting goes before the first block, where it holds for all.
+    fn add(&self, line: &[u8]) -> Vec<u8> {
+        match self.all.iter().find(|range| self.section.is_none() && BLOCK.is_match(&self.text[(*range).clone()])) {
+            Some(block) => self.splice(block.start..block.start, &[line, self.end.as_bytes()].concat()),
+            None => self.append(line),
+        }
+    }
+
+    /// The indentation, the separator and the end of a new setting: those of the last one, best of its section. What is
+    /// indented further than others may be part of a value.
     fn style(&self) -> [&'a [u8]; 3] {
-        let nearest = self.within.iter().rev().copied().chain((0..self.all.len()).rev());
+        let settings = self.within.iter().rev().copied().filter(|n| SETTING.is_match(self.get(*n)));
+        let nearest = settings.min_by_key(|n| self.indent(*n).len()).into_iter().chain((0..self.all.len()).rev());
         let found = nearest.map(|n| self.get(n)).find_map(|line| Some((line, SETTING.captures(line)?)));
         let Some((line, found)) = found else { return [b"", if self.section.is_some() { b" = " } else { b"=" }, b""] };
         let [indent, between] = [1, 2].map(|n| found.get(n).map_or(&[][..], |part| part.as_bytes()));
@@ -161,14 +190,16 @@ pub fn setting(
     let lines = Lines::new(text, end, section);
     let found = lines.find(|line| Setting::of(line, key).is_some())?;
     let old = found.and_then(|n| Setting::of(lines.get(n), key));
-    if let Some(n) = found.filter(|_| old.as_ref().is_some_and(Setting::continues)) {
+    if let Some((n, old)) = found.zip(old.as_ref())
+        && (old.continues() || (!old.is_directive() && lines.hangs(n)))
+    {
         return Err(Refusal::Continued(n + 1));
     }
     let Some(value) = value else { return Ok(found.map_or_else(|| text.to_vec(), |n| lines.delete(n))) };
     let [indent, separator, tail] = lines.style();
     let head = [indent, key.as_bytes()].concat();
     let new = old.unwrap_or(Setting { head: &head, separator, value: b"", tail }).with(key, value, separator)?;
-    Ok(found.map_or_else(|| lines.append(&new), |n| lines.replace(n, &new)))
+    Ok(found.map_or_else(|| lines.add(&new), |n| lines.replace(n, &new)))
 }
 
 /// A line in its parts.
@@ -201,6 +232,11 @@ impl<'a> Setting<'a> {
         );
         let (value, tail) = behind.split_at(length);
         Some(Self { head, separator, value, tail })
+    }
+
+    /// Whether only blanks follow the key, as in `key value`.
+    fn is_directive(&self) -> bool {
+        !self.separator.is_empty() && self.separator.trim_ascii().is_empty()
     }
 
     /// Whether its line ends with a backslash, or inside of quotes or brackets.
@@ -239,6 +275,10 @@ impl<'a> Setting<'a> {
             Some(quote) if !QUOTED.is_match(value.as_bytes()) => format!("{quote}{value}{quote}"),
             _ => value.to_owned(),
         };
+        // a shell may read this file, and any other reader would take a backslash for text
+        if separator == b"=" && !is_variable && !INERT.is_match(written.as_bytes()) {
+            return Err(Refusal::Expanded);
+        }
         let line = [self.head, separator, written.as_bytes(), self.tail].concat();
         let is_closed = quote.is_none() || QUOTED.is_match(written.as_bytes());
         let back = Setting::of(&line, key).is_some_and(|back| back.value == written.as_bytes() && !back.continues());

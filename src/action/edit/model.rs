@@ -45,6 +45,10 @@ pub enum Refusal {
     Continued(usize),
     #[error("the new value would not be read back as it is; put quotes into the value, or write the whole `line`")]
     Unquotable,
+    #[error(
+        "a shell would expand the `$` or backtick in the new value; put single quotes into the value, or write the whole `line`"
+    )]
+    Expanded,
     #[error("it cannot be read as {syntax}: {why}")]
     Invalid { syntax: &'static str, why: String },
     #[error("`{key}` is {kind}, so it has no `{wanted}`")]

@@ -3,6 +3,8 @@
 use proptest::prelude::*;
 use serde_json::{Value as Json, json};
 
+use crate::base::secret::MASK;
+
 use super::bytes::edit;
 use super::model::{Change, KeyPath, NewValue, Refusal, Syntax};
 
@@ -31,6 +33,10 @@ fn line(pattern: &str, line: Option<&str>) -> Change {
 
 fn set(key: &str, value: &str) -> Change {
     Change::Setting { section: None, key: key.to_owned(), value: Some(value.to_owned()) }
+}
+
+fn unset(key: &str) -> Change {
+    Change::Setting { section: None, key: key.to_owned(), value: None }
 }
 
 fn set_in(section: &str, key: &str, value: &str) -> Change {
@@ -86,7 +92,7 @@ fn a_setting_keeps_its_separator_quotes_and_comment() {
         ("a=\n", set("a", "1"), "a=1\n"),
         ("max connections = 5\n", set("max", "1"), "max connections = 5\nmax 1\n"),
         ("max connections = 5\n", set("max connections", "1"), "max connections = 1\n"),
-        ("a=1\nb=2\n", Change::Setting { section: None, key: "a".to_owned(), value: None }, "b=2\n"),
+        ("a=1\nb=2\n", unset("a"), "b=2\n"),
     ]);
 }
 
@@ -182,6 +188,64 @@ fn yaml_is_edited_in_place() {
 fn the_diff_has_only_the_lines_that_change() {
     assert_eq!(edit(b"password=x\r\na=1\r\nb=2", &set("a", "2")).expect("text").diff, "@@ line 2\n-a=1\n+a=2\n");
     assert_eq!(edit(b"password=x", &set("a", "2")).expect("text").diff, "@@ line 2\n+a=2\n");
+}
+
+#[test]
+fn the_diff_of_a_document_has_only_the_entry() {
+    let diff =
+        |syntax, key, value| edit(br#"{"a":{"b":1.10},"dsn":"x"}"#, &entry(syntax, key, value)).expect("text").diff;
+    assert_eq!(diff(Syntax::Json, "a.b", Some(json!("y"))), "@@ line 1\n-a.b: 1.10\n+a.b: \"y\"\n");
+    assert_eq!(diff(Syntax::Json, "a.c", Some(json!([1]))), "@@ line 1\n+a.c: [1]\n");
+    assert_eq!(diff(Syntax::Yaml, "a.b", None), "@@ line 1\n-a.b: 1.10\n");
+}
+
+#[test]
+fn the_diff_masks_what_looks_like_a_secret() {
+    for (file, change) in [
+        ("password = hunter1\n", unset("password")),
+        ("export API_TOKEN=hunter1\n", set("API_TOKEN", "hunter2")),
+        ("a=1 db.password=hunter1\n", line("^a", Some("<password>hunter2</password>"))),
+        ("db:\n  password: |\n    hunter1\n", entry(Syntax::Yaml, "db", None)),
+        ("secrets:\n  db: hunter1\n", entry(Syntax::Yaml, "secrets.db", Some(json!("hunter2")))),
+    ] {
+        let diff = edit(file.as_bytes(), &change).expect("text").diff;
+        assert!(diff.contains(MASK) && !diff.contains("hunter"), "{diff}");
+    }
+}
+
+#[test]
+fn a_value_that_a_shell_would_expand_stays_text_or_is_refused() {
+    for file in ["a=\"old\"\n", "a=old\n", "b=1\n"] {
+        for value in ["$(x)", "`x`", "'a'$(x)'b'"] {
+            assert_eq!(edited(file, &set("a", value)), Err(Refusal::Expanded), "{file} {value}");
+        }
+    }
+    all([
+        ("a='old'\n", set("a", "$(x)"), "a='$(x)'\n"),
+        ("a=\"old\"\n", set("a", "'$(x)'"), "a='$(x)'\n"),
+        ("a = old\n", set("a", "$x"), "a = $x\n"),
+    ]);
+}
+
+#[test]
+fn indented_lines_stay_with_their_key() {
+    let file = "[s]\nz = 1\nopts = a\n  # why\n  b=1\n";
+    for change in [unset("opts"), set_in("s", "opts", "x")] {
+        assert_eq!(edited(file, &change), Err(Refusal::Continued(3)));
+    }
+    all([
+        (file, set_in("s", "y", "2"), "[s]\nz = 1\nopts = a\n  # why\n  b=1\ny = 2\n"),
+        ("[s]\n\ta = 1\n\tb = 2\n", unset("a"), "[s]\n\tb = 2\n"),
+    ]);
+}
+
+#[test]
+fn a_missing_setting_goes_before_the_first_block() {
+    all([
+        ("Port 1\r\nMatch User a\r\n  B no\r\n", set("C", "no"), "Port 1\r\nC no\r\nMatch User a\r\n  B no\r\n"),
+        ("Host a\n  B no\nHost b\n", set("C", "no"), "C no\nHost a\n  B no\nHost b\n"),
+        ("host = a\n", set("c", "1"), "host = a\nc = 1\n"),
+    ]);
 }
 
 proptest! {

@@ -110,7 +110,7 @@ fn put(call: &Call<'_>, host: &mut Machine, place: &PathState, made: Option<Item
             return bad(14, format_args!("{} {why}", place.path));
         }
     }
-    if let (Some(was), false) = (&place.now, call.arg(7).is_empty()) {
+    if let (Some(was), false) = (&place.now, call.arg(7).is_empty() || host.files.get(call.arg(7)).is_some()) {
         host.files.put(call.arg(7), was.clone());
     }
     host.files.set(&place.path, made);

@@ -78,6 +78,8 @@ const TRIED: &[Tried] = &[
     Since("directory", ["{ path: OUT/again, state: absent, recursive: true }", "{ path: OUT/again }"]),
     Does("copy", "{ from: OUT/f, to: OUT/c }", &["c"]),
     Does("copy", "{ from: OUT/from, from_host: other, to: OUT/c, backup: true }", &["c", "c.before-01TEST"]),
+    Does("file", "{ path: OUT/c, content: second, backup: true }", &["c", "c.before-01TEST"]),
+    Does("copy", "{ from: OUT/from, to: OUT/c, backup: true }", &["c", "c.before-01TEST"]),
     Does("copy", "{ from: OUT/from, from_host: other, to: OUT/c, mode: \"0600\" }", &["c"]),
     Does("copy", "{ from: OUT/from, to: OUT/to-f, follow: true }", &["to-f", "f"]),
     Does("copy", "{ from: OUT/from, to: OUT/to-f }", &["to-f"]),

@@ -172,6 +172,31 @@ fn a_replaced_file_keeps_its_mode_and_comes_back() {
 }
 
 #[test]
+fn the_first_backup_of_a_run_stays() {
+    let env = Copies::new(
+        "
+  - { id: one, hosts: a, file: { path: OUT/to/f, content: x, backup: true } }
+  - { id: two, hosts: a, edit: { path: OUT/to/f, line: y, backup: true } }
+  - { id: three, hosts: a, copy: { from: OUT/source, to: OUT/to/f, backup: true } }
+",
+    );
+    env.write("out/to/f", "old");
+    env.ends(0, RUN);
+    assert_eq!(env.read(&format!("out/to/f.before-{}", env.id())), "old");
+}
+
+#[test]
+fn a_write_to_the_replaced_file_spares_the_backup_and_is_told_by_the_undo() {
+    let env = Copies::new("\n  - { id: it, hosts: a, copy: { from: OUT/source, to: OUT/to/f, backup: true } }\n");
+    env.write("out/to/f", "old");
+    let mut held = fs::File::options().append(true).open(env.path("out/to/f")).expect("a file");
+    env.ends(0, RUN);
+    std::io::Write::write_all(&mut held, b" and more").expect("a write");
+    assert_eq!(env.read(&format!("out/to/f.before-{}", env.id())), "old");
+    env.says(&format!("undo {} --yes", env.id())).is(0, "is back, but not as it was");
+}
+
+#[test]
 fn a_damaged_copy_is_not_put_in_place() {
     for without_cksum in [false, true] {
         let env = Copies::new(ONE);
