@@ -60,7 +60,7 @@ pub(super) struct RunResult<'a> {
 }
 
 /// What to do about a check that is ready only after the faults.
-const ONLY_IN_THE_OUTAGE: &str = "a guard that holds only in the outage belongs under `symptom`, not `require`; \
+const ONLY_IN_THE_OUTAGE: &str = "if a guard can hold only in the outage, it belongs under `symptom`, not `require`; \
     or let `rehearse` give params with which it holds while all is well, such as no lost hosts";
 
 /// What the dry runs predicted wrongly. `whole` is the one before the faults.

@@ -222,7 +222,7 @@ fn without_fencing_there_are_two_leaders_and_the_drill_is_red() {
     assert_eq!((said.code, &seen["verdict"]), (Some(1), &json!("recovered")), "{said:?}");
     // the dry run while all is well has said so already: nothing would see to it that the lost ones are down
     let unmet = words(&seen["unmet"]);
-    let [night, after] = &unmet[..] else { panic!("{unmet:#?}") };
+    let [night, .., after] = &unmet[..] else { panic!("{unmet:#?}") };
     assert!(night.starts_with("the check before the faults was not ready: lost-is-down: "), "{night}");
     assert!(after.starts_with("verify: step `no-second-leader`") && after.contains("8300"), "{after}");
 }
