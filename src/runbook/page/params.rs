@@ -17,8 +17,21 @@ const USUAL: &str = "BASH_SOURCE DISPLAY EDITOR EUID HOME HOSTNAME IFS LANG LINE
     PIPESTATUS PPID PWD RANDOM REPLY SECONDS SHELL TERM TMPDIR UID USER";
 
 /// What the names of secrets end with.
-const SECRETS: &[&str] =
-    &["_auth", "_pass", "api_key", "passphrase", "passwd", "password", "secret_key", "token", "unseal_key"];
+const SECRETS: &[&str] = &[
+    "_auth",
+    "_pass",
+    "_pwd",
+    "access_key",
+    "api_key",
+    "passphrase",
+    "passwd",
+    "password",
+    "private_key",
+    "_secret",
+    "secret_key",
+    "token",
+    "unseal_key",
+];
 
 /// A value that the page leaves to its reader.
 pub(super) struct Param {
