@@ -149,7 +149,8 @@ mod tests {
     fn read(text: &str) -> Value {
         let diags = Diagnostics::new();
         let tree = parse(SourceId(0), text, &diags).unwrap_or_else(|| panic!("{text}: {:?}", diags.sorted()));
-        assert_eq!(diags.sorted(), [], "{text}");
+        // any text may hold an invisible character, which is worth a warning
+        assert!(diags.sorted().iter().all(|found| found.code == "no-break-space"), "{text}: {:?}", diags.sorted());
         Value::from_tree(&tree)
     }
 
