@@ -102,11 +102,37 @@ fn a_page_past_a_limit_is_refused() {
 
 #[test]
 fn only_what_a_shell_can_run_is_marked_as_a_command() {
-    let counts = |page: &str| draft("wiki/page", page, None).map(|draft| (draft.steps, draft.commands));
     for code in
         ["```sh\nshop=# select 1;", "```\nselect 1 from a;", "```\nNAME  READY", "```bash\n{\"a\": 1}", "```sql\nls x"]
     {
-        assert_eq!(counts(&format!("{code}\n```")), Ok((1, 0)), "{code}");
+        assert_eq!(counts(&format!("{code}\n```")), (1, 0), "{code}");
     }
-    assert_eq!(counts("```\nweb stop\n```\n\n[a]: https://example.com"), Ok((1, 1)), "the target of a link is no step");
+    assert_eq!(counts("```\nweb stop\n```\n\n[a]: https://example.com"), (1, 1), "the target of a link is no step");
+}
+
+fn counts(page: &str) -> (usize, usize) {
+    let draft = draft("wiki/page", page, None).expect("a runbook");
+    (draft.steps, draft.commands)
+}
+
+#[test]
+fn an_anchor_is_in_no_id_and_no_title() {
+    let yaml = draft("wiki/page", "## Basic steps {#first}\n\nLook.\n", None).expect("a runbook").yaml;
+    assert!(yaml.contains("- id: basic-steps\n    title: Basic steps\n") && !yaml.contains("first"), "{yaml}");
+}
+
+#[test]
+fn a_command_that_stands_alone_in_backticks_is_a_step() {
+    assert_eq!(counts("- Flush\n\n`sync`\n\n- Fail it\n\n`mdadm --manage /dev/md0 --fail /dev/sda1`\n"), (2, 2));
+    assert_eq!(counts("1. `web stop`\n2. `web start`\n"), (2, 2));
+    for prose in ["Run `web stop`", "`web stop` ends it", "- `nginx`\n- `haproxy`", "`/etc/hosts`", "`select 1`"] {
+        assert_eq!(counts(prose), (1, 0), "{prose}");
+    }
+}
+
+#[test]
+fn each_item_of_a_long_numbered_list_is_a_step() {
+    assert_eq!(counts("Before.\n\n1. Stop\n2. Copy\n   - this\n   - that\n3. Start\n4. Look\n\nAfter.\n"), (6, 0));
+    assert_eq!(counts("1. Stop\n2. Copy\n3. Start\n"), (1, 0));
+    assert_eq!(counts("- red\n- green\n- blue\n- black\n"), (1, 0));
 }

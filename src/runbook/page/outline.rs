@@ -1,11 +1,15 @@
-//! Cuts a page at its headings and at its blocks of commands.
+//! Cuts a page at its headings, at its commands, and at the items of its long numbered lists.
 
+use std::collections::HashSet;
 use std::ops::Range;
 
 use indexmap::IndexMap;
 use pulldown_cmark::{CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEnd};
 
 use super::commands::{Commands, unindented};
+
+/// From so many items on, a numbered list is a procedure.
+const LONG_LIST: usize = 4;
 
 /// A page in pieces.
 #[derive(Default)]
@@ -40,15 +44,26 @@ pub(super) fn read(page: &str) -> Outline {
     let (front_matter, body) = front_matter(page);
     let mut cutter =
         Cutter { page: body, done: 0, links: IndexMap::new(), asides: Vec::new(), sections: vec![Section::default()] };
-    let mut events = Parser::new_ext(body, Options::ENABLE_TABLES).into_offset_iter();
-    let mut depth = 0_usize;
+    let mut events = Parser::new_ext(body, Options::ENABLE_TABLES).into_offset_iter().peekable();
+    let procedures = procedures(body);
+    let (mut depth, mut in_procedure, mut opens_text) = (0_usize, false, false);
     while let Some((event, range)) = events.next() {
+        let is_first = std::mem::replace(&mut opens_text, matches!(event, Event::Start(Tag::Paragraph | Tag::Item)));
+        match event {
+            Event::Start(Tag::List(_)) if depth == 0 => in_procedure = procedures.contains(&range.start),
+            Event::Start(Tag::Item) if depth == 1 && in_procedure => cutter.cut_above(range.start),
+            Event::End(TagEnd::List(_)) if depth == 1 && in_procedure => {
+                cutter.cut(&(range.end..range.end));
+                in_procedure = false;
+            }
+            _ => {}
+        }
         match event {
             // in a list or a quote, a heading is a part of that
             Event::Start(Tag::Heading { level, .. }) if depth == 0 => {
-                let words = text_until(&mut events, TagEnd::Heading(level));
+                let words = without_anchor(&text_until(&mut events, TagEnd::Heading(level)));
                 cutter.cut(&range);
-                let title = heading(&body[range]);
+                let title = without_anchor(&heading(&body[range]));
                 cutter.sections.push(Section { level: level as usize, title, words, blocks: Vec::new() });
             }
             Event::Start(Tag::CodeBlock(kind)) => {
@@ -58,6 +73,19 @@ pub(super) fn read(page: &str) -> Outline {
                     CodeBlockKind::Indented => "",
                 };
                 if let Some(commands) = Commands::of(info.trim().trim_start_matches(['`', '~']).trim(), &code) {
+                    cutter.cut(&range);
+                    cutter.add(Block::Commands(commands));
+                }
+            }
+            Event::Code(code) if is_first => {
+                let is_alone = matches!(events.peek(), Some((Event::End(TagEnd::Paragraph | TagEnd::Item), _)));
+                // one word is rather a name, if it is a path or stands in a list
+                let is_name = !code.contains(' ') && (depth > 1 || !code.bytes().all(|b| b.is_ascii_lowercase()));
+                if is_alone
+                    && !is_name
+                    && let Some(commands) = Commands::of("", &code)
+                {
+                    cutter.cut_above(range.start);
                     cutter.cut(&range);
                     cutter.add(Block::Commands(commands));
                 }
@@ -80,6 +108,27 @@ pub(super) fn read(page: &str) -> Outline {
     let parts = std::iter::once(front_matter).chain(cutter.asides.iter().map(String::as_str));
     let description = parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n\n");
     Outline { title, description, sections }
+}
+
+/// Where the long numbered lists begin that are in no other list and in no quote.
+fn procedures(page: &str) -> HashSet<usize> {
+    let (mut starts, mut depth, mut items) = (HashSet::new(), 0_usize, 0);
+    for (event, range) in Parser::new_ext(page, Options::ENABLE_TABLES).into_offset_iter() {
+        match event {
+            Event::Start(tag) => {
+                items = if depth == 0 { 0 } else { items + usize::from(depth == 1 && tag == Tag::Item) };
+                depth += 1;
+            }
+            Event::End(tag) => {
+                depth = depth.saturating_sub(1);
+                if depth == 0 && tag == TagEnd::List(true) && items >= LONG_LIST {
+                    starts.insert(range.start);
+                }
+            }
+            _ => {}
+        }
+    }
+    starts
 }
 
 struct Cutter<'a> {
@@ -110,6 +159,12 @@ impl Cutter<'_> {
         } else {
             self.add(Block::Prose(prose));
         }
+    }
+
+    /// Makes prose of all that stands above the line of this byte.
+    fn cut_above(&mut self, byte: usize) {
+        let line = self.page.as_bytes()[..byte].iter().rposition(|b| *b == b'\n').map_or(0, |end| end + 1);
+        self.cut(&(line..line));
     }
 
     fn add(&mut self, block: Block) {
@@ -148,6 +203,15 @@ fn heading(written: &str) -> String {
     };
     words.pop_if(|last| last.bytes().all(|b| b == b'#'));
     words.join(" ")
+}
+
+/// A heading without the `{#name}` at its end, which is only the target of links.
+fn without_anchor(heading: &str) -> String {
+    let is_name = |name: &str| !name.is_empty() && name.chars().all(|c| c.is_alphanumeric() || "-_.:".contains(c));
+    match heading.strip_suffix('}').and_then(|rest| rest.rsplit_once(" {#")) {
+        Some((words, name)) if is_name(name) => words.to_owned(),
+        _ => heading.to_owned(),
+    }
 }
 
 /// Lines without their common indent, and without the empty lines and rules around them.
