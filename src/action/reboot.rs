@@ -157,7 +157,8 @@ impl Ready for Restart {
     }
 
     fn body(&self) -> String {
-        super::body(&self.work, &["reboot".to_owned(), seconds(self.within)])
+        // journals hold the digest of this spelling
+        super::body(&self.work, &["reboot".to_owned(), crate::base::words::without_hours(self.within)])
     }
 
     fn sends(&self) -> Vec<String> {

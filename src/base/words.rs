@@ -52,9 +52,20 @@ pub fn bytes(size: u64) -> String {
     format!("{}.{} {unit}", tenths / 10, tenths % 10)
 }
 
-/// A duration in words: `10s`, `1.5s`, `2m`.
+/// A duration in words: `10s`, `1.5s`, `2m`, `12h`.
 #[must_use]
 pub fn seconds(duration: Duration) -> String {
+    let millis = duration.as_millis();
+    if millis.is_multiple_of(3_600_000) && millis > 0 {
+        format!("{}h", millis / 3_600_000)
+    } else {
+        without_hours(duration)
+    }
+}
+
+/// A duration whose largest unit is the minute: `720m`.
+#[must_use]
+pub fn without_hours(duration: Duration) -> String {
     let millis = duration.as_millis();
     if millis.is_multiple_of(60_000) && millis > 0 {
         format!("{}m", millis / 60_000)
@@ -70,6 +81,11 @@ pub fn seconds(duration: Duration) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn whole_hours_are_said_in_hours() {
+        assert_eq!([0, 90, 720].map(|minutes| seconds(Duration::from_secs(minutes * 60))), ["0s", "90m", "12h"]);
+    }
 
     #[test]
     fn a_shell_is_heard_without_the_names_that_are_ours() {

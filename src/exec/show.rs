@@ -39,11 +39,17 @@ pub(super) async fn value(
     }
     let text = match value {
         Value::Unknown(UnknownReason::Cut { left, .. }) => left.to_string(),
-        value => {
-            value.to_text().unwrap_or_else(|| format!("{:#}", log.redactor().redact_json(value.to_json()).as_value()))
-        }
+        value => value.to_text().unwrap_or_else(|| written(log.redactor().redact_json(value.to_json()).as_value())),
     };
     record(log, step, host, (name, text.as_bytes()), false).await
+}
+
+/// A list of lines as these lines, and other data as JSON.
+fn written(data: &serde_json::Value) -> String {
+    let items = data.as_array().filter(|items| !items.is_empty());
+    let lines: Option<Vec<&str>> =
+        items.and_then(|items| items.iter().map(|item| item.as_str().filter(|line| !line.contains('\n'))).collect());
+    lines.map_or_else(|| format!("{data:#}"), |lines| lines.join("\n"))
 }
 
 async fn record(
@@ -75,4 +81,19 @@ fn cut(text: &str) -> Option<String> {
     let gap = format!("… {} left out", count(more, "line"));
     let kept = if more == 0 { lines } else { [&lines[..LINES], &[gap.as_str()], &lines[LINES + more..]].concat() };
     Some(kept.iter().map(|line| shorten(line, WIDTH)).collect::<Vec<_>>().join("\n"))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::written;
+
+    #[test]
+    fn a_list_of_strings_is_shown_as_lines() {
+        assert_eq!(written(&json!(["a \"b\"", "c"])), "a \"b\"\nc");
+        for data in [json!([]), json!(["a", 1]), json!(["a\nb"]), json!({ "a": "b" })] {
+            assert_eq!(written(&data), format!("{data:#}"));
+        }
+    }
 }
