@@ -322,3 +322,17 @@ fn a_command_that_is_too_long_is_refused() {
         (&format!("run: [ echo, {word} ]"), "script", "stdin"),
     ]);
 }
+
+#[test]
+fn a_query_for_clickhouse_names_both_kinds_of_param() {
+    let step = "run: clickhouse-client -q \"SYSTEM RESTORE REPLICA {{host.name}}\"";
+    reported(&[(step, "nested-interpreter", "{x:String}"), (step, "nested-interpreter", "{x:Identifier}")]);
+}
+
+#[test]
+fn a_shown_command_without_undo_names_gather() {
+    reported(&[
+        ("run: uptime\nshow: true\non_failure: undo", "no-undo", "only reads, write `gather"),
+        ("run: uptime\non_failure: undo", "no-undo", "add `undo:`"),
+    ]);
+}

@@ -142,7 +142,7 @@ impl Lints<'_> {
         self.diags
             .warning("reversible-no-undo", step.id.span, format!("`{}` has no `undo`", action.key()))
             .and(runbook.risk.span, "every change must have an undo")
-            .help("add `undo:` with a list of actions, or `undo: none` and a `why`");
+            .help(super::undo::how_to_add(step));
     }
 
     /// What is undone goes newest first, so a service that is restarted by the undo of its restart reads what an earlier

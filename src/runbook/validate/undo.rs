@@ -35,6 +35,15 @@ fn changes_nothing(runbook: &Runbook, diags: &Diagnostics) {
     }
 }
 
+/// The help for a step that lacks an undo. A command whose output is shown is often only a look.
+pub(super) fn how_to_add(step: &Step) -> &'static str {
+    if step.show && step.body.key() == "run" {
+        "if the command only reads, write `gather: { out: { command: … } }` and keep `show: true`; else add `undo:` with a list of actions, or `undo: none` and a `why`"
+    } else {
+        "add `undo:` with a list of actions, or `undo: none` and a `why`"
+    }
+}
+
 fn check_step(step: &Step, scope: Option<Span>, runbook: &Runbook, diags: &Diagnostics) {
     let own = step.on_failure.as_ref().filter(|on_failure| on_failure.value == OnFailure::Undo);
     let scope = own.map(|own| own.span).or(scope);
@@ -52,7 +61,7 @@ fn check_step(step: &Step, scope: Option<Span>, runbook: &Runbook, diags: &Diagn
                     diags
                         .error("no-undo", step.id.span, message)
                         .and(scope, "undo is requested here")
-                        .help("add `undo:` with a list of actions, or `undo: none` and a `why`");
+                        .help(how_to_add(step));
                 }
             }
             Undo::None if step.why.is_none() && runbook.risk.value == Risk::Reversible => {

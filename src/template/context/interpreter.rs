@@ -67,7 +67,7 @@ static INTERPRETERS: &[Interpreter] = &[
     Interpreter {
         names: &["clickhouse-client", "clickhouse-local"],
         takes: Takes::Option { code: "q", long: &["--query"], with_argument: "hud" },
-        help: "write --param_x={{x}} and use {x:String} in the query",
+        help: "write --param_x={{x}} and use {x:String} in the query, or {x:Identifier} for the name of a table or database",
     },
     Interpreter {
         names: &["cqlsh"],
