@@ -283,12 +283,20 @@ impl Action for Edit {
         std::iter::once(&self.path).chain(&self.section).for_each(|text| visit(text));
         match &self.what {
             What::Line { line, matches, .. } => {
-                line.iter().for_each(|text| visit(text));
-                matches.iter().for_each(|text| visit(text));
+                if let Some(line) = line {
+                    visit(line);
+                }
+                if let Some(matches) = matches {
+                    visit(matches);
+                }
             }
             What::Key { key, value, .. } => {
-                key.iter().for_each(|text| visit(text));
-                value.iter().for_each(|data| data.texts(visit));
+                for text in key {
+                    visit(text);
+                }
+                if let Some(value) = value {
+                    value.texts(visit);
+                }
             }
         }
     }

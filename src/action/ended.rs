@@ -63,7 +63,7 @@ pub enum ActionError {
         reason: String,
         /// With which code, if it was a command that ended.
         exit: Option<i32>,
-        printed: Printed,
+        printed: Box<Printed>,
     },
     /// It was stopped at its timeout, on the host.
     #[error("stopped after {after:?}: {reason}")]
@@ -72,18 +72,18 @@ pub enum ActionError {
         after: Duration,
         /// What was waited for.
         reason: String,
-        printed: Printed,
+        printed: Box<Printed>,
     },
     /// It was ended before its time: by a person, or since another host could not be made ready.
     #[error("{reason}")]
-    Cancelled { reason: String, printed: Printed },
+    Cancelled { reason: String, printed: Box<Printed> },
     #[error(transparent)]
     Link(#[from] LinkError),
 }
 
 impl ActionError {
     pub fn failed(reason: impl Into<String>) -> Self {
-        Self::Failed { code: Code::ActionFailed, reason: reason.into(), exit: None, printed: Printed::default() }
+        Self::Failed { code: Code::ActionFailed, reason: reason.into(), exit: None, printed: Box::default() }
     }
 
     /// The error as a reason. An exit code is what was found.
@@ -101,7 +101,7 @@ impl ActionError {
     #[must_use]
     pub fn printed(self) -> Printed {
         match self {
-            Self::Failed { printed, .. } | Self::TimedOut { printed, .. } | Self::Cancelled { printed, .. } => printed,
+            Self::Failed { printed, .. } | Self::TimedOut { printed, .. } | Self::Cancelled { printed, .. } => *printed,
             Self::Link(_) => Printed::default(),
         }
     }
@@ -118,14 +118,14 @@ pub(super) fn succeed(done: Done, work: &Work) -> Result<Done, ActionError> {
         "" => format!("exit {}", exit_words(done.exit)),
         text => clip(text),
     };
-    Err(ActionError::Failed { code: Code::ActionFailed, reason, exit: Some(done.exit), printed: done.into() })
+    Err(ActionError::Failed { code: Code::ActionFailed, reason, exit: Some(done.exit), printed: Box::new(done.into()) })
 }
 
 /// Whether it ended by itself: the host stopped it at its timeout, or since somebody asked for it.
 pub(super) fn stopped(done: Done, work: &Work) -> Result<Done, ActionError> {
     if done.cancelled {
         let reason = "stopped on the host before it finished".to_owned();
-        return Err(ActionError::Cancelled { reason, printed: done.into() });
+        return Err(ActionError::Cancelled { reason, printed: Box::new(done.into()) });
     }
     if !done.timed_out {
         return Ok(done);
@@ -133,7 +133,7 @@ pub(super) fn stopped(done: Done, work: &Work) -> Result<Done, ActionError> {
     let said = clip(String::from_utf8_lossy(&done.stderr).trim());
     let idle = work.idle.filter(|_| done.idle);
     let after = Duration::from_millis(done.millis);
-    let printed = done.into();
+    let printed = Box::new(done.into());
     Err(match idle {
         Some(idle) => {
             let silent = format!("no output for {}", seconds(idle));

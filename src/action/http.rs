@@ -311,7 +311,12 @@ impl Ready for Request {
                 Err(Unanswered { why, .. }) => {
                     let (reason, brief) = (why.to_string(), Some(why.brief().to_owned()));
                     let printed = Printed { brief, ..Printed::default() };
-                    return Err(ActionError::Failed { code: Code::ActionFailed, reason, exit: None, printed });
+                    return Err(ActionError::Failed {
+                        code: Code::ActionFailed,
+                        reason,
+                        exit: None,
+                        printed: printed.into(),
+                    });
                 }
             };
             let seen = format!("{}: {} {}", self.summary(), answer.status, clip(answer.body.trim()));
@@ -319,7 +324,12 @@ impl Ready for Request {
                 let reason = seen + reach::slash_hint(&self.sending.to, answer.status);
                 let brief = Some(format!("status {}", answer.status));
                 let printed = Printed { stdout: answer.bytes, brief, ..Printed::default() };
-                return Err(ActionError::Failed { code: Code::ActionFailed, reason, exit: None, printed });
+                return Err(ActionError::Failed {
+                    code: Code::ActionFailed,
+                    reason,
+                    exit: None,
+                    printed: printed.into(),
+                });
             }
             let headers = answer.headers.into_iter().map(|(name, value)| (name, Output::unless_replaced(value.into())));
             let body = Output::new(&answer.bytes).value();

@@ -315,7 +315,12 @@ impl Ready for Invocation {
                 "" => format!("exit {}{note}", exit_words(done.exit)),
                 text => format!("exit {}: {}{note}", exit_words(done.exit), clip(text)),
             };
-            Err(ActionError::Failed { code: Code::CommandFailed, reason, exit: Some(done.exit), printed: done.into() })
+            Err(ActionError::Failed {
+                code: Code::CommandFailed,
+                reason,
+                exit: Some(done.exit),
+                printed: Box::new(done.into()),
+            })
         })
     }
 }

@@ -145,14 +145,14 @@ impl<'a> Units<'a> {
         let done = match kept_quiet(step, done) {
             Err(error) if cut.is_cancelled() && !cancelled && !matches!(error, ActionError::Link(_)) => {
                 let reason = "stopped: its log says what it must never say".to_owned();
-                Err(ActionError::Failed { code: Code::LogForbidden, reason, exit: None, printed: Printed::default() })
+                Err(ActionError::Failed { code: Code::LogForbidden, reason, exit: None, printed: Box::default() })
             }
             Err(error) if cancelled && !matches!(error, ActionError::Link(_)) => {
                 let reason = match &error {
                     ActionError::Cancelled { .. } => "cancelled".to_owned(),
                     error => format!("cancelled ({error})"),
                 };
-                Err(ActionError::Cancelled { reason, printed: error.printed() })
+                Err(ActionError::Cancelled { reason, printed: error.printed().into() })
             }
             other => other,
         };
@@ -188,17 +188,17 @@ impl<'a> Units<'a> {
                 let outcome = Outcome::Failed { reason: error.reason().redact(self.log.redactor()) };
                 let exit: IndexMap<String, Value> =
                     exit.map(|exit| ("exit".to_owned(), exit.into())).into_iter().collect();
-                (outcome, outputs::written(exit.iter().filter(|_| !step.sensitive), self.log.redactor()), printed)
+                (outcome, outputs::written(exit.iter().filter(|_| !step.sensitive), self.log.redactor()), &**printed)
             }
             Err(ActionError::Cancelled { reason: why, printed }) => {
-                (Outcome::Cancelled { reason: self.log.redactor().redact(why) }, Outputs::default(), printed)
+                (Outcome::Cancelled { reason: self.log.redactor().redact(why) }, Outputs::default(), &**printed)
             }
             Err(ActionError::TimedOut { after, reason: why, printed }) => {
                 let after_ms = u64::try_from(after.as_millis()).unwrap_or(u64::MAX);
                 (
                     Outcome::TimedOut { after_ms, reason: self.log.redactor().reason(Code::TimedOut, why) },
                     Outputs::default(),
-                    printed,
+                    &**printed,
                 )
             }
             Err(ActionError::Link(error)) => {
@@ -284,7 +284,7 @@ impl<'a> Units<'a> {
                 }
                 _ => Err(ActionError::Cancelled {
                     reason: "rolled back: staging failed on another host".to_owned(),
-                    printed: Printed::default(),
+                    printed: Box::default(),
                 }),
             };
             self.record_end(at, step, part, &done, millis_since(self.clock, part.since), true).await?;
@@ -454,10 +454,10 @@ fn kept_quiet(step: &Step, done: Done) -> Done {
     match done {
         Err(ActionError::Failed { code, exit, printed, .. }) if step.sensitive => {
             let brief = printed.brief.or_else(|| exit.map(|exit| format!("exit {exit}")));
-            Err(ActionError::Failed { code, reason: not_shown(brief.as_deref()), exit, printed: Printed::default() })
+            Err(ActionError::Failed { code, reason: not_shown(brief.as_deref()), exit, printed: Box::default() })
         }
         Err(ActionError::TimedOut { after, .. }) if step.sensitive => {
-            Err(ActionError::TimedOut { after, reason: NOT_SHOWN.to_owned(), printed: Printed::default() })
+            Err(ActionError::TimedOut { after, reason: NOT_SHOWN.to_owned(), printed: Box::default() })
         }
         done => done,
     }

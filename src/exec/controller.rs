@@ -116,7 +116,7 @@ pub(super) async fn set_outputs(
             if step.sensitive {
                 outputs::mask(log.redactor(), &value.clone().concealed());
             }
-            at.scope.output(&step.id.value, place.unwrap_or_default(), name, value.clone());
+            at.scope.output(&step.id.value, place.unwrap_or_default(), name, value);
         }
         if step.sensitive {
             at.scope.outcome(&step.id.value, place.unwrap_or_default(), "ok");

@@ -123,7 +123,7 @@ pub(super) fn below(place: &str, key: &str) -> String {
 pub(super) fn found(redactor: &Redactor, at: &Place, step: &Step, host: &str, name: &str, value: Value) {
     let value = if step.sensitive { value.concealed() } else { value };
     mask(redactor, &value);
-    at.scope.output(&step.id.value, host, name, value);
+    at.scope.output(&step.id.value, host, name, &value);
 }
 
 /// Masks the secrets in a value from now on.

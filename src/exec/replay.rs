@@ -212,7 +212,7 @@ pub(super) fn replay_unit(at: &Place, step: &Step, unit: &UnitState) -> Result<(
         found.extend(named);
     }
     for (name, value) in found {
-        at.scope.output(id, &host, &name, value);
+        at.scope.output(id, &host, &name, &value);
     }
     Ok(())
 }

@@ -35,7 +35,9 @@ impl Rounds {
         let openings = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| known.openings_in(pass));
         for (note, _) in openings.flat_map(|opening| &opening.notes) {
             if let Note::RoundEnded { index, hosts } = note {
-                hosts.iter().for_each(|(host, end)| rounds.add(*index, host, *end));
+                for (host, end) in hosts {
+                    rounds.add(*index, host, *end);
+                }
             }
         }
         rounds

@@ -336,7 +336,7 @@ impl Watching {
                             &step.id.value,
                             &found.host,
                             name,
-                            Output::unless_replaced(value.as_str().into()),
+                            &Output::unless_replaced(value.as_str().into()),
                         );
                     }
                 }
@@ -548,7 +548,7 @@ pub(super) fn groups_of<'a>(at: &Place, step: &Step, lines: impl IntoIterator<It
             // a line is redacted as a whole, and does not say where
             let hidden = value.as_str().contains(MASK);
             let value = if hidden { Value::unasked(HIDDEN) } else { Output::unless_replaced(value.as_str().into()) };
-            at.scope.output(&step.id.value, &matched.host, group, value);
+            at.scope.output(&step.id.value, &matched.host, group, &value);
         }
     }
 }

@@ -134,7 +134,7 @@ fn foresee(action: &dyn ControllerAction, step: &Step, scope: &mut RunScope) {
     scope.open(&step.id.value, &hosts);
     for (place, said) in places.iter().zip(said) {
         for (name, value) in said.outputs {
-            scope.output(&step.id.value, place.unwrap_or_default(), &name, value);
+            scope.output(&step.id.value, place.unwrap_or_default(), &name, &value);
         }
     }
 }

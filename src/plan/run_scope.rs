@@ -293,7 +293,7 @@ impl RunScope {
     }
 
     /// Keeps an output of a step on a host (`""`: of no host).
-    pub fn output(&self, step: &str, host: &str, name: &str, value: Value) {
+    pub fn output(&self, step: &str, host: &str, name: &str, value: &Value) {
         self.learn(step, |results| {
             results.outputs.entry(host.to_owned()).or_default().insert(name.to_owned(), value.clone());
         });

@@ -20,7 +20,7 @@ fn weight(kind: &EventKind, mode: Mode) -> Weight {
     let routine_if = |routine| if routine { Weight::Routine } else { Weight::Milestone };
     match kind {
         // it has a section of its own
-        kind if kind.shown().is_some() => Weight::Routine,
+        EventKind::Noted { .. } if kind.shown().is_some() => Weight::Routine,
         EventKind::RunOpened(_)
         | EventKind::RunResumed(_)
         | EventKind::UnitMarked { .. }

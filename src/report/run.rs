@@ -175,7 +175,9 @@ impl<'a> Report<'a> {
         }
         for one in &view.shown {
             line(&format!("  {}", escape(&one.heading())));
-            shown_lines(&one.text).iter().for_each(|text| line(&format!("      {text}")));
+            for text in shown_lines(&one.text) {
+                line(&format!("      {text}"));
+            }
         }
         if !view.evidence.is_empty() {
             line("\nevidence");

@@ -25,7 +25,8 @@ pub type FindPart<'a> = dyn FnMut(&str, &Sp<String>, &mut Sources, &Diagnostics)
 #[expect(dead_code, reason = "declarations are merged as trees, and decoded with the runbook")]
 struct Part {
     /// Its name, `area/name`.
-    part: Sp<String>,
+    #[serde(rename = "part")]
+    name: Sp<String>,
     /// What it does, and which names it needs and gives.
     description: Option<String>,
     /// Parts whose declarations it takes.
@@ -181,9 +182,9 @@ impl Includes<'_, '_> {
             self.whole = false;
             return None;
         };
-        if part.part.value != name.value && !part.part.span.is_nowhere() {
-            let message = format!("expected the part `{}`, found `{}`", name.value, part.part.value);
-            self.diags.error("name", name.span, message).and(part.part.span, "its name");
+        if part.name.value != name.value && !part.name.span.is_nowhere() {
+            let message = format!("expected the part `{}`, found `{}`", name.value, part.name.value);
+            self.diags.error("name", name.span, message).and(part.name.span, "its name");
         }
         self.parts.insert(name.value.clone(), tree.span.source);
         self.trees.push((text::split(&tree, &["steps"]).1, self.around.clone()));

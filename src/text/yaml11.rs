@@ -50,7 +50,9 @@ pub fn parse(source: SourceId, text: &str) -> Result<Tree, Diagnostic> {
 /// The same for a file, with its warnings.
 pub fn read(source: SourceId, text: &str, diags: &Diagnostics) -> Result<Tree, Diagnostic> {
     let tree = parse(source, text)?;
-    pasted::warning(source, text).into_iter().for_each(|warning| diags.push(warning));
+    if let Some(warning) = pasted::warning(source, text) {
+        diags.push(warning);
+    }
     Ok(tree)
 }
 

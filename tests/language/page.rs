@@ -34,7 +34,9 @@ fn holds(page: &str) -> Result<(), TestCaseError> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let source = sources.add("page.yaml", yaml.as_str());
     let book = runbook::parse(source, &sources, &diags);
-    book.iter().for_each(|book| runbook::validate(book, &sources, &Templates::new(), None, &diags));
+    if let Some(book) = &book {
+        runbook::validate(book, &sources, &Templates::new(), None, &diags);
+    }
     let findings = diags.into_sorted();
     prop_assert!(findings.is_empty(), "{findings:?}\n{yaml}");
     for step in book.expect("a runbook").all_steps() {

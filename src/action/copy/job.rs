@@ -83,11 +83,11 @@ impl Limits<'_> {
         tokio::select! {
             biased;
             () = self.writer.interrupted() => {
-                Err(ActionError::Cancelled { reason: "stopped before the copy was whole".to_owned(), printed }.into())
+                Err(ActionError::Cancelled { reason: "stopped before the copy was whole".to_owned(), printed: printed.into() }.into())
             }
             after = late => {
                 let reason = "the copy is not whole; raise `timeout`, or remove it to go on while there is progress";
-                Err(ActionError::TimedOut { after, reason: reason.to_owned(), printed }.into())
+                Err(ActionError::TimedOut { after, reason: reason.to_owned(), printed: printed.into() }.into())
             }
             done = Box::pin(work) => done,
         }

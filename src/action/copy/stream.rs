@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 use crate::action::words::seconds;
-use crate::action::{ActionError, Printed};
+use crate::action::ActionError;
 use crate::base::words::bytes;
 use crate::transport::{Answer, Bulk, LinkError};
 
@@ -87,7 +87,7 @@ pub(super) async fn watch<T>(
         }
         if since.elapsed() >= idle {
             let reason = format!("no progress for {}, at {} of {}", seconds(idle), bytes(now), bytes(size));
-            return Err(ActionError::TimedOut { after: Duration::from_secs(began.elapsed().as_secs()), reason, printed: Printed::default() });
+            return Err(ActionError::TimedOut { after: Duration::from_secs(began.elapsed().as_secs()), reason, printed: Box::default() });
         }
         tell(&progress(now, size, began.elapsed()));
     }

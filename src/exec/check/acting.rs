@@ -250,7 +250,7 @@ impl Check<'_> {
         let id = &step.id.value;
         self.at.scope.foresee(id, host);
         if !self.is_perhaps(step, host) {
-            self.at.scope.output(id, host, "changed", Value::Bool(false));
+            self.at.scope.output(id, host, "changed", &Value::Bool(false));
             self.at.scope.outcome(id, host, "ok");
         }
     }

@@ -218,7 +218,7 @@ impl Check<'_> {
                     (until, _) => {
                         let until = until.unwrap_or_else(|| id.clone());
                         if counts {
-                            self.at.scope.output(id, host, name, Value::unknown(until.as_str()));
+                            self.at.scope.output(id, host, name, &Value::unknown(until.as_str()));
                         }
                         let reason = self.run.redactor().redact(format!("{name} is read there"));
                         against.push(Forecast::UnknownUntil { step: until, reason });

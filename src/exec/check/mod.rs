@@ -223,7 +223,9 @@ impl Driver for DryRun {
     ) -> BoxFuture<'a, Result<bool, Halt>> {
         Box::pin(async move {
             self.check(run, at).check_guards(step.flow.until(), step, hosts, asking::Asked::Until).await?;
-            ids_within(at, step).into_iter().for_each(|id| at.scope.foresee_rounds(id));
+            for id in ids_within(at, step) {
+                at.scope.foresee_rounds(id);
+            }
             Ok(false)
         })
     }

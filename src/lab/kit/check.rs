@@ -80,7 +80,8 @@ impl Checker<'_> {
     /// A name that becomes that of a file, a user or a variable.
     fn word(&self, name: &Sp<String>) {
         let plain = name.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b));
-        if !name.span.is_nowhere() && !(plain && name.starts_with(|c: char| c.is_ascii_alphanumeric())) {
+        let fits = plain && name.starts_with(|c: char| c.is_ascii_alphanumeric());
+        if !fits && !name.span.is_nowhere() {
             self.diags
                 .error("name", name.span, format!("`{}` is not a valid name", name.value))
                 .help("use letters, digits, `-`, `_` and `.`");
@@ -184,7 +185,9 @@ impl Checker<'_> {
             self.diags.error("name", name.span, "hosts have this service already");
         }
         self.user(service.user.as_ref());
-        [&service.when, &service.enabled].into_iter().for_each(|condition| self.condition(condition.as_ref(), true));
+        for condition in [&service.when, &service.enabled] {
+            self.condition(condition.as_ref(), true);
+        }
         service.before.iter().chain([&service.command]).for_each(|text| drop(self.text(text, true)));
         service.log.iter().for_each(|log| self.path(log));
         let words = shlex::split(service.command.source()).unwrap_or_default();

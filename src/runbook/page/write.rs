@@ -90,7 +90,7 @@ impl File<'_> {
             Body::Commands { why, info, foreign, script } => {
                 match why {
                     Some(why) if why.len() + 8 < width && !why.contains(['\n', '"', '\\']) => {
-                        self.entry(column, "why", why)
+                        self.entry(column, "why", why);
                     }
                     Some(why) => self.block(column, "why", &wrapped(why, width), ""),
                     None => {}

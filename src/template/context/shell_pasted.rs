@@ -75,7 +75,7 @@ impl ShellScript {
     fn program(&self, at: usize) -> &str {
         let begun = self.commands.iter().filter(|command| command.words[0].at <= at);
         let words = begun.max_by_key(|command| command.words[0].at).map_or(&[][..], |command| command.call());
-        words.iter().map(|word| word.program()).find(|name| !is_among("$ sudo", name)).unwrap_or_default()
+        words.iter().map(super::word::Word::program).find(|name| !is_among("$ sudo", name)).unwrap_or_default()
     }
 
     fn takes_text(&self, at: usize) -> bool {

@@ -37,11 +37,11 @@ fn https_is_answered_without_certificates() {
   - { id: sure, confirm: { message: Step down? } }
   - { id: step-down, hosts: vault-2, http: { api: vault, path: /v1/sys/step-down, method: PUT } }
 "#;
-    let world = r#"
+    let world = r"
     http:
       https://127.0.0.1:8200/v1/sys/health: { json: { sealed: false } }
       https://vault.example:8300/v1/sys/health: {}
-      https://vault.example:8300/v1/sys/step-down: { status: 204 }"#;
+      https://vault.example:8300/v1/sys/step-down: { status: 204 }";
     let cases = [
         "world: { vault-2: { env: { VAULT_ADDR: 'https://vault.example:8300' } } }, answers: { sure: 'yes' }, \
          expect: { outcome: ok, changed: [ step-down ] }",
@@ -140,7 +140,7 @@ fn unsealed_soon() -> u16 {
 
 #[test]
 fn a_run_with_https_and_a_manual_step_becomes_a_test() {
-    let book = r#"
+    let book = r"
 runbook: vault/unseal
 risk: reversible
 steps:
@@ -149,7 +149,7 @@ steps:
     manual: Unseal it.
     done_when: { http: { api: vault, path: /v1/sys/seal-status }, parse: json, that: not result.body.sealed }
   - { id: step-down, hosts: a-1, http: { api: vault, path: /v1/sys/step-down, method: PUT }, undo: none, why: Harmless. }
-"#;
+";
     let address = format!("https://localhost:{}", unsealed_soon());
     let env = TestEnv::with_runbook(book)
         .with_var("VAULT_ADDR", &address)

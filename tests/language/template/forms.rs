@@ -60,9 +60,10 @@ fn function(names: &'static [&'static str], args: &[&Any]) -> Any {
         let prefix: Vec<_> = args.iter().map(|arg| arg.prefix.as_str()).collect();
         let infix: Vec<_> = args.iter().map(|arg| arg.infix.as_str()).collect();
         let is_method = is_method && !infix[0].starts_with(|c: char| c.is_ascii_digit() || c == '-');
-        let call = match is_method {
-            true => format!("{}.{name}({})", args[0].at(VALUE), infix[1..].join(", ")),
-            false => format!("{name}({})", infix.join(", ")),
+        let call = if is_method {
+            format!("{}.{name}({})", args[0].at(VALUE), infix[1..].join(", "))
+        } else {
+            format!("{name}({})", infix.join(", "))
         };
         both(format!("({name} {})", prefix.join(" ")), call, VALUE)
     };
