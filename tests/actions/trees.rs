@@ -1,9 +1,10 @@
 //! Whole trees: they are deleted, or get owners and modes, within their bounds; an undo brings them back.
 
 use std::fs;
-use std::os::unix::fs::symlink;
+use std::os::unix::fs::{MetadataExt as _, symlink};
 
 use super::Bench;
+use crate::support::local_run::LocalRun;
 use crate::support::{Capture as _, tier, until};
 
 const DELETE: &str = "  - { id: it, hosts: a, directory: { path: OUT/tree, state: absent, recursive: true } }\n";
@@ -165,4 +166,35 @@ fn a_new_folder_does_not_pass_for_the_tree_that_is_gone() {
     assert!(bench.env.program("sh", &["-c", "rm -r out/.refloat-*.removed && mkdir out/tree"]).capture().success());
     let undone = bench.undo(&ran);
     assert!(!undone.success() && undone.all().contains("cannot come back"), "{undone:?}");
+}
+
+#[test]
+fn a_killed_run_resumes_and_undoes_its_change_of_a_tree() {
+    for (program, action) in [
+        ("mv", "directory: { path: OUT/tree, state: absent, recursive: true }"),
+        ("chmod", "permissions: { path: OUT/tree, file_mode: 0600, recursive: true }"),
+    ] {
+        let env = LocalRun::with(&format!(
+            "\n  - {{ id: it, hosts: a, env: {{ PATH: 'OUT/bin:/usr/bin:/bin' }}, {action} }}\n"
+        ));
+        env.write("out/tree/file", "kept");
+        env.chmod("out/tree/file", 0o604);
+        let mode = || fs::metadata(env.path("out/tree/file")).ok().map(|file| file.mode() & 0o777);
+        // it does its work, and then holds the step
+        let holds = format!(
+            "#!/bin/sh\n/bin/{program} \"$@\" || exit\ncd \"${{0%/*}}/..\"\ntouch acted\n\
+             while [ -e acted ] && [ ! -e go ]; do sleep 0.05; done\n"
+        );
+        env.write(&format!("out/bin/{program}"), &holds);
+        env.chmod(&format!("out/bin/{program}"), 0o755);
+        let run = env.spawn("run", &mut env.line("run book.yaml -i inventory.yaml"));
+        until("the step is under way", || env.out("acted"));
+        run.signal(rustix::process::Signal::KILL);
+        run.end();
+        env.touch("go");
+        env.ends(0, &format!("resume {}", env.id()));
+        assert_eq!(mode(), (program == "chmod").then_some(0o600));
+        env.ends(0, &format!("undo {} --yes", env.id()));
+        assert_eq!((mode(), env.read("out/tree/file").as_str()), (Some(0o604), "kept"));
+    }
 }
