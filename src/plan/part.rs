@@ -211,7 +211,7 @@ impl RunScope {
         let about = inside.given.as_ref().map(|part| part.about.clone()).unwrap_or_default();
         let around = self.around(path);
         for (host, name, value) in inside.outputs_of(&about)? {
-            around.output(id, &host, &name, value);
+            around.output(id, &host, &name, &value);
         }
         Ok(())
     }

@@ -340,7 +340,9 @@ async fn transcript(link: &Counting, login: &Login, services: bool, words: &dyn 
 
 /// The names of refloat's own texts, as its sources send them.
 fn sent_by_the_sources() -> BTreeSet<String> {
-    let sends = Regex::new(r#"(?:call: |Script::new\(\s*)"([a-z-]+)"|\("([a-z-]+)", (?:[A-Z]{2,}\b|&script\b|"cat )"#);
+    let sends = Regex::new(
+        r#"(?:call: |Script::new\(\s*)"([a-z-]+)"|\("([a-z-]+)", (?:[A-Z]{2,}\b|&script\b|"cat )|script\(\("([a-z-]+)""#,
+    );
     let (sends, mut names) = (sends.expect("a pattern"), BTreeSet::new());
     let mut folders = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src")];
     while let Some(folder) = folders.pop() {
