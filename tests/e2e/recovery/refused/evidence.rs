@@ -28,7 +28,12 @@ pub(super) fn inventories(outage: &mut Outage<'_>) {
     outage.lost = "lost=consul-3:other-4";
     outage.inventory = outage.env.write("address.yaml", &address);
     let text = "the Raft configuration has a server that is not in the inventory";
-    outage.refused_by("another address than the cluster's", "safe", "every newest: subset", text);
+    outage.refused_by(
+        "another address than the cluster's",
+        "safe",
+        "every newest: outputs.peer.addresses.subset",
+        text,
+    );
     outage.lost = "lost=consul-[3:4]";
     outage.inventory = lab_inventory;
 }
@@ -40,7 +45,7 @@ pub(super) fn parameters(outage: &mut Outage<'_>) {
     outage.refused_by("another datacenter", "server/one-datacenter", "params.datacenter", datacenter);
     (outage.more, outage.datacenter) = (vec!["-p", "raft_protocol=2"], "dc1");
     let protocol = "a survivor does not use Raft protocol 2";
-    outage.refused_by("another Raft protocol", "safe", "eq outputs.peer.protocol", protocol);
+    outage.refused_by("another Raft protocol", "safe", "outputs.peer.protocol ==", protocol);
     outage.more.clear();
 }
 
@@ -99,7 +104,7 @@ pub(super) fn servers(outage: &Outage<'_>) {
     let raft_2 = "sudo -n sed -i 's/^raft_protocol = 3/raft_protocol = 2/' /etc/consul.d/*";
     with_other_data(lab, raft_2, "'last_log_index = [1-9]'", || {
         let protocol = "a survivor does not use Raft protocol 3";
-        let ran = outage.refused_by("mixed Raft protocols", "safe", "eq outputs.peer.protocol", protocol);
+        let ran = outage.refused_by("mixed Raft protocols", "safe", "outputs.peer.protocol ==", protocol);
         let reason = ran.closed()["reason"].as_str().unwrap();
         assert!(reason.contains("found 2 on consul-2)") && !reason.contains("on consul-1"), "{reason}");
     });
@@ -108,7 +113,7 @@ pub(super) fn servers(outage: &Outage<'_>) {
     let empty = "sudo -n find /var/lib/consul -mindepth 1 -delete";
     with_other_data(lab, empty, "'last_log_index = 0'", || {
         let log = "a survivor's Raft log is empty, so there is nothing to recover from";
-        let ran = outage.refused_by("empty Raft data", "safe", "gt outputs.see.raft.index 0", log);
+        let ran = outage.refused_by("empty Raft data", "safe", "outputs.see.raft.index > 0", log);
         assert!(ran.closed()["reason"].as_str().unwrap().contains(NOT_IN_IT), "{:#}", ran.closed());
         outage.met("a survivor that is not in the Raft configuration");
     });
@@ -120,7 +125,12 @@ pub(super) fn servers(outage: &Outage<'_>) {
     let change = format!("echo '{peers}' | sudo -n tee {DATA}/raft/peers.json");
     with_other_data(lab, &change, "'num_peers = 1'", || {
         let text = "the survivors have different Raft configurations";
-        outage.refused_by("differing Raft configurations", "safe", "every witnesses: same_set", text);
+        outage.refused_by(
+            "differing Raft configurations",
+            "safe",
+            "every witnesses: outputs.peer.addresses.same_set",
+            text,
+        );
     });
     outage.nobody_leads();
 
@@ -137,7 +147,7 @@ pub(super) fn servers(outage: &Outage<'_>) {
         lab.say(host, &format!("sudo -n mkdir {DATA}/raft/wal"));
     }
     let text = "no survivor could show its Raft configuration; start Consul on one of them";
-    outage.refused_by("nobody shows a Raft configuration", "safe", "not (empty targets.witnesses)", text);
+    outage.refused_by("nobody shows a Raft configuration", "safe", "not empty(targets.witnesses)", text);
     for host in SURVIVORS {
         lab.say(host, &format!("sudo -n rmdir {DATA}/raft/wal && sudo -n sv -w 20 start consul"));
     }

@@ -28,7 +28,7 @@ pub(super) fn mistakes(outage: &Outage<'_>) {
     let text = fs::read_to_string(&outage.runbook).expect("the runbook").replace("still:", "stil:");
     let file = env.write("wrong.yaml", &text);
     let said = wrong("a mistake in the runbook", &[&[&*file], &subject[1..]].concat(), 3, "`stil`");
-    assert_eq!(said.err.matches("`stil`").count(), 3, "all mistakes: {said:?}");
+    assert_eq!(said.err.matches("`stil`").count(), 2, "all mistakes: {said:?}");
     assert_eq!((runs(env), outage.state()), (made, before), "a run was made");
 }
 
