@@ -199,7 +199,11 @@ async fn a_claimed_step_costs_few_processes() {
         let mut forks = Vec::new();
         for steps in [0, 20] {
             let file = dir.path().join(steps.to_string());
-            let traced = format!("/usr/bin/strace -f -o {} -e trace=clone,fork,vfork,clone3 {shell}", file.display());
+            // without the filter, strace stops the shell at each byte that it reads of the runner
+            let traced = format!(
+                "/usr/bin/strace -f --seccomp-bpf -o {} -e trace=clone,fork,vfork,clone3 {shell}",
+                file.display()
+            );
             let mut host = host(Via::Local);
             host.connect.shell = Some(shell.to_owned());
             let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
