@@ -1,26 +1,10 @@
 part: consul/fence
 description: |
   Stops and disables Consul on the `lost` servers and moves their Raft data aside: now where they can be reached, and as
-  a duty elsewhere. Needs consul/compare-copies, consul/no-quorum and consul/safe-to-force.
+  a duty elsewhere. Needs consul/no-quorum and raft/safe-to-force.
 
 steps:
-  - id: fence-now
-    title: Fence the lost servers that can be reached
-    why: A returning majority elects its own leader. Both sides then take writes, and one side's are lost.
-    hosts: fenceable
-    steps:
-      - id: fence-service
-        when: outputs.see.service != "absent"  # as on a machine that was installed anew
-        still: [ lost-quorum, keeps-newest ]   # a confirmation can take minutes
-        service: { name: "{{outputs.server.service}}", state: stopped, enabled: false, kill_after: 2s }
-        verify: &stopped
-          command: { script: agents.sh }
-          parse: json
-          that: empty(result.value)
-          message: Consul still runs
-      - id: fence-data         # only Raft's data moves: gossip keys, tokens and services stay
-        move: { from: "{{outputs.server.data_dir}}/raft", to: "{{outputs.server.data_dir}}/raft.fenced-{{run.id}}" }
-        done_when: { path: "{{outputs.server.data_dir}}/raft", that: not result.exists }
+  - include: raft/fence-now
 
   - id: fence
     title: Fence the other lost servers when they come back
@@ -103,28 +87,11 @@ steps:
             peers=$(consul operator raft list-peers)
             echo "$peers" | awk '$1 == ENVIRON["NODE"] || $3 == ENVIRON["ADDRESS"] { exit 1 }'
           timeout: 30s
-      - id: late-service
-        when: outputs.returned.found.running or outputs.returned.service != "absent"
-        service:
-          name: "{{outputs.returned.found?.service ?? outputs.server.service}}"
-          state: stopped
-          enabled: false
-          kill_after: 2s
-        verify: *stopped
-      - id: late-data
-        move:
-          from: &raft "{{outputs.returned.found?.data_dir ?? outputs.server.data_dir}}/raft"
-          to: "{{outputs.returned.found?.data_dir ?? outputs.server.data_dir}}/raft.fenced-{{run.id}}"
-        done_when: { path: *raft, that: not result.exists }
+      - id: back
+        set:
+          installed: '{{outputs.returned.found.running or outputs.returned.service != "absent"}}'
+          service: "{{outputs.returned.found?.service ?? outputs.server.service}}"
+          raft_dir: "{{outputs.returned.found?.data_dir ?? outputs.server.data_dir}}/raft"
+      - include: raft/fence-late
 
-  - id: lost-is-down
-    require:
-      - down: { hosts: lost, ports: [ "{{outputs.server.rpc_address}}" ], from: [controller, survivors] }
-        message: it is not certain that the lost servers are down
-      - every:
-          hosts: newest
-          when: not empty(params.unlisted)
-          command: { script: reach.sh, args: [ "2", '{{params.unlisted.join(" ")}}' ] }
-          parse: json
-          that: empty(result.value.not_down)
-        message: a server in `unlisted` has come back
+  - include: raft/lost-is-down

@@ -1,10 +1,10 @@
-part: consul/backup
-description: Packs the data of a stopped server into DATA_DIR.before-RUN.tar.gz. Needs consul/access.
+part: raft/backup
+description: Packs the data of a stopped server into DATA_DIR.before-RUN.tar.gz. Needs the step `server`.
 
 steps:
   - id: backup
     title: Back up the newest data
-    why: "`consul snapshot save` lacks what was not committed, and a server that was restarted alone refuses it."
+    why: A snapshot from the API lacks what was not committed, and a server without a leader may refuse it.
     run: |
       umask 077
       tar -C {{outputs.server.data_dir}} -czf {{outputs.server.data_dir}}.before-{{run.id}}.part .
