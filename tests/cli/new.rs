@@ -2,9 +2,9 @@
 
 use std::fs;
 
-use crate::support::TestEnv;
-use crate::support::lab::{namespaces, web};
+use crate::support::lab::{consul, consul_program, namespaces, web};
 use crate::support::terminal::Terminal;
+use crate::support::{Capture as _, TestEnv};
 
 const FILES: [&str; 3] = ["is-down.yaml", "is-down.test.yaml", "is-down.drill.yaml"];
 
@@ -37,7 +37,7 @@ fn three_files_are_written_and_each_command_that_follows_works() {
 
 #[test]
 fn every_pattern_is_valid_without_a_warning_and_passes_its_test() {
-    for pattern in ["restart", "fail-over", "roll-back", "disk-full"] {
+    for pattern in ["restart", "fail-over", "roll-back", "disk-full", "quorum-loss"] {
         for names in ["", " --service api@1.service --hosts My_shop"] {
             let env = TestEnv::with_runbook("");
             // a runbook that is called as a pattern is made by it
@@ -82,7 +82,7 @@ fn nothing_is_overwritten_and_all_files_are_written_or_none() {
 fn at_a_terminal_it_asks_for_what_is_missing_and_enter_takes_the_default() {
     let env = TestEnv::with_runbook("");
     let mut new = Terminal::start(&mut env.command(&["new", "web/is-down"]));
-    new.shows("restart, fail-over, roll-back or disk-full? [restart] ");
+    new.shows("disk-full or quorum-loss? [restart] ");
     new.types("");
     new.shows("Which service? [web] ");
     new.types("a b");
@@ -101,7 +101,13 @@ fn at_a_terminal_it_asks_for_what_is_missing_and_enter_takes_the_default() {
 fn drill(pattern: &str, ends: &[&str]) {
     let env = TestEnv::with_runbook("");
     env.ends(0, &format!("new shop/{pattern} --service cart --hosts shop_hosts"));
-    let said = env.ends(0, &format!("drill shop/{pattern} --quiet")).out;
+    let mut drill = env.command(&["drill", &format!("shop/{pattern}"), "--quiet"]);
+    if pattern == "quorum-loss" {
+        drill.env("REFLOAT_CONSUL", consul_program().expect("Consul"));
+    }
+    let ran = drill.capture();
+    assert_eq!(ran.code, Some(0), "{ran:?}");
+    let said = ran.out;
     assert!(said.contains(&format!("shop/{pattern}: recovered in")), "{said}");
     for end in ends {
         assert!(said.contains(end), "{end}\n{said}");
@@ -128,6 +134,13 @@ fn the_drill_of_a_fail_over_passes() {
 fn the_drill_of_a_full_disk_passes() {
     if namespaces() {
         drill("disk-full", &[NOTHING]);
+    }
+}
+
+#[test]
+fn the_drill_of_a_quorum_loss_passes() {
+    if consul() {
+        drill("quorum-loss", &[NOTHING]);
     }
 }
 

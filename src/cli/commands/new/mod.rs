@@ -1,7 +1,7 @@
 //! `refloat new`: a runbook with its test and its drill, by a pattern. All three pass before anything is changed in them.
 //!
-//! The patterns are files below `new/`, with `@name@`, `@service@`, `@hosts@` and `@host@` to be filled in. Existing files
-//! are never overwritten.
+//! The patterns are files below `new/`, with `@name@`, `@area@`, `@service@`, `@hosts@` and `@host@` to be filled in.
+//! Existing files are never overwritten.
 
 mod from_page;
 
@@ -51,6 +51,8 @@ pub enum Pattern {
     RollBack,
     /// Delete old files from a full disk.
     DiskFull,
+    /// Make the survivors of a Raft cluster the whole cluster, by peers.json.
+    QuorumLoss,
 }
 
 /// The files of a pattern: runbook, test and drill.
@@ -74,6 +76,7 @@ impl Pattern {
             Self::FailOver => files_of!("fail-over"),
             Self::RollBack => files_of!("roll-back"),
             Self::DiskFull => files_of!("disk-full"),
+            Self::QuorumLoss => files_of!("quorum-loss"),
         }
     }
 
@@ -120,7 +123,10 @@ fn complete(args: &NewArgs, common: &Common) -> Result<(Pattern, Subject), Strin
     let area = args.name.split('/').next().unwrap_or_default();
     let pattern = match args.pattern {
         Some(pattern) => pattern,
-        None => answer(asks, "Pattern: restart, fail-over, roll-back or disk-full?", Pattern::of(&args.name), pattern)?,
+        None => {
+            let question = "Pattern: restart, fail-over, roll-back, disk-full or quorum-loss?";
+            answer(asks, question, Pattern::of(&args.name), pattern)?
+        }
     };
     let service = match &args.service {
         Some(service) => service.clone(),
@@ -156,7 +162,9 @@ impl Subject {
     fn fill_in(&self, text: &str) -> String {
         // host names have only lower-case letters, digits and dashes
         let host = self.hosts.to_ascii_lowercase().replace(['_', '.'], "-");
-        let text = text.replace("@name@", &self.name).replace("@host@", host.trim_end_matches('-'));
+        let area = self.name.split('/').next().unwrap_or_default();
+        let text = text.replace("@name@", &self.name).replace("@area@", area);
+        let text = text.replace("@host@", host.trim_end_matches('-'));
         // last, since the name of a service may look like a placeholder
         text.replace("@hosts@", &self.hosts).replace("@service@", &self.service)
     }
