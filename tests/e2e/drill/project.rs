@@ -208,10 +208,7 @@ fn without_fencing_there_are_two_leaders_and_the_drill_is_red() {
     texts(&range);
     let path = range.path("texts/runbooks/consul/fence.part.yaml");
     let text = fs::read_to_string(&path).expect("a text");
-    let (before, rest) = text.split_once("  - id: fence-now\n").expect("the step that fences");
-    let after = &rest[rest.find("\n  - id: ").expect("a step after it") + 1..];
-    // its anchor is in the step that is gone
-    let after = after.replace("        verify: *stopped\n", "");
+    let (before, after) = text.split_once("  - include: raft/fence-now\n").expect("the part that fences");
     fs::write(&path, format!("{before}{after}")).expect("a file");
     let drill = range.path("texts/runbooks/consul").join(FILE);
     let text = fs::read_to_string(&drill).expect("a text");

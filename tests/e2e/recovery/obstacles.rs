@@ -60,9 +60,7 @@ fn unreadable_raft_log_is_unknown() {
     for db in [b"x".to_vec(), BOLT.to_vec(), [BOLT, &vec![0xff; 20_000]].concat()] {
         std::fs::write(env.path("raft.db"), db).expect("a file");
         let found = ask("raft.sh", &[], |command| {
-            // no Consul of this machine is asked
-            let socket = format!("unix://{}", env.path("none").display());
-            command.env("RAFT_DIR", env.root()).env("CONSUL_HTTP_ADDR", socket);
+            command.env("RAFT_DIR", env.root());
         });
         assert_eq!(found, json!({}));
     }

@@ -205,7 +205,9 @@ fn only_agents_count_as_consul() {
     let folders = processes.map(|_| tempfile::tempdir().expect("a folder"));
     let started: Vec<Agent> =
         folders.iter().zip(processes).map(|(folder, args)| Agent::start(folder.path(), args)).collect();
-    let output = Command::new("sh").args(["-e", &project("runbooks/consul/agents.sh")]).output().expect("sh starts");
+    let mut script = Command::new("sh");
+    script.args(["-e", &project("runbooks/raft/agents.sh")]).env("RAFT_PROCESS", "consul agent");
+    let output = script.output().expect("sh starts");
     let found: Vec<u32> = serde_json::from_slice(&output.stdout).expect("a list");
     let counted: Vec<bool> = started.iter().map(|process| found.contains(&process.0.id())).collect();
     assert_eq!(counted, [true, false, false, false]);

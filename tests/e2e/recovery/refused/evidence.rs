@@ -20,17 +20,16 @@ pub(super) fn inventories(outage: &mut Outage<'_>) {
     assert!(given.contains(groups));
     let vars = |port: u16| format!("{groups}    vars: {{ rpc_address: \"{{{{host.address}}}}:{port}\" }}\n");
     outage.inventory = outage.env.write("gossip.yaml", &given.replace(groups, &vars(8301)));
-    let ran = outage.refused_by("the port of gossip", "safe", "8301", "found the gossip port 8301");
-    assert!(ran.closed()["reason"].as_str().unwrap().contains(NOT_IN_IT), "all failures at once: {:#}", ran.closed());
+    outage.refused_by("the port of gossip", "safe", "8301", "found the gossip port 8301");
     outage.inventory = outage.env.write("port.yaml", &given.replace(groups, &vars(8302)));
-    outage.refused_by("another port than the cluster's", "safe", "every survivors", NOT_IN_IT);
+    outage.refused_by("another port than the cluster's", "members", "every survivors", NOT_IN_IT);
     let address = given.replace("address: 10.66.0.14", "address: 10.66.0.15").replace("consul-4", "other-4");
     outage.lost = "lost=consul-3:other-4";
     outage.inventory = outage.env.write("address.yaml", &address);
     let text = "the Raft configuration has a server that is not in the inventory";
     outage.refused_by(
         "another address than the cluster's",
-        "safe",
+        "members",
         "every newest: outputs.peer.addresses.subset",
         text,
     );
@@ -64,13 +63,13 @@ pub(super) fn files(outage: &Outage<'_>) {
     let ids = SURVIVORS.map(|host| lab.say(host, &format!("sudo -n cat {DATA}/node-id")));
     let write = |host: &str, id: &str| lab.say(host, &format!("printf %s {id} | sudo -n tee {DATA}/node-id"));
     write("consul-1", "00000000-0000-4000-8000-000000000000");
-    outage.refused_by("a node-id that the cluster does not know", "safe", "outputs.listed.address", NOT_IN_IT);
+    outage.refused_by("a node-id that the cluster does not know", "members", "outputs.listed.address", NOT_IN_IT);
     write("consul-1", "no-id-at-all");
     outage.refused("a node-id that is none", "safe", "no valid node-id");
     write("consul-1", &ids[1]);
-    outage.refused_by("one node-id twice", "safe", "differ survivors", "two survivors have the same node-id");
+    outage.refused_by("one node-id twice", "members", "differ survivors", "two survivors have the same node-id");
     write("consul-2", &ids[0]);
-    outage.refused_by("node-ids swapped", "safe", "outputs.listed.address", NOT_IN_IT);
+    outage.refused_by("node-ids swapped", "members", "outputs.listed.address", NOT_IN_IT);
     for (host, id) in SURVIVORS.iter().zip(&ids) {
         write(host, id);
     }
@@ -79,7 +78,8 @@ pub(super) fn files(outage: &Outage<'_>) {
 /// There is no room for what the recovery writes.
 pub(super) fn disks(outage: &Outage<'_>) {
     fault(outage.env.lab, "fill-disk consul-2 /var/lib/consul");
-    let ran = outage.refused_by("a full disk", "safe", "every survivors: disk", "not enough disk space for the backup");
+    let ran =
+        outage.refused_by("a full disk", "members", "every survivors: disk", "not enough disk space for the backup");
     let reason = ran.closed()["reason"].as_str().expect("a reason");
     assert!(reason.contains("found 0 on consul-2)") && !reason.contains("on consul-1"), "{reason}");
     fault(outage.env.lab, "free-disk consul-2 /var/lib/consul");
@@ -113,8 +113,8 @@ pub(super) fn servers(outage: &Outage<'_>) {
     let empty = "sudo -n find /var/lib/consul -mindepth 1 -delete";
     with_other_data(lab, empty, "'last_log_index = 0'", || {
         let log = "a survivor's Raft log is empty, so there is nothing to recover from";
-        let ran = outage.refused_by("empty Raft data", "safe", "outputs.see.raft.index > 0", log);
-        assert!(ran.closed()["reason"].as_str().unwrap().contains(NOT_IN_IT), "{:#}", ran.closed());
+        let ran = outage.refused_by("empty Raft data", "members", "outputs.see.raft.index > 0", log);
+        assert!(ran.closed()["reason"].as_str().unwrap().contains(NOT_IN_IT), "both at once: {:#}", ran.closed());
         outage.met("a survivor that is not in the Raft configuration");
     });
     outage.nobody_leads();
@@ -127,7 +127,7 @@ pub(super) fn servers(outage: &Outage<'_>) {
         let text = "the survivors have different Raft configurations";
         outage.refused_by(
             "differing Raft configurations",
-            "safe",
+            "members",
             "every witnesses: outputs.peer.addresses.same_set",
             text,
         );
@@ -147,7 +147,7 @@ pub(super) fn servers(outage: &Outage<'_>) {
         lab.say(host, &format!("sudo -n mkdir {DATA}/raft/wal"));
     }
     let text = "no survivor could show its Raft configuration; start Consul on one of them";
-    outage.refused_by("nobody shows a Raft configuration", "safe", "not empty(targets.witnesses)", text);
+    outage.refused_by("nobody shows a Raft configuration", "members", "not empty(targets.witnesses)", text);
     for host in SURVIVORS {
         lab.say(host, &format!("sudo -n rmdir {DATA}/raft/wal && sudo -n sv -w 20 start consul"));
     }

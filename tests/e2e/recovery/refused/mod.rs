@@ -129,20 +129,15 @@ fn what_is_not_safe_is_refused_by_name_and_changes_nothing() {
     };
     // all is well: half of them are said to be lost, and the others see a leader
     outage.refused_by("a leader exists", "lost-quorum", "every survivors:fenceable: http", "there is still a leader");
-    // the survivors are a majority: no outage of this kind, whatever a leader says
-    outage.lost = "lost=consul-4";
-    outage.refused_by(
-        "quorum is not lost",
-        "lost-quorum",
-        "every newest",
-        "the survivors are a majority of the voters",
-    );
-    outage.lost = "lost=consul-[3:4]";
 
     for host in ["consul-3", "consul-4"] {
         fault(&lab, &format!("kill {host} consul keep-down"));
     }
     outage.nobody_leads();
+    // with the stopped consul-3, the survivors are a majority
+    outage.lost = "lost=consul-4";
+    outage.refused_by("quorum is not lost", "minority", "every newest", "the survivors are a majority of the voters");
+    outage.lost = "lost=consul-[3:4]";
     people::mistakes(&outage);
     people::confirmations(&outage);
     evidence::inventories(&mut outage);
