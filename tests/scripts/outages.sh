@@ -1,6 +1,7 @@
 #!/bin/sh
-# `make outages`: generated outages of Consul, and a table of their verdicts.
+# `make outages`: generated outages of a system, and a table of their verdicts.
 #
+# SYSTEM is consul (the default), etcd, nomad, postgres or vault; programs.sh gets their programs.
 # N is how many (300), SEED the first seed (the one after the highest in RESULTS), JOBS how many labs at once (2), REDUCE how
 # often a failure is replayed (0), REFLOAT_BIN a refloat that is built already. Each piece of 20 outages is added to the file
 # RESULTS, and the table counts the last result of each seed there; N=0 only prints it. MARKDOWN is a file for the table.
@@ -16,7 +17,8 @@ if [ -z "${REFLOAT_BIN-}" ]; then
     REFLOAT_BIN=$target/release/refloat
 fi
 export XDG_CACHE_HOME="$target/tmp" USER="${USER:-$(id -un)}"
-results=${RESULTS:-$target/outages/results.jsonl}
+system=${SYSTEM:-consul}
+results=${RESULTS:-$target/outages/$system.jsonl}
 : >>"$results"
 piece=$(mktemp)
 trap 'rm -f "$piece"' EXIT
@@ -25,7 +27,7 @@ trap : INT TERM HUP
 left=${N:-300} seed=${SEED:-$(jq -s 'map(.seed) | max + 1' "$results")} ended=0
 while [ "$left" -gt 0 ]; do
     count=$((left < 20 ? left : 20)) code=0
-    "$REFLOAT_BIN" --state "$target/outages" --output json drill consul/outages \
+    "$REFLOAT_BIN" --state "$target/outages" --output json drill "$system/outages" \
         --random "$count" --seed "$seed" --jobs "${JOBS:-2}" --reduce "${REDUCE:-0}" >"$piece" || code=$?
     jq -c 'if has("outages") then .outages[] else halt_error end' "$piece" >>"$results"
     [ "$code" = 0 ] || ended=$code
