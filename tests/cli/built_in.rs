@@ -36,28 +36,6 @@ fn an_empty_folder_has_all_built_in_runbooks() {
 }
 
 #[test]
-fn undrilled_runbooks_name_their_risks() {
-    let env = TestEnv::with_runbook("");
-    let listed = env.ends(0, "runbooks").out;
-    let inventory = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/plans/inventory.yaml");
-    for (name, short, risks) in [
-        ("etcd/quorum-loss-restore", "can lose writes", ["topped member", "second cluster", "/etc/default/etcd"]),
-        ("postgres/failover", "can lose commits", ["restarted", "two primaries", "primary_conninfo"]),
-    ] {
-        let line = listed.lines().find(|line| line.starts_with(name)).expect(name);
-        assert!(line.contains(&format!("undrilled: {short}")), "{line}");
-        let shown = env.ends(0, &format!("show {name} -i {inventory} --full")).out;
-        let shown = shown.split_whitespace().collect::<Vec<_>>().join(" ");
-        let (about, _) = shown.split_once(" Steps ").expect("steps");
-        let (_, question) = shown.split_once(" [agree] ").expect("a confirmation");
-        let (question, _) = question.split_once(" [").expect("the next step");
-        for text in [about, question] {
-            assert!(text.contains("is undrilled") && risks.iter().all(|risk| text.contains(risk)), "{text}");
-        }
-    }
-}
-
-#[test]
 fn a_copy_replaces_the_built_in_runbook_and_knows_when_it_is_old() {
     let env = TestEnv::with_runbook("");
     let near = env.ends(2, "runbooks copy consul/quorum-los").err;
@@ -67,6 +45,7 @@ fn a_copy_replaces_the_built_in_runbook_and_knows_when_it_is_old() {
         "runbooks/consul/quorum-loss.test.yaml",
         "runbooks/consul/fence.part.yaml",
         "runbooks/consul/raft.sh",
+        "runbooks/raft/fence-now.part.yaml",
         "templates/consul/raft/peers.json.hbs",
     ] {
         assert!(copied.contains(file) && env.path(file).is_file(), "{copied}");
@@ -105,10 +84,11 @@ fn a_built_in_drill_needs_nothing_else() {
 
 #[test]
 fn quorum_loss_is_short_enough_to_review() {
-    let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("runbooks/consul");
-    let outline = fs::read_to_string(folder.join("quorum-loss.yaml")).expect("the runbook");
+    let top = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("runbooks");
+    let outline = fs::read_to_string(top.join("consul/quorum-loss.yaml")).expect("the runbook");
     assert!(outline.lines().count() <= 160, "move steps to a part");
-    let files = fs::read_dir(&folder).expect("the folder").map(|entry| entry.expect("an entry").path());
+    let folders = ["consul", "raft"].map(|folder| fs::read_dir(top.join(folder)).expect("the folder"));
+    let files = folders.into_iter().flatten().map(|entry| entry.expect("an entry").path());
     let parts = files.filter(|file| file.to_string_lossy().ends_with(".part.yaml"));
     for text in parts.map(|file| fs::read_to_string(file).expect("a part")).chain([outline]) {
         assert_eq!(text.lines().find(|line| line.chars().count() > 120), None);

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use crate::support::{Capture as _, TestEnv};
+use crate::support::TestEnv;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/language");
 
@@ -56,25 +56,4 @@ fn every_copied_text_is_looked_at() {
     let mut listed: Vec<&str> = TEXTS.to_vec();
     listed.sort_unstable();
     assert_eq!(all, listed);
-}
-
-/// The runbooks of the project that no lab of ours carries out: planned on an example inventory, and without a warning.
-#[test]
-fn the_runbooks_of_etcd_and_postgresql_are_planned() {
-    let plans = [
-        ("etcd/quorum-loss-restore", &[][..], "agree [confirm]", "type `main` to confirm"),
-        ("postgres/failover", &["-p", "primary=db-1"], "follow [steps]", "in batches of 1"),
-    ];
-    for (name, params, step, words) in plans {
-        let book = format!("runbooks/{name}.yaml");
-        let output = TestEnv::in_repository()
-            .command(&["plan", &book, "-i", "tests/fixtures/plans/inventory.yaml"])
-            .args(params)
-            .capture();
-        let said = &output.err;
-        assert!(output.success() && said.is_empty(), "{name}: {said}");
-        let plan = output.out;
-        let (_, from) = plan.split_once(step).unwrap_or_else(|| panic!("{name}: no {step} in {plan}"));
-        assert!(from.lines().nth(1).is_some_and(|line| line.trim() == words), "{name}: {plan}");
-    }
 }

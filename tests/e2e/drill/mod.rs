@@ -4,6 +4,7 @@ mod kits;
 mod outages;
 mod project;
 mod small;
+mod systems;
 mod web;
 
 use std::fs;

@@ -63,13 +63,8 @@ fn kind(text: &Value) -> Option<&'static str> {
 #[test]
 fn every_shipped_text_is_valid() {
     let mut seen = 0;
-    let folders = [
-        "runbooks",
-        "tests/fixtures/language",
-        "tests/fixtures/corpus/runbooks",
-        "tests/fixtures/corpus/folder",
-        "tests/fixtures/plans",
-    ];
+    let folders =
+        ["runbooks", "tests/fixtures/language", "tests/fixtures/corpus/runbooks", "tests/fixtures/corpus/folder"];
     let files = ["inventory.yaml", "ok.yaml"].map(|name| root().join("tests/fixtures/corpus").join(name));
     for path in folders.into_iter().flat_map(yaml).chain(files) {
         let text = read(&path).expect("YAML");
