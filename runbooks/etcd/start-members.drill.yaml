@@ -1,0 +1,46 @@
+drill: etcd/start-members
+title: All three members are down, and one has a new address
+runbook: etcd/start-members
+expect: { outcome: ok, changed: [ start, address ] }
+
+lab: { kit: etcd, hosts: &hosts { "etcd-[1:3]": { groups: [etcd] } } }
+
+setup:
+  - id: data
+    hosts: etcd-1
+    sudo: true
+    run: { command: etcd-admin put drill/old kept, idempotent: true }
+    retry: { attempts: 10 }
+
+faults:
+  - stop: { hosts: etcd, service: etcd }
+  - new_address: { hosts: etcd-3 }
+
+verify:
+  - id: whole
+    hosts: etcd
+    sudo: true
+    wait:
+      within: 2m
+      until:
+        - { command: etcd-admin get drill/old --print-value-only, that: result.value == "kept", timeout: 30s }
+        - command: etcd-admin member list
+          parse: lines
+          timeout: 30s
+          that:
+            - len(result.value) == 3
+            - result.value.any(line => line.contains(concat(host.address, ":2380")) and line.ends_with("false"))
+
+variants:
+  - name: TLS, users and a configuration file
+    lab: { kit: etcd-secure, hosts: *hosts }
+
+  - name: Debian's unit
+    lab: { kit: etcd-debian, systemd: true, hosts: *hosts }
+
+  - name: too few have their data
+    faults:
+      - stop: { hosts: etcd, service: etcd }
+      - wipe_data: { hosts: "etcd-[2:3]", path: /var/lib/etcd/default }
+    expect: { outcome: refused, step: safe, message: etcd/quorum-loss-restore, unchanged: [ etcd-1, etcd-2, etcd-3 ] }
+    verify: []
