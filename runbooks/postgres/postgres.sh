@@ -1,0 +1,585 @@
+# shellcheck shell=sh
+# Finds how PostgreSQL runs on this host, and then does one thing to it. Run it as root: postgres.sh VERB [ARGUMENT...]
+# The verbs are the functions `do_VERB`. CLUSTER, PG_SERVICE and PG_PORT choose among the clusters of the host.
+# primary_conninfo is a secret: it stays in variables and pipes, and only the verb `conninfo` prints it.
+LC_ALL=C PGCONNECT_TIMEOUT=10 PGAPPNAME=refloat
+export LC_ALL PGCONNECT_TIMEOUT PGAPPNAME
+
+fail() { printf '%s\n' "$*" >&2 && exit 1; }
+as_owner() { setpriv --reuid "$user" --regid "$group" --init-groups "$@"; }
+sql() {
+  as_owner timeout "${limit:-30}" "$bin/psql" -XAtqw -v ON_ERROR_STOP=1 -h "$socket" -p "$port" -d postgres "$@"
+}
+ready() { as_owner "$bin/pg_isready" -q -t 10 -h "$socket" -p "$port"; }
+setting() { as_owner "$bin/postgres" -C "$1" -D "${conf%/*}" -c config_file="$conf" 2>/dev/null || :; }
+written() { sed -n "s/^[[:space:]]*$1[[:space:]=]*'\{0,1\}\([^'#]*[^'#[:space:]]\).*/\1/p" "$2" | tail -n 1; }
+control() { printf '%s\n' "$controls" | sed -n "s/^$1: *//p"; }
+number() { echo $((0x${1%/*} * 4294967296 + 0x${1#*/})); }
+addresses() { hostname -I 2>/dev/null | tr -s ' ' '\n' | grep . || :; }
+resolved() { timeout 5 getent ahosts "$1" | awk '!seen[$1]++ { print $1 }'; }
+processes() { grep -lxE "$1" /proc/[0-9]*/comm 2>/dev/null | cut -d/ -f3; }
+start_mode() { [ ! -e "$start_conf" ] || sed 's/#.*//; s/[[:space:]]//g; /^$/d' "$start_conf"; }
+
+# The processes of this cluster. postmaster.pid may be stale, or gone with the data.
+pids() {
+  find /proc/[0-9]*/cwd -maxdepth 0 -lname "$data" 2>/dev/null | cut -d/ -f3 |
+    grep -Fx "$(processes 'postgres|postmaster')" || :
+}
+runs() { [ -n "$(pids)" ]; }
+
+# --- How it runs
+
+# Sets `conf`, `bin` and `unit`, and for a cluster of Debian `start_conf` and `log`.
+locate() {
+  conf='' start_conf='' log='' unit=${PG_SERVICE%.service}
+  case $unit in
+    '' | postgresql | postgresql@*) ;;
+    *)
+      shown=$(systemctl show -p ExecStart -p Environment -- "$unit" | tr ' =' '\n')
+      after() { printf '%s\n' "$shown" | grep -xE -A 1 -e "$1" | grep '^/' | head -n 1; }
+      conf=$(after config_file) folder=$(after '-D|--pgdata|PGDATA') bin=$(after path)
+      conf=${conf:-${folder:+$folder/postgresql.conf}} bin=${bin%/*}
+      [ -n "$conf" ] && [ -x "$bin/pg_ctl" ] || problem="the unit $unit names no programs and folder of PostgreSQL"
+      return
+      ;;
+  esac
+  best=-1
+  for file in /etc/postgresql/*/*/postgresql.conf; do
+    folder=${file%/*} && id=${folder#/etc/postgresql/} && version=${id%/*} name=${id#*/}
+    if [ ! -e "$file" ] || [ ! -x "/usr/lib/postgresql/$version/bin/postgres" ]; then continue; fi
+    case $unit in postgresql@*) [ "$unit" = "postgresql@$version-$name" ] || continue ;; esac
+    score=0
+    [ "$(written port "$file")" != "${PG_PORT:-none}" ] || score=4
+    [ "$name" != "$CLUSTER" ] || score=$((score + 2))
+    ! grep -qsE '^[[:space:]]*auto|was auto' "$folder/start.conf" || score=$((score + 1))
+    [ $score != $best ] || problem="it has several clusters: name one with -p cluster, or set pg_service"
+    [ $score -le $best ] || best=$score conf=$file chosen=$version-$name problem=''
+  done
+  [ -n "$conf" ] || return 0
+  unit=postgresql@$chosen bin=/usr/lib/postgresql/${chosen%%-*}/bin start_conf=${conf%/*}/start.conf
+  log=/var/log/postgresql/postgresql-$chosen.log
+}
+
+# Prints the program that is in charge of PostgreSQL, if that is not its own unit.
+manager() {
+  for pid in $(processes 'patroni|python[0-9.]*'); do
+    ! grep -qszE '^([^ ]*/)?patroni(\.py)?$' "/proc/$pid/cmdline" || { echo Patroni && return; }
+  done
+  ! systemctl -q is-enabled patroni 2>/dev/null || [ ! -s /etc/patroni/config.yml ] || { echo Patroni && return; }
+  [ ! -e "$data/patroni.dynamic.json" ] || { echo "Patroni (it wrote $data/patroni.dynamic.json)" && return; }
+  [ -z "$(processes repmgrd)" ] || { echo repmgrd && return; }
+  ! grep -qsE '^REPMGRD_ENABLED=.?yes' /etc/default/repmgrd || { echo repmgrd && return; }
+  [ -z "$(processes pg_autoctl)" ] || { echo pg_autoctl && return; }
+  [ ! -e "$data/postgresql-auto-failover.conf" ] || { echo pg_autoctl && return; }
+  [ ! -e "$data/recovery.signal" ] || [ -e "$data/standby.signal" ] || { echo "a restore (recovery.signal)" && return; }
+  pid=$(if [ -n "$conf" ]; then pids; else processes 'postgres|postmaster'; fi | head -n 1)
+  [ -n "$pid" ] || return 0
+  case $(grep -E '^0::|name=systemd' "/proc/$pid/cgroup" 2>/dev/null | head -n 1) in
+    */"$unit.service" | */ssh*.service | */cron.service) ;;
+    */pacemaker.service) echo Pacemaker ;;
+    *.service) echo "the unit $(grep -o '[^/]*\.service$' "/proc/$pid/cgroup" | head -n 1) (see pg_service)" ;;
+    *docker* | *libpod* | *kubepods*) [ "$(readlink "/proc/$pid/ns/pid")" = "$(readlink /proc/$$/ns/pid)" ] ||
+      echo "a container" ;;
+  esac
+}
+
+# Sets `user`, `data`, `port` and `socket`. `sound` is empty if PostgreSQL cannot read its settings.
+discover() {
+  problem='' data=/nonexistent
+  locate
+  [ -n "$conf" ] && [ -z "$problem" ] || return 0
+  data=$(written data_directory "$conf" 2>/dev/null) && data=${data:-${conf%/*}}
+  user=$(stat -Lc %U "$data" 2>/dev/null) && [ "$user" != root ] || user=postgres
+  group=$(id -g "$user") HOME=$(getent passwd "$user" | cut -d: -f6)
+  sound=$(setting data_directory) && data=$(readlink -m "${sound:-$data}") auto=$data/postgresql.auto.conf
+  port='' socket=''
+  if runs && [ -s "$data/postmaster.pid" ]; then
+    port=$(sed -n 4p "$data/postmaster.pid") socket=$(sed -n 5p "$data/postmaster.pid")
+  fi
+  port=${port:-$(setting port)} && port=${port:-${PG_PORT:-5432}}
+  socket=${socket:-$(setting unix_socket_directories | cut -d, -f1)} && socket=${socket:-localhost}
+}
+
+# Sets `role` by the files: primary, standby, fenced (it was a primary), blank or damaged.
+classify() {
+  controls=$(as_owner "$bin/pg_controldata" "$data" 2>&1) || controls=WARNING
+  if [ ! -e "$data/base" ] && [ ! -e "$data/global" ]; then
+    role=blank
+  elif [ "${controls#*WARNING}" != "$controls" ] || [ -e "$data.rewinding" ]; then
+    role=damaged
+  elif [ -e "$data/standby.signal" ]; then
+    case $(control 'Database cluster state') in
+      *'archive recovery' | *'in recovery') role=standby ;;
+      *) if [ -e "$data/backup_label" ] || runs; then role=standby; else role=fenced; fi ;;
+    esac
+  elif runs; then
+    role=primary
+  elif [ -e "$data/backup_label" ]; then
+    role=damaged
+  elif [ "$(start_mode)" = disabled ]; then
+    role=fenced
+  else
+    role=primary
+  fi
+  case $(! runs || sql -c 'select pg_is_in_recovery()' 2>/dev/null) in t) role=standby ;; f) role=primary ;; esac
+}
+
+# Sets `timeline`, and where the `last` record, the last `commit` and the `oldest` segment begin. Only the files tell:
+# a standby that was restarted reports less than it has. Segments that wait for reuse have no valid record.
+read_wal() {
+  size=$(control 'Bytes per WAL segment') timeline='' end=''
+  segments=$(find "$data/pg_wal/" -maxdepth 1 -printf '%f\n' | grep -xE '[0-9A-F]{24}' | sort -r)
+  begin() { set -- "${1#????????}" && echo $((0x${1%????????} * 4294967296 + 0x${1#????????} * size)); }
+  for segment in $segments; do
+    [ "${end%????????????????}" = "${segment%????????????????}" ] || end=$segment
+    found=$(as_owner "$bin/pg_waldump" -p "$data/pg_wal" "$segment" "$end" 2>/dev/null | awk '
+      function lsn(line) { return match(line, /lsn: [0-9A-F\/]+/) ? substr(line, RSTART + 5, RLENGTH - 5) : "0/0" }
+      /^rmgr: / { last = $0; if ($2 == "Transaction") commit = $0 }
+      END { if (last != "") print lsn(last), lsn(commit) }')
+    [ -n "$found" ] || continue
+    timeline=$((0x${segment%????????????????})) last=$(number "${found% *}") commit=$(number "${found#* }")
+    [ "$commit" != 0 ] || commit=$(begin "$segment") # at the latest
+    oldest=$(begin "$(echo "$segments" | sort -k 1.9 | head -n 1)")
+    return
+  done
+}
+
+# The last error in the newest log, also that of logging_collector.
+last_error() {
+  folder=$(setting log_directory)
+  case $folder in /*) ;; *) folder=$data/${folder:-log} ;; esac
+  [ "$(setting logging_collector)" = on ] || folder=''
+  file=$(find -L "$log" "${PG_LOG:-}" "$folder" -maxdepth 1 -type f -printf '%T@ %p\n' 2>/dev/null | sort -n |
+    tail -n 1 | cut -d' ' -f2-)
+  as_owner tail -n 30 "$file" 2>/dev/null |
+    grep -vE '^[^F]*FATAL: +(the database system is|terminating|no pg_hba|password auth|role |database ")|password *=' |
+    grep -oE '(FATAL|PANIC): .*|new timeline .* forked off.*' | tail -n 1
+}
+
+# --- primary_conninfo, as lines of KEY=VALUE
+
+pairs() {
+  INFO=$1 awk '
+    function hex(s, at) { return index("0123456789abcdef", tolower(substr(s, at, 1))) - 1 }
+    function decoded(s, out) {
+      for (out = ""; match(s, /%../); s = substr(s, RSTART + 3))
+        out = out substr(s, 1, RSTART - 1) sprintf("%c", 16 * hex(s, RSTART + 1) + hex(s, RSTART + 2))
+      return out s
+    }
+    BEGIN {
+      s = ENVIRON["INFO"]
+      if (sub(/^postgres(ql)?:\/\//, "", s)) {
+        if (match(s, /^[^@\/]*@/)) {
+          who = substr(s, 1, RLENGTH - 1); s = substr(s, RLENGTH + 1); at = index(who ":", ":")
+          print "user=" decoded(substr(who, 1, at - 1))
+          if (at < length(who)) print "password=" decoded(substr(who, at + 1))
+        }
+        options = index(s, "?") ? split(substr(s, index(s, "?") + 1), option, "&") : 0
+        sub(/[\/?].*/, "", s)
+        for (i = 1; i <= split(s, place, ","); i++) {
+          at = match(place[i], /:[0-9]+$/) ? RSTART : length(place[i]) + 1
+          hosts = hosts "," substr(place[i], 1, at - 1); ports = ports "," substr(place[i], at + 1)
+        }
+        gsub(/\[|\]/, "", hosts)
+        print "host=" substr(hosts, 2); print "port=" substr(ports, 2)
+        for (i = 1; i <= options; i++) print decoded(option[i])
+      } else while (match(s, /^[ \t]*[a-z_]+[ \t]*=[ \t]*/)) {
+        pair = substr(s, 1, RLENGTH); s = substr(s, RLENGTH + 1); gsub(/[ \t]/, "", pair)
+        quoted = substr(s, 1, 1) == "\047"
+        for (i = 1 + quoted; (c = substr(s, i, 1)) != "" && (quoted ? c != "\047" : c !~ /[ \t]/); i++)
+          pair = pair (c == "\\" ? substr(s, ++i, 1) : c)
+        print pair; s = substr(s, i + 1)
+      }
+    }'
+}
+joined() { sed -E "s/[\\\\']/\\\\&/g; /[[:space:]\\\\]|^[a-z_]+=\$/ s/=(.*)/='\1'/" | paste -s -d ' ' -; }
+key() { printf '%s\n' "$info" | sed -n "s/^$1=//p" | tail -n 1; }
+without() { printf '%s\n' "$info" | grep -vE "^($1)=|^\$" || :; }
+upstream() { hosts=$(key hostaddr) && echo "${hosts:-$(key host)}" | tr , '\n'; }
+listens() { as_owner "$bin/pg_isready" -q -t 3 -h "$1" -p "$2" -U "$(key user)" -d replication=true || [ $? = 1 ]; }
+
+# Runs a client with `info`, and with the password in its environment. Arguments: program, option, more of conninfo.
+client() (
+  program=$1 target="$2=$(without 'password|sslpassword' | joined) $3" PGPASSWORD=$(key password)
+  export PGPASSWORD
+  shift 3
+  as_owner "$bin/$program" "$target" "$@"
+)
+
+# The names of the primary that this host can use, best first: the one that it has, then those most like that.
+ways() {
+  own=$(addresses) old=$(upstream | head -n 1)
+  for way in $(upstream) $PRIMARY; do
+    for address in $(resolved "$way"); do
+      ! echo "$own" | grep -qFx "$address" || continue
+      case " $PRIMARY " in *" $address "*) ;; *) [ "$way" = "$PRIMARY" ] || continue ;; esac
+      echo "$way" && break
+    done
+  done | OLD=$old awk '
+    function numeric(name) { return name ~ /^[0-9.]+$|:/ }
+    !seen[$0]++ {
+      for (same = 0; same < length($0) && substr($0, 1, same + 1) == substr(ENVIRON["OLD"], 1, same + 1);) same++
+      print same + 100 * (numeric($0) == numeric(ENVIRON["OLD"] == "" ? "0" : ENVIRON["OLD"])), NR, $0
+    }' | sort -k 1,1nr -k 2,2n | cut -d' ' -f3
+}
+
+# Sets `info` to this host's primary_conninfo with the host and port of the primary, whose names are in PRIMARY. A host
+# that has none takes DONOR. Sets `address`, `reaches`, and `refusal` if it cannot log in.
+route() {
+  info=$(pairs "$(setting primary_conninfo)")
+  if [ -z "$info" ]; then
+    info=$(pairs "${DONOR:-user=${REPL_USER:-postgres}}")
+    info=$(without application_name && echo "application_name=${STANDBY_NAME:-}")
+  fi
+  [ -z "${REPL_PASSWORD:-}" ] || info=$(without password && printf 'password=%s\n' "$REPL_PASSWORD")
+  before=$info all=$(ways) reaches=false
+  address=$(echo "$all" | head -n 1) && address=${address:-${PRIMARY%% *}}
+  refusal="nothing answers at $address, port $PRIMARY_PORT"
+  aim() { info=$before && info=$(without 'host|hostaddr|port' && printf 'host=%s\nport=%s\n' "$1" "$PRIMARY_PORT"); }
+  for way in $all; do
+    listens "$way" "$PRIMARY_PORT" || continue
+    aim "$way"
+    if said=$(client psql --dbname 'dbname=replication replication=true' -XAtw -c IDENTIFY_SYSTEM 2>&1); then
+      address=$way reaches=true refusal=''
+      # a list of hosts that has the primary finds it by itself
+      info=$before
+      { [ -n "$(key target_session_attrs)" ] && upstream | grep -qFx "$way"; } || aim "$way"
+      return
+    fi
+    $reaches || address=$way reaches=true refusal=$(echo "$said" | sed -n '1s/^psql: error: //p')
+  done
+  aim "$address"
+}
+
+# Prints the login with which pg_rewind may read the primary's files, if there is one.
+rewinder() {
+  for login in dbname=postgres 'dbname=postgres user=postgres'; do
+    may=$(client psql --dbname "$login" -XAtw 2>/dev/null \
+      -c "select has_function_privilege('pg_ls_dir(text, bool, bool)', 'execute')") || :
+    [ "$may" != t ] || { echo "$login" && return; }
+    info=$(without password)
+  done
+}
+
+# --- Changes
+
+# Sets NAME to VALUE in postgresql.auto.conf, or takes it out. Unlike ALTER SYSTEM, it works on a stopped server.
+put() {
+  text=$(
+    as_owner grep -sviE "^[[:space:]]*$1[[:space:]=]" "$auto" || :
+    [ $# = 1 ] || printf "%s = '%s'\n" "$1" "$(printf '%s\n' "$2" | sed "s/[\\\\']/&&/g")"
+  )
+  # shellcheck disable=SC2016 # they are that shell's own
+  printf '%s\n' "$text" | as_owner sh -c 'umask 077; text=$(cat)
+    if printf "%s\n" "$text" 2>/dev/null >"$1.new"; then
+      [ ! -e "$1" ] || chmod --reference="$1" "$1.new"
+      sync "$1.new" && mv "$1.new" "$1"
+    else # a full disk still has the block of the old file
+      rm -f "$1.new"
+      printf "%s\n" "$text" 1<>"$1" && truncate -s $((${#text} + 1)) "$1"
+    fi' put "$auto"
+}
+reload() { ! runs || as_owner "$bin/pg_ctl" -s -D "$data" reload; }
+signal() { as_owner touch "$data/standby.signal" && sync "$data"; }
+edit_start_conf() {
+  text=$(sed -E "$1" "$start_conf" 2>/dev/null) || text=$(echo auto | sed -E "$1")
+  printf '%s\n' "$text" | dd of="$start_conf" oflag=nofollow conv=fsync status=none
+}
+
+# Makes an empty folder beside FOLDER, and prints its name.
+beside() {
+  made=$1.before-$RUN
+  while [ -e "$made" ]; do made=$made+; done
+  install -d -m 700 -o "$user" -g "$group" "$made" && echo "$made"
+}
+# What is in a folder moves, since the folder may be a mount point.
+move_all() { find "$1/" -mindepth 1 -maxdepth 1 -exec mv -t "$2" {} +; }
+copy_settings() {
+  as_owner find "$1/" -mindepth 1 -maxdepth 1 \( -name '*.conf' -o -name conf.d -o -name '*.crt' -o -name '*.key' \
+    -o -name '*.pem' \) -exec cp -a --remove-destination -t "$2" {} +
+}
+# The primary's settings came with its files. This host gets its own back from FOLDER.
+own_settings() {
+  for name in primary_conninfo primary_slot_name recovery_min_apply_delay; do put $name; done
+  [ -z "$sound" ] || copy_settings "$1" "$data"
+}
+
+# --- Verbs that read
+
+# JSON, without what is false or empty. postgres/read says what the fields mean.
+quoted() { printf '%s\n' "$1" | tr -cd '\n -~' | sed 's/[\\"]/\\&/g; /^$/d; s/.*/"&"/' | paste -s -d , -; }
+text() { [ -z "$2" ] || printf '"%s": %s, ' "$1" "$(quoted "$2")"; }
+list() { [ -z "$2" ] || printf '"%s": [%s], ' "$1" "$(quoted "$2")"; }
+plain() { [ -z "$2" ] || printf '"%s": %s, ' "$1" "$2"; }
+flag() { if (shift && "$@") >/dev/null 2>&1; then plain "$1" true; fi; }
+
+do_read() {
+  role=absent
+  printf '{ '
+  text manager "$(manager)"
+  list addresses "$(addresses && hostname && { timeout 5 hostname -f 2>/dev/null || :; })"
+  if [ -n "$conf" ] && [ -z "$problem" ]; then
+    classify
+    [ "$role" = blank ] || [ "$role" = damaged ] || read_copy
+    read_server
+  elif [ -z "$problem" ] && [ -n "$(processes 'postgres|postmaster')" ]; then
+    problem="PostgreSQL runs, but as no cluster in /etc/postgresql: set pg_service to its unit"
+  fi
+  text problem "$problem"
+  printf '"role": "%s" }\n' $role
+}
+
+read_copy() {
+  read_wal
+  if [ -z "$timeline" ]; then
+    if runs; then problem="pg_waldump cannot read its WAL"; else role=damaged; fi
+    return
+  fi
+  [ -n "$sound" ] || problem="PostgreSQL cannot read its settings: $(as_owner "$bin/postgres" -C port -D "${conf%/*}" \
+    -c config_file="$conf" 2>&1 | grep -oE '(in file|configuration file) "[^"]*"( line [0-9]+)?' | head -n 1)"
+  text system "$(control 'Database system identifier')"
+  plain timeline $timeline && plain last_record "$last" && plain last_commit "$commit" && plain oldest "$oldest"
+  plain forks "[$(grep -s '^[0-9]' "$data/pg_wal/$(printf %08X $timeline).history" | while read -r parent at _; do
+    echo "{ \"timeline\": $parent, \"at\": $(number "$at") }"
+  done | paste -s -d , -)]"
+  flag rewindable [ "$(control 'wal_log_hints setting')$(control 'Data page checksum version')" != off0 ]
+}
+
+read_server() {
+  text unit "$unit" && text user "$user" && text data "$data" && plain port "$port"
+  flag running runs
+  flag disabled [ "$(start_mode)" = disabled ]
+  free=$(df -Pk "$data" "$data/pg_wal/" 2>/dev/null | awk 'NR > 1 { print $4 }' | sort -n | head -n 1)
+  flag disk_full [ "${free:-16384}" -lt 16384 ]
+
+  info=$(pairs "$(setting primary_conninfo)")
+  name=$(key application_name) && name=${name:-$(setting cluster_name)}
+  [ -z "$info" ] || text standby_name "$(echo "${name:-walreceiver}" | tr '[:upper:]' '[:lower:]')"
+  text slot "$(setting primary_slot_name)"
+  if [ "$role" != primary ]; then
+    plain apply_delay "$(setting recovery_min_apply_delay)"
+    flag has_archive [ -n "$(setting restore_command)" ]
+    list upstream "$(for host in $(upstream); do echo "$host" && resolved "$host"; done | uniq)"
+    [ -z "$(upstream)" ] || flag upstream_answers listens "$(upstream | paste -s -d , -)" "$(key port)"
+  fi
+
+  names=$(setting synchronous_standby_names)
+  [ -n "$names" ] || { names=$(setting refloat.synchronous_standby_names) && flag released [ -n "$names" ]; }
+  if [ -n "$names" ]; then
+    needed=$(echo "$names" | sed -nE 's/^[^("0-9]*([0-9]+) *\(.*/\1/p') && plain needed "${needed:-1}"
+    list sync_names "$(echo "$names" | sed -E 's/^[^("]*\((.*)\) *$/\1/' | tr ',[:upper:]' '\n[:lower:]' |
+      sed -E 's/^ *"?//; s/"? *$//')"
+  fi
+
+  if ! runs; then
+    flag crashed [ "$(systemctl show -p Result --value -- "$unit")" = protocol ]
+    text why "$(last_error)"
+  elif live=$(
+    sql 2>&1 <<'SQL'
+select trim(jsonb_build_object('answers', true,
+  'streaming', exists (select from pg_stat_wal_receiver where status = 'streaming'),
+  'holds_back', exists (select from pg_stat_activity where wait_event = 'RecoveryApplyDelay'),
+  'paused', case when pg_is_in_recovery() then pg_is_wal_replay_paused() end,
+  'senders', array(select lower(application_name) from pg_stat_replication where state in ('streaming', 'catchup')),
+  'commits_wait', exists (select from pg_stat_activity where wait_event = 'SyncRep' and now() - query_start > '5s'),
+  'local_commits', current_setting('synchronous_commit') in ('local', 'off'),
+  'read_only', current_setting('default_transaction_read_only')::bool,
+  'slots_in_use', exists (select from pg_replication_slots where slot_type = 'physical' and not temporary),
+  'idle_slots', array(select slot_name from pg_replication_slots where slot_type = 'physical' and not active),
+  'repl_user', (select rolname from pg_roles where rolreplication and rolcanlogin order by rolsuper, oid limit 1)
+)::text, '{}')
+SQL
+  ); then
+    printf '%s, ' "$(echo "$live" | tail -n 1)"
+    case $role:$live in standby:*'"streaming": false'*) text why "$(last_error)" ;; esac
+  else
+    flag denied ready
+    text why "$(echo "$live" | sed -n '1s/.*failed: //p')"
+  fi
+}
+
+# Whether it runs as a primary.
+do_leads() { if [ -n "$conf" ] && runs && classify && [ "$role" = primary ]; then echo true; else echo false; fi; }
+
+# Whether and how this host gets to the primary.
+do_route() {
+  route
+  printf '{ '
+  text refusal "$refusal"
+  [ -n "$refusal" ] || flag may_rewind [ -n "$(rewinder)" ]
+  printf '"address": "%s", "reaches": %s }\n' "$address" $reaches
+}
+
+do_conninfo() { setting primary_conninfo; }
+do_size() { limit=300 && sql -c 'select sum(pg_database_size(oid))::bigint from pg_database'; }
+
+# --- Verbs that change
+
+# Keeps it from starting as a primary, also at a boot, and stops it. Disabling Debian's units would not do that.
+do_fence() {
+  [ ! -d "$data/global" ] || signal
+  if [ -n "$start_conf" ]; then
+    [ "$(start_mode)" = disabled ] ||
+      edit_start_conf 's/^[[:space:]]*(auto|manual)[^#]*/disabled # fenced by refloat, was \1/'
+    [ "$(start_mode)" = disabled ] || fail "cannot write \`disabled\` into $start_conf"
+  else
+    systemctl -q disable -- "$unit"
+  fi
+  timeout 30 systemctl stop -- "$unit" || :
+  for mode in fast immediate; do ! runs || as_owner "$bin/pg_ctl" -s -D "$data" -m $mode -t 30 stop || :; done
+  ! runs || fail "PostgreSQL does not stop: end the processes $(pids | paste -s -)"
+}
+
+# Ends the fence. The server can then start, as a standby.
+do_unfence() {
+  signal
+  if [ -z "$start_conf" ]; then
+    systemctl -q enable -- "$unit"
+  elif [ "$(start_mode)" = disabled ]; then
+    edit_start_conf 's/^disabled # fenced by refloat, was //; s/^[[:space:]]*disabled/auto/'
+    systemctl daemon-reload
+  fi
+}
+
+# Makes those of SLOTS that are missing, or whose WAL is gone.
+do_slots() {
+  for slot in $1; do
+    sql -v slot="$slot" >/dev/null <<'SQL'
+select pg_drop_replication_slot(slot_name) from pg_replication_slots
+  where slot_name = :'slot' and slot_type = 'physical' and not active and wal_status = 'lost';
+select pg_create_physical_replication_slot(:'slot', true)
+  where not exists (select from pg_replication_slots where slot_name = :'slot');
+SQL
+  done
+}
+
+await_start() {
+  until ready; do
+    runs || fail "PostgreSQL does not run. $(last_error)"
+    sleep 1
+  done
+}
+
+# Argument: the slots of the other standbys. They come first, so that no checkpoint removes WAL that these need.
+do_promote() {
+  [ "$(setting hot_standby)" = off ] || { await_start && do_slots "$1"; }
+  as_owner "$bin/pg_ctl" -s -D "$data" -t 86400 promote
+  await_start
+  do_slots "$1"
+}
+
+# Points this standby at the primary, and prints what `route` does. Argument: the slot for one that has none.
+do_follow() {
+  do_route
+  classify
+  if [ "$role" = fenced ] && [ -n "$(ls "$data/pg_replslot")" ]; then # nobody reads them, so they would fill the disk
+    move_all "$data/pg_replslot" "$(beside "$data")"
+  fi
+  [ "$(pairs "$(setting primary_conninfo)" | sort)" = "$(printf '%s\n' "$info" | sort)" ] ||
+    put primary_conninfo "$(printf '%s\n' "$info" | joined)"
+  [ -z "${1:-}" ] || [ -n "$(setting primary_slot_name)" ] || put primary_slot_name "$1"
+  reload
+}
+
+# Waits until it streams and has replayed the record at POSITION, for as long as it makes progress. A delayed standby
+# connects only when it has replayed what it has.
+do_catch_up() {
+  seen='' idle=0
+  while runs && [ $((idle += 1)) -le 60 ]; do
+    now=$(sql -v position="$1" 2>/dev/null <<'SQL'
+select case when exists (select from pg_stat_activity where wait_event = 'RecoveryApplyDelay')
+  or exists (select from pg_stat_wal_receiver where status = 'streaming')
+  and pg_last_wal_replay_lsn() - '0/0' > :position then 'follows' else pg_last_wal_replay_lsn()::text end
+SQL
+    ) || now=$(pids | sed 's|.*|/proc/&/cmdline|' | xargs grep -ahos 'recovering [0-9A-F]*') || :
+    [ "$now" != follows ] || return 0
+    [ "$now" = "$seen" ] || seen=$now idle=0
+    sleep 1
+  done
+  fail "It does not follow the primary: see postgres/rejoin, if need be with new_copy=true. $(last_error)"
+}
+
+# Commits a row and reads it back. The client has the time limit, since a commit that waits for a standby has none.
+do_commit() {
+  await_start
+  limit=$1
+  said=$(sql -c "create temporary table refloat as select 'committed'" -c 'table refloat') || [ $? != 124 ] ||
+    fail "A commit waits for a synchronous standby. Bring one back, or run postgres/synchronous."
+  [ "$said" = committed ] || fail "The primary takes no writes."
+}
+
+do_checkpoint() { limit=3600 && sql -c checkpoint; }
+
+# Prints whether it worked. Argument: `true` to keep a copy of all data, since pg_rewind overwrites it.
+do_rewind() {
+  route
+  login=$(rewinder) kept=$(beside "$data")
+  if [ "$1" = true ]; then as_owner cp -aL --reflink=auto "$data/." "$kept"; else copy_settings "$data" "$kept"; fi
+  case $login in *user=*) info=$(without password) ;; esac
+  touch "$data.rewinding" && sync "$data.rewinding"
+  classify
+  case $(control 'Database cluster state') in
+    'shut down'*) ;;
+    *) # pg_rewind would finish the crash recovery too, but let it remove the WAL that it needs
+      rm -f "$data/standby.signal"
+      as_owner "$bin/postgres" --single -D "$data" -c config_file="$conf" -c wal_keep_size=1TB template1 >&2 || :
+      ;;
+  esac
+  if client pg_rewind --source-server "$login" -D "$data" --no-ensure-shutdown >&2 && [ -e "$data/backup_label" ]; then
+    own_settings "$kept"
+    signal
+    rm "$data.rewinding"
+    echo true
+  else
+    [ -z "$sound" ] || copy_settings "$kept" "$data"
+    echo false
+  fi
+}
+
+# Sets the data aside, with WAL and tablespaces that lie elsewhere, and copies the primary's.
+do_copy() {
+  route
+  [ -z "$refusal" ] || fail "$refusal"
+  [ -d "$data" ] || install -d -o "$user" -g "$group" "$data"
+  chown "$user:$group" "$data" && chmod u=rwx,g-w,o= "$data"
+  kept=$(beside "$data")
+  set --
+  for link in "$data/pg_wal" "$data"/pg_tblspc/*; do
+    if [ ! -L "$link" ] || [ ! -d "$link" ]; then continue; fi
+    folder=$(readlink -f "$link") && moved=$(beside "$folder")
+    move_all "$folder" "$moved"
+    ln -sfn "$moved" "$link"
+    [ "$link" != "$data/pg_wal" ] || set -- --waldir "$folder"
+  done
+  move_all "$data" "$kept"
+  if ! client pg_basebackup --dbname '' -D "$data" -w -c fast "$@"; then
+    [ -z "$sound" ] || copy_settings "$kept" "$data"
+    fail "The copy failed. The old data is in $kept."
+  fi
+  own_settings "$kept"
+  signal
+  rm -f "$data.rewinding"
+  rmdir --ignore-fail-on-non-empty "$kept"
+}
+
+# Lets commits go on without standbys, and keeps the setting for `require`.
+do_release() {
+  names=$(setting synchronous_standby_names)
+  [ -z "$names" ] || { put refloat.synchronous_standby_names "$names" && put synchronous_standby_names ''; }
+  reload
+}
+
+do_require() {
+  names=$(setting refloat.synchronous_standby_names)
+  [ -n "$names" ] || return 0
+  put synchronous_standby_names
+  [ "$(setting synchronous_standby_names)" = "$names" ] || put synchronous_standby_names "$names"
+  put refloat.synchronous_standby_names
+  reload
+}
+
+verb=$1
+shift
+discover
+[ "$verb" = read ] || [ -z "$problem" ] || fail "$problem"
+"do_$verb" "$@"
