@@ -95,10 +95,14 @@ steps:
         from: in_line
         where:
           - outputs.head.server.running and outputs.server.upstream_answers
-          - >-
-            outputs.server.streaming and outputs.fork.same_timeline
-            and (not outputs.fork.to_head or outputs.server.standby_name in outputs.head.server.senders)
-            or outputs.server.holds_back and (outputs.fork.to_head or outputs.fork.to_standby)
+          - outputs.server.streaming and outputs.fork.same_timeline
+          - not outputs.fork.to_head or outputs.server.standby_name in outputs.head.server.senders
+        at_least: 0
+      holding:                 # a delayed standby connects only when it has applied what it has
+        from: "in_line:!following"
+        where:
+          - outputs.server.holds_back and outputs.server.upstream_answers
+          - outputs.fork.to_head or outputs.fork.to_standby
         at_least: 0
 
   - id: sync

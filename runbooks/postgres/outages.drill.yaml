@@ -12,7 +12,12 @@ random:
     three: { weight: 2, lab: *three }
     synchronous: { weight: 3, lab: { kit: postgres-synchronous, systemd: true, hosts: *three-hosts } }
     secure: { weight: 2, lab: { kit: postgres-secure, systemd: true, hosts: *three-hosts } }
-    delayed: { weight: 1, lab: { kit: postgres-delayed, systemd: true, hosts: *three-hosts } }
+    delayed:
+      weight: 1
+      lab:
+        kit: postgres-delayed
+        systemd: true
+        hosts: { "postgres-[1:3]": { groups: [ postgres ], vars: { delay: 30s } } }
 
   service: postgresql
   process: postgres
@@ -28,7 +33,7 @@ random:
     damage_data: { weight: 2, causes: [ no_data, crash ], path: /var/lib/postgresql/15/main/global }
     fill_disk: { weight: 1, causes: [ disk_full ] }
     new_address: { weight: 2 }
-  wait_on: [ no_answer, commits_wait ]
+  wait_on: [ no_answer, commits_wait, delayed ]
 
   commands:
     setup: |                   # a client of a standby goes on to the server that this standby follows

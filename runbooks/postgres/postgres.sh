@@ -208,11 +208,11 @@ client() (
 
 # The names of the primary that this host can use, best first: the one that it has, then those most like that.
 ways() {
-  own=$(addresses) old=$(upstream | head -n 1)
+  own="127.0.0.1 127.0.1.1 ::1 $(addresses | paste -s -d ' ' -)" old=$(upstream | head -n 1)
   for way in $(upstream) $PRIMARY; do
     for address in $(resolved "$way"); do
-      ! echo "$own" | grep -qFx "$address" || continue
-      case " $PRIMARY " in *" $address "*) ;; *) [ "$way" = "$PRIMARY" ] || continue ;; esac
+      case " $own " in *" $address "*) [ "$port" != "$PRIMARY_PORT" ] || continue ;; esac
+      case " $PRIMARY " in *" $address "*) ;; " $way "*) ;; *) continue ;; esac
       echo "$way" && break
     done
   done | OLD=$old awk '
@@ -347,7 +347,10 @@ read_copy() {
 
 read_server() {
   text unit "$unit" && text user "$user" && text data "$data" && plain port "$port"
-  flag running runs
+  # a primary that stops waits a minute for a standby that is cut off
+  state=$(systemctl show -p ActiveState -p Result -- "$unit" 2>/dev/null | paste -s -) running=false
+  case $state in *=deactivating*) ;; *) ! runs || running=true ;; esac
+  flag running $running
   flag disabled [ "$(start_mode)" = disabled ]
   free=$(df -Pk "$data" "$data/pg_wal/" 2>/dev/null | awk 'NR > 1 { print $4 }' | sort -n | head -n 1)
   flag disk_full [ "${free:-16384}" -lt 16384 ]
@@ -371,8 +374,8 @@ read_server() {
       sed -E 's/^ *"?//; s/"? *$//')"
   fi
 
-  if ! runs; then
-    flag crashed [ "$(systemctl show -p Result --value -- "$unit")" = protocol ]
+  if ! $running; then
+    case $state in *Result=protocol*) plain crashed true ;; esac
     text why "$(last_error)"
   elif live=$(
     sql 2>&1 <<'SQL'

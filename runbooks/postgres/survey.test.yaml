@@ -23,7 +23,7 @@ cases:
   - name: all follow the primary
     expect: { outcome: ok, outputs: { state: healthy, primary: db-1, to_start: [], promote: null } }
 
-  - name: a delayed standby need not stream while it waits
+  - name: a delayed standby does not stream yet, and needs only time
     world:
       db-3:
         commands:
@@ -32,7 +32,7 @@ cases:
               { "role": "standby", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 900,
               "standby_name": "s", "upstream": ["db-1"], "running": true, "answers": true, "upstream_answers": true,
               "holds_back": true }
-    expect: { outcome: ok, outputs: { state: healthy } }
+    expect: { outcome: ok, outputs: { state: degraded, to_point: null, causes: { delayed: "db-3 *" } } }
 
   - name: a standby says that it streams, and its link is cut
     world:

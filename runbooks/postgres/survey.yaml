@@ -22,7 +22,7 @@ steps:
       absent: { from: "up:!managed:!unread:!installed", at_least: 0 }
       paused: { from: standbys, where: outputs.server.paused, at_least: 0 }
       crashed: { from: "resting:sleepers:!full", where: outputs.server.crashed, at_least: 0 }
-      out: { from: "installed:!head:!following:!foreign", where: not empty(targets.live), at_least: 0 }
+      out: { from: "installed:!head:!following:!holding:!foreign", where: not empty(targets.live), at_least: 0 }
 
   - id: route
     title: Do the servers that do not follow get to the primary?
@@ -147,6 +147,9 @@ steps:
       released: >-
         {{#if outputs.way.released and outputs.sync.short}}Commits do not wait for a standby until
         {{outputs.head.server.needed}} of {{join(outputs.head.server.sync_names)}} stream again.{{/if}}
+      delayed: >-
+        {{#if not empty(targets.holding)}}{{targets.holding}} receives no WAL until it has applied what it holds back.
+        That takes at most its recovery_min_apply_delay.{{/if}}
       read_only: "{{#if outputs.way.read_only}}default_transaction_read_only is on at {{targets.head}}.{{/if}}"
       paused: >-
         {{#if not empty(targets.paused)}}Replay is paused on {{targets.paused}}. pg_wal_replay_resume() lets it go
