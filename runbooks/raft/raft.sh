@@ -2,7 +2,9 @@
 # What the server on this host knows of Raft, as one JSON object: the term and index of its last entry, its leader, and the
 # servers of its configuration. RAFT_STATS is a command that prints the Raft library's figures as `name = value` lines, as
 # `consul info` does also without a leader. Without one, or if it fails, they are read from raft.db and the snapshots in
-# RAFT_DIR, and `from` is "disk". The object is empty if neither tells.
+# RAFT_DIR, and `from` is "disk". The object is empty if neither tells. RAFT_STATE is the BoltDB file that takes the place
+# of snapshots, as vault.db does; `since` is then the index of the configuration, and 1 after a peers.json. A disk
+# does not know the leader, so RAFT_LEADER may name it.
 LC_ALL=C
 export LC_ALL
 info=
@@ -29,8 +31,10 @@ case $info in *last_log_index*)
   ;;
 esac
 
-# Beside a write-ahead log, a raft.db is left over from before. A peers.json replaces the configuration at the next start.
-if [ ! -s "${RAFT_DIR:-/nowhere}/raft.db" ] || [ -e "$RAFT_DIR/wal" ] || [ -e "$RAFT_DIR/peers.json" ]; then
+# Beside a write-ahead log, a raft.db is left over from before. A peers.json replaces the configuration at the next start;
+# with RAFT_STATE only when the server is unsealed, which may be much later.
+if [ ! -s "${RAFT_DIR:-/nowhere}/raft.db" ] || [ -e "$RAFT_DIR/wal" ] ||
+  { [ -e "$RAFT_DIR/peers.json" ] && [ -z "${RAFT_STATE-}" ]; }; then
   echo '{}'
   exit
 fi
@@ -39,11 +43,22 @@ fi
 for meta in "$RAFT_DIR"/snapshots/*[0-9]/meta.json; do
   [ ! -f "$meta" ] || { tr -d ' \t\n' <"$meta" && echo; }
 done | awk '
-function give_up() { print "{}"; exit }
+function say() {
+  printf "{ \"from\": \"disk\", \"term\": %.0f, \"index\": %.0f, \"leader\": \"%s\", ", term, last, ENVIRON["RAFT_LEADER"]
+  if (ENVIRON["RAFT_STATE"] != "") printf "\"since\": %.0f, ", since
+  printf "\"servers\": [%s] }\n", servers
+  exit
+}
+# A busy server never holds still. If it applies entries meanwhile, it has a leader, and its state says enough.
+function give_up(   before) {
+  if ((before = applied)) { applied = 0; state(); if (applied > before) say() }
+  print "{}"
+  exit
+}
 function byte(at,   command, text) {
   if (chunk != int(at / 4096) + 1) {
     chunk = int(at / 4096) + 1
-    command = sprintf("od -A n -v -t u1 -j %.0f -N 4096 \"$RAFT_DIR/raft.db\" 2>/dev/null", (chunk - 1) * 4096)
+    command = sprintf("od -A n -v -t u1 -j %.0f -N 4096 \"%s\" 2>/dev/null", (chunk - 1) * 4096, file)
     command | getline text
     close(command)
     if (split(text, bytes, " ") != 4096) give_up()
@@ -91,7 +106,7 @@ function entry(at) {
   if (field["Index"] <= snapshot) { done = 1; return }
   if (field["Index"] > last) { last = field["Index"]; term = field["Term"] }
   if (field["Type"] != 5) return
-  cursor = field["Data"]
+  cursor = field["Data"]; since = field["Index"]
   unpack()
   servers = field["Servers"]; done = 1
 }
@@ -110,6 +125,38 @@ function meta() {
   if (little(16, 4) != 3977042669 || little((size = little(24, 4)) + 16, 4) != 3977042669) give_up()
   return little(size + 64, 8) > little(64, 8) ? size : 0
 }
+# Where the value of a key begins in a leaf, and in `end` where it ends; 0 if there is none.
+function value(leaf, key,   i, element) {
+  for (i = little(leaf + 10, 2); i--;) {
+    element = leaf + 16 + 16 * i
+    cursor = element + little(element + 4, 4)
+    if (string(little(element + 8, 4)) == key) { end = cursor + little(element + 12, 4); return cursor }
+  }
+  return 0
+}
+function bucket(name,   at) {
+  if (!(at = value(page(little(meta() + 32, 8)), name))) give_up()
+  return little(at, 8) ? page(little(at, 8)) : at + 16   # a small bucket is stored in its parent
+}
+function varint(   sum, unit, b) { for (unit = 1; (b = byte(cursor++)) > 127; unit *= 128) sum += (b - 128) * unit; return sum + b * unit }
+# The last entry that was applied, and its configuration. Both are Protocol Buffers, which leave out a 0.
+function state(   leaf, tag, n, stop, suffrage, id, address) {
+  file = "$RAFT_STATE"; leaf = bucket("config"); servers = ""
+  if (value(leaf, "latest_indexes"))
+    while (cursor < end) if (byte(cursor++) == 8) term = varint(); else last = snapshot = varint()
+  if (value(leaf, "latest_config"))
+    while (cursor < end) {
+      tag = byte(cursor++); n = varint()
+      if (tag == 8) { since = n; continue }
+      suffrage = 0
+      for (stop = cursor + n; cursor < stop;) {
+        tag = byte(cursor++); n = varint()
+        if (tag == 8) suffrage = n; else if (tag == 18) id = string(n); else address = string(n)
+      }
+      servers = servers (servers == "" ? "" : ", ") server(suffrage, id, address)
+    }
+  applied = snapshot
+}
 function member(text, name) { return match(text, "\"" name "\":\"?[^\",}]*") ? substr(text, RSTART + length(name) + 3, RLENGTH - length(name) - 3) : "" }
 function unquoted(text) { return substr(text, 2) }
 member($0, "Term") + 0 > term || (member($0, "Term") + 0 == term && member($0, "Index") + 0 > snapshot) {
@@ -120,16 +167,11 @@ END {
   n = split(newest, part, /[{]"Suffrage":/)
   for (i = 2; i <= n; i++)
     servers = servers (i > 2 ? ", " : "") server(part[i] + 0, unquoted(member(part[i], "ID")), unquoted(member(part[i], "Address")))
-  transaction = little((at = meta()) + 64, 8)
-  root = page(little(at + 32, 8))
-  for (i = little(root + 10, 2); i-- && !logs;) {
-    cursor = root + 16 + 16 * i
-    cursor += little(cursor + 4, 4)
-    if (string(4) == "logs") logs = cursor
-  }
-  if (!logs) give_up()
-  walk(little(logs, 8) ? page(little(logs, 8)) : logs + 16, 0)   # a small bucket is stored in its parent
+  if (ENVIRON["RAFT_STATE"] != "") state()
+  file = "$RAFT_DIR/raft.db"
+  transaction = little(meta() + 64, 8)
+  walk(bucket("logs"), 0)
   if (little(meta() + 64, 8) != transaction) give_up()            # the server wrote meanwhile
   if (servers ~ /"id": "[^"]*:/) servers = ""                     # Raft protocol 2 logs its changes in another form
-  printf "{ \"from\": \"disk\", \"term\": %.0f, \"index\": %.0f, \"leader\": \"\", \"servers\": [%s] }\n", term, last, servers
+  say()
 }'
