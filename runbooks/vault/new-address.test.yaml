@@ -1,0 +1,64 @@
+test: vault/new-address
+inventory:
+  "vault-[1:3]": { groups: [vault_servers], address: "10.0.0.{{n}}" }
+params: { servers: vault-1 }
+answers: { holders: "yes", agree: "yes", key: one-key }
+
+world:
+  vault_servers:
+    services: { vault: running }
+    files: { /data/vault.db: x, /data/raft/raft.db: x }
+    http:
+      https://127.0.0.1:8200/v1/sys/seal-status:
+        json: { type: shamir, initialized: true, sealed: false, t: 3, progress: 0 }
+      https://127.0.0.1:8200/v1/sys/leader: { json: { is_self: true, leader_address: v1, raft_committed_index: 50 } }
+      https://127.0.0.1:8200/v1/sys/health: { status: 429 }
+      https://127.0.0.1:8200/v1/sys/unseal: { json: { progress: 0 } }
+      https://127.0.0.1:8200/v1/sys/internal/ui/mounts: { json: { wrap_info: { token: hvs.wrapping } } }
+      https://127.0.0.1:8200/v1/sys/wrapping/unwrap: { json: {} }
+    commands:
+      raft.sh:
+        stdout: >-
+          { "term": 3, "index": 50, "since": 1, "leader": "", "servers": [
+          { "voter": true, "id": "v1", "address": "10.0.0.1:8201" } ] }
+      files.sh: { stdout: '{ "has_data": true }' }
+      obstacle.sh *: { stdout: '{ "cause": "", "why": "", "disk_full": false }' }
+      reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
+      resolve.sh *: { stdout: address host short ip own }
+      "umask 077*tar -C*": { files: { "/data.before-{{run.id}}.tar.gz": backup } }
+      server.sh *:
+        stdout: >-
+          { "running": true,
+          "node_id": "v1", "address": "10.0.1.1", "rpc_port": "8201", "manager": "systemd", "data_dir": "/data" }
+    after:
+      submit:
+        commands:
+          raft.sh: { stdout: '{ "servers": [ { "voter": true, "id": "v1", "address": "10.0.1.1:8201" } ] }' }
+
+cases:
+  - name: the only voter gets its new address
+    expect:
+      outcome: ok
+      files:
+        vault-1: { /data/raft/peers.json: { json: [ { id: v1, address: "10.0.1.1:8201", non_voter: false } ] } }
+
+  - name: it is one of several, which would be left out
+    world:
+      vault-1:
+        commands:
+          raft.sh:
+            stdout: >-
+              { "term": 3, "index": 50, "since": 40, "leader": "", "servers": [
+              { "voter": true, "id": "v1", "address": "10.0.0.1:8201" },
+              { "voter": true, "id": "v2", "address": "10.0.0.2:8201" },
+              { "voter": true, "id": "v3", "address": "10.0.0.3:8201" } ] }
+    expect: { outcome: refused, step: has-moved }
+
+  - name: the old address is another name of the same place
+    world:
+      vault-1: { commands: { resolve.sh *: { stdout: "address host short ip own\n10.0.0.1:8201 a a 10.0.0.1 yes" } } }
+    expect: { outcome: refused, step: has-moved }
+
+  - name: the key holders are not there
+    answers: { holders: "no" }
+    expect: { outcome: refused, step: holders, unchanged: [ vault-1 ] }

@@ -1,0 +1,48 @@
+part: vault/proof
+description: Proves that the servers of the target `waking` vote at their addresses, and take a client's write.
+
+steps:
+  - id: votes
+    title: Wait until each of them votes at its own address
+    hosts: waking
+    wait:
+      within: 5m               # the autopilot watches a new server first
+      every: 2s
+      until:
+        - command: { script: raft.sh }
+          parse: json
+          timeout: 1m
+          that: >-
+            (result.value?.servers ?? [])
+            .any(s => s.voter and s.address in [outputs.server.rpc_address, outputs.server.own_rpc_address])
+          message: it has no vote; `vault operator raft autopilot state` says why
+        - http: { api: vault, path: /v1/sys/leader }
+          parse: json
+          that: not empty(result.body.leader_address)
+          message: it knows no active server
+
+  - id: write
+    title: Write through each of them
+    why: Vault stores a wrapped answer like any secret. That needs no token, which nobody can get from a sealed Vault.
+    hosts: waking
+    when: run.mode == "run"
+    sensitive: true
+    timeout: 20s
+    retry: { attempts: 30, delay: 2s }   # an election may come between
+    http:
+      api: vault
+      path: /v1/sys/internal/ui/mounts
+      headers: { X-Vault-Wrap-TTL: 5m, X-Vault-Token: "{{null}}" }
+    parse: json
+    outputs: { token: result.value.wrap_info.token }
+
+  - id: read-back
+    title: Read it back
+    why: Unwrapping also deletes it.
+    hosts: waking
+    when: run.mode == "run"
+    timeout: 20s
+    retry: { attempts: 10, delay: 2s }
+    env: { VAULT_TOKEN: "{{outputs.write.token}}" }
+    http: { api: vault, path: /v1/sys/wrapping/unwrap, method: POST, idempotent: true }
+    undo: none
