@@ -50,7 +50,7 @@ steps:
     when: empty(targets.backup_host)
     run_on: controller
     sudo: false
-    gather: { file: &file { path: "{{params.backup}}", timeout: 10m } }
+    gather: { file: &file { path: "{{params.backup}}", optional: true, timeout: 10m } }
 
   - id: remote
     title: Look at the backup on its host
@@ -65,9 +65,11 @@ steps:
   - id: usable
     title: Is the backup there, and is there room for it?
     require:
-      - that: outputs.backup.file.exists
+      - that: outputs.backup.file?.exists == true
         message: "there is no file {{params.backup}}: check `backup` and `backup_host`"
-      - every: { hosts: fresh, that: outputs.see.disk.free > size("150MiB") + 2 * (outputs.backup.file.size_bytes ?? 0) }
+      - every:
+          hosts: fresh
+          that: outputs.see.disk.free > size("150MiB") + 2 * (outputs.backup.file?.size_bytes ?? 0)
         message: free some space on the disk of etcd's data, or leave that member out with `-p lost=…`
 
   - id: choice
@@ -78,7 +80,7 @@ steps:
     confirm:
       message: |
         {{targets.fresh}} will be the whole cluster, with what {{params.backup}} has.
-        The file is {{round((outputs.backup.file.age_seconds ?? 0) / 3600)}} hours old. All later writes are lost.
+        The file is {{round((outputs.backup.file?.age_seconds ?? 0) / 3600)}} hours old. All later writes are lost.
         {{#each union(targets.copies, targets.doubtful)}}
         {{name}} has data that may be newer.
         {{/each}}

@@ -6,7 +6,7 @@
 #   term, index      of the last entry of the WAL, or null if that cannot be read; `commit` is known to be committed
 #   mark             the index and the first bytes of an early entry, which tell two histories with one cluster ID apart
 #   tail             the file, offset, checksum and term that offline.sh needs to add a record
-#   db               whether the database has data and looks intact
+#   db               whether the database has data and looks intact; `started`: whether etcd has ever run on it
 set +e
 LC_ALL=C
 export LC_ALL
@@ -109,7 +109,9 @@ function record(   i, n, pad, stop, type, sum, kind, t, x, text, how, who) {
   if (type == 2) {
     while (changes && change_at[changes] >= x) changes-- # a new leader has replaced these entries
     if (x <= mark_at) mark = mark_at = ""
-    if (kind == 1 && x > snapshot) { change_at[++changes] = x; hows[changes] = how; whos[changes] = who; texts[changes] = text }
+    if (kind == 1 && x > snapshot) {
+      change_at[++changes] = x; hows[changes] = how; whos[changes] = who; texts[changes] = text
+    }
     if (kind == 0 && text != "") { mark = text; mark_at = x }
     term = t; last = x
   } else if (type == 3) { now = t; commit = x }
@@ -154,7 +156,8 @@ END {
   count("mark_at", mark != "" && mark_at <= commit ? mark_at : ""); say("mark", mark)
   say("tail", sprintf("%s %.0f %.0f %.0f", file, end, crc, now > term ? now : term))
   count("free", free * 1024); count("size", size * 1024); count("db_size", db_size * 1024)
-  printf "\"db\": %s,\n\"started\": %s,\n\"members\": [", base == "used" ? "true" : "false", mark != "" ? "true" : "false"
+  printf "\"db\": %s, \"started\": %s,\n", base == "used" ? "true" : "false", mark != "" ? "true" : "false"
+  printf "\"members\": ["
   for (who in urls) {
     printf "%s{ \"id\": \"%s\", \"name\": \"%s\", \"urls\": [%s], \"learner\": %s }", comma, who, name[who], urls[who],
       learner[who] ? "true" : "false"

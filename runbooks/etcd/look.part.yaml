@@ -120,6 +120,7 @@ steps:
         set:                   # after `member update`, the settings may still have an address that the host has lost
           urls: >-
             {{outputs.listed.entry.urls if not empty(outputs.listed.entry) and (host.name in targets.silent
+            or outputs.server.peer_url == "http://localhost:2380"
             or (outputs.server.addresses.any(a => outputs.listed.entry.urls[0].contains(concat("/", a, ":")))
             and not outputs.server.addresses.any(a => outputs.server.peer_url.contains(concat("/", a, ":")))))
             else outputs.server.peer_url.split(",")}}

@@ -74,7 +74,7 @@ case $task in
   clone)
     rm -rf "$work"
     mkdir -p "$work/member/wal"
-    cp -RL "$DATA/member/snap" "$work/member/"
+    cp -R "$DATA/member/snap/." "$work/member/snap"
     cp "${WAL:-$DATA/member/wal}"/*.wal "$work/member/wal/"
     ;;
   replay)

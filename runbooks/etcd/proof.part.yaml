@@ -1,5 +1,5 @@
 part: etcd/proof
-description: The end of every recovery. The hosts of the target `serving` vote at their addresses, and each takes a write.
+description: The end of every recovery. The hosts of `serving` vote at their addresses, and each takes a write.
 
 steps:
   - id: proof

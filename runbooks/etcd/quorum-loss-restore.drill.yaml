@@ -30,7 +30,10 @@ verify:
     hosts: "etcd-[1:2]"
     sudo: true
     require:
-      - { command: etcd-admin get --prefix drill/ --print-value-only, parse: lines, that: len(result.value) == 2, timeout: 1m }
+      - command: etcd-admin get --prefix drill/ --print-value-only
+        parse: lines
+        timeout: 1m
+        that: len(result.value) == 2
       - { command: etcd-admin member list, parse: lines, that: len(result.value) == 2, timeout: 1m }
 
 variants:

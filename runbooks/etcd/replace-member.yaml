@@ -76,7 +76,8 @@ steps:
           empty(targets.member) or outputs.cluster.members.all(m => m in outputs.old.members
           or m.id in union(targets.staying, targets.alive).map(h => h.outputs.listed.entry?.id))
         message: >-
-          etcd adds no member while another is away: bring it back, or name it with `-p remove=…` if it is gone for good
+          etcd adds no member while another is away: bring it back, or name it with `-p remove=…` if it is gone for
+          good
       - every: { hosts: fresh, that: "subset(targets.staying.map(h => h.name), outputs.links.near)" }
         message: "{{targets.member}} does not reach all other members: repair the network"
       - every:
@@ -106,7 +107,7 @@ steps:
         hosts: guide
         for_each: outputs.old.members
         run: etcdctl member remove {{item.id}}
-        done_when: { command: etcdctl member list, timeout: 30s, that: 'not result.value.contains(concat(item.id, ","))' }
+        done_when: { command: etcdctl member list, timeout: 30s, that: not result.value.contains(item.id) }
         retry: &retry { attempts: 20, delay: 2s, backoff: 1 }   # etcd wants all members connected for 5 s
         undo: none
       - id: stop

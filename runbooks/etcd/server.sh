@@ -4,7 +4,7 @@
 set +e
 LC_ALL=C
 export LC_ALL
-service=$1 data=$2 pid='' user='' run='' folder=/ problem=''
+service=$1 data=$2 pid='' user='' run='' folder=/ problem='' contained='' keeper='' program=''
 of_unit() { systemctl show -p "$1" "$service" 2>/dev/null | sed "s/^$1=//"; }
 words_of() { tr '\0' '\n' 2>/dev/null <"/proc/$1/$2"; }
 find_service() {
@@ -19,8 +19,8 @@ find_service() {
 for one in $(grep -lx etcd /proc/[0-9]*/comm 2>/dev/null | tr -cd '0-9\n'); do
   words=$(words_of "$one" cmdline)
   case $words in '' | *grpc-proxy* | *gateway?start* | *unix://refloat:*) continue ;; esac
-  parent=$(sed -n 's/^PPid:[^0-9]*//p' "/proc/$one/status" 2>/dev/null)
-  parent=$(words_of "$parent" cmdline | tr '\n' ' ')
+  above=$(sed -n 's/^PPid:[^0-9]*//p' "/proc/$one/status" 2>/dev/null)
+  parent=$(words_of "$above" cmdline | tr '\n' ' ')
   group=$(grep -vxFf /proc/1/cgroup "/proc/$one/cgroup" 2>/dev/null)
   case $parent in
     'runsv '*) own=${parent#runsv } && own=${own% } ;;
@@ -34,10 +34,12 @@ for one in $(grep -lx etcd /proc/[0-9]*/comm 2>/dev/null | tr -cd '0-9\n'); do
   program=$(readlink "/proc/$pid/exe")
   uid=$(sed -n 's/^Uid:[^0-9]*\([0-9]*\).*/\1/p' "/proc/$pid/status" 2>/dev/null)
   user=$(id -nu "$uid" 2>/dev/null || echo "$uid")
-  case $parent in *containerd-shim* | *conmon*) contained=true ;; esac
-  if [ -z "$own" ]; then
-    case $group in *kubepods* | *docker* | *libpod*) contained=true ;; esac
-  fi
+  case $own:$group in :*kubepods* | :*docker* | :*libpod*) contained=true ;; esac
+  case $above:$parent in
+    *containerd-shim* | *conmon*) contained=true ;;
+    1:* | *:'runsv '* | *sh\ *etcd*) [ -n "$own" ] || keeper='no service' ;;
+    *) keeper=${parent%% *} ;;
+  esac
 done
 if [ -z "$service" ]; then
   for service in etcd $(grep -ls '^ExecStart=[^ ]*/etcd\( \|$\)' /etc/systemd/system/*.service \
@@ -195,10 +197,12 @@ if [ -n "$manifest" ]; then
   problem="the kubelet runs it as a static pod, from $manifest"
 elif [ -n "${contained:-$(get contained)}" ]; then
   problem='it runs in a container, or in a pod of a kubelet'
+elif [ -n "$keeper" ]; then
+  problem="$keeper is in charge of its process $pid, and not systemd or runit"
 elif [ -n "$problem" ]; then
   :
-elif [ -n "$pid" ] && [ -z "$own$1" ]; then
-  problem="process $pid runs outside of any service: stop it, and start the service"
+elif [ "$(get force-new-cluster)" = true ]; then
+  problem='its settings have force-new-cluster, which splits a cluster at the next start: take that out'
 elif [ -z "$pid" ] && [ -z "$(get program)" ]; then
   problem="its service $service is masked, or does not show how it starts etcd: start it, and try again"
 elif [ -z "$program" ] || ! command -v etcdctl >/dev/null; then
@@ -234,7 +238,7 @@ say() { printf '"%s": %s,\n' "$1" "$(if [ -n "$2" ]; then printf '%s\n' "$2" | t
 echo '{'
 say problem "$problem"
 say service "$service"
-say user "${user:-$(get user root)}"
+say user "${user:-$(get user "$(stat -L -c %U "$data" 2>/dev/null || echo root)")}"
 say version "$([ -n "$problem" ] || "$program" --version | sed -n 's/^etcd Version: //p')"
 say path "$PATH"
 say log "$log"
@@ -253,5 +257,7 @@ echo "\"addresses\": [$({ hostname -I || ip -o addr | sed 's|.*inet6* \([^/]*\).
   tr ' ' '\n' | grep . | text)],"
 say peer_flags "$(printf '%s\n' "$settings" | sed 's/^/--/' | grep -E \
   -e '^--peer-((client-)?(cert|key)-file|trusted-ca-file|client-cert-auth|auto-tls|cert-allowed-(cn|hostname))=[^[]' \
-  -e '^--(listen-peer-urls|heartbeat-interval|election-timeout|quota-backend-bytes|max-request-bytes)=' | paste -sd'|' -)"
+  -e '^--(experimental-)?peer-skip-client-san-verification=' \
+  -e '^--(listen-peer-urls|heartbeat-interval|election-timeout|quota-backend-bytes|max-request-bytes)=' |
+  paste -sd'|' -)"
 echo "\"running\": $([ -n "$pid" ] && echo true || echo false) }"

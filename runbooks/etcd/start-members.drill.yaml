@@ -38,6 +38,21 @@ variants:
   - name: Debian's unit
     lab: { kit: etcd-debian, systemd: true, hosts: *hosts }
 
+  - name: a learner never got its vote
+    faults:
+      - stop: { hosts: etcd-3, service: etcd }
+      - wipe_data: { hosts: etcd-3, path: /var/lib/etcd/default }
+      - wait:
+          hosts: etcd-1
+          until: etcd-admin member remove "$(etcd-admin member list | grep etcd-3 | cut -d, -f1)"
+      - wait: { hosts: etcd-1, until: "etcd-admin member add etcd-3 --learner --peer-urls http://10.66.0.13:2380" }
+      - run:
+          hosts: etcd-3
+          command: sed -i 's/^exec etcd/& --initial-cluster-state existing/' /etc/etcd/start-etcd
+      - start: { hosts: etcd-3, service: etcd }
+      - wait: { hosts: etcd-3, until: etcd-admin endpoint status }
+    expect: { outcome: ok, changed: [ promote ] }
+
   - name: too few have their data
     faults:
       - stop: { hosts: etcd, service: etcd }

@@ -48,7 +48,7 @@ steps:
 
   - id: start
     hosts: sleepers
-    service: { name: "{{outputs.server.service}}", state: started, enabled: true, wait: false }   # ready only with quorum
+    service: { name: "{{outputs.server.service}}", state: started, enabled: true, wait: false }
     undo: none
     why: To stop a member again could cost the quorum.
 

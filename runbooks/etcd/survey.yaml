@@ -8,7 +8,7 @@ risk: read-only
 applies_to: { group: etcd }
 
 vars:
-  etcd_backup: { type: path, optional: true, description: "The newest backup on the controller, for when all data is gone" }
+  etcd_backup: { type: path, optional: true, description: The newest backup on the controller }
 
 steps:
   - include: etcd/look
@@ -30,7 +30,8 @@ steps:
       clear: "{{empty(union(targets.unknown, targets.foreign, targets.barred))}}"
       # a host that cannot be reached may be such a member, at an address that refloat does not know
       gone: "{{outputs.rest.unlisted.minus(outputs.way.strangers) if empty(targets.nameless) else []}}"
-      split: "{{outputs.way.enough and not empty(targets.cut) and not targets.full.any(h => h.name in targets.holders)}}"
+      split: >-
+        {{outputs.way.enough and not empty(targets.cut) and not targets.full.any(h => h.name in targets.holders)}}
       writes: "{{outputs.way.works and not outputs.way.over_quota and empty(targets.corrupt)}}"
       votes: "{{len(targets.voting) + len(targets.alive)}}"
 
