@@ -59,8 +59,11 @@ for service in $services; do
         until_runsv_says "$service" '@(*want down*|down:*)'
     fi
 done
+# A server may have a process for each client. Halted, it starts no further one, and none sees the others end.
+pkill -STOP -x "$name" || :
+pids=$(pgrep -x "$name") || :
+pkill -KILL -x "$name" || :
 for pid in $pids; do
-    kill -KILL "$pid" || true
     timeout 20 tail -s 0.02 --pid="$pid" -f /dev/null
 done
 for service in $services; do

@@ -1,19 +1,25 @@
 #!/bin/bash
-# Stops, starts or restarts a service of this host. One that crashes after its start is no error.
+# Stops, starts or restarts a service of this host. One that crashes, or is not ready soon, is no error.
 # Arguments: `stop`, `start` or `restart`, and the service.
 set -eu
 verb=$1 service=$2
 if [ -d /run/systemd/system ]; then
     kept_down=/run/systemd/system/${service%.service}.service.d/refloat-keep-down.conf
-    if [ "$verb" != stop ]; then
-        if [ -e "$kept_down" ]; then
-            rm "$kept_down"
-            systemctl daemon-reload
-        fi
-        # after a crash loop, systemd refuses to start it
-        systemctl reset-failed -- "$service" 2>/dev/null || :
+    [ "$verb" != stop ] || exec systemctl stop -- "$service"
+    if [ "$(systemctl show -P LoadState -- "$service")" = not-found ]; then
+        echo "there is no service $service" >&2
+        exit 1
     fi
-    exec systemctl "$verb" -- "$service"
+    if [ -e "$kept_down" ]; then
+        rm "$kept_down"
+        systemctl daemon-reload
+    fi
+    [ "$verb" = start ] || systemctl stop -- "$service"
+    # after a crash loop, systemd refuses to start it
+    systemctl reset-failed -- "$service" 2>/dev/null || :
+    # a unit of `Type=notify` may wait for its cluster; its start goes on without this client
+    timeout 20 systemctl start -- "$service" || :
+    exit
 fi
 
 folder=/etc/service/$service

@@ -11,6 +11,6 @@ for place in "$@"; do
             echo "no answer from $place" >&2
             exit 1
         fi
-        sleep 0.02
+        sleep 0.1
     done
 done
