@@ -13,11 +13,12 @@ use crate::action::guard::{Guard, GuardKind, Judgement, Seen, Truth, sentence};
 use crate::action::probe::Probe;
 use crate::base::reason::{Code, Reason};
 use crate::event::Forecast;
-use crate::runbook::{Judge, Step};
+use crate::runbook::{Judge, OnFailure, Step};
 use crate::template::Value;
 
 use super::super::guards::{NOT_SHOWN, led};
 use super::super::halt::Halt;
+use super::super::prompts::on_failure;
 use super::super::{outputs, show};
 use super::Check;
 
@@ -190,6 +191,14 @@ impl Check<'_> {
         let mut kept: Option<&str> = None;
         for (placement, found) in placements.iter().zip(found) {
             let (host, id) = (placement.subject.as_str(), &step.id.value);
+            let failure = found.iter().find_map(|(name, _, value)| {
+                let error = value.as_ref()?.as_ref().err().filter(|error| error.waits_for().is_none())?;
+                Some(self.run.guards().surface(self.at, step).failure(&probes[*name], error, host).prefixed(name))
+            });
+            if let Some(why) = failure.filter(|_| on_failure(step) == Some(OnFailure::Continue)) {
+                self.go_on_after(step, placement, &why).await?;
+                continue;
+            }
             // of several hosts that were asked about one, the first one's values count
             let counts = kept.replace(host) != Some(host);
             let (mut read, mut against) = (Vec::new(), Vec::new());
@@ -237,6 +246,15 @@ impl Check<'_> {
             }
         }
         Ok(())
+    }
+
+    /// As in a run, a `gather` has failed on this host, and later steps can read that.
+    async fn go_on_after(&self, step: &Step, placement: &Placement, why: &Reason<String>) -> Result<(), Halt> {
+        let redact = |text: &str| self.run.redactor().redact(text);
+        self.at.scope.failed(&step.id.value, &placement.subject, redact(&why.text).as_str());
+        self.dry.known().failed.insert(step.path.clone());
+        let what = redact(&format!("fails, and a run goes on: {}", why.text));
+        Ok(self.foresee(step, Some(placement), Forecast::Known { what }).await?)
     }
 
     /// Hosts of a step on which something is observed that an earlier step would change.
