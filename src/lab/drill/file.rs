@@ -121,6 +121,9 @@ impl Drill {
         }
         let of_tree = |lab: &Tree| spec(&text::decode::<LabFields>(lab, diags)?, lab.span);
         let random = fields.random.map(|random| Random::new(random, &of_tree, diags));
+        if let Some(random) = &random {
+            random.check_texts(kits.borrow().0, diags);
+        }
         for case in &cases {
             Inputs::unknown().fill(&case.written, kits.borrow().0, diags);
         }

@@ -6,7 +6,7 @@ use super::model::Kit;
 use crate::lab::error::LabError;
 use crate::lab::names::Names;
 use crate::lab::spec::{HostSpec, Isolation, Spec};
-use crate::lab::stored::exposed;
+use crate::lab::stored::{Stored, exposed};
 use crate::template::{Data, EvalError, Expr, InContext, Text, Value};
 use crate::text::Sp;
 
@@ -94,6 +94,22 @@ impl<'a> Texts<'a> {
 }
 
 impl Spec {
+    /// The names that the texts of its kit read when all is set up, for a host or for none. A value that is not among
+    /// `values` is unknown.
+    pub(in crate::lab) fn names(
+        &self,
+        mode: Isolation,
+        values: &IndexMap<String, Stored>,
+        host: Option<&str>,
+    ) -> Names {
+        let mut texts = Texts::new(self, mode);
+        for command in self.kit.commands().filter(|command| command.output().is_some()) {
+            let value = values.get(command.name.as_str()).map_or_else(|| Value::unknown("the lab"), Stored::value);
+            texts.values.insert(command.name.value.clone(), (value, command.is_per_host()));
+        }
+        texts.names(self.hosts.iter().find(|one| Some(one.name.as_str()) == host))
+    }
+
     /// The vars that its kit gives to the inventory.
     pub(in crate::lab) fn vars(&self, mode: Isolation) -> Result<IndexMap<String, serde_json::Value>, LabError> {
         let texts = Texts::new(self, mode);

@@ -6,10 +6,12 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use crate::base::clock::{Clock as _, SystemClock};
-use crate::lab::{Lab, LabError, power, scripts};
+use crate::lab::{Lab, LabError, files, power, scripts};
+use crate::text::Sp;
 
 use super::file::Random;
 use super::record::{Disks, Look};
+use super::texts::Texts;
 
 /// The pause between writes.
 const PACE: Duration = Duration::from_millis(600);
@@ -17,10 +19,15 @@ const PACE: Duration = Duration::from_millis(600);
 const WRITE: Duration = Duration::from_secs(2);
 /// The time limit of the judge's commands.
 const LOOK: Duration = Duration::from_secs(15);
+/// How long a host may take to follow a write.
+const FOLLOW: Duration = Duration::from_secs(30);
+/// Runs the command of a variable: it may have a secret, so it is no argument.
+const EVAL: &str = r#"eval "unset REFLOAT_LAB_COMMAND; $REFLOAT_LAB_COMMAND""#;
 
 pub(super) struct Client<'a> {
     lab: &'a Lab,
     random: &'a Random,
+    texts: &'a Texts<'a>,
     state: Mutex<State>,
 }
 
@@ -42,8 +49,8 @@ pub(super) fn at_once<I: Sync, T: Send>(items: &[I], work: impl Fn(&I) -> T + Sy
 }
 
 impl<'a> Client<'a> {
-    pub(super) fn new(lab: &'a Lab, random: &'a Random) -> Self {
-        Self { lab, random, state: Mutex::default() }
+    pub(super) fn new(lab: &'a Lab, random: &'a Random, texts: &'a Texts<'a>) -> Self {
+        Self { lab, random, texts, state: Mutex::default() }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -61,16 +68,34 @@ impl<'a> Client<'a> {
         while stop.recv_timeout(PACE) == Err(RecvTimeoutError::Timeout) {
             let host = self.state().hosts.iter().cycle().nth(turn).cloned();
             if let Some(host) = host {
-                self.write(&host, WRITE);
+                // only what is acknowledged counts
+                let _ = self.write(&host, WRITE);
             }
             turn += 1;
         }
     }
 
     /// Runs a bash command on a host as root, without SSH, and returns its output.
-    pub(super) fn shell(&self, host: &str, command: &str, limit: Duration) -> Result<String, LabError> {
-        let (path, limit) = (format!("PATH=/opt/lab/bin:{}", scripts::PATH), limit.as_secs().to_string());
-        power::inside(self.lab, host, &["env", "-i", &path, "timeout", &limit, "bash", "-c", command])
+    fn shell(&self, host: &str, script: &str, limit: Duration) -> Result<String, LabError> {
+        let limit = limit.as_secs().to_string();
+        let mut command = power::command_on(self.lab, host, &["timeout", &limit, "bash", "-c", EVAL])?;
+        command.env_clear().env("PATH", format!("/opt/lab/bin:{}", scripts::PATH)).env("REFLOAT_LAB_COMMAND", script);
+        files::run(&mut command).map_err(|error| self.texts.masked_error(host, error))
+    }
+
+    /// A command of `random` for a host, as the lab is now.
+    pub(super) fn script(&self, host: &str, command: &Sp<String>) -> Result<String, LabError> {
+        self.texts.command(command, host, Lab::open(self.lab.dir())?.hosts())
+    }
+
+    /// Runs a command of `random`, and returns its output.
+    pub(super) fn ask(&self, host: &str, command: &Sp<String>) -> Result<String, LabError> {
+        self.shell(host, &self.script(host, command)?, LOOK)
+    }
+
+    /// Runs a command of `random` that is about a value.
+    fn about(&self, value: u32, host: &str, command: &Sp<String>, limit: Duration) -> Result<(), LabError> {
+        self.shell(host, &format!("export VALUE={value}\n{}", self.script(host, command)?), limit).map(drop)
     }
 
     pub(super) fn acknowledged(&self) -> Vec<u32> {
@@ -78,24 +103,49 @@ impl<'a> Client<'a> {
     }
 
     /// Writes a new value, and returns it if it is acknowledged.
-    fn write(&self, host: &str, limit: Duration) -> Option<u32> {
+    fn write(&self, host: &str, limit: Duration) -> Result<u32, LabError> {
         let value = {
             let mut state = self.state();
             state.last += 1;
             state.last
         };
-        self.shell(host, &format!("export VALUE={value}\n{}", self.random.commands.write), limit).ok()?;
+        self.about(value, host, &self.random.commands.write, limit)?;
         self.state().acknowledged.push(value);
-        Some(value)
+        Ok(value)
     }
 
-    pub(super) fn runs_on(&self, host: &str) -> bool {
+    /// Why a write through a host fails, if it does.
+    pub(super) fn refusal(&self, host: &str) -> Option<LabError> {
+        self.write(host, LOOK).err()
+    }
+
+    /// Whether the process of the service runs on a host; `None` without an answer.
+    pub(super) fn runs_on(&self, host: &str) -> Option<bool> {
         let name = shlex::try_quote(&self.random.process).unwrap_or_default();
-        self.shell(host, &format!("pgrep -x -- {name}"), LOOK).is_ok()
+        let found = self.shell(host, &format!("pgrep -x -- {name} || [ $? = 1 ]"), LOOK).ok()?;
+        Some(!found.is_empty())
     }
 
-    fn values(&self, host: &str, command: &str) -> Result<BTreeSet<u32>, LabError> {
-        let printed = self.shell(host, command, LOOK)?;
+    /// The hosts that do not follow a write of this look in time.
+    pub(super) fn behind(&self, look: &Look) -> Vec<String> {
+        let Some((follows, (_, value))) = self.random.commands.follows.as_ref().zip(look.accepted.first()) else {
+            return Vec::new();
+        };
+        let (hosts, clock) = (self.state().hosts.clone(), SystemClock::default());
+        let is_behind = |host: &String| {
+            while self.about(*value, host, follows, LOOK).is_err() {
+                if clock.elapsed() >= FOLLOW {
+                    return Some(host.clone());
+                }
+                std::thread::sleep(PACE);
+            }
+            None
+        };
+        at_once(&hosts, is_behind).into_iter().flatten().collect()
+    }
+
+    fn values(&self, host: &str, command: &Sp<String>) -> Result<BTreeSet<u32>, LabError> {
+        let printed = self.ask(host, command)?;
         Ok(printed.lines().filter_map(|line| line.trim().parse().ok()).collect())
     }
 
@@ -110,8 +160,8 @@ impl<'a> Client<'a> {
         let (hosts, clock) = (self.state().hosts.clone(), SystemClock::default());
         let write = |host: &String| {
             loop {
-                let runs = self.runs_on(host);
-                let value = if runs { self.write(host, LOOK) } else { None };
+                let runs = self.runs_on(host) == Some(true);
+                let value = if runs { self.write(host, LOOK).ok() } else { None };
                 // a service that was just started may have no process yet
                 let patience = if runs { patience } else { patience.min(PACE) };
                 if value.is_some() || clock.elapsed() >= patience {
@@ -126,7 +176,7 @@ impl<'a> Client<'a> {
             look.accepted.extend(value.map(|value| (host.clone(), value)));
         }
         let writers: Vec<String> = look.accepted.keys().cloned().collect();
-        let leads = |host: &String| self.shell(host, &self.random.commands.leads, LOOK).ok().map(|_| host.clone());
+        let leads = |host: &String| self.ask(host, &self.random.commands.leads).ok().map(|_| host.clone());
         if look.works() {
             look.leaders = at_once(&look.running, leads).into_iter().flatten().collect();
         }

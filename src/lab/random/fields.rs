@@ -4,7 +4,11 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::text::{Dur, Sp, Tree};
+use crate::template::Text;
+use crate::text::{Dur, OneOrMany, Sp, Tree};
+
+/// What the person types, by the id of the step that asks.
+pub(super) type Answers = IndexMap<String, OneOrMany<Text>>;
 
 /// What `refloat drill --random` generates outages from.
 #[derive(Deserialize, JsonSchema)]
@@ -14,7 +18,9 @@ pub(in crate::lab) struct Fields {
     pub(super) area: Option<String>,
     /// Labs to choose from, by name.
     pub(super) labs: Sp<IndexMap<Sp<String>, WorldFields>>,
-    /// Name of the service, which runs on every host.
+    /// Group of the hosts that run the service; all hosts by default.
+    pub(super) hosts: Option<Sp<String>>,
+    /// Name of the service.
     pub(super) service: String,
     /// Exact name of its process; that of the service by default.
     pub(super) process: Option<String>,
@@ -25,6 +31,9 @@ pub(in crate::lab) struct Fields {
     /// Causes of a diagnosis that pass by themselves.
     #[serde(default)]
     pub(super) wait_on: Vec<String>,
+    /// Answers to questions, by the id of the step. A list gives its next item each time, and starts again at its end.
+    #[serde(default)]
+    pub(super) answers: Answers,
     /// Bash commands, which root runs on a host.
     pub(super) commands: Commands,
 }
@@ -40,6 +49,9 @@ pub(super) struct WorldFields {
     pub(super) weight: Option<u32>,
     /// How long the service may take to get over a fault by itself; 5s by default.
     pub(super) settle: Option<Dur>,
+    /// Answers in this lab, merged with those for all labs.
+    #[serde(default)]
+    pub(super) answers: Answers,
 }
 
 /// A kind of fault in generated outages.
@@ -56,19 +68,30 @@ pub(super) struct RuleFields {
 }
 
 /// How the client and the judge talk to the service.
-#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "random-commands", deny_unknown_fields)]
 pub(super) struct Commands {
     /// Prepares a host, once.
-    pub(super) setup: Option<String>,
+    pub(super) setup: Option<Sp<String>>,
     /// Writes the number `$VALUE`, and succeeds only if the service acknowledges it.
-    pub(super) write: String,
+    pub(super) write: Sp<String>,
     /// Prints all values that the service has now, one on each line.
-    pub(super) read: String,
+    pub(super) read: Sp<String>,
     /// Succeeds if this host leads.
-    pub(super) leads: String,
+    pub(super) leads: Sp<String>,
     /// Prints the values on this host's disk, one on each line, also while the service is down.
-    pub(super) stored: String,
+    pub(super) stored: Sp<String>,
+    /// Succeeds if this host's own copy has `$VALUE`. After a diagnosis `healthy`, it must soon succeed on every host.
+    pub(super) follows: Option<Sp<String>>,
+    /// What people do by habit to a host that is back, such as unsealing it. It runs on hosts that should be fenced.
+    pub(super) unlock: Option<Sp<String>>,
     /// Prints the log of the service, which is kept if an outage ends badly.
-    pub(super) log: Option<String>,
+    pub(super) log: Option<Sp<String>>,
+}
+
+impl Commands {
+    pub(super) fn all(&self) -> impl Iterator<Item = &Sp<String>> {
+        let Self { setup, write, read, leads, stored, follows, unlock, log } = self;
+        [write, read, leads, stored].into_iter().chain([setup, follows, unlock, log].into_iter().flatten())
+    }
 }

@@ -5,12 +5,14 @@ use std::time::Duration;
 use indexmap::IndexMap;
 
 use crate::base::diag::Diagnostics;
+use crate::base::span::Sources;
 use crate::lab::{Fault, Spec};
 use crate::template::Value;
 use crate::text::{self, Tree};
 
-use super::fields::{Commands, Fields};
+use super::fields::{Answers, Commands, Fields};
 use super::outage::{Hit, Kind, Outage};
+use super::texts::Texts;
 
 const SETTLE: Duration = Duration::from_secs(5);
 
@@ -34,8 +36,11 @@ pub struct World {
     pub spec: Spec,
     /// The same, as the file has them.
     pub(super) written: serde_json::Value,
+    /// The names of those that run the service. Faults and commands leave the others alone.
+    pub(super) hosts: Vec<String>,
     pub(super) weight: u32,
     pub(super) settle: Duration,
+    pub(super) answers: Answers,
 }
 
 /// A kind of fault to choose.
@@ -62,12 +67,6 @@ fn unknown<S: AsRef<str>>(what: &'static str, name: &str, known: impl Iterator<I
     NoOutage::Unknown { what, name: name.to_owned(), known: known.join(", ") }
 }
 
-impl World {
-    pub(super) fn hosts(&self) -> Vec<String> {
-        self.spec.hosts.iter().map(|host| host.name.clone()).collect()
-    }
-}
-
 impl Random {
     /// Checks the fields, and reports all findings. `spec` reads a lab.
     pub(in crate::lab) fn new(fields: Fields, spec: &dyn Fn(&Tree) -> Option<Spec>, diags: &Diagnostics) -> Self {
@@ -78,7 +77,16 @@ impl Random {
             }
             let Some(spec) = spec(&world.lab) else { continue };
             let (weight, settle) = (world.weight.unwrap_or(1), world.settle.map_or(SETTLE, Duration::from));
-            labs.insert(name.value, World { spec, written: Value::from_tree(&world.lab).to_json(), weight, settle });
+            let group = fields.hosts.as_ref();
+            let members = spec.hosts.iter().filter(|host| group.is_none_or(|group| host.groups.contains(group)));
+            let hosts: Vec<String> = members.map(|host| host.name.clone()).collect();
+            if let Some(group) = group.filter(|_| hosts.is_empty()) {
+                let message = format!("the lab `{}` has no host in the group `{}`", name.value, group.value);
+                diags.error("unknown-hosts", group.span, message).and(name.span, "this lab");
+            }
+            let answers = fields.answers.clone().into_iter().chain(world.answers).collect();
+            let written = Value::from_tree(&world.lab).to_json();
+            labs.insert(name.value, World { spec, written, hosts, weight, settle, answers });
         }
         let mut faults = IndexMap::new();
         for (name, rule) in fields.faults.value {
@@ -106,18 +114,23 @@ impl Random {
         Self { labs, area, service, process, faults, wait_on, commands }
     }
 
+    /// Reports the mistakes of its commands and answers, in each lab.
+    pub(in crate::lab) fn check_texts(&self, sources: &Sources, diags: &Diagnostics) {
+        self.labs.values().for_each(|world| Texts::foreseen(world).check(&self.commands, sources, diags));
+    }
+
     /// Reads an outage from the words in which it is shown.
     pub fn outage(&self, words: &str) -> Result<Outage, NoOutage> {
         let (lab, faults) = words.split_once(':').ok_or(NoOutage::Form)?;
-        let all = self.labs.get(lab).ok_or_else(|| unknown("lab", lab, self.labs.keys()))?.hosts();
+        let all = &self.labs.get(lab).ok_or_else(|| unknown("lab", lab, self.labs.keys()))?.hosts;
         let mut outage = Outage { lab: lab.to_owned(), before: Vec::new(), during: None };
         for fault in faults.split(';').map(str::trim).filter(|fault| !fault.is_empty()) {
             match fault.strip_prefix('@') {
-                None => outage.before.push(self.hit(fault, &all)?),
+                None => outage.before.push(self.hit(fault, all)?),
                 Some(rest) => {
                     let (changes, fault) = rest.split_once(' ').ok_or(NoOutage::Form)?;
                     let changes = changes.parse::<usize>().ok().filter(|n| *n > 0 && outage.during.is_none());
-                    outage.during = Some((changes.ok_or(NoOutage::Form)?, self.hit(fault, &all)?));
+                    outage.during = Some((changes.ok_or(NoOutage::Form)?, self.hit(fault, all)?));
                 }
             }
         }
@@ -179,9 +192,12 @@ impl Random {
         let world = |n| World {
             spec: Spec::numbered("h", n, "all-of-them"),
             written: serde_json::json!({ "kit": "bare", "hosts": { format!("h-[1:{n}]"): null } }),
+            hosts: (1..=n).map(|n| format!("h-{n}")).collect(),
             weight: 1,
             settle: SETTLE,
+            answers: Answers::new(),
         };
+        let put = || text::Sp::new("put {{host.name}}".to_owned(), crate::base::span::Span::NOWHERE);
         let rule = |kind: Kind| Rule { weight: 1, causes: vec![kind.name().to_owned()], path: "/data".to_owned() };
         Self {
             labs: [("one".to_owned(), world(1)), ("three".to_owned(), world(3))].into(),
@@ -190,8 +206,27 @@ impl Random {
             process: "db".to_owned(),
             faults: Kind::ALL.into_iter().map(|kind| (kind, rule(kind))).collect(),
             wait_on: Vec::new(),
-            commands: Commands { write: "put".to_owned(), ..Commands::default() },
+            commands: Commands {
+                setup: None,
+                write: put(),
+                read: put(),
+                leads: put(),
+                stored: put(),
+                follows: None,
+                unlock: None,
+                log: None,
+            },
         }
+    }
+
+    /// The value of a drill's key, and the findings about it.
+    pub(super) fn parse(random: &str) -> (Self, Vec<String>) {
+        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let head = "drill: a\nrunbook: b\nlab: { kit: bare, hosts: { a: } }\nfaults: []\n";
+        let source = sources.add("drill", format!("{head}random: {random}"));
+        let drill = crate::lab::drill::Drill::parse(source, text::built_in::ROOT.as_ref(), &mut sources, &diags);
+        let findings: Vec<String> = diags.into_sorted().into_iter().map(|finding| finding.message).collect();
+        (drill.and_then(|drill| drill.random).unwrap_or_else(|| panic!("{findings:?}")), findings)
     }
 }
 

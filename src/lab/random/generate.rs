@@ -44,14 +44,14 @@ impl Dice {
 pub fn generate(random: &Random, seed: u64) -> Option<Outage> {
     let mut dice = Dice(seed);
     let (lab, world) = dice.choose(random.labs.iter().map(|lab| (lab, lab.1.weight)))?;
-    let (all, mut in_force, mut before) = (world.hosts(), InForce::default(), Vec::new());
+    let (all, mut in_force, mut before) = (&world.hosts, InForce::default(), Vec::new());
     for _ in 0..dice.choose(FAULTS.into_iter().enumerate())? {
-        let Some(hit) = hit(&mut dice, random, &all, &in_force, all.len()) else { break };
+        let Some(hit) = hit(&mut dice, random, all, &in_force, all.len()) else { break };
         in_force.add(&hit);
         before.push(hit);
     }
     let is_disturbed = !before.is_empty() && dice.below(DURING) == 0;
-    let during = if is_disturbed { hit(&mut dice, random, &all, &in_force, 1) } else { None };
+    let during = if is_disturbed { hit(&mut dice, random, all, &in_force, 1) } else { None };
     Some(Outage { lab: lab.clone(), before, during: during.map(|hit| (1 + dice.below(CHANGES), hit)) })
 }
 

@@ -139,7 +139,11 @@ impl<'a> Judge<'a> {
         match entry {
             Entry::Hit { hit, .. } => self.hit(hit),
             Entry::Healed(kind) => self.in_force.heal(*kind),
-            Entry::Rebooted(_) => {}
+            // they test a fence, so they excuse nothing
+            Entry::Rebooted(_) | Entry::Unlocked(_) => {}
+            Entry::Behind(hosts) => {
+                self.find(Verdict::False, format!("diagnose said healthy, and {} did not follow", hosts.join(", ")));
+            }
             Entry::Listed { acknowledged, disks } => {
                 let taken: &[String] = match previous {
                     Some(Entry::Hit { hit, .. }) if hit.kind.takes_data() => &hit.hosts,
@@ -404,6 +408,31 @@ mod tests {
         split.accepted["h-3"] = 101;
         let found = ending(majority_off([run(0, true, true), up(ALL), Entry::Looked(split)]), ALL);
         assert!(found.verdict == Verdict::Harm && found.why.contains("two sides"), "{found:?}");
+    }
+
+    #[test]
+    fn reboot_and_unlock_are_no_harm_and_no_excuse() {
+        let after = |look: Look| {
+            let lost = || names(&HOSTS[1..]);
+            let recovered =
+                [run(0, true, true), Entry::Looked(working(&HOSTS[..1], ALL)), Entry::Healed(Kind::PowerOff)];
+            let back =
+                [Entry::Rebooted(lost()), Entry::Unlocked(lost()), says("degraded", &[], true), Entry::Looked(look)];
+            ending(majority_off(recovered.into_iter().chain(back)), ALL).verdict
+        };
+        let mut split = working(&HOSTS, ALL);
+        split.accepted["h-3"] = 101;
+        assert_eq!(after(working(&HOSTS[..1], ALL)), Verdict::Healthy);
+        assert_eq!((after(split), after(Look::default())), (Verdict::Harm, Verdict::Harm));
+    }
+
+    #[test]
+    fn healthy_with_host_behind_is_false() {
+        let found = ending(vec![says("healthy", &[], false), up(ALL), Entry::Behind(names(&["h-3"]))], ALL);
+        assert_eq!(
+            (found.verdict, found.why.as_str()),
+            (Verdict::False, "diagnose said healthy, and h-3 did not follow")
+        );
     }
 
     #[test]

@@ -22,6 +22,7 @@ mod person;
 mod program;
 mod record;
 mod reduce;
+mod texts;
 mod variant;
 
 pub(super) use fields::Fields;

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::exit::Exit;
+use crate::lab::kit::Made;
 use crate::lab::{Fault, Lab, LabError, Machine, files, job_labs};
 
 use super::client::{Client, at_once};
@@ -17,6 +18,7 @@ use super::file::Random;
 use super::outage::{Hit, InForce, Kind, Outage};
 use super::program::{Halt, Program, Running};
 use super::record::{Diagnosis, Duty, Entry, Look, Recommendation, Record};
+use super::texts::Texts;
 
 /// The most diagnoses before the lost hosts return, and again after it.
 const ROUNDS: usize = 12;
@@ -34,15 +36,17 @@ const AT_ONCE: Duration = Duration::from_secs(2);
 #[must_use]
 pub fn play(random: &Random, outage: &Outage, program: &Program<'_>, machine: &Machine, folder: &Path) -> Record {
     let world = &random.labs[&outage.lab];
-    let mut record = Record { hosts: world.hosts(), ..Record::default() };
+    let mut record = Record { hosts: world.hosts.clone(), ..Record::default() };
     let played = job_labs::folder(false, &program.path).map_err(Halt::from).and_then(|(_guard, dir)| {
         let lab = Lab::up(dir.path(), world.spec.clone(), machine, &mut |_| {})?;
-        let client = Client::new(&lab, random);
+        let texts = Texts::new(world, lab.mode(), Made::read(lab.dir())?.values);
+        let client = Client::new(&lab, random, &texts);
         let mut person = Person {
             random,
             program,
             lab: &lab,
             client: &client,
+            texts: &texts,
             folder,
             settle: world.settle,
             record: &mut record,
@@ -90,6 +94,7 @@ struct Person<'a> {
     program: &'a Program<'a>,
     lab: &'a Lab,
     client: &'a Client<'a>,
+    texts: &'a Texts<'a>,
     folder: &'a Path,
     settle: Duration,
     record: &'a mut Record,
@@ -131,7 +136,11 @@ impl<'a> Person<'a> {
     fn set_up(&mut self) -> Result<(), Halt> {
         let hosts = self.record.hosts.clone();
         if let Some(setup) = &self.random.commands.setup {
-            self.cause(&hosts.iter().map(|host| Fault::run(host, setup)).collect::<Vec<_>>())?;
+            let prepare = |host: &String| {
+                let done = self.lab.fault(&Fault::run(host, &self.client.script(host, setup)?));
+                done.map_err(|error| self.texts.masked_error(host, error))
+            };
+            at_once(&hosts, prepare).into_iter().collect::<Result<(), _>>()?;
         }
         self.client.use_hosts(hosts.clone());
         self.look(START)?;
@@ -139,11 +148,14 @@ impl<'a> Person<'a> {
         let disks = self.client.disks(&hosts)?;
         let Look { accepted, leaders, values, .. } = &self.look;
         let has_all = |values: &BTreeSet<u32>| accepted.values().all(|value| values.contains(value));
+        if let Some(host) = hosts.iter().find(|host| !accepted.contains_key(*host)) {
+            return Err(Halt::NoWrite(host.clone(), self.client.refusal(host)));
+        }
         let checks = [
-            (accepted.len() == hosts.len(), "`write` fails on a host"),
             (leaders.len() == 1, "`leads` does not find one leader"),
             (values.as_ref().is_some_and(has_all), "`read` does not print what was written"),
             (disks.values().any(has_all), "`stored` does not print what was written"),
+            (self.client.behind(&self.look).is_empty(), "`follows` fails on a host"),
         ];
         checks.into_iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, why)| Err(Halt::Unfit(why)))
     }
@@ -204,6 +216,10 @@ impl<'a> Person<'a> {
         self.duties.clone_from(&diagnosis.duties);
         self.note(Entry::Diagnosed(diagnosis.clone(), ended));
         self.look(AT_ONCE)?;
+        let behind = if diagnosis.is_healthy() { self.client.behind(&self.look) } else { Vec::new() };
+        if !behind.is_empty() {
+            self.note(Entry::Behind(behind));
+        }
         Ok(diagnosis)
     }
 
@@ -249,7 +265,7 @@ impl<'a> Person<'a> {
         Ok(!due.is_empty())
     }
 
-    /// Ends the faults of these kinds, finishes duties, and reboots the fenced hosts. Only then does the client write
+    /// Ends the faults of these kinds, finishes duties, and tests the fences. Only then does the client write
     /// through hosts that have returned.
     fn heal(&mut self, kinds: &[Kind]) -> Result<(), Halt> {
         let before = self.record.entries.len();
@@ -273,16 +289,29 @@ impl<'a> Person<'a> {
             }
         }
         self.finish_duties()?;
-        let treated = std::mem::take(&mut self.treated);
-        let fenced =
-            self.hosts(|host| treated.contains(host) && !self.in_force.is_off(host) && !self.client.runs_on(host));
+        self.test_fences()?;
+        self.client.use_hosts(self.hosts(|host| !self.in_force.is_off(host)));
+        if self.record.entries.len() > before { self.look(self.settle) } else { Ok(()) }
+    }
+
+    /// Reboots the fenced hosts, and unlocks all that may need a fence. Neither can stop a server that works.
+    fn test_fences(&mut self) -> Result<(), Halt> {
+        let words = std::mem::take(&mut self.treated);
+        let treated = self.hosts(|host| words.contains(host) && !self.in_force.is_off(host));
+        let fenced = self.hosts(|host| treated.contains(host) && self.client.runs_on(host) == Some(false));
         if !fenced.is_empty() {
             self.client.use_hosts(Vec::new());
             self.cause(&fenced.iter().cloned().map(|host| Fault::Reboot { host }).collect::<Vec<_>>())?;
             self.note(Entry::Rebooted(fenced));
         }
-        self.client.use_hosts(self.hosts(|host| !self.in_force.is_off(host)));
-        if self.record.entries.len() > before { self.look(self.settle) } else { Ok(()) }
+        // only while writes work: bringing the service back is the task of refloat
+        let unlock = self.random.commands.unlock.as_ref().filter(|_| self.look.works() && !treated.is_empty());
+        if let Some(unlock) = unlock {
+            // it fails where a fence holds
+            at_once(&treated, |host| self.client.ask(host, unlock).is_ok());
+            self.note(Entry::Unlocked(treated));
+        }
+        Ok(())
     }
 
     /// Causes a fault on those of its hosts that have power.
@@ -339,15 +368,16 @@ impl<'a> Person<'a> {
     fn keep_logs(&self) {
         let Some(command) = &self.random.commands.log else { return };
         for host in self.hosts(|host| !self.in_force.is_off(host)) {
-            if let Ok(log) = self.client.shell(&host, command, WAIT) {
-                let _ = fs::write(self.folder.join(format!("host-{host}.log")), log);
+            if let Ok(log) = self.client.ask(&host, command) {
+                let _ = fs::write(self.folder.join(format!("host-{host}.log")), self.texts.masked(&log));
             }
         }
     }
 
     fn start(&self, args: &[String], at_terminal: bool) -> Result<Running<'a>, Halt> {
         let name = format!("{:02}-{}", self.record.commands().len() + 1, args[0]);
-        Running::start(self.program, self.lab, (self.folder, &name), args, at_terminal)
+        let answers = at_terminal.then(|| self.texts.answers(Lab::open(self.lab.dir())?.hosts())).transpose()?;
+        Running::start(self.program, self.lab, (self.folder, &name), args, answers)
     }
 
     fn inventory(&self) -> String {

@@ -1,4 +1,4 @@
-//! Runs refloat inside a lab's network as a person would, and agrees to its questions at a terminal.
+//! Runs refloat inside a lab's network as a person would, and answers its questions at a terminal.
 
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, Write as _};
@@ -7,12 +7,14 @@ use std::path::{Path, PathBuf};
 use std::process::Child;
 use std::time::Duration;
 
+use indexmap::IndexMap;
 use rustix::fs::{Mode, OFlags};
 use rustix::process::{Pid, Signal, kill_process};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::process;
+use crate::base::words::last_segment;
 use crate::event::{Answer, Event, EventKind, QuestionKind, StepOutcome};
 use crate::exec::Expects;
 use crate::lab::{Lab, LabError};
@@ -20,6 +22,8 @@ use crate::lab::{Lab, LabError};
 use super::record::Ended;
 
 const POLL: Duration = Duration::from_millis(100);
+/// When an answer is typed again. Not sooner, or it could reach the next question.
+const AGAIN: Duration = Duration::from_secs(1);
 /// The time limit of one command. A step and its undo may each wait six minutes for a lost host.
 const LIMIT: Duration = Duration::from_mins(15);
 /// How long a command may take to end after SIGTERM.
@@ -48,8 +52,40 @@ pub(super) enum Halt {
     NoDiagnosis(Ended, #[source] serde_json::Error),
     #[error("before any fault, {0}")]
     Unfit(&'static str),
+    #[error("before any fault, `write` fails on {0}")]
+    NoWrite(String, #[source] Option<LabError>),
     #[error("cancelled")]
     Cancelled,
+}
+
+/// What the person types at the questions of one command.
+struct Typist {
+    /// The answers of the drill, by the id of the step. They may be secrets, so no record has them.
+    given: IndexMap<String, Vec<String>>,
+    /// The answer to the open question, and whether it is the person's consent.
+    answer: Option<(String, bool)>,
+}
+
+impl Typist {
+    /// Chooses the answer to a question. `kind` is unknown if an earlier version asks.
+    fn asked(&mut self, step: &str, kind: Option<QuestionKind>, expects: &str, ended: &mut Ended) {
+        let id = last_segment(step);
+        self.answer = match (kind, self.given.get(id)) {
+            // a takeover confirms no loss
+            (Some(QuestionKind::Takeover), _) => Some((Expects::GO.to_owned(), false)),
+            (Some(QuestionKind::Gate), Some(all)) => {
+                let turn = ended.asked.entry(id.to_owned()).or_default();
+                *turn += 1;
+                all.iter().cycle().nth(*turn - 1).map(|text| (text.clone(), text == expects))
+            }
+            _ => Some((expects.to_owned(), expects != Expects::GO)),
+        };
+    }
+
+    fn answered(&mut self, step: String, answer: Answer, ended: &mut Ended) {
+        let consent = self.answer.take().filter(|(_, is_consent)| *is_consent && answer == Answer::Accepted);
+        ended.answers.extend(consent.map(|(text, _)| (step, text)));
+    }
 }
 
 /// A command that runs. It is ended when this is dropped.
@@ -61,19 +97,21 @@ pub(super) struct Running<'a> {
     output: BufReader<File>,
     /// The part of a line that is written so far.
     line: Vec<u8>,
-    /// The answer to the open question.
-    answer: Option<String>,
+    typist: Typist,
+    /// When to type the answer to the open question.
+    due: Duration,
     ended: Ended,
 }
 
 impl<'a> Running<'a> {
-    /// Starts a command. Its journal is in `folder`, and so is its output, as `name.json` and `name.log`.
+    /// Starts a command. Its journal is in `folder`, and so is its output, as `name.json` and `name.log`. With
+    /// `answers`, it has a terminal.
     pub(super) fn start(
         program: &'a Program<'a>,
         lab: &Lab,
         (folder, name): (&Path, &str),
         args: &[String],
-        at_terminal: bool,
+        answers: Option<IndexMap<String, Vec<String>>>,
     ) -> Result<Self, Halt> {
         let enter = lab.enter();
         let (nsenter, options) = enter.split_first().ok_or_else(|| LabError::NotUp { dir: lab.dir().to_owned() })?;
@@ -83,7 +121,7 @@ impl<'a> Running<'a> {
         command.arg(folder.join("state")).env_clear().envs(program.env.clone()).envs(lab.env()?);
         command.stdout(File::create(folder.join(&output))?).stderr(File::create(folder.join(format!("{name}.log")))?);
         let mut keyboard = None;
-        if at_terminal {
+        if answers.is_some() {
             let (keys, terminal) = terminal()?;
             command.stdin(terminal);
             keyboard = Some(keys);
@@ -96,7 +134,8 @@ impl<'a> Running<'a> {
             clock: SystemClock::default(),
             keyboard,
             line: Vec::new(),
-            answer: None,
+            typist: Typist { given: answers.unwrap_or_default(), answer: None },
+            due: Duration::ZERO,
             ended: Ended { output, ..Ended::default() },
         })
     }
@@ -108,15 +147,11 @@ impl<'a> Running<'a> {
             while self.output.read_until(b'\n', &mut self.line)? > 0 && self.line.ends_with(b"\n") {
                 let event = serde_json::from_slice::<Event>(&std::mem::take(&mut self.line));
                 match event.map(|event| event.kind) {
-                    Ok(EventKind::Asked { expects, question_key, .. }) => {
-                        let is_takeover = question_key.is_some_and(|key| key.kind == QuestionKind::Takeover);
-                        self.answer = Some(if is_takeover { Expects::GO } else { expects.as_str() }.to_owned());
+                    Ok(EventKind::Asked { step, expects, question_key, .. }) => {
+                        self.typist.asked(&step, question_key.map(|key| key.kind), expects.as_str(), &mut self.ended);
+                        self.due = Duration::ZERO;
                     }
-                    Ok(EventKind::Answered { step, answer, .. }) => {
-                        // a takeover confirms no loss
-                        let given = self.answer.take().filter(|text| answer == Answer::Accepted && text != Expects::GO);
-                        self.ended.answers.extend(given.map(|text| (step, text)));
-                    }
+                    Ok(EventKind::Answered { step, answer, .. }) => self.typist.answered(step, answer, &mut self.ended),
                     Ok(EventKind::StepClosed { step, outcome: StepOutcome::Changed, .. }) => return Ok(Some(step)),
                     _ => {}
                 }
@@ -131,7 +166,9 @@ impl<'a> Running<'a> {
             if self.clock.elapsed() > LIMIT {
                 return Err(Halt::Late(self.ended.output.clone()));
             }
-            if let (Some(answer), Some(keyboard)) = (&self.answer, &mut self.keyboard) {
+            let due = self.typist.answer.as_ref().filter(|_| self.clock.elapsed() >= self.due);
+            if let (Some((answer, _)), Some(keyboard)) = (due, &mut self.keyboard) {
+                self.due = self.clock.elapsed() + AGAIN;
                 // again and again: refloat discards what is typed before its prompt, and may have ended already
                 let _ = keyboard.write_all(format!("{answer}\n").as_bytes());
             }
@@ -171,4 +208,36 @@ fn terminal() -> io::Result<(File, File)> {
     let name = ptsname(&keyboard, Vec::new())?;
     let terminal = rustix::fs::open(name.as_c_str(), OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC, Mode::empty())?;
     Ok((keyboard.into(), terminal.into()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// What is typed at these questions, and what the record has of it.
+    fn typed(questions: &[(&str, QuestionKind, &str)]) -> (Vec<String>, Ended) {
+        let given = [("key".to_owned(), vec!["first".to_owned(), "second".to_owned()])].into();
+        let (mut typist, mut ended, mut all) = (Typist { given, answer: None }, Ended::default(), Vec::new());
+        for (step, kind, expects) in questions {
+            typist.asked(step, Some(*kind), expects, &mut ended);
+            all.push(typist.answer.clone().unwrap().0);
+            typist.answered((*step).to_owned(), Answer::Accepted, &mut ended);
+        }
+        (all, ended)
+    }
+
+    #[test]
+    fn given_answers_take_turns_and_stay_out_of_the_record() {
+        let (all, ended) = typed(&[("unseal/key", QuestionKind::Gate, "a string"); 3]);
+        assert_eq!(all, ["first", "second", "first"]);
+        assert_eq!((ended.answers.len(), ended.asked["key"]), (0, 3));
+    }
+
+    #[test]
+    fn only_consent_is_recorded() {
+        let (all, ended) =
+            typed(&[("key", QuestionKind::Takeover, "go or stop"), ("agree", QuestionKind::Gate, "yes")]);
+        assert_eq!(all, ["go", "yes"]);
+        assert_eq!(ended.answers.keys().collect::<Vec<_>>(), ["agree"]);
+    }
 }

@@ -35,6 +35,10 @@ pub(super) enum Entry {
     Healed(Kind),
     /// The person rebooted fenced hosts.
     Rebooted(Vec<String>),
+    /// The person did to these hosts what people do to a host that is back.
+    Unlocked(Vec<String>),
+    /// These hosts did not follow a write, after a diagnosis `healthy`.
+    Behind(Vec<String>),
     /// The values on the reachable intact disks.
     Listed {
         acknowledged: usize,
@@ -122,8 +126,10 @@ pub(super) struct Ended {
     /// Its exit code; `None` after a signal.
     pub(super) exit: Option<i32>,
     pub(super) seconds: f64,
-    /// The answers that the person gave, by step.
+    /// What the person typed to agree, by step.
     pub(super) answers: IndexMap<String, String>,
+    /// How often each step with an entry in the drill's `answers` has asked, by its id.
+    pub(super) asked: IndexMap<String, usize>,
     /// The file with its output.
     pub(super) output: String,
 }
@@ -166,6 +172,8 @@ impl fmt::Display for Entry {
             Self::Hit { hit, after: Some(step) } => write!(f, "fault     {hit}, after step {step:?}"),
             Self::Healed(kind) => write!(f, "heal      {}", kind.name()),
             Self::Rebooted(hosts) => write!(f, "reboot    {}", hosts.join(" ")),
+            Self::Unlocked(hosts) => write!(f, "unlock    {}", hosts.join(" ")),
+            Self::Behind(hosts) => write!(f, "behind    {}", hosts.join(" ")),
             Self::Listed { acknowledged, disks } => {
                 let counts: IndexMap<_, _> = disks.iter().map(|(host, values)| (host, values.len())).collect();
                 write!(f, "disks     {counts:?}, {acknowledged} acknowledged")

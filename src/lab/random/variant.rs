@@ -3,17 +3,24 @@
 use serde_json::json;
 
 use crate::lab::Fault;
+use crate::text::Sp;
 
 use super::file::Random;
 use super::outage::Outage;
 use super::record::{Entry, Record};
+use super::texts::Texts;
 
 /// An entry for the `variants` of the drill of the first runbook that was run. It has the faults of the record, and a
 /// write wherever one was accepted between them.
 #[must_use]
 pub fn variant(random: &Random, outage: &Outage, record: &Record) -> String {
     let world = &random.labs[&outage.lab];
-    let mut faults: Vec<String> = random.commands.setup.iter().map(|setup| Fault::run("all", setup).yaml()).collect();
+    let texts = Texts::foreseen(world);
+    // one that reads values stays as it is written, and the drill fills them in
+    let script =
+        |host: &str, command: &Sp<String>| texts.command(command, host, &[]).unwrap_or_else(|_| command.value.clone());
+    let setup = random.commands.setup.iter().flat_map(|setup| world.hosts.iter().map(move |host| (host, setup)));
+    let mut faults: Vec<String> = setup.map(|(host, setup)| Fault::run(host, &script(host, setup)).yaml()).collect();
     let (mut run, mut is_called) = (None, false);
     for entry in &record.entries {
         match entry {
@@ -24,7 +31,7 @@ pub fn variant(random: &Random, outage: &Outage, record: &Record) -> String {
                 faults.extend(all.map(|fault| fault.yaml() + &after));
             }
             Entry::Looked(look) if !is_called => faults.extend(look.accepted.first().map(|(host, value)| {
-                Fault::run(host, &format!("export VALUE={value}\n{}", random.commands.write)).yaml()
+                Fault::run(host, &format!("export VALUE={value}\n{}", script(host, &random.commands.write))).yaml()
             })),
             Entry::Diagnosed(..) => is_called = true,
             Entry::Ran(Some(followed), ended) => {
@@ -38,7 +45,12 @@ pub fn variant(random: &Random, outage: &Outage, record: &Record) -> String {
     if let Some((followed, ended)) = run {
         lines.push(format!("  # for the drill of {}", json!(followed.runbook)));
         lines.push(format!("  params: {}", json!(followed.params)));
-        lines.push(format!("  answers: {}", json!(ended.answers)));
+        let mut answers = json!(ended.answers);
+        for (id, given) in world.answers.iter().filter(|(id, _)| ended.asked.contains_key(*id)) {
+            let written: Vec<&str> = given.0.iter().map(|text| text.source().as_str()).collect();
+            answers[id] = if let [one] = written[..] { json!(one) } else { json!(written) };
+        }
+        lines.push(format!("  answers: {answers}"));
     }
     lines.push(format!("  lab: {}", world.written));
     lines.push(format!("  setup: []\n  faults:{}", if faults.is_empty() { " []" } else { "" }));
@@ -68,7 +80,7 @@ mod tests {
             Entry::Hit { hit: outage.during.clone().unwrap().1, after: Some("stop".to_owned()) },
             Entry::Ran(Some(followed), Ended::default()),
         ];
-        let record = Record { hosts: random.labs["three"].hosts(), acknowledged: vec![7], entries };
+        let record = Record { hosts: random.labs["three"].hosts.clone(), acknowledged: vec![7], entries };
         let head = "drill: a\nrunbook: b\nlab: { kit: bare, hosts: { a: } }\nfaults: []\nvariants:\n";
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
         let source = sources.add("drill", format!("{head}{}", variant(&random, &outage, &record)));
@@ -81,6 +93,7 @@ mod tests {
             .iter()
             .filter_map(|fault| fault.entries().iter().map(|(key, _)| key.as_str()).find(|key| *key != "after"))
             .collect();
+        assert!(variant(&random, &outage, &record).contains("put h-2"));
         assert_eq!(kinds, ["kill", "wipe_data", "start", "wait", "run", "partition"]);
         assert_eq!((case.written.params.len(), case.lab.unwrap().hosts.len()), (1, 3));
     }
