@@ -1,15 +1,14 @@
-//! What `check` must know of a runbook that it cannot plan: its name, and whether it applies to the inventory at all.
+//! What `check` must know of a runbook that it cannot plan: whether it applies to the inventory at all.
 
 use std::path::Path;
 
 use super::catalog::Listed;
-use super::files::find;
 use super::runbook::runbook;
 use crate::base::diag::Diagnostics;
 use crate::base::span::Sources;
 use crate::inventory::Inventory;
 use crate::runbook::Runbook;
-use crate::text::{self, built_in};
+use crate::text::built_in;
 
 /// A runbook that does not apply to an inventory, and why. One with errors is never left out, and neither is one for which `params`
 /// name hosts. The inventory is asked for only if it matters.
@@ -32,13 +31,4 @@ pub fn left_out<'a>(
     }
     let inventory = inventory()?;
     book.applies_to.iter().find_map(|needed| needed.unmet(inventory)).map(|why| (book, why))
-}
-
-/// The name in a file that need not be valid YAML, or else the path.
-#[must_use]
-pub fn runbook_name(file: &Path) -> String {
-    let content = text::read(&find(file, ".yaml")).unwrap_or_default();
-    let name = content.lines().find_map(|line| line.strip_prefix("runbook:")?.split_whitespace().next());
-    let name = name.map(|name| name.trim_matches(['"', '\''])).filter(|name| name.split('/').all(text::is_kebab));
-    name.map_or_else(|| file.display().to_string(), str::to_owned)
 }

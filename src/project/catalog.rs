@@ -2,17 +2,17 @@
 
 use std::path::{Path, PathBuf};
 
-use super::files::{FileKind, built_in_runbook, files_of};
+use super::files::{FileKind, built_in_runbook, files_of, runbook_name};
 use crate::base::diag::Diagnostics;
 use crate::base::digest::Digest;
 use crate::base::span::{Sources, Span};
-use crate::runbook::Runbook;
+use crate::runbook::{self, Runbook};
 use crate::text::{self, built_in};
 
 /// A runbook that can be run by its name.
 pub struct Listed {
     pub file: PathBuf,
-    /// None: it cannot be listed. With Some it may still be invalid; [`super::runbook()`] tells.
+    /// Without its steps. None: it cannot be listed. With Some it may still be invalid; [`super::runbook()`] tells.
     pub book: Option<Runbook>,
 }
 
@@ -22,7 +22,8 @@ impl Listed {
     pub fn read(file: PathBuf) -> Self {
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
         let source = super::runbook::read(&file, &mut sources, &diags);
-        let book = source.and_then(|source| super::runbook::parse(source, &mut sources, &diags));
+        let book =
+            source.and_then(|source| runbook::parse_head(source, &mut super::runbook::part, &mut sources, &diags));
         Self { file, book }
     }
 
@@ -39,16 +40,32 @@ impl Listed {
 }
 
 pub fn built_in() -> impl Iterator<Item = Listed> {
-    built_in::texts().into_iter().filter(|file| FileKind::of(file) == FileKind::Runbook).map(Listed::read)
+    built_in_files().map(Listed::read)
+}
+
+fn built_in_files() -> impl Iterator<Item = PathBuf> {
+    built_in::texts().into_iter().filter(|file| FileKind::of(file) == FileKind::Runbook)
 }
 
 /// Those of the folder `runbooks`, and the built-in ones whose names are free, by name.
 #[must_use]
 pub fn catalog() -> Vec<Listed> {
+    catalog_of(|_| true)
+}
+
+/// The same for an area.
+#[must_use]
+pub fn area(area: &str) -> Vec<Listed> {
+    catalog_of(|name| is_in_area(name, area))
+}
+
+/// The same for such names. No other file is parsed.
+fn catalog_of(such: impl Fn(&str) -> bool) -> Vec<Listed> {
     let files = files_of(FileKind::Runbook, &[], &Diagnostics::new());
-    let mut all: Vec<Listed> = files.into_iter().map(Listed::read).collect();
+    let mut all: Vec<Listed> = files.into_iter().filter(|file| such(&runbook_name(file))).map(Listed::read).collect();
     let taken: Vec<String> = all.iter().map(Listed::name).collect();
-    all.extend(built_in().filter(|one| !taken.contains(&one.name())));
+    let is_wanted = |name: &String| such(name) && !taken.contains(name);
+    all.extend(built_in_files().filter(|file| is_wanted(&runbook_name(file))).map(Listed::read));
     all.sort_by_key(Listed::name);
     all
 }

@@ -251,3 +251,12 @@ pub(super) fn nearest(from: &Path, files_in: impl Fn(&Path) -> Vec<PathBuf>) -> 
     let here = std::path::absolute(".").unwrap_or_default();
     Some(found.strip_prefix(here).map(Path::to_owned).unwrap_or(found))
 }
+
+/// The name in a file that need not be valid YAML, or else the path.
+#[must_use]
+pub fn runbook_name(file: &Path) -> String {
+    let content = text::read(&find(file, ".yaml")).unwrap_or_default();
+    let name = content.lines().find_map(|line| line.strip_prefix("runbook:")?.split_whitespace().next());
+    let name = name.map(|name| name.trim_matches(['"', '\''])).filter(|name| name.split('/').all(text::is_kebab));
+    name.map_or_else(|| file.display().to_string(), str::to_owned)
+}

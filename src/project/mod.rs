@@ -12,11 +12,13 @@ mod runbook;
 mod surveys;
 mod typed_paths;
 
-pub use applicable::{left_out, runbook_name};
-pub use catalog::{COPY_OF, Listed, built_in, built_in_digest, catalog, is_in_area, secret_vars, warn_of_old_copy};
+pub use applicable::left_out;
+pub use catalog::{
+    COPY_OF, Listed, area, built_in, built_in_digest, catalog, is_in_area, secret_vars, warn_of_old_copy,
+};
 pub use files::{
     FileKind, built_in_kit, built_in_runbook, config, files, files_of, find, find_kit, find_runbook, kits,
-    server_settings,
+    runbook_name, server_settings,
 };
 pub use plan::{Inputs, Made, inventory, needs_inventory, plan, plan_for};
 pub use runbook::{Loaded, complete, own_files, parse, read, runbook};

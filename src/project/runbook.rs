@@ -47,7 +47,7 @@ pub fn parse(source: SourceId, sources: &mut Sources, diags: &Diagnostics) -> Op
     runbook::parse_with_parts(source, "", &mut part, sources, diags)
 }
 
-fn part(_runbook: &str, name: &Sp<String>, sources: &mut Sources, diags: &Diagnostics) -> Option<SourceId> {
+pub(super) fn part(_runbook: &str, name: &Sp<String>, sources: &mut Sources, diags: &Diagnostics) -> Option<SourceId> {
     read(&find_part(&path_of(name.span.source, sources), name, diags)?, sources, diags)
 }
 

@@ -6,7 +6,7 @@ use serde::Deserialize;
 use crate::inventory::{HostName, Inventory, Names as _, Via};
 
 /// Hosts that an inventory must have. Without a number, one is enough.
-#[derive(Debug, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "applies-to", deny_unknown_fields)]
 pub struct AppliesTo {
     /// A group of the inventory.

@@ -60,6 +60,9 @@ impl Runbook {
         sources: &Sources,
         diags: &Diagnostics,
     ) -> Option<Self> {
+        if self.books().all(|book| book.settings.is_empty()) {
+            return Some(self.clone());
+        }
         let mut book = parse::decode(self.tree.clone(), self.included.clone(), path, params, sources, diags)?;
         link::put_in(&mut book.steps, diags, &mut |_, path| {
             let (_, uses, part) = self.parts().find(|(step, ..)| step.path == path)?;

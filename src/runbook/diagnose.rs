@@ -12,7 +12,7 @@ use crate::text::{OneOrMany, Sp, Tree};
 pub(super) const FOUND: &str = "found";
 
 /// A case in which `refloat diagnose` recommends this runbook.
-#[derive(Debug, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "proposal", deny_unknown_fields)]
 pub struct Proposal {
     /// The read-only runbook whose outputs are `found`.

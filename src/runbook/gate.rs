@@ -15,7 +15,7 @@ use super::approvers::Approvers;
 use super::params::{Limits, ValueType, as_typed, has_braces};
 
 /// A gate that the user opens.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Gate {
     pub message: Text<Plain>,
     pub wants: Wants,
@@ -26,7 +26,7 @@ pub struct Gate {
 }
 
 /// What opens a gate.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum Wants {
     /// `confirm`: this text is typed; without one, `yes`.
     Consent(Option<Text<Plain>>),
@@ -43,7 +43,7 @@ pub enum Wants {
 }
 
 /// The `values` and the `default` of an `ask`, where they have expressions.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Found {
     values: Option<Data>,
     default: Option<Data>,

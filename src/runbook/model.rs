@@ -20,7 +20,7 @@ use super::applies_to::AppliesTo;
 use super::diagnose::Proposal;
 use super::{Gate, Param, Pick, Repeat, Retry, Rolling, Setting, Surroundings, Var, Wait, Watch};
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Runbook {
     /// `area/name`.
     pub name: Sp<String>,
@@ -71,7 +71,7 @@ impl Runbook {
 }
 
 /// What is there but invalid: it was reported, so references to it are not reported as unknown.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Broken {
     /// Sections of which nothing could be understood: `params`, `vars`, `targets`.
     pub sections: HashSet<&'static str>,
@@ -85,7 +85,7 @@ pub struct Broken {
     pub outputs: HashMap<String, HashSet<String>>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Target {
     pub name: Sp<String>,
     pub selector: Selector,
@@ -143,7 +143,7 @@ pub enum Reach {
     Later,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Step {
     pub span: Span,
     /// Its id, unique in the runbook.
@@ -186,7 +186,7 @@ pub struct Step {
 }
 
 /// How a step goes over its hosts and items.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Flow {
     /// The host that runs the action instead, once for each of `hosts`.
     pub run_on: Option<Selector>,
@@ -224,7 +224,7 @@ impl Flow {
 }
 
 /// How a step is undone.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum Undo {
     /// Not at all, and that is right so.
     None,
@@ -233,7 +233,7 @@ pub enum Undo {
 }
 
 /// A part of how a step is undone.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum UndoEntry {
     /// What its action knows.
     Auto,
@@ -271,12 +271,12 @@ impl Undo {
 }
 
 /// What a step does.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum Body {
     /// A leaf that may change a host.
-    Action(Box<dyn Action>),
+    Action(Arc<dyn Action>),
     /// A leaf that touches no host.
-    Controller(Box<dyn ControllerAction>),
+    Controller(Arc<dyn ControllerAction>),
     /// Probes whose values are kept.
     Gather(IndexMap<String, Probe>),
     /// Targets chosen now.
@@ -296,7 +296,7 @@ pub enum Body {
 }
 
 /// Run another runbook as a step of this one.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Use {
     pub runbook: Sp<String>,
     /// Values for its params.
@@ -308,7 +308,7 @@ pub struct Use {
 }
 
 /// What a param of a part gets.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Argument {
     /// Where its name stands.
     pub name: Span,

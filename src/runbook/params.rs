@@ -131,7 +131,7 @@ pub struct Limits {
 }
 
 /// A value for the whole run.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Param {
     pub name: Sp<String>,
     pub limits: Limits,
@@ -148,7 +148,7 @@ pub struct Param {
 }
 
 /// A value of each host.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Var {
     pub name: Sp<String>,
     pub limits: Limits,

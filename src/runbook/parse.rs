@@ -121,6 +121,24 @@ pub fn parse_with_parts(
     decode(tree, included, path, &Values::new(), sources, diags)
 }
 
+/// The same without its steps: all that lists and diagnoses need, in a fraction of the time.
+pub fn parse_head(
+    source: SourceId,
+    find: &mut FindPart<'_>,
+    sources: &mut Sources,
+    diags: &Diagnostics,
+) -> Option<Runbook> {
+    let (mut tree, included) = include::expand(tree_of(source, sources, diags)?, find, sources, diags)?;
+    if let Node::Map(sections) = &mut tree.value {
+        for (key, section) in sections {
+            if let ("steps", Node::List(steps)) = (key.as_str(), &mut section.value) {
+                steps.clear();
+            }
+        }
+    }
+    decode(tree, included, "", &Values::new(), sources, diags)
+}
+
 fn tree_of(source: SourceId, sources: &Sources, diags: &Diagnostics) -> Option<Tree> {
     let tree = text::parse(source, &sources.get(source).text, diags)?;
     if let Some(other) = other_kind(&tree) {

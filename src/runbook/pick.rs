@@ -11,7 +11,7 @@ use crate::template::{AnyText, Expr};
 use crate::text::{self, Amount as Quantity, Node, OneOrMany, Sp, Tree};
 
 /// One entry of a `pick`.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Pick {
     pub name: Sp<String>,
     pub from: Selector,
@@ -26,7 +26,7 @@ pub struct Pick {
 }
 
 /// How candidates are compared: several expressions in turn.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum Ranking {
     /// The largest wins.
     Highest(Vec<Expr>),

@@ -15,7 +15,7 @@ use super::rolling::at_least_one;
 const DEFAULT_DELAY: Duration = Duration::from_secs(1);
 
 /// Rounds until guards hold. Each round is an item, as in a `for_each`.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Repeat {
     /// What must hold after a round, for the step to be done.
     pub until: Vec<Guard>,

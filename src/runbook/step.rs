@@ -327,8 +327,8 @@ impl Decoder<'_> {
                 Body::Group(self.steps(&trees, inner))
             }
             leaf => match registry::decode(leaf, tree, diags)? {
-                Leaf::Action(action) => Body::Action(action),
-                Leaf::Controller(action) => Body::Controller(action),
+                Leaf::Action(action) => Body::Action(action.into()),
+                Leaf::Controller(action) => Body::Controller(action.into()),
             },
         })
     }

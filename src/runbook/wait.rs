@@ -13,7 +13,7 @@ use crate::text::{self, Dur, Sp, Tree};
 const DEFAULT_EVERY: Duration = Duration::from_millis(500);
 
 /// Guards that must come to hold within a time, and stay so.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Wait {
     /// What must hold.
     pub until: Vec<Guard>,

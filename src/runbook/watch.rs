@@ -18,7 +18,7 @@ use super::wait::{self, Wait};
 /// How long lines are waited for when `within` is not written.
 const DEFAULT_WITHIN: Duration = Duration::from_mins(1);
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Watch {
     pub span: Span,
     /// A path, `journal:UNIT` or `container:`.
@@ -40,7 +40,7 @@ pub struct Watch {
 }
 
 /// One line that is waited for.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Entry {
     pub span: Span,
     pub pattern: Pattern,
@@ -53,7 +53,7 @@ pub struct Entry {
 }
 
 /// How a line is recognised.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum Pattern {
     /// The line contains this string.
     Line(Text<Plain>),

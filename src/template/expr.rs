@@ -1,6 +1,6 @@
 //! Expression fields: one bare expression, `result.size_bytes > 0`, never braces.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use super::compiled::{CompiledExpr, refuse_invalid};
 use super::context::Context;
@@ -8,12 +8,15 @@ use super::data::Data;
 use super::error::EvalError;
 use super::eval::Evaluator;
 use super::finding::{Finding, Inspection};
+use super::memo::Memo;
 use super::problem::Problem;
 use super::reference::Reference;
 use super::scope::Scope;
 use super::text::AnyText;
 use super::value::Value;
 use crate::text::{Sp, Tree};
+
+static COMPILED: LazyLock<Memo<String, CompiledExpr>> = LazyLock::new(Memo::new);
 
 /// An expression with its place.
 #[derive(Clone)]
@@ -28,7 +31,7 @@ impl Expr {
     /// Compiles an expression; what is wrong with it is in [`Expr::problems`].
     #[must_use]
     pub fn new(source: Sp<String>) -> Self {
-        let compiled = Arc::new(CompiledExpr::new(&source.value));
+        let compiled = COMPILED.get(source.value.clone(), || CompiledExpr::new(&source.value));
         Self { source, compiled, items: None }
     }
 

@@ -21,6 +21,7 @@ mod infix;
 mod limits;
 mod loops;
 mod lower;
+mod memo;
 mod order;
 mod parse;
 mod paths;

@@ -3,17 +3,20 @@
 
 use std::marker::PhantomData;
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use super::compiled::Compiled;
 use super::context::{Context, InContext, Plain};
 use super::error::EvalError;
+use super::memo::Memo;
 use super::problem::Problem;
 use super::reference::Reference;
 use super::rendered::Rendered;
 use super::scope::Scope;
 use super::value::Value;
 use crate::text::Sp;
+
+static COMPILED: LazyLock<Memo<(String, Context), Compiled>> = LazyLock::new(Memo::new);
 
 /// What the validator visits: every text, expression and templated value, whatever its type.
 pub trait AnyText {
@@ -39,7 +42,8 @@ impl<C: InContext> Text<C> {
     /// Compiles a text; what is wrong with it is in [`Text::problems`].
     #[must_use]
     pub fn new(source: Sp<String>) -> Self {
-        let compiled = source.value.contains("{{").then(|| Arc::new(Compiled::new(&source.value, C::CONTEXT)));
+        let compile = || Compiled::new(&source.value, C::CONTEXT);
+        let compiled = source.value.contains("{{").then(|| COMPILED.get((source.value.clone(), C::CONTEXT), compile));
         Self { source, compiled, context: PhantomData }
     }
 

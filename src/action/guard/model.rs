@@ -11,7 +11,7 @@ use crate::action::check::Observes;
 use crate::action::probe::Probe;
 
 /// A statement that must hold.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Guard {
     pub span: Span,
     pub kind: GuardKind,
@@ -25,7 +25,7 @@ pub struct Guard {
     pub also: Vec<GuardKind>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum GuardKind {
     /// Expressions are true.
     That(Vec<Expr>),
@@ -50,7 +50,7 @@ pub enum GuardKind {
 }
 
 /// Hosts, and what each is asked.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Members {
     pub hosts: Selector,
     /// What each is asked; without it the expressions speak of what is known already.
@@ -60,7 +60,7 @@ pub struct Members {
 }
 
 /// Ports of hosts, and who looks at them.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Ports {
     pub hosts: Selector,
     /// Their ports, each a number or `address:port` in the eyes of the host.

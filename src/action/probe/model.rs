@@ -46,7 +46,7 @@ pub const PROBE_KEYS: &[&str] = &[
 pub(in crate::action) const KINDS: &[&str] = &["command", "read", "path", "http", "port", "service", "process", "disk"];
 
 /// A read-only question.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Probe {
     pub span: Span,
     pub kind: ProbeKind,
@@ -69,7 +69,7 @@ pub struct Probe {
     pub also: Vec<ProbeKind>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum ProbeKind {
     /// A command or an argument vector.
     Command(Command),
@@ -90,7 +90,7 @@ pub enum ProbeKind {
 }
 
 /// `command:` as text or as a map.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum Command {
     /// Shell text.
     Shell {
@@ -205,7 +205,7 @@ pub(in crate::action) struct RequestFields {
 }
 
 /// The statuses and exit codes that an author counts as success. Empty: the usual ones.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Success {
     pub status: Vec<u16>,
     pub codes: Vec<i32>,

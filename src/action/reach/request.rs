@@ -49,7 +49,7 @@ impl std::fmt::Display for To {
 }
 
 /// A request as it is written.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Asked {
     product: Option<&'static Product>,
     /// The URL, or the path of the product.

@@ -72,10 +72,7 @@ enum Next {
 
 /// The surveys of the area that apply to the inventory, and whether every runbook could say which survey it names.
 fn applicable(args: &DiagnoseArgs, diagnoser: &Diagnoser<'_>) -> Result<(Vec<Survey>, bool), Exit> {
-    let mut runbooks = project::catalog();
-    if let Some(area) = &args.area {
-        runbooks.retain(|one| project::is_in_area(&project::runbook_name(&one.file), area));
-    }
+    let runbooks = args.area.as_deref().map_or_else(project::catalog, project::area);
     let (surveys, warnings) = project::surveys(runbooks);
     warn(&warnings);
     if let (Some(area), true) = (&args.area, surveys.is_empty()) {

@@ -119,10 +119,9 @@ pub(super) fn prepare(
         diags.error("name", drill.runbook.span, message).and(main.name.span, "named here");
     }
     let main_files = templates(Part::Recover, &mut main, sources);
-    let again = |sources: &mut Sources| crate::project::parse(runbook, sources, &Diagnostics::new());
     let mut other = |part: Part, steps: &[Tree], sources: &mut Sources| {
         let name = Sp::new(format!("{}/{}", drill.name.value, part.word()), drill.name.span);
-        let mut book = again(sources)?.with_steps(name, steps, diags);
+        let mut book = main.clone().with_steps(name, steps, diags);
         own_hosts_only(part, &book, diags);
         let files = templates(part, &mut book, sources);
         Some((book, files))
@@ -158,7 +157,9 @@ pub(super) fn prepare(
         Some(Arc::new(plan))
     };
     let mut plans = Vec::new();
-    for (part, (book, files)) in [(Part::Setup, setup), (Part::Recover, (main, main_files)), (Part::Verify, verify)] {
+    for (part, (book, files)) in
+        [(Part::Setup, setup), (Part::Recover, (main.clone(), main_files.clone())), (Part::Verify, verify)]
+    {
         runbook::validate(&book, sources, &files, Some(&inventory), diags);
         // params are checked once
         let nobody = Diagnostics::new();
@@ -171,11 +172,7 @@ pub(super) fn prepare(
     }
     let [setup, recover, verify] = <[Arc<Plan>; 3]>::try_from(plans).ok()?;
     let params = recover.runbook.rehearsed(&filled.params);
-    let mut rehearsed = || {
-        let mut book = again(sources)?;
-        let files = templates(Part::Recover, &mut book, sources);
-        build((book, files), &params, sources, &Diagnostics::new())
-    };
+    let rehearsed = || build((main, main_files), &params, sources, &Diagnostics::new());
     let known = params.len() == filled.params.len();
     let night = if known { None } else { rehearsed() }.unwrap_or_else(|| Arc::clone(&recover));
     // hosts that are not known yet can be in any selector

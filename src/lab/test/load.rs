@@ -1,12 +1,13 @@
 //! Finds a test and its runbook.
 
+use std::cell::OnceCell;
 use std::path::{Path, PathBuf};
 
 use super::{Case, Ready, Test, prepare};
 use crate::base::diag::Diagnostics;
 use crate::base::span::{SourceId, Sources};
 use crate::project::{self, FileKind};
-use crate::runbook::Runbook;
+use crate::runbook::{Runbook, Templates};
 use crate::text;
 
 /// A test, and the source of its runbook.
@@ -17,6 +18,8 @@ pub struct LoadedTest {
     pub path: PathBuf,
     runbook: SourceId,
     runbook_path: PathBuf,
+    /// The runbook and the files that it uses, read once for all cases.
+    linked: OnceCell<Option<(Runbook, Templates)>>,
 }
 
 /// Reads a test and finds its runbook. `None` if it cannot be parsed.
@@ -29,7 +32,7 @@ pub fn load_test(path: &Path, sources: &mut Sources, diags: &Diagnostics) -> Opt
     let test = Test::parse(source, sources, diags)?;
     let runbook_path = project::find_runbook(&path, &test.runbook, "the test", diags)?;
     let runbook = project::read(&runbook_path, sources, diags)?;
-    Some(LoadedTest { test, path, runbook, runbook_path })
+    Some(LoadedTest { test, path, runbook, runbook_path, linked: OnceCell::new() })
 }
 
 /// Parses a test that is not in a file.
@@ -42,15 +45,24 @@ pub fn load_test_text(
     let source = sources.add(name, text);
     let test = Test::parse(source, sources, diags)?;
     let runbook = project::read(runbook_path, sources, diags)?;
-    Some(LoadedTest { test, path: PathBuf::new(), runbook, runbook_path: runbook_path.to_owned() })
+    Some(LoadedTest {
+        test,
+        path: PathBuf::new(),
+        runbook,
+        runbook_path: runbook_path.to_owned(),
+        linked: OnceCell::new(),
+    })
 }
 
 impl LoadedTest {
     /// Prepares a case.
     pub fn prepare(&self, case: &Case, sources: &mut Sources, diags: &Diagnostics) -> Option<Ready> {
-        let mut complete = |book: &mut Runbook, sources: &mut Sources| {
-            project::complete(&self.runbook_path, book, &mut Vec::new(), sources, diags)
+        let link = || {
+            let mut book = project::parse(self.runbook, sources, diags)?;
+            let templates = project::complete(&self.runbook_path, &mut book, &mut Vec::new(), sources, diags);
+            Some((book, templates))
         };
-        prepare(&self.test, case, self.runbook, &mut complete, sources, diags)
+        let (book, templates) = self.linked.get_or_init(link).as_ref()?;
+        prepare(&self.test, case, book, templates, sources, diags)
     }
 }

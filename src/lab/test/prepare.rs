@@ -8,7 +8,7 @@ use super::file::{Case, Test, TestMode, of_run};
 use crate::base::diag::Diagnostics;
 use crate::base::ids::RunId;
 use crate::base::secret::SecretError;
-use crate::base::span::{SourceId, Sources};
+use crate::base::span::Sources;
 use crate::inventory::{HostName, Inventory, Selector};
 use crate::lab::answers::Answers;
 use crate::lab::drill::{self, Expect, FileKind};
@@ -34,43 +34,41 @@ pub struct Ready {
     pub(super) expect: Expect,
 }
 
-/// Prepares a case. `files` finds the files that the runbook uses. `None` if there are errors.
+/// Prepares a case with its runbook, which is linked, and the files that this uses. `None` if there are errors.
 pub fn prepare(
     test: &Test,
     case: &Case,
-    runbook: SourceId,
-    files: &mut dyn FnMut(&mut Runbook, &mut Sources) -> Templates,
+    book: &Runbook,
+    templates: &Templates,
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> Option<Ready> {
     let run = RunId::generate();
     let inventory = Inventory::simple(&test.runbook.value, &case.hosts, diags);
-    let mut book = crate::project::parse(runbook, sources, diags)?;
     if book.name.value != test.runbook.value {
         let message = format!("the name of this runbook is `{}`", book.name.value);
         diags.error("name", test.runbook.span, message).and(book.name.span, "named here");
     }
-    let templates = files(&mut book, sources);
     // findings for the same hosts were reported with an earlier case
     let before = test.cases.iter().take_while(|other| other.name.value != case.name.value);
     if !before.into_iter().any(|other| other.hosts == case.hosts) {
-        runbook::validate(&book, sources, &templates, Some(&inventory), diags);
+        runbook::validate(book, sources, templates, Some(&inventory), diags);
     }
-    drill::check_answers(&case.answers, &book, diags);
-    drill::check_approvals(&case.approvals, &book, diags);
-    let world = world(case, &run, &book, &inventory, diags);
+    drill::check_answers(&case.answers, book, diags);
+    drill::check_approvals(&case.approvals, book, diags);
+    let world = world(case, &run, book, &inventory, diags);
     let expect = case.expect.as_ref().and_then(|tree| Expect::decode(&of_run(tree, &run), FileKind::Test, diags));
     let expect = expect.unwrap_or_default();
-    expect.check(&book, &inventory, diags);
-    let answers = Answers::new(drill::answers(&case.answers, &book), "the test")
-        .with_approvals(drill::approvals(&case.approvals, &book));
-    let params = given(case, &book);
+    expect.check(book, &inventory, diags);
+    let answers = Answers::new(drill::answers(&case.answers, book), "the test")
+        .with_approvals(drill::approvals(&case.approvals, book));
+    let params = given(case, book);
     // a test must not depend on the user's environment
     let env = |_: &str| None;
     let secrets = |_: &SecretFrom| Err(SecretError::NotGiven("test"));
     let given =
         Given { params: &[], written: Some((&params, case.name.span)), limit: None, env: &env, secrets: &secrets };
-    let plan = plan::build(book, inventory, &templates, &given, sources, diags)?;
+    let plan = plan::build(book.clone(), inventory, templates, &given, sources, diags)?;
     let ready = Ready { run, mode: case.mode, plan: Arc::new(plan), world, answers, expect };
     (!diags.has_errors()).then_some(ready)
 }

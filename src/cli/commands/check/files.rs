@@ -33,8 +33,7 @@ fn area(named: &Path) -> Option<Vec<Listed>> {
     if named.exists() || text::is_file(&project::find(named, ".yaml")) {
         return None;
     }
-    let (area, mut all) = (named.to_str()?, project::catalog());
-    all.retain(|one| project::is_in_area(&project::runbook_name(&one.file), area));
+    let all = project::area(named.to_str()?);
     (!all.is_empty()).then_some(all)
 }
 
