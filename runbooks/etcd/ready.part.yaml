@@ -4,7 +4,7 @@ lock: "etcd-{{params.cluster}}"
 
 params:
   cluster: { type: string, default: main, description: "A name for the lock, and the word that confirms" }
-  patience: { type: duration, default: 2m, description: How long members may take to start and to catch up }
+  patience: { type: duration, default: 2m, description: "How long a member may take to copy its data, or to start" }
 
 defaults: { timeout: 90s }
 

@@ -5,7 +5,7 @@ steps:
   - id: clone
     title: Copy the files of the newest member
     hosts: best
-    timeout: 30m
+    timeout: "{{params.patience}}"
     run: { script: offline.sh, args: [ clone ], idempotent: true }
     undo: [ { run: 'rm -rf "$DATA/refloat-$RUN" "$DATA/snapshot-$RUN.db"' } ]
 
@@ -40,6 +40,6 @@ steps:
     title: Apply its WAL
     why: The database of a member lacks its last writes. The undo of `clone` deletes what this step makes.
     hosts: best
-    timeout: 30m
+    timeout: "{{params.patience}}"
     run: { script: offline.sh, args: [ replay, "{{outputs.final.disk.tail}}", "{{outputs.final.disk.index}}" ] }
     undo: none
