@@ -1,0 +1,1 @@
+../raft/agents.sh

@@ -1,0 +1,79 @@
+part: nomad/works
+description: |
+  The end of each recovery: the `awaited` servers join the `anchor`, vote at their real addresses, and each has a variable
+  that is written now.
+
+steps:
+  - id: answers
+    title: Wait for the API
+    hosts: awaited
+    wait:
+      within: 2m
+      every: 1s
+      until: { http: { api: nomad, path: "/v1/status/leader?stale" }, message: Nomad does not answer; read its log }
+
+  - id: now
+    title: Read the node ID
+    hosts: awaited
+    gather:
+      id: { read: "{{outputs.server.data_dir}}/node-id", value: trim(result.value) }
+
+  - id: voter
+    title: Join the others, and wait for a vote
+    why: The leader looks for servers once a minute, and gossip takes two minutes to accept a new address.
+    hosts: awaited
+    undo: none
+    http:
+      api: nomad
+      path: /v1/agent/join?address={{targets.anchor.one.outputs.server.serf_address}}
+      method: PUT
+      idempotent: true
+    repeat:
+      delay: 4s
+      at_most: 60
+      until:                   # only the leader answers this
+        http: { api: nomad, path: /v1/operator/raft/configuration }
+        parse: json
+        that: >-
+          result.body.Servers.any(s => s.ID == outputs.now.id and s.Voter and s.Node != "(unknown)"
+          and s.Address == (outputs.server.own_rpc_address ?? s.Address))
+        message: it has no vote. Read its log, and compare its gossip key and certificates with those of the others
+
+  - id: canary
+    title: Write a test variable
+    why: Nomad encrypts it, so this also proves the keyring. The variable belongs to refloat, and stays.
+    hosts: "awaited[0]"
+    undo: none
+    retry: { attempts: 5, delay: 2s }
+    http:
+      api: nomad
+      path: /v1/var/refloat/canary
+      method: PUT
+      json: { Items: { run: "{{run.id}}" } }
+      idempotent: true
+
+  - id: read-back
+    title: Does each server have it in its own data?
+    hosts: awaited
+    wait:
+      within: 1m
+      until:
+        http: { api: nomad, path: "/v1/var/refloat/canary?stale" }
+        parse: json
+        that: result.body.Items.run == run.id
+
+  - id: after
+    title: Count the voters
+    hosts: "awaited[0]"
+    steps:
+      - id: settled
+        wait:
+          within: 1m
+          until:
+            http: &raft { api: nomad, path: /v1/operator/raft/configuration }
+            parse: json
+            that: result.body.Servers.any(s => s.Leader)
+      - id: cluster
+        gather:
+          leader: { http: *raft, parse: json, value: "result.body.Servers.find(s => s.Leader)?.Node" }
+          voters: { http: *raft, parse: json, value: result.body.Servers.filter(s => s.Voter).map(s => s.Node) }
