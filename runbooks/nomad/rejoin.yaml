@@ -1,8 +1,8 @@
 runbook: nomad/rejoin
 title: Bring Nomad servers back into a cluster that has a leader
 description: |
-  For servers that were fenced, removed or wiped, have moved, or have damaged data. They start one at a time, and get the
-  data from the leader. Their keystore, gossip keys and node ID stay.
+  For servers that were fenced, removed or wiped, have moved, or have damaged data. They start one at a time, and get
+  the data from the leader. Their keystore, gossip keys and node ID stay.
 owner: platform-team
 risk: destructive
 applies_to: { group: nomad_servers, at_least: 2 }

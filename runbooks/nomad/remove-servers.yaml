@@ -1,8 +1,8 @@
 runbook: nomad/remove-servers
 title: Remove failed servers from a Nomad cluster
 description: |
-  Takes servers that are down out of gossip and Raft, so that the quorum no longer counts them. Where one can be reached,
-  its service is disabled. Its data stays, and nomad/rejoin brings it back.
+  Takes servers that are down out of gossip and Raft, so that the quorum no longer counts them. Where one can be
+  reached, its service is disabled. Its data stays, and nomad/rejoin brings it back.
 owner: platform-team
 risk: destructive
 applies_to: { group: nomad_servers, at_least: 2 }

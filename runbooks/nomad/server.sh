@@ -7,7 +7,9 @@ export LC_ALL
 of_unit() { systemctl show -p "$2" "$1" 2>/dev/null | sed "s/^$2=//"; }
 words_of() { tr '\0' '\n' 2>/dev/null <"/proc/$1/cmdline"; }
 status_of() { awk -v name="$2:" '$1 == name { print $2 }' "/proc/$1/status" 2>/dev/null; }
-folder_of() { for one in /etc/service /var/service /service /etc/sv; do [ -f "$one/$1/run" ] && echo "$one/$1" && break; done; }
+folder_of() {
+  for one in /etc/service /var/service /service /etc/sv; do [ -f "$one/$1/run" ] && echo "$one/$1" && break; done
+}
 log_of() {
   if [ -n "$(folder_of "$1")" ]; then
     sed -n 's|.*svlogd.* \(/[^ ]*\) *$|\1/current|p' "$(folder_of "$1")/log/run" 2>/dev/null
@@ -20,7 +22,9 @@ from_process() {
   running=1 folder=$(readlink "/proc/$1/cwd") program=$(readlink "/proc/$1/exe" | sed 's/ (deleted)$//')
   user=$(id -nu "$(status_of "$1" Uid)" 2>/dev/null) || user=$(status_of "$1" Uid)
   main=$1 parent=$(status_of "$1" PPid)
-  case $(status_of "$parent" Name) in sh | bash | dash | run | *.sh) main=$parent parent=$(status_of "$parent" PPid) ;; esac
+  case $(status_of "$parent" Name) in
+    sh | bash | dash | run | *.sh) main=$parent parent=$(status_of "$parent" PPid) ;;
+  esac
   unit=$(sed -n 's|.*/\([^/]*\)\.service$|\1|p' "/proc/$1/cgroup" | head -n 1)
   if [ "$(stat -L -c %d:%i "/proc/$1/root")" != "$(stat -c %d:%i /)" ]; then
     [ -d "/proc/$1" ] || return 1
@@ -59,7 +63,8 @@ from_service() {
     function filled(text,   done, name) {
       while (match(text, /[$]([{][A-Za-z0-9_]+[}]|[A-Za-z0-9_]+)/)) {
         name = substr(text, RSTART, RLENGTH); gsub(/[${}]/, "", name)
-        done = done substr(text, 1, RSTART - 1) (name in value ? value[name] : ""); text = substr(text, RSTART + RLENGTH)
+        done = done substr(text, 1, RSTART - 1) (name in value ? value[name] : "")
+        text = substr(text, RSTART + RLENGTH)
       }
       return done text
     }
@@ -74,7 +79,7 @@ from_service() {
   if echo "$args" | grep -Eqx '(.*/)?(docker|podman|nerdctl)'; then in_charge='a container' args=; fi
 }
 
-# Prints what the flags in `args` and their files come to. It fails if that is no server, unless its argument is `anyway`.
+# Prints what the flags in `args` and their files come to. Without an argument, it fails if that is no server.
 describe() {
   files=$(echo "$args" | awk '/^--?config$/ { getline; print } sub(/^--?config=/, "")' | while IFS= read -r one; do
     case $one in /*) ;; *) one=$folder/$one ;; esac
@@ -105,7 +110,7 @@ function read(file,   rest, token, n, comment, last_line) {
       if (sub(/^<<-?/, "", rest)) { gsub(/[ \t\r]/, "", rest); last_line = rest; word(""); break }
       n = match(rest, /^("([^"\\]|\\.)*"|[^][ \t\r,"{}=:#]+)/) ? RLENGTH : 1
       token = substr(rest, 1, n)
-      if (token == "{" || token == "[") { at[depth + 1] = path(); is_list[++depth] = token == "["; key = ""; equals = 0 }
+      if (token ~ /^[{[]/) { at[depth + 1] = path(); is_list[++depth] = token == "["; key = ""; equals = 0 }
       else if (token == "}" || token == "]") { if (depth) depth--; key = ""; equals = 0 }
       else if (token == "=" || token == ":") equals = 1
       else if (token !~ /^[ \t\r,]/) { gsub(/["\\]/, "", token); word(token) }
@@ -137,8 +142,9 @@ function ip_of(text,   all) {
   if (match(text, /^[{][{] *GetInterfaceIP +[^ }]+ *[}][}]/)) { split(text, all, /[ {}`]+/); return device[all[3]] }
   if (text ~ /^ *[{][{]/) return ""
   split(text, all, " "); text = host_of(all[1])
-  if (text ~ /^[A-Za-z0-9][-A-Za-z0-9._]*$/ && text ~ /[A-Za-z]/) { split(output("getent ahostsv4 " text), all, " "); text = all[1] }
-  return text
+  if (text !~ /^[A-Za-z0-9][-A-Za-z0-9._]*$/ || text !~ /[A-Za-z]/) return text
+  split(output("getent ahostsv4 " text), all, " ")
+  return all[1]
 }
 function say(name, value) {
   if (value == "") return
@@ -187,8 +193,9 @@ BEGIN {
     say("ca", absolute(set["tls.ca_file"])); say("key", absolute(set["tls.key_file"]))
     say("cert", cert = absolute(set["tls.cert_file"]))
     if (is_on("tls.verify_server_hostname")) say("tls_name", "server." region ".nomad")
-    else if (cert ~ /^[-A-Za-z0-9_.\/]+$/ && match(one = output("openssl x509 -noout -text -in " cert " 2>/dev/null | grep DNS:"), /DNS:[^,]+/)) {
-      one = substr(one, RSTART + 4, RLENGTH - 4); sub(/^[*]/, "server", one); say("tls_name", one)
+    else if (cert ~ /^[-A-Za-z0-9_.\/]+$/) {
+      one = output("openssl x509 -noout -text -in " cert " 2>/dev/null | grep -o DNS:[^,]* | cut -c 5-")
+      sub(/^[*]/, "server", one); say("tls_name", one)
     }
   }
   print " }"

@@ -1,8 +1,8 @@
 runbook: nomad/server
 title: Read the settings of Nomad servers
 description: |
-  Reads how Nomad runs on each host: from its process or its service, and from the flags and files that these name. A host
-  that cannot be reached is taken to be like the others. The other runbooks of this folder begin with it.
+  Reads how Nomad runs on each host: from its process or its service, and from the flags and files that these name. A
+  host that cannot be reached is taken to be like the others. The other runbooks of this folder begin with it.
 owner: platform-team
 risk: read-only
 applies_to: { group: nomad_servers }

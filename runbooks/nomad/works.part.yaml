@@ -1,7 +1,7 @@
 part: nomad/works
 description: |
-  The end of each recovery: the `awaited` servers join the `anchor`, vote at their real addresses, and each has a variable
-  that is written now.
+  The end of each recovery: the `awaited` servers join the `anchor`, vote at their real addresses, and each has a
+  variable that is written now.
 
 steps:
   - id: answers

@@ -1,0 +1,62 @@
+test: nomad/new-address
+inventory: { nomad-1: { groups: [nomad_servers], address: "10.0.0.9" } }
+answers: { agree: "yes" }
+
+world:
+  nomad_servers:
+    files: { /d/raft/raft.db: x, /d/raft/peers.info: x, /d/keystore/key: kept }
+    services: { nomad: running }
+    commands:
+      raft.sh:
+        stdout: |
+          { "from": "api", "term": 2, "index": 20, "leader": "10.0.0.9:4647", "servers": [
+            { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" } ] }
+      obstacle.sh *: { stdout: '{ "cause": "", "why": "", "disk_full": false }' }
+      reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
+      agents.sh: { stdout: "[]" }
+      "cd * wc -l*": { stdout: "1" }
+      du -sk *: { stdout: "64" }
+    http:
+      http://127.0.0.1:4646/v1/status/leader?stale: { json: "" }
+      http://127.0.0.1:4646/v1/agent/join?address=10.0.0.9%3A4648: {}
+      http://127.0.0.1:4646/v1/var/refloat/canary: {}
+      http://127.0.0.1:4646/v1/var/refloat/canary?stale: { json: { Items: { run: "{{run.id}}" } } }
+      http://127.0.0.1:4646/v1/operator/raft/configuration: &voters
+        json:
+          Servers:
+            - { ID: id-1, Node: nomad-1, Address: "10.0.0.9:4647", Voter: true, Leader: true }
+  nomad-1:
+    files: { /d/node-id: id-1 }
+    after: { start: { files: { /d/raft/peers.json: null } } }
+    commands:
+      server.sh *:
+        stdout: |
+          { "running": true, "program": "nomad", "data_dir": "/d", "region": "eu",
+            "node_id": "id-1", "ip": "10.0.0.9" }
+      "umask 077*": { files: { "/d.before-{{run.id}}.tar.gz": backup } }
+
+cases:
+  - name: the only voter has moved
+    expect: { outcome: ok, changed: [ backup, peers, start ] }
+
+  - name: it has not moved
+    world:
+      nomad-1:
+        commands:
+          server.sh *:
+            stdout: |
+              { "running": true, "program": "nomad", "data_dir": "/d", "region": "eu",
+                "node_id": "id-1", "ip": "10.0.0.1" }
+    expect: { outcome: refused, step: has-moved, changed: [] }
+
+  - name: there are other voters
+    world:
+      nomad-1:
+        commands:
+          raft.sh:
+            stdout: |
+              { "from": "api", "term": 2, "index": 20, "leader": "", "servers": [
+                { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
+                { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" },
+                { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
+    expect: { outcome: refused, step: has-moved, changed: [] }

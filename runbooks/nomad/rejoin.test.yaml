@@ -1,0 +1,155 @@
+test: nomad/rejoin
+inventory: { "nomad-[1:3]": { groups: [nomad_servers], address: "10.0.0.{{n}}" } }
+params: { returning: nomad-3 }
+answers: { agree: "yes" }
+
+world:
+  nomad_servers:
+    files: { /d/raft/raft.db: x, /d/raft/peers.info: x, /d/keystore/key: kept }
+    services: { nomad: running }
+    commands:
+      raft.sh:
+        stdout: |
+          { "from": "api", "term": 2, "index": 20, "leader": "10.0.0.1:4647", "servers": [
+            { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
+            { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" },
+            { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
+      obstacle.sh *: { stdout: '{ "cause": "", "why": "", "disk_full": false }' }
+      reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
+      agents.sh: { stdout: "[]" }
+      "cd * wc -l*": { stdout: "1" }
+      du -sk *: { stdout: "64" }
+    http:
+      http://127.0.0.1:4646/v1/status/leader?stale: { json: "10.0.0.1:4647" }
+      http://127.0.0.1:4646/v1/status/leader: { json: "10.0.0.1:4647" }
+      http://127.0.0.1:4646/v1/agent/join?address=10.0.0.1%3A4648: {}
+      http://127.0.0.1:4646/v1/var/refloat/canary: {}
+      http://127.0.0.1:4646/v1/operator/raft/peer?id=id-3: {}
+      http://127.0.0.1:4646/v1/var/refloat/canary?stale: { json: { Items: { run: "{{run.id}}" } } }
+      http://127.0.0.1:4646/v1/operator/raft/configuration: &voters
+        json:
+          Servers:
+            - { ID: id-1, Node: nomad-1, Address: "10.0.0.1:4647", Voter: true, Leader: true }
+            - { ID: id-2, Node: nomad-2, Address: "10.0.0.2:4647", Voter: true, Leader: false }
+            - { ID: id-3, Node: nomad-3, Address: "10.0.0.3:4647", Voter: true, Leader: false }
+  nomad-1:
+    files: { /d/node-id: id-1 }
+    commands:
+      server.sh *:
+        stdout: |
+          { "running": true, "program": "nomad", "data_dir": "/d", "region": "eu",
+            "node_id": "id-1", "ip": "10.0.0.1" }
+  nomad-2:
+    files: { /d/node-id: id-2 }
+    commands:
+      server.sh *:
+        stdout: |
+          { "running": true, "program": "nomad", "data_dir": "/d", "region": "eu",
+            "node_id": "id-2", "ip": "10.0.0.2" }
+  nomad-3:
+    files: { /d/node-id: id-3 }
+    services: { nomad: stopped }
+    commands:
+      server.sh *:
+        stdout: |
+          { "running": false, "program": "nomad", "data_dir": "/d", "region": "eu",
+            "node_id": "id-3", "ip": "10.0.0.3" }
+      raft.sh:
+        stdout: |
+          { "from": "disk", "term": 2, "index": 15, "leader": "", "servers": [
+            { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
+            { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" },
+            { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
+
+cases:
+  - name: a server keeps its data
+    expect: { outcome: ok, changed: [ start ], files: { nomad-3: { /d/raft/raft.db: x } } }
+
+  - name: damaged data is moved aside, and the server leaves Raft before it starts
+    params: { discard_data: true }
+    world:
+      nomad-3:
+        commands:
+          raft.sh: { stdout: "{}" }
+          obstacle.sh *: { stdout: '{ "cause": "damaged", "why": "x", "disk_full": false }' }
+      nomad-1:
+        after:
+          forget:
+            http:
+              http://127.0.0.1:4646/v1/operator/raft/configuration:
+                json:
+                  Servers:
+                    - { ID: id-1, Node: nomad-1, Address: "10.0.0.1:4647", Voter: true, Leader: true }
+                    - { ID: id-2, Node: nomad-2, Address: "10.0.0.2:4647", Voter: true, Leader: false }
+    expect:
+      outcome: ok
+      changed: [ move, forget, start ]
+      files: { nomad-3: { "/d/raft.failed-{{run.id}}/raft.db": x, /d/keystore/key: kept } }
+
+  - name: damaged data needs the param
+    world:
+      nomad-3:
+        commands:
+          raft.sh: { stdout: "{}" }
+          obstacle.sh *: { stdout: '{ "cause": "damaged", "why": "x", "disk_full": false }' }
+    expect: { outcome: refused, step: keeps-data, changed: [] }
+
+  - name: its log is later than the leader's
+    world:
+      nomad-3:
+        commands:
+          raft.sh:
+            stdout: |
+              { "from": "disk", "term": 2, "index": 30, "leader": "", "servers": [
+                { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
+                { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" },
+                { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
+    expect: { outcome: refused, step: keeps-data, changed: [] }
+
+  - name: there is no leader
+    world:
+      "nomad-[1:2]":
+        commands:
+          raft.sh:
+            stdout: |
+              { "from": "api", "term": 2, "index": 20, "leader": "", "servers": [
+                { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
+                { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" },
+                { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
+    expect: { outcome: refused, step: leads, changed: [] }
+
+  - name: it is in the cluster
+    params: { returning: nomad-2 }
+    expect: { outcome: refused, step: is-outside, changed: [] }
+
+  - name: empty, it would start a cluster of its own
+    world:
+      nomad-3:
+        commands:
+          server.sh *:
+            stdout: |
+              { "running": false, "program": "nomad", "data_dir": "/d", "region": "eu",
+                "node_id": "id-3", "ip": "10.0.0.3", "bootstraps": true }
+          raft.sh:
+            stdout: |
+              { "from": "disk", "term": 0, "index": 0, "leader": "", "servers": [
+                 ] }
+    expect: { outcome: refused, step: can-start, message: bootstrap_expect, changed: [] }
+
+  - name: it is cut off
+    world:
+      nomad-3:
+        commands:
+          reach.sh *: { stdout: '{ "silent": [ "10.0.0.1:4647" ], "not_down": [] }' }
+    expect: { outcome: refused, step: can-start, message: do not reach each other, changed: [] }
+
+  - name: it gets no vote
+    world:
+      nomad-3:
+        http:
+          http://127.0.0.1:4646/v1/operator/raft/configuration:
+            json:
+              Servers:
+                - { ID: id-1, Node: nomad-1, Address: "10.0.0.1:4647", Voter: true, Leader: true }
+                - { ID: id-2, Node: nomad-2, Address: "10.0.0.2:4647", Voter: true, Leader: false }
+    expect: { outcome: failed, step: voter }
