@@ -57,6 +57,28 @@ variants:
           command: sql 'select application_name, ssl from pg_stat_replication join pg_stat_ssl using (pid)'
           that: result.value == "postgres_2|t"
 
+  - name: .pgpass names only the old primary, and a host also has an unused cluster main
+    lab: { kit: postgres-secure, systemd: true, hosts: *three }
+    faults:
+      - run:
+          hosts: postgres-2
+          command: |
+            sed -i -E "s/password=''.*[0-9]{3}'' //" /var/lib/postgresql/15/main/postgresql.auto.conf
+            if grep -q password= /var/lib/postgresql/15/main/postgresql.auto.conf; then exit 1; fi
+            echo postgres-1:5433:replication:replicator:{{values.password}} |
+              install -D -o postgres -m 600 /dev/stdin /var/lib/postgres/.pgpass
+      - stop: { hosts: postgres-2, service: postgresql@15-shop }
+      - *rows
+      - *received
+      - run: { hosts: postgres-3, command: pg_createcluster -d /var/lib/postgresql/unused 15 main -- -N }
+      - kill: { hosts: postgres-1, process: postgres, keep_down: true }
+    expect: { outcome: ok, outputs: { following: [ postgres-2 ] } }
+    verify:
+      - id: arrived
+        hosts: postgres-2
+        sudo: true
+        require: { command: sql 'select count(*) from notes', that: result.value == "1000" }
+
   - name: synchronous commits go on with the other standby
     lab: &synchronous { kit: postgres-synchronous, systemd: true, hosts: *three }
     faults: [ *behind, *rows, *received, { power_off: postgres-1 } ]

@@ -27,7 +27,7 @@ steps:
     steps:
       - id: returned
         gather:
-          it: { command: { script: postgres.sh, args: [ read ] }, parse: json, timeout: 3m }
+          it: { command: { script: postgres.sh, args: [ read ] }, parse: json, timeout: 1m }
       - id: replaced
         title: Has another server taken its place?
         when: outputs.returned.it.role == "primary"
@@ -40,7 +40,7 @@ steps:
               hosts: copies
               command: { script: postgres.sh, args: [ read ] }
               parse: json
-              timeout: 3m
+              timeout: 1m
               that: (result.value?.timeline ?? 0) > outputs.new.server.timeline
               at_least: 1
             message: no promoted copy can be reached, so this server may have the best one. See `refloat diagnose`

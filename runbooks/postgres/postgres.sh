@@ -48,9 +48,10 @@ locate() {
     folder=${file%/*} && id=${folder#/etc/postgresql/} && version=${id%/*} name=${id#*/}
     if [ ! -e "$file" ] || [ ! -x "/usr/lib/postgresql/$version/bin/postgres" ]; then continue; fi
     case $unit in postgresql@*) [ "$unit" = "postgresql@$version-$name" ] || continue ;; esac
-    score=0
-    [ "$(written port "$file")" != "${PG_PORT:-none}" ] || score=4
-    [ "$name" != "$CLUSTER" ] || score=$((score + 2))
+    score=0 # a cluster that lets other hosts replicate counts more than the `main` that the package made
+    [ "$(written port "$file")" != "${PG_PORT:-none}" ] || score=16
+    case $name in main) score=$((score + 2)) ;; "$CLUSTER") score=$((score + 8)) ;; esac
+    ! grep -s '^host[^#]*replication' "$folder/pg_hba.conf" | grep -qvE '127\.0\.0\.1|::1/' || score=$((score + 4))
     ! grep -qsE '^[[:space:]]*auto|was auto' "$folder/start.conf" || score=$((score + 1))
     [ $score != $best ] || problem="it has several clusters: name one with -p cluster, or set pg_service"
     [ $score -le $best ] || best=$score conf=$file chosen=$version-$name problem=''
@@ -85,7 +86,7 @@ manager() {
 
 # Sets `user`, `data`, `port` and `socket`. `sound` is empty if PostgreSQL cannot read its settings.
 discover() {
-  problem='' data=/nonexistent
+  problem='' entry='' data=/nonexistent
   locate
   [ -n "$conf" ] && [ -z "$problem" ] || return 0
   data=$(written data_directory "$conf" 2>/dev/null) && data=${data:-${conf%/*}}
@@ -201,10 +202,22 @@ listens() { as_owner "$bin/pg_isready" -q -t 3 -h "$1" -p "$2" -U "$(key user)" 
 # Runs a client with `info`, and with the password in its environment. Arguments: program, option, more of conninfo.
 client() (
   program=$1 target="$2=$(without 'password|sslpassword' | joined) $3" PGPASSWORD=$(key password)
+  [ -z "$entry" ] || PGPASSWORD=$(printf '%s\n' "${entry#*:*:}" | sed -E 's/\\(.)/\1/g')
   export PGPASSWORD
   shift 3
   as_owner "$bin/$program" "$target" "$@"
 )
+
+logs_in() { said=$(client psql --dbname 'dbname=replication replication=true' -XAtw -c IDENTIFY_SYSTEM 2>&1); }
+
+# Sets `entry` to DATABASE:USER:PASSWORD, if the password file has that only for the host of the old primary_conninfo.
+borrow() {
+  passfile=$(key passfile) && passfile=${passfile:-$HOME/.pgpass}
+  entry=$(as_owner cat "$passfile" 2>/dev/null | tr -d '\r' | OLD=$1 ROLE=$(key user) awk -F: '
+    $1 == ENVIRON["OLD"] && ($3 == "*" || $3 == "replication") && ($4 == "*" || $4 == ENVIRON["ROLE"])' |
+    head -n 1 | cut -d: -f3-)
+  [ -n "$entry" ] && [ -z "$(key password)" ]
+}
 
 # The names of the primary that this host can use, best first: the one that it has, then those most like that.
 ways() {
@@ -232,20 +245,21 @@ route() {
     info=$(without application_name && echo "application_name=${STANDBY_NAME:-}")
   fi
   [ -z "${REPL_PASSWORD:-}" ] || info=$(without password && printf 'password=%s\n' "$REPL_PASSWORD")
-  before=$info all=$(ways) reaches=false
+  before=$info former=$(key host) all=$(ways) reaches=false
   address=$(echo "$all" | head -n 1) && address=${address:-${PRIMARY%% *}}
   refusal="nothing answers at $address, port $PRIMARY_PORT"
   aim() { info=$before && info=$(without 'host|hostaddr|port' && printf 'host=%s\nport=%s\n' "$1" "$PRIMARY_PORT"); }
   for way in $all; do
     listens "$way" "$PRIMARY_PORT" || continue
     aim "$way"
-    if said=$(client psql --dbname 'dbname=replication replication=true' -XAtw -c IDENTIFY_SYSTEM 2>&1); then
+    if logs_in || { borrow "$former" && logs_in; }; then
       address=$way reaches=true refusal=''
       # a list of hosts that has the primary finds it by itself
       info=$before
       { [ -n "$(key target_session_attrs)" ] && upstream | grep -qFx "$way"; } || aim "$way"
       return
     fi
+    entry=''
     $reaches || address=$way reaches=true refusal=$(echo "$said" | sed -n '1s/^psql: error: //p')
   done
   aim "$address"
@@ -257,7 +271,7 @@ rewinder() {
     may=$(client psql --dbname "$login" -XAtw 2>/dev/null \
       -c "select has_function_privilege('pg_ls_dir(text, bool, bool)', 'execute')") || :
     [ "$may" != t ] || { echo "$login" && return; }
-    info=$(without password)
+    info=$(without password) entry=''
   done
 }
 
@@ -414,7 +428,7 @@ do_route() {
 }
 
 do_conninfo() { setting primary_conninfo; }
-do_size() { limit=300 && sql -c 'select sum(pg_database_size(oid))::bigint from pg_database'; }
+do_size() { limit=100 && sql -c 'select sum(pg_database_size(oid))::bigint from pg_database'; }
 
 # --- Verbs that change
 
@@ -456,19 +470,27 @@ SQL
   done
 }
 
-await_start() {
-  until ready; do
+# A run waits for a lost host until its step times out. So the verbs that wait do so in short rounds, and print whether
+# they are done. This repeats a command for one round.
+round() {
+  deadline=$(($(date +%s) + 45))
+  until "$@"; do
     runs || fail "PostgreSQL does not run. $(last_error)"
+    [ "$(date +%s)" -lt $deadline ] || return 1
     sleep 1
   done
 }
+started() { ready || [ "$(setting hot_standby)" = off ]; }
+promoted() { [ "$(sql -c 'select pg_is_in_recovery()' 2>/dev/null)" = f ]; }
 
 # Argument: the slots of the other standbys. They come first, so that no checkpoint removes WAL that these need.
 do_promote() {
-  [ "$(setting hot_standby)" = off ] || { await_start && do_slots "$1"; }
-  as_owner "$bin/pg_ctl" -s -D "$data" -t 86400 promote
-  await_start
-  do_slots "$1"
+  if [ -e "$data/standby.signal" ] && [ ! -e "$data/promote" ]; then
+    round started || { echo false && return; }
+    ! ready || do_slots "$1"
+    as_owner "$bin/pg_ctl" -s -D "$data" -W promote || promoted
+  fi
+  if round promoted; then do_slots "$1" && echo true; else echo false; fi
 }
 
 # Points this standby at the primary, and prints what `route` does. Argument: the slot for one that has none.
@@ -480,45 +502,50 @@ do_follow() {
   fi
   [ "$(pairs "$(setting primary_conninfo)" | sort)" = "$(printf '%s\n' "$info" | sort)" ] ||
     put primary_conninfo "$(printf '%s\n' "$info" | joined)"
+  [ -z "$entry" ] || printf '\n%s:%s:%s\n' "$address" "$PRIMARY_PORT" "$entry" | as_owner tee -a "$passfile" >/dev/null
   [ -z "${1:-}" ] || [ -n "$(setting primary_slot_name)" ] || put primary_slot_name "$1"
+  do_require # a release may have come with the primary's files
   reload
 }
 
-# Waits until it streams and has replayed the record at POSITION, for as long as it makes progress. A delayed standby
-# connects only when it has replayed what it has.
-do_catch_up() {
-  seen='' idle=0
-  while runs && [ $((idle += 1)) -le 60 ]; do
-    now=$(sql -v position="$1" 2>/dev/null <<'SQL'
+# Sets `now` to how far it has replayed. A delayed standby connects only when it has applied what it has.
+follows() {
+  now=$(sql -v position="$1" 2>/dev/null <<'SQL'
 select case when exists (select from pg_stat_activity where wait_event = 'RecoveryApplyDelay')
   or exists (select from pg_stat_wal_receiver where status = 'streaming')
   and pg_last_wal_replay_lsn() - '0/0' > :position then 'follows' else pg_last_wal_replay_lsn()::text end
 SQL
-    ) || now=$(pids | sed 's|.*|/proc/&/cmdline|' | xargs grep -ahos 'recovering [0-9A-F]*') || :
-    [ "$now" != follows ] || return 0
-    [ "$now" = "$seen" ] || seen=$now idle=0
-    sleep 1
-  done
-  fail "It does not follow the primary: see postgres/rejoin, if need be with new_copy=true. $(last_error)"
+  ) || now=$(pids | sed 's|.*|/proc/&/cmdline|' | xargs -r grep -ahos 'recovering [0-9A-F]*') || :
+  [ "$now" = follows ]
+}
+
+# Waits until it streams and has replayed the record at POSITION. A round without progress fails.
+do_catch_up() {
+  ! follows "$1" || { echo true && return; }
+  was=$now
+  ! round follows "$1" || { echo true && return; }
+  [ "$now" != "$was" ] ||
+    fail "It does not follow the primary: see postgres/rejoin, if need be with new_copy=true. $(last_error)"
+  echo false
 }
 
 # Commits a row and reads it back. The client has the time limit, since a commit that waits for a standby has none.
 do_commit() {
-  await_start
-  limit=$1
-  said=$(sql -c "create temporary table refloat as select 'committed'" -c 'table refloat') || [ $? != 124 ] ||
+  round ready || { echo false && return; }
+  said=$(sql -c "create temporary table refloat as select true" -c 'table refloat') || [ $? != 124 ] ||
     fail "A commit waits for a synchronous standby. Bring one back, or run postgres/synchronous."
-  [ "$said" = committed ] || fail "The primary takes no writes."
+  [ "$said" = t ] || fail "The primary takes no writes."
+  echo true
 }
 
-do_checkpoint() { limit=3600 && sql -c checkpoint; }
+do_checkpoint() { if sql -c checkpoint; then echo true; else [ $? = 124 ] && echo false; fi; }
 
 # Prints whether it worked. Argument: `true` to keep a copy of all data, since pg_rewind overwrites it.
 do_rewind() {
   route
   login=$(rewinder) kept=$(beside "$data")
   if [ "$1" = true ]; then as_owner cp -aL --reflink=auto "$data/." "$kept"; else copy_settings "$data" "$kept"; fi
-  case $login in *user=*) info=$(without password) ;; esac
+  case $login in *user=*) info=$(without password) entry='' ;; esac
   touch "$data.rewinding" && sync "$data.rewinding"
   classify
   case $(control 'Database cluster state') in

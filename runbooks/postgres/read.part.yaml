@@ -12,7 +12,7 @@ steps:
     hosts: postgres
     when: host.name in targets.up
     gather:
-      it: { command: { script: postgres.sh, args: [ read ] }, parse: json, timeout: 3m }
+      it: { command: { script: postgres.sh, args: [ read ] }, parse: json, timeout: 1m }
 
   - id: facts
     hosts: postgres

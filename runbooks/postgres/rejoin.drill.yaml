@@ -25,8 +25,18 @@ verify:
   - { id: kept, hosts: postgres-1, sudo: true, run: "grep -rq only-old /var/lib/postgresql/15/main.before-*" }
 
 variants:
-  - name: without hints it gets a new copy
+  - name: without hints it gets a new copy, with its tablespace
     lab: &plain { kit: postgres, systemd: true, hosts: *two }
+    setup:
+      - { id: folder, hosts: postgres, sudo: true, directory: { path: /var/space, owner: postgres, mode: "0700" } }
+      - id: tablespace
+        hosts: postgres-1
+        sudo: true
+        run: sql "create tablespace space location '/var/space'" 'create table spaced () tablespace space'
+      - id: replayed
+        hosts: postgres-2
+        sudo: true
+        wait: { within: 2m, until: { command: sql 'table spaced' } }
     expect: &copied { outcome: ok, outputs: { by: a new copy } }
 
   - name: the rewind lacks WAL, and it gets a new copy

@@ -11,10 +11,10 @@ world:
       postgres.sh leads: { stdout: "false" }
       "* fence": {}
       "* unfence": {}
-      "* catch_up *": {}
-      "* commit 30": {}
+      "* catch_up *": { stdout: "true" }
+      "* commit": { stdout: "true" }
       "* copy": {}
-      "* checkpoint": {}
+      "* checkpoint": { stdout: "true" }
       "* slots db_1": {}
       "* follow ''": {}
       "* follow db_1": {}

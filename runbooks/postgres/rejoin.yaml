@@ -109,12 +109,12 @@ steps:
         why: Until its first checkpoint, pg_rewind takes a new primary for one of the old timeline.
         hosts: head
         when: outputs.way.by == "a rewind"
-        timeout: 1h
         run: { script: postgres.sh, args: [ checkpoint ], idempotent: true }
+        parse: bool
+        repeat: { until: { that: outputs.checkpoint.value }, at_most: 1000 }
 
       - id: change
         hosts: server
-        timeout: 24h
         env:
           PRIMARY: "{{outputs.login.primary}}"
           PRIMARY_PORT: "{{outputs.head.server.port}}"
@@ -129,12 +129,14 @@ steps:
             run: { script: postgres.sh, args: [ fence ], idempotent: true }
           - id: rewind
             when: outputs.way.by == "a rewind"
+            timeout: 24h
             run: { script: postgres.sh, args: [ rewind, "{{outputs.way.keeps}}" ] }
             parse: bool
           - id: copy
             title: Set its data aside, and copy the primary's
             when: outputs.way.by == "a new copy" or outputs.rewind.value == false
             still: leads
+            timeout: 24h
             run: { script: postgres.sh, args: [ copy ] }
           - id: repoint
             run: { script: postgres.sh, args: [ follow, "{{outputs.way.slot}}" ], idempotent: true }
@@ -145,6 +147,8 @@ steps:
             service: { name: "{{outputs.server.unit}}", state: started }
           - id: streaming
             run: { script: postgres.sh, args: [ catch_up, "{{outputs.head.server.last_record}}" ], idempotent: true }
+            parse: bool
+            repeat: { until: { that: outputs.streaming.value }, at_most: 1000 }
 
       - { include: postgres/commit, hosts: head }
 

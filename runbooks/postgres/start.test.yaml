@@ -6,8 +6,8 @@ world:
     services: { pg: stopped }
     commands:
       postgres.sh leads: { stdout: "false" }
-      "* catch_up *": {}
-      "* commit 30": {}
+      "* catch_up *": { stdout: "true" }
+      "* commit": { stdout: "true" }
   db-1:
     commands:
       postgres.sh read:
@@ -127,7 +127,7 @@ cases:
     world:
       db-1:
         commands:
-          "* commit 30": { exit: 1, stderr: A commit waits }
+          "* commit": { exit: 1, stderr: A commit waits }
     expect: { outcome: failed, step: writable }
 
   - name: a check is ready on a healthy cluster

@@ -32,7 +32,7 @@ steps:
       PRIMARY_PORT: "{{outputs.head.server.port}}"
       REPL_USER: "{{vars.repl_user ?? outputs.head.server.repl_user}}"
     gather:
-      it: { command: { script: postgres.sh, args: [ route ] }, parse: json, timeout: 2m }
+      it: { command: { script: postgres.sh, args: [ route ] }, parse: json, timeout: 1m }
 
   - id: needs
     pick:

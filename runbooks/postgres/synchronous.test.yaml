@@ -8,7 +8,7 @@ world:
       postgres.sh leads: { stdout: "true" }
       "* release": {}
       "* require": {}
-      "* commit 30": {}
+      "* commit": { stdout: "true" }
       postgres.sh read:
         stdout: >-
           { "role": "primary", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 900,
