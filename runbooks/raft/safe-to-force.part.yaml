@@ -59,6 +59,11 @@ steps:
           parse: json
           that: empty(result.value.not_down)
         message: a server in `unlisted` still answers, and cannot be fenced; add it to the inventory, or stop it
+      - every:                 # another disk, if the data folder is a mount point
+          hosts: newest
+          disk: "{{dirname(outputs.server.data_dir)}}"
+          that: result.free_bytes > outputs.see.data_kib * 1024
+        message: not enough disk space for the backup, which lies beside the data folder
 
   - id: keeps-newest
     title: Is the newest data kept?

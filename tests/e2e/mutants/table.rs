@@ -59,6 +59,8 @@ pub const KILLED: &[(&str, &str)] = &[
     ("members: without require 7", "the disk has no room for a backup"),
     ("members: not require 8", "the inventory no longer has two lost servers"),
     ("members: without require 8", "a lost server that the inventory lacks still answers"),
+    ("members: not require 9", "two survivors recover together"),
+    ("members: without require 9", "the data folder is a mount point, and the disk around it is full"),
     ("keeps-newest before members", "a survivor that does not fit is named before any data is given up"),
     ("without keeps-newest", "invalid: unknown-step"),
     ("keeps-newest: not require 1", "two survivors recover together"),

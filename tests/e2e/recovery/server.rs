@@ -211,4 +211,7 @@ fn only_agents_count_as_consul() {
     let found: Vec<u32> = serde_json::from_slice(&output.stdout).expect("a list");
     let counted: Vec<bool> = started.iter().map(|process| found.contains(&process.0.id())).collect();
     assert_eq!(counted, [true, false, false, false]);
+    // it has no file open there, so it is another server
+    let other = tempfile::tempdir().expect("a folder");
+    assert_eq!(script.env("RAFT_HOLDS", other.path()).output().expect("sh starts").stdout, b"[]\n");
 }
