@@ -14,7 +14,8 @@ steps:
           timeout: 1m
           that: >-
             (result.value?.servers ?? [])
-            .any(s => s.voter and s.address in [outputs.server.rpc_address, outputs.server.own_rpc_address])
+            .any(s => s.voter and (s.address in [outputs.server.rpc_address, outputs.server.own_rpc_address]
+            or empty(outputs.server.own_rpc_address) and s.id == outputs.server.node_id))
           message: it has no vote; `vault operator raft autopilot state` says why
         - http: { api: vault, path: /v1/sys/leader }
           parse: json

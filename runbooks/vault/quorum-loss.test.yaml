@@ -25,7 +25,9 @@ world:
           { "voter": true, "id": "v3", "address": "10.0.0.3:8201" } ] }
       files.sh: { stdout: '{ "has_data": true }' }
       obstacle.sh *: { stdout: '{ "cause": "", "why": "", "disk_full": false }' }
-      reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
+      reach.sh 2 *: &closed { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
+      reach.sh 3 *: *closed
+      reach.sh 5 *: { stdout: '{ "not_down": [ "127.0.0.1:8200", "127.0.0.1:8100" ] }' }
       resolve.sh *: { stdout: address host short ip own }
       agents.sh: { stdout: "[]" }
       "du -sk *": { stdout: "120" }
@@ -97,10 +99,11 @@ cases:
     answers: { holders: null, key: null, keep-away: "yes" }
     world:
       vault-1:
-        commands: &transit
-          server.sh *:
+        commands:
+          server.sh *: &transit
             stdout: >-
               { "running": true, "seal": "transit", "seal_addr": "http://127.0.0.1:8100", "seal_mount": "transit",
+              "seal_port": "127.0.0.1:8100",
               "node_id": "v1", "address": "10.0.0.1", "rpc_port": "8201", "manager": "systemd", "data_dir": "/data" }
         http:
           https://127.0.0.1:8200/v1/sys/seal-status: &auto { json: { type: transit, initialized: true, sealed: false } }
@@ -110,14 +113,17 @@ cases:
   - name: the seal's token has expired
     world:
       vault-1:
-        commands: *transit
+        commands: { server.sh *: *transit }
         http:
           https://127.0.0.1:8200/v1/sys/seal-status: *auto
           "http://127.0.0.1:8100/v1/sys/internal/ui/mounts/transit": { status: 403 }
     expect: { outcome: refused, step: can-start, message: refuses the seal's token }
 
   - name: the seal's service does not answer
-    world: { vault-1: { commands: *transit, http: { https://127.0.0.1:8200/v1/sys/seal-status: *auto } } }
+    world:
+      vault-1:
+        commands: { server.sh *: *transit, reach.sh 5 *: { stdout: '{ "not_down": [ "127.0.0.1:8200" ] }' } }
+        http: { https://127.0.0.1:8200/v1/sys/seal-status: *auto }
     expect: { outcome: refused, step: can-start, message: does not answer }
 
   - name: a server is active
@@ -143,7 +149,7 @@ cases:
     expect: { outcome: refused, step: keeps-newest, message: vault/unseal -p only=vault-2 }
 
   - name: a lost server is only sealed, and SSH does not reach it
-    world: { vault-1: { commands: { reach.sh *: { stdout: '{ "open": [ "10.0.0.2:8200" ] }' } } } }
+    world: { vault-1: { commands: { reach.sh 2 *: { stdout: '{ "open": [ "10.0.0.2:8200" ] }' } } } }
     expect: { outcome: refused, step: safe, message: repair SSH }
 
   - name: the survivor's data cannot be read

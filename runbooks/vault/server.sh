@@ -153,7 +153,7 @@ function say(name, value) {
   gsub(/\\/, "&&", value); gsub(/"/, "\\\"", value); gsub(/[\001-\037]/, " ", value)
   printf ",\n  \"%s\": \"%s\"", name, value
 }
-function port_of(address, usual) { return match(address, /:[0-9]+$/) ? substr(address, RSTART + 1) : usual }
+function port_of(address, usual) { sub(/\/$/, "", address); return match(address, /:[0-9]+$/) ? substr(address, RSTART + 1) : usual }
 function host_of(address) { sub(/^[a-z]+:\/\//, "", address); sub(/\/$/, "", address); sub(/:[0-9]+$/, "", address); return address }
 function listener(name) { return nth["listener.tcp", chosen, name] }
 function joining(name) { return absolute(set[raft ".retry_join." name]) }
@@ -211,13 +211,12 @@ BEGIN {
   address = first(env["VAULT_API_ADDR"], env["VAULT_REDIRECT_ADDR"], set[raft ".api_addr"], set["api_addr"])
   if (address !~ /[{][{]|[$]/) say("api_addr", address)
   address = first(env["VAULT_CLUSTER_ADDR"], set[raft ".cluster_addr"], set["cluster_addr"])
-  sub(/\/$/, "", address)
   if (address != "") say("rpc_port", port_of(address, 443))
   if (address !~ /[{][{]|[$]/) say("address", host_of(address))   # else Vault works it out itself
 
   if (seal == "transit") {
     address = given(first(transit("address"), env["VAULT_TRANSIT_SEAL_ADDR"], env["VAULT_ADDR"], "https://127.0.0.1:8200"))
-    say("seal_addr", address)
+    say("seal_addr", address); say("seal_port", host_of(address) ":" port_of(address, address ~ /^http:/ ? 80 : 443))
     mount = first(env["VAULT_TRANSIT_SEAL_MOUNT_PATH"], transit("mount_path"))
     gsub(/^\/|\/$/, "", mount)
     say("seal_mount", mount)

@@ -19,6 +19,7 @@ vars:                          # from the inventory, else as read from the host,
   vault_http_addr:
     type: string
     default: '{{outputs.read.found?.http_addr ?? "https://127.0.0.1:8200"}}'
+    pattern: "(https?|unix)://.+"
     description: The address of its API on the host itself
   vault_ca: { type: path, optional: true, description: "The CA to check the certificate of that API with" }
   vault_tls_server_name: { type: string, optional: true, description: "The name in that certificate" }
@@ -55,10 +56,26 @@ steps:
       api_port: '{{first(targets.settled.map(h => h.outputs.read.found))?.api_port ?? "8200"}}'
       rpc_port: '{{first(targets.settled.map(h => h.outputs.read.found))?.rpc_port ?? "8201"}}'
 
+  - id: ports
+    title: Do Vault and its seal's service listen?
+    hosts: hosts
+    when: (outputs.read.found?.running ?? false) or not empty(outputs.read.found?.seal_addr)
+    gather:
+      open:
+        command:
+          script: reach.sh
+          args: [ "5", '{{vars.vault_http_addr.split("/")[2]}}', '{{outputs.read.found?.seal_port ?? ""}}' ]
+        parse: json
+        value: result.value.not_down
+        timeout: 1m
+
   - id: api
     title: Ask Vault whether it is sealed or active
     hosts: hosts
-    when: outputs.read.found?.running ?? false
+    when:
+      - outputs.read.found?.running ?? false
+      - vars.vault_http_addr.split("/")[2] in (outputs.ports.open ?? []) or not vars.vault_http_addr.matches(":[0-9]")
+    on_failure: continue       # one that hangs must not hide the others
     env:
       VAULT_ADDR: "{{vars.vault_http_addr}}"
       VAULT_CACERT: "{{vars.vault_ca}}"
@@ -67,12 +84,11 @@ steps:
       VAULT_CLIENT_CERT: "{{vars.vault_client_cert}}"
       VAULT_CLIENT_KEY: "{{vars.vault_client_key}}"
     gather:
-      status: { http: { api: vault, path: /v1/sys/seal-status }, parse: json, optional: true, timeout: 20s }
+      status: { http: { api: vault, path: /v1/sys/seal-status }, parse: json, timeout: 30s }
       leader:
         http: { api: vault, path: /v1/sys/leader, ok_status: [ 200, 500, 503 ] }
         parse: json
-        optional: true
-        timeout: 20s
+        timeout: 30s
 
   - id: disk
     title: Read its Raft data
@@ -97,7 +113,8 @@ steps:
     title: Ask the seal's service
     why: It shows a mount only if it is unsealed, and the token is valid and may use something there.
     hosts: hosts
-    when: not empty(outputs.read.found?.seal_addr)
+    when: (outputs.read.found?.seal_port ?? "none") in (outputs.ports.open ?? [])
+    on_failure: continue
     env:
       VAULT_ADDR: "{{outputs.read.found?.seal_addr}}"
       VAULT_TOKEN: "{{outputs.seal-token.token}}"
@@ -111,17 +128,16 @@ steps:
       status:
         http: { api: vault, path: '/v1/sys/internal/ui/mounts/{{url_path(outputs.read.found?.seal_mount ?? "")}}' }
         value: result.status
-        optional: true
-        timeout: 15s
+        timeout: 30s
 
   - id: own
     title: Keep what each server says of itself
     hosts: hosts
     when: host.name in targets.up
     set:
-      status: "{{outputs.api.status}}"
-      leader: "{{outputs.api.leader}}"
-      seal: "{{outputs.seal.status ?? 0}}"
+      status: '{{null if outcomes.api == "failed" else outputs.api.status}}'
+      leader: '{{null if outcomes.api == "failed" else outputs.api.leader}}'
+      seal: '{{0 if outcomes.seal == "failed" else outputs.seal.status ?? 0}}'
       id: "{{outputs.read.found?.node_id ?? outputs.disk.files?.node_id}}"
       address: >-
         {{null if empty(outputs.read.found?.address)

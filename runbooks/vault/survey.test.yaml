@@ -23,7 +23,9 @@ world:
           { "voter": true, "id": "v3", "address": "10.0.0.3:8201" } ] }
       files.sh: { stdout: '{ "has_data": true }' }
       obstacle.sh *: { stdout: '{ "cause": "", "why": "", "disk_full": false }' }
-      reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
+      reach.sh 2 *: &closed { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
+      reach.sh 3 *: *closed
+      reach.sh 5 *: { stdout: '{ "not_down": [ "127.0.0.1:8200", "127.0.0.1:8100" ] }' }
       resolve.sh *: { stdout: address host short ip own }
   vault-1:
     commands:
@@ -67,6 +69,11 @@ cases:
     world: { vault-2: { http: { https://127.0.0.1:8200/v1/sys/health: { status: 474 } } } }
     expect: { outcome: ok, outputs: { state: degraded } }
 
+  - name: a server hangs
+    mode: check
+    world: { vault-2: { http: { https://127.0.0.1:8200/v1/sys/seal-status: { unasked: timed out } } } }
+    expect: { outcome: ok }
+
   - name: a disk is full
     world:
       vault-2:
@@ -80,7 +87,9 @@ cases:
           server.sh *:
             stdout: >-
               { "running": true, "seal": "transit", "seal_addr": "http://127.0.0.1:8100", "seal_mount": "transit",
+              "seal_port": "127.0.0.1:8100",
               "node_id": "v2", "address": "10.0.0.2", "rpc_port": "8201", "manager": "systemd", "data_dir": "/data" }
+          reach.sh 5 *: { stdout: '{ "not_down": [ "127.0.0.1:8200" ] }' }
     expect: { outcome: ok, outputs: { state: degraded, causes: { seal: "*does not answer*" } } }
 
   - name: all are sealed
@@ -99,7 +108,7 @@ cases:
   - name: only SSH does not reach the other two
     world:
       "vault-[1:2]": { unreachable: true }
-      vault-3: { commands: { reach.sh *: { stdout: '{ "open": [ "10.0.0.1:8200" ], "silent": [] }' } } }
+      vault-3: { commands: { reach.sh 3 *: { stdout: '{ "open": [ "10.0.0.1:8200" ], "silent": [] }' } } }
     expect: { outcome: ok, outputs: { state: unknown, force: false } }
 
   - name: a lost majority has returned

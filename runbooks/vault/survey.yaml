@@ -20,13 +20,10 @@ steps:
     title: Has each standby got what the active server had, and do its requests get there?
     hosts: "in_place:&unsealed:!actives:!cut"
     when: outputs.raft.leads
+    on_failure: continue
     gather:
-      committed:
-        http: { api: vault, path: /v1/sys/leader }
-        parse: json
-        value: result.body?.raft_committed_index
-        optional: true
-      status: { http: { api: vault, path: /v1/sys/health }, value: result.status, optional: true }
+      committed: { http: { api: vault, path: /v1/sys/leader }, parse: json, value: result.body?.raft_committed_index }
+      status: { http: { api: vault, path: /v1/sys/health }, value: result.status }
 
   - id: strangers
     title: Do the servers answer that the inventory lacks?
@@ -57,7 +54,7 @@ steps:
         where:
           - outputs.raft.leads
           - >-
-            host.name not in targets.voters or outputs.follows.status not in [429, 473]
+            outcomes.follows == "failed" or host.name not in targets.voters or outputs.follows.status not in [429, 473]
             or (outputs.follows.committed ?? -1) < (targets.actives[0].outputs.server.committed ?? 0)
         at_least: 0
       # with an active server
@@ -89,7 +86,7 @@ steps:
       force: >-
         {{empty(targets.actives) and not empty(targets.ready) and not empty(outputs.raft.voters)
         and len(targets.holders) < outputs.quorum.majority and not outputs.quorum.misplaced
-        and empty(targets.alive) and empty(outputs.unlisted.alive) and empty(targets.unread)}}
+        and empty(targets.alive) and empty(outputs.unlisted.alive) and empty(targets.unread) and empty(targets.hung)}}
       whole: >-
         {{outputs.raft.leads and len(targets.working) == len(targets.servers) and empty(outputs.quorum.unlisted)
         and empty(targets.lagging) and empty(targets.sealless) and empty(targets.expired)}}

@@ -24,7 +24,9 @@ world:
           { "voter": true, "id": "v3", "address": "10.0.0.3:8201" } ] }
       files.sh: { stdout: '{ "has_data": true }' }
       obstacle.sh *: { stdout: '{ "cause": "", "why": "", "disk_full": false }' }
-      reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
+      reach.sh 2 *: &closed { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
+      reach.sh 3 *: *closed
+      reach.sh 5 *: { stdout: '{ "not_down": [ "127.0.0.1:8200", "127.0.0.1:8100" ] }' }
       resolve.sh *: { stdout: address host short ip own }
     after:
       submit:

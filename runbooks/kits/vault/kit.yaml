@@ -13,6 +13,7 @@ groups:
 settings:
   scheme: https
   hcl: true                    # whether the settings are /etc/vault.d/vault.hcl
+  names: false                 # whether Raft has host names in place of addresses, and generated node IDs
   transit: false               # whether the host of the group vault_seal unseals the servers
 env:
   VAULT_TOKEN: "{{values.init.root_token}}"
