@@ -71,7 +71,10 @@ steps:
       rivals: { from: "actives:&stale", at_least: 0 }
       best:                    # its Raft configuration counts: that of the active server, else that of the newest copy
         from: "copies:!stale"
-        highest: [ "1 if outputs.server.active else 0", outputs.own.rank, "1 if outputs.server.unsealed else 0" ]
+        highest:
+          - 1 if outputs.server.active else 0
+          - outputs.own.rank
+          - 1 if empty(outputs.own.cause) else 0
         at_least: 0
 
   - id: raft
@@ -138,6 +141,7 @@ steps:
       holders: { from: "placed_voters:!cut", at_least: 0 }
       electors: { from: "holders:&able", at_least: 0 }
       working: { from: "holders:&unsealed:!full", at_least: 0 }
+      writer: { from: "actives:!full", at_least: 0 }   # also at a new address
       sleepers: { from: "in_place:&able:!cut:!unsealed", at_least: 0 }
       ahead:                   # of another history: its log is later than the cluster's, or it counts no member
         from: "copies:!unread:!members"
@@ -148,9 +152,13 @@ steps:
   - id: quorum
     set:
       majority: "{{majority(targets.servers if empty(outputs.raft.voters) else outputs.raft.voters)}}"
+      # whether enough voters can store a write now, and once those are unsealed that can be
+      commits: >-
+        {{outputs.raft.leads and not empty(outputs.raft.voters)
+        and len(union(targets.working, targets.writer, targets.alive)) >= majority(outputs.raft.voters)}}
       possible: >-
-        {{empty(targets.rivals) and not empty(outputs.raft.voters) and (outputs.raft.leads
-        or len(targets.electors) + len(targets.alive) >= majority(outputs.raft.voters))}}
+        {{empty(targets.rivals) and not empty(outputs.raft.voters)
+        and len(union(targets.electors, targets.writer, targets.alive)) >= majority(outputs.raft.voters)}}
       # the only voter is not where Raft has it
       misplaced: "{{len(outputs.raft.voters) == 1 and targets.moved.any(h => h.name in targets.voters)}}"
       unlisted: "{{outputs.raft.servers.filter(s => s.id not in targets.members.map(h => h.outputs.listed.entry.id))}}"

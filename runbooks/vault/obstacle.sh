@@ -38,7 +38,7 @@ if [ "$answers" != true ]; then
     esac
     case $crash in
       *'checksum error'* | *'file size too small'* | *'invalid page'* | *freelist* | *'already freed'* | \
-        *'fatal error: fault'* | *'Page expected to be'*) say damaged "$crash" ;;
+        *'Page expected to be'*) say damaged "$crash" ;;
     esac
   done
 fi

@@ -37,10 +37,6 @@ steps:
         from: "unsealed:&members:!stale:!cut:!joining"
         highest: 1 if outputs.server.active else 0
         at_least: 0
-      filled:                  # all but those that run, are empty, and wait to join
-        from: "joining:&up"
-        where: empty(outputs.server.status) or outputs.server.raft?.index != 0 or outputs.server.broken_id
-        at_least: 0
 
   - id: outside
     title: Do they need a new copy?
@@ -109,7 +105,7 @@ steps:
 
   - id: empty
     title: Stop them, and move their data aside
-    hosts: filled
+    hosts: joining
     on_failure: undo
     steps:
       - id: stop
@@ -118,7 +114,7 @@ steps:
       - { id: goes-on, wait: { within: 1m, every: 1s, until: *active } }
       - id: aside
         for_each: [ vault.db, raft, node-id ]
-        when: item != "node-id" or outputs.server.broken_id
+        when: outputs.server.broken_id if item == "node-id" else outputs.server.raft?.index != 0
         move:
           from: "{{outputs.server.data_dir}}/{{item}}"
           to: "{{outputs.server.data_dir}}/{{item}}.old-{{run.id}}"

@@ -51,6 +51,15 @@ if [ -n "$pid" ]; then
   fi
   [ "$(readlink "/proc/$pid/ns/pid")" = "$(readlink /proc/self/ns/pid)" ] || foreign='a container'
   [ -n "$manager" ] || case $(cat "/proc/$pid/cgroup") in *kubepods*) foreign='a kubelet' ;; */nomad*) foreign=Nomad ;; esac
+fi
+if [ -n "$pid" ] && ! is_server "$pid"; then # it has ended meanwhile, as one does that crashes at each start
+  pid='' age='' foreign='' manager=''
+  find_service
+fi
+
+# its service, where nothing runs: how it would be started
+if [ -n "$pid" ]; then
+  :
 elif [ "$manager" = systemd ]; then
   args=$(of_unit ExecStart | sed 's/.*argv\[\]=//; s/ ; .*//')
   variables=$(of_unit Environment | xargs printf '%s\n' &&

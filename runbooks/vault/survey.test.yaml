@@ -80,6 +80,12 @@ cases:
         commands: { obstacle.sh *: { stdout: '{ "cause": "disk_full", "why": "no space", "disk_full": true }' } }
     expect: { outcome: ok, outputs: { state: degraded, causes: { disk_full: "*vault-2*" } } }
 
+  - name: the active server is the only one with disk space
+    world:
+      "vault-[2:3]":
+        commands: { obstacle.sh *: { stdout: '{ "cause": "disk_full", "why": "no space", "disk_full": true }' } }
+    expect: { outcome: ok, outputs: { state: outage, force: false } }
+
   - name: the seal's service is down while Vault works
     world:
       vault-2:

@@ -58,7 +58,10 @@ steps:
             or (outputs.follows.committed ?? -1) < (targets.actives[0].outputs.server.committed ?? 0)
         at_least: 0
       # with an active server
-      outside: { from: "able:!sealless:!cut:!in_place:!unread:!ahead:!actives", where: outputs.raft.leads, at_least: 0 }
+      outside:
+        from: "able:!sealless:!cut:!in_place:!unread:!ahead:!actives"
+        where: outputs.quorum.commits
+        at_least: 0
       last:                    # the active server has moved, and the others can take over
         from: "actives:&moved:&able:!sealless"
         where: [ outputs.raft.leads, empty(targets.outside), len(targets.working) >= outputs.quorum.majority ]
@@ -190,9 +193,9 @@ steps:
       text: >-
         {{#if empty(targets.up)}}No server can be reached.{{else if not empty(targets.unfit)}}refloat cannot survey this
         setup.{{else if outputs.raft.leads}}{{join(targets.actives)}} is active, and {{len(targets.working)}} of
-        {{len(targets.servers)}} servers are unsealed and vote. The cluster survives
-        {{"no" if outputs.way.spare < 1 else outputs.way.spare}} {{"failures" if outputs.way.spare > 1
-        else "failure"}}.{{else if not empty(targets.actives)}}The servers belong to two clusters.{{else}}No server is
+        {{len(targets.servers)}} servers work and vote. {{#if not outputs.quorum.commits}}That is too few: writes fail,
+        or soon will.{{else}}The cluster survives {{"no" if outputs.way.spare < 1 else outputs.way.spare}}
+        {{"failures" if outputs.way.spare > 1 else "failure"}}.{{/if}}{{else if not empty(targets.actives)}}The servers belong to two clusters.{{else}}No server is
         active, so Vault serves nothing. An election needs {{outputs.quorum.majority}} unsealed
         {{"voter" if outputs.quorum.majority == 1 else "voters"}}; of {{len(targets.holders)}} with data and in place,
         {{len(targets.working)}} can vote now.{{/if}}
@@ -201,12 +204,12 @@ outputs:
   state: >-
     "unknown" if outputs.way.unsure
     else "healthy" if outputs.way.whole
-    else "degraded" if outputs.raft.leads
+    else "degraded" if outputs.quorum.commits
     else "outage"
   summary: outputs.summary.text
   hosts: targets.servers.map(h => h.outputs.row)
   causes: outputs.causes
-  leads: outputs.raft.leads
+  leads: outputs.quorum.commits
   to_unseal: targets.sleepers.map(h => h.name) if outputs.quorum.possible else []
   misplaced: outputs.quorum.misplaced and not empty(targets.ready) and empty(targets.rivals)
   gone: outputs.quorum.unlisted.filter(s => s.address not in outputs.unlisted.alive)

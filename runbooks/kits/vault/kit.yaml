@@ -4,6 +4,7 @@ description: Vault servers with Raft storage, TLS, and three of five unseal keys
 programs:
   vault: { env: REFLOAT_VAULT, help: "put Vault 1.21 or newer in PATH, or name it in REFLOAT_VAULT" }
   vault-api: { script: vault-api.sh }
+  pause: { script: pause.sh }
   curl: { package: curl }
   jq: { package: jq }
   openssl: { package: openssl }
@@ -50,6 +51,7 @@ services:
     command: vault server -config=/etc/vault.d
     user: vault
     enabled: not settings.transit
+    before: /opt/lab/bin/pause
     systemd: { Type: notify, KillSignal: SIGINT, KillMode: process }
   seal:
     when: '"vault_seal" in host.groups'
