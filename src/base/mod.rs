@@ -11,6 +11,7 @@ pub mod digest;
 pub mod exit;
 pub mod health;
 pub mod ids;
+pub mod memo;
 pub mod nearest;
 pub mod permit;
 pub mod privilege;

@@ -67,7 +67,7 @@ pub fn check_part(source: SourceId, sources: &Sources, diags: &Diagnostics) {
 }
 
 fn read(source: SourceId, sources: &Sources, diags: &Diagnostics) -> Option<(Tree, Part)> {
-    let tree = text::parse(source, &sources.get(source).text, diags)?;
+    let tree = text::parse_shared(source, &sources.get(source).text, diags)?;
     let part = text::decode(&tree, diags)?;
     Some((tree, part))
 }

@@ -140,7 +140,7 @@ pub fn parse_head(
 }
 
 fn tree_of(source: SourceId, sources: &Sources, diags: &Diagnostics) -> Option<Tree> {
-    let tree = text::parse(source, &sources.get(source).text, diags)?;
+    let tree = text::parse_shared(source, &sources.get(source).text, diags)?;
     if let Some(other) = other_kind(&tree) {
         diags.push(other);
         return None;

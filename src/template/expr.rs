@@ -8,15 +8,15 @@ use super::data::Data;
 use super::error::EvalError;
 use super::eval::Evaluator;
 use super::finding::{Finding, Inspection};
-use super::memo::Memo;
 use super::problem::Problem;
 use super::reference::Reference;
 use super::scope::Scope;
 use super::text::AnyText;
 use super::value::Value;
+use crate::base::memo::Memo;
 use crate::text::{Sp, Tree};
 
-static COMPILED: LazyLock<Memo<String, CompiledExpr>> = LazyLock::new(Memo::new);
+static COMPILED: LazyLock<Memo<String, CompiledExpr>> = LazyLock::new(|| Memo::new(8192));
 
 /// An expression with its place.
 #[derive(Clone)]

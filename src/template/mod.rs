@@ -21,7 +21,6 @@ mod infix;
 mod limits;
 mod loops;
 mod lower;
-mod memo;
 mod order;
 mod parse;
 mod paths;

@@ -8,15 +8,15 @@ use std::sync::{Arc, LazyLock};
 use super::compiled::Compiled;
 use super::context::{Context, InContext, Plain};
 use super::error::EvalError;
-use super::memo::Memo;
 use super::problem::Problem;
 use super::reference::Reference;
 use super::rendered::Rendered;
 use super::scope::Scope;
 use super::value::Value;
+use crate::base::memo::Memo;
 use crate::text::Sp;
 
-static COMPILED: LazyLock<Memo<(String, Context), Compiled>> = LazyLock::new(Memo::new);
+static COMPILED: LazyLock<Memo<(String, Context), Compiled>> = LazyLock::new(|| Memo::new(8192));
 
 /// What the validator visits: every text, expression and templated value, whatever its type.
 pub trait AnyText {

@@ -28,7 +28,7 @@ pub use decode::{decode, decode_beside};
 pub use file::{NotText, decode as from_bytes, edit, is_file, read};
 pub use limits::{MAX_ALIASES, MAX_BYTES, MAX_DEPTH, MAX_FINDINGS, MAX_NODES};
 pub use literal::{Literal, Scalar, whole};
-pub use parse::parse;
+pub use parse::{parse, parse_shared};
 pub use place::{folds, place};
 pub use scalar::{Amount, Dur, FileMode, ScalarError, Size, is_kebab, is_snake, not_snake, slug};
 pub use shape::{OneOrMany, Shape, Shaped, shaped};

@@ -5,6 +5,7 @@
 //! duplicate keys are kept, and what an alias repeats has the place of its definition.
 
 use std::cell::RefCell;
+use std::sync::LazyLock;
 use std::{fmt, io, thread};
 
 use serde::de::value::SeqAccessDeserializer;
@@ -17,10 +18,47 @@ use super::literal::{Literal, Scalar};
 use super::tree::{Node, Sp, Tree};
 use super::{pasted, syntax};
 use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::memo::Memo;
 use crate::base::span::{SourceId, Span};
 
 /// Bytes of stack for one parse.
 const STACK: usize = 16 * 1024 * 1024;
+
+/// The trees of shared texts; `None` for a text with any finding.
+static TREES: LazyLock<Memo<String, Option<Tree>>> = LazyLock::new(|| Memo::new(512));
+
+/// As [`parse`], for a text that is read again and again, such as a part of many runbooks. The process keeps it, so it
+/// must have no secrets.
+pub fn parse_shared(source: SourceId, text: &str, diags: &Diagnostics) -> Option<Tree> {
+    let flawless = || {
+        if text.len() > MAX_BYTES || syntax::before(source, text).is_some() {
+            return None;
+        }
+        let (tree, covered, found, dropped) = outcome(source, text).ok()?;
+        tree.filter(|_| covered.is_empty() && found.is_empty() && dropped.is_empty())
+    };
+    let Some(mut tree) = Option::clone(&TREES.get(text.to_owned(), flawless)) else {
+        return parse(source, text, diags);
+    };
+    super::allow::allowances(source, text, diags);
+    move_to(source, &mut tree);
+    Some(tree)
+}
+
+/// Gives a tree the places of an equal text.
+fn move_to(source: SourceId, tree: &mut Tree) {
+    tree.span.source = source;
+    match &mut tree.value {
+        Node::List(items) => items.iter_mut().for_each(|item| move_to(source, item)),
+        Node::Map(entries) => {
+            for (key, value) in entries {
+                key.span.source = source;
+                move_to(source, value);
+            }
+        }
+        _ => {}
+    }
+}
 
 /// Parses one YAML document. `None` when there is no tree: then `diags` says why.
 ///
@@ -37,7 +75,21 @@ pub fn parse(source: SourceId, text: &str, diags: &Diagnostics) -> Option<Tree> 
         return None;
     }
     super::allow::allowances(source, text, diags);
-    let parsed = on_stack(STACK, || {
+    match outcome(source, text) {
+        Ok(outcome) => report(outcome, diags),
+        Err(error) => {
+            let message = format!("cannot start a thread to parse the file: {error}");
+            diags
+                .error("unreadable", Span::new(source, 0..0), message)
+                .help("end other programs, or raise the limit of processes (`ulimit -u`)");
+            None
+        }
+    }
+}
+
+/// The error: no thread can start.
+fn outcome(source: SourceId, text: &str) -> io::Result<Outcome> {
+    on_stack(STACK, || {
         let (mut tried, mut covered) = (text.to_owned(), Vec::new());
         loop {
             match serde_yaml::from_str_with_options::<Spanned<Raw>>(&tried, options()) {
@@ -62,17 +114,7 @@ pub fn parse(source: SourceId, text: &str, diags: &Diagnostics) -> Option<Tree> 
                 }
             }
         }
-    });
-    match parsed {
-        Ok(outcome) => report(outcome, diags),
-        Err(error) => {
-            let message = format!("cannot start a thread to parse the file: {error}");
-            diags
-                .error("unreadable", Span::new(source, 0..0), message)
-                .help("end other programs, or raise the limit of processes (`ulimit -u`)");
-            None
-        }
-    }
+    })
 }
 
 /// Mistakes of syntax that are covered in one text.

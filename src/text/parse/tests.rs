@@ -252,3 +252,19 @@ fn a_thread_that_cannot_start_is_an_error() {
     // no machine has so much memory
     assert!(on_stack(1 << 60, || 1).is_err());
 }
+
+#[test]
+fn a_shared_text_has_the_places_and_findings_of_each_reader() {
+    for text in ["a: [ 1, { b: c } ]\n", "a: {{b}}\n"] {
+        for source in [SourceId(1), SourceId(2)] {
+            let read = |how: fn(SourceId, &str, &Diagnostics) -> Option<Tree>| {
+                let diags = Diagnostics::new();
+                let tree = how(source, text, &diags);
+                let key =
+                    tree.as_ref().and_then(|tree| tree.entries().first()).map(|(key, value)| (key.span, value.span));
+                (key, format!("{tree:?} {:?}", diags.into_sorted()))
+            };
+            assert_eq!(read(parse_shared), read(parse));
+        }
+    }
+}

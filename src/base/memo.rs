@@ -1,27 +1,30 @@
-//! Remembers what was compiled: runbooks share parts, and one is decoded again when its params have values.
+//! Remembers what was parsed or compiled: runbooks share parts, and one is decoded again when its params have values.
 
 use std::collections::HashMap;
 use std::hash::Hash;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// With more entries it starts again, so that a server does not grow.
-const MOST: usize = 8192;
-
 /// The results of a pure function.
-pub(super) struct Memo<K, V>(Mutex<HashMap<K, Arc<V>>>);
+pub struct Memo<K, V> {
+    entries: Mutex<HashMap<K, Arc<V>>>,
+    most: usize,
+}
 
 impl<K: Eq + Hash, V> Memo<K, V> {
-    pub(super) fn new() -> Self {
-        Self(Mutex::default())
+    /// With more than `most` entries it starts again, so that a server does not grow.
+    #[must_use]
+    pub fn new(most: usize) -> Self {
+        Self { entries: Mutex::default(), most }
     }
 
-    pub(super) fn get(&self, key: K, make: impl FnOnce() -> V) -> Arc<V> {
+    /// The result for a key, which is made unless it is known.
+    pub fn get(&self, key: K, make: impl FnOnce() -> V) -> Arc<V> {
         if let Some(known) = self.entries().get(&key) {
             return Arc::clone(known);
         }
         let made = Arc::new(make());
         let mut entries = self.entries();
-        if entries.len() >= MOST {
+        if entries.len() >= self.most {
             entries.clear();
         }
         entries.insert(key, Arc::clone(&made));
@@ -29,7 +32,7 @@ impl<K: Eq + Hash, V> Memo<K, V> {
     }
 
     fn entries(&self) -> MutexGuard<'_, HashMap<K, Arc<V>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -39,9 +42,9 @@ mod tests {
 
     #[test]
     fn a_result_is_made_once_until_the_memo_is_full() {
-        let memo = Memo::new();
+        let memo = Memo::new(3);
         assert_eq!((*memo.get(0, || "first"), *memo.get(0, || "second")), ("first", "first"));
-        for key in 1..=MOST {
+        for key in 1..=3 {
             memo.get(key, || "other");
         }
         assert_eq!(*memo.get(0, || "second"), "second");
