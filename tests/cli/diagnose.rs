@@ -45,6 +45,20 @@ fn healthy_recommends_nothing() {
 }
 
 #[test]
+fn survey_goes_on_after_gather_that_may_fail() {
+    let env = env();
+    found(&env, &json!({}));
+    let ask = "  - { id: ask, hosts: pair, gather: { n: { command: 'test $N = 1' } } }
+  - { id: sort, pick: { mute: { from: pair, where: outcomes.ask == 'failed', at_least: 0 } } }
+outputs:";
+    edit(&env, "survey", "outputs:", ask);
+    edit(&env, "survey", "outputs.see.all.summary", "concat(outcomes.ask, ' on ', join(targets.mute))");
+    assert_eq!(document(&env, 1, DIAGNOSE)["state"], "unknown");
+    edit(&env, "survey", "id: ask,", "id: ask, on_failure: continue,");
+    assert_eq!(document(&env, 0, DIAGNOSE)["summary"], "failed on web-2");
+}
+
+#[test]
 fn mildest_recovery_comes_first() {
     let env = env();
     let (hosts, causes) =

@@ -422,6 +422,32 @@ fn hosts_with_systemd() {
     assert_eq!(cgroups_of(id), BTreeSet::new());
 }
 
+#[test]
+fn faults_work_on_units_that_the_kit_does_not_know() {
+    if !systemd() {
+        return;
+    }
+    let lab = TestLab::up(Spec { class: Class::Systemd, ..bare(1) });
+    let install = r#"set -e
+        cp /bin/sh /opt/db
+        echo 'while :; do /opt/db -c "sleep 1; :" & sleep 0.1; done' >/opt/serve
+        printf '%s\n' [Service] 'ExecStartPre=/bin/test -e /opt/serve' 'ExecStart=/opt/db /opt/serve' Restart=always \
+            [Install] WantedBy=multi-user.target >/etc/systemd/system/db@.service
+        systemctl enable --now db@15-main"#;
+    lab.fault(&Fault::run("node-1", install)).unwrap();
+    let runs = || lab.try_say("node-1", "pgrep -x db").0 == Some(0);
+    fault(&lab, "kill node-1 db keep-down");
+    until("it failed for good", || lab.try_say("node-1", "sudo -n systemctl is-active db@15-main").1 == "failed");
+    assert!(!runs());
+    fault(&lab, "reboot node-1");
+    until("it starts with its host", runs);
+    fault(&lab, "wipe-data node-1 /opt/serve");
+    fault(&lab, "restart node-1 db@15-main");
+    assert!(!runs());
+    let unknown = lab.fault(&Fault::parse(&["start", "node-1", "none"]).unwrap()).unwrap_err();
+    assert!(unknown.to_string().contains("there is no service none"), "{unknown}");
+}
+
 /// The cgroup folders of a lab, and any that a host has made outside of its own: none of the machine's has such a name.
 fn cgroups_of(id: &str) -> BTreeSet<String> {
     let output = Command::new("find").args(["/sys/fs/cgroup", "-type", "d"]).output().unwrap();

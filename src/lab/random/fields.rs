@@ -31,6 +31,8 @@ pub(in crate::lab) struct Fields {
     /// Causes of a diagnosis that pass by themselves.
     #[serde(default)]
     pub(super) wait_on: Vec<String>,
+    /// After a host is lost during a run, how long the person waits for a step to end before Ctrl-C; 7m by default.
+    pub(super) patience: Option<Dur>,
     /// Answers to questions, by the id of the step. A list gives its next item each time, and starts again at its end.
     #[serde(default)]
     pub(super) answers: Answers,

@@ -15,6 +15,8 @@ use super::outage::{Hit, Kind, Outage};
 use super::texts::Texts;
 
 const SETTLE: Duration = Duration::from_secs(5);
+/// Longer than a step with the default time limit waits for a lost host.
+const PATIENCE: Duration = Duration::from_mins(7);
 
 /// What outages are generated from.
 #[derive(Clone, Debug)]
@@ -26,6 +28,7 @@ pub struct Random {
     pub(super) process: String,
     pub(super) faults: IndexMap<Kind, Rule>,
     pub(super) wait_on: Vec<String>,
+    pub(super) patience: Duration,
     pub(super) commands: Commands,
 }
 
@@ -110,8 +113,9 @@ impl Random {
             }
         }
         let process = fields.process.unwrap_or_else(|| fields.service.clone());
+        let patience = fields.patience.map_or(PATIENCE, Duration::from);
         let Fields { area, service, wait_on, commands, .. } = fields;
-        Self { labs, area, service, process, faults, wait_on, commands }
+        Self { labs, area, service, process, faults, wait_on, patience, commands }
     }
 
     /// Reports the mistakes of its commands and answers, in each lab.
@@ -206,6 +210,7 @@ impl Random {
             process: "db".to_owned(),
             faults: Kind::ALL.into_iter().map(|kind| (kind, rule(kind))).collect(),
             wait_on: Vec::new(),
+            patience: PATIENCE,
             commands: Commands {
                 setup: None,
                 write: put(),

@@ -94,6 +94,7 @@ pub fn judge(random: &Random, record: &Record) -> Judgement {
         changed: Changed::Never,
         service: Service::Unknown,
         disturbed: false,
+        is_behind: false,
         diagnosis: None,
         look: None,
     };
@@ -126,6 +127,8 @@ struct Judge<'a> {
     service: Service,
     /// Whether a fault came since the last diagnosis.
     disturbed: bool,
+    /// Whether a host did not follow after the last diagnosis.
+    is_behind: bool,
     diagnosis: Option<&'a Diagnosis>,
     look: Option<&'a Look>,
 }
@@ -142,6 +145,7 @@ impl<'a> Judge<'a> {
             // they test a fence, so they excuse nothing
             Entry::Rebooted(_) | Entry::Unlocked(_) => {}
             Entry::Behind(hosts) => {
+                self.is_behind = true;
                 self.find(Verdict::False, format!("diagnose said healthy, and {} did not follow", hosts.join(", ")));
             }
             Entry::Listed { acknowledged, disks } => {
@@ -155,7 +159,9 @@ impl<'a> Judge<'a> {
                 self.check_claim(look, previous);
                 self.looked(look);
             }
-            Entry::Diagnosed(diagnosis, _) => (self.diagnosis, self.disturbed) = (Some(diagnosis), false),
+            Entry::Diagnosed(diagnosis, _) => {
+                (self.diagnosis, self.disturbed, self.is_behind) = (Some(diagnosis), false, false);
+            }
             Entry::Ran(followed, ended) => self.ran(followed.as_ref(), ended),
             Entry::Stopped => self.stopped(),
             Entry::Failed(why) => self.find(Verdict::Error, why),
@@ -264,7 +270,7 @@ impl<'a> Judge<'a> {
             verdict,
             why,
             recoverable: hosts.iter().any(|host| self.all_faults.is_intact(host)),
-            full_strength: all_work && self.diagnosis.is_some_and(Diagnosis::is_healthy),
+            full_strength: all_work && !self.is_behind && self.diagnosis.is_some_and(Diagnosis::is_healthy),
             acknowledged: self.record.acknowledged.len(),
             lost_by_itself: losses.by_itself,
             lost: losses.announced + losses.unannounced + losses.avoidable,
@@ -428,7 +434,8 @@ mod tests {
 
     #[test]
     fn healthy_with_host_behind_is_false() {
-        let found = ending(vec![says("healthy", &[], false), up(ALL), Entry::Behind(names(&["h-3"]))], ALL);
+        let found = judged(vec![says("healthy", &[], false), up(ALL), Entry::Behind(names(&["h-3"])), Entry::Stopped]);
+        assert!(!found.full_strength);
         assert_eq!(
             (found.verdict, found.why.as_str()),
             (Verdict::False, "diagnose said healthy, and h-3 did not follow")

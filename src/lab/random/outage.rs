@@ -60,6 +60,11 @@ impl Kind {
         matches!(self, Self::PowerOff | Self::WipeData | Self::DamageData)
     }
 
+    /// Whether a run that is under way cannot reach the host any more.
+    pub(super) fn cuts_off(self) -> bool {
+        matches!(self, Self::PowerOff | Self::NewAddress)
+    }
+
     /// Whether it can leave the service down on a host that has power.
     pub(super) fn stops_service(self) -> bool {
         matches!(self, Self::Kill | Self::Stop | Self::DamageData)

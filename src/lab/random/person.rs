@@ -234,6 +234,9 @@ impl<'a> Person<'a> {
                     self.hit(&hit, Some(step))?;
                     self.list()?;
                     is_disturbed = true;
+                    if hit.kind.cuts_off() {
+                        running.cancel_after(self.random.patience);
+                    }
                 }
                 later => self.during = later.map(|(changes, hit)| (changes - 1, hit)),
             }

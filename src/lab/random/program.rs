@@ -100,6 +100,9 @@ pub(super) struct Running<'a> {
     typist: Typist,
     /// When to type the answer to the open question.
     due: Duration,
+    /// How long the person waits for a step to end, and since when.
+    patience: Option<Duration>,
+    since: Duration,
     ended: Ended,
 }
 
@@ -136,8 +139,25 @@ impl<'a> Running<'a> {
             line: Vec::new(),
             typist: Typist { given: answers.unwrap_or_default(), answer: None },
             due: Duration::ZERO,
+            patience: None,
+            since: Duration::ZERO,
             ended: Ended { output, ..Ended::default() },
         })
+    }
+
+    /// From now on, presses Ctrl-C twice when no step ends for so long: a step may wait for a lost host for hours.
+    pub(super) fn cancel_after(&mut self, patience: Duration) {
+        (self.patience, self.since) = (Some(patience), self.clock.elapsed());
+    }
+
+    fn cancel(&mut self) {
+        for _ in 0..2 {
+            // it may just have ended
+            let _ = kill_process(Pid::from_child(&self.child), Signal::INT);
+            // two signals at once count as one
+            std::thread::sleep(AGAIN);
+        }
+        (self.patience, self.ended.cancelled) = (None, true);
     }
 
     /// Answers questions until a step has changed something, and returns that step; `None` when the command has ended.
@@ -152,7 +172,12 @@ impl<'a> Running<'a> {
                         self.due = Duration::ZERO;
                     }
                     Ok(EventKind::Answered { step, answer, .. }) => self.typist.answered(step, answer, &mut self.ended),
-                    Ok(EventKind::StepClosed { step, outcome: StepOutcome::Changed, .. }) => return Ok(Some(step)),
+                    Ok(EventKind::StepClosed { step, outcome, .. }) => {
+                        self.since = self.clock.elapsed();
+                        if outcome == StepOutcome::Changed {
+                            return Ok(Some(step));
+                        }
+                    }
                     _ => {}
                 }
             }
@@ -165,6 +190,9 @@ impl<'a> Running<'a> {
             }
             if self.clock.elapsed() > LIMIT {
                 return Err(Halt::Late(self.ended.output.clone()));
+            }
+            if self.patience.is_some_and(|patience| self.clock.elapsed() > self.since + patience) {
+                self.cancel();
             }
             let due = self.typist.answer.as_ref().filter(|_| self.clock.elapsed() >= self.due);
             if let (Some((answer, _)), Some(keyboard)) = (due, &mut self.keyboard) {

@@ -126,6 +126,8 @@ pub(super) struct Ended {
     /// Its exit code; `None` after a signal.
     pub(super) exit: Option<i32>,
     pub(super) seconds: f64,
+    /// Whether the person pressed Ctrl-C.
+    pub(super) cancelled: bool,
     /// What the person typed to agree, by step.
     pub(super) answers: IndexMap<String, String>,
     /// How often each step with an entry in the drill's `answers` has asked, by its id.
@@ -161,7 +163,8 @@ impl Record {
 impl fmt::Display for Ended {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let exit = self.exit.map_or_else(|| "killed".to_owned(), |code| format!("exit {code}"));
-        write!(f, "{exit} after {:.1} s, see {}", self.seconds, self.output)
+        let how = if self.cancelled { "Ctrl-C, " } else { "" };
+        write!(f, "{how}{exit} after {:.1} s, see {}", self.seconds, self.output)
     }
 }
 

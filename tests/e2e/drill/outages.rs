@@ -1,9 +1,12 @@
-//! Generated outages of Consul, with the built-in drill and runbooks. `make outages` plays hundreds.
+//! Generated outages of Consul, with the built-in drill and runbooks, and of a small service with keys. `make outages`
+//! plays hundreds.
+
+use std::process::Command;
 
 use serde_json::Value;
 
 use super::Range;
-use crate::support::lab::consul;
+use crate::support::lab::{consul, namespaces};
 use crate::support::seed;
 
 fn ends_well(turn: u64) {
@@ -37,6 +40,51 @@ fn first_outage() {
 #[test]
 fn second_outage() {
     ends_well(1);
+}
+
+/// The result of an outage of a service that is sealed after each start.
+fn sealed(range: &Range, outage: &str) -> Value {
+    range.write("runbooks/kits/safe/kit.yaml", include_str!("../../fixtures/sealed/kit.yaml"));
+    range.write("runbooks/safe/survey.yaml", include_str!("../../fixtures/sealed/survey.yaml"));
+    range.write("runbooks/safe/unseal.yaml", include_str!("../../fixtures/sealed/unseal.yaml"));
+    range.write("runbooks/safe/outages.drill.yaml", include_str!("../../fixtures/sealed/outages.drill.yaml"));
+    let said = range.refloat(&["drill", "safe/outages", "--outage", outage, "--reduce=0", "--output=json"]);
+    assert!(!said.out.contains("unseal-") && !said.err.contains("unseal-"), "{said:?}");
+    let mut document: Value = serde_json::from_str(&said.out).unwrap_or_else(|error| panic!("{error}: {said:?}"));
+    document["outages"][0].take()
+}
+
+#[test]
+fn person_gives_keys_and_judge_sees_host_that_does_not_follow() {
+    if !namespaces() {
+        return;
+    }
+    let range = Range::new();
+    let outage = sealed(&range, "one: reboot safe-1");
+    assert_eq!(outage["why"], "diagnose said healthy, and safe-1 did not follow", "{outage}");
+    let run = outage["commands"].as_array().expect("commands").iter().find(|command| command["verb"] == "run");
+    let ended = &run.expect("a recovery")["ended"];
+    assert_eq!((&ended["exit"], &ended["asked"]["key"]), (&0.into(), &2.into()), "{outage}");
+    let kept = outage["kept"].as_str().expect("a folder");
+    let read = |name: &str| std::fs::read_to_string(format!("{kept}/{name}")).expect(name);
+    assert!(read("timeline").contains("unlock    safe-1") && !read("timeline").contains("bystander"));
+    assert_eq!(read("host-safe-1.log"), "[secret]\n[secret]\n");
+    let search = Command::new("grep").args(["-rl", "unseal-", kept]).output().expect("grep");
+    assert_eq!(search.status.code(), Some(1), "{search:?}");
+    range.nothing_is_left();
+}
+
+#[test]
+fn person_cancels_run_that_waits_for_lost_host() {
+    if !namespaces() {
+        return;
+    }
+    let range = Range::new();
+    let outage = sealed(&range, "one: restart safe-1; @1 power_off safe-1");
+    let runs = outage["commands"].as_array().expect("commands").iter().filter(|command| command["verb"] == "run");
+    let ended: Vec<_> = runs.map(|run| (run["ended"]["cancelled"] == true, run["ended"]["exit"] == 0)).collect();
+    assert_eq!(ended, [(true, false), (false, true)], "{outage}");
+    range.nothing_is_left();
 }
 
 #[test]
