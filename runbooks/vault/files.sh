@@ -8,5 +8,14 @@ if [ -s "$RAFT_STATE" ] || [ -s "$RAFT_DIR/raft.db" ] || [ -e "$RAFT_DIR/wal" ];
 id=$(head -c 200 "$data/node-id" 2>/dev/null) || id=
 case $id in *[!0-9A-Za-z:._-]*) id='' broken=true ;; esac
 owner=$(stat -c %U "$RAFT_STATE" 2>/dev/null) || owner=
-printf '{ "has_data": %s, "pending": %s, "broken_id": %s%s%s }\n' \
-  "$has_data" "$pending" "$broken" "${id:+, \"node_id\": \"$id\"}" "${owner:+, \"owner\": \"$owner\"}"
+
+# a volume that should hold the folder, and is not mounted
+real=$(readlink -m "$data" 2>/dev/null) || real=$data
+volume=$({ awk '$1 !~ /^#/ { print $2 }' /etc/fstab || :; sed -n 's/^Where *= *//p' /etc/systemd/system/*.mount; } 2>/dev/null |
+  tr -d '\r' | while read -r point; do
+    point=${point%/}
+    case $real/ in "${point:-none}"/*) grep -qF " $point " /proc/mounts || echo "$point" ;; esac
+  done | tr -d '\\"' | sed 1q) || volume=
+
+printf '{ "has_data": %s, "pending": %s, "broken_id": %s%s%s%s }\n' "$has_data" "$pending" "$broken" \
+  "${id:+, \"node_id\": \"$id\"}" "${owner:+, \"owner\": \"$owner\"}" "${volume:+, \"unmounted\": \"$volume\"}"

@@ -28,6 +28,7 @@ world:
       reach.sh 5 *: { stdout: '{ "not_down": [ "127.0.0.1:8200", "127.0.0.1:8100" ] }' }
       resolve.sh *: { stdout: address host short ip own }
       "umask 077*tar -C*": { files: { "/data.before-{{run.id}}.tar.gz": backup } }
+      "du -sk *": { stdout: "120" }
       server.sh *:
         stdout: >-
           { "running": true,

@@ -82,6 +82,13 @@ cases:
     params: { joining: vault-2, discard_data: true }
     expect: { outcome: refused, step: safe, message: would lose its quorum }
 
+  - name: the third voter is sealed, and SSH does not reach it
+    params: { joining: vault-2, discard_data: true }
+    world:
+      vault-1: { commands: { reach.sh 3 *: { stdout: '{ "open": [ "10.0.0.3:8200" ], "silent": [] }' } } }
+      vault-3: { unreachable: true }
+    expect: { outcome: refused, step: safe, message: would lose its quorum }
+
   - name: the active server was initialized anew, and the other has the real data
     params: { joining: vault-2 }
     world:

@@ -11,7 +11,10 @@ of_unit() { systemctl show -p "$1" "$service" 2>/dev/null | sed "s/^$1=//"; }
 lines_of() { tr '\0' '\n' 2>/dev/null <"/proc/$1/$2"; }
 is_server() { lines_of "$1" cmdline | sed -n '/^\(.*\/\)\{0,1\}vault[^/]*$/ { n; p; q; }' | grep -qx server; }
 find_service() {
-  if [ -d /run/systemd/system ] && [ "$(of_unit LoadState)" = loaded ]; then manager=systemd && return; fi
+  if [ -d /run/systemd/system ] && [ "$(of_unit LoadState)" = loaded ]; then
+    case $(of_unit ExecStart) in *' agent '* | *' proxy '*) return 1 ;; esac
+    manager=systemd && return
+  fi
   for run in "/etc/service/$service/run" "/service/$service/run" "/var/service/$service/run" "/etc/sv/$service/run"; do
     [ ! -f "$run" ] || { manager=runit && return; }
   done
@@ -30,10 +33,18 @@ if ! find_service; then
   find_service
 fi
 
-# its process: that of the service, else any
+# its process: that of the service, else any. One that another service runs is another Vault, such as that of the seal.
+unit_of() {
+  own=$(sed -n 's|.*/\([^/]*\)\.service$|\1|p' "/proc/$1/cgroup" | sed 1q)
+  [ -n "$own" ] && systemctl show -p MainPID "$own" 2>/dev/null | grep -qx "MainPID=$1"
+}
+is_foreign() {
+  [ -n "$manager" ] && [ "$1" != "$main" ] &&
+    { { unit_of "$1" && [ "$own" != "$service" ]; } || grep -qsx "$1" /etc/service/*/supervise/pid; }
+}
 main=$(of_unit MainPID; cat "${run%/run}/supervise/pid" 2>/dev/null)
 for one in $main $(grep -l '^vault' /proc/[0-9]*/comm 2>/dev/null | tr -cd '0-9\n'); do
-  if [ "$one" != 0 ] && is_server "$one"; then pid=$one && break; fi
+  if [ "$one" != 0 ] && is_server "$one" && ! is_foreign "$one"; then pid=$one && break; fi
 done
 
 if [ -n "$pid" ]; then
@@ -43,8 +54,7 @@ if [ -n "$pid" ]; then
   user=$(sed -n 's/^Uid:[^0-9]*\([0-9]*\).*/\1/p' "/proc/$pid/status")
   user=$(id -nu "$user" 2>/dev/null || echo "$user")
   age=$(cat /proc/uptime "/proc/$pid/stat" | awk 'NR == 1 { up = $1 } NR == 2 { printf "%d", up - $22 / 100 }')
-  own=$(sed -n 's|.*/\([^/]*\)\.service$|\1|p' "/proc/$pid/cgroup" | sed 1q)
-  if [ -n "$own" ] && systemctl show -p MainPID "$own" 2>/dev/null | grep -qx "MainPID=$pid"; then
+  if unit_of "$pid"; then
     service=$own manager=systemd
   elif [ "$manager" != init ] && [ "$manager:$own" != "systemd:$service" ] && [ "$main" != "$pid" ]; then
     manager=                   # it was started by hand, so no service stops it
@@ -58,21 +68,24 @@ if [ -n "$pid" ] && ! is_server "$pid"; then # it has ended meanwhile, as one do
 fi
 
 # its service, where nothing runs: how it would be started
-if [ -n "$pid" ]; then
-  :
-elif [ "$manager" = systemd ]; then
+if [ -z "$pid" ] && [ "$manager" = systemd ]; then
   args=$(of_unit ExecStart | sed 's/.*argv\[\]=//; s/ ; .*//')
   variables=$(of_unit Environment | xargs printf '%s\n' &&
     of_unit EnvironmentFiles | sed 's/ (ignore_errors.*//' | while IFS= read -r one; do assigned "$one"; done)
   user=$(of_unit User) folder=$(of_unit WorkingDirectory | tr -d '!')
   user=${user:-root}
-elif [ -f "$run" ]; then
+  run=${args%% *}              # a script may start Vault
+  [ "$(head -c 2 "$run" 2>/dev/null)" = '#!' ] || run=
+fi
+if [ -z "$pid" ] && [ -f "$run" ]; then
   script=$(tr -d '\r' <"$run" | sed -e '/^ *#/d' -e ':a' -e '/\\$/N; s/\\\n//; ta')
   args=$(echo "$script" | grep -E '[ "]server( |$)' | tail -n 1 | sed 's/^[a-z_]*=//')
-  user=$(expr " $args" : '.* -u  *\([^ :]*\)')
+  one=$(expr " $args" : '.* -u  *\([^ :]*\)') && user=$one
   [ "$manager" != runit ] || folder=${run%/run}
-  variables=$(assigned "$run"
-    echo "$script" | tr ';&' '[\n*]' | sed -n 's/^ *\.  *\([^ ]*\).*/\1/p' | while IFS= read -r one; do assigned "$one"; done
+  variables=$(echo "${variables-}"
+    assigned "$run"
+    echo "$script" | tr ';&' '[\n*]' | sed -n 's/^ *\(\.\|source\)  *\([^ ]*\).*/\2/p' |
+      while IFS= read -r one; do assigned "$one"; done
     for one in $(expr " $args" : '.* -e  *\([^ ]*\)'); do
       (cd "$folder" && cd "$one" && for name in *; do echo "$name=$(sed 1q "$name")"; done)
     done
@@ -109,8 +122,10 @@ files=$(echo "$args" | awk '
 done)
 
 export files
+guessed=1
+case $args in *-config*) guessed= ;; esac
 exec awk -v pid="$pid" -v age="$age" -v service="$service" -v manager="$manager" -v foreign="${foreign-}" -v user="${user-}" \
-  -v log_to="$log" -v folder="${folder%/}" -v here="$2" -v only="${3-}" '
+  -v log_to="$log" -v folder="${folder%/}" -v here="$2" -v only="${3-}" -v guessed="$guessed" '
 # HCL writes `listener "tcp" {`, and JSON `"listener": { "tcp": {`, also in lists. Both give the path `listener.tcp`.
 # `set` has what is set by its path, and `nth` the same for each block of that path.
 function path() { return at[depth] == "" || key == "" ? at[depth] key : at[depth] "." key }
@@ -178,15 +193,14 @@ BEGIN {
     while ((getline text < all[i]) > 0) line(text)
     close(all[i])
   }
-  if (only == "token") {
-    print given(first(transit("token"), env["VAULT_TRANSIT_SEAL_TOKEN"], env["VAULT_TOKEN"]))
-    exit
-  }
+  token = given(first(transit("token"), env["VAULT_TRANSIT_SEAL_TOKEN"], env["VAULT_TOKEN"]))
+  if (only == "token") { print token; exit }
   for (name in blocks) {
     if (split(name, all, ".") != 2) continue
     if (all[1] == "storage" || all[1] == "backend") { storage = all[2]; raft = name }
     if (all[1] == "seal" && !yes(set[name ".disabled"])) seal = all[2]
   }
+  if (guessed && storage != "raft") storage = ""   # the sample that comes with the package
   seal = first(env["VAULT_SEAL_TYPE"], seal, storage == "" ? "" : "shamir")
   printf "{ \"running\": %s, \"age\": %d", pid == "" ? "false" : "true", age
   say("service", service); say("manager", manager); say("foreign", foreign); say("user", user); say("log", log_to)
@@ -198,21 +212,24 @@ BEGIN {
     say("node_id", first(env["VAULT_RAFT_NODE_ID"], set[raft ".node_id"]))
   }
 
-  # the listener that asks least of a client
+  # the listener that asks least of a client, and the one for other hosts
   for (i = blocks["listener.tcp"]; i > 0; i--) {
     chosen = i
     cost = yes(listener("tls_require_and_verify_client_cert")) + 2 * (listener("role") == "metrics_only") + \
       2 * (listener("proxy_protocol_behavior") == "use_always")
     if (!best || cost <= least) { best = i; least = cost }
+    if (listener("role") != "metrics_only" && listener("address") !~ /^(127[.]|localhost|[[]::1[]]|$)/) outer = i
+    if (yes(listener("tls_require_and_verify_client_cert"))) mutual = i
   }
   if ((chosen = best)) {
     address = first(listener("address"), "127.0.0.1:8200")
     port = port_of(address, 8200); address = host_of(address)
     address = address ~ /[{][{]/ ? (here ~ /:/ ? "[" here "]" : here) : address ~ /^(0[.]0[.]0[.]0|[[]::[]])?$/ ? "127.0.0.1" : address
     say("http_addr", (yes(listener("tls_disable")) ? "http://" : "https://") address ":" port)
-    say("api_port", port)
+    chosen = outer ? outer : best
+    say("api_port", port_of(listener("address"), 8200))
     if (!yes(listener("tls_disable"))) say("certificate", absolute(listener("tls_cert_file")))
-    if (yes(listener("tls_require_and_verify_client_cert"))) {
+    if ((chosen = mutual)) {
       say("cert", first(joining("leader_client_cert_file"), absolute(listener("tls_cert_file"))))
       say("key", first(joining("leader_client_key_file"), absolute(listener("tls_key_file"))))
     }
@@ -228,7 +245,7 @@ BEGIN {
     say("seal_addr", address); say("seal_port", host_of(address) ":" port_of(address, address ~ /^http:/ ? 80 : 443))
     mount = first(env["VAULT_TRANSIT_SEAL_MOUNT_PATH"], transit("mount_path"))
     gsub(/^\/|\/$/, "", mount)
-    say("seal_mount", mount)
+    say("seal_mount", mount); say("seal_token", token == "" ? "missing" : "")
     say("seal_namespace", first(env["VAULT_NAMESPACE"], transit("namespace")))
     say("seal_ca", absolute(first(transit("tls_ca_cert"), env["VAULT_CACERT"])))
     say("seal_cert", absolute(first(transit("tls_client_cert"), env["VAULT_CLIENT_CERT"])))

@@ -25,6 +25,17 @@ steps:
       committed: { http: { api: vault, path: /v1/sys/leader }, parse: json, value: result.body?.raft_committed_index }
       status: { http: { api: vault, path: /v1/sys/health }, value: result.status }
 
+  - id: serves
+    title: Does the active server take requests?
+    why: With a blocked audit device it fails them all, and still calls itself healthy.
+    hosts: "actives:&best"
+    on_failure: continue
+    gather:
+      status:
+        http: { api: vault, path: /v1/sys/internal/ui/mounts, headers: { X-Vault-Token: "{{null}}" } }
+        value: result.status
+        timeout: 20s
+
   - id: strangers
     title: Do the servers answer that the inventory lacks?
     hosts: best
@@ -49,6 +60,10 @@ steps:
           or outputs.server.status?.migration == true
         at_least: 0
       expired: { from: up, where: outputs.own.cause == "certificate_expired", at_least: 0 }
+      failing:
+        from: "actives:&best"
+        where: outcomes.serves == "failed" or outputs.serves.status >= 500
+        at_least: 0
       lagging:
         from: "in_place:&unsealed:!actives:!cut"
         where:
@@ -151,6 +166,12 @@ steps:
         {{#if not empty(targets.sealless)}}For {{join(targets.sealless)}},
         {{unique(targets.sealless.map(h => h.outputs.server.seal_trouble)).join("; ")}}. Repair that, and do not restart
         Vault until then.{{/if}}
+      requests_fail: >-
+        {{#if not empty(targets.failing)}}{{join(targets.failing)}} is active, but fails requests. Its log says why:
+        often an audit device cannot write.{{/if}}
+      not_mounted: >-
+        {{#if not empty(targets.unmounted)}}The volume for Vault's data is not mounted on {{join(targets.unmounted)}}.
+        Stop Vault there and mount it, or take it out of fstab if it is gone.{{/if}}
       certificate_expired: >-
         {{#if not empty(targets.expired)}}The certificate has expired on {{join(targets.expired)}}. Renew it, and reload
         Vault there.{{/if}}
@@ -164,8 +185,8 @@ steps:
         {{#if not empty(targets.hung)}}Vault runs on {{join(targets.hung)}} and does not answer. Check what
         `refloat run vault/server` finds, or restart it.{{/if}}
       unread: >-
-        {{#if not empty(targets.unread)}}The Raft data or node ID of {{join(targets.unread)}} cannot be read. Check what
-        `refloat run vault/server` finds; to give it up, run vault/rejoin or vault/quorum-loss with
+        {{#if len(targets.unread) > len(targets.unmounted)}}The Raft data or node ID of {{join(targets.unread)}} cannot
+        be read. Check what `refloat run vault/server` finds; to give it up, run vault/rejoin or vault/quorum-loss with
         discard_data=true.{{/if}}
       newer_data: >-
         {{#if outputs.raft.leads and not empty(targets.ahead)}}{{join(targets.ahead)}} may have writes that the cluster
@@ -192,17 +213,19 @@ steps:
     set:
       text: >-
         {{#if empty(targets.up)}}No server can be reached.{{else if not empty(targets.unfit)}}refloat cannot survey this
-        setup.{{else if outputs.raft.leads}}{{join(targets.actives)}} is active, and {{len(targets.working)}} of
+        setup.{{else if not empty(targets.failing)}}A server is active, but clients get errors.{{else if
+        outputs.raft.leads}}{{join(targets.actives)}} is active, and {{len(targets.working)}} of
         {{len(targets.servers)}} servers work and vote. {{#if not outputs.quorum.commits}}That is too few: writes fail,
-        or soon will.{{else}}The cluster survives {{"no" if outputs.way.spare < 1 else outputs.way.spare}}
-        {{"failures" if outputs.way.spare > 1 else "failure"}}.{{/if}}{{else if not empty(targets.actives)}}The servers belong to two clusters.{{else}}No server is
-        active, so Vault serves nothing. An election needs {{outputs.quorum.majority}} unsealed
-        {{"voter" if outputs.quorum.majority == 1 else "voters"}}; of {{len(targets.holders)}} with data and in place,
-        {{len(targets.working)}} can vote now.{{/if}}
+        or soon will.{{else}}The cluster survives {{"no" if outputs.way.spare < 1 else outputs.way.spare}} {{"failures"
+        if outputs.way.spare > 1 else "failure"}}.{{/if}}{{else if not empty(targets.actives)}}The servers belong to two
+        clusters.{{else}}No server is active, so Vault serves nothing. An election needs {{outputs.quorum.majority}}
+        unsealed {{"voter" if outputs.quorum.majority == 1 else "voters"}}; of {{len(targets.holders)}} with data and in
+        place, {{len(targets.working)}} can vote now.{{/if}}
 
 outputs:
   state: >-
     "unknown" if outputs.way.unsure
+    else "outage" if not empty(targets.failing)
     else "healthy" if outputs.way.whole
     else "degraded" if outputs.quorum.commits
     else "outage"
