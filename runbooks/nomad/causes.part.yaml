@@ -65,8 +65,8 @@ steps:
         {{join(targets.unread)}} cannot be read, and may be the newest. Start Nomad there.{{/if}}
       no_data: >-
         {{#if empty(targets.following) and empty(targets.copies) and not empty(targets.up)}}No reachable server has
-        usable data. Is its disk mounted? If the data is gone, start an empty cluster and restore a backup with `nomad
-        operator snapshot restore`.{{/if}}
+        usable data. Is its disk mounted, or has a recovery moved it to server/raft.fenced-RUN? If it is gone, start an
+        empty cluster and restore a backup with `nomad operator snapshot restore`.{{/if}}
       election: >-
         {{#if outputs.way.elect and empty(targets.sleepers)}}Enough servers run to elect a leader, so an election may be
         under way. If this lasts, read their logs.{{/if}}

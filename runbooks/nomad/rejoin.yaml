@@ -75,7 +75,9 @@ steps:
     hosts: anchor
     for_each: targets.emptied.filter(h => h.name in targets.members).map(h => h.outputs.in.entry.id)
     undo: none
-    http: { api: nomad, path: "/v1/operator/raft/peer?id={{item}}", method: DELETE }
+    timeout: 20s
+    retry: { attempts: 3, delay: 1s }   # the autopilot may remove it first, and the request then fails
+    http: { api: nomad, path: "/v1/operator/raft/peer?id={{item}}", method: DELETE, ok_status: [ 200, 500 ] }
     done_when:
       http: { api: nomad, path: /v1/operator/raft/configuration }
       parse: json

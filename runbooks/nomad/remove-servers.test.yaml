@@ -88,7 +88,7 @@ cases:
       nomad-1:
         commands:
           reach.sh *: { stdout: '{ "silent": [], "not_down": [ "10.0.0.3:4647" ] }' }
-    expect: { outcome: refused, step: is-down, message: still answers, changed: [] }
+    expect: { outcome: refused, step: has-failed, message: still answers, changed: [] }
 
   - name: there is no leader
     world:

@@ -50,7 +50,11 @@ steps:
   - id: who
     pick:
       awaited: { from: stopped }
-      anchor: { from: "hub" }
+      anchor:                  # the leader, else a copy that will run
+        from: "copies:!cut"
+        highest:
+          - 1 if host.name in targets.stopped or host.name not in targets.halted else 0
+          - 1 if host.name in targets.hub else 0
       amnesic: { from: "blank:!halted", where: empty(targets.following), at_least: 0 }
 
   - id: no-leader

@@ -41,7 +41,7 @@ steps:
 
   - id: canary
     title: Write a test variable
-    why: Nomad encrypts it, so this also proves the keyring. The variable belongs to refloat, and stays.
+    why: Nomad encrypts it, so this also proves the keyring.
     hosts: "awaited[0]"
     undo: none
     retry: { attempts: 5, delay: 2s }
@@ -61,6 +61,14 @@ steps:
         http: { api: nomad, path: "/v1/var/refloat/canary?stale" }
         parse: json
         that: result.body.Items.run == run.id
+
+  - id: tidy
+    title: Delete the test variable
+    hosts: "awaited[0]"
+    undo: none
+    why: It belongs to this run.
+    retry: { attempts: 5, delay: 2s }
+    http: { api: nomad, path: /v1/var/refloat/canary, method: DELETE, idempotent: true }
 
   - id: after
     title: Count the voters
