@@ -8,8 +8,8 @@ world:
     commands:
       server.sh *: &runs
         stdout: >-
-          { "problem": null, "wal_dir": null, "running": true, "service": "etcd", "data_dir": "/data", "quota":
-          1000, "advertised": "http://here" }
+          { "problem": null, "listens": "http://0.0.0.0:2380", "wal_dir": null, "running": true, "service": "etcd",
+          "data_dir": "/data", "quota": 1000, "advertised": "http://here" }
       state.sh *: &nospace
         stdout: >-
           { "works": true, "leads": false, "denied": false, "barred": false, "corrupt": false, "expired": false,

@@ -35,25 +35,27 @@ run_etcd() {
   trap - EXIT
 }
 
+# These print bytes as numbers. An ID has 64 bits, so it may be negative here.
 varint() {
   n=$1
-  while [ "$n" -ge 128 ]; do printf '%s ' $((n % 128 + 128)) && n=$((n / 128)); done
+  while [ $((n >> 7)) != 0 ]; do printf '%s ' $((n & 127 | 128)) && n=$((n >> 7 & 0x1ffffffffffffff)); done
   echo "$n"
 }
-count() { echo $#; }
+# shellcheck disable=SC2086 # a list of bytes
+sized() { set -- $1 && echo "$# $*"; }
 
-# A record of Raft's state that calls an index committed. Arguments: the checksum so far, the term, the index.
-# shellcheck disable=SC2086 # lists of bytes
-commit_record() {
-  state="8 $(varint "$2") 16 0 24 $(varint "$3")" crc=$(($1 ^ 0xffffffff))
-  for byte in $state; do # CRC-32C
+# Prints a record of the WAL, and carries its CRC-32C on in `crc`. Arguments: the type, and under 100 bytes of data.
+record() {
+  crc=$((crc ^ 0xffffffff))
+  for byte in $2; do
     crc=$((crc ^ byte))
     for _ in 1 2 3 4 5 6 7 8; do crc=$((crc >> 1 ^ (crc & 1) * 0x82f63b78)); done
   done
-  record="8 3 16 $(varint $((crc ^ 0xffffffff))) 26 $(count $state) $state"
-  size=$(count $record)
+  crc=$((crc ^ 0xffffffff))
+  bytes=$(sized "8 $1 16 $(varint $crc) 26 $(sized "$2")")
+  size=${bytes%% *}
   pad=$((-size & 7))
-  for byte in $size 0 0 0 0 0 0 $((pad ? 128 + pad : 0)) $record; do printf %b "\\0$(printf %o "$byte")"; done
+  for byte in $size 0 0 0 0 0 0 $((pad ? 128 + pad : 0)) ${bytes#* }; do printf %b "\\0$(printf %o "$byte")"; done
   head -c $pad /dev/zero
 }
 
@@ -65,7 +67,10 @@ initial_cluster() {
 hand_over() {
   chown -R "$OWNER:$(id -g "$OWNER")" "$work/member"
   rm -rf "$DATA/member.new-$RUN" ${WAL:+"$WAL.new-$RUN"}
-  [ -z "${WAL-}" ] || mv "$work/member/wal" "$WAL.new-$RUN"
+  if [ -n "${WAL-}" ]; then
+    [ -d "${WAL%/*}/" ] || install -d -o "$OWNER" -m 700 "${WAL%/*}"
+    mv "$work/member/wal" "$WAL.new-$RUN"
+  fi
   mv "$work/member" "$DATA/member.new-$RUN"
   rm -rf "$work"
 }
@@ -78,11 +83,15 @@ case $task in
     cp "${WAL:-$DATA/member/wal}"/*.wal "$work/member/wal/"
     ;;
   replay)
-    # A client hears that its write is safe before the WAL says so, and --force-new-cluster drops what is not committed.
-    read -r file offset crc term <<END
+    # --force-new-cluster drops what the WAL does not call committed, though a client may have heard that it is safe,
+    # and fails for a learner. So two records are added: one promotes this member, and one commits everything.
+    read -r file offset crc term id <<END
 $1
 END
-    commit_record "$crc" "$term" "$2" >"$work/record"
+    promotion=$(printf '{"id":%u,"isPromote":true}' "0x$id" | od -A n -v -t u1)
+    id=$((0x0${id%?} << 4 | 0x${id#"${id%?}"})) term=$(varint "$term") index=$(varint $(($2 + 1)))
+    record 2 "8 1 16 $term 24 $index 34 $(sized "8 0 16 0 24 $(varint $id) 34 $(sized "$promotion")")" >"$work/record"
+    record 3 "8 $term 16 0 24 $index" >>"$work/record"
     dd if="$work/record" of="$work/member/wal/$file" bs=8 seek=$((offset / 8)) 2>/dev/null
     run_etcd --force-new-cluster --quota-backend-bytes=-1 --listen-peer-urls unix://refloat:2 \
       --advertise-client-urls unix://refloat:1

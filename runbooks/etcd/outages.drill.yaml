@@ -33,6 +33,7 @@ random:
     write: etcd-admin put "outages/$VALUE/" written
     read: set -o pipefail; etcd-admin get --prefix --keys-only outages/ | cut -d/ -f2
     leads: etcd-admin endpoint status | awk -F ', ' '$5 == "true" { leads = 1 } END { exit !leads }'
+    follows: etcd-admin get --consistency=s "outages/$VALUE/" | grep -q written
     stored: |
       cd /var/lib/etcd/default || exit 0
       cat member/snap/db member/wal/*.wal log/*.wal 2>/dev/null | tr -d '\0' | grep -aoE 'outages/[0-9]+/' | cut -d/ -f2

@@ -43,6 +43,28 @@ variants:
   - name: Debian's unit
     lab: { kit: etcd-debian, systemd: true, hosts: *hosts }
 
+  - name: only a learner is left
+    faults:
+      - stop: { hosts: etcd-3, service: etcd }
+      - wipe_data: { hosts: etcd-3, path: /var/lib/etcd/default }
+      - wait:
+          hosts: etcd-1
+          until: etcd-admin member remove "$(etcd-admin member list | grep etcd-3 | cut -d, -f1)"
+      - wait: { hosts: etcd-1, until: "etcd-admin member add etcd-3 --learner --peer-urls http://10.66.0.13:2380" }
+      - run:
+          hosts: etcd-3
+          command: sed -i 's/^exec etcd/& --initial-cluster-state existing/' /etc/etcd/start-etcd
+      - start: { hosts: etcd-3, service: etcd }
+      - wait: { hosts: etcd-1, until: etcd-admin put drill/last kept }
+      - wait: { hosts: etcd-3, until: etcd-admin get --consistency=s drill/last | grep kept }
+      - stop: { hosts: "etcd-[1:2]", service: etcd }
+      - wipe_data: { hosts: "etcd-[1:2]", path: /var/lib/etcd/default }
+    expect: { outcome: ok, outputs: { source: etcd-3 } }
+    verify:
+      - id: data-intact
+        hosts: etcd
+        require: { command: etcd-admin get drill/last --print-value-only, that: result.value == "kept", timeout: 1m }
+
   - name: a stopped member would bring the quorum back
     faults:
       - stop: { hosts: etcd-2, service: etcd }
@@ -56,7 +78,7 @@ variants:
           hosts: etcd-1
           command: |
             mkdir -p /etc/kubernetes/manifests
-            printf 'kind: Pod\nmetadata:\n  name: etcd\n' >/etc/kubernetes/manifests/etcd.yaml
+            printf 'metadata:\n  labels:\n    component: etcd\n' >/etc/kubernetes/manifests/etcd.yaml
       - power_off: "etcd-[2:3]"
     expect: { outcome: refused, step: ready, message: the kubelet runs it as a static pod, unchanged: [ etcd-1 ] }
     verify: []

@@ -9,8 +9,8 @@ world:
     commands:
       server.sh *: &runs
         stdout: >-
-          { "problem": null, "wal_dir": null, "running": true, "service": "etcd", "data_dir": "/data", "quota":
-          1000, "advertised": "http://here" }
+          { "problem": null, "listens": "http://0.0.0.0:2380", "wal_dir": null, "running": true, "service": "etcd",
+          "data_dir": "/data", "quota": 1000, "advertised": "http://here" }
       state.sh *: &works
         stdout: >-
           { "works": true, "leads": false, "denied": false, "barred": false, "corrupt": false, "expired": false,
@@ -63,8 +63,8 @@ world:
     commands:
       server.sh *: &stopped
         stdout: >-
-          { "problem": null, "wal_dir": null, "running": false, "service": "etcd", "data_dir": "/data", "quota":
-          1000, "advertised": "http://here" }
+          { "problem": null, "listens": "http://0.0.0.0:2380", "wal_dir": null, "running": false, "service": "etcd",
+          "data_dir": "/data", "quota": 1000, "advertised": "http://here" }
       state.sh *: &idle
         stdout: >-
           { "works": false, "leads": false, "denied": false, "barred": false, "corrupt": false, "expired": false,

@@ -7,9 +7,9 @@ world:
     commands:
       server.sh *: &read
         stdout: >-
-          { "problem": null, "wal_dir": null, "running": true, "service": "etcd", "data_dir": "/data", "quota":
-          1000, "advertised": "http://here", "version": "3.5.16", "name": "one", "user": "etcd", "peer_url":
-          "http://10.0.0.1:2380", "client_url": "http://10.0.0.1:2379" }
+          { "problem": null, "listens": "http://0.0.0.0:2380", "wal_dir": null, "running": true, "service": "etcd",
+          "data_dir": "/data", "quota": 1000, "advertised": "http://here", "version": "3.5.16", "name": "one",
+          "user": "etcd", "peer_url": "http://10.0.0.1:2380", "client_url": "http://10.0.0.1:2379" }
 
 cases:
   - name: what is read is shown

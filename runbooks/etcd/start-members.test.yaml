@@ -7,8 +7,8 @@ world:
     commands:
       server.sh *: &runs
         stdout: >-
-          { "problem": null, "wal_dir": null, "running": true, "service": "etcd", "data_dir": "/data", "quota":
-          1000, "advertised": "http://here" }
+          { "problem": null, "listens": "http://0.0.0.0:2380", "wal_dir": null, "running": true, "service": "etcd",
+          "data_dir": "/data", "quota": 1000, "advertised": "http://here" }
       state.sh *: &works
         stdout: >-
           { "works": true, "leads": false, "denied": false, "barred": false, "corrupt": false, "expired": false,
@@ -50,8 +50,8 @@ world:
     commands:
       server.sh *: &stopped
         stdout: >-
-          { "problem": null, "wal_dir": null, "running": false, "service": "etcd", "data_dir": "/data", "quota":
-          1000, "advertised": "http://here" }
+          { "problem": null, "listens": "http://0.0.0.0:2380", "wal_dir": null, "running": false, "service": "etcd",
+          "data_dir": "/data", "quota": 1000, "advertised": "http://here" }
       state.sh *: &idle
         stdout: >-
           { "works": false, "leads": false, "denied": false, "barred": false, "corrupt": false, "expired": false,
@@ -79,6 +79,19 @@ cases:
               { "state": "blank", "why": null, "cluster": null, "member": null, "term": null, "index": null, "free":
               1000000000, "db": false, "members": [] }
     expect: { outcome: ok, changed: [ stop-broken, start ] }
+
+  - name: nothing answers at the address in its settings
+    world:
+      etcd-3:
+        commands:
+          server.sh *: &moved
+            stdout: >-
+              { "problem": null, "listens": "http://0.0.0.0:2380", "wal_dir": null, "running": true, "service":
+              "etcd", "data_dir": "/data", "quota": 1000, "advertised": "http://here", "peer_url":
+              "http://10.0.1.3:2380", "addresses": ["10.0.1.3"] }
+          state.sh *: *works
+          "*getent ahosts*": {}
+    expect: { outcome: refused, step: safe, message: initial-advertise-peer-urls, changed: [] }
 
   - name: nothing is stopped
     world:

@@ -16,7 +16,7 @@ steps:
   - id: needs
     title: What does each member need?
     pick:
-      returning: { from: "sleepers:moved:learners:&able", at_least: 0 }
+      returning: { from: "sleepers:moved:&able", at_least: 0 }
       waiting: { from: "intact:&able:!led:!sleepers", at_least: 0 }
       crashed: { from: "sleepers:waiting:!barred", where: outputs.see.live.why != "", at_least: 0 }
       voting: { from: "led:&holders", at_least: 0 }
@@ -78,8 +78,8 @@ steps:
         etcd's data is full on {{join(union(targets.full, targets.broken.minus(targets.cut).minus(targets.joiners)))}}.
         Free some space, but delete nothing in the folder `member`.{{/if}}
       certificate: >-
-        {{#if not empty(targets.barred)}}A certificate does not work on {{targets.barred}}. Renew it, or set `etcd_ca`,
-        `etcd_cert` and `etcd_key` in the inventory.{{/if}}
+        {{#if not empty(targets.barred)}}A certificate does not work on {{targets.barred}}. Renew it, or set
+        `client_url`, `etcd_ca`, `etcd_cert` or `etcd_key` in the inventory.{{/if}}
       login: >-
         {{#if not empty(targets.locked)}}Authentication is on. For a recovery, export the password of {{params.user}} as
         ETCDCTL_PASSWORD.{{/if}}
@@ -122,7 +122,8 @@ outputs:
     or (not outputs.way.works and targets.barred.any(h => not h.outputs.see.live.expired))
     else "outage" if not outputs.verdict.writes
     else "healthy" if len(targets.voting) == len(targets.servers) and outputs.verdict.clear
-    and empty(union(targets.moved, targets.full)) and empty(outputs.rest.unlisted)
+    and len(targets.led.filter(h => h.outputs.see.live.leads)) <= 1 and empty(union(targets.moved, targets.full))
+    and empty(outputs.rest.unlisted)
     else "degraded"
   summary: outputs.summary.text
   hosts: targets.servers.map(h => h.outputs.row)
@@ -131,6 +132,7 @@ outputs:
   returning: >-
     targets.returning.map(h => h.name)
     if outputs.verdict.clear and (outputs.way.works or not empty(targets.winners)) else []
+  learners: targets.learners.filter(h => h.name in targets.led).map(h => h.name) if outputs.verdict.clear else []
   replace: >-
     targets.joiners.map(h => h.name)
     if outputs.verdict.clear and outputs.way.works and empty(targets.away)
