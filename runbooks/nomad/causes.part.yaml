@@ -17,6 +17,9 @@ steps:
       disk_full: >-
         {{#if not empty(targets.full)}}The disk for Nomad's data is full on {{join(targets.full)}}. Free some space, but
         delete nothing in its folder.{{/if}}
+      not_mounted: >-
+        {{#if not empty(targets.unmounted)}}The volume for Nomad's data is not mounted on {{join(targets.unmounted)}}.
+        Stop Nomad there, and mount it.{{/if}}
       certificate_expired: >-
         {{#if not empty(targets.expired)}}A certificate has expired on {{join(targets.expired)}}. Renew it, and restart
         Nomad there.{{/if}}

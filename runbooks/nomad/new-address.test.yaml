@@ -18,6 +18,7 @@ world:
       du -sk *: { stdout: "64" }
     http:
       http://127.0.0.1:4646/v1/status/leader?stale: { json: "" }
+      http://127.0.0.1:4646/v1/status/leader: { json: "10.0.0.1:4647" }
       http://127.0.0.1:4646/v1/agent/join?address=10.0.0.9%3A4648: {}
       http://127.0.0.1:4646/v1/var/refloat/canary: {}
       http://127.0.0.1:4646/v1/var/refloat/canary?stale: { json: { Items: { run: "{{run.id}}" } } }

@@ -34,6 +34,7 @@ random:
     write: |
       nomad-api "var/outages/$VALUE/x" -X PUT -d '{ "Items": { "is": "written" } }' | grep -q ModifyIndex
     read: set -o pipefail; nomad-api 'vars?prefix=outages/' | grep -oE 'outages/[0-9]+/x' | cut -d/ -f2
+    follows: nomad-api "var/outages/$VALUE/x?stale"
     leads: nomad-api agent/self | grep -q '"state":"Leader"'
     stored: grep -rahoE 'outages/[0-9]+/x' /var/lib/nomad/server/raft | cut -d/ -f2
     log: tail -n 1000 /var/log/nomad/current || journalctl -u nomad -n 1000

@@ -118,6 +118,16 @@ cases:
                 { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
     expect: { outcome: refused, step: leads, changed: [] }
 
+  - name: ACLs are on, and there is no token
+    world:
+      nomad-1:
+        commands:
+          server.sh *:
+            stdout: |
+              { "running": true, "program": "nomad", "data_dir": "/d", "region": "eu",
+                "node_id": "id-1", "ip": "10.0.0.1", "acls": true }
+    expect: { outcome: refused, step: may-write, message: ACLs are on, changed: [] }
+
   - name: it is in the cluster
     params: { returning: nomad-2 }
     expect: { outcome: refused, step: is-outside, changed: [] }

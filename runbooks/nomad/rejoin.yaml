@@ -83,6 +83,7 @@ steps:
       parse: json
       that: result.body.Servers.all(s => s.ID != item)
 
+  - include: nomad/keep-copy
   - include: nomad/bring-in
   - include: nomad/works
 

@@ -91,12 +91,15 @@ describe() {
   program=$(command -v "${program:-nomad}" || command -v nomad)
   ips=$(ip -o addr show scope global 2>/dev/null | awk '{ sub(/\/.*/, "", $4); print $2, $4 }' | grep . ||
     hostname -I 2>/dev/null | xargs -n 1 echo any)
-  export args files ips running service user folder program log in_charge
+  volumes=$({ awk '$1 !~ /^#/ { print $2 }' /etc/fstab; sed -n 's/^Where *= *//p' /etc/systemd/system/*.mount; } \
+    2>/dev/null | tr -d '\r' | sed -n 's|^\(/.*[^/]\)/*$|\1|p')
+  export args files volumes ips running service user folder program log in_charge
   awk -v anyway="$1" -v hostname="$(cat /proc/sys/kernel/hostname)" '
-# HCL and JSON go to `set`, by path: "ports.rpc". The last value counts.
+# HCL and JSON go to `set`, by path: "ports.rpc". The last value counts, but Nomad ignores false and "".
 function path() { return at[depth] (at[depth] != "" && key != "" ? "." : "") key }
 function word(text) {
-  if (equals) { set[path()] = text; key = ""; equals = 0 } else if (key == "" && !is_list[depth]) key = text
+  if (equals && text != "false" && text != "") set[path()] = text
+  if (equals) { key = ""; equals = 0 } else if (key == "" && !is_list[depth]) key = text
 }
 function read(file,   rest, token, n, comment, last_line) {
   depth = equals = 0; key = ""
@@ -169,9 +172,15 @@ BEGIN {
   getline id < (data "/node-id"); gsub(/[ \r]/, "", id)
   say("data_dir", data); say("region", region); say("node_id", tolower(id))
   so("acls", is_on("acl.enabled")); so("bootstraps", set["server.bootstrap_expect"] == "1")
+  while ((getline < "/proc/self/mounts") > 0) is_mounted[$2] = 1
+  real = first(data ~ /^[-A-Za-z0-9_.\/]+$/ ? output("readlink -m " data " 2>/dev/null") : "", data)
+  split(ENVIRON["volumes"], all, "\n")
+  for (i in all) if (index(real "/", all[i] "/") == 1 && !is_mounted[all[i]]) unmounted = all[i]
+  say("unmounted", unmounted)
 
   # gossip notes where each server was last seen, also this one
-  while ((getline < (data "/serf/snapshot")) > 0) if ($1 == "alive:" && $0 !~ /["\\]/) seen[$2] = host_of($3)
+  while ((getline < (data "/serf/snapshot")) > 0)
+    if ($1 == "alive:" && $2 ~ "[.]" region "$" && $0 !~ /["\\]/) seen[$2] = host_of($3)
   for (one in seen) known = known (known == "" ? "" : ", ") "{ \"name\": \"" one "\", \"ip\": \"" seen[one] "\" }"
   printf ", \"known\": [%s]", known
   device["lo"] = "127.0.0.1"

@@ -20,6 +20,7 @@ world:
       du -sk *: { stdout: "64" }
     http:
       http://127.0.0.1:4646/v1/status/leader?stale: { json: "" }
+      http://127.0.0.1:4646/v1/status/leader: { json: "10.0.0.1:4647" }
       http://127.0.0.1:4646/v1/agent/join?address=10.0.0.1%3A4648: {}
       http://127.0.0.1:4646/v1/var/refloat/canary: {}
       http://127.0.0.1:4646/v1/var/refloat/canary?stale: { json: { Items: { run: "{{run.id}}" } } }
@@ -80,6 +81,45 @@ cases:
                  ] }
       nomad_servers: { http: { "http://127.0.0.1:4646/v1/agent/join?address=10.0.0.2%3A4648": {} } }
     expect: { outcome: ok, changed: [ hold-back, start ] }
+
+  - name: a silent voter may lead a recovered cluster, and the person says no
+    answers: { agree: "no" }
+    world:
+      nomad-3: { unreachable: true }
+    expect: { outcome: refused, step: agree, changed: [] }
+
+  - name: the leader has a later term and lacks its last writes
+    world:
+      nomad-1:
+        commands:
+          raft.sh:
+            stdout: |
+              { "from": "api", "term": 3, "index": 18, "leader": "10.0.0.1:4647", "servers": [
+                { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
+                { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" },
+                { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
+    expect: { outcome: refused, step: safe, message: may have writes, changed: [] }
+
+  - name: the leader was elected with a wiped server, so its data is kept
+    world:
+      nomad-1:
+        commands:
+          raft.sh:
+            stdout: |
+              { "from": "api", "term": 3, "index": 25, "leader": "10.0.0.1:4647", "servers": [
+                { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
+                { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" },
+                { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
+      nomad-2:
+        commands:
+          "umask 077*": { files: { "/d.before-{{run.id}}.tar.gz": backup } }
+      nomad-3:
+        commands:
+          server.sh *:
+            stdout: |
+              { "running": false, "program": "nomad", "data_dir": "/d", "region": "eu",
+                "node_id": "id-4", "ip": "10.0.0.3" }
+    expect: { outcome: ok, changed: [ backup, start ] }
 
   - name: it runs
     params: { stopped: nomad-1 }

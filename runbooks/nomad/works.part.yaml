@@ -18,26 +18,50 @@ steps:
     gather:
       id: { read: "{{outputs.server.data_dir}}/node-id", value: trim(result.value) }
 
-  - id: voter
-    title: Join the others, and wait for a vote
-    why: The leader looks for servers once a minute, and gossip takes two minutes to accept a new address.
+  - id: join
+    title: Join the others, and wait for a leader
+    why: A server passes requests only to a leader that it knows by gossip.
     hosts: awaited
     undo: none
-    http:
+    http: &join
       api: nomad
       path: /v1/agent/join?address={{targets.anchor.one.outputs.server.serf_address}}
       method: PUT
       idempotent: true
     repeat:
+      delay: 3s
+      at_most: 30
+      until:
+        http: { api: nomad, path: /v1/status/leader }
+        message: it gets no leader. Read its log, and compare its gossip key and certificates with those of the others
+
+  - id: token
+    title: Does the leader accept the token?
+    hosts: "awaited[0]"
+    require:
+      http: &raft { api: nomad, path: /v1/operator/raft/configuration }
+      that: result.status != 403
+      within: 10s
+      message: >-
+        Nomad has a leader, and refloat needs a management token to prove that it works. Log in, export NOMAD_TOKEN, and
+        resume this run
+
+  - id: voter
+    title: Wait for a vote
+    why: The leader looks for servers once a minute, and gossip takes two minutes to accept a new address.
+    hosts: awaited
+    undo: none
+    http: *join
+    repeat:
       delay: 4s
       at_most: 60
       until:                   # only the leader answers this
-        http: { api: nomad, path: /v1/operator/raft/configuration }
+        http: *raft
         parse: json
         that: >-
           result.body.Servers.any(s => s.ID == outputs.now.id and s.Voter and s.Node != "(unknown)"
           and s.Address == (outputs.server.own_rpc_address ?? s.Address))
-        message: it has no vote. Read its log, and compare its gossip key and certificates with those of the others
+        message: it has no vote at its address; read its log, and that of the leader
 
   - id: canary
     title: Write a test variable
@@ -78,7 +102,7 @@ steps:
         wait:
           within: 1m
           until:
-            http: &raft { api: nomad, path: /v1/operator/raft/configuration }
+            http: *raft
             parse: json
             that: result.body.Servers.any(s => s.Leader)
       - id: cluster
