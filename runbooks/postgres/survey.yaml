@@ -20,6 +20,7 @@ steps:
       full: { from: installed, where: outputs.server.disk_full, at_least: 0 }
       mute: { from: installed, where: outputs.server.running and not outputs.server.answers, at_least: 0 }
       absent: { from: "up:!managed:!unread:!installed", at_least: 0 }
+      diskless: { from: damaged, where: outputs.server.unmounted != "", at_least: 0 }
       paused: { from: standbys, where: outputs.server.paused, at_least: 0 }
       crashed: { from: "resting:sleepers:!full", where: outputs.server.crashed, at_least: 0 }
       out: { from: "installed:!head:!following:!holding:!foreign", where: not empty(targets.live), at_least: 0 }
@@ -41,13 +42,13 @@ steps:
         from: "out:!cut"
         where: [ outputs.route.it?.refusal != null, outputs.server.standby_name != "" ]
         at_least: 0
-      returning: { from: "out:!cut:!locked_out:!full:!sleepers:!writers:!paused", at_least: 0 }
+      returning: { from: "out:!cut:!locked_out:!full:!sleepers:!writers:!paused:!diskless", at_least: 0 }
       to_point: { from: "returning:&others:!diverged:!outrun:!mute", at_least: 0 }
       to_rebuild: { from: "blank:damaged:diverged:outrun:&returning", at_least: 0 }
       failed:                  # the server that was the primary, as far as the others tell
         from: postgres
         highest:
-          - 1 if host.name in targets.head else 0
+          - 1 if host.name in targets.head and empty(targets.ahead) else 0
           - 0 if host.name in targets.standbys else 1
           - 1 if targets.newest.any(h => h.outputs.server.upstream.any(a => a in outputs.server.addresses)) else 0
           - 1 if host.name in targets.silent else 0
@@ -68,7 +69,7 @@ steps:
       read_only: "{{targets.live.any(h => h.outputs.server.read_only)}}"
       fails_over: >-
         {{empty(targets.writers) and empty(targets.fed) and targets.newest.any(h => not h.outputs.server.disk_full)
-        and not targets.foreign.any(h => h.outputs.server.running)
+        and empty(targets.newer) and not targets.foreign.any(h => h.outputs.server.running)
         and (empty(targets.head) or not empty(targets.ahead) or targets.head.any(h => h.outputs.server.crashed))
         and not targets.head.any(h => h.outputs.server.disk_full)}}
 
@@ -125,12 +126,16 @@ steps:
       disk_full: >-
         {{#if not empty(targets.full)}}The disk for the data is full on {{targets.full}}. Free some space, but delete
         nothing in pg_wal.{{/if}}
+      unmounted: >-
+        {{#if not empty(targets.diskless)}}{{targets.diskless[0].outputs.server.unmounted}} is not mounted on
+        {{targets.diskless}}. Mount it: that loses nothing.{{/if}}
       no_answer: >-
         {{#if not empty(targets.mute)}}PostgreSQL runs on {{targets.mute}}, and does not answer its own user. It may
         still be starting; otherwise read its log.{{/if}}
       crash: >-
         {{#if not empty(targets.crashed)}}The last start failed on {{targets.crashed}}. Correct what its log names, or
-        give a standby new data: postgres/rejoin with new_copy=true.{{/if}}
+        give its data up: a standby's by postgres/rejoin with new_copy=true, the primary's by postgres/failover with
+        discard_data=true.{{/if}}
       not_installed: >-
         {{#if not empty(targets.absent)}}{{targets.absent}} has no cluster in /etc/postgresql. Make one with
         pg_createcluster, or set pg_service if it has another unit.{{/if}}
@@ -138,6 +143,9 @@ steps:
         {{#if not empty(targets.foreign)}}{{targets.foreign}} has another cluster than {{targets.copies}}. Name the
         right one with -p cluster. If it was installed anew, stop it, and run postgres/rejoin with
         discard_data=true.{{/if}}
+      more_clusters: >-
+        {{#if targets.head.any(h => not empty(h.outputs.server.other_units))}}This is only about
+        {{outputs.head.server.unit}}. For {{join(outputs.head.server.other_units)}}, add -p cluster.{{/if}}
       no_data: >-
         {{#if empty(targets.copies) and not empty(targets.installed)}}No reachable server has usable data. Is its disk
         mounted? If the data is gone, restore a backup.{{/if}}
