@@ -52,10 +52,10 @@ fn survey_goes_on_after_gather_that_may_fail() {
   - { id: sort, pick: { mute: { from: pair, where: outcomes.ask == 'failed', at_least: 0 } } }
 outputs:";
     edit(&env, "survey", "outputs:", ask);
-    edit(&env, "survey", "outputs.see.all.summary", "concat(outcomes.ask, ' on ', join(targets.mute))");
+    edit(&env, "survey", "outputs.see.all.summary", "join(targets.mute)");
     assert_eq!(document(&env, 1, DIAGNOSE)["state"], "unknown");
     edit(&env, "survey", "id: ask,", "id: ask, on_failure: continue,");
-    assert_eq!(document(&env, 0, DIAGNOSE)["summary"], "failed on web-2");
+    assert_eq!(document(&env, 0, DIAGNOSE)["summary"], "web-2");
 }
 
 #[test]

@@ -252,7 +252,6 @@ impl Check<'_> {
     async fn go_on_after(&self, step: &Step, placement: &Placement, why: &Reason<String>) -> Result<(), Halt> {
         let redact = |text: &str| self.run.redactor().redact(text);
         self.at.scope.failed(&step.id.value, &placement.subject, redact(&why.text).as_str());
-        self.dry.known().failed.insert(step.path.clone());
         let what = redact(&format!("fails, and a run goes on: {}", why.text));
         Ok(self.foresee(step, Some(placement), Forecast::Known { what }).await?)
     }

@@ -49,8 +49,6 @@ pub(super) struct Foresight {
     /// What steps need, as far as it was asked for, and what hosts lack of it.
     asked: HashSet<Need>,
     lacks: Lacks,
-    /// The open steps that have failed on a host, and after which a run would go on.
-    failed: HashSet<String>,
     /// Why a run would be refused on this machine.
     refused: Vec<Reason<String>>,
 }
@@ -169,8 +167,7 @@ impl Driver for DryRun {
     /// What becomes of what would act as a whole is not known; nor of what holds such steps.
     fn keep(&self, at: &Place, step: &Step, hosts: &[String], outcome: &StepOutcome) {
         let id = &step.id.value;
-        let has_failed = self.known().failed.remove(&step.path);
-        at.scope.outcome(id, "", if has_failed { "failed" } else { outcome.name() });
+        at.scope.outcome(id, "", outcome.name());
         if *outcome != StepOutcome::Ok {
             return;
         }

@@ -420,10 +420,16 @@ mod tests {
     fn reboot_and_unlock_are_no_harm_and_no_excuse() {
         let after = |look: Look| {
             let lost = || names(&HOSTS[1..]);
+            let duty = Entry::Ran(None, Ended { exit: Some(0), ..Ended::default() });
             let recovered =
                 [run(0, true, true), Entry::Looked(working(&HOSTS[..1], ALL)), Entry::Healed(Kind::PowerOff)];
-            let back =
-                [Entry::Rebooted(lost()), Entry::Unlocked(lost()), says("degraded", &[], true), Entry::Looked(look)];
+            let back = [
+                duty,
+                Entry::Rebooted(lost()),
+                Entry::Unlocked(lost()),
+                says("degraded", &[], true),
+                Entry::Looked(look),
+            ];
             ending(majority_off(recovered.into_iter().chain(back)), ALL).verdict
         };
         let mut split = working(&HOSTS, ALL);
