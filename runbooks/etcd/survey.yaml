@@ -141,7 +141,7 @@ outputs:
   force: >-
     outputs.verdict.clear and not outputs.way.works and empty(targets.winners)
     and (not outputs.way.enough or outputs.verdict.split)
-    and targets.best.any(h => h.name not in targets.full) and not empty(targets.able)
+    and not empty(targets.best) and not empty(targets.able)
     and empty(targets.alive) and empty(outputs.way.strangers)
   split: outputs.verdict.split
   no_data: outputs.verdict.clear and empty(targets.copies) and not empty(targets.able)
