@@ -1,5 +1,6 @@
 #!/bin/sh
-# `make drills`: every drill and variant several times in a row, and a table of how long the recoveries took.
+# `make drills`: every drill and variant several times in a row, and a table of how long the recoveries took. Those of
+# etcd, Nomad and Vault need the programs of programs.sh, and those of PostgreSQL its package.
 #
 # N is how often (5), DRILLS which files (all), VARIANT one variant (`main`: each file's own outage), JOBS how many files at
 # the same time (1), REFLOAT_BIN a refloat that is built already. MARKDOWN is a file for the table: between its lines
@@ -20,7 +21,7 @@ fi
 state=$(mktemp -d "${TMPDIR:-/tmp}/refloat-drills.XXXXXX")
 trap 'rm -rf "$state"' EXIT
 trap : INT TERM HUP
-export XDG_CACHE_HOME="$target/tmp" USER="${USER:-$(id -un)}"
+export XDG_CACHE_HOME="$target/tmp" USER="${USER:-$(id -un)}" REFLOAT_BIN
 ended=0
 # shellcheck disable=SC2086  # one word per file
 printf '%s\n' ${DRILLS:-$(git ls-files 'runbooks/*.drill.yaml')} |
