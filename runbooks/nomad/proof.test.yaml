@@ -1,0 +1,73 @@
+test: nomad/proof
+inventory: { "nomad-[1:3]": { groups: [nomad_servers], address: "10.0.0.{{n}}" } }
+
+world:
+  nomad_servers:
+    files: { /d/raft/raft.db: x, /d/raft/peers.info: x, /d/keystore/key: kept }
+    services: { nomad: running }
+    commands:
+      raft.sh:
+        stdout: |
+          { "from": "api", "term": 2, "index": 20, "leader": "10.0.0.1:4647", "servers": [
+            { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
+            { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" },
+            { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
+      obstacle.sh *: { stdout: '{ "cause": "", "why": "", "disk_full": false }' }
+      reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
+      agents.sh: { stdout: "[]" }
+      "cd * wc -l*": { stdout: "1" }
+      du -sk *: { stdout: "64" }
+    http:
+      http://127.0.0.1:4646/v1/status/leader?stale: { json: "10.0.0.1:4647" }
+      http://127.0.0.1:4646/v1/status/leader: { json: "10.0.0.1:4647" }
+      http://127.0.0.1:4646/v1/agent/join?address=10.0.0.1%3A4648: {}
+      http://127.0.0.1:4646/v1/var/refloat/canary: {}
+      http://127.0.0.1:4646/v1/var/refloat/canary?stale: { json: { Items: { run: "{{run.id}}" } } }
+      http://127.0.0.1:4646/v1/operator/raft/configuration: &voters
+        json:
+          Servers:
+            - { ID: id-1, Node: nomad-1, Address: "10.0.0.1:4647", Voter: true, Leader: true }
+            - { ID: id-2, Node: nomad-2, Address: "10.0.0.2:4647", Voter: true, Leader: false }
+            - { ID: id-3, Node: nomad-3, Address: "10.0.0.3:4647", Voter: true, Leader: false }
+  nomad-1:
+    files: { /d/node-id: id-1 }
+    commands:
+      server.sh *:
+        stdout: |
+          { "running": true, "program": "nomad", "data_dir": "/d", "region": "eu",
+            "node_id": "id-1", "ip": "10.0.0.1" }
+  nomad-2:
+    files: { /d/node-id: id-2 }
+    commands:
+      server.sh *:
+        stdout: |
+          { "running": true, "program": "nomad", "data_dir": "/d", "region": "eu",
+            "node_id": "id-2", "ip": "10.0.0.2" }
+  nomad-3:
+    files: { /d/node-id: id-3 }
+    commands:
+      server.sh *:
+        stdout: |
+          { "running": true, "program": "nomad", "data_dir": "/d", "region": "eu",
+            "node_id": "id-3", "ip": "10.0.0.3" }
+
+cases:
+  - name: each server reads the write back
+    expect: { outcome: ok, changed: [ canary, tidy ] }
+
+  - name: one server does not get it
+    world:
+      nomad-3: { http: { "http://127.0.0.1:4646/v1/var/refloat/canary?stale": { status: 404 } } }
+    expect: { outcome: failed, step: read-back }
+
+  - name: there is no leader
+    world:
+      nomad_servers:
+        commands:
+          raft.sh:
+            stdout: |
+              { "from": "api", "term": 2, "index": 20, "leader": "", "servers": [
+                { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
+                { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" },
+                { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
+    expect: { outcome: refused, step: leads, changed: [] }
