@@ -149,7 +149,7 @@ impl<'a> Person<'a> {
         let Look { accepted, leaders, values, .. } = &self.look;
         let has_all = |values: &BTreeSet<u32>| accepted.values().all(|value| values.contains(value));
         if let Some(host) = hosts.iter().find(|host| !accepted.contains_key(*host)) {
-            return Err(Halt::NoWrite(host.clone(), self.client.refusal(host)));
+            return Err(Halt::NoWrite(host.clone(), self.client.refusal(host).map(Box::new)));
         }
         let checks = [
             (leaders.len() == 1, "`leads` does not find one leader"),

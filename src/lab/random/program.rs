@@ -53,7 +53,7 @@ pub(super) enum Halt {
     #[error("before any fault, {0}")]
     Unfit(&'static str),
     #[error("before any fault, `write` fails on {0}")]
-    NoWrite(String, #[source] Option<LabError>),
+    NoWrite(String, #[source] Option<Box<LabError>>),
     #[error("cancelled")]
     Cancelled,
 }

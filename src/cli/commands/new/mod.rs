@@ -121,12 +121,10 @@ pub fn run(args: &NewArgs, common: &Common) -> Result<Exit, Exit> {
 fn complete(args: &NewArgs, common: &Common) -> Result<(Pattern, Subject), String> {
     let asks = common.output == Output::Text && io::stdin().is_terminal() && io::stderr().is_terminal();
     let area = args.name.split('/').next().unwrap_or_default();
+    let question = "Pattern: restart, fail-over, roll-back, disk-full or quorum-loss?";
     let pattern = match args.pattern {
         Some(pattern) => pattern,
-        None => {
-            let question = "Pattern: restart, fail-over, roll-back, disk-full or quorum-loss?";
-            answer(asks, question, Pattern::of(&args.name), pattern)?
-        }
+        None => answer(asks, question, Pattern::of(&args.name), pattern)?,
     };
     let service = match &args.service {
         Some(service) => service.clone(),
