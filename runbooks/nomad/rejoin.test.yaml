@@ -63,7 +63,7 @@ world:
 
 cases:
   - name: a server keeps its data
-    expect: { outcome: ok, changed: [ start ], files: { nomad-3: { /d/raft/raft.db: x } } }
+    expect: { outcome: ok, changed: [ start ], skipped: [ keep-quorum ], files: { nomad-3: { /d/raft/raft.db: x } } }
 
   - name: damaged data is moved aside, and the server leaves Raft before it starts
     params: { discard_data: true }
@@ -85,6 +85,27 @@ cases:
       outcome: ok
       changed: [ move, forget, start ]
       files: { nomad-3: { "/d/raft.failed-{{run.id}}/raft.db": x, /d/keystore/key: kept } }
+
+  - name: the quorum rests on a wiped server, so the voter that is down leaves first
+    params: { returning: nomad-2 }
+    world:
+      nomad-3: { unreachable: true }
+      nomad-2:
+        commands:
+          server.sh *:
+            stdout: |
+              { "running": true, "program": "nomad", "data_dir": "/d", "region": "eu",
+                "node_id": "id-4", "ip": "10.0.0.2" }
+      nomad-1:
+        after:
+          keep-quorum:
+            http:
+              http://127.0.0.1:4646/v1/operator/raft/configuration:
+                json:
+                  Servers:
+                    - { ID: id-1, Node: nomad-1, Address: "10.0.0.1:4647", Voter: true, Leader: true }
+                    - { ID: id-2, Node: nomad-2, Address: "10.0.0.2:4647", Voter: true, Leader: false }
+    expect: { outcome: ok, changed: [ keep-quorum ] }
 
   - name: damaged data needs the param
     world:
