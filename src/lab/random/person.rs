@@ -149,7 +149,7 @@ impl<'a> Person<'a> {
         let Look { accepted, leaders, values, .. } = &self.look;
         let has_all = |values: &BTreeSet<u32>| accepted.values().all(|value| values.contains(value));
         if let Some(host) = hosts.iter().find(|host| !accepted.contains_key(*host)) {
-            return Err(Halt::NoWrite(host.clone(), self.client.refusal(host).map(Box::new)));
+            return Err(Halt::NoWrite(host.clone(), self.client.refusal(host)));
         }
         let checks = [
             (leaders.len() == 1, "`leads` does not find one leader"),
@@ -212,7 +212,7 @@ impl<'a> Person<'a> {
         let ended = self.start(&args, false)?.wait()?;
         let document = files::read(&self.folder.join(&ended.output))?;
         let diagnosis: Diagnosis =
-            serde_json::from_str(&document).map_err(|error| Halt::NoDiagnosis(ended.clone(), error))?;
+            serde_json::from_str(&document).map_err(|error| Halt::NoDiagnosis(Box::new(ended.clone()), error))?;
         self.duties.clone_from(&diagnosis.duties);
         self.note(Entry::Diagnosed(diagnosis.clone(), ended));
         self.look(AT_ONCE)?;

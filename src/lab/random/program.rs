@@ -49,11 +49,11 @@ pub(super) enum Halt {
     #[error("refloat did not end within {} s; see {}", LIMIT.as_secs(), .0)]
     Late(String),
     #[error("refloat printed no diagnosis: {0}")]
-    NoDiagnosis(Ended, #[source] serde_json::Error),
+    NoDiagnosis(Box<Ended>, #[source] serde_json::Error),
     #[error("before any fault, {0}")]
     Unfit(&'static str),
     #[error("before any fault, `write` fails on {0}")]
-    NoWrite(String, #[source] Option<Box<LabError>>),
+    NoWrite(String, #[source] Option<LabError>),
     #[error("cancelled")]
     Cancelled,
 }
