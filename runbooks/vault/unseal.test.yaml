@@ -73,7 +73,7 @@ cases:
     world:
       vault_servers:
         http: { https://127.0.0.1:8200/v1/sys/unseal: { status: 400, json: { errors: [ invalid key ] } } }
-        after: { submit: null }
+        after: { submit: [ {} ] }
     expect: { outcome: failed, step: keys }
 
   - name: nothing is sealed
