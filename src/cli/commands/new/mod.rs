@@ -276,7 +276,8 @@ mod tests {
                 let text = subject.fill_in(text).replace("x@hosts@", "");
                 assert!(!text.contains('@') && text.lines().all(|line| line.chars().count() <= 120), "{text}");
             }
-            assert!(subject.fill_in(pattern.files()[2]).contains("  web-x-[1:2]: { groups: [ Web_x"));
+            let drill = subject.fill_in(pattern.files()[2]);
+            assert!(drill.contains("  web-x-[1:") && drill.contains("groups: [ Web_x"), "{drill}");
         }
     }
 

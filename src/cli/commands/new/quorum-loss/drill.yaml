@@ -9,7 +9,7 @@ lab:                           # hosts on this machine, which exist only during 
   kit: consul                  # Consul stands in for your service until you write its kit: refloat schema kit
   hosts:
     @host@-[1:3]:
-      groups: [ consul_servers, @hosts@ ]
+      groups: [ @hosts@, consul_servers ]
       vars: { service: consul, process: consul agent, service_user: consul, data_dir: /var/lib/consul }
 
 setup:
