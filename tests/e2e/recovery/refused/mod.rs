@@ -92,7 +92,7 @@ impl Outage<'_> {
         assert_eq!(ran.closed()["verdict"], "refused", "{name}");
         assert_eq!(self.state(), before, "{name}");
         let began = ran.began();
-        let reads = ["see ", "peer ", "listed ", "server/"];
+        let reads = ["about ", "see ", "peer ", "listed ", "server/"];
         assert!(began.iter().all(|unit| reads.iter().any(|step| unit.starts_with(step))), "{name}: {began:?}");
     }
 
