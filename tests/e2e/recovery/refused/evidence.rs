@@ -22,7 +22,8 @@ pub(super) fn inventories(outage: &mut Outage<'_>) {
     outage.inventory = outage.env.write("gossip.yaml", &given.replace(groups, &vars(8301)));
     outage.refused_by("the port of gossip", "safe", "8301", "found the gossip port 8301");
     outage.inventory = outage.env.write("port.yaml", &given.replace(groups, &vars(8302)));
-    outage.refused_by("another port than the cluster's", "members", "every survivors", NOT_IN_IT);
+    let other = "Consul has another address than the inventory says";
+    outage.refused_by("another port than the cluster's", "safe", "outputs.server.own_rpc_address", other);
     let address = given.replace("address: 10.66.0.14", "address: 10.66.0.15").replace("consul-4", "other-4");
     outage.lost = "lost=consul-3:other-4";
     outage.inventory = outage.env.write("address.yaml", &address);

@@ -25,7 +25,8 @@ pub(super) fn mistakes(outage: &Outage<'_>) {
     let stranger = [&outage.runbook, "-i", &outage.inventory, "-p", "lost=consul-9", "-p", outage.key];
     wrong("an unknown host", &stranger, 3, "consul-9");
     wrong("an unknown param", &[&subject[..], &["-p", "datacentre=dc1"]].concat(), 3, "datacentre");
-    let text = fs::read_to_string(&outage.runbook).expect("the runbook").replace("still:", "stil:");
+    let text = fs::read_to_string(&outage.runbook).expect("the runbook");
+    let text = text.replace("still:", "stil:").replace("why:", "stil:");
     let file = env.write("wrong.yaml", &text);
     let said = wrong("a mistake in the runbook", &[&[&*file], &subject[1..]].concat(), 3, "`stil`");
     assert_eq!(said.err.matches("`stil`").count(), 2, "all mistakes: {said:?}");
