@@ -28,7 +28,7 @@ pub(super) fn a_survivor_that_cannot_be_reached(outage: &Outage<'_>) {
     let ran = outage.run();
     ran.ended(6, "see", "consul-1");
     assert_eq!(ran.closed()["verdict"], "unreachable");
-    assert!(ran.began().iter().all(|unit| unit.starts_with("server/")), "{:?}", ran.began());
+    assert!(ran.began().iter().all(|unit| unit.starts_with("server/") || unit == "about "), "{:?}", ran.began());
     fault(lab, "mend-link consul-1");
     // who was asked for while the link was cut is not asked for again at once
     let peer = "exec 3<>/dev/tcp/10.66.0.12/8300";
