@@ -35,17 +35,19 @@ struct Finding {
     found: Result<String, String>,
     /// The Debian packages that bring what is missing.
     packages: Vec<String>,
+    /// Whether only those need it who drill one system.
+    is_optional: bool,
 }
 
 impl Finding {
     fn new(what: &str, found: Result<String, String>) -> Self {
-        Self { what: what.to_owned(), found, packages: Vec::new() }
+        Self { what: what.to_owned(), found, packages: Vec::new(), is_optional: false }
     }
 
     /// `found` if no program is missing.
     fn of_programs(what: &str, missing: &[Missing], found: impl Into<String>) -> Self {
         let found = if missing.is_empty() { Ok(found.into()) } else { Err(lab::missing_words(missing)) };
-        Self { what: what.to_owned(), found, packages: lab::packages(missing) }
+        Self { packages: lab::packages(missing), ..Self::new(what, found) }
     }
 }
 
@@ -60,13 +62,14 @@ pub fn run(args: &DoctorArgs, common: &Common) -> Exit {
                 let (Ok(text) | Err(text)) = &one.found;
                 serde_json::json!({
                     "what": one.what, "ok": one.found.is_ok(), "found": text, "for": purpose, "packages": one.packages,
+                    "optional": one.is_optional,
                 })
             };
             print::json(&all().map(row).collect());
         }
         Output::Text => print(&purposes),
     }
-    if all().all(|(_, one)| one.found.is_ok()) { Exit::Ok } else { Exit::Failed }
+    if all().all(|(_, one)| one.found.is_ok() || one.is_optional) { Exit::Ok } else { Exit::Failed }
 }
 
 fn print(purposes: &[(&str, Vec<Finding>)]) {
@@ -74,14 +77,16 @@ fn print(purposes: &[(&str, Vec<Finding>)]) {
         outln!("Needed for {purpose}:");
         for one in findings {
             let (mark, text) = match &one.found {
-                Ok(text) => ("ok", text),
-                Err(text) => ("missing", text),
+                Ok(text) => ("ok", text.clone()),
+                Err(text) if !one.is_optional => ("missing", text.clone()),
+                Err(text) if one.packages.is_empty() => ("absent", format!("only its drills need {text}")),
+                Err(text) => ("absent", format!("only its drills need {text}; packages: {}", one.packages.join(" "))),
             };
             outln!("  {mark:7}  {:12}  {text}", one.what);
         }
     }
-    let mut packages: Vec<String> =
-        purposes.iter().flat_map(|(_, all)| all).flat_map(|one| one.packages.clone()).collect();
+    let needed = purposes.iter().flat_map(|(_, all)| all).filter(|one| !one.is_optional);
+    let mut packages: Vec<String> = needed.flat_map(|one| one.packages.clone()).collect();
     packages.sort_unstable();
     packages.dedup();
     if !packages.is_empty() {
@@ -211,7 +216,8 @@ fn labs() -> Vec<Finding> {
         };
         let needs = (kit.missing(&machine), kit.origins(&machine));
         if !seen.contains(&needs) {
-            findings.push(Finding::of_programs(&what, &needs.0, needs.1.join(", ")));
+            let finding = Finding::of_programs(&what, &needs.0, needs.1.join(", "));
+            findings.push(Finding { is_optional: kit.is_optional(), ..finding });
             seen.push(needs);
         }
     }

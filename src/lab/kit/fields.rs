@@ -27,6 +27,9 @@ pub(super) struct Fields {
     pub _extends: Option<String>,
     /// The only service manager that the kit supports.
     pub manager: Option<Class>,
+    /// Whether a machine is in order without its programs: `refloat doctor` names them, and does not fail.
+    #[serde(default)]
+    pub optional: bool,
     /// Programs, by name; hosts have them in PATH.
     #[serde(default)]
     pub programs: IndexMap<Sp<String>, Option<Program>>,

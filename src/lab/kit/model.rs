@@ -126,6 +126,12 @@ impl Kit {
         files.chain(services).chain(self.commands().map(|command| &command.step.hosts)).flatten()
     }
 
+    /// Whether a machine is in order without its programs.
+    #[must_use]
+    pub fn is_optional(&self) -> bool {
+        self.fields.optional
+    }
+
     /// The only service manager that it supports.
     pub(in crate::lab) fn manager(&self) -> Option<Class> {
         self.fields.manager
