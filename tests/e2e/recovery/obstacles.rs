@@ -67,6 +67,21 @@ fn unreadable_raft_log_is_unknown() {
 }
 
 #[test]
+fn raft_log_is_read_again_after_a_write() {
+    let env = TestEnv::new();
+    env.write("raft.db", "x");
+    // stands in for a reading that the server's write spoils
+    let awk =
+        r#"if mkdir "$RAFT_DIR/once"; then touch -d @1 "$RAFT_DIR/raft.db"; echo {}; else echo '{"term": 3}'; fi"#;
+    env.write("bin/awk", &format!("#!/bin/sh\n{awk}\n"));
+    env.chmod("bin/awk", 0o755);
+    let found = ask("raft.sh", &[], |command| {
+        command.env("RAFT_DIR", env.root()).env("PATH", format!("{}:/usr/bin:/bin", env.path("bin").display()));
+    });
+    assert_eq!(found, json!({ "term": 3 }));
+}
+
+#[test]
 fn port_that_cannot_be_tried_is_not_down() {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let open = listener.local_addr().expect("an address").to_string();
