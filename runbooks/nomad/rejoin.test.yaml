@@ -63,7 +63,11 @@ world:
 
 cases:
   - name: a server keeps its data
-    expect: { outcome: ok, changed: [ start ], skipped: [ keep-quorum ], files: { nomad-3: { /d/raft/raft.db: x } } }
+    expect:
+      outcome: ok
+      changed: [ start, joined ]
+      skipped: [ keep-quorum ]
+      files: { nomad-3: { /d/raft/raft.db: x } }
 
   - name: damaged data is moved aside, and the server leaves Raft before it starts
     params: { discard_data: true }
