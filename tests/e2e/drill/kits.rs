@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Command;
 
-use super::Range;
+use super::{Labs, Range};
 use crate::support::lab::{namespaces, systemd, web};
 use crate::support::{TestEnv, manual};
 
@@ -211,22 +211,6 @@ fn safe(drill: &str) -> Range {
     write(&range, "runbooks/safe/open.yaml", RUNBOOK);
     write(&range, "runbooks/safe/open.drill.yaml", drill);
     range
-}
-
-/// Removes the labs of a test, also if it fails.
-struct Labs<'a>(&'a Range);
-
-impl Labs<'_> {
-    fn all(&self) -> Vec<String> {
-        let entries = fs::read_dir(self.0.path("tmp")).expect("a folder").flatten();
-        entries.map(|entry| entry.path().display().to_string()).collect()
-    }
-}
-
-impl Drop for Labs<'_> {
-    fn drop(&mut self) {
-        self.all().iter().for_each(|lab| drop(self.0.refloat(&["lab", "--dir", lab, "down"])));
-    }
 }
 
 #[test]

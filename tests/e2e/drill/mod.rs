@@ -65,8 +65,8 @@ impl Range {
         }
         let here = self.path("tmp").display().to_string();
         assert!(!fs::read_to_string("/proc/self/mountinfo").expect("mounts").contains(&here));
-        let left = self.processes();
-        assert!(left.is_empty(), "processes: {left:?}");
+        // the warden of a shell on the controller sees the end of its input at its next tick, two seconds later at most
+        crate::support::until("all processes of the drill end", || self.processes().is_empty());
     }
 
     /// The processes of its drills and labs.
@@ -80,6 +80,22 @@ impl Range {
         };
         let processes = fs::read_dir("/proc").expect("processes").flatten().map(|entry| entry.path());
         processes.filter(|path| shows(path)).collect()
+    }
+}
+
+/// Removes the labs of a test, also if it fails.
+struct Labs<'a>(&'a Range);
+
+impl Labs<'_> {
+    fn all(&self) -> Vec<String> {
+        let entries = fs::read_dir(self.0.path("tmp")).expect("a folder").flatten();
+        entries.map(|entry| entry.path().display().to_string()).collect()
+    }
+}
+
+impl Drop for Labs<'_> {
+    fn drop(&mut self) {
+        self.all().iter().for_each(|lab| drop(self.0.refloat(&["lab", "--dir", lab, "down"])));
     }
 }
 

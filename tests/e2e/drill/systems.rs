@@ -1,5 +1,5 @@
-//! The drills of etcd, Nomad, PostgreSQL and Vault, on the real programs. Each commit runs the main outage of every
-//! runbook that changes hosts. `make drills` runs all variants, and `make outages` the generated outages.
+//! The drills of etcd, Nomad, PostgreSQL and Vault, on the real programs. Each commit runs the main recovery of each
+//! system, and the others take turns. `make drills` runs all, and `make outages` the generated outages.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 use refloat::lab::Kit;
 use serde_json::{Value, json};
 
-use super::Range;
+use super::{Labs, Range};
 use crate::support::controller::project;
 use crate::support::lab::{machine, systemd};
-use crate::support::tier;
+use crate::support::{TestEnv, seed, tier};
 
 /// The folders whose drills other tests run: `project.rs` and `web.rs`.
 const DRILLED_ELSEWHERE: [&str; 2] = ["consul", "web"];
@@ -79,26 +79,73 @@ fn a_drill_must_be_real_recover_and_run() {
     assert_eq!(undrilled(&range.path("texts")), ["etcd/none", "etcd/played", "etcd/refused", "redis/never-run"]);
 }
 
-fn recovers(system: &str) {
+fn has(system: &str) -> bool {
     let missing = Kit::built_in(system).missing(&machine());
-    if !systemd() || !tier(system, if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) }) {
+    systemd() && tier(system, if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) })
+}
+
+fn recovers(range: &Range, file: &Path, variant: &str) {
+    let (said, seen) = range.drill(&file.display().to_string(), variant);
+    assert_eq!((said.code, &seen["unmet"]), (Some(0), &json!([])), "{}: {}", file.display(), said.err);
+    assert_eq!(seen["verdict"], "recovered", "{}", file.display());
+}
+
+/// Runs the drill of the runbook `always`, and of one other that the seed chooses.
+fn drilled(system: &str, always: &str) {
+    if !has(system) {
         return;
     }
     let drills = changing(Path::new(&project(&format!("runbooks/{system}"))));
-    assert!(!drills.is_empty(), "no runbook changes hosts");
-    for (name, file) in drills {
-        let (said, seen) = Range::new().drill(&file.display().to_string(), "main");
-        assert_eq!((said.code, &seen["unmet"]), (Some(0), &json!([])), "{name}: {}", said.err);
-        assert_eq!(seen["verdict"], "recovered", "{name}");
+    let (first, others): (Vec<_>, Vec<_>) = drills.into_iter().partition(|(name, _)| name == always);
+    let turn = usize::try_from(seed()).expect("a seed") % others.len();
+    for (_, file) in [&first[0], &others[turn]] {
+        recovers(&Range::new(), file, "main");
     }
 }
 
 macro_rules! systems {
-    ($($system:ident),*) => {
+    ($($system:ident: $always:literal,)*) => {
         const SYSTEMS: &[&str] = &[$(stringify!($system)),*];
 
-        $(#[test] fn $system() { recovers(stringify!($system)); })*
+        $(#[test] fn $system() { drilled(stringify!($system), $always); })*
     };
 }
 
-systems!(etcd, nomad, postgres, vault);
+systems! {
+    etcd: "etcd/quorum-loss-restore",
+    nomad: "nomad/quorum-loss",
+    postgres: "postgres/failover",
+    vault: "vault/quorum-loss",
+}
+
+#[test]
+fn unseal_keys_are_not_shown_or_stored() {
+    if has("vault") {
+        let range = Range { env: Range::new().env.with_var("REFLOAT_BIN", TestEnv::bin()) };
+        let file = project("runbooks/vault/unseal.drill.yaml");
+        recovers(&range, Path::new(&file), "keys that are typed at a terminal are not shown or stored");
+    }
+}
+
+/// Two lost servers come back: nomad-3 starts by itself, and nomad-2 by `nomad/rejoin`.
+#[test]
+fn nomad_duty_spares_rejoined_server() {
+    if !has("nomad") {
+        return;
+    }
+    let range = Range::new();
+    range.write("lost.drill.yaml", include_str!("../../fixtures/nomad-lost.drill.yaml"));
+    let lab = |line: &str| range.ends(0, &format!("lab --dir ../tmp/lab {line}")).out;
+    let _labs = Labs(&range);
+    lab("up 3 --kit nomad");
+    range.ends(0, "drill lost.drill.yaml --lab ../tmp/lab");
+    lab("break power-on nomad-2");
+    let refloat = |line: &str| lab(&format!("run -- {} {line}", TestEnv::bin()));
+    refloat("run nomad/rejoin -i ../tmp/lab/inventory.yaml -p returning=nomad-2 --yes");
+    lab("break power-on nomad-3");
+    refloat("duty @2");
+    let raft: Value = serde_json::from_str(&lab("ssh nomad-1 -- sudo nomad-api operator/raft/configuration")).unwrap();
+    let servers = raft["Servers"].as_array().expect("servers").iter().map(|one| json!([one["Node"], one["Voter"]]));
+    assert_eq!(servers.collect::<Value>(), json!([["nomad-1.global", true], ["nomad-2.global", true]]));
+    assert!(lab("ssh nomad-3 -- sudo ls /var/lib/nomad/server").contains("raft.fenced-"));
+}
