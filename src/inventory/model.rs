@@ -252,6 +252,20 @@ impl Inventory {
         Self { name: name.to_owned(), hosts, groups }
     }
 
+    /// Takes the addresses and ports that hosts of the same names have in a later inventory. Returns the hosts that
+    /// have moved.
+    pub fn follow(&mut self, later: &Self) -> Vec<&Host> {
+        let mut moved = Vec::new();
+        for host in self.hosts.values_mut() {
+            let Some(now) = later.hosts.get(&host.name) else { continue };
+            if (&now.address, now.port) != (&host.address, host.port) {
+                (host.address, host.port) = (now.address.clone(), now.port);
+                moved.push(&*host);
+            }
+        }
+        moved
+    }
+
     /// Marks vars as not to be shown.
     pub fn hide(&mut self, names: &[String]) {
         for host in self.hosts.values_mut() {

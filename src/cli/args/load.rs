@@ -8,6 +8,7 @@ use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
 use crate::base::span::Sources;
 use crate::cli::runtime::OrExit as _;
+use crate::cli::ui::print;
 use crate::controller;
 use crate::discovery::{self, Refresh};
 use crate::inventory::{Inventory, Reader};
@@ -35,6 +36,14 @@ pub fn inventory<P: AsRef<Path>>(
     diags: &Diagnostics,
 ) -> Option<Inventory> {
     project::inventory(paths, &refresh, sources, diags)
+}
+
+/// Loads an inventory as it is now, with its texts, and prints the findings.
+pub fn fresh(paths: &[PathBuf], common: &Common) -> Result<(Inventory, Sources), Exit> {
+    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let inventory = inventory(paths, Refresh::Now, &mut sources, &diags);
+    let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
+    Ok((inventory.filter(|_| exit == Exit::Ok).ok_or(Exit::Text)?, sources))
 }
 
 /// Refuses to go on without an inventory, unless the runbooks need no host but the controller.

@@ -9,11 +9,9 @@ use clap::{Args, FromArgMatches as _};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::run::RunArgs;
-use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
 use crate::base::health::Health;
 use crate::base::ids::RunId;
-use crate::base::span::Sources;
 use crate::cli::args::diagnosis::{Diagnoser, Fit, warn};
 use crate::cli::args::{Common, Output, Params, load};
 use crate::cli::env;
@@ -23,7 +21,6 @@ use crate::cli::ui::passwords::PasswordArgs;
 use crate::cli::ui::signals::CancelHandle;
 use crate::cli::ui::{help_text, print};
 use crate::controller;
-use crate::discovery::Refresh;
 use crate::event::Verdict;
 use crate::journal::{Journal, JournalError, RunStatus, RunSummary};
 use crate::project::{self, Survey};
@@ -52,10 +49,7 @@ pub struct DiagnoseArgs {
 }
 
 pub fn run(args: &DiagnoseArgs, common: &Common) -> Result<Exit, Exit> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let inventory = load::inventory(&args.inventory, Refresh::Now, &mut sources, &diags);
-    let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
-    let inventory = inventory.filter(|_| exit == Exit::Ok).ok_or(Exit::Text)?;
+    let (inventory, sources) = load::fresh(&args.inventory, common)?;
     let diagnoser = Diagnoser { inventory, sources, paths: &args.inventory, params: &args.param };
     let (surveys, is_complete) = applicable(args, &diagnoser)?;
     match runtime::block_on_hosts(diagnose(args, common, diagnoser, &surveys, is_complete))?? {
@@ -182,7 +176,14 @@ fn duties(runs: &[RunSummary], args: &DiagnoseArgs, common: &Common) -> Vec<Duty
     };
     for summary in runs.iter().filter(counts) {
         let run = summary.run().to_string();
-        let command = with_options(CommandLine::default().with(&["refloat", "duty", &run]), args, common);
+        let mut command = CommandLine::default().with(&["refloat", "duty", &run]);
+        // its hosts may have moved since
+        if has_inventory(summary, &args.inventory) {
+            for path in &args.inventory {
+                command = command.with(&["-i", &path.display().to_string()]);
+            }
+        }
+        let command = with_options(command, args, common);
         all.extend(summary.state.open_duties().map(|duty| DutyView {
             run: run.clone(),
             host: duty.host.clone(),
@@ -191,6 +192,13 @@ fn duties(runs: &[RunSummary], args: &DiagnoseArgs, common: &Common) -> Vec<Duty
         }));
     }
     all
+}
+
+/// Whether a run was planned from these sources of an inventory.
+fn has_inventory(run: &RunSummary, paths: &[PathBuf]) -> bool {
+    let own = run.state.header().origin.iter().flat_map(|origin| &origin.inventory);
+    let real = |path: PathBuf| path.canonicalize().unwrap_or(path);
+    own.map(|path| real(path.as_str().into())).eq(paths.iter().cloned().map(real))
 }
 
 /// Adds the options of this command line that the next one needs too. It finds those of the environment by itself.

@@ -1,11 +1,14 @@
 //! `refloat duty`: lists, finishes or closes the work that a run left for unreachable hosts.
 
+use std::path::PathBuf;
+use std::sync::Arc;
+
 use clap::Args;
 
 use super::runs;
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
-use crate::cli::args::{Common, Output, Params, params, stored, value_at_plan};
+use crate::cli::args::{Common, Output, Params, load, params, stored, value_at_plan};
 use crate::cli::job;
 use crate::cli::runtime::{self, Stop};
 use crate::cli::ui::execute::{self, Answers};
@@ -14,7 +17,10 @@ use crate::cli::ui::signals::CancelHandle;
 use crate::cli::ui::{help_text, operator, print};
 use crate::event::{Duty, Verdict};
 use crate::exec::{Engine, Served};
+use crate::inventory::Inventory;
 use crate::journal::Location;
+use crate::plan::Plan;
+use crate::report::escape;
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::DUTY, mut_arg("param", params::of_secrets))]
@@ -25,6 +31,9 @@ pub struct DutyArgs {
     /// HOST or HOST/STEP [default: all open duties of the run].
     #[arg(value_name = "DUTY")]
     pub duties: Vec<String>,
+    /// Reach the hosts at the addresses that the run's inventory has now; repeatable.
+    #[arg(short, long, value_name = "FILE", requires = "run")]
+    pub inventory: Vec<PathBuf>,
     #[command(flatten)]
     pub param: Params,
     /// Confirm without asking, unless the runbook is destructive.
@@ -46,7 +55,9 @@ pub struct DutyArgs {
 pub fn run(args: &DutyArgs, common: &Common) -> Result<Exit, Exit> {
     let location = runtime::location(common)?;
     let Some(run) = &args.run else { return runs::duties(common) };
-    runtime::block_on_hosts(finish_duties(args, run, common, &location))?.map_err(|stop| {
+    let now = (!args.inventory.is_empty()).then(|| load::fresh(&args.inventory, common)).transpose()?;
+    let now = now.map(|(inventory, _)| inventory);
+    runtime::block_on_hosts(finish_duties(args, (run, now), common, &location))?.map_err(|stop| {
         stop.exit(|error| {
             print::error(error);
             Exit::Unreachable
@@ -54,7 +65,12 @@ pub fn run(args: &DutyArgs, common: &Common) -> Result<Exit, Exit> {
     })
 }
 
-async fn finish_duties(args: &DutyArgs, run: &str, common: &Common, location: &Location) -> Result<Exit, Stop> {
+async fn finish_duties(
+    args: &DutyArgs,
+    (run, now): (&str, Option<Inventory>),
+    common: &Common,
+    location: &Location,
+) -> Result<Exit, Stop> {
     let engine = Engine::open(location, job::label())?;
     let run = engine.load(run).await?;
     let (id, duties, reason) = (run.id.clone(), run.duties(&args.duties)?, args.reason.as_deref());
@@ -65,17 +81,22 @@ async fn finish_duties(args: &DutyArgs, run: &str, common: &Common, location: &L
     if args.close {
         engine.close_duties(run, &duties, reason.unwrap_or_default()).await?;
         for duty in &duties {
-            outln!("closed: {}", crate::report::escape(&duty.name()));
+            outln!("closed: {}", escape(&duty.name()));
         }
         return Ok(Exit::Ok);
     }
     let bytes = engine.stored_plan(&run).await?.unwrap_or_default();
-    let plan = stored::restore_run(&bytes, &run.state, &args.param, common)?;
+    let mut plan = stored::restore_run(&bytes, &run.state, &args.param, common)?;
+    let mut reasons: Vec<String> = args.reason.iter().cloned().collect();
+    if let (Some(now), Some(plan)) = (now, Arc::get_mut(&mut plan)) {
+        reasons.extend(follow(plan, &now)?);
+    }
+    let reason = (!reasons.is_empty()).then(|| reasons.join("; "));
     let answers = Answers::checked(&plan, &args.confirm, args.yes)?;
     let attended = operator::has_terminal() || !args.confirm.is_empty();
     let handle = CancelHandle::new();
     let passwords = args.password.read(&handle).await?;
-    let session = engine.duty(plan, run, duties, reason, attended).await?;
+    let session = engine.duty(plan, run, duties, reason.as_deref(), attended).await?;
     let (served, in_doubt) = execute::attend(session, answers, passwords, handle, common).await?;
     if common.output == Output::Text {
         print(&served, &id);
@@ -83,22 +104,37 @@ async fn finish_duties(args: &DutyArgs, run: &str, common: &Common, location: &L
     Ok(if in_doubt && exit(&served) != Exit::Detached { Exit::Attention } else { exit(&served) })
 }
 
+/// Moves the hosts of a plan to where the inventory has them now. Says which, and returns that for the report.
+fn follow(plan: &mut Plan, now: &Inventory) -> Result<Vec<String>, Exit> {
+    if plan.inventory.name() != now.name() {
+        let (own, other) = (escape(plan.inventory.name()), escape(now.name()));
+        print::error(format!("the run used the inventory `{own}`, not `{other}`; name its own, or leave -i out"));
+        return Err(Exit::Usage);
+    }
+    let moved = plan.inventory.follow(now).into_iter().map(|host| {
+        let port = host.port.map(|port| format!(", port {port}")).unwrap_or_default();
+        format!("{} has moved to {}{port}", host.name, host.address)
+    });
+    Ok(moved.inspect(|line| errln!("{}", escape(line))).collect())
+}
+
 fn print(served: &[(Duty, Served)], run: &RunId) {
     outln!();
     for (duty, served) in served {
-        let name = crate::report::escape(&duty.name());
+        let name = escape(&duty.name());
         let said = match served {
             Served::Done => "done".to_owned(),
             Served::Unreachable(why) => format!("still open: host unreachable: {why}"),
             Served::Stopped(verdict, why) => format!("still open: {}: {why}", verdict.words()),
         };
-        outln!("{name}: {}", crate::report::escape(&said));
+        outln!("{name}: {}", escape(&said));
     }
     let open = served.iter().filter(|(_, served)| *served != Served::Done);
-    let open: Vec<String> = open.map(|(duty, _)| crate::report::escape(&duty.name())).collect();
+    let open: Vec<String> = open.map(|(duty, _)| escape(&duty.name())).collect();
     if !open.is_empty() {
         let which = if let [one] = open.as_slice() { one } else { "HOST/STEP" };
         outln!("When the cause is gone: refloat duty {run}");
+        outln!("If a host has a new address: refloat duty {run} -i INVENTORY");
         outln!("If the work is no longer needed: refloat duty {run} {which} --close --reason TEXT");
     }
 }

@@ -43,6 +43,7 @@ Examples:
   refloat duty                # list what is left to do
   refloat duty @1             # finish it on all hosts of this run
   refloat duty @1 consul-3    # finish it on one host
+  refloat duty @1 -i inventory.yaml    # a host has a new address
   refloat duty @1 consul-3/fence --close --reason 'disk was shredded'
 
 A step with `reach: later` skips an unreachable host and leaves its work as a duty of the run. A host that starts its \

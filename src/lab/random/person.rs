@@ -259,7 +259,8 @@ impl<'a> Person<'a> {
         for run in due.iter().map(|duty| &duty.run).collect::<BTreeSet<_>>() {
             let hosts: BTreeSet<String> =
                 due.iter().filter(|duty| duty.run == *run).map(|duty| duty.host.clone()).collect();
-            let args: Vec<String> = ["duty".to_owned(), run.clone()].into_iter().chain(hosts.clone()).collect();
+            let mut args = vec!["duty".to_owned(), self.inventory(), run.clone()];
+            args.extend(hosts.iter().cloned());
             let ended = self.start(&args, true)?.wait()?;
             self.treated.extend(hosts);
             self.note(Entry::Ran(None, ended));

@@ -57,6 +57,22 @@ fn what_a_host_is_owed_knows_what_the_steps_before_have_found() {
     env.refloat(&["report", &id]).is(0, "every step is done");
 }
 
+#[test]
+fn duty_follows_moved_host() {
+    let env = away_and_back(
+        "\n  - { id: fence, hosts: b, reach: later, run: 'echo {{host.address}} >OUT/at', undo: none, why: a test }",
+    );
+    whole(&env).is(0, "b/fence");
+    env.touch("b-is-there");
+    let moved = fs::read_to_string(env.path("inventory.yaml")).expect("a file").replace("b: {", "b: { address: new,");
+    fs::write(env.path("moved.yaml"), &moved).expect("a file");
+    fs::write(env.path("other.yaml"), moved.replace("inventory: test", "inventory: other")).expect("a file");
+    env.refloat(&["duty", "@1", "-i", "other.yaml"]).is(2, "used the inventory `test`, not `other`");
+    env.refloat(&["duty", "@1", "-i", "moved.yaml"]).is(0, "b has moved to new");
+    assert_eq!(lines(&env, "at"), ["new"]);
+    env.refloat(&["report", "@1"]).is(0, "b has moved to new");
+}
+
 const LOOP: &str = "
   - id: each
     for_each: params.names
