@@ -130,7 +130,7 @@ fn doctor_tells_what_runs_need_from_what_labs_need_and_names_all_packages_at_onc
     let install: Vec<&str> = without.lines().filter(|line| line.contains("apt-get install")).collect();
     assert!(install.len() == 1 && install[0].contains("openssh-client"), "{without}");
     // nobody needs every system
-    assert!(labs.contains("  absent   kit nomad  ") && labs.contains("packages: etcd-client"), "{without}");
+    assert!(labs.contains("  absent   kit nomad  ") && labs.contains("packages: etcd-server"), "{without}");
     assert!(!install[0].contains("etcd"), "{without}");
     std::os::unix::fs::symlink("/usr/bin/ssh", bin.join("ssh")).expect("a link");
     assert!(refloat(&bin).starts_with("Needed for runbooks:\n  ok       ssh  "));
