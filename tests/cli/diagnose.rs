@@ -185,7 +185,8 @@ fn duties_come_before_recoveries() {
     lose(&env, &["web-3"]);
     let duty = document(&env, 1, DIAGNOSE)["duties"][0].take();
     assert_eq!((&duty["host"], &duty["step"]), (&json!("web-3"), &json!("fence")));
-    let command = format!("  refloat duty {} -i i.yaml --state state\n\nRecommended: ", duty["run"].as_str().expect("an ID"));
+    let command =
+        format!("  refloat duty {} -i i.yaml --state state\n\nRecommended: ", duty["run"].as_str().expect("an ID"));
     env.ends(1, DIAGNOSE).is(1, &command);
 
     env.write("j.yaml", &env.read("i.yaml").replace("web-3", "web-4"));
