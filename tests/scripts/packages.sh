@@ -99,6 +99,9 @@ if [ "$what" = test-all ]; then
     if am_root; then needs opendoas doas; fi
     needs perl-base perl
     needs nginx-light nginx
+    needs pgbouncer pgbouncer
+    needs prometheus-alertmanager prometheus-alertmanager amtool
+    needs git git
     needs haproxy haproxy
     needs socat socat
     needs openssl openssl

@@ -9,6 +9,7 @@ pub mod lab;
 pub mod local_run;
 pub mod manual;
 mod output;
+pub mod pgbouncer;
 pub mod postgres;
 pub mod proxy;
 pub mod sshd;

@@ -103,7 +103,8 @@ impl Postgres {
         String::from_utf8_lossy(&output.stdout).trim().to_owned()
     }
 
-    fn command(&self, program: &str) -> Command {
+    /// One of its programs, or another by its whole path, as the server's user and in its folder.
+    pub fn command(&self, program: &str) -> Command {
         let mut command = Command::new(self.programs.join(program));
         command.current_dir(self.path()).env_clear().env("PGDATA", self.path().join("data")).stdin(Stdio::null());
         if rustix::process::geteuid().is_root() {
