@@ -1,4 +1,4 @@
-.PHONY: help demo drills outages outages-red worlds test test-all lint install-test release-test reworded fuzz campaign kills controllers bench picture build static deb image
+.PHONY: help demo drills outages outages-red worlds test test-all lint install-test release-test reworded fuzz campaign kills controllers bench picture screenshots build static deb image
 
 help: ## shows this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile
@@ -24,7 +24,7 @@ test: ## builds, and runs the unit tests, the tests of the language and one real
 test-all: ## all tests, also on real hosts and with kills; REFLOAT_SEED=S chooses drills, worlds and kill points
 	@sh tests/scripts/test.sh all
 
-lint: ## rustfmt, shellcheck, ruff, mypy and clippy
+lint: ## rustfmt, shellcheck, ruff, mypy, eslint and clippy
 	@sh tests/scripts/packages.sh lint
 	@sh tests/scripts/lint.sh
 
@@ -57,6 +57,10 @@ bench: ## beside an unguarded floor and its peers, on 100 real sshds; ROUNDS=N, 
 
 picture: ## records a recovery in a lab for the README: docs/run.svg
 	@sh tests/scripts/picture.sh
+
+screenshots: ## plays an incident in a browser, and copies its pictures to docs: board.png, approval.png, run.png
+	@sh tests/scripts/packages.sh test-all
+	REFLOAT_WRITE=1 REFLOAT_REQUIRE=all cargo test --locked --test all e2e::recovery::incident
 
 build: ## the binary, target/release/refloat
 	@sh tests/scripts/packages.sh build

@@ -1,5 +1,5 @@
 #!/bin/sh
-# `make lint`: rustfmt, shellcheck, ruff, mypy and clippy.
+# `make lint`: rustfmt, shellcheck, ruff, mypy, eslint and clippy.
 set -eu
 cd "$(dirname "$0")/../.."
 PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
@@ -14,4 +14,8 @@ typed='benches/copy_file.py benches/outage.py' python=${CARGO_TARGET_DIR:-target
 "$python/bin/ruff" check --no-cache $typed
 # shellcheck disable=SC2086
 "$python/bin/mypy" --strict --cache-dir "$python/cache" $typed
+js=${CARGO_TARGET_DIR:-target}/eslint
+[ -x "$js/node_modules/.bin/eslint" ] || npm install --prefix "$js" --silent --ignore-scripts --no-audit --no-fund \
+    eslint@10.16.0 @eslint/js@10.0.1 globals@17.15.1
+git ls-files -z '*.js' '*.cjs' | NODE_PATH=$js/node_modules xargs -0 "$js/node_modules/.bin/eslint" --config tests/scripts/eslint.cjs
 cargo clippy --locked --all-targets -- -D warnings

@@ -74,7 +74,13 @@ if [ "$what" = outages ]; then
 fi
 case $what in test-all | bench) needs postgresql /usr/lib/postgresql/*/bin/initdb ;; esac
 if [ "$what" = picture ]; then needs tmux tmux; fi
-case $what in lint | test-all) needs shellcheck shellcheck ;; esac
+case $what in
+    lint | test-all)
+        needs shellcheck shellcheck
+        needs nodejs node
+        needs npm npm
+        ;;
+esac
 [ "$what" != lint ] || python3 -c 'import ensurepip' 2>/dev/null || missing="$missing python3-venv"
 case $what in
     test | test-all)
@@ -88,8 +94,6 @@ if [ "$what" = test-all ]; then
     needs attr setfattr
     needs libpam0g-dev /usr/include/security/pam_appl.h
     needs chromium chromium
-    needs nodejs node
-    needs npm npm
     needs mksh mksh
     needs ansible-core /usr/bin/ansible-inventory
     needs python3-aiosmtpd /usr/lib/python3/dist-packages/aiosmtpd

@@ -1,33 +1,30 @@
-//! The pages of `refloat serve`. Each test is a scene of `pages.js`.
+//! The pages of `refloat serve`. Each test is a scene of `pages.js`; `e2e::recovery::incident` has a whole incident.
 
 use crate::support::TestEnv;
-use crate::support::browser::{Browser, publish};
+use crate::support::browser::Browser;
 
-fn play(scene: &str, pictures: &[&str]) {
+fn play(scene: &str) {
     let Some(browser) = Browser::find() else { return };
     let folder = tempfile::tempdir().expect("a folder");
     browser.run("pages.js", &[scene, TestEnv::bin(), folder.path().to_str().expect("UTF-8")]);
-    for name in pictures {
-        publish(name);
-    }
 }
 
 #[test]
-fn two_people_recover_an_outage_by_keyboard_on_a_desktop_and_a_phone() {
-    play("incident", &["board.png", "run.png", "approval.png"]);
+fn the_board_shows_checks_and_drills_by_team() {
+    play("board");
 }
 
 #[test]
 fn a_run_from_a_terminal_is_followed_through_a_kill_a_resume_and_a_lost_connection() {
-    play("terminal", &[]);
+    play("terminal");
 }
 
 #[test]
 fn a_run_is_started_and_refused_without_javascript() {
-    play("plain", &[]);
+    play("plain");
 }
 
 #[test]
 fn hostile_texts_stay_text_on_every_page() {
-    play("hostile", &[]);
+    play("hostile");
 }

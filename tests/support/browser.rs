@@ -21,7 +21,14 @@ impl Browser {
 
     /// Runs a script of `tests/fixtures/browser`, which must succeed.
     pub fn run(&self, script: &str, args: &[&str]) {
-        let mut node = Command::new("node");
+        self.run_behind(&[], script, args);
+    }
+
+    /// The same behind a wrapper, such as the one that enters the network of a lab.
+    pub fn run_behind(&self, wrapper: &[String], script: &str, args: &[&str]) {
+        let mut words = wrapper.iter().map(String::as_str).chain(["node"]);
+        let mut node = Command::new(words.next().expect("a program"));
+        node.args(words);
         node.arg(root().join("tests/fixtures/browser").join(script)).args(args).env("BROWSER_PROGRAM", &self.program);
         node.env("BROWSER_PACKAGES", built("browser")).env("BROWSER_PICTURES", built("screenshots"));
         succeed(&mut node).unwrap_or_else(|why| panic!("{script} {args:?}: {why}"));

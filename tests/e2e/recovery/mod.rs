@@ -3,6 +3,7 @@
 mod duties;
 mod flow;
 mod hostile;
+mod incident;
 mod kits;
 mod obstacles;
 mod places;

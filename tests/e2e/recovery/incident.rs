@@ -1,0 +1,42 @@
+//! A whole incident in the browser, with the programs that a company has around its server. `incident.js` has the story.
+
+use refloat::lab::Spec;
+
+use crate::support::browser::{Browser, publish};
+use crate::support::lab::{TestLab, consul};
+use crate::support::pgbouncer::PgBouncer;
+use crate::support::postgres::Postgres;
+use crate::support::{TestEnv, tier};
+
+fn alertmanager_and_nginx() -> bool {
+    let programs = ["/usr/bin/prometheus-alertmanager", "/usr/sbin/nginx"];
+    let missing = programs.into_iter().find(|program| !std::path::Path::new(program).exists());
+    tier("incident", missing.map_or(Ok(()), |program| Err(format!("{program} is not installed"))))
+}
+
+#[test]
+fn two_people_go_from_the_alert_to_a_green_board() {
+    if !(consul() && alertmanager_and_nginx()) {
+        return;
+    }
+    let Some(browser) = Browser::find() else { return };
+    let Some(postgres) = Postgres::start() else { return };
+    let Some(pooler) = PgBouncer::before(&postgres) else { return };
+    let folder = tempfile::tempdir().expect("a folder");
+    let lab = TestLab::up(Spec::built_in("consul", 3));
+    lab.say("consul-1", "consul kv put shop/orders 4711");
+
+    let [folder, lab_folder] = [folder.path(), lab.dir()].map(|path| path.to_str().expect("UTF-8"));
+    browser.run_behind(&lab.enter(), "incident.js", &[TestEnv::bin(), folder, lab_folder, &pooler.url()]);
+
+    // Consul's own client agrees with the board
+    assert_eq!(lab.say("consul-1", "consul kv get shop/orders"), "4711");
+    assert_eq!(lab.say("consul-2", "consul operator raft list-peers | awk '$5 == \"true\"' | wc -l"), "3");
+    for host in ["consul-1", "consul-2"] {
+        lab.say(host, "sudo -n sh -c 'test -f /var/lib/consul/raft.fenced-*/raft.db'");
+    }
+    assert_ne!(postgres.sql("SELECT count(*) FROM refloat.events"), "0", "{}", pooler.log());
+    for name in ["board.png", "approval.png", "run.png"] {
+        publish(name);
+    }
+}
