@@ -97,7 +97,7 @@ pub fn not_continued(error: &JournalError) -> Exit {
 }
 
 /// Runs a verb that needs the journal and no host.
-pub fn with_journal(common: &Common, work: impl AsyncFnOnce(&Location) -> Result<Exit, Stop>) -> Result<Exit, Exit> {
+pub fn with_journal<T>(common: &Common, work: impl AsyncFnOnce(&Location) -> Result<T, Stop>) -> Result<T, Exit> {
     let location = location(common)?;
     block_on(work(&location))?.map_err(|stop| stop.exit(no_journal))
 }

@@ -17,7 +17,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::error::JournalError;
-use super::files::AWAY;
+use super::files::{AWAY, part};
 use super::history::History;
 use super::listed::Listed;
 use super::locks::HeldRun;
@@ -45,7 +45,7 @@ impl Journal {
         names.insert(transcript::NAME.to_owned());
         let mut files = BTreeMap::new();
         for name in names {
-            if let Some(content) = self.files.read(run, &name).await? {
+            if let Some(content) = self.packing().read(run, &name).await? {
                 files.insert(name, content);
             }
         }
@@ -83,6 +83,9 @@ impl Journal {
         let held = self.lock(&run).await?;
         let here = self.store.rows(&run, 1).await?;
         add(bundle, &here, &*held).await?;
+        if events > here.len() {
+            self.packing().pack(self.summary(&run).await?.state, &*held).await;
+        }
         // an older one than that which was given away brings nothing back
         if events >= here.len() {
             self.files.remove(&run, AWAY).await?;
@@ -216,12 +219,7 @@ pub(super) fn read(bytes: &[u8]) -> Result<Bundle, JournalError> {
         files.insert(file.file, content.to_vec());
     }
     for (seq, blob) in blobs(&history) {
-        let of = |content: &Vec<u8>| {
-            let from = usize::try_from(blob.offset).ok()?;
-            let to = from.checked_add(usize::try_from(blob.len).ok()?)?;
-            content.get(from..to).map(|bytes| Digest::of(bytes) == blob.digest)
-        };
-        if files.get(&blob.file).and_then(of) != Some(true) {
+        if files.get(&blob.file).and_then(|file| part(file, blob)).is_none() {
             return Err(not_one(format!("the output of event {seq} ({}) is missing or changed", blob.file)));
         }
     }

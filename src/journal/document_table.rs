@@ -2,7 +2,7 @@
 
 use rusqlite::{Connection, params, params_from_iter};
 
-use super::queries::has_table;
+use super::queries::{BEHIND, has_table};
 
 /// Adds the table to a file that lacks it.
 pub(super) fn create(connection: &Connection) -> rusqlite::Result<()> {
@@ -53,6 +53,15 @@ pub(super) fn select(
     let rest = if key.is_some() { "AND key = ?2" } else { "ORDER BY key" };
     let mut select = connection.prepare(&format!("SELECT key, json FROM documents WHERE kind = ?1 {rest}"))?;
     select.query_map(params_from_iter([kind].into_iter().chain(key)), |row| Ok((row.get(0)?, row.get(1)?)))?.collect()
+}
+
+/// The kinds that begin so.
+pub(super) fn kinds(connection: &Connection, beginning: &str) -> rusqlite::Result<Vec<String>> {
+    if !has_table(connection, "documents")? {
+        return Ok(Vec::new());
+    }
+    let mut select = connection.prepare("SELECT DISTINCT kind FROM documents WHERE kind >= ?1 AND kind < ?1 || ?2")?;
+    select.query_map([beginning, BEHIND], |row| row.get(0))?.collect()
 }
 
 /// All kinds, keys and documents.

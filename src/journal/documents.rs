@@ -36,6 +36,11 @@ impl Journal {
         Ok(self.store.documents(kind, Some(key)).await?.pop().and_then(|(_, json)| serde_json::from_str(&json).ok()))
     }
 
+    /// The kinds of documents that begin so.
+    pub async fn kinds(&self, beginning: &str) -> Result<Vec<String>, JournalError> {
+        self.upkeep()?.kinds(beginning).await
+    }
+
     /// All documents of a kind with their keys, in the order of the keys.
     pub async fn documents(&self, kind: &str) -> Result<Vec<(String, Value)>, JournalError> {
         let all = self.store.documents(kind, None).await?.into_iter();

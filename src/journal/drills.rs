@@ -15,7 +15,7 @@ use crate::event::{Mode, Verdict};
 pub(super) const KIND: &str = "drill";
 
 /// The file of earlier versions in the state folder, with one line of JSON for each drill.
-const FILE: &str = "drills.jsonl";
+pub(super) const FILE: &str = "drills.jsonl";
 
 /// A drill that has ended.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -1,6 +1,7 @@
 //! The seam to the files of runs: the plan, output, downloads and the transcript.
 
 use super::store::Pending;
+use crate::base::digest::Digest;
 use crate::base::ids::RunId;
 use crate::event::BlobRef;
 
@@ -22,4 +23,13 @@ pub(super) trait Files: Send + Sync {
 
     /// Removes a file, if it exists.
     fn remove(&self, run: &RunId, name: &str) -> Pending<()>;
+
+    /// Removes all files of a run.
+    fn clear(&self, run: &RunId) -> Pending<()>;
+}
+
+/// The bytes of a file that a reference names; none if they are missing or changed.
+pub(super) fn part<'a>(file: &'a [u8], blob: &BlobRef) -> Option<&'a [u8]> {
+    let rest = file.get(usize::try_from(blob.offset).ok()?..)?;
+    rest.get(..usize::try_from(blob.len).ok()?).filter(|bytes| Digest::of(bytes) == blob.digest)
 }

@@ -4,7 +4,7 @@
 //! STATE/                  0700
 //!   journal.db            0600, with its -wal and -shm
 //!   blobs/RUN/            0700
-//!     plan output         0600, append-only
+//!     plan output heard   0600, append-only, until they are packed
 //!     lock                held (flock) by the process that executes the run
 //!     away                to whom it was given: nobody goes on with it here
 //! ```
@@ -13,7 +13,7 @@
 //! process ends, however it ends.
 
 use std::fs::{DirBuilder, File, OpenOptions, TryLockError};
-use std::io::{Read as _, Write as _};
+use std::io::{ErrorKind, Read as _, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
@@ -116,8 +116,13 @@ pub(super) struct FileLock {
 /// Locks a file, making it and its folder. None: somebody holds it.
 pub(super) fn lock(path: &Path, holder: &str) -> Result<Option<FileLock>, JournalError> {
     path.parent().map_or(Ok(()), make)?;
-    let mut file = open_private(path)?;
+    // the last holder may be removing the file and its folder
+    let mut file = match open_private(path) {
+        Err(JournalError::File { why, .. }) if why.kind() == ErrorKind::NotFound => return Ok(None),
+        file => file?,
+    };
     match file.try_lock() {
+        Ok(()) if file.metadata().is_ok_and(|file| file.nlink() == 0) => return Ok(None),
         Ok(()) => {}
         Err(TryLockError::WouldBlock) => return Ok(None),
         Err(TryLockError::Error(source)) => return Err(JournalError::file("locking", path, source)),

@@ -7,6 +7,7 @@ use rusqlite::types::Value;
 use rusqlite::{Connection, params, params_from_iter};
 
 use super::listed::{Filter, Indexed, Listed};
+use super::pack_table::all_runs;
 use super::queries::{self, BEHIND, has_table, number};
 use crate::base::ids::RunId;
 use crate::event::Mode;
@@ -54,7 +55,7 @@ pub(super) fn create(connection: &Connection) -> rusqlite::Result<()> {
     }
     connection.execute_batch(TABLES)?;
     let mut insert = connection.prepare("INSERT INTO stale_runs VALUES (?1)")?;
-    queries::runs(connection, "", usize::MAX)?.iter().try_for_each(|run| insert.execute([run.as_str()]).map(drop))
+    all_runs(connection, "", usize::MAX)?.iter().try_for_each(|run| insert.execute([run.as_str()]).map(drop))
 }
 
 /// Saves the rows whose runs have no later event. Call it in a transaction.
@@ -89,7 +90,7 @@ pub(super) fn save<'a>(connection: &Connection, rows: impl IntoIterator<Item = &
 pub(super) fn select(connection: &Connection, filter: &Filter) -> rusqlite::Result<Indexed> {
     let snapshot = connection.unchecked_transaction()?;
     if !has_table(&snapshot, "runs")? {
-        return Ok(Indexed { rows: Vec::new(), stale: queries::runs(&snapshot, "", usize::MAX)? });
+        return Ok(Indexed { rows: Vec::new(), stale: all_runs(&snapshot, "", usize::MAX)? });
     }
     let mut found = Indexed { rows: Vec::new(), stale: stale(&snapshot, filter)? };
     let (conditions, values) = conditions(filter);
@@ -115,8 +116,8 @@ fn stale(connection: &Connection, filter: &Filter) -> rusqlite::Result<Vec<RunId
     let runbook = field("runbook", filter.runbook.as_deref());
     let mode = field("mode", filter.mode.map(Mode::word));
     let mut select = connection.prepare(
-        "SELECT run FROM stale_runs WHERE run < ?1 AND (?2 || ?3 = '' OR EXISTS (
-            SELECT 1 FROM events WHERE run = stale_runs.run AND seq = 1 AND instr(json, ?2) AND instr(json, ?3)
+        "SELECT run FROM stale_runs WHERE run < ?1 AND (?2 || ?3 = '' OR NOT EXISTS (
+            SELECT 1 FROM events WHERE run = stale_runs.run AND seq = 1 AND NOT (instr(json, ?2) AND instr(json, ?3))
         ))",
     )?;
     let before = filter.before.as_ref().map_or(BEHIND, RunId::as_str);

@@ -1,6 +1,7 @@
 //! Files and locks in the state folder. The kernel frees a lock when its process ends, and never before.
 
 use std::collections::HashMap;
+use std::fs::DirEntry;
 use std::io::ErrorKind;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -32,6 +33,7 @@ impl Local {
             // a lock's name may be anything; its file's name may not
             LockName::Runbook(name) => format!("locks/{}", Digest::of(name)),
             LockName::Notify(key) => format!("notify-{key:.16}.lock"),
+            LockName::Prune => "prune.lock".to_owned(),
         })
     }
 }
@@ -55,6 +57,19 @@ impl Files for Local {
         ready(match std::fs::remove_file(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
             removed => removed.map_err(|source| JournalError::file("removing", &path, source)),
+        })
+    }
+
+    // the lock goes when it is freed
+    fn clear(&self, run: &RunId) -> Pending<()> {
+        let folder = self.folder.run(run);
+        blocking(move || {
+            let remove = |entry: DirEntry| match entry.file_name() {
+                name if name == "lock" => Ok(()),
+                _ => std::fs::remove_file(entry.path()),
+            };
+            let cleared = std::fs::read_dir(&folder).and_then(|mut all| all.try_for_each(|entry| remove(entry?)));
+            cleared.map_err(|source| JournalError::file("removing", &folder, source))
         })
     }
 }
@@ -90,6 +105,16 @@ struct Held {
     folder: PathBuf,
     store: Arc<dyn LocalStore>,
     _lock: FileLock,
+}
+
+impl Drop for Held {
+    /// A packed check has no files, and leaves no folder.
+    fn drop(&mut self) {
+        if std::fs::read_dir(&self.folder).is_ok_and(|files| files.count() == 1) {
+            let _ = std::fs::remove_file(self.folder.join("lock"));
+            let _ = std::fs::remove_dir(&self.folder);
+        }
+    }
 }
 
 impl HeldRun for Held {

@@ -19,6 +19,8 @@ pub enum LockName<'a> {
     Runbook(&'a str),
     /// The notifications with this digest.
     Notify(&'a str),
+    /// Deleting old runs, and making a backup.
+    Prune,
 }
 
 /// A lock that is held until this is dropped.

@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
@@ -12,6 +12,7 @@ use super::follow::Follower;
 use super::history::History;
 use super::listed::Listed;
 use super::locks::{HeldRun, OpenFiles};
+use super::packing::Packing;
 use super::requests::Requests;
 use super::store::{Batch, Head, Row, Store};
 use crate::base::clock::Clock;
@@ -42,6 +43,9 @@ impl Drop for Concealed {
 struct Inner {
     run: RunId,
     store: Arc<dyn Store>,
+    packing: Packing,
+    /// Whether it is too late to add to the transcript.
+    sealed: AtomicBool,
     clock: Arc<dyn Clock>,
     redactor: Redactor,
     files: Arc<dyn OpenFiles>,
@@ -65,7 +69,7 @@ struct Front {
 
 /// What a log is made of, by `Journal` only.
 pub(super) struct Parts {
-    pub(super) store: Arc<dyn Store>,
+    pub(super) packing: Packing,
     pub(super) clock: Arc<dyn Clock>,
     pub(super) redactor: Redactor,
     pub(super) files: Arc<dyn OpenFiles>,
@@ -81,7 +85,9 @@ impl RunLog {
         let front = Front { state: parts.state, head: parts.head, reclaimable, broken: None };
         Self(Arc::new(Inner {
             run,
-            store: parts.store,
+            store: Arc::clone(&parts.packing.store),
+            packing: parts.packing,
+            sealed: AtomicBool::new(false),
             clock: parts.clock,
             redactor: parts.redactor,
             files: parts.files,
@@ -202,8 +208,17 @@ impl RunLog {
     ///
     /// `line` is told the number of the event before, and whether what was said is a secret.
     pub fn transcribe(&self, line: impl FnOnce(u64, bool) -> serde_json::Value) {
+        if self.0.sealed.load(Ordering::Acquire) {
+            return;
+        }
         let line = line(self.with_state(RunState::last_seq), self.0.concealed.load(Ordering::Acquire) > 0);
         self.0.files.transcribe(&self.0.redactor.redact_json(line).as_value().to_string());
+    }
+
+    /// Compresses the run if it is finished. Call it when no host can answer any more.
+    pub async fn pack(&self) {
+        self.0.sealed.store(true, Ordering::Release);
+        self.0.packing.pack(self.state(), &*self.0.held).await;
     }
 
     /// Until this is dropped, what hosts say is a secret.

@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 use super::error::JournalError;
 use super::listed::{Filter, Indexed, Listed};
 use super::requests::{Answer, Request, Want};
-use super::store::{Batch, LocalStore, Pending, Row, Store, ready};
+use super::store::{Batch, LocalStore, Pending, Row, Store, Upkeep, ready};
 use crate::base::ids::RunId;
 use crate::base::sync::Mutex;
 
@@ -36,7 +36,11 @@ impl Store for MemoryStore {
         ready(Ok(String::new()))
     }
 
-    fn rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>> {
+    fn upkeep(&self) -> Option<&dyn Upkeep> {
+        None
+    }
+
+    fn loose_rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>> {
         let all = self.rows.lock();
         let rows = all.get(run).into_iter().flatten().filter(|row| row.head.seq >= from).cloned().collect();
         ready(Ok(rows))

@@ -68,6 +68,7 @@ impl Journal {
         }
         let there = to.lock(run).await?;
         bundle::add(bundle, &to.store.rows(run, 1).await?, &*there).await?;
+        to.packing().pack(to.summary(run).await?.state, &*there).await;
         // waits for a commit, which the other copies need not
         blocking(move || {
             drop(there);

@@ -11,13 +11,16 @@
 //! - One process executes a run, and writes it through its lock. One that has lost the lock writes nothing more.
 //! - A request of another process is answered once, or withdrawn: never both.
 //! - No run begins in a journal that could not keep it ([`sound`] says what is checked).
+//! - A packed run reads exactly as it did before. Nothing is deleted but by [`Journal::prune`].
 //! - The newest run is the one that began last, also when the clock was set back in between ([`Journal::new_run`]).
 //!
 //! Limits: one state folder is used by one machine. The chain shows damage, not fraud, unless a head is kept elsewhere.
 //! [`Journal::list`] reads an index, and folds only the runs that are not in it yet, about 10 µs an event.
 
+mod backup;
 mod blobs;
 mod bundle;
+mod delta;
 mod document_table;
 mod documents;
 mod drills;
@@ -36,7 +39,11 @@ mod locks;
 mod log;
 mod memory;
 pub mod migrate;
+mod pack;
+mod pack_table;
+mod packing;
 mod postgres;
+mod prune;
 mod queries;
 mod repair;
 mod request_table;
@@ -44,6 +51,7 @@ mod requests;
 mod reserve;
 mod runs;
 mod salvage;
+mod space;
 mod sqlite;
 mod store;
 mod transcript;
@@ -63,15 +71,18 @@ pub use location::Location;
 pub use locks::{Lock, LockName};
 pub use log::RunLog;
 pub use postgres::{Patience, Relay, connect_options};
+pub use prune::{Kept, OldRun, Pruning};
 pub use repair::{Repaired, Saved};
 pub use requests::{Answer, Reply, Request, Requests, Want};
+pub use space::{Disk, Space};
 pub use store::{Batch, Done, Head, Row, Store};
 
 use files::Files;
 use folder::Folder;
 use locks::{HeldRun, Locks, OpenFiles};
 use log::Parts;
-use store::{LocalStore, Pending, wait};
+use packing::Packing;
+use store::{LocalStore, Pending, Upkeep, wait};
 
 use crate::base::clock::{Clock, SystemClock};
 use crate::base::digest::Digest;
@@ -187,6 +198,7 @@ impl Journal {
         if read.is_some_and(|read| read.sessions().len() != state.sessions().len()) {
             return Err(JournalError::ResumedMeanwhile { run: run.clone() });
         }
+        self.packing().reopen(run, &*lock).await?;
         let files = lock.open().await?;
         let log = self.log(state, head, lock, files);
         log.record(vec![EventKind::RunResumed(resumed)]).await?;
@@ -213,8 +225,16 @@ impl Journal {
     }
 
     fn log(&self, state: RunState, head: Head, held: Arc<dyn HeldRun>, files: Arc<dyn OpenFiles>) -> RunLog {
-        let (store, clock, redactor) = (Arc::clone(&self.store), Arc::clone(&self.clock), self.redactor.clone());
-        RunLog::new(Parts { store, clock, redactor, files, held, state, head })
+        let (packing, clock, redactor) = (self.packing(), Arc::clone(&self.clock), self.redactor.clone());
+        RunLog::new(Parts { packing, clock, redactor, files, held, state, head })
+    }
+
+    fn packing(&self) -> Packing {
+        Packing { store: Arc::clone(&self.store), files: Arc::clone(&self.files) }
+    }
+
+    fn upkeep(&self) -> Result<&dyn Upkeep, JournalError> {
+        self.store.upkeep().ok_or(JournalError::Stopped)
     }
 
     async fn lock(&self, run: &RunId) -> Result<Arc<dyn HeldRun>, JournalError> {
@@ -238,6 +258,11 @@ impl Journal {
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.location.folder
+    }
+
+    #[must_use]
+    pub fn location(&self) -> &Location {
+        &self.location
     }
 
     /// Whether a process executes the run.
@@ -281,13 +306,13 @@ impl Journal {
 
     /// Bytes beside the journal; None when they are missing or changed.
     pub async fn blob(&self, run: &RunId, blob: &BlobRef) -> Result<Option<Vec<u8>>, JournalError> {
-        self.files.blob(run, blob).await
+        self.packing().blob(run, blob).await
     }
 
     /// What the hosts of a run answered, in order; each line has the number of the event before it. None: it was not kept.
     pub async fn transcript(&self, run: &RunId) -> Result<Option<Vec<serde_json::Value>>, JournalError> {
         let text =
-            self.files.read(run, transcript::NAME).await?.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
+            self.packing().read(run, transcript::NAME).await?.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
         // a line that a kill has cut off is none
         Ok(text.map(|text| text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect()))
     }

@@ -5,13 +5,15 @@ use std::path::{Path, PathBuf};
 use rusqlite::Connection;
 
 use super::error::{Damage, JournalError};
+use super::files::PLAN;
 use super::folder::{Folder, open_private};
 use super::history::History;
+use super::pack::Packed;
 use super::queries::{log_of, read};
 use super::salvage::Salvage;
 use super::sqlite::{self, SqliteStore};
-use super::store::{Batch, Head, Row};
-use super::{Journal, document_table, integrity, transcript};
+use super::store::{Batch, Head, Row, unpack};
+use super::{Journal, document_table, integrity, pack_table, transcript};
 use crate::base::digest::Digest;
 use crate::base::ids::RunId;
 
@@ -79,6 +81,8 @@ fn make(new: &Path, folder: &Folder, salvage: &Salvage) -> Result<Vec<(RunId, Sa
     let _ = std::fs::remove_file(new);
     open_private(new)?;
     let mut connection = sqlite::connect_checked(new)?;
+    // packs replace their events, which a later repair must not find
+    connection.execute_batch("PRAGMA secure_delete = ON").map_err(|error| JournalError::sqlite(new, error))?;
     let documents = read(&folder.database(), document_table::readable).unwrap_or_default();
     let copy = |all: &Connection| {
         documents.iter().try_for_each(|[kind, key, json]| document_table::set(all, kind, key, Some(json)))
@@ -88,9 +92,22 @@ fn make(new: &Path, folder: &Folder, salvage: &Salvage) -> Result<Vec<(RunId, Sa
     runs.sort_by(|one, other| other.cmp(one));
     runs.dedup();
     let mut save = |run: RunId| {
-        let (rows, saved) = left(&run, salvage.rows(&run, 1), &folder.run(&run));
+        let packed = salvage.pack(&run).map(|(pack, base)| (Packed { base, bytes: pack.bytes.clone() }, pack));
+        let packed = packed.filter(|(packed, _)| packed.open().is_some());
+        let (loose, files) = (salvage.rows(&run, 1), folder.run(&run));
+        let rows = if let Some((packed, _)) = &packed { unpack(&run, packed, loose) } else { loose };
+        let (mut rows, mut saved) = left(&run, rows, &files);
+        if saved == Saved::Whole && packed.is_none() && !files.join(PLAN).exists() {
+            saved = Saved::Partly { events: rows.len() as u64, damage: Damage::Blob { seq: 1, file: PLAN.to_owned() } };
+        }
         if saved != Saved::Lost {
+            // one row of a pack is enough to have the run indexed
+            rows.retain(|row| packed.as_ref().is_none_or(|(_, pack)| row.head.seq >= pack.events));
             keep(&mut connection, new, &run, rows)?;
+            if let Some((packed, pack)) = packed {
+                let save = |all: &Connection| pack_table::save(all, &pack, Some(&packed.base));
+                sqlite::change(&mut connection, true, save).map_err(|error| JournalError::sqlite(new, error))?;
+            }
         }
         Ok((run, saved))
     };

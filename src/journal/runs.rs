@@ -3,6 +3,7 @@
 use super::Journal;
 use super::error::JournalError;
 use super::history::{RunSummary, decode};
+use super::pack;
 use crate::base::ids::RunId;
 use crate::event::{Event, EventKind, Opened};
 
@@ -37,7 +38,7 @@ impl Journal {
         Ok(found)
     }
 
-    /// What `keep` makes of the beginning of each run, newest first. Runs that cannot be read are left out.
+    /// What `keep` makes of the beginning of each run, newest first. Packed checks and unreadable runs are left out.
     pub async fn openings<T>(&self, mut keep: impl FnMut(&Opened) -> Option<T>) -> Result<Vec<T>, JournalError> {
         const AT_ONCE: usize = 500;
         let (mut kept, mut before) = (Vec::new(), None);
@@ -53,6 +54,11 @@ impl Journal {
                 None => return Ok(kept),
             }
         }
+    }
+
+    /// The packed runs of the same mode, runbook, inventory and params as this one, newest first, at most `limit`.
+    pub async fn packed_like(&self, opened: &Opened, limit: usize) -> Result<Vec<RunId>, JournalError> {
+        self.upkeep()?.alike(&pack::subject(opened), limit).await
     }
 
     /// Whether a run has events after the one with this number.

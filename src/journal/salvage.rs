@@ -1,14 +1,15 @@
 //! What can still be read of a damaged SQLite file. Each page is looked at by itself, whatever has become of those around
 //! it; a row counts when the chain of its run says so ([`super::history::History`]), not because of where it was found.
 //!
-//! Only `events` is known here: a table without row ids, whose rows stand in the leaves and the inner pages of an index
-//! tree, long ones with their ends in pages of their own (<https://www.sqlite.org/fileformat2.html>).
+//! `events`, `packs` and `bases` are known here: tables without row ids, whose rows stand in the leaves and the inner pages
+//! of an index tree, long ones with their ends in pages of their own (<https://www.sqlite.org/fileformat2.html>).
 
 use std::collections::{BTreeMap, HashMap};
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
+use super::pack::Pack;
 use super::queries::log_of;
 use super::store::{Head, Row};
 use crate::base::ids::RunId;
@@ -19,7 +20,16 @@ const LONGEST: usize = 64 << 20;
 /// The rows of a file, by where they stand.
 pub(super) struct Salvage {
     pages: Pages,
+    /// A packed check has an entry without rows.
     rows: BTreeMap<RunId, Vec<(u64, Cell)>>,
+    packs: HashMap<RunId, Cell>,
+    bases: HashMap<String, Cell>,
+}
+
+enum Record {
+    Event(RunId, Row),
+    Pack(Pack),
+    Base(String, Vec<u8>),
 }
 
 /// Where a row begins.
@@ -34,19 +44,37 @@ impl Salvage {
     pub(super) fn of(path: &Path) -> std::io::Result<Self> {
         let pages = Pages::open(path)?;
         let mut rows: BTreeMap<RunId, Vec<(u64, Cell)>> = BTreeMap::new();
+        let (mut packs, mut bases) = (HashMap::new(), HashMap::new());
         for number in 1..=pages.count {
             let Some(page) = pages.read(number) else { continue };
             for at in cells(&page, number) {
                 let cell = Cell { page: number, at };
-                if let Some((run, row)) = pages.row(&page, at) {
-                    rows.entry(run).or_default().push((row.head.seq, cell));
+                match pages.record(&page, at) {
+                    Some(Record::Event(run, row)) => rows.entry(run).or_default().push((row.head.seq, cell)),
+                    Some(Record::Pack(pack)) => {
+                        rows.entry(pack.run.clone()).or_default();
+                        packs.insert(pack.run, cell);
+                    }
+                    Some(Record::Base(id, _)) => drop(bases.insert(id, cell)),
+                    None => {}
                 }
             }
         }
         for rows in rows.values_mut() {
             rows.sort_by_key(|(seq, _)| *seq);
         }
-        Ok(Self { pages, rows })
+        Ok(Self { pages, rows, packs, bases })
+    }
+
+    fn read(&self, cell: Cell) -> Option<Record> {
+        self.pages.record(&self.pages.read(cell.page)?, cell.at)
+    }
+
+    /// The pack of a run and its base, if both are left.
+    pub(super) fn pack(&self, run: &RunId) -> Option<(Pack, Vec<u8>)> {
+        let Record::Pack(pack) = self.read(*self.packs.get(run)?)? else { return None };
+        let Record::Base(_, base) = self.read(*self.bases.get(&pack.base)?)? else { return None };
+        Some((pack, base))
     }
 
     /// The runs of which anything is left, newest first.
@@ -54,12 +82,15 @@ impl Salvage {
         self.rows.keys().rev()
     }
 
-    /// The rows of a run from a number on, as far as they are left.
+    /// The loose rows of a run from a number on, as far as they are left.
     pub(super) fn rows(&self, run: &RunId, from: u64) -> Vec<Row> {
         let mut head = Head::start(run);
         let mut rows = Vec::new();
         for same in self.rows.get(run).into_iter().flat_map(|rows| rows.chunk_by(|one, other| one.0 == other.0)) {
-            let read = |(_, cell): &(u64, Cell)| Some(self.pages.row(&self.pages.read(cell.page)?, cell.at)?.1);
+            let read = |(_, cell): &(u64, Cell)| match self.read(*cell)? {
+                Record::Event(_, row) => Some(row),
+                Record::Pack(_) | Record::Base(..) => None,
+            };
             // a page that was given back may still hold an old copy
             let copies: Vec<Row> = same.iter().filter_map(read).collect();
             let fits = copies.iter().position(|row| head.next(&row.json) == row.head).unwrap_or(0);
@@ -110,7 +141,7 @@ impl Pages {
     }
 
     /// The row that begins at a place of a page: in a leaf, or behind the number of a page in an inner one.
-    fn row(&self, page: &[u8], at: usize) -> Option<(RunId, Row)> {
+    fn record(&self, page: &[u8], at: usize) -> Option<Record> {
         [0, 4].into_iter().find_map(|before| {
             let (length, used) = varint(page.get(at + before..)?)?;
             record(&self.payload(page, at + before + used, length)?)
@@ -187,8 +218,8 @@ fn cells(page: &[u8], number: u32) -> Vec<usize> {
     cells
 }
 
-/// The row of `events` that a record is.
-fn record(payload: &[u8]) -> Option<(RunId, Row)> {
+/// The row that a record is, by the types of its fields.
+fn record(payload: &[u8]) -> Option<Record> {
     let (head, used) = varint(payload)?;
     let (mut kinds, mut rest) = (payload.get(used..head)?, &payload[head..]);
     let mut field = || {
@@ -210,15 +241,22 @@ fn record(payload: &[u8]) -> Option<(RunId, Row)> {
         let text = std::str::from_utf8(value).ok()?;
         (kind > 12 && kind % 2 == 1).then(|| text.to_owned())
     };
-    let run = RunId::parse(&text(field()?)?)?;
-    let seq = match field()? {
-        (9, _) => 1,
-        (1..=6, bytes) => bytes.iter().fold(0, |number, byte| number << 8 | u64::from(*byte)),
-        _ => return None,
+    let blob = |(kind, value): (usize, &[u8])| (kind >= 12 && kind % 2 == 0).then(|| value.to_vec());
+    let integer = |(kind, value): (usize, &[u8])| match kind {
+        9 => Some(1),
+        1..=6 | 8 => Some(value.iter().fold(0, |number, byte| number << 8 | u64::from(*byte))),
+        _ => None,
     };
-    let json = text(field()?)?;
-    let digest = text(field()?)?.parse().ok()?;
-    Some((run, Row { head: Head { seq, digest }, json }))
+    let (key, second) = (text(field()?)?, field()?);
+    if let Some(bytes) = blob(second) {
+        return Some(Record::Base(key, bytes));
+    }
+    let run = RunId::parse(&key)?;
+    if let Some(base) = text(second) {
+        return Some(Record::Pack(Pack { run, base, events: integer(field()?)?, bytes: blob(field()?)? }));
+    }
+    let (seq, json, digest) = (integer(second)?, text(field()?)?, text(field()?)?.parse().ok()?);
+    Some(Record::Event(run, Row { head: Head { seq, digest }, json }))
 }
 
 /// A number of four bytes.

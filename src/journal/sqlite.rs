@@ -11,18 +11,20 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, OnceLock};
 use std::thread::JoinHandle;
+use std::time::Duration;
 
 use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior, ffi, params};
 use tokio::sync::mpsc;
 
 use super::error::JournalError;
 use super::listed::{Filter, Indexed, Listed};
+use super::pack::{Base, Pack, Packed};
 use super::queries::{self, BUSY, number, read};
 use super::request_table::{self, Listener};
 use super::requests::{Answer, Request, Want};
 use super::salvage::Salvage;
-use super::store::{Batch, LocalStore, Pending, Row, Store, blocking};
-use super::{document_table, index_table, integrity};
+use super::store::{Batch, LocalStore, Pending, Row, Store, Upkeep, blocking, ready};
+use super::{document_table, index_table, integrity, pack_table};
 use crate::base::crash;
 use crate::base::ids::RunId;
 use crate::base::sync::Mutex;
@@ -110,6 +112,24 @@ impl SqliteStore {
             (result, _) => result,
         })
     }
+
+    /// One durable transaction that deletes rows. Their pages are overwritten, so that no repair brings them back.
+    fn erase(&self, work: impl FnOnce(&Connection) -> rusqlite::Result<()> + Send + 'static) -> Pending<()> {
+        if self.queue.is_none() {
+            return ready(Err(JournalError::Stopped));
+        }
+        let path = self.path.clone();
+        blocking(move || {
+            let mut connection = connect(&path)?;
+            let set = connection.execute_batch("PRAGMA secure_delete = ON; PRAGMA foreign_keys = ON");
+            set.and_then(|()| change(&mut connection, true, work))
+                .map_err(|source| JournalError::sqlite(&path, source))?;
+            // empties the log, unless somebody uses it
+            let _ = connection.busy_timeout(Duration::ZERO);
+            let _ = connection.execute_batch("PRAGMA wal_checkpoint(TRUNCATE)");
+            Ok(())
+        })
+    }
 }
 
 impl Drop for SqliteStore {
@@ -154,7 +174,11 @@ impl Store for SqliteStore {
         })
     }
 
-    fn rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>> {
+    fn upkeep(&self) -> Option<&dyn Upkeep> {
+        Some(self)
+    }
+
+    fn loose_rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>> {
         let (asked, left) = (run.clone(), run.clone());
         self.look(move |connection| queries::rows(connection, &asked, from), move |salvage| salvage.rows(&left, from))
     }
@@ -162,7 +186,7 @@ impl Store for SqliteStore {
     fn runs(&self, beginning: &str, most: usize) -> Pending<Vec<RunId>> {
         let (asked, left) = (beginning.to_owned(), beginning.to_owned());
         self.look(
-            move |connection| queries::runs(connection, &asked, most),
+            move |connection| pack_table::all_runs(connection, &asked, most),
             move |salvage| salvage.runs().filter(|run| run.as_str().starts_with(&left)).take(most).cloned().collect(),
         )
     }
@@ -251,6 +275,64 @@ impl Store for SqliteStore {
     }
 }
 
+impl Upkeep for SqliteStore {
+    fn packed(&self, run: &RunId, events: u64) -> Pending<Option<Packed>> {
+        let (asked, left) = (run.clone(), run.clone());
+        self.look(
+            move |connection| pack_table::packed(connection, &asked, events),
+            move |salvage| {
+                let (pack, base) = salvage.pack(&left).filter(|(pack, _)| pack.events >= events)?;
+                Some(Packed { base, bytes: pack.bytes })
+            },
+        )
+    }
+
+    fn base(&self, family: &str) -> Pending<Option<Base>> {
+        let family = family.to_owned();
+        self.look(move |connection| pack_table::base(connection, &family), |_| None)
+    }
+
+    fn alike(&self, subject: &str, most: usize) -> Pending<Vec<RunId>> {
+        let subject = subject.to_owned();
+        self.look(move |connection| pack_table::alike(connection, &subject, most), |_| Vec::new())
+    }
+
+    fn save(&self, pack: Pack, base: Option<Vec<u8>>, listed: Listed) -> Pending<()> {
+        // deleting events has made the run stale
+        self.erase(move |all| {
+            pack_table::save(all, &pack, base.as_deref()).and_then(|()| index_table::save(all, [&listed]))
+        })
+    }
+
+    fn delete(&self, runs: Vec<RunId>) -> Pending<()> {
+        self.erase(move |all| pack_table::delete(all, &runs))
+    }
+
+    fn kinds(&self, beginning: &str) -> Pending<Vec<String>> {
+        let beginning = beginning.to_owned();
+        self.look(move |connection| document_table::kinds(connection, &beginning), |_| Vec::new())
+    }
+
+    fn size(&self) -> Pending<u64> {
+        let size = self.path.metadata().map_err(|source| JournalError::file("checking", &self.path, source));
+        ready(size.map(|file| file.len()))
+    }
+}
+
+/// Rewrites a file of which a quarter is unused. That holds up all writers, so it is refused while another has it open.
+pub(super) fn shrink(path: &Path) -> Result<(), JournalError> {
+    const WORTH_IT: &str = "SELECT freelist_count * 4 > page_count FROM pragma_freelist_count, pragma_page_count";
+    let connection = connect(path)?;
+    let rewrite = || {
+        if connection.query_row(WORTH_IT, [], |row| row.get::<_, bool>(0))? {
+            connection.busy_timeout(Duration::ZERO)?;
+            connection.execute_batch("PRAGMA locking_mode = EXCLUSIVE; BEGIN IMMEDIATE; COMMIT; VACUUM")?;
+        }
+        Ok(())
+    };
+    rewrite().map_err(|source| JournalError::sqlite(path, source))
+}
+
 /// The connection that writes, with the present format.
 pub(super) fn connect(path: &Path) -> Result<Connection, JournalError> {
     let fail = |source| JournalError::sqlite(path, source);
@@ -272,13 +354,16 @@ pub(super) fn connect(path: &Path) -> Result<Connection, JournalError> {
     Ok(connection)
 }
 
-/// The same for a file that is intact, with the tables for documents and the index. Earlier versions can ignore these, so
-/// they are no new format.
+/// The same for a file that is intact, with the tables for documents, the index and packs. Earlier versions can go on
+/// beside these, so they are no new format.
 pub(super) fn connect_checked(path: &Path) -> Result<Connection, JournalError> {
     let mut connection = connect(path)?;
     integrity::check(&mut connection, path)?;
-    let created =
-        change(&mut connection, false, |all| document_table::create(all).and_then(|()| index_table::create(all)));
+    let created = change(&mut connection, false, |all| {
+        document_table::create(all)?;
+        index_table::create(all)?;
+        pack_table::create(all)
+    });
     created.map_err(|source| JournalError::sqlite(path, source))?;
     Ok(connection)
 }

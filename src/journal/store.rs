@@ -15,6 +15,7 @@ use crate::base::ids::RunId;
 
 use super::error::JournalError;
 use super::listed::{Filter, Indexed, Listed};
+use super::pack::{Base, Pack, Packed};
 use super::requests::{Answer, Request, Want};
 use super::reserve::Reserve;
 
@@ -97,12 +98,31 @@ pub trait Store: Send + Sync {
     fn identity(&self) -> Pending<String>;
 
     /// The rows of a run with numbers from `from` on.
-    fn rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>>;
+    fn rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>> {
+        let (run, from) = (run.clone(), from.max(1));
+        let (loose, packed) = (self.loose_rows(&run, from), self.upkeep().map(|upkeep| upkeep.packed(&run, from)));
+        Box::pin(async move {
+            // in this order, since rows may move into the pack in between
+            let loose = loose.await?;
+            let packed = packed.filter(|_| loose.first().is_none_or(|row| row.head.seq > from));
+            let Some(packed) = packed else { return Ok(loose) };
+            let Some(packed) = packed.await? else { return Ok(loose) };
+            let mut rows = blocking(move || Ok(unpack(&run, &packed, loose))).await?;
+            rows.retain(|row| row.head.seq >= from);
+            Ok(rows)
+        })
+    }
+
+    /// The same without those in its pack.
+    fn loose_rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>>;
+
+    /// None if the store does not last.
+    fn upkeep(&self) -> Option<&dyn Upkeep>;
 
     /// The runs whose ids begin so, newest first, at most so many.
     fn runs(&self, beginning: &str, most: usize) -> Pending<Vec<RunId>>;
 
-    /// The first row of each run, which says what it is: of those before one, newest first, at most so many.
+    /// The first row of each run but the packed checks: of those before one, newest first, at most so many.
     fn openings(&self, before: Option<&RunId>, most: usize) -> Pending<Vec<(RunId, Row)>>;
 
     /// The runs in whose events these words stand, newest first.
@@ -131,6 +151,42 @@ pub trait Store: Send + Sync {
 
     /// The answer to a request, with which it ends. `withdraw`: it ends also without.
     fn answered(&self, id: i64, withdraw: bool) -> Pending<Option<Answer>>;
+}
+
+/// What keeps a lasting store small.
+pub trait Upkeep: Send + Sync {
+    /// The pack of a run, if it holds at least so many events.
+    fn packed(&self, run: &RunId, events: u64) -> Pending<Option<Packed>>;
+
+    /// The newest base whose ID begins so.
+    fn base(&self, family: &str) -> Pending<Option<Base>>;
+
+    /// The runs whose bases have IDs that begin so, newest first, at most so many.
+    fn alike(&self, subject: &str, most: usize) -> Pending<Vec<RunId>>;
+
+    /// Stores a pack in place of its events, with its base if that is new: durably, and in one step.
+    fn save(&self, pack: Pack, base: Option<Vec<u8>>, listed: Listed) -> Pending<()>;
+
+    /// Deletes the events and packs of runs, and the bases that no pack needs.
+    fn delete(&self, runs: Vec<RunId>) -> Pending<()>;
+
+    /// The kinds of documents that begin so.
+    fn kinds(&self, beginning: &str) -> Pending<Vec<String>>;
+
+    /// The size of the database, in bytes.
+    fn size(&self) -> Pending<u64>;
+}
+
+/// The rows of a pack, then the loose ones after them. A damaged pack is a row that fits no chain.
+pub(super) fn unpack(run: &RunId, packed: &Packed, loose: Vec<Row>) -> Vec<Row> {
+    let Some(contents) = packed.open() else { return vec![Row::stored(1, "null".to_owned(), "")] };
+    let (mut head, mut rows) = (Head::start(run), Vec::new());
+    for json in contents.events {
+        head = head.next(&json);
+        rows.push(Row { head, json });
+    }
+    rows.extend(loose.into_iter().filter(|row| row.head.seq > head.seq));
+    rows
 }
 
 /// A store of this machine, which relies on the file lock of a run.

@@ -42,6 +42,7 @@ mod run_view;
 mod runbook;
 mod sections;
 mod shown;
+pub mod space;
 mod step_lines;
 mod steps;
 mod style;

@@ -11,6 +11,7 @@ use super::access::validate::validate;
 use super::folder;
 use super::jobs::JobSettings;
 use super::jobs::schedule::ScheduleSettings;
+use super::retention::Retention;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::Sources;
 use crate::notify;
@@ -47,6 +48,8 @@ pub struct Settings {
     pub schedules: Option<IndexMap<String, ScheduleSettings>>,
     /// How checks, drills and runs are carried out.
     pub jobs: Option<JobSettings>,
+    /// How long history is kept; by default for ever.
+    pub retention: Option<Retention>,
     /// Who is notified; by default the channels of `refloat.yaml`.
     pub notify: Option<notify::Settings>,
 }

@@ -34,6 +34,7 @@ fn edits_are_shown_made_once_and_undone() {
     for line in diff {
         report.is(0, line);
     }
+    crate::support::history::unpacked(&bench.env.path("state"));
     let stored = bench.env.program("grep", &["-rl", "hunter22", "state"]).capture();
     assert_eq!(stored.code, Some(1), "the rest of the file is not stored: {stored:?}");
     bench.undo(&ran).is(0, "undone");
@@ -83,6 +84,7 @@ fn neither_a_secret_nor_the_value_before_it_is_shown() {
         assert!(said.contains("contains a secret") && !said.contains("s3cret"), "{said}");
     }
     assert_eq!(env.read("out/web.json"), "{ \"token\": \"new-s3cret\" }");
+    crate::support::history::unpacked(&env.path("state"));
     assert_eq!(env.program("grep", &["-rl", "s3cret", "state"]).capture().code, Some(1));
 }
 

@@ -209,7 +209,11 @@ fn a_client_shows_its_certificate() {
         ran.well(&["ok", "ok"]);
         assert_eq!(ran.notes().last(), Some(&"200"));
         // the key is nowhere in what is kept of the run
-        let kept = Command::new("grep").args(["-r", "PRIVATE KEY"]).arg(bench.beside("state")).output().expect("grep");
+        let kept = Command::new("grep")
+            .args(["-r", "PRIVATE KEY"])
+            .arg(crate::support::history::unpacked(&bench.beside("state")))
+            .output()
+            .expect("grep");
         assert_eq!(kept.status.code(), Some(1), "{kept:?}");
         let without = format!("  - {{ id: ask, hosts: far, http: {{ url: '{url}', {ca} }} }}\n");
         bench.run(&without).failed("it requires a client certificate");

@@ -80,7 +80,7 @@ fn each_inventory_has_its_rows_and_an_old_check_is_outdated() {
     env.ends(0, CHECK);
     let run = &ids(&env, "runs")[0];
     copy(&env, run, "001", "2020-01-01", 1);
-    sql(&env).execute("DELETE FROM events WHERE run = ?1", [run]).expect("deletes");
+    sql(&env).execute_batch("DELETE FROM packs; DELETE FROM runs").expect("deletes");
     fs::copy(env.path("i.yaml"), env.path("j.yaml")).expect("a file");
     env.ends(0, "check -i j.yaml");
     let shown = env.ends(1, "readiness").out;

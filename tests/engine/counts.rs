@@ -7,6 +7,7 @@ use std::process::Command;
 use refloat::base::ids::RunId;
 use refloat::journal::Head;
 
+use crate::support::history::events;
 use crate::support::local_run::LocalRun;
 use crate::support::{Capture as _, TestEnv, tier};
 
@@ -47,10 +48,7 @@ fn a_claimed_step_waits_for_the_disk_once_for_the_journal_and_once_for_its_outpu
 fn multiply(env: &LocalRun, times: usize) {
     let mut db = rusqlite::Connection::open(env.path("state/journal.db")).expect("opens");
     let run = env.id();
-    let rows: Vec<String> = {
-        let mut select = db.prepare("SELECT json FROM events WHERE run = ?1 ORDER BY seq").expect("selects");
-        select.query_map([&run], |row| row.get(0)).expect("rows").collect::<Result<_, _>>().expect("rows")
-    };
+    let rows = events(&env.path("state"), &run);
     let all = db.transaction().expect("begins");
     for n in 0..times {
         let id = format!("{n:026}");

@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 
+use crate::support::history::unpacked;
 use crate::support::local_run::LocalRun;
 
 const STEPS: &str = "
@@ -89,6 +90,7 @@ fn a_sensitive_answer_is_a_secret_in_later_steps() {
     said.is(0, "");
     assert_eq!(fs::read_to_string(env.path("out/got")).expect("a file"), "hunter22\n");
     assert!(!format!("{said:?}").contains("hunter22"), "{said:?}");
+    unpacked(&env.path("state"));
     let found = env.program("grep", &["-rl", "hunter22", "state"]).output().expect("grep");
     assert_eq!(found.status.code(), Some(1), "{found:?}");
 }

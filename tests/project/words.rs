@@ -39,7 +39,7 @@ fn a_plan_shows_no_secret_of_params_or_vars() {
         assert!(!shown.contains("param-token") && !shown.contains("inventory-key"), "{shown}");
     }
     env.ends(0, "run r.yaml -i i.yaml -p token=param-token");
-    let files = kept(&env.path("state"), &[b"inventory-key", b"param-token"]);
+    let files = kept(crate::support::history::unpacked(&env.path("state")), &[b"inventory-key", b"param-token"]);
     assert!(files >= 2, "the journal and what it stores: {files}");
 }
 
@@ -143,7 +143,7 @@ fn a_good_end_is_called_what_it_was() {
 fn what_a_runbook_does_not_declare_is_kept_nowhere() {
     let env = setup("runbook: test/other\nrisk: read-only\nsteps: [{ id: say, hosts: a-1, note: hello }]\n");
     env.ends(0, "run r.yaml -i i.yaml");
-    assert!(kept(&env.path("state"), &[b"inventory-key"]) >= 2);
+    assert!(kept(crate::support::history::unpacked(&env.path("state")), &[b"inventory-key"]) >= 2);
     for form in ["text", "markdown", "json", "html", "junit"] {
         assert!(!env.line(&format!("report --format {form}")).capture().out.contains("inventory-key"), "{form}");
     }

@@ -39,6 +39,7 @@ impl TestEnv {
     pub fn in_folder(root: TempDir) -> Self {
         Self { cwd: root.path().to_owned(), root, inherit: true, vars: BTreeMap::new(), flags: &[] }
             .with_var("REFLOAT_EVENTS", "all")
+            .with_var("REFLOAT_WARN_FREE", "0")
     }
 
     /// Commands start at the top of the repository.

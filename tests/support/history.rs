@@ -1,9 +1,11 @@
 //! A fixture for tests of `readiness` and `runs`: a workspace with past runs.
 
 use std::fs;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
 
 use refloat::base::ids::RunId;
-use refloat::journal::Head;
+use refloat::journal::{Head, Journal};
 use rusqlite::Connection;
 use serde_json::Value;
 
@@ -50,14 +52,44 @@ pub fn has(text: &str, part: &str) {
     assert!(squeezed.contains(part), "no `{part}` in:\n{text}");
 }
 
+/// Asks the journal of a state folder, also from an asynchronous test.
+fn ask<T: Send>(state: &Path, question: impl AsyncFnOnce(&Journal) -> T + Send) -> T {
+    let answer = || {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
+        runtime.block_on(question(&Journal::read(state).expect("a journal")))
+    };
+    std::thread::scope(|scope| scope.spawn(answer).join().expect("no panic"))
+}
+
+/// The events of a run as JSON, packed or not.
+pub fn events(state: &Path, run: &str) -> Vec<String> {
+    let run = RunId::parse(run).expect("an ID");
+    let events = ask(state, async |journal| journal.events(&run).await.expect("events"));
+    events.iter().map(|event| serde_json::to_string(event).expect("JSON")).collect()
+}
+
+/// Adds each run to a state folder as a plain file, so that a search for secrets also covers what is compressed.
+pub fn unpacked(state: &Path) -> &Path {
+    ask(state, async |journal| {
+        for run in journal.ids(usize::MAX).await.expect("runs") {
+            fs::write(state.join(format!("{run}.refloat")), journal.export(&run).await.expect("a run"))
+                .expect("a file");
+        }
+    });
+    state
+}
+
+/// The bytes that a folder takes on its disk.
+pub fn size(path: &Path) -> u64 {
+    let inside = fs::read_dir(path).into_iter().flatten().flatten().map(|entry| size(&entry.path()));
+    path.metadata().map_or(0, |own| own.blocks() * 512) + inside.sum::<u64>()
+}
+
 /// Copies a run as a version without an index would write it. IDs that begin with `d` become drills.
 pub fn copy(env: &TestEnv, run: &str, id: &str, day: &str, seconds: i64) {
+    let events = events(&env.path("state"), run);
     let mut db = sql(env);
     let all = db.transaction().expect("begins");
-    let events: Vec<String> = {
-        let mut select = all.prepare("SELECT json FROM events WHERE run = ?1 ORDER BY seq").expect("selects");
-        select.query_map([run], |row| row.get(0)).expect("rows").collect::<Result<_, _>>().expect("rows")
-    };
     let start = format!("{day}T03:00Z").parse::<jiff::Timestamp>().expect("a day").as_millisecond();
     let mut head = Head::start(&RunId::parse(id).expect("an ID"));
     for (event, seq) in events.iter().zip(1..) {

@@ -11,13 +11,14 @@ use crate::base::clock::{Clock as _, SystemClock, Timestamp};
 use crate::base::exit::Exit;
 use crate::base::process;
 use crate::cli::args::{Common, Output};
-use crate::cli::env;
-use crate::cli::ui::print;
+use crate::cli::ui::{print, space};
+use crate::cli::{env, runtime};
 use crate::controller;
 use crate::discovery;
 use crate::inventory::Inventory;
 use crate::journal::file_system;
 use crate::lab::{self, Class, Isolation, Kit, Missing};
+use crate::report::space::Shortage;
 
 #[derive(Args, Debug)]
 pub struct DoctorArgs {
@@ -53,6 +54,7 @@ impl Finding {
 
 pub fn run(args: &DoctorArgs, common: &Common) -> Exit {
     let mut runs = vec![ssh(), agent(), state(common), state_files(common), files(), processes()];
+    runs.extend(room(common));
     runs.extend((!args.inventory.is_empty()).then(|| inventory(&args.inventory)));
     let purposes = [("runbooks", runs), ("labs", labs())];
     let all = || purposes.iter().flat_map(|(purpose, findings)| findings.iter().map(move |one| (purpose, one)));
@@ -132,6 +134,13 @@ fn state(common: &Common) -> Finding {
         }
     });
     Finding::new("state folder", found)
+}
+
+/// Only if the journal is running out of it.
+fn room(common: &Common) -> Option<Finding> {
+    let journal = crate::journal::Journal::read_at(&env::location(common).ok()?).ok()?;
+    let shortage = runtime::block_on(space::shortage(&journal)).ok()??;
+    Some(Finding::new("space", Err(format!("{}. {}", shortage.what, Shortage::ADVICE))))
 }
 
 /// The file system of the journal: one that cannot lock or flush is no place for it.

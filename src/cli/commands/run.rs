@@ -15,7 +15,7 @@ use crate::cli::runtime::{self, Stop};
 use crate::cli::ui::execute::{self, Answers};
 use crate::cli::ui::passwords::PasswordArgs;
 use crate::cli::ui::signals::CancelHandle;
-use crate::cli::ui::{help_text, operator, print};
+use crate::cli::ui::{help_text, operator, print, space};
 use crate::event::Origin;
 use crate::exec::{Engine, NewRun};
 use crate::plan::{Plan, StartStepError};
@@ -111,6 +111,7 @@ async fn execute_run(args: &RunArgs, common: &Common, plan: Arc<Plan>, origin: O
     let handle = CancelHandle::new();
     let passwords = args.password.read(&handle).await?;
     let engine = Engine::open(&runtime::location(common)?, job::label())?;
+    space::warn(engine.journal()).await;
     let (reason, from, takeover) = (args.reason.as_deref(), args.from.clone(), args.takeover.clone());
     let answers = Answers::new(&plan, &args.confirm, args.yes).by_step(args.step);
     let new = NewRun { id: job::run(), reason, origin: Some(origin), from, takeover, drill: false };

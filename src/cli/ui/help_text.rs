@@ -250,14 +250,18 @@ Examples:
   refloat runs consul/quorum-loss --chart
   refloat runs --export @1 run.refloat    # move a run to another machine,
   refloat runs --import run.refloat       # and import it there
+  refloat runs --prune --kind check --until 30d --dry-run
+  refloat runs --backup /backup/refloat-monday
   refloat runs --repair                   # save what is left of a damaged journal
   refloat runs --migrate --store postgres://db/refloat
 
 An exported run contains no secrets. It can be resumed on one machine only: to resume it here again, import it back.
+--prune keeps open runs, runs with open duties, and the checks and drills that readiness shows.
 
 Exit codes:
   · 0    done
   · 2    invalid command line
+  · 3    invalid serve.yaml
   · 4    refused: the run is still in progress, or the file is invalid
   · 6    the journal cannot be read";
 

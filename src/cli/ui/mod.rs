@@ -16,6 +16,7 @@ pub mod operator;
 pub mod passwords;
 pub mod plan_text;
 pub mod signals;
+pub mod space;
 pub mod usual_time;
 pub mod verb_groups;
 pub mod welcome;

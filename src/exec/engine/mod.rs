@@ -72,6 +72,11 @@ impl StoredRun {
 }
 
 impl Engine {
+    #[must_use]
+    pub fn journal(&self) -> &Journal {
+        &self.journal
+    }
+
     /// Opens the journal, and checks that it is safe and intact. Blocking.
     pub fn open(location: &Location, job: Option<&str>) -> Result<Self, EngineError> {
         let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());

@@ -89,6 +89,7 @@ impl<T> Session<T> {
             operator = remote;
         }
         let span = debug_span!("run", id = %log.run());
+        let ended_log = log.clone();
         let (again, takeover, dry) = (None, None, Dry::default());
         let setup = Setup { plan, log, transport, operator, clock, cancel, facts, hook, again, takeover, dry, asking };
         let ended = (self.work)(setup).instrument(span).await;
@@ -99,6 +100,9 @@ impl<T> Session<T> {
         {
             answering.abort();
             let _ = answering.await;
+        }
+        if ended.is_ok() {
+            ended_log.pack().await;
         }
         ended
     }

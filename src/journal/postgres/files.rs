@@ -71,6 +71,10 @@ impl Files for Database {
     fn remove(&self, run: &RunId, name: &str) -> Pending<()> {
         self.execute(about(REMOVE, run, name))
     }
+
+    fn clear(&self, run: &RunId) -> Pending<()> {
+        self.execute(sql("DELETE FROM chunks WHERE run = $1").bind(run.as_str()))
+    }
 }
 
 /// No bytes are one empty chunk: the file exists.

@@ -28,11 +28,11 @@ const FRESH: &str = "json IS NOT NULL
     AND (cardinality($11) = 0 OR state = ANY($11))";
 
 /// The first event tells the runs of another runbook or mode, which then need not be folded.
-const STALE: &str = r#"json IS NULL AND (coalesce($3, $4) IS NULL OR (
+const STALE: &str = r#"json IS NULL AND (coalesce($3, $4) IS NULL OR coalesce((
     SELECT ($3 IS NULL OR strpos(json, '"runbook":"' || $3 || '"') > 0)
         AND ($4 IS NULL OR strpos(json, '"mode":"' || $4 || '"') > 0)
     FROM events WHERE run = runs.run AND seq = 1
-))"#;
+), true))"#;
 
 /// [`Filter::last_answers`]. It steps through the index from one answer to the next, however many checks gave each.
 const LAST_ANSWERS: &str = "run = ANY(ARRAY(

@@ -13,6 +13,7 @@ mod schema;
 mod session;
 mod statement;
 mod store;
+mod upkeep;
 mod writes;
 
 pub use address::connect_options;

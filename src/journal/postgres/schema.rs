@@ -19,7 +19,7 @@ const SETTINGS: &str = "
 
 pub async fn prepare(connection: &mut PgConnection) -> sqlx::Result<()> {
     connection.execute(SETTINGS).await?;
-    if version(connection).await? < FORMATS.len() {
+    if version(connection).await? < FORMATS.len() || !has_table(connection, "packs").await? {
         upgrade(connection).await?;
     }
     connection.execute("INSERT INTO starts VALUES (pg_postmaster_start_time()) ON CONFLICT DO NOTHING").await.map(drop)
@@ -36,12 +36,19 @@ async fn upgrade(connection: &mut PgConnection) -> sqlx::Result<()> {
         connection.execute(*format).await?;
         connection.execute("INSERT INTO formats SELECT count(*) + 1 FROM formats").await?;
     }
+    if !has_table(connection, "packs").await? {
+        connection.execute(include_str!("packs.sql")).await?;
+    }
     connection.execute("COMMIT").await.map(drop)
+}
+
+async fn has_table(connection: &mut PgConnection, name: &str) -> sqlx::Result<bool> {
+    sql("SELECT FROM pg_tables WHERE schemaname = 'refloat' AND tablename = $1::name").bind(name).run(connection).await
 }
 
 /// The format of the schema, or 0 if there is none. A newer one is an error.
 async fn version(connection: &mut PgConnection) -> sqlx::Result<usize> {
-    if !sql("SELECT FROM pg_tables WHERE schemaname = 'refloat' AND tablename = 'formats'").run(connection).await? {
+    if !has_table(connection, "formats").await? {
         return Ok(0);
     }
     let found = sql("SELECT FROM refloat.formats").fetch::<()>(connection).await?.len();

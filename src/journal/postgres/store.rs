@@ -9,7 +9,7 @@ use crate::base::ids::RunId;
 use crate::journal::error::JournalError;
 use crate::journal::listed::{Filter, Indexed, Listed};
 use crate::journal::requests::{Answer, Want};
-use crate::journal::store::{Pending, Row, Store};
+use crate::journal::store::{Pending, Row, Store, Upkeep};
 
 fn ids(rows: Vec<(String,)>) -> Vec<RunId> {
     rows.into_iter().filter_map(|(run,)| RunId::parse(&run)).collect()
@@ -34,7 +34,11 @@ impl Store for Database {
         })
     }
 
-    fn rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>> {
+    fn upkeep(&self) -> Option<&dyn Upkeep> {
+        Some(self)
+    }
+
+    fn loose_rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>> {
         let select = sql("SELECT seq, json, head FROM events WHERE run = $1 AND seq >= $2 ORDER BY seq");
         self.query(select.bind(run.as_str()).bind(bigint(from)), |rows: Vec<(i64, String, String)>| {
             rows.into_iter().map(|(seq, json, head)| Row::stored(seq, json, &head)).collect()
@@ -48,8 +52,7 @@ impl Store for Database {
 
     fn openings(&self, before: Option<&RunId>, most: usize) -> Pending<Vec<(RunId, Row)>> {
         const SELECT: &str = "
-            SELECT run, json, head FROM (SELECT run FROM runs WHERE $1 IS NULL OR run < $1 ORDER BY run DESC LIMIT $2) AS page
-            JOIN events USING (run) WHERE seq = 1 ORDER BY run DESC";
+            SELECT run, json, head FROM events WHERE seq = 1 AND ($1 IS NULL OR run < $1) ORDER BY run DESC LIMIT $2";
         let select = sql(SELECT).bind(before.map(RunId::as_str)).bind(bigint(most));
         self.query(select, |rows: Vec<(String, String, String)>| {
             rows.into_iter()

@@ -41,6 +41,7 @@ use worker::Worker;
 
 pub use child::{Assignment, ErrorLine, Launcher};
 pub use job::{Job, JobState, Work};
+pub use records::open_runs;
 pub use settings::JobSettings;
 
 /// How often schedules and open jobs are looked at.
@@ -132,11 +133,12 @@ impl Jobs {
     }
 
     async fn prune(self) {
+        let keep = self.worker.launcher.settings.keep();
         loop {
-            if let Err(error) = self.worker.records.prune(self.worker.launcher.settings.keep()).await {
+            if let Err(error) = self.worker.records.prune(keep).await {
                 tracing::debug!("cannot remove old jobs: {error}");
             }
-            sleep(Duration::from_hours(1)).await;
+            sleep(keep.clamp(Duration::from_secs(10), Duration::from_hours(1))).await;
         }
     }
 

@@ -96,6 +96,16 @@ impl Records {
     }
 }
 
+/// The runs of the open jobs of all projects. A server that does not find the run of its job starts it.
+pub async fn open_runs(journal: &Journal) -> Result<Vec<RunId>, JournalError> {
+    let mut runs = Vec::new();
+    for kind in journal.kinds(OPEN).await? {
+        let records = journal.documents(&kind).await?.into_iter();
+        runs.extend(records.filter_map(|(_, record)| RunId::parse(record["run"].as_str()?)));
+    }
+    Ok(runs)
+}
+
 const OPEN: &str = "open job";
 const ENDED: &str = "ended job";
 

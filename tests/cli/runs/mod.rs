@@ -1,6 +1,7 @@
 //! `runs` with filters, the chart, and past drills.
 
 mod index;
+mod upkeep;
 
 use refloat::journal::DrillResult;
 use serde_json::json;

@@ -232,7 +232,11 @@ fn values_reach_the_run_also_in_a_kept_lab() {
     let key = range.ends(0, &format!("lab --dir {lab} ssh safe-1 cat /etc/key")).out;
     let shown = [first.out, first.err, again.out, again.err].concat();
     assert!(key.starts_with("key-") && !shown.contains(key.trim()), "{shown}");
-    let stored = Command::new("grep").args(["-rlF", key.trim()]).arg(range.path("state")).output().expect("grep");
+    let stored = Command::new("grep")
+        .args(["-rlF", key.trim()])
+        .arg(crate::support::history::unpacked(&range.path("state")))
+        .output()
+        .expect("grep");
     assert_eq!(stored.status.code(), Some(1), "{stored:?}");
     for (variant, why) in [("other-setup", "another `setup`"), ("other-hosts", "not safe-1, safe-2, safe-3")] {
         let said = range.ends(4, &format!("drill safe/open --variant {variant} --lab {lab}")).err;

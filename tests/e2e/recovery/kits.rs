@@ -131,7 +131,7 @@ fn a_datacenter_that_trusts_nobody_is_recovered_and_its_token_stands_nowhere() {
         said(&token, format, &env.refloat(&["report", "--format", format]));
     }
     said(&token, "the plan", &env.refloat(&[&["plan", "--output", "json"], &subject[..]].concat()));
-    assert!(kept(&token, &env.path("state")) > 4);
+    assert!(kept(&token, crate::support::history::unpacked(&env.path("state"))) > 4);
     // Consul's own configuration and data hold it, and nothing else on a host
     for host in ["consul-1", "consul-2"] {
         let find = "sudo -n find / \\( -path /proc -o -path /usr -o -path /sys -o -path /dev -o -path /etc/consul.d -o -path '/var/lib/consul*' \\) \

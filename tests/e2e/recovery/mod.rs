@@ -2,6 +2,7 @@
 
 mod duties;
 mod flow;
+mod footprint;
 mod hostile;
 mod incident;
 mod kits;

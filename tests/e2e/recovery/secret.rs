@@ -119,6 +119,6 @@ fn a_secret_is_used_and_stands_nowhere() {
         let find = "sudo -n grep -rlaF -e 'correct'\\''horse' -e Hunter2 / --exclude-dir=proc --exclude-dir=usr --exclude-dir=sys --exclude-dir=dev";
         assert_eq!(lab.try_say("node-1", find).1, "", "on the host");
     }
-    assert!(kept(SECRET, &env.path("state")) > 4);
+    assert!(kept(SECRET, crate::support::history::unpacked(&env.path("state"))) > 4);
     env.nothing_is_left(&["node-1"]);
 }

@@ -31,6 +31,7 @@ fn two_of_three_servers_are_lost_and_the_data_is_there_again() {
         return;
     }
     let lab = TestLab::up(Spec::built_in("consul", 3));
+    super::footprint::an_unchanged_round_of_checks_adds_at_most_120_kb(&lab);
     let env = Controller::at(&lab).replaying();
     lab.say("consul-1", "consul kv put demo/old 'from before'");
     // the one that led survives: its log says so from its former life

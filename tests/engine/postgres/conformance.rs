@@ -9,6 +9,7 @@ use refloat::journal::{Answer, Filter, Journal, JournalError, Location, LockName
 use serde_json::json;
 
 use super::events::{at, begin, closed, id, note, open, opened, resumed, text, unit};
+use super::upkeep::{packs, prunes};
 use crate::support::postgres::Postgres;
 
 type Outcome = Result<(), JournalError>;
@@ -20,7 +21,7 @@ async fn suite(empty: impl Fn(&str) -> Location) {
             Box::pin($case(&open(&location), &open(&location))).await.expect(stringify!($case));
         )*};
     }
-    cases!(events, owners, files, bundles, lists, last_answers, documents, requests, locks);
+    cases!(events, owners, files, bundles, lists, last_answers, documents, requests, locks, packs, prunes);
 }
 
 #[tokio::test]

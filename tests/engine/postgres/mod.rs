@@ -6,3 +6,4 @@ mod machines;
 mod outages;
 mod setup;
 mod team;
+mod upkeep;

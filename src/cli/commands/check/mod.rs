@@ -36,7 +36,7 @@ use crate::cli::runtime::{self, OrExit as _, Stop};
 use crate::cli::ui::execute::{self, Answers};
 use crate::cli::ui::passwords::PasswordArgs;
 use crate::cli::ui::signals::CancelHandle;
-use crate::cli::ui::{help_text, print};
+use crate::cli::ui::{help_text, print, space};
 use crate::cli::{env, job};
 use crate::discovery::Refresh;
 use crate::event::{Closed, RunState, Verdict};
@@ -220,6 +220,7 @@ async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, mut plan
     };
     let Ok(finished) = finished.or_exit(Exit::Unreachable) else { return Exit::Unreachable };
     if let Some(journal) = &journal {
+        space::warn(journal).await;
         let made: Vec<_> = plans.iter().filter_map(|(_, planned)| Some(&*planned.as_ref().ok()?.plan)).collect();
         match table.no_longer_applying(journal, &made).await {
             Ok(files) => plans.extend(files.into_iter().map(|file| (file, Err(Exit::Text)))),

@@ -1,6 +1,6 @@
 //! What changed since the last check of the same runbook.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use serde_json::{Value, json};
 
@@ -10,7 +10,10 @@ use crate::event::{BlockedStep, Change, Mode, Opened, RunState, Symptom};
 use crate::journal::{Journal, JournalError};
 use crate::report::escape;
 
-/// The checks in the journal by subject, newest first. The journal is read once for all runbooks of a call.
+/// So many packed checks are looked at for one that is complete.
+const PACKED: usize = 100;
+
+/// The checks by subject that are not packed, newest first. The journal is read once for all runbooks of a call.
 pub struct Earlier(HashMap<Digest, Vec<RunId>>);
 
 impl Earlier {
@@ -27,8 +30,10 @@ impl Earlier {
     pub async fn last(&mut self, journal: &Journal, now: &RunState) -> Result<Option<RunState>, JournalError> {
         let run = &now.header().run;
         let checks = self.0.entry(subject(now.header())).or_default();
+        let mut all: BTreeSet<RunId> = journal.packed_like(now.header(), PACKED).await?.into_iter().collect();
+        all.extend(checks.iter().cloned());
         let mut last = None;
-        for before in checks.iter().filter(|before| *before < run) {
+        for before in all.range(..run).rev() {
             // skips a check that cannot be read
             last = journal.summary(before).await.ok().map(|run| run.state).filter(|state| state.ready().is_some());
             if last.is_some() {

@@ -14,7 +14,7 @@ use crate::journal::{Filter, Journal, JournalError, Listed};
 
 /// Which runs to show.
 #[derive(Args, Debug, Default, PartialEq)]
-#[group(conflicts_with_all = ["export", "import", "repair"])]
+#[group(conflicts_with_all = ["export", "import", "repair", "backup"])]
 pub struct RunFilter {
     /// Only runs of the runbook with this name.
     #[arg(value_name = "RUNBOOK")]
@@ -32,7 +32,7 @@ pub struct RunFilter {
     #[arg(long, value_name = "TIME", value_parser = time)]
     since: Option<Timestamp>,
     /// Only before this time.
-    #[arg(long, value_name = "TIME", value_parser = time)]
+    #[arg(long, alias = "older-than", value_name = "TIME", value_parser = time)]
     until: Option<Timestamp>,
     /// Search runbook, inventory, user, reason and failure.
     #[arg(long, value_name = "TEXT")]
@@ -52,6 +52,10 @@ enum Kind {
 impl RunFilter {
     pub fn is_set(&self) -> bool {
         *self != Self::default()
+    }
+
+    pub fn has_until(&self) -> bool {
+        self.until.is_some()
     }
 
     /// The options as a query for a server, except `before`.

@@ -1,7 +1,8 @@
-//! `refloat runs`: lists the runs in the journal, exports and imports them, and repairs the journal.
+//! `refloat runs`: lists the runs in the journal, exports, imports and prunes them, and repairs and backs up the journal.
 
 pub mod filter;
 mod migrate;
+mod prune;
 
 use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -11,6 +12,7 @@ use clap::Args;
 
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
+use crate::base::words::count;
 use crate::cli::args::{Common, Output};
 use crate::cli::runtime;
 use crate::cli::ui::{help_text, print};
@@ -48,9 +50,25 @@ pub struct RunsArgs {
     /// Copy the journal of the state folder into --store.
     #[arg(long, conflicts_with_all = ["export", "import", "duties", "repair", "chart", "limit"])]
     pub migrate: bool,
+    /// Delete what is older than --until, or than `retention` in serve.yaml allows.
+    #[arg(long, conflicts_with_all = ["export", "import", "duties", "repair", "chart", "limit", "migrate"])]
+    pub prune: bool,
+    /// Show what --prune would delete.
+    #[arg(long, requires = "prune", conflicts_with_all = ["export", "import", "repair", "migrate", "backup"])]
+    pub dry_run: bool,
+    /// Copy the journal to a new state folder, also while it is in use.
+    #[arg(long, value_name = "FOLDER")]
+    #[arg(conflicts_with_all = ["export", "import", "duties", "repair", "chart", "limit", "migrate", "prune"])]
+    pub backup: Option<PathBuf>,
 }
 
 pub fn run(args: &RunsArgs, common: &Common) -> Result<Exit, Exit> {
+    if args.prune {
+        return prune::run(&args.filter, args.dry_run, common);
+    }
+    if let Some(folder) = &args.backup {
+        return back_up(folder, common);
+    }
     if args.migrate {
         return migrate::run(args.filter.is_set(), common);
     }
@@ -72,6 +90,19 @@ pub fn run(args: &RunsArgs, common: &Common) -> Result<Exit, Exit> {
         print::failure(&error);
         Exit::Refused
     })
+}
+
+fn back_up(folder: &Path, common: &Common) -> Result<Exit, Exit> {
+    if common.store.is_some() {
+        print::error("--backup is for the journal of the state folder; back up PostgreSQL with pg_dump");
+        return Err(Exit::Usage);
+    }
+    let runs = runtime::with_journal(common, async |location| Ok(Journal::read_at(location)?.back_up(folder).await?))?;
+    match common.output {
+        Output::Json => print::json(&serde_json::json!({ "folder": folder.to_string_lossy(), "runs": runs })),
+        Output::Text => outln!("Copied the journal with {} to {}.", count(runs, "run"), folder.display()),
+    }
+    Ok(Exit::Ok)
 }
 
 /// Repairs the journal, and prints how much of each run was saved.

@@ -133,7 +133,7 @@ fn site(args: &ServeArgs, settings: &Settings) -> Result<Site, Exit> {
     Site::new(settings, args.listen, &context).or_exit(Exit::Text)
 }
 
-fn load(file: &Path, common: &Common) -> Result<Settings, Exit> {
+pub(super) fn load(file: &Path, common: &Common) -> Result<Settings, Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let settings = Settings::read(file, &mut sources, &diags);
     let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);

@@ -1,0 +1,122 @@
+//! `refloat runs --prune`: deletes old runs, or shows which.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::filter::RunFilter;
+use crate::base::clock::{Clock as _, SystemClock};
+use crate::base::exit::Exit;
+use crate::base::words::count;
+use crate::cli::args::{Common, Output};
+use crate::cli::commands::serve;
+use crate::cli::runtime;
+use crate::cli::ui::print;
+use crate::journal::{Journal, Kept, OldRun, Pruning};
+use crate::project;
+use crate::report::escape;
+use crate::serve::retention::{self, Retention};
+
+/// The time between two lines of progress.
+const PROGRESS: Duration = Duration::from_secs(2);
+
+pub fn run(chosen: &RunFilter, dry: bool, common: &Common) -> Result<Exit, Exit> {
+    let setting = if chosen.has_until() { None } else { Some(setting(common)?) };
+    let (pruning, acts) = runtime::with_journal(common, async |location| {
+        // a mistyped folder gets no new journal
+        let mut journal = Journal::read_at(location)?;
+        let (clock, filter) = (SystemClock::default(), chosen.resolve(&journal).await?);
+        let filters = setting.map_or_else(|| vec![filter.clone()], |setting| setting.filters(&filter, clock.now()));
+        let mut pruning = retention::plan(&journal, &filters).await?;
+        let acts = setting.filter(|_| !chosen.is_set()).unwrap_or_default().old_acts(&journal, clock.now()).await?;
+        if !dry {
+            if location.store.is_none() {
+                journal = Journal::write_at(location)?;
+            }
+            let (all, mut due) = (pruning.delete.len(), PROGRESS);
+            let progress = |done: usize| {
+                if clock.elapsed() >= due {
+                    errln!("  {done} of {all}");
+                    due = clock.elapsed() + PROGRESS;
+                }
+            };
+            pruning.delete = journal.prune(&pruning.delete, progress).await?;
+            retention::delete_acts(&journal, &acts).await?;
+        }
+        Ok((pruning, acts.len()))
+    })?;
+    match common.output {
+        Output::Json => print::json(&document(&pruning, acts, dry)),
+        Output::Text => print_text(&pruning, acts, dry),
+    }
+    if !dry && common.store.is_none() {
+        match Journal::shrink(&runtime::state(common)?) {
+            Ok(true) => {}
+            Ok(false) => {
+                errln!("New runs reuse the freed room. To shrink the file, prune while no other refloat runs.")
+            }
+            Err(error) => errln!("warning: the file was not shrunk: {error}"),
+        }
+    }
+    Ok(Exit::Ok)
+}
+
+/// Nothing is deleted by default.
+fn setting(common: &Common) -> Result<Retention, Exit> {
+    let settings = project::server_settings().map(|file| serve::load(&file, common)).transpose()?;
+    settings.and_then(|settings| settings.retention).filter(|kept| kept.shortest().is_some()).ok_or_else(|| {
+        print::error("--prune needs an age, such as `--until 30d`, or `retention` in serve.yaml");
+        Exit::Usage
+    })
+}
+
+fn document(pruning: &Pruning, acts: usize, dry: bool) -> Value {
+    let kept =
+        |(old, why): &(OldRun, Kept)| json!({ "run": old.run, "runbook": old.runbook, "kind": old.kind, "why": why });
+    let kept: Vec<Value> = pruning.keep.iter().map(kept).collect();
+    json!({ "dry_run": dry, "deleted": pruning.delete, "kept": kept, "acts": acts })
+}
+
+/// Runs get a line each; checks and drills are counted.
+fn print_text(pruning: &Pruning, acts: usize, dry: bool) {
+    let day = |old: &OldRun| format!("{:.10}", old.updated.rfc3339());
+    let named = |old: &OldRun| format!("  run {}  {}  {}", old.run, day(old), escape(&old.runbook));
+    let mut groups: BTreeMap<(&str, &str), Vec<&OldRun>> = BTreeMap::new();
+    for old in pruning.delete.iter().filter(|old| old.kind != "run") {
+        groups.entry((old.kind, &old.runbook)).or_default().push(old);
+    }
+    let mut lines: Vec<String> = pruning.delete.iter().filter(|old| old.kind == "run").map(named).collect();
+    for ((kind, runbook), all) in groups {
+        let (first, last) = (day(all[all.len() - 1]), day(all[0]));
+        lines.push(format!("  {} of {}, {first} to {last}", count(all.len(), kind), escape(runbook)));
+    }
+    lines.extend((acts > 0).then(|| format!("  {} of the server", count(acts, "act"))));
+    match (lines.is_empty(), dry) {
+        (true, _) => outln!("Nothing to delete."),
+        (false, true) => outln!("Would delete:\n{}", lines.join("\n")),
+        (false, false) => outln!("Deleted:\n{}", lines.join("\n")),
+    }
+    let (runs, others): (Vec<_>, Vec<_>) = pruning.keep.iter().partition(|(old, _)| old.kind == "run");
+    if !pruning.keep.is_empty() {
+        outln!("Kept:");
+    }
+    for (old, why) in runs {
+        outln!("{}: {}", named(old), words(*why));
+    }
+    for (kind, why) in ["check", "drill"].into_iter().flat_map(|kind| [(kind, Kept::Open), (kind, Kept::Readiness)]) {
+        let number = others.iter().filter(|(old, kept)| (old.kind, *kept) == (kind, why)).count();
+        if number > 0 {
+            outln!("  {}: {}", count(number, kind), words(why));
+        }
+    }
+}
+
+fn words(why: Kept) -> &'static str {
+    match why {
+        Kept::Open => "still open",
+        Kept::Duties => "has open duties",
+        Kept::Readiness => "needed for readiness and the board",
+        Kept::Supersedes => "changed the hosts of an earlier run that can still be resumed",
+    }
+}

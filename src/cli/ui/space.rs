@@ -1,0 +1,26 @@
+//! Warns when the journal is running out of room.
+
+use crate::controller;
+use crate::journal::Journal;
+use crate::report::escape;
+use crate::report::space::{Shortage, Thresholds};
+use crate::text::Size;
+
+/// From `REFLOAT_WARN_FREE` and `REFLOAT_WARN_SIZE`.
+pub fn thresholds() -> Thresholds {
+    let size = |name| {
+        let size = controller::var(name).filter(|text| !text.is_empty())?.parse::<Size>();
+        size.inspect_err(|why| errln!("warning: {name} is ignored: {why}")).ok().map(|size| size.0)
+    };
+    Thresholds { free: size("REFLOAT_WARN_FREE"), size: size("REFLOAT_WARN_SIZE") }
+}
+
+pub async fn shortage(journal: &Journal) -> Option<Shortage> {
+    Shortage::of(journal.space().await.ok()?, thresholds(), journal.location(), None)
+}
+
+pub async fn warn(journal: &Journal) {
+    if let Some(shortage) = shortage(journal).await {
+        errln!("warning: {}\n  {}", escape(&shortage.what), Shortage::ADVICE);
+    }
+}

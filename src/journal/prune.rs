@@ -1,0 +1,191 @@
+//! Deletes old runs, and decides which of them must stay.
+
+use std::collections::{HashMap, HashSet};
+use std::time::Duration;
+
+use futures_util::future::try_join_all;
+use serde::Serialize;
+use tokio::time::{Instant, sleep};
+
+use super::Journal;
+use super::drills::{self, DrillResult};
+use super::error::JournalError;
+use super::listed::{Filter, Listed};
+use super::locks::{Lock, LockName};
+use super::store::blocking;
+use crate::base::clock::Timestamp;
+use crate::base::ids::RunId;
+use crate::event::{Mode, RunState, Verdict};
+
+/// So many runs are listed at once.
+const PAGE: usize = 2_000;
+/// So many are deleted in one transaction, for which running runs may have to wait.
+const BATCH: usize = 20;
+
+/// A run that is old enough to go.
+#[derive(Clone, Debug, Serialize)]
+pub struct OldRun {
+    pub run: RunId,
+    pub runbook: String,
+    /// `run`, `check` or `drill`.
+    pub kind: &'static str,
+    /// The time of its last event.
+    #[serde(skip)]
+    pub updated: Timestamp,
+    #[serde(skip)]
+    seq: u64,
+}
+
+/// Why an old run stays.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Kept {
+    /// It is running, was interrupted, needs attention, or belongs to an open job.
+    Open,
+    Duties,
+    /// Readiness rests on this check or drill.
+    Readiness,
+    /// It tells `resume` that the hosts of an earlier run have changed since.
+    Supersedes,
+}
+
+/// What a prune does with the old runs, newest first.
+#[derive(Debug, Default)]
+pub struct Pruning {
+    pub delete: Vec<OldRun>,
+    pub keep: Vec<(OldRun, Kept)>,
+}
+
+/// Checks and drills cannot be resumed, and the hosts of a drill are gone.
+fn why_kept(row: &Listed) -> Option<Kept> {
+    match row.verdict {
+        _ if row.state == Listed::RUNNING => Some(Kept::Open),
+        _ if row.kind() != "run" => None,
+        None | Some(Verdict::Detached | Verdict::NeedsAttention | Verdict::Bug) => Some(Kept::Open),
+        Some(_) => (!row.duties.is_empty()).then_some(Kept::Duties),
+    }
+}
+
+fn changed_hosts(state: &RunState) -> impl Iterator<Item = String> {
+    let units = state.units().filter(|unit| unit.may_have_had_an_effect()).map(|unit| &unit.start.unit);
+    units.flat_map(|unit| [unit.about.clone(), unit.on.clone()]).flatten()
+}
+
+impl Journal {
+    /// Looks at the runs that pass one of the filters, and whose last event is before its `until`. `busy` are the runs of
+    /// open jobs. Nothing is changed.
+    pub async fn plan_prune(&self, filters: &[Filter], busy: &[RunId]) -> Result<Pruning, JournalError> {
+        let (shown, mut pruning) = (self.readiness_runs().await?, Pruning::default());
+        for filter in filters {
+            let mut page = Filter { limit: Some(PAGE), ..filter.clone() };
+            loop {
+                let rows = self.list(&page).await?;
+                let Some(last) = rows.last() else { break };
+                page.before = Some(last.run.clone());
+                for row in rows.into_iter().filter(|row| filter.until.is_some_and(|until| row.updated < until)) {
+                    let kept = why_kept(&row).or(busy.contains(&row.run).then_some(Kept::Open));
+                    let kept = kept.or(shown.contains(row.run.as_str()).then_some(Kept::Readiness));
+                    let kind = row.kind();
+                    let old = OldRun { run: row.run, runbook: row.runbook, kind, updated: row.updated, seq: row.seq };
+                    match kept {
+                        Some(why) => pruning.keep.push((old, why)),
+                        None => pruning.delete.push(old),
+                    }
+                }
+            }
+        }
+        let later = self.superseding(&pruning.delete).await?;
+        let later = pruning.delete.extract_if(.., |old| later.contains(&old.run));
+        pruning.keep.extend(later.map(|old| (old, Kept::Supersedes)));
+        Ok(pruning)
+    }
+
+    /// The checks that give each runbook its state and the time since when, and the last run of each drill.
+    async fn readiness_runs(&self) -> Result<HashSet<String>, JournalError> {
+        let checks = self.list(&Filter { mode: Some(Mode::Check), last_answers: true, ..Filter::default() }).await?;
+        let drills = self.drills().await?.into_iter().map(|result| ((result.drill, result.variant), result.run));
+        let drills = drills.collect::<HashMap<_, _>>().into_values().flatten();
+        Ok(checks.iter().map(|check| check.run.to_string()).chain(drills).collect())
+    }
+
+    /// For each host of the runs that stay and can be resumed, the newest of the old runs that changed it later.
+    async fn superseding(&self, old: &[OldRun]) -> Result<HashSet<RunId>, JournalError> {
+        let old: Vec<&OldRun> = old.iter().filter(|old| old.kind == "run").collect();
+        let Some(newest) = old.iter().map(|old| old.updated).max() else { return Ok(HashSet::new()) };
+        let going: HashSet<&RunId> = old.iter().map(|old| &old.run).collect();
+        let earlier = Filter { mode: Some(Mode::Run), drill: Some(false), until: Some(newest), ..Filter::default() };
+        let mut hosts = HashMap::new();
+        for row in self.list(&earlier).await? {
+            if row.verdict != Some(Verdict::Recovered) && !going.contains(&row.run) {
+                hosts.extend(changed_hosts(&self.summary(&row.run).await?.state).map(|host| (host, row.opened)));
+            }
+        }
+        let mut found = HashSet::new();
+        for old in old {
+            if hosts.values().any(|opened| *opened < old.updated) {
+                for host in changed_hosts(&self.summary(&old.run).await?.state) {
+                    if hosts.remove(&host).is_some_and(|opened| opened < old.updated) {
+                        found.insert(old.run.clone());
+                    }
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    /// Deletes these runs, except those that somebody has taken up meanwhile, and returns the deleted ones. `progress` is
+    /// told how many are done.
+    pub async fn prune(&self, old: &[OldRun], mut progress: impl FnMut(usize)) -> Result<Vec<OldRun>, JournalError> {
+        if old.is_empty() {
+            return Ok(Vec::new());
+        }
+        let _lock = self.prune_lock().await?;
+        let mut deleted = Vec::new();
+        for batch in old.chunks(BATCH) {
+            let began = Instant::now();
+            deleted.extend(self.delete(batch).await?);
+            progress(deleted.len());
+            // SQLite has no queue for writers, so they need a gap to get their turn
+            if batch.len() == BATCH && self.location.store.is_none() {
+                sleep(began.elapsed()).await;
+            }
+        }
+        let gone: HashSet<&str> = deleted.iter().map(|old| old.run.as_str()).collect();
+        for (key, json) in self.documents(drills::KIND).await? {
+            let run = serde_json::from_value::<DrillResult>(json).ok().and_then(|result| result.run);
+            if run.is_some_and(|run| gone.contains(run.as_str())) {
+                self.remove(drills::KIND, &key).await?;
+            }
+        }
+        Ok(deleted)
+    }
+
+    /// Files go first: a run that is left half deleted is still listed, so the next prune finishes it.
+    async fn delete(&self, batch: &[OldRun]) -> Result<Vec<OldRun>, JournalError> {
+        let locks = try_join_all(batch.iter().map(|old| self.locks.take_run(&old.run))).await?;
+        let mut free = Vec::new();
+        for (old, lock) in batch.iter().zip(&locks) {
+            if lock.is_some() && self.store.loose_rows(&old.run, old.seq + 1).await?.is_empty() {
+                self.files.clear(&old.run).await?;
+                free.push(old.clone());
+            }
+        }
+        self.upkeep()?.delete(free.iter().map(|old| old.run.clone()).collect()).await?;
+        // freeing a lock may wait for a commit
+        blocking(move || {
+            drop(locks);
+            Ok(free)
+        })
+        .await
+    }
+
+    /// Waits until no other process prunes the journal or backs it up.
+    pub(super) async fn prune_lock(&self) -> Result<Lock, JournalError> {
+        loop {
+            if let Some(lock) = self.locks.take(LockName::Prune, "").await? {
+                return Ok(lock);
+            }
+            sleep(Duration::from_millis(250)).await;
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! `retention` in `serve.yaml`: how long history is kept. A server and `refloat runs --prune` apply it in the same way.
+
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::jobs;
+use crate::base::clock::{Timestamp, millis};
+use crate::event::Mode;
+use crate::journal::{Filter, Journal, JournalError, Pruning};
+use crate::text::Dur;
+
+/// How the kinds of acts begin; the month follows. Their keys begin with their time in milliseconds.
+const ACTS: &str = "acts ";
+
+/// How long history is kept, in the whole journal. What has no time here is kept for ever.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct Retention {
+    /// How long checks are kept, such as `7d`. Those that the board shows stay.
+    checks: Option<Dur>,
+    /// How long drills are kept. The last result of each stays.
+    drills: Option<Dur>,
+    /// How long runs are kept after their last event. Open runs, and runs with open duties, stay.
+    runs: Option<Dur>,
+    /// How long the record of who did what is kept.
+    acts: Option<Dur>,
+}
+
+/// The kind and key of a stored act.
+pub struct OldAct(String, String);
+
+impl Retention {
+    /// None if everything is kept.
+    #[must_use]
+    pub fn shortest(&self) -> Option<Duration> {
+        [self.checks, self.drills, self.runs, self.acts].into_iter().flatten().min().map(Duration::from)
+    }
+
+    /// A filter for the old runs of each kind, within `chosen`.
+    #[must_use]
+    pub fn filters(&self, chosen: &Filter, now: Timestamp) -> Vec<Filter> {
+        let kinds = [(self.runs, Mode::Run, false), (self.drills, Mode::Run, true), (self.checks, Mode::Check, false)];
+        let filter = |(kept, mode, drill): (Option<Dur>, Mode, bool)| {
+            let drill = (mode == Mode::Run).then_some(drill);
+            let is_chosen = chosen.mode.is_none_or(|only| only == mode)
+                && chosen.drill.zip(drill).is_none_or(|(only, drill)| only == drill);
+            let until = Some(before(now, kept?));
+            is_chosen.then(|| Filter { mode: Some(mode), drill, until, ..chosen.clone() })
+        };
+        kinds.into_iter().filter_map(filter).collect()
+    }
+
+    pub async fn old_acts(&self, journal: &Journal, now: Timestamp) -> Result<Vec<OldAct>, JournalError> {
+        let Some(until) = self.acts.map(|kept| before(now, kept)) else { return Ok(Vec::new()) };
+        let last = format!("{ACTS}{:.7}", until.rfc3339());
+        let is_old =
+            |key: &str| key.split(' ').next().and_then(|at| at.parse().ok()).is_some_and(|at: i64| at < until.0);
+        let mut old = Vec::new();
+        for kind in journal.kinds(ACTS).await?.into_iter().filter(|kind| *kind <= last) {
+            let keys = journal.documents(&kind).await?.into_iter().map(|(key, _)| key);
+            old.extend(keys.filter(|key| is_old(key)).map(|key| OldAct(kind.clone(), key)));
+        }
+        Ok(old)
+    }
+}
+
+fn before(now: Timestamp, kept: Dur) -> Timestamp {
+    Timestamp(now.0.saturating_sub_unsigned(millis(kept.0)).max(0))
+}
+
+/// [`Journal::plan_prune`], without the runs that a server may still look for.
+pub async fn plan(journal: &Journal, filters: &[Filter]) -> Result<Pruning, JournalError> {
+    journal.plan_prune(filters, &jobs::open_runs(journal).await?).await
+}
+
+pub async fn delete_acts(journal: &Journal, old: &[OldAct]) -> Result<(), JournalError> {
+    for OldAct(kind, key) in old {
+        journal.remove(kind, key).await?;
+    }
+    Ok(())
+}
