@@ -6,17 +6,21 @@ use super::columns::columns;
 use super::escape::escape;
 use super::style::{BOLD, DIM, Look, took};
 use crate::event::{Mode, Verdict};
-use crate::journal::{Filter, Journal, JournalError};
+use crate::journal::{Filter, Journal, JournalError, Listed};
 use crate::view::{Durations, RecoveryMonth, RecoveryTimes};
 
-/// The times of the runs and drills that pass a filter and succeeded, by runbook. Runs that had nothing to do, or left
+/// The times of the runs and drills that pass both filters and succeeded, by runbook. Runs that had nothing to do, or left
 /// something out with `--limit` or `--from`, do not count.
-pub async fn load(journal: &Journal, filter: &Filter) -> Result<Vec<RecoveryTimes>, JournalError> {
+pub async fn load(
+    journal: &Journal,
+    filter: &Filter,
+    counts: impl Fn(&Listed) -> bool,
+) -> Result<Vec<RecoveryTimes>, JournalError> {
     let runs = journal.list(&Filter { mode: filter.mode.or(Some(Mode::Run)), limit: None, ..filter.clone() }).await?;
     let failed = journal.drills().await?.into_iter().filter(|drill| !drill.as_expected);
     let failed: HashSet<String> = failed.filter_map(|drill| drill.run).collect();
     let mut all: BTreeMap<String, BTreeMap<String, [Vec<u64>; 2]>> = BTreeMap::new();
-    for run in runs {
+    for run in runs.into_iter().filter(counts) {
         let succeeded = run.verdict == Some(Verdict::Recovered) && !failed.contains(run.run.as_str());
         if succeeded && !run.partial && run.state != "nothing to do" {
             let month = jiff::Timestamp::from(run.opened).strftime("%Y-%m").to_string();

@@ -6,6 +6,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::folder::Folder;
 use super::jobs::Jobs;
+use super::reload::LiveSettings;
 use crate::journal::Journal;
 
 /// One server. Its methods are in [`super::team`].
@@ -13,6 +14,7 @@ pub struct App {
     pub journal: Journal,
     pub folder: Arc<Folder>,
     pub jobs: Jobs,
+    pub settings: Arc<LiveSettings>,
     /// Cancelled when the server stops.
     pub stopping: CancellationToken,
 }

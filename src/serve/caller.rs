@@ -38,12 +38,70 @@ impl Role {
     }
 }
 
-/// A role in an area.
+/// A role in an area, on an inventory.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Grant {
     pub role: Role,
     /// Null: in all areas.
     pub area: Option<String>,
+    /// Null: on all inventories.
+    pub inventory: Option<String>,
+}
+
+impl Grant {
+    #[must_use]
+    pub fn everywhere(role: Role) -> Self {
+        Self { role, area: None, inventory: None }
+    }
+
+    fn covers(&self, scope: &Scope) -> bool {
+        let on_hosts = |own: &String| match &scope.hosts {
+            Hosts::Inventory(name) => name == own,
+            Hosts::Any => true,
+            Hosts::Other => false,
+        };
+        self.area.as_ref().is_none_or(|own| own == area(&scope.runbook)) && self.inventory.as_ref().is_none_or(on_hosts)
+    }
+}
+
+/// What a role is needed for: a runbook, on some hosts.
+#[derive(Clone, Debug)]
+pub struct Scope {
+    pub runbook: String,
+    hosts: Hosts,
+}
+
+#[derive(Clone, Debug)]
+enum Hosts {
+    Inventory(String),
+    Any,
+    Other,
+}
+
+impl Scope {
+    /// On one of the server's inventories.
+    #[must_use]
+    pub fn on(runbook: &str, inventory: &str) -> Self {
+        Self { runbook: runbook.to_owned(), hosts: Hosts::Inventory(inventory.to_owned()) }
+    }
+
+    /// For what concerns no real host, such as a runbook's text or its drill. A role on any inventory will do.
+    #[must_use]
+    pub fn anywhere(runbook: &str) -> Self {
+        Self { runbook: runbook.to_owned(), hosts: Hosts::Any }
+    }
+
+    /// On hosts that the server has no name for. Only a role on all inventories will do.
+    #[must_use]
+    pub fn elsewhere(runbook: &str) -> Self {
+        Self { runbook: runbook.to_owned(), hosts: Hosts::Other }
+    }
+
+    /// The server's name for the hosts.
+    #[must_use]
+    pub fn inventory(&self) -> Option<&str> {
+        if let Hosts::Inventory(name) = &self.hosts { Some(name) } else { None }
+    }
 }
 
 /// A person or a program whose identity is established.
@@ -59,26 +117,41 @@ pub struct Caller {
 }
 
 impl Caller {
-    /// Whether they have a role in the area of a runbook.
+    /// The server itself, where it only reads.
     #[must_use]
-    pub fn may(&self, role: Role, runbook: &str) -> bool {
-        let covers = |grant: &&Grant| grant.area.as_ref().is_none_or(|own| own == area(runbook));
-        self.grants.iter().filter(covers).any(|grant| grant.role.includes(role))
+    pub fn reader() -> Self {
+        Self {
+            name: String::new(),
+            groups: Vec::new(),
+            grants: vec![Grant::everywhere(Role::View)],
+            csrf: String::new(),
+        }
+    }
+
+    #[must_use]
+    pub fn may(&self, role: Role, scope: &Scope) -> bool {
+        self.grants.iter().any(|grant| grant.covers(scope) && grant.role.includes(role))
     }
 
     /// Whether they may add notes: any role but `view` does.
     #[must_use]
-    pub fn may_note(&self, runbook: &str) -> bool {
-        self.may(Role::Check, runbook) || self.may(Role::Approve, runbook)
+    pub fn may_note(&self, scope: &Scope) -> bool {
+        self.may(Role::Check, scope) || self.may(Role::Approve, scope)
     }
 
     /// Refuses a caller who lacks a role.
-    pub fn require(&self, role: Role, runbook: &str) -> Result<(), Problem> {
-        if self.may(role, runbook) {
+    pub fn require(&self, role: Role, scope: &Scope) -> Result<(), Problem> {
+        if self.may(role, scope) {
             return Ok(());
         }
-        let (name, role, area) = (&self.name, role.word(), area(runbook));
-        let message = format!("{name} lacks the role `{role}` in the area `{area}`; roles are set in serve.yaml");
+        let hosts = match &scope.hosts {
+            _ if !self.may(role, &Scope::anywhere(&scope.runbook)) => String::new(),
+            Hosts::Inventory(name) => format!(" on the inventory `{name}`"),
+            Hosts::Any | Hosts::Other => " on all inventories".to_owned(),
+        };
+        let (name, role, area) = (&self.name, role.word(), area(&scope.runbook));
+        let message =
+            format!("{name} lacks the role `{role}` in the area `{area}`{hosts}; roles are set in serve.yaml");
         Err(Problem::new(StatusCode::FORBIDDEN, message))
     }
 }

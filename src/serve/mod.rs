@@ -15,6 +15,7 @@ pub mod folder;
 pub mod jobs;
 mod pages;
 pub mod problem;
+pub mod reload;
 pub mod retention;
 pub mod settings;
 pub mod team;

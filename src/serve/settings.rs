@@ -1,5 +1,6 @@
 //! `serve.yaml`
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use indexmap::IndexMap;
@@ -13,10 +14,11 @@ use super::jobs::JobSettings;
 use super::jobs::schedule::ScheduleSettings;
 use super::retention::Retention;
 use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::digest::Digest;
 use crate::base::span::Sources;
 use crate::notify;
 use crate::project;
-use crate::text::{self, OneOrMany, Sp, schema};
+use crate::text::{self, Node, OneOrMany, Sp, Tree, schema};
 
 /// The settings of `refloat serve`. Runbooks and inventories are looked for in the working folder.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
@@ -24,7 +26,7 @@ use crate::text::{self, OneOrMany, Sp, schema};
 pub struct Settings {
     /// IP address and port; by default `127.0.0.1:7380`. Any address but loopback needs logins and TLS.
     pub listen: Option<Sp<String>>,
-    /// The address that people open, such as `https://refloat.example.com`.
+    /// The address that people open, such as `https://refloat.example.com` or `https://ops.example.com/refloat`.
     pub url: Option<Sp<String>>,
     /// Serve HTTPS with this certificate.
     pub tls: Option<Tls>,
@@ -52,6 +54,9 @@ pub struct Settings {
     pub retention: Option<Retention>,
     /// Who is notified; by default the channels of `refloat.yaml`.
     pub notify: Option<notify::Settings>,
+    /// Tells for each key whether its value has changed.
+    #[serde(skip)]
+    pub written: BTreeMap<String, Digest>,
 }
 
 impl Settings {
@@ -60,7 +65,9 @@ impl Settings {
         let file = project::read(file, sources, diags)?;
         let tree = text::parse(file, &sources.get(file).text, diags);
         notify::hide_secrets(file, sources);
-        let settings: Self = text::decode(&tree?, diags)?;
+        let tree = tree?;
+        let written = tree.entries().iter().map(|(key, value)| (key.value.clone(), digest(value))).collect();
+        let settings = Self { written, ..text::decode(&tree, diags)? };
         validate(&settings, diags);
         settings.notify.as_ref().inspect(|notify| notify.validate(diags));
         for named in settings.runbooks.iter().flatten() {
@@ -85,6 +92,11 @@ impl Settings {
         }
     }
 
+    /// The areas that `roles` name.
+    pub(super) fn areas(&self) -> impl Iterator<Item = &Sp<String>> {
+        self.roles.iter().flatten().flat_map(|rule| &rule.value.areas).flat_map(|areas| areas.value.iter())
+    }
+
     /// What `runbooks` names.
     #[must_use]
     pub fn runbook_paths(&self) -> Vec<PathBuf> {
@@ -95,4 +107,14 @@ impl Settings {
     pub fn schema() -> serde_json::Value {
         schema::whole(schema::fields::<Self>)
     }
+}
+
+/// Leaves out places, comments and layout.
+fn digest(tree: &Tree) -> Digest {
+    let parts: Vec<String> = match &tree.value {
+        Node::List(items) => items.iter().map(|item| digest(item).to_string()).collect(),
+        Node::Map(entries) => entries.iter().map(|(key, value)| format!("{} {}", key.value, digest(value))).collect(),
+        scalar => scalar.text().into_iter().map(str::to_owned).collect(),
+    };
+    Digest::of_parts(parts.iter().map(String::as_str))
 }

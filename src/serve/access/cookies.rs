@@ -18,6 +18,7 @@ pub struct Cookies {
 pub struct Cookie {
     name: String,
     secure: bool,
+    path: String,
     /// What the browser sent.
     pub value: Option<String>,
 }
@@ -25,8 +26,14 @@ pub struct Cookie {
 impl Cookies {
     pub fn read(site: &Site, headers: &HeaderMap) -> Self {
         let secure = site.is_https();
-        // with this prefix, a sibling domain cannot set the cookie
-        let prefix = if secure { "__Host-" } else { "" };
+        // the other programs of a shared host do not get the cookie
+        let path = Some(site.mount.path()).filter(|path| !path.is_empty()).unwrap_or("/");
+        let prefix = match (secure, path) {
+            // a sibling domain cannot set such a cookie, but it can have no other path
+            (true, "/") => "__Host-",
+            (true, _) => "__Secure-",
+            (false, _) => "",
+        };
         // cookies ignore ports, and two tunnels to localhost must not log each other out
         let port = headers.get(HOST).and_then(|host| host.to_str().ok()?.rsplit_once(':')?.1.parse::<u16>().ok());
         let suffix = port.filter(|_| site.accepts_links()).map(|port| format!("-{port}")).unwrap_or_default();
@@ -38,7 +45,7 @@ impl Cookies {
                 lines.iter().flat_map(|line| line.split(';')).filter_map(|pair| pair.trim_ascii().split_once('='));
             let is_ours = |value: &str| value.len() == 64 && value.bytes().all(|byte| byte.is_ascii_hexdigit());
             let value = all.find(|(own, value)| *own == name && is_ours(value)).map(|(_, value)| value.to_owned());
-            Cookie { name, secure, value }
+            Cookie { name, secure, path: path.to_owned(), value }
         };
         Self { session: cookie("session"), login: cookie("login") }
     }
@@ -48,6 +55,6 @@ impl Cookie {
     /// The header that sets it. `Lax`, because people arrive by links in notifications, and from the provider.
     pub fn set(&self, value: &str, lasts: Duration) -> [(HeaderName, String); 1] {
         let (name, seconds, secure) = (&self.name, lasts.as_secs(), if self.secure { "; Secure" } else { "" });
-        [(SET_COOKIE, format!("{name}={value}; Path=/; Max-Age={seconds}; HttpOnly; SameSite=Lax{secure}"))]
+        [(SET_COOKIE, format!("{name}={value}; Path={}; Max-Age={seconds}; HttpOnly; SameSite=Lax{secure}", self.path))]
     }
 }

@@ -54,6 +54,7 @@ pub async fn guard(
     let started = Instant::now();
     let admitted = admit(&access, peer, &mut parts, body).instrument(span.clone()).await;
     let caller = parts.extensions.get::<Caller>().map(|caller| caller.name.clone());
+    let (route, revoked) = (parts.uri.path().to_owned(), revoked(Arc::clone(&access), &parts));
     let handle = |parts, body: Bytes| next.run(Request::from_parts(parts, body.into())).instrument(span.clone());
     let response = match admitted {
         Err(problem) => refusal(&parts, &problem),
@@ -65,7 +66,19 @@ pub async fn guard(
     };
     let (status, millis) = (response.status().as_u16(), millis(started.elapsed()));
     span.in_scope(|| info!(status, millis, caller = caller, "answered"));
-    finish(&access, response)
+    finish(&access, access.site.mount.apply(&route, response).await, revoked)
+}
+
+/// Ends when a reload has taken the login of a request away, or has changed its roles.
+fn revoked(access: Arc<Access>, parts: &Parts) -> impl Future<Output = ()> + Send + use<> {
+    let known = parts.extensions.get::<Visitor>().cloned().zip(parts.extensions.get::<Caller>().cloned());
+    let (headers, mut reloads) = (parts.headers.clone(), access.site.logins.subscribe());
+    async move {
+        let Some((visitor, before)) = known else { return std::future::pending().await };
+        while reloads.changed().await.is_ok()
+            && identify(&access, &visitor, &headers).await.is_ok_and(|now| now.grants == before.grants)
+        {}
+    }
 }
 
 /// Adds the visitor and the caller to a request, and returns its body.
@@ -113,7 +126,7 @@ fn visitor(access: &Access, peer: IpAddr, headers: &HeaderMap) -> Result<Visitor
 
 async fn identify(access: &Access, visitor: &Visitor, headers: &HeaderMap) -> Result<Caller, Problem> {
     match bearer(headers) {
-        Some(token) => access.site.people.by_token(token),
+        Some(token) => access.site.people().by_token(token),
         None => access
             .logged_in(visitor)
             .await?
@@ -173,7 +186,7 @@ fn refusal(parts: &Parts, problem: &Problem) -> Response {
     }
 }
 
-fn finish(access: &Access, mut response: Response) -> Response {
+fn finish(access: &Access, mut response: Response, revoked: impl Future<Output = ()> + Send + 'static) -> Response {
     let status = response.status();
     let headers = response.headers_mut();
     let is_stream = header(headers, "content-type").starts_with("text/event-stream");
@@ -193,5 +206,5 @@ fn finish(access: &Access, mut response: Response) -> Response {
         return response;
     }
     let end = access.stopping.clone().run_until_cancelled_owned(sleep(access.site.limits.stream()));
-    response.map(|body| Body::from_stream(body.into_data_stream().take_until(end)))
+    response.map(|body| Body::from_stream(body.into_data_stream().take_until(end).take_until(revoked)))
 }

@@ -17,7 +17,8 @@ use tokio::task::{Id, JoinSet};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::site::{Site, SiteError};
+use super::error::SiteError;
+use super::site::Site;
 use super::state::{Access, Peer};
 use super::{guard, login, network};
 use crate::base::Stream;
@@ -90,9 +91,13 @@ async fn connect(access: Arc<Access>, routes: Router, stream: TcpStream, peer: P
 }
 
 async fn answer(access: &Access, routes: Router, stream: Box<dyn Stream>, peer: Peer) {
-    let routes = TowerToHyperService::new(routes);
+    let (routes, mount) = (TowerToHyperService::new(routes), access.site.mount.clone());
     let service = service_fn(move |mut request: hyper::Request<Incoming>| {
+        if let Some(route) = mount.strip(request.uri()) {
+            *request.uri_mut() = route;
+        }
         request.extensions_mut().insert(peer);
+        request.extensions_mut().insert(mount.clone());
         routes.call(request)
     });
     let mut http = http1::Builder::new();

@@ -91,7 +91,7 @@ async fn by_password(
         let expired = forbidden("this form has expired, or cookies are off; try again");
         return form(&access, &visitor, &fields, Some(&expired));
     }
-    let (people, name) = (&access.site.people, fields.name.trim());
+    let (people, name) = (access.site.people(), fields.name.trim());
     let claimed = if people.users.contains_key(name) { name } else { STRANGER };
     log_in(&access, &visitor, &fields, claimed, people.check_password(name, fields.password.clone())).await
 }
@@ -112,8 +112,8 @@ async fn by_link(
     log_in(&access, &visitor, &fields, STRANGER, login).await
 }
 
-fn provider(access: &Access) -> Result<&Provider, Problem> {
-    access.site.provider.as_ref().ok_or_else(|| Problem::not_found("this server has no single sign-on"))
+fn provider(access: &Access) -> Result<Arc<Provider>, Problem> {
+    access.site.people().provider.clone().ok_or_else(|| Problem::not_found("this server has no single sign-on"))
 }
 
 async fn to_provider(
@@ -187,7 +187,7 @@ async fn begin_session(
 ) -> Result<String, Problem> {
     let Access { journal, site, .. } = access;
     let mut act = Act::new(login.as_ref().map_or(claimed, |login| login.name.as_str()), "log in", &[]);
-    let login = login.and_then(|login| site.people.by_login(&login).map(|_| login));
+    let login = login.and_then(|login| site.people().by_login(&login).map(|_| login));
     // set beforehand, so that a failure is never on record as a success
     act.error = login.as_ref().err().map(|problem| format!("{:.400} (from {})", problem.message, visitor.address));
     act.perform(journal, async { Ok(()) }).await.map_err(no_journal)?;

@@ -8,10 +8,13 @@
 //! request. Only the counters of the limits are one server's own.
 
 mod cookies;
+mod error;
 mod guard;
 mod id_token;
 mod listener;
 mod login;
+mod logins;
+mod mount;
 mod network;
 mod oidc;
 mod page;
@@ -26,6 +29,9 @@ mod state;
 mod tls;
 pub(super) mod validate;
 
+pub use error::SiteError;
 pub use listener::Listener;
+pub use logins::{Logins, may_still};
+pub use mount::Mount;
 pub(crate) use network::is_loopback;
-pub use site::{Site, SiteError};
+pub use site::Site;

@@ -17,13 +17,14 @@ pub fn with_next(url: &str, next: &str) -> String {
 
 /// The ways to log in, and why the last attempt failed.
 pub fn login(site: &Site, csrf: &str, next: &str, name: &str, problem: Option<&Problem>) -> Response {
-    let has_provider = site.provider.is_some();
+    let people = site.people();
+    let has_provider = people.provider.is_some();
     let content = html! {
         @if has_provider {
             // by the name to which the provider returns, since the cookie belongs to a name
             p { a.button.primary href=(with_next(&format!("{}/login/oidc", site.url()), next)) { "Log in with single sign-on" } }
         }
-        @if !site.people.users.is_empty() {
+        @if !people.users.is_empty() {
             @if has_provider { p.meta { "Or as a local user:" } }
             form method="post" action="/login" {
                 input type="hidden" name="csrf" value=(csrf);
@@ -36,7 +37,7 @@ pub fn login(site: &Site, csrf: &str, next: &str, name: &str, problem: Option<&P
                     autofocus[!name.is_empty()];
                 button type="submit" { "Log in" }
             }
-        } @else if site.accepts_links() {
+        } @else if people.accepts_links {
             p { "Open the link that the server printed when it started. For a new link, run this on its machine:" }
             pre { code { "refloat serve link" } }
         } @else if !has_provider {

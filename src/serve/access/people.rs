@@ -1,32 +1,36 @@
 //! From a token or a login to a caller with roles.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 
 use axum::http::StatusCode;
 use indexmap::IndexMap;
 
+use super::oidc::Provider;
 use super::sessions::{Login, Method};
-use super::settings::{Rule, User, each};
+use super::settings::{Names, Rule, User, each};
 use super::{oidc, passwords};
 use crate::base::digest::Digest;
 use crate::serve::caller::{Caller, Grant, Role};
 use crate::serve::problem::Problem;
 use crate::serve::settings::Settings;
+use crate::text::Sp;
 
 /// Everybody whom the settings let in.
 pub struct People {
     pub users: IndexMap<String, User>,
     pub accepts_links: bool,
+    pub provider: Option<Arc<Provider>>,
     /// As whom each token acts.
     tokens: HashMap<Digest, String>,
     /// The names of local users and of programs, which a provider cannot give out.
     reserved: Vec<String>,
-    provider: Option<Digest>,
+    stamp: Option<Digest>,
     rules: Vec<Rule>,
 }
 
 impl People {
-    pub fn new(settings: &Settings, accepts_links: bool) -> Self {
+    pub fn new(settings: &Settings, provider: Option<Provider>, accepts_links: bool) -> Self {
         let users = settings.users.clone().unwrap_or_default();
         let tokens = || settings.tokens.iter().flatten();
         let programs = tokens().filter(|(_, token)| token.user.is_none()).map(|(name, _)| name.to_lowercase());
@@ -35,7 +39,8 @@ impl People {
             tokens: tokens()
                 .filter_map(|(name, token)| Some((token.sha256.value.parse().ok()?, token.acts_as(name).to_owned())))
                 .collect(),
-            provider: settings.oidc.as_ref().map(oidc::stamp),
+            provider: provider.map(Arc::new),
+            stamp: settings.oidc.as_ref().map(oidc::stamp),
             rules: settings.roles.iter().flatten().map(|rule| rule.value.clone()).collect(),
             users,
             accepts_links,
@@ -55,7 +60,7 @@ impl People {
     }
 
     pub fn by_token(&self, token: &str) -> Result<Caller, Problem> {
-        let unknown = || unauthorized("unknown token; the server reads `tokens` from serve.yaml when it starts");
+        let unknown = || unauthorized("unknown token; tokens are set in serve.yaml");
         self.local(self.tokens.get(&Digest::of(token)).ok_or_else(unknown)?)
     }
 
@@ -64,19 +69,23 @@ impl People {
         let password = self.users.get(name).map(|user| Digest::of(&user.password.value));
         match method {
             Method::Link if self.accepts_links => {
-                let grants = Role::ALL.map(|role| Grant { role, area: None }).to_vec();
+                let grants = Role::ALL.map(Grant::everywhere).to_vec();
                 Ok(Caller { name: name.clone(), groups: Vec::new(), grants, csrf: String::new() })
             }
             Method::Password { stamp } if Some(*stamp) == password => self.local(name),
-            Method::Oidc { .. } if self.reserved.contains(&name.to_lowercase()) => Err(forbidden(format!(
+            Method::Oidc { .. } if self.is_reserved(name) => Err(forbidden(format!(
                 "the name {name} belongs to a local user or a token, so it cannot use single sign-on"
             ))),
-            Method::Oidc { stamp, groups } if Some(*stamp) == self.provider => self.with_roles(name, groups),
+            Method::Oidc { stamp, groups } if Some(*stamp) == self.stamp => self.with_roles(name, groups),
             _ => Err(unauthorized("this server does not accept that login")),
         }
     }
 
-    fn local(&self, name: &str) -> Result<Caller, Problem> {
+    pub fn is_reserved(&self, name: &str) -> bool {
+        self.reserved.contains(&name.to_lowercase())
+    }
+
+    pub fn local(&self, name: &str) -> Result<Caller, Problem> {
         self.with_roles(name, each(self.users.get(name).and_then(|user| user.groups.as_ref())))
     }
 
@@ -85,21 +94,31 @@ impl People {
             each(rule.users.as_ref()).iter().any(|user| user.value == name)
                 || each(rule.groups.as_ref()).iter().any(|group| groups.contains(&group.value))
         };
-        let mut grants = Vec::new();
-        for rule in self.rules.iter().filter(applies) {
-            let areas = match &rule.areas {
-                Some(areas) => areas.value.iter().map(|area| Some(area.value.clone())).collect(),
-                None => vec![None],
-            };
-            for area in areas {
-                grants.extend(rule.may.iter().map(|&role| Grant { role, area: area.clone() }));
-            }
-        }
+        let grants: Vec<Grant> = self.rules.iter().filter(applies).flat_map(grants).collect();
         if grants.is_empty() {
             return Err(forbidden(format!("there is no role for {name}; roles are set in serve.yaml")));
         }
         Ok(Caller { name: name.to_owned(), groups: groups.to_vec(), grants, csrf: String::new() })
     }
+}
+
+/// Each role of a rule, in each of its areas, on each of its inventories.
+fn grants(rule: &Rule) -> Vec<Grant> {
+    let or_all = |names: Option<&Sp<Names>>| match names {
+        Some(names) => names.value.iter().map(|name| Some(name.value.clone())).collect(),
+        None => vec![None],
+    };
+    let mut grants = Vec::new();
+    for area in or_all(rule.areas.as_ref()) {
+        for inventory in or_all(rule.inventories.as_ref()) {
+            grants.extend(rule.may.iter().map(|&role| Grant {
+                role,
+                area: area.clone(),
+                inventory: inventory.clone(),
+            }));
+        }
+    }
+    grants
 }
 
 pub fn unauthorized(message: impl Into<String>) -> Problem {

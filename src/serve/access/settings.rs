@@ -82,9 +82,12 @@ pub struct Rule {
     /// The parts of runbook names before the slash; by default all.
     #[serde(default, deserialize_with = "not_null")]
     pub areas: Option<Sp<Names>>,
+    /// Names under `inventories`; by default all, and also runs from a terminal on other hosts.
+    #[serde(default, deserialize_with = "not_null")]
+    pub inventories: Option<Sp<Names>>,
 }
 
-/// Deleting the last line under `areas:` must not open all areas.
+/// Deleting the last line under `areas:` or `inventories:` must not open them all.
 fn not_null<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Sp<Names>>, D::Error> {
     Sp::deserialize(deserializer).map(Some)
 }

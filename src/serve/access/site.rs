@@ -1,36 +1,21 @@
 //! Where a server is reached, and by whom.
 
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use ipnet::IpNet;
 use url::Url;
 
+use super::error::SiteError;
+use super::logins::Logins;
+use super::mount::Mount;
 use super::network;
-use super::oidc::{OidcError, Provider};
 use super::people::People;
 use super::settings::{Limits, each};
-use super::tls::{Certificate, CertificateError};
-use super::validate::{self, Exposed};
+use super::tls::Certificate;
+use super::validate::{self, DEFAULT_ADDRESS};
 use crate::notify::Context;
 use crate::serve::settings::Settings;
-
-const DEFAULT_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 7380);
-
-/// Why a server cannot listen.
-#[derive(Debug, thiserror::Error)]
-pub enum SiteError {
-    #[error("{0}; or keep to loopback and use `ssh -L`")]
-    Exposed(Exposed),
-    #[error(transparent)]
-    Certificate(#[from] CertificateError),
-    #[error(transparent)]
-    Oidc(#[from] OidcError),
-    #[error("{0} is in use; stop the other server, or choose a port with --listen")]
-    InUse(SocketAddr),
-    #[error("cannot listen on {address}: {error}")]
-    Bind { address: SocketAddr, error: std::io::Error },
-}
 
 /// Settings that are safe to listen with.
 pub struct Site {
@@ -38,8 +23,8 @@ pub struct Site {
     url: Option<Url>,
     pub(super) certificate: Option<Arc<Certificate>>,
     pub(super) proxies: Vec<IpNet>,
-    pub(super) people: People,
-    pub(super) provider: Option<Provider>,
+    pub(super) mount: Mount,
+    pub logins: Arc<Logins>,
     pub(super) limits: Limits,
 }
 
@@ -47,16 +32,17 @@ impl Site {
     /// From valid settings. `listen` counts more than their address.
     pub fn new(settings: &Settings, listen: Option<SocketAddr>, context: &Context) -> Result<Self, SiteError> {
         let address = listen.or_else(|| settings.listen.as_ref()?.value.parse().ok()).unwrap_or(DEFAULT_ADDRESS);
-        validate::exposure(settings, address).map_err(SiteError::Exposed)?;
+        let logins = Arc::new(Logins::new(settings, address, context.clone())?);
+        let url = settings.url.as_ref().and_then(|url| network::secure_url(&url.value));
         let certificate =
             settings.tls.as_ref().map(|tls| Certificate::load(context.path(&tls.cert), context.path(&tls.key)));
         Ok(Self {
             address,
-            url: settings.url.as_ref().and_then(|url| network::secure_url(&url.value)),
+            mount: url.as_ref().and_then(Mount::of).unwrap_or_default(),
+            url,
             certificate: certificate.transpose()?.map(Arc::new),
             proxies: each(settings.proxy.as_ref()).iter().filter_map(|proxy| network::parse(&proxy.value)).collect(),
-            people: People::new(settings, Self::allows_links(settings) && validate::is_private(settings, address)),
-            provider: settings.oidc.as_ref().map(|oidc| Provider::new(oidc.clone(), context.clone())).transpose()?,
+            logins,
             limits: settings.limits.unwrap_or_default(),
         })
     }
@@ -64,12 +50,16 @@ impl Site {
     /// Whether a server with these settings accepts one-time links when it listens on loopback.
     #[must_use]
     pub fn allows_links(settings: &Settings) -> bool {
-        !validate::has_logins(settings) && validate::is_private(settings, DEFAULT_ADDRESS)
+        validate::allows_links(settings, DEFAULT_ADDRESS)
     }
 
     #[must_use]
     pub fn accepts_links(&self) -> bool {
-        self.people.accepts_links
+        self.people().accepts_links
+    }
+
+    pub(super) fn people(&self) -> Arc<People> {
+        self.logins.people()
     }
 
     /// The URL of the socket.
@@ -81,7 +71,7 @@ impl Site {
     /// The URL that people open, without a final slash.
     #[must_use]
     pub fn url(&self) -> String {
-        self.url.as_ref().map_or_else(|| self.local_url(), |url| url.origin().ascii_serialization())
+        self.url.as_ref().map_or_else(|| self.local_url(), |url| url.as_str().trim_end_matches('/').to_owned())
     }
 
     pub(super) fn is_https(&self) -> bool {

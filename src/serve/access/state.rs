@@ -49,7 +49,7 @@ impl Access {
     pub async fn logged_in(&self, visitor: &Visitor) -> Result<Option<Caller>, Problem> {
         let Some(secret) = &visitor.cookies.session.value else { return Ok(None) };
         let login = sessions::find(&self.journal, secret, self.site.limits.session()).await.map_err(no_journal)?;
-        let caller = login.and_then(|login| self.site.people.by_login(&login).ok());
+        let caller = login.and_then(|login| self.site.people().by_login(&login).ok());
         Ok(caller.map(|caller| Caller { csrf: secrets::csrf(secret), ..caller }))
     }
 }

@@ -1,24 +1,30 @@
 //! The mistakes in addresses, logins, roles and limits that decoding does not find. Reads no secret.
 
 use std::collections::{BTreeSet, HashMap};
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
+use super::mount::Mount;
 use super::network;
 use super::passwords;
-use super::settings::{Limits, NAME_RULE, Rule, each, is_name};
+use super::settings::{Limits, NAME_RULE, Names, Rule, each, is_name};
 use crate::base::diag::Diagnostics;
 use crate::base::digest::Digest;
 use crate::base::nearest::nearest;
 use crate::base::span::Span;
 use crate::notify;
+use crate::serve::caller::area;
+use crate::serve::folder;
 use crate::serve::settings::Settings;
 use crate::text::Sp;
+
+pub(super) const DEFAULT_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 7380);
 
 pub fn validate(settings: &Settings, diags: &Diagnostics) {
     addresses(settings, diags);
     logins(settings, diags);
     roles(settings, diags);
+    scopes(settings, diags);
     limits(&settings.limits.unwrap_or_default(), diags);
     if let Some(listen) = &settings.listen
         && !diags.has_errors()
@@ -30,14 +36,18 @@ pub fn validate(settings: &Settings, diags: &Diagnostics) {
 }
 
 /// Whether only this machine can reach the server.
-pub(super) fn is_private(settings: &Settings, address: SocketAddr) -> bool {
+fn is_private(settings: &Settings, address: SocketAddr) -> bool {
     let url = settings.url.as_ref().and_then(|url| network::secure_url(&url.value));
     address.ip().to_canonical().is_loopback()
         && each(settings.proxy.as_ref()).is_empty()
         && url.is_none_or(|url| network::is_loopback(&url))
 }
 
-pub(super) fn has_logins(settings: &Settings) -> bool {
+pub(super) fn allows_links(settings: &Settings, address: SocketAddr) -> bool {
+    !has_logins(settings) && is_private(settings, address)
+}
+
+fn has_logins(settings: &Settings) -> bool {
     settings.oidc.is_some() || settings.users.as_ref().is_some_and(|users| !users.is_empty())
 }
 
@@ -78,16 +88,13 @@ fn addresses(settings: &Settings, diags: &Diagnostics) {
         wrong(listen.span, "expected an IP address and a port", "write `127.0.0.1:7380` or `'[::]:443'`", diags);
     }
     if let Some(url) = &settings.url {
-        let is_origin = network::secure_url(&url.value)
-            .is_some_and(|url| url.as_str() == format!("{}/", url.origin().ascii_serialization()));
+        let parsed = network::secure_url(&url.value);
         let needs_https = settings.tls.is_some() || settings.proxy.is_some();
-        if !is_origin || (needs_https && !has_https_url(settings)) {
-            wrong(
-                url.span,
-                "expected an https URL without a path",
-                "write `https://HOST` or `https://HOST:PORT`",
-                diags,
-            );
+        if parsed.is_none() || (needs_https && !has_https_url(settings)) {
+            wrong(url.span, "expected an https URL", "write `https://HOST`, with a port and a path if needed", diags);
+        } else if parsed.as_ref().and_then(Mount::of).is_none() {
+            let help = "a path has letters, digits and `-._~` between single slashes; leave out a login, `?` and `#`";
+            wrong(url.span, "expected only a host, a port and a plain path", help, diags);
         }
     }
     for proxy in each(settings.proxy.as_ref()) {
@@ -145,7 +152,7 @@ fn roles(settings: &Settings, diags: &Diagnostics) {
     // the names of a provider are known only when somebody logs in
     let all_are_known = settings.oidc.is_none();
     for rule in settings.roles.iter().flatten() {
-        let Rule { users, groups, may, areas } = &rule.value;
+        let Rule { users, groups, may, .. } = &rule.value;
         let (users, groups) = (each(users.as_ref()), each(groups.as_ref()));
         if users.is_empty() && groups.is_empty() {
             wrong(rule.span, "this rule names nobody", "add `users` or `groups`", diags);
@@ -163,14 +170,39 @@ fn roles(settings: &Settings, diags: &Diagnostics) {
         for group in groups.iter().filter(|_| all_are_known) {
             known("group", group, &all_groups, diags);
         }
-        let Some(areas) = areas else { continue };
-        let help = "an area is the part of a runbook's name before the slash; leave `areas` out for all";
-        if areas.value.is_empty() {
-            wrong(areas.span, "this rule has no area", help, diags);
+    }
+}
+
+/// A rule for an area or an inventory that does not exist would give nothing, and say nothing.
+fn scopes(settings: &Settings, diags: &Diagnostics) {
+    let rules = || settings.roles.iter().flatten().map(|rule| &rule.value);
+    let has_areas = settings.areas().next().is_some();
+    let runbooks = if has_areas { folder::entries(&settings.runbook_paths()) } else { Vec::new() };
+    let areas: BTreeSet<&str> = runbooks.iter().map(|entry| area(&entry.name)).collect();
+    let named = settings.inventories.as_ref().filter(|all| !all.is_empty());
+    let inventories = named.map_or_else(|| BTreeSet::from(["default"]), |all| all.keys().map(String::as_str).collect());
+    for rule in rules() {
+        for area in rule.areas.iter().flat_map(|all| all.value.iter()).filter(|one| !crate::text::is_kebab(&one.value))
+        {
+            wrong(area.span, "invalid area", "an area is the part of a runbook's name before the slash", diags);
         }
-        for area in areas.value.iter().filter(|area| !crate::text::is_kebab(&area.value)) {
-            wrong(area.span, "invalid area", help, diags);
-        }
+        all_known(("area", "areas"), rule.areas.as_ref(), &areas, diags);
+        all_known(("inventory", "inventories"), rule.inventories.as_ref(), &inventories, diags);
+    }
+}
+
+fn all_known((what, key): (&str, &str), names: Option<&Sp<Names>>, all: &BTreeSet<&str>, diags: &Diagnostics) {
+    let Some(names) = names else { return };
+    if names.value.is_empty() {
+        wrong(names.span, &format!("this rule has no {what}"), &format!("leave `{key}` out for all"), diags);
+    }
+    let is_wrong = |name: &&Sp<String>| !all.contains(name.value.as_str()) && !diags.has_errors_within(name.span);
+    for name in names.value.iter().filter(is_wrong) {
+        let help = nearest(&name.value, all.iter().copied()).map_or_else(
+            || format!("the server's {key}: {}", Vec::from_iter(all.iter().copied()).join(", ")),
+            |near| format!("did you mean `{near}`?"),
+        );
+        diags.error("unknown-name", name.span, format!("unknown {what} `{}`", name.value)).help(help);
     }
 }
 

@@ -57,7 +57,7 @@ fn events_schema(_: &mut SchemaGenerator) -> Schema {
 }
 
 pub async fn page(call: Call, query: EventQuery) -> Result<EventPage, Problem> {
-    let Call { app, caller, id } = call;
+    let Call { app, caller, id, .. } = call;
     let run = app.run(&caller, &id).await?;
     if query.after > run.seq {
         return Err(Problem::conflict(format!("the run has only {} readable events", run.seq)));

@@ -30,7 +30,7 @@ pub use runs::{RecoveryList, RunDetails, RunPage};
 
 fn table() -> Vec<Route> {
     vec![
-        Route::get("/openapi.json", "Get this document", |_: Call, _: Nothing| ready(Ok(document()))),
+        Route::get("/openapi.json", "Get this document", |call: Call, _: Nothing| ready(Ok(served_document(&call)))),
         Route::get("/me", "Get the caller", |call: Call, _: Nothing| ready(Ok(call.caller))),
         Route::get("/board", "Get the board", work::board),
         Route::get("/runbooks/{area}/{name}", "Describe a runbook", work::runbook),
@@ -61,6 +61,13 @@ fn table() -> Vec<Route> {
 pub fn document() -> &'static Value {
     static DOCUMENT: LazyLock<Value> = LazyLock::new(|| openapi::document(&table()));
     &DOCUMENT
+}
+
+/// The document for a server that may be below a path.
+fn served_document(call: &Call) -> Value {
+    let mut document = document().clone();
+    document["servers"][0]["url"] = format!("{}{BASE}", call.mount.path()).into();
+    document
 }
 
 pub(super) fn routes(app: &Arc<App>) -> Router {

@@ -50,5 +50,7 @@ async fn gauges(app: &App, caller: &Caller) -> Result<Gauges, Problem> {
         let count = running.iter().filter(|run| run.kind() == kind).count();
         gauges.set(("refloat_runs_running", "Runs in progress, whoever started them."), &[("kind", kind)], &count);
     }
+    let valid = ("refloat_settings_valid", "Whether serve.yaml is valid; if not, the last valid settings are in use.");
+    gauges.set(valid, &[], &u8::from(app.settings.is_valid()));
     Ok(gauges)
 }

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::base::BoxFuture;
+use crate::serve::access::Mount;
 use crate::serve::app::App;
 use crate::serve::caller::Caller;
 use crate::serve::problem::Problem;
@@ -28,6 +29,7 @@ pub struct Call {
     pub caller: Caller,
     /// The parameters of the path, joined by slashes: an ID, or the name of a runbook.
     pub id: String,
+    pub mount: Mount,
 }
 
 /// The query of a route that takes none.
@@ -109,7 +111,7 @@ async fn respond(app: Arc<App>, handler: Handler, request: Request) -> Result<Re
     let (mut parts, body) = request.into_parts();
     let caller = parts.extensions.remove::<Caller>();
     let caller = caller.ok_or_else(|| Problem::new(StatusCode::UNAUTHORIZED, "this route needs a token"))?;
-    let uri = parts.uri.clone();
+    let (uri, mount) = (parts.uri.clone(), parts.extensions.remove::<Mount>().unwrap_or_default());
     if uri.to_string().contains("%00") {
         return Err(Problem::invalid("the URL contains NUL"));
     }
@@ -117,7 +119,7 @@ async fn respond(app: Arc<App>, handler: Handler, request: Request) -> Result<Re
     let id = params.iter().map(|(_, value)| value).collect::<Vec<_>>().join("/");
     let body =
         if parts.method == Method::POST { json_body(Request::from_parts(parts, body)).await? } else { Bytes::new() };
-    let reply = handler(Call { app, caller, id }, &uri, &body)?;
+    let reply = handler(Call { app, caller, id, mount }, &uri, &body)?;
     reply.await
 }
 

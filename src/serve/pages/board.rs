@@ -15,7 +15,7 @@ use crate::base::health::Health;
 use crate::journal::{Filter, Listed};
 use crate::report::html::{badge, section, text};
 use crate::report::{ago, took};
-use crate::serve::caller::{Caller, Role};
+use crate::serve::caller::{Caller, Role, Scope};
 use crate::serve::jobs::JobState;
 use crate::serve::problem::Problem;
 use crate::serve::team::{Board, BoardRow};
@@ -104,7 +104,7 @@ fn filters(board: &Board, fields: &Fields) -> Markup {
 }
 
 fn check_all(board: &Board, caller: &Caller) -> Markup {
-    let allowed = board.rows.iter().filter(|row| caller.may(Role::Check, &row.runbook));
+    let allowed = board.rows.iter().filter(|row| caller.may(Role::Check, &Scope::on(&row.runbook, &row.inventory)));
     let inventories: BTreeSet<&str> = allowed.map(|row| row.inventory.as_str()).collect();
     let buttons = html! {
         div.actions {

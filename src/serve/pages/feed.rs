@@ -99,7 +99,7 @@ async fn look(app: Arc<App>, run: RunId, last: Option<Arc<Frame>>) -> Rendered {
             (Arc::new(recorded), Arc::new(sections))
         }
     };
-    let mut status = Status::of(&recorded.report());
+    let mut status = Status::of(&app, &recorded.report());
     if status.question.is_some() {
         status.served = app.jobs.open().await?.iter().any(|job| job.runs.iter().any(|own| own == run.as_str()));
     }

@@ -1,12 +1,15 @@
 //! What is around every page.
 
-use axum::extract::Request;
+use std::sync::Arc;
+
+use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::middleware::Next;
 use axum::response::{Html, IntoResponse, Response};
 use maud::{DOCTYPE, Markup, html};
 
 use crate::report::html::text;
+use crate::serve::app::App;
 use crate::serve::caller::Caller;
 use crate::serve::problem::Problem;
 
@@ -56,7 +59,7 @@ impl IntoResponse for Page {
 }
 
 /// The middleware that turns each [`Page`] into a document for its caller.
-pub(super) async fn lay_out(request: Request, next: Next) -> Response {
+pub(super) async fn lay_out(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let (caller, path) = (request.extensions().get::<Caller>().cloned(), request.uri().path().to_owned());
     let mut response = if path.contains("%00") {
         Page::from(Problem::invalid("an address cannot contain NUL")).into_response()
@@ -64,12 +67,12 @@ pub(super) async fn lay_out(request: Request, next: Next) -> Response {
         next.run(request).await
     };
     match response.extensions_mut().remove::<Page>() {
-        Some(page) => (response.status(), Html(document(&page, caller.as_ref(), &path).0)).into_response(),
+        Some(page) => (response.status(), Html(document(&app, &page, caller.as_ref(), &path).0)).into_response(),
         None => response,
     }
 }
 
-fn document(page: &Page, caller: Option<&Caller>, path: &str) -> Markup {
+fn document(app: &App, page: &Page, caller: Option<&Caller>, path: &str) -> Markup {
     let place = path.split('/').nth(1).unwrap_or_default();
     html! {
         (DOCTYPE)
@@ -99,6 +102,7 @@ fn document(page: &Page, caller: Option<&Caller>, path: &str) -> Markup {
                 main #main data-live=[page.live.as_deref()] {
                     p.doubt #connection role="status" {}
                     @if page.live.is_some() { noscript { p.meta { "JavaScript is off: reload the page to see changes." } } }
+                    @if let Some(notice) = app.settings.notice() { p.doubt #settings { (text(&notice)) } }
                     @if let Some(problem) = &page.problem { p.error role="alert" { (text(&problem.message)) } }
                     (page.body)
                 }

@@ -63,7 +63,7 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
         .method_not_allowed_fallback(|| async {
             Page::from(Problem::new(StatusCode::METHOD_NOT_ALLOWED, "nothing was done; go back and use the form again"))
         })
-        .layer(middleware::from_fn(layout::lay_out))
+        .layer(middleware::from_fn_with_state(Arc::clone(app), layout::lay_out))
         .layer(Extension(Arc::new(feed::Feeds::default())))
         .with_state(Arc::clone(app))
 }

@@ -109,7 +109,7 @@ fn body(frame: &Frame, caller: &Caller, typed: &Fields) -> Markup {
             section.side #notes {
                 h2 { "Notes" }
                 (sections.notes)
-                @if caller.may_note(&status.listed.runbook) {
+                @if caller.may_note(&status.scope) {
                     (post(caller, &format!("/runs/{run}/notes"), &html! {
                         label { "New note" textarea name="note" rows="2" required { (typed.text("note")) } }
                         button { "Add note" }

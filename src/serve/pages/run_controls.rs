@@ -11,13 +11,15 @@ use crate::event::{EventKind, Verdict};
 use crate::journal::Listed;
 use crate::report::Report;
 use crate::report::html::{badge, text};
-use crate::serve::caller::{Caller, Role};
+use crate::serve::app::App;
+use crate::serve::caller::{Caller, Role, Scope};
 use crate::serve::team::OpenQuestion;
 use crate::view::Mark;
 
 /// What a run waits for, and what can be done with it.
 pub(super) struct Status {
     pub listed: Listed,
+    pub scope: Scope,
     pub question: Option<OpenQuestion>,
     /// Whether a server takes the answer, and not a terminal.
     pub served: bool,
@@ -26,8 +28,9 @@ pub(super) struct Status {
 }
 
 impl Status {
-    pub fn of(run: &Report<'_>) -> Self {
-        let mut status = Self { listed: Listed::of(run.state), question: None, served: false, approval: None };
+    pub fn of(app: &App, run: &Report<'_>) -> Self {
+        let listed = Listed::of(run.state);
+        let mut status = Self { scope: app.scope(&listed), listed, question: None, served: false, approval: None };
         if is_running(run) {
             Listed::RUNNING.clone_into(&mut status.listed.state);
             status.question = OpenQuestion::of(run.state);
@@ -65,7 +68,7 @@ impl Status {
         if !self.served {
             return html! { p.meta { "This run was started at a terminal, and takes its answer there." } };
         }
-        if !caller.may(Role::Run, &self.listed.runbook) {
+        if !caller.may(Role::Run, &self.scope) {
             return html! { p.meta { "Answering needs the role " code { "run" } "." } };
         }
         let number = asked.question.to_string();
@@ -95,9 +98,9 @@ impl Status {
 
     /// Cancel or resume. Each unfolds first, so that no single tap does it.
     pub fn actions(&self, caller: &Caller) -> Section {
-        let Listed { run, runbook, state, verdict, undone, .. } = &self.listed;
+        let Listed { run, state, verdict, undone, .. } = &self.listed;
         let is_real = self.listed.kind() == "run";
-        let may = caller.may(if is_real { Role::Run } else { Role::Check }, runbook);
+        let may = caller.may(if is_real { Role::Run } else { Role::Check }, &self.scope);
         let body = html! {
             @if may && !self.listed.drill && (state == Listed::RUNNING || self.listed.is_cut_off()) {
                 details.menu #cancel {

@@ -12,7 +12,7 @@ use super::plan::plan;
 use crate::journal::Filter;
 use crate::report::html::{pairs, section, text};
 use crate::report::{paragraphs, runbook_sections};
-use crate::serve::caller::{Caller, Role};
+use crate::serve::caller::{Caller, Role, Scope};
 use crate::serve::jobs::Job;
 use crate::serve::problem::Problem;
 use crate::serve::team::{NewCheck, NewRun, ParamField, RunbookDetails, Subject};
@@ -108,8 +108,8 @@ async fn page(Visit { app, caller, fields }: &Visit, name: &str) -> Result<Page,
             (about(view))
             section.side #start {
                 h2 { "Start" }
-                @if caller.may(Role::Check, name) { (form(&details, caller, fields, has_drill)) }
-                @if !caller.may(Role::Run, name) { p.meta { "Starting a run needs the role " code { "run" } "." } }
+                @if caller.may(Role::Check, &Scope::anywhere(name)) { (form(&details, caller, fields, has_drill)) }
+                @if !caller.may(Role::Run, &Scope::anywhere(name)) { p.meta { "Starting a run needs the role " code { "run" } "." } }
             }
             (steps(view))
         }
@@ -168,10 +168,12 @@ fn lines(all: &[Line]) -> Markup {
 }
 
 fn form(details: &RunbookDetails, caller: &Caller, typed: &Fields, has_drill: bool) -> Markup {
-    let may_run = caller.may(Role::Run, &details.view.runbook);
+    let may_run = caller.may(Role::Run, &Scope::anywhere(&details.view.runbook));
     let fields = html! {
         (hidden("runbook", &details.view.runbook))
-        @if details.inventories.len() > 1 {
+        @if let [only] = &details.inventories[..] {
+            (hidden("inventory", only))
+        } @else {
             label {
                 "Inventory"
                 select name="inventory" { (typed.options("inventory", details.inventories.iter().map(String::as_str))) }

@@ -8,7 +8,7 @@ use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::ids::{self, RunId};
 use crate::journal::Journal;
 use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role};
+use crate::serve::caller::{Caller, Role, Scope};
 use crate::serve::problem::Problem;
 
 /// The most characters that are kept of a text.
@@ -23,6 +23,9 @@ pub struct Act {
     /// A verb, such as `log in`, `check` or `approve`.
     pub what: String,
     pub runbooks: Vec<String>,
+    /// The server's name for the hosts; null if it has none.
+    #[serde(default)]
+    pub inventory: Option<String>,
     pub run: Option<String>,
     /// Why it was refused, or failed.
     pub error: Option<String>,
@@ -33,11 +36,24 @@ impl Act {
     #[must_use]
     pub fn new(by: &str, what: &str, runbooks: &[String]) -> Self {
         let runbooks = runbooks.iter().map(|name| cut(name)).collect();
-        Self { at: SystemClock::default().now().into(), by: cut(by), what: cut(what), runbooks, run: None, error: None }
+        Self {
+            at: SystemClock::default().now().into(),
+            by: cut(by),
+            what: cut(what),
+            runbooks,
+            inventory: None,
+            run: None,
+            error: None,
+        }
     }
 
-    pub(super) fn on_run(by: &Caller, what: &str, runbook: &str, run: &RunId) -> Self {
-        Self { run: Some(run.to_string()), ..Self::new(&by.name, what, &[runbook.to_owned()]) }
+    pub(super) fn on(self, inventory: &str) -> Self {
+        Self { inventory: Some(cut(inventory)), ..self }
+    }
+
+    pub(super) fn on_run(by: &Caller, what: &str, scope: &Scope, run: &RunId) -> Self {
+        let (run, inventory) = (Some(run.to_string()), scope.inventory().map(str::to_owned));
+        Self { inventory, run, ..Self::new(&by.name, what, std::slice::from_ref(&scope.runbook)) }
     }
 
     /// Records the act, then does it. What cannot be recorded is not done.
@@ -57,9 +73,14 @@ impl Act {
         done
     }
 
-    /// Acts without a runbook, such as logins, are for those who see all areas.
+    /// Acts without a runbook, such as logins, are for those who see all areas and inventories.
     fn is_visible_to(&self, caller: &Caller) -> bool {
-        let sees = |runbook: &str| caller.may(Role::View, runbook);
+        let scope = |runbook: &str| match &self.inventory {
+            Some(inventory) => Scope::on(runbook, inventory),
+            None if self.what == "drill" => Scope::anywhere(runbook),
+            None => Scope::elsewhere(runbook),
+        };
+        let sees = |runbook: &str| caller.may(Role::View, &scope(runbook));
         self.by == caller.name
             || if self.runbooks.is_empty() { sees("") } else { self.runbooks.iter().all(|name| sees(name)) }
     }

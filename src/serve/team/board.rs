@@ -9,7 +9,7 @@ use serde::Serialize;
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::report::readiness;
 use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role, area};
+use crate::serve::caller::{Caller, Role, Scope, area};
 use crate::serve::problem::Problem;
 use crate::view::ReadinessRow;
 
@@ -43,7 +43,7 @@ impl App {
         let known = readiness::load(&self.journal, at, readiness::MAX_AGE).await?.runbooks;
         let known: HashMap<_, _> = known.iter().map(|row| ((&row.runbook, &row.inventory), row)).collect();
         let mut rows = Vec::new();
-        for entry in self.folder.runbooks().await?.iter().filter(|entry| caller.may(Role::View, &entry.name)) {
+        for entry in self.folder.runbooks().await?.iter() {
             rows.extend(self.folder.inventories.iter().map(|(inventory, sources)| BoardRow {
                 runbook: entry.name.clone(),
                 title: entry.title.clone(),
@@ -54,6 +54,7 @@ impl App {
                 next_check: self.jobs.next_check(&entry.name, inventory, at),
             }));
         }
+        rows.retain(|row| caller.may(Role::View, &Scope::on(&row.runbook, &row.inventory)));
         Ok(Board { at, rows })
     }
 }

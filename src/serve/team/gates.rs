@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 
 use super::acts::Act;
 use super::start::check_text;
-use crate::base::ids::RunId;
 use crate::event::{Mode, RunState};
 use crate::exec::Ballot;
 use crate::journal::{Filter, Listed, Want};
@@ -71,21 +70,21 @@ impl App {
     /// Answers a question of a run that a server executes. After a wrong answer the question stays open.
     pub async fn answer(&self, caller: &Caller, id: &str, answer: NewAnswer) -> Result<(), Problem> {
         let found = self.run(caller, id).await?;
-        let Listed { run, runbook, .. } = found.clone();
+        let (run, scope) = (found.run.clone(), self.scope(&found));
         let NewAnswer { question, text } = answer;
         let work = async {
-            caller.require(Role::Run, &runbook)?;
+            caller.require(Role::Run, &scope)?;
             self.offers(&found).await?;
             check_text("the answer", &text)?;
             self.ask(&caller.name, &run, &Want::Answer { question, text }).await.map(drop)
         };
-        Act::on_run(caller, "answer", &runbook, &run).perform(&self.journal, work).await
+        Act::on_run(caller, "answer", &scope, &run).perform(&self.journal, work).await
     }
 
     pub async fn approvals(&self, caller: &Caller) -> Result<Approvals, Problem> {
         let runs = self.runs(caller, running()).await?;
         let want = Want::Approval { groups: caller.groups.clone() };
-        let answers = join_all(runs.iter().map(|one| self.call_gate(caller, &one.run, &want))).await;
+        let answers = join_all(runs.iter().map(|one| self.call_gate(caller, one, &want))).await;
         let mut all = Approvals::default();
         for (one, answer) in runs.iter().zip(answers) {
             match answer {
@@ -99,28 +98,30 @@ impl App {
 
     /// What one run asks of approvers. A conflict if it waits for none.
     pub async fn approval(&self, caller: &Caller, id: &str) -> Result<PendingApproval, Problem> {
-        let run = self.run(caller, id).await?.run;
+        let run = self.run(caller, id).await?;
         self.call_gate(caller, &run, &Want::Approval { groups: caller.groups.clone() }).await
     }
 
     /// Returns how the question stands after the vote, which is durable then.
     pub async fn vote(&self, caller: &Caller, id: &str, vote: NewVote) -> Result<PendingApproval, Problem> {
-        let Listed { run, runbook, .. } = self.run(caller, id).await?;
+        let run = self.run(caller, id).await?;
+        let scope = self.scope(&run);
         let NewVote { question, approved, reason } = vote;
         let work = async {
-            caller.require(Role::Approve, &runbook)?;
+            caller.require(Role::Approve, &scope)?;
             Ballot::check_reason(&reason).map_err(|why| Problem::invalid(why.to_string()))?;
             self.call_gate(caller, &run, &Want::Vote { groups: caller.groups.clone(), question, approved, reason })
                 .await
         };
         let what = if approved { "approve" } else { "refuse" };
-        Act::on_run(caller, what, &runbook, &run).perform(&self.journal, work).await
+        Act::on_run(caller, what, &scope, &run.run).perform(&self.journal, work).await
     }
 
-    async fn call_gate(&self, caller: &Caller, run: &RunId, want: &Want) -> Result<PendingApproval, Problem> {
+    async fn call_gate(&self, caller: &Caller, found: &Listed, want: &Want) -> Result<PendingApproval, Problem> {
+        let run = &found.run;
         let mut pending: PendingApproval = serde_json::from_str(&self.ask(&caller.name, run, want).await?)
             .map_err(|error| Problem::unavailable(format!("cannot read the answer of run {run}: {error}")))?;
-        if let Err(problem) = caller.require(Role::Approve, &pending.gate.runbook) {
+        if let Err(problem) = caller.require(Role::Approve, &self.scope(found)) {
             pending.gate.cannot_approve = Some(problem.message);
             pending.may_refuse = false;
         }

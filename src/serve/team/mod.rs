@@ -7,6 +7,7 @@ mod gates;
 pub mod reminders;
 mod runbooks;
 mod runs;
+mod scope;
 mod start;
 
 pub use acts::Act;

@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::base::clock::{Clock as _, SystemClock, Timestamp};
 use crate::notify::{Message, Notifier, Status, Topic};
 use crate::serve::app::App;
-use crate::serve::caller::{Caller, Grant, Role};
+use crate::serve::caller::Caller;
 use crate::serve::problem::Problem;
 use crate::view::ApprovalView;
 
@@ -31,10 +31,8 @@ pub async fn send(app: &App, notifier: &Notifier, url: &str) {
 }
 
 async fn send_changes(app: &App, notifier: &Notifier, url: &str, retry: bool) -> Result<(), Problem> {
-    let grants = vec![Grant { role: Role::View, area: None }];
-    let reader = Caller { name: String::new(), groups: Vec::new(), grants, csrf: String::new() };
     let mut sent: HashMap<_, _> = app.journal.documents(KIND).await?.into_iter().collect();
-    let (now, at) = (app.approvals(&reader).await?, SystemClock::default().now());
+    let (now, at) = (app.approvals(&Caller::reader()).await?, SystemClock::default().now());
     let mut messages = Vec::new();
     // of several servers, the one that swaps the document sends
     for message in now.waiting.iter().map(|pending| waits(&pending.gate, url, at)) {

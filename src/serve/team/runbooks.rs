@@ -12,7 +12,7 @@ use crate::plan::{InventoryTargets, describe};
 use crate::project;
 use crate::runbook::{Param, ValueType, as_typed};
 use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role};
+use crate::serve::caller::{Caller, Role, Scope};
 use crate::serve::folder::blocking;
 use crate::serve::problem::Problem;
 use crate::template::Value;
@@ -23,7 +23,7 @@ use crate::view::RunbookView;
 pub struct RunbookDetails {
     pub view: RunbookView,
     pub params: Vec<ParamField>,
-    /// The inventories that it can be started on.
+    /// The inventories on which the caller may see it.
     pub inventories: Vec<String>,
 }
 
@@ -70,9 +70,9 @@ impl ParamField {
 impl App {
     /// A conflict if the runbook is invalid.
     pub async fn runbook(&self, caller: &Caller, name: &str) -> Result<RunbookDetails, Problem> {
-        caller.require(Role::View, name)?;
+        caller.require(Role::View, &Scope::anywhere(name))?;
         let file = self.folder.runbook(name).await?.file;
-        let inventories = self.folder.inventories.keys().cloned().collect();
+        let inventories = self.inventories(caller, Role::View, name);
         blocking(move || details(&file, inventories)).await?
     }
 }

@@ -17,20 +17,40 @@ use crate::view::RecoveryTimes;
 /// A live process answers within a fraction of a second.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// How many runs are read at once in search of those that a caller may see.
+const PAGE: usize = 1_000;
+
 impl App {
     /// The runs that pass a filter, newest first.
     pub async fn runs(&self, caller: &Caller, filter: Filter) -> Result<Vec<Listed>, Problem> {
-        Ok(self.journal.list(&visible(caller, filter)).await?)
+        let (limit, mut filter) = (filter.limit.unwrap_or(usize::MAX), visible(caller, filter));
+        let mut found = Vec::new();
+        // a store filters by area; the runs of other inventories are left out here, and more are read in their place
+        loop {
+            let page = self.journal.list(&filter).await?;
+            let oldest = page.last().filter(|_| Some(page.len()) == filter.limit).map(|run| run.run.clone());
+            found.extend(page.into_iter().filter(|run| caller.may(Role::View, &self.scope(run))));
+            if oldest.is_none() || found.len() >= limit {
+                found.truncate(limit);
+                return Ok(found);
+            }
+            filter = Filter { before: oldest, limit: Some(limit.max(PAGE)), ..filter };
+        }
     }
 
     /// All runs with open duties that pass a filter, newest first.
     pub async fn owing(&self, caller: &Caller, filter: Filter) -> Result<Vec<Listed>, Problem> {
-        let (filter, owing) = (visible(caller, filter), self.journal.owing(usize::MAX).await?);
-        Ok(owing.iter().map(RunSummary::listed).filter(|run| filter.matches(run)).collect())
+        let owing = self.journal.owing(usize::MAX).await?;
+        Ok(owing
+            .iter()
+            .map(RunSummary::listed)
+            .filter(|run| filter.matches(run) && caller.may(Role::View, &self.scope(run)))
+            .collect())
     }
 
     pub async fn recovery_times(&self, caller: &Caller, filter: Filter) -> Result<Vec<RecoveryTimes>, Problem> {
-        Ok(recovery_times::load(&self.journal, &visible(caller, filter)).await?)
+        let is_visible = |run: &Listed| caller.may(Role::View, &self.scope(run));
+        Ok(recovery_times::load(&self.journal, &visible(caller, filter), is_visible).await?)
     }
 
     /// A run that the caller may read from the journal, by its ID or the start of it.
@@ -38,21 +58,23 @@ impl App {
         let none = || Problem::not_found(format!("no run `{id}`"));
         let run = self.journal.find(RunId::parse(id).ok_or_else(none)?.as_str()).await?;
         let found = self.journal.list(&Filter { run: Some(run), ..Filter::default() }).await?.pop().ok_or_else(none)?;
-        caller.require(Role::View, &found.runbook)?;
+        caller.require(Role::View, &self.scope(&found))?;
         Ok(found)
     }
 
     /// As `refloat cancel`. Returns what the run says to it.
     pub async fn cancel(&self, caller: &Caller, id: &str, now: bool) -> Result<String, Problem> {
         let found = self.run(caller, id).await?;
-        let Listed { run, runbook, .. } = &found;
+        let (run, scope) = (&found.run, self.scope(&found));
         let work = async {
             let role = if found.kind() == "run" { Role::Run } else { Role::Check };
-            caller.require(role, runbook)?;
+            caller.require(role, &scope)?;
             takes_requests(&found)?;
             // it ends the other checks of its job too
             let job = self.jobs.open().await?.into_iter().find(|job| job.runs.iter().any(|id| id == run.as_str()));
-            job.iter().flat_map(|job| job.work.runbooks()).try_for_each(|name| caller.require(role, name))?;
+            if let Some(job) = job {
+                self.job_scopes(&job).await?.iter().try_for_each(|scope| caller.require(role, scope))?;
+            }
             match self.ask(&caller.name, run, &Want::Cancel { now }).await {
                 Err(problem) if problem.status.is_client_error() && found.is_cut_off() => {
                     let words = "the run is interrupted, and no server will resume it on its own";
@@ -63,15 +85,15 @@ impl App {
                 asked => asked,
             }
         };
-        Act::on_run(caller, "cancel", runbook, run).perform(&self.journal, work).await
+        Act::on_run(caller, "cancel", &scope, run).perform(&self.journal, work).await
     }
 
     pub async fn note(&self, caller: &Caller, id: &str, text: &str) -> Result<(), Problem> {
         let found = self.run(caller, id).await?;
-        let Listed { run, runbook, .. } = found.clone();
+        let (run, scope) = (found.run.clone(), self.scope(&found));
         let work = async {
-            if !caller.may_note(&runbook) {
-                caller.require(Role::Check, &runbook)?;
+            if !caller.may_note(&scope) {
+                caller.require(Role::Check, &scope)?;
             }
             check_text("the note", text)?;
             let text = text.trim().replace("\r\n", "\n");
@@ -90,15 +112,15 @@ impl App {
                 asked => asked.map(drop),
             }
         };
-        Act::on_run(caller, "note", &runbook, &run).perform(&self.journal, work).await
+        Act::on_run(caller, "note", &scope, &run).perform(&self.journal, work).await
     }
 
     /// As `refloat resume`.
     pub async fn resume(&self, caller: &Caller, id: &str, retry_failed: bool) -> Result<Job, Problem> {
         let found = self.run(caller, id).await?;
-        let Listed { run, runbook, state, .. } = &found;
+        let (Listed { run, runbook, state, .. }, scope) = (&found, self.scope(&found));
         let work = async {
-            caller.require(Role::Run, runbook)?;
+            caller.require(Role::Run, &scope)?;
             if found.kind() != "run" || state == Listed::RUNNING || found.verdict.is_some_and(Verdict::is_good) {
                 return Err(Problem::conflict(format!("this {} cannot be resumed; its state: {state}", found.kind())));
             }
@@ -106,7 +128,7 @@ impl App {
             let work = Work::Resume { runbook: runbook.clone(), run: run.to_string(), retry_failed };
             self.jobs.submit(work, &caller.name).await
         };
-        Act::on_run(caller, "resume", runbook, run).perform(&self.journal, work).await
+        Act::on_run(caller, "resume", &scope, run).perform(&self.journal, work).await
     }
 
     /// Refuses a run that this server could not have started. Others may share its journal.

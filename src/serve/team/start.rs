@@ -11,7 +11,7 @@ use tokio::sync::Semaphore;
 use super::acts::Act;
 use crate::base::process;
 use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role};
+use crate::serve::caller::{Caller, Role, Scope};
 use crate::serve::jobs::{Job, Work};
 use crate::serve::problem::Problem;
 use crate::view::PlanView;
@@ -79,7 +79,7 @@ fn as_typed<'de, D: Deserializer<'de>>(params: D) -> Result<IndexMap<String, Str
 impl App {
     /// What a run would do. `refloat plan` makes it, so it is the same as at a terminal.
     pub async fn plan(&self, caller: &Caller, subject: &Subject) -> Result<PlanView, Problem> {
-        caller.require(Role::Run, &subject.runbook)?;
+        caller.require(Role::Run, &self.asked(&subject.runbook, subject.inventory.as_deref()))?;
         let file = self.folder.runbook(&subject.runbook).await?.file;
         let (_, sources) = self.folder.inventory(subject.inventory.as_deref())?;
         self.check_params(caller, std::slice::from_ref(&subject.runbook), &subject.params).await?;
@@ -97,6 +97,7 @@ impl App {
     pub async fn start(&self, caller: &Caller, new: NewRun) -> Result<Job, Problem> {
         let NewRun { subject, plan, reason } = new;
         let act = Act::new(&caller.name, "run", std::slice::from_ref(&subject.runbook));
+        let act = self.naming(act, subject.inventory.as_deref());
         let work = async {
             if self.plan(caller, &subject).await?.plan != plan {
                 return Err(Problem::conflict("the plan has changed since it was shown; review it again"));
@@ -112,27 +113,31 @@ impl App {
 
     pub async fn check(&self, caller: &Caller, new: NewCheck) -> Result<Job, Problem> {
         let NewCheck { mut runbooks, inventory, params } = new;
+        let scope = |runbook: &str| self.asked(runbook, inventory.as_deref());
         if runbooks.is_empty() {
             let all = self.folder.runbooks().await?;
             // a caller who may check nothing is told so below
-            let role =
-                if all.iter().any(|entry| caller.may(Role::Check, &entry.name)) { Role::Check } else { Role::View };
-            runbooks.extend(all.iter().map(|entry| entry.name.clone()).filter(|name| caller.may(role, name)));
+            let role = if all.iter().any(|entry| caller.may(Role::Check, &scope(&entry.name))) {
+                Role::Check
+            } else {
+                Role::View
+            };
+            runbooks.extend(all.iter().map(|entry| entry.name.clone()).filter(|name| caller.may(role, &scope(name))));
         }
         runbooks.sort();
         runbooks.dedup();
         // an act has no more names than there are runbooks, whatever a request sends
         let most = runbooks.len().min(self.folder.runbooks().await?.len());
-        let act = Act::new(&caller.name, "check", &runbooks[..most]);
+        let act = self.naming(Act::new(&caller.name, "check", &runbooks[..most]), inventory.as_deref());
         let work = async {
             runbooks.first().ok_or_else(|| Problem::not_found("there is no runbook that you may check"))?;
             for name in &runbooks {
-                caller.require(Role::Check, name)?;
+                caller.require(Role::Check, &scope(name))?;
                 self.folder.runbook(name).await?;
             }
             // a param can decide what a probe runs on a host
             if !params.is_empty() {
-                runbooks.iter().try_for_each(|name| caller.require(Role::Run, name))?;
+                runbooks.iter().try_for_each(|name| caller.require(Role::Run, &scope(name)))?;
             }
             self.check_params(caller, &runbooks, &params).await?;
             let inventory = self.folder.inventory(inventory.as_deref())?.0.to_owned();
@@ -143,7 +148,7 @@ impl App {
 
     pub async fn drill(&self, caller: &Caller, runbook: &str) -> Result<Job, Problem> {
         let work = async {
-            caller.require(Role::Check, runbook)?;
+            caller.require(Role::Check, &Scope::anywhere(runbook))?;
             self.jobs.submit(Work::Drill { runbook: self.folder.runbook(runbook).await?.name }, &caller.name).await
         };
         Act::new(&caller.name, "drill", &[runbook.to_owned()]).perform(&self.journal, work).await
@@ -151,15 +156,31 @@ impl App {
 
     pub async fn job(&self, caller: &Caller, id: &str) -> Result<Job, Problem> {
         let job = self.jobs.get(id).await?.ok_or_else(|| Problem::not_found(format!("no job `{id}`")))?;
-        job.work.runbooks().iter().try_for_each(|name| caller.require(Role::View, name))?;
+        self.job_scopes(&job).await?.iter().try_for_each(|scope| caller.require(Role::View, scope))?;
         Ok(job)
     }
 
     /// The jobs that wait or run, oldest first.
     pub async fn open_jobs(&self, caller: &Caller) -> Result<Vec<Job>, Problem> {
-        let mut all = self.jobs.open().await?;
-        all.retain(|job| job.work.runbooks().iter().all(|name| caller.may(Role::View, name)));
-        Ok(all)
+        let mut visible = Vec::new();
+        for job in self.jobs.open().await? {
+            if self.job_scopes(&job).await?.iter().all(|scope| caller.may(Role::View, scope)) {
+                visible.push(job);
+            }
+        }
+        Ok(visible)
+    }
+
+    /// The scope of a request. If it names no inventory of the server, it fails later with the names to choose from.
+    fn asked(&self, runbook: &str, inventory: Option<&str>) -> Scope {
+        self.folder.inventory(inventory).map_or_else(|_| Scope::anywhere(runbook), |(name, _)| Scope::on(runbook, name))
+    }
+
+    fn naming(&self, act: Act, inventory: Option<&str>) -> Act {
+        match self.folder.inventory(inventory) {
+            Ok((name, _)) => act.on(name),
+            Err(_) => act,
+        }
     }
 
     /// Refuses params that no runbook declares, and secrets: a job is stored, and its command line can be seen.

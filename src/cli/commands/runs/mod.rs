@@ -226,7 +226,7 @@ impl MoveError {
 fn chart(chosen: &RunFilter, common: &Common) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |location| {
         let journal = Journal::read_at(location)?;
-        let all = recovery_times::load(&journal, &chosen.resolve(&journal).await?).await?;
+        let all = recovery_times::load(&journal, &chosen.resolve(&journal).await?, |_| true).await?;
         print_chart(&all, common);
         Ok(Exit::Ok)
     })

@@ -66,7 +66,7 @@ pub fn run(
             let sha256 = Digest::of(&token);
             if common.output == Output::Text {
                 let user = user.as_ref().map(|user| format!(", user: \"{user}\"")).unwrap_or_default();
-                errln!("Add this to serve.yaml, check `roles`, and restart the server:\n");
+                errln!("Add this to serve.yaml, and check `roles`:\n");
                 errln!("tokens:\n  \"{name}\": {{ sha256: \"{sha256}\"{user} }}\n");
                 errln!("The token is shown only this once:");
             }

@@ -3,6 +3,7 @@
 mod jobs;
 mod logins;
 
+use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -27,6 +28,7 @@ use crate::notify::{Context, Notifier};
 use crate::project;
 use crate::serve::access::{Listener, Site};
 use crate::serve::folder::Folder;
+use crate::serve::reload::LiveSettings;
 use crate::serve::settings::Settings;
 use crate::serve::team::reminders;
 use crate::serve::{self, App};
@@ -73,7 +75,7 @@ pub fn run(args: &ServeArgs, common: &Common) -> Result<Exit, Exit> {
     if let Some(command) = &args.command {
         return logins::run(command, settings, common);
     }
-    let settings = settings()?;
+    let settings = Arc::new(settings()?);
     let folder = Folder::new(inventories(&args.inventory, &settings).or_exit(Exit::Usage)?, settings.runbook_paths());
     let notifier = notify::ConfigArg::new(file.filter(|_| settings.notify.is_some())).notifier(common)?;
     runtime::block_on_hosts(serve(args, common, &settings, Arc::new(folder), notifier))?
@@ -82,19 +84,23 @@ pub fn run(args: &ServeArgs, common: &Common) -> Result<Exit, Exit> {
 async fn serve(
     args: &ServeArgs,
     common: &Common,
-    settings: &Settings,
+    settings: &Arc<Settings>,
     folder: Arc<Folder>,
     notifier: Option<Notifier>,
 ) -> Result<Exit, Exit> {
     let listener = Listener::bind(site(args, settings)?).await.or_exit(Exit::Unreachable)?;
     let stopping = on_signal().or_exit(Exit::Unreachable)?;
+    let file = args.config.clone().or_else(project::server_settings).unwrap_or_else(|| "serve.yaml".into());
+    let live = Arc::new(LiveSettings::new(file, Arc::clone(settings)));
+    reload_on_hangup(&live).or_exit(Exit::Unreachable)?;
     let location = Location { patience: Patience::Never, ..runtime::location(common)? };
     let journal = Journal::write_at(&location).or_exit(Exit::Unreachable)?;
 
     let project = jobs::project(args.config.as_deref(), &args.inventory);
     let jobs = jobs::open(project, settings, &folder, &journal, notifier.as_ref(), &stopping, common).await?;
 
-    let app = Arc::new(App { journal, folder, jobs, stopping });
+    let app = Arc::new(App { journal, folder, jobs, settings: Arc::clone(&live), stopping });
+    task::spawn(live.follow(Arc::clone(&listener.site.logins)));
 
     let url = listener.site.url();
     logins::announce(&listener.site, &app.journal).await?;
@@ -124,6 +130,19 @@ fn on_signal() -> std::io::Result<CancellationToken> {
         task::spawn(async move { signal.recv().await.inspect(|()| stopping.cancel()) });
     }
     Ok(stopping)
+}
+
+/// As `systemctl reload` expects. At a terminal, SIGHUP means that its window was closed, and still ends the server.
+fn reload_on_hangup(settings: &Arc<LiveSettings>) -> std::io::Result<()> {
+    if !std::io::stderr().is_terminal() {
+        let (mut hangup, settings) = (signal(SignalKind::hangup())?, Arc::clone(settings));
+        task::spawn(async move {
+            while hangup.recv().await.is_some() {
+                settings.reload();
+            }
+        });
+    }
+    Ok(())
 }
 
 fn site(args: &ServeArgs, settings: &Settings) -> Result<Site, Exit> {

@@ -1,0 +1,60 @@
+//! Who is let in now. A reload of the settings replaces them all at once.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use tokio::sync::watch;
+
+use super::error::SiteError;
+use super::oidc::Provider;
+use super::people::People;
+use super::validate::{self, DEFAULT_ADDRESS};
+use crate::controller;
+use crate::notify::Context;
+use crate::serve::caller::{Role, Scope};
+use crate::serve::settings::Settings;
+
+pub struct Logins {
+    address: SocketAddr,
+    context: Context,
+    people: watch::Sender<Arc<People>>,
+}
+
+impl Logins {
+    pub(super) fn new(settings: &Settings, address: SocketAddr, context: Context) -> Result<Self, SiteError> {
+        let people = watch::Sender::new(people(settings, address, &context, true)?);
+        Ok(Self { address, context, people })
+    }
+
+    /// A reload can turn links off, but never on: they give all roles.
+    pub fn replace(&self, settings: &Settings) -> Result<(), SiteError> {
+        self.people.send_replace(people(settings, self.address, &self.context, self.people().accepts_links)?);
+        Ok(())
+    }
+
+    pub(super) fn people(&self) -> Arc<People> {
+        Arc::clone(&self.people.borrow())
+    }
+
+    pub(super) fn subscribe(&self) -> watch::Receiver<Arc<People>> {
+        self.people.subscribe()
+    }
+}
+
+fn people(settings: &Settings, address: SocketAddr, context: &Context, links: bool) -> Result<Arc<People>, SiteError> {
+    validate::exposure(settings, address).map_err(SiteError::Exposed)?;
+    let provider = settings.oidc.as_ref().map(|oidc| Provider::new(oidc.clone(), context.clone())).transpose()?;
+    Ok(Arc::new(People::new(settings, provider, links && validate::allows_links(settings, address))))
+}
+
+/// Whether somebody who asked for something earlier may still have the role. A provider tells that only at a login, so its
+/// people keep theirs.
+#[must_use]
+pub fn may_still(settings: &Settings, name: &str, role: Role, scope: &Scope) -> bool {
+    let people = People::new(settings, None, false);
+    let by_link = validate::allows_links(settings, DEFAULT_ADDRESS)
+        && (settings.roles.is_none() || name == controller::operator());
+    by_link
+        || (settings.oidc.is_some() && !people.is_reserved(name))
+        || people.local(name).is_ok_and(|caller| caller.may(role, scope))
+}

@@ -1,0 +1,160 @@
+//! Follows `serve.yaml` while the server runs. A file with a mistake changes nothing.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::{Notify, watch};
+use tokio::time::{Instant, timeout};
+
+use super::access::{Logins, SiteError};
+use super::folder::blocking;
+use super::settings::Settings;
+use crate::base::diag::{Diagnostic, Diagnostics, Severity};
+use crate::base::span::Sources;
+use crate::base::sync::Mutex;
+use crate::text;
+
+/// The keys whose changes count at once. The others need a restart.
+const RELOADED: [&str; 5] = ["users", "tokens", "oidc", "roles", "schedules"];
+
+/// A text is read once it has lasted from one look to the next, so that a file is not taken while it is being written.
+const LOOK_EVERY: Duration = Duration::from_millis(400);
+
+/// A refused file is read again, since the cause may lie in another: a runbook, or a secret.
+const RETRY_AFTER: Duration = Duration::from_secs(10);
+
+/// Why a file is not used.
+#[derive(Debug, thiserror::Error)]
+enum Refusal {
+    #[error("{}", .0.join("; "))]
+    Invalid(Vec<String>),
+    #[error(transparent)]
+    Site(#[from] SiteError),
+}
+
+/// The settings of a running server.
+pub struct LiveSettings {
+    file: PathBuf,
+    at_start: Arc<Settings>,
+    current: watch::Sender<Arc<Settings>>,
+    /// Why the file, as it is now, is not used.
+    refused: Mutex<Option<String>>,
+    asked: Notify,
+}
+
+impl LiveSettings {
+    /// The file need not exist yet.
+    #[must_use]
+    pub fn new(file: PathBuf, settings: Arc<Settings>) -> Self {
+        let current = watch::Sender::new(Arc::clone(&settings));
+        Self { file, at_start: settings, current, refused: Mutex::default(), asked: Notify::new() }
+    }
+
+    /// The last valid settings.
+    #[must_use]
+    pub fn current(&self) -> Arc<Settings> {
+        Arc::clone(&self.current.borrow())
+    }
+
+    #[must_use]
+    pub fn subscribe(&self) -> watch::Receiver<Arc<Settings>> {
+        self.current.subscribe()
+    }
+
+    /// Whether the file, as it is now, was accepted.
+    #[must_use]
+    pub fn is_valid(&self) -> bool {
+        self.refused.lock().is_none()
+    }
+
+    /// How the server differs from its file. Everybody who is logged in reads this, so it quotes no value.
+    #[must_use]
+    pub fn notice(&self) -> Option<String> {
+        let file = self.file.file_name().unwrap_or_default().display();
+        if !self.is_valid() {
+            return Some(format!(
+                "{file} is invalid, so the last valid settings stay in use. The server's log says why."
+            ));
+        }
+        let mut waiting = changed(&self.at_start, &self.current());
+        waiting.retain(|key| !RELOADED.contains(&key.as_str()));
+        (!waiting.is_empty()).then(|| format!("{file} has changed. Restart the server to apply {}.", listed(&waiting)))
+    }
+
+    /// Has the file read without delay.
+    pub fn reload(&self) {
+        self.asked.notify_one();
+    }
+
+    /// Never returns.
+    pub async fn follow(self: Arc<Self>, logins: Arc<Logins>) {
+        let (mut previous, mut tried, mut tried_at) = (None, None, Instant::now());
+        loop {
+            let is_asked = timeout(LOOK_EVERY, self.asked.notified()).await.is_ok();
+            let file = self.file.clone();
+            let Ok(text) = blocking(move || text::read(&file).ok()).await else { continue };
+            let is_due = tried.as_ref() != Some(&text) || (!self.is_valid() && tried_at.elapsed() >= RETRY_AFTER);
+            let has_lasted = previous.replace(text.clone()).as_ref() == Some(&text);
+            let never_existed = text.is_none() && self.current().written.is_empty() && self.is_valid();
+            if (is_asked || (is_due && has_lasted)) && !never_existed {
+                (tried, tried_at) = (Some(text), Instant::now());
+                let (this, logins) = (Arc::clone(&self), Arc::clone(&logins));
+                let _ = blocking(move || this.record(this.apply(&logins).err())).await;
+            }
+        }
+    }
+
+    fn apply(&self, logins: &Logins) -> Result<(), Refusal> {
+        let settings = read(&self.file, &self.current())?;
+        let keys = changed(&self.current(), &settings);
+        if !keys.is_empty() {
+            logins.replace(&settings)?;
+            self.current.send_replace(Arc::new(settings));
+        }
+        let was_refused = self.refused.lock().take().is_some();
+        if was_refused || !keys.is_empty() {
+            tracing::info!("reloaded {}", self.file.display());
+            self.notice().inspect(|notice| tracing::warn!("{notice}"));
+        }
+        Ok(())
+    }
+
+    /// Logs each refusal once.
+    fn record(&self, refusal: Option<Refusal>) {
+        let Some(why) = refusal.map(|refusal| refusal.to_string()) else { return };
+        if self.refused.lock().replace(why.clone()).as_ref() != Some(&why) {
+            tracing::warn!("{} is invalid, so the last valid settings stay in use: {why}", self.file.display());
+        }
+    }
+}
+
+fn read(file: &Path, before: &Settings) -> Result<Settings, Refusal> {
+    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let settings = Settings::read(file, &mut sources, &diags);
+    // an area whose last runbook has gone is no mistake of this edit, which may be one that locks somebody out
+    let is_stale = |error: &Diagnostic| {
+        let mut areas = settings.iter().flat_map(Settings::areas);
+        areas.any(|area| error.span == Some(area.span) && before.areas().any(|known| known.value == area.value))
+    };
+    let words = |error: Diagnostic| {
+        let line =
+            error.span.filter(|span| !span.is_nowhere()).map(|span| format!("line {}: ", sources.position(span).0));
+        let help = error.help.map(|help| format!(" ({help})"));
+        format!("{}{}{}", line.unwrap_or_default(), error.message, help.unwrap_or_default())
+    };
+    let errors = diags.into_sorted().into_iter().filter(|one| one.severity == Severity::Error && !is_stale(one));
+    let errors: Vec<String> = errors.map(words).collect();
+    settings.filter(|_| errors.is_empty()).ok_or(Refusal::Invalid(errors))
+}
+
+/// The keys that were added, removed or changed.
+fn changed(before: &Settings, after: &Settings) -> BTreeSet<String> {
+    let keys = before.written.keys().chain(after.written.keys());
+    keys.filter(|key| before.written.get(*key) != after.written.get(*key)).cloned().collect()
+}
+
+fn listed(keys: &BTreeSet<String>) -> String {
+    keys.iter().map(|key| format!("`{key}`")).collect::<Vec<_>>().join(", ")
+}
