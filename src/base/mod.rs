@@ -22,6 +22,7 @@ pub mod span;
 mod spelling;
 pub mod sync;
 pub mod task;
+pub mod tls;
 pub mod unmet;
 pub mod words;
 

@@ -10,9 +10,10 @@ use super::error::{Cause, Error};
 use super::exchange::{self, Exchange};
 use super::proxy::Proxy;
 use super::target::Target;
-use super::tls::{SYSTEM_CA_FILES, Trust};
+use super::tls::Trust;
 use super::tls_words;
 use crate::base::Stream;
+use crate::base::tls::SYSTEM_CA_FILES;
 use crate::text;
 
 /// A request from this machine. URL, headers and body may hold secrets.

@@ -4,25 +4,16 @@ use std::error::Error as StdError;
 use std::sync::Arc;
 
 use tokio_rustls::TlsConnector;
-use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use tokio_rustls::rustls::crypto::{self, CryptoProvider, ring};
+use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
-use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
-use tokio_rustls::rustls::{ClientConfig, DigitallySignedStruct, Error as Tls, RootCertStore, SignatureScheme};
+use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 
 use crate::base::Stream;
+use crate::base::tls::{Authorities, Check};
 
 use super::error::Cause;
 use super::last_word::LastWord;
 use super::tls_words;
-
-/// Where the authorities stand that a host trusts by itself: Debian's, Red Hat's, SUSE's, Alpine's and BSD's.
-pub const SYSTEM_CA_FILES: &[&str] = &[
-    "/etc/ssl/certs/ca-certificates.crt",
-    "/etc/pki/tls/certs/ca-bundle.crt",
-    "/etc/ssl/ca-bundle.pem",
-    "/etc/ssl/cert.pem",
-];
 
 /// What is trusted, and who we are.
 pub struct Trust {
@@ -36,13 +27,8 @@ pub struct Trust {
 impl Trust {
     /// From the texts of the files. Without authorities any certificate will do.
     pub fn of(place: &str, authorities: Option<&[u8]>, client: Option<(&str, &[u8])>) -> Result<Self, Cause> {
-        let provider = Arc::new(ring::default_provider());
-        let config =
-            ClientConfig::builder_with_provider(Arc::clone(&provider)).with_safe_default_protocol_versions()?;
-        let config = match authorities {
-            Some(pem) => config.with_root_certificates(roots(place, pem)?),
-            None => config.dangerous().with_custom_certificate_verifier(Arc::new(AnyCertificate(provider))),
-        };
+        let authorities = authorities.map(|pem| trusted(place, pem)).transpose()?;
+        let config = authorities.map_or(Check::Nothing, Check::IssuerAndName).client()?;
         let config = match client {
             None => config.with_no_client_auth(),
             Some((cert, pem)) => {
@@ -76,62 +62,19 @@ impl Trust {
     }
 }
 
-fn roots(place: &str, pem: &[u8]) -> Result<RootCertStore, Cause> {
-    let mut roots = RootCertStore::empty();
-    for certificate in CertificateDer::pem_slice_iter(pem) {
-        let certificate = certificate.map_err(|error| Cause::InvalidCa { place: place.to_owned(), error })?;
-        // an old authority of a form that is not known any more makes the others no worse
-        let _ = roots.add(certificate);
-    }
-    if roots.is_empty() {
+fn trusted(place: &str, pem: &[u8]) -> Result<Authorities, Cause> {
+    let authorities = Authorities::parse(pem).map_err(|error| Cause::InvalidCa { place: place.to_owned(), error })?;
+    if authorities.roots.is_empty() {
         return Err(Cause::EmptyCa(place.to_owned()));
     }
-    Ok(roots)
-}
-
-/// Accepts the certificate of anybody who has its key: where a variable of the product says so.
-#[derive(Debug)]
-struct AnyCertificate(Arc<CryptoProvider>);
-
-impl ServerCertVerifier for AnyCertificate {
-    fn verify_server_cert(
-        &self,
-        _: &CertificateDer<'_>,
-        _: &[CertificateDer<'_>],
-        _: &ServerName<'_>,
-        _: &[u8],
-        _: UnixTime,
-    ) -> Result<ServerCertVerified, Tls> {
-        Ok(ServerCertVerified::assertion())
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        cert: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Tls> {
-        crypto::verify_tls12_signature(message, cert, signed, &self.0.signature_verification_algorithms)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        cert: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Tls> {
-        crypto::verify_tls13_signature(message, cert, signed, &self.0.signature_verification_algorithms)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.0.signature_verification_algorithms.supported_schemes()
-    }
+    Ok(authorities)
 }
 
 #[cfg(test)]
 mod tests {
     use tokio_rustls::TlsAcceptor;
     use tokio_rustls::rustls::ServerConfig;
+    use tokio_rustls::rustls::crypto::ring;
     use tokio_rustls::rustls::server::WebPkiClientVerifier;
 
     use super::*;
@@ -145,7 +88,7 @@ mod tests {
     /// A server that shows `certificate`, and asks its clients for one when it is told to.
     fn server(certificate: &str, of_clients: bool) -> TlsAcceptor {
         let provider = Arc::new(ring::default_provider());
-        let authority = Arc::new(roots("", CA.as_bytes()).unwrap());
+        let authority = Arc::new(trusted("", CA.as_bytes()).unwrap().roots);
         let clients = if of_clients {
             WebPkiClientVerifier::builder_with_provider(authority, Arc::clone(&provider)).build().unwrap()
         } else {

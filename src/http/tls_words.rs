@@ -5,6 +5,8 @@ use std::error::Error as StdError;
 use tokio_rustls::rustls::pki_types::UnixTime;
 use tokio_rustls::rustls::{AlertDescription, CertificateError, Error as Tls};
 
+use crate::base::tls::wrong_form;
+
 /// Why an exchange with `host` failed. `place`: where the authorities are that are trusted; `cert`: where the client's
 /// certificate is.
 pub fn words(error: &(dyn StdError + 'static), host: &str, place: &str, cert: Option<&str>) -> String {
@@ -25,11 +27,13 @@ pub fn words(error: &(dyn StdError + 'static), host: &str, place: &str, cert: Op
             CertificateError::NotValidForName => {
                 format!("its certificate is not for {host}: use a name that it is for")
             }
-            CertificateError::NotValidForNameContext { presented, .. } => {
+            CertificateError::NotValidForNameContext { presented, .. } if !presented.is_empty() => {
                 let names: Vec<&str> = presented.iter().map(|name| bare(name)).collect();
                 format!("its certificate is for {}, not for {host}: use one of these names", names.join(", "))
             }
-            other => format!("its certificate is not accepted: {other}"),
+            other => {
+                wrong_form(other).map_or_else(|| format!("its certificate is not accepted: {other}"), str::to_owned)
+            }
         },
         Some(Tls::InvalidMessage(_)) => "it does not answer with TLS: is it plain `http`?".to_owned(),
         Some(Tls::AlertReceived(

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use super::postgres::{self, Patience};
+use super::postgres::{Address, Patience};
 
 /// Where a journal is. It is displayed without a password.
 #[derive(Clone)]
@@ -24,9 +24,9 @@ impl Location {
 
 impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.store.as_deref().map(postgres::connect_options) {
+        match self.store.as_deref().map(Address::parse) {
             None => write!(f, "{}", self.folder.display()),
-            Some(Ok(options)) => f.write_str(&postgres::name(&options)),
+            Some(Ok(address)) => address.fmt(f),
             Some(Err(_)) => f.write_str("the store"),
         }
     }

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use crate::action::Login;
 use crate::action::words::refusal;
-use crate::http::tls::{SYSTEM_CA_FILES, Trust};
+use crate::base::tls::SYSTEM_CA_FILES;
+use crate::http::tls::Trust;
 use crate::transport::{Command, HostReader};
 
 use super::error::Why;

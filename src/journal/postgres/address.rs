@@ -1,38 +1,215 @@
-//! The URL of a store. No message repeats a part of one that is invalid: any part may be the password.
+//! Where the store is, and as whom to log in there.
 
-use sqlx::ConnectOptions as _;
+use std::fmt;
+use std::net::IpAddr;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
 use sqlx::postgres::PgConnectOptions;
-use tracing::subscriber::{NoSubscriber, with_default};
-use url::Url;
 
+use super::parameters::{Parameters, UrlError, Variables, encode};
+use super::tls::Tls;
 use crate::journal::error::JournalError;
 
-const PARAMETERS: &str =
-    "sslmode, sslrootcert, sslcert, sslkey, host, port, dbname, user, password, application_name, options";
+/// For each host, unless `connect_timeout` is set.
+const CONNECT: Duration = Duration::from_secs(5);
 
-/// How to connect to the store at a URL. What it leaves out comes from `PGPASSWORD`, `~/.pgpass` and the like.
-pub fn connect_options(url: &str) -> Result<PgConnectOptions, JournalError> {
-    let invalid = |why: &str| JournalError::InvalidStore { why: why.to_owned() };
-    let url = Url::parse(url).ok().filter(|url| {
-        let is_whole = url.has_authority() && url.fragment().is_none() && !url.path().contains('@');
-        is_whole && matches!(url.scheme(), "postgres" | "postgresql")
-    });
-    let url = url.ok_or_else(|| {
-        invalid("expected postgres://USER:PASSWORD@HOST:PORT/DATABASE, with special characters percent-encoded")
-    })?;
-    if url.query_pairs().any(|(key, _)| !PARAMETERS.split(", ").any(|known| known == &*key)) {
-        return Err(invalid(&format!("unknown parameter; available: {PARAMETERS}")));
-    }
-    // sqlx would log a malformed line of the password file
-    let options = with_default(NoSubscriber::default(), || PgConnectOptions::from_url(&url)).map_err(|_| {
-        invalid("`port` must be a number, and `sslmode` one of disable, allow, prefer, require, verify-ca, verify-full")
-    })?;
-    let application = options.get_application_name().unwrap_or("refloat").to_owned();
-    Ok(options.application_name(&application).disable_statement_logging())
+/// Where builds of libpq look for a server's socket.
+const SOCKET_FOLDERS: [&str; 2] = ["/var/run/postgresql", "/tmp"];
+
+/// A store. It is displayed without user and password.
+pub struct Address {
+    /// At least one.
+    pub hosts: Vec<Host>,
+    pub timeout: Duration,
+    pub tls: Tls,
+    user: String,
+    database: String,
+    password: Option<String>,
+    passfile: Option<PathBuf>,
+    application: String,
+    options: Option<String>,
 }
 
-/// The store in messages.
-pub fn name(options: &PgConnectOptions) -> String {
-    let host = options.get_socket().map_or_else(|| options.get_host().to_owned(), |path| path.display().to_string());
-    format!("postgres://{host}:{}/{}", options.get_port(), options.get_database().unwrap_or(options.get_username()))
+/// One of the servers that may have the store.
+pub struct Host {
+    /// A name, an address, or the folder of a socket.
+    pub name: String,
+    /// Where to connect, without looking the name up.
+    pub address: Option<IpAddr>,
+    pub port: u16,
+}
+
+impl Host {
+    pub fn socket(&self) -> Option<PathBuf> {
+        let is_folder = self.address.is_none() && self.name.starts_with('/');
+        is_folder.then(|| Path::new(&self.name).join(format!(".s.PGSQL.{}", self.port)))
+    }
+}
+
+impl Address {
+    pub fn parse(url: &str) -> Result<Self, JournalError> {
+        Self::read(url, &|name| std::env::var(name).ok())
+            .map_err(|why| JournalError::InvalidStore { why: why.to_string() })
+    }
+
+    fn read(url: &str, variables: Variables<'_>) -> Result<Self, UrlError> {
+        let all = Parameters::read(url, variables)?;
+        let owned = |name| all.get(name).map(str::to_owned);
+        let user = owned("user").unwrap_or_else(|| PgConnectOptions::new_without_pgpass().get_username().to_owned());
+        let timeout = match all.get("connect_timeout").map(|seconds| seconds.trim().parse::<i32>()) {
+            None => CONNECT,
+            Some(Ok(seconds @ 1..)) => Duration::from_secs(seconds.max(2).unsigned_abs().into()),
+            Some(Ok(_)) => Duration::MAX,
+            Some(Err(_)) => return Err(all.invalid("connect_timeout", "must be a number of seconds")),
+        };
+        let hosts = hosts(&all)?;
+        let application = all.get("application_name").or(all.get("fallback_application_name"));
+        Ok(Self {
+            tls: Tls::read(&all, variables, hosts.iter().any(|host| host.socket().is_none()))?,
+            hosts,
+            timeout,
+            database: owned("dbname").unwrap_or_else(|| user.clone()),
+            user,
+            password: owned("password"),
+            passfile: all
+                .get("passfile")
+                .map(PathBuf::from)
+                .or_else(|| Some(Path::new(&variables("HOME")?).join(".pgpass"))),
+            application: application.unwrap_or("refloat").to_owned(),
+            options: owned("options"),
+        })
+    }
+
+    /// A URL without a place, which logs in at the first of some hosts that has a password.
+    pub fn login(&self, hosts: &[Host]) -> String {
+        let password = self.password.clone().or_else(|| hosts.iter().find_map(|host| self.stored_password(host)));
+        let (user, database, application) = (encode(&self.user), encode(&self.database), encode(&self.application));
+        let options = self.options.as_ref().map(|options| format!("&options={}", encode(options))).unwrap_or_default();
+        let password = encode(&password.unwrap_or_default());
+        format!(
+            "postgres:///?user={user}&dbname={database}&application_name={application}&password={password}{options}"
+        )
+    }
+
+    /// Read for each connection, so that a new password needs no restart.
+    fn stored_password(&self, host: &Host) -> Option<String> {
+        let file = self.passfile.as_ref()?;
+        if std::fs::metadata(file).ok()?.permissions().mode() & 0o077 != 0 {
+            tracing::warn!("{} is not used, since others have access to it; chmod 600", file.display());
+            return None;
+        }
+        let (text, port) = (std::fs::read(file).ok()?, host.port.to_string());
+        let find = |name: &str| password_in(&String::from_utf8_lossy(&text), [name, &port, &self.database, &self.user]);
+        find(&host.name).or_else(|| host.socket().and_then(|_| find("localhost")))
+    }
+}
+
+fn hosts(all: &Parameters) -> Result<Vec<Host>, UrlError> {
+    let list = |name| all.get(name).map(|text| text.split(',').collect::<Vec<_>>()).unwrap_or_default();
+    let (names, addresses, ports) = (list("host"), list("hostaddr"), list("port"));
+    let count = names.len().max(addresses.len()).max(1);
+    if !names.is_empty() && !addresses.is_empty() && names.len() != addresses.len() {
+        return Err(all.invalid("hostaddr", "must have one address for each host"));
+    }
+    if ports.len() > 1 && ports.len() != count {
+        return Err(all.invalid("port", "must be one port, or one for each host"));
+    }
+    let host = |index: usize| {
+        let nth =
+            |list: &[&str], index: usize| list.get(index).filter(|one| !one.is_empty()).map(|one| (*one).to_owned());
+        let port = nth(&ports, if ports.len() == 1 { 0 } else { index }).map_or(Ok(5432), |port| port.parse::<u16>());
+        let port = port
+            .ok()
+            .filter(|port| *port > 0)
+            .ok_or_else(|| all.invalid("port", "must be a number from 1 to 65535"))?;
+        let address = nth(&addresses, index).map(|address| address.parse::<IpAddr>()).transpose();
+        let address = address.map_err(|_| all.invalid("hostaddr", "must be an IP address"))?;
+        let name = nth(&names, index).or(nth(&addresses, index)).unwrap_or_else(|| default_host(port));
+        if name.starts_with('@') {
+            return Err(all.invalid("host", "names an abstract socket, which is not supported"));
+        }
+        Ok(Host { name, address, port })
+    };
+    (0..count).map(host).collect()
+}
+
+fn default_host(port: u16) -> String {
+    let has_socket = |folder: &&str| Path::new(folder).join(format!(".s.PGSQL.{port}")).exists();
+    SOCKET_FOLDERS.into_iter().find(has_socket).unwrap_or("localhost").to_owned()
+}
+
+/// The password of the first line of a password file that matches host, port, database and user.
+fn password_in(text: &str, wanted: [&str; 4]) -> Option<String> {
+    text.lines().filter(|line| !line.starts_with('#')).find_map(|line| {
+        let (mut fields, mut chars) = (vec![String::new()], line.chars());
+        while let Some(next) = chars.next() {
+            match next {
+                ':' => fields.push(String::new()),
+                '\\' => fields.last_mut()?.push(chars.next().unwrap_or(next)),
+                _ => fields.last_mut()?.push(next),
+            }
+        }
+        let matches = wanted.iter().zip(&fields).all(|(wanted, field)| field == "*" || field == wanted);
+        fields.into_iter().nth(4).filter(|_| matches)
+    })
+}
+
+impl fmt::Display for Host {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { name, port, .. } = self;
+        if name.contains(':') { write!(f, "[{name}]:{port}") } else { write!(f, "{name}:{port}") }
+    }
+}
+
+impl fmt::Display for Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let hosts: Vec<String> = self.hosts.iter().map(Host::to_string).collect();
+        write!(f, "postgres://{}/{}", hosts.join(","), self.database)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(url: &str) -> String {
+        Address::read(url, &|_| None).map_or_else(|why| why.to_string(), |address| address.to_string())
+    }
+
+    #[test]
+    fn pairs_hosts_with_ports() {
+        for (url, read_as) in [
+            ("postgres://u:secret@a,[::1]:6432/d", "postgres://a:5432,[::1]:6432/d"),
+            ("postgres://u@/?host=a,b&port=7", "postgres://a:7,b:7/u"),
+            ("postgres:///d?hostaddr=127.0.0.2", "postgres://127.0.0.2:5432/d"),
+            ("postgres://a,b,c/d?port=1,2", "`port` must be one port, or one for each host"),
+            ("postgres://a,b/d?hostaddr=::1", "`hostaddr` must have one address for each host"),
+            ("postgres://a:0/d", "`port` must be a number from 1 to 65535"),
+            ("postgres://a/d?connect_timeout=5s", "`connect_timeout` must be a number of seconds"),
+        ] {
+            assert_eq!(read(url), read_as);
+        }
+    }
+
+    #[test]
+    fn weak_or_missing_authorities_are_refused() {
+        for (query, words) in [
+            ("sslmode=verify-ca", "needs `sslrootcert`"),
+            ("sslmode=require&sslrootcert=system", "must be verify-full"),
+            ("sslmode=require&sslrootcert=/no/such/file", "`sslrootcert` names no file"),
+            ("sslmode=on", "must be one of"),
+        ] {
+            assert!(read(&format!("postgres://a/d?{query}")).contains(words), "{query}");
+        }
+    }
+
+    #[test]
+    fn first_matching_line_has_the_password() {
+        let file = "#h:1:d:u:comment\nh:1:d\nother:*:*:*:no\n\\:\\:1:*:d:u:a\\:b\\\\\r\n*:1:*:u:any\n";
+        assert_eq!(password_in(file, ["::1", "1", "d", "u"]).as_deref(), Some("a:b\\"));
+        assert_eq!(password_in(file, ["h", "1", "d", "u"]).as_deref(), Some("any"));
+        assert_eq!(password_in(file, ["h", "2", "d", "u"]), None);
+    }
 }

@@ -7,22 +7,23 @@ use std::io;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
-use sqlx::postgres::PgConnectOptions;
 use sqlx::{Connection as _, PgConnection};
 use tokio::runtime::{Builder, Handle, Runtime};
-use tokio::sync::Semaphore;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::{Instant, sleep};
 
+use super::address::Address;
+use super::connector::Connector;
+use super::failure::{is_silence, may_pass, no_answer, reason, within};
+use super::schema;
 use super::statement::{Columns, Statement, sql};
-use super::{address, schema};
 use crate::base::sync::Mutex;
 use crate::journal::error::JournalError;
 use crate::journal::store::{Pending, wait};
 
-/// The most connections, besides that of a session.
-const CONNECTIONS: usize = 4;
+/// The most connections, that of a session included. With the two of its queue, a server has five.
+const CONNECTIONS: usize = 3;
 const PING: Duration = Duration::from_secs(2);
-const CONNECT: Duration = Duration::from_secs(5);
 const STATEMENT: Duration = Duration::from_secs(30);
 /// The longest outage that is waited out, and the pause between tries.
 const OUTAGE: Duration = Duration::from_secs(30);
@@ -47,8 +48,8 @@ pub struct Database {
 }
 
 struct Shared {
-    options: PgConnectOptions,
-    turns: Semaphore,
+    connector: Connector,
+    turns: Arc<Semaphore>,
     state: Mutex<State>,
 }
 
@@ -70,8 +71,8 @@ pub fn runtime() -> Result<Handle, JournalError> {
 impl Database {
     /// Connects, and brings the schema to the present format. Blocking.
     pub fn open(url: &str, patience: Patience) -> Result<Self, JournalError> {
-        let options = address::connect_options(url)?;
-        let shared = Arc::new(Shared { options, turns: Semaphore::new(CONNECTIONS), state: Mutex::default() });
+        let (connector, turns) = (Connector::new(Address::parse(url)?), Arc::new(Semaphore::new(CONNECTIONS)));
+        let shared = Arc::new(Shared { connector, turns, state: Mutex::default() });
         let database = Self { shared, runtime: runtime()?, patient: patience == Patience::Always };
         wait(database.execute(sql("SELECT")))?;
         Ok(Self { patient: patience != Patience::Never, ..database })
@@ -118,11 +119,11 @@ impl Database {
 
     async fn attempt<R: Columns>(&self, statement: Statement, sent: &mut bool) -> sqlx::Result<Vec<R>> {
         let queued = Instant::now();
-        let _turn = self.shared.turns.acquire().await;
+        let _turn = self.turn().await;
         // those in the queue do not each wait for a timeout of their own
         let silent_at = self.shared.state.lock().silent_at;
         if silent_at > Some(queued) {
-            return Err(no_answer(CONNECT));
+            return Err(no_answer(self.shared.connector.address.timeout));
         }
         let mut connection = self.connection().await?;
         *sent = true;
@@ -130,6 +131,11 @@ impl Database {
         self.answered();
         self.give_back(connection);
         Ok(rows)
+    }
+
+    /// The right to use one connection.
+    pub async fn turn(&self) -> Option<OwnedSemaphorePermit> {
+        Arc::clone(&self.shared.turns).acquire_owned().await.ok()
     }
 
     /// A connection that has just answered.
@@ -141,11 +147,11 @@ impl Database {
             }
             self.shared.state.lock().idle.clear();
         }
-        let Ok(connection) = timeout(CONNECT, PgConnection::connect_with(&self.shared.options)).await else {
+        let connected = Box::pin(self.shared.connector.connect()).await;
+        if connected.as_ref().is_err_and(is_silence) {
             self.shared.state.lock().silent_at = Some(Instant::now());
-            return Err(no_answer(CONNECT));
-        };
-        let mut connection = connection?;
+        }
+        let (mut connection, _) = connected?;
         schema::prepare(&mut connection).await?;
         Ok(connection)
     }
@@ -167,7 +173,7 @@ impl Database {
 
     /// Waits before the next try, or returns the error if there is to be none.
     pub async fn pause(&self, error: sqlx::Error, again: bool) -> Result<(), JournalError> {
-        let (store, why) = (address::name(&self.shared.options), reason(&error));
+        let (store, why) = (self.shared.connector.address.to_string(), reason(&error));
         if again && may_pass(&error) {
             let since = *self.shared.state.lock().away_since.get_or_insert_with(|| {
                 tracing::warn!("waiting up to {} s for {store}: {why}", OUTAGE.as_secs());
@@ -179,35 +185,5 @@ impl Database {
             }
         }
         Err(JournalError::Postgres { store, why })
-    }
-}
-
-/// Limits the time of work. After an error its connection must be dropped.
-pub async fn within<T>(limit: Duration, work: impl Future<Output = sqlx::Result<T>>) -> sqlx::Result<T> {
-    timeout(limit, work).await.unwrap_or_else(|_| Err(no_answer(limit)))
-}
-
-fn no_answer(limit: Duration) -> sqlx::Error {
-    io::Error::new(io::ErrorKind::TimedOut, format!("no answer within {} s", limit.as_secs())).into()
-}
-
-/// Whether another try may succeed.
-fn may_pass(error: &sqlx::Error) -> bool {
-    /// Connection, standby, idle too long, deadlock, too many clients, lock timeout, shutdown or start.
-    const CODES: [&str; 7] = ["08", "25006", "25P03", "40", "53300", "55P03", "57"];
-    match error {
-        sqlx::Error::Database(error) => error.code().is_some_and(|code| CODES.iter().any(|one| code.starts_with(*one))),
-        other => matches!(other, sqlx::Error::Io(_) | sqlx::Error::Protocol(_)),
-    }
-}
-
-fn reason(error: &sqlx::Error) -> String {
-    match error {
-        sqlx::Error::Database(error) => error.message().to_owned(),
-        sqlx::Error::Io(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
-            "the connection was closed".to_owned()
-        }
-        sqlx::Error::Io(error) => error.to_string(),
-        other => other.to_string(),
     }
 }

@@ -4,21 +4,24 @@
 //! Everything else is a single `statement` on a connection of the `database`.
 
 mod address;
+mod connector;
 mod database;
+mod failure;
 mod files;
 mod index;
 mod locks;
+mod parameters;
 mod relay;
 mod schema;
 mod session;
 mod statement;
 mod store;
+mod tls;
 mod upkeep;
 mod writes;
 
-pub use address::connect_options;
-pub(super) use address::name;
+pub(super) use address::Address;
 pub(super) use database::Database;
 pub use database::Patience;
 pub(super) use locks::SessionLocks;
-pub use relay::Relay;
+pub use relay::{Relay, connect_options};

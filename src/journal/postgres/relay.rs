@@ -1,52 +1,90 @@
-//! A Unix socket that leads to the database, for a process in the network of a lab. TLS passes through it.
+//! A Unix socket that leads to the database, for those who cannot connect by themselves: a process in the network of a lab,
+//! and the pool of the server's queue. The relay chooses the host and does the TLS.
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
+use std::sync::Arc;
 
-use tokio::net::{TcpStream, UnixListener, UnixStream};
+use sqlx::Connection as _;
+use sqlx::postgres::PgConnectOptions;
+use tokio::net::UnixListener;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::{address, database};
-use crate::base::task;
+use super::address::Address;
+use super::connector::{Connector, Route, SOCKET, accept, carry};
+use super::database;
+use super::failure::{reason, within};
+use super::parameters::encode;
+use crate::base::sync::Mutex;
+use crate::base::{Stream, task};
 use crate::journal::error::JournalError;
 
 /// Accepts connections until it is dropped.
 pub struct Relay {
     /// The URL of the store for the other process.
     pub url: String,
-    _listener: Option<(AbortOnDropHandle<()>, tempfile::TempDir)>,
+    _listener: (AbortOnDropHandle<()>, tempfile::TempDir),
 }
 
 impl Relay {
     /// Listens in a folder that only this user can enter.
     pub fn start(url: &str) -> Result<Self, JournalError> {
-        let options = address::connect_options(url)?;
-        let (host, port) = (options.get_host().trim_matches(['[', ']']).to_owned(), options.get_port());
-        if options.get_socket().is_some() || host.starts_with('/') {
-            return Ok(Self { url: url.to_owned(), _listener: None });
-        }
-        let runtime = database::runtime()?;
+        let (address, runtime) = (Address::parse(url)?, database::runtime()?);
         let _entered = runtime.enter();
         let private = tempfile::Builder::new().prefix("refloat-").permissions(Permissions::from_mode(0o700)).tempdir();
         let private =
             private.map_err(|source| JournalError::file("creating", Path::new("a temporary folder"), source))?;
-        let folder = private.path();
-        let path = folder.join(format!(".s.PGSQL.{port}"));
+        let path = private.path().join(SOCKET);
         let listener = UnixListener::bind(&path).map_err(|source| JournalError::file("creating", &path, source))?;
-        let task = runtime.spawn(async move {
-            while let Ok((near, _)) = listener.accept().await {
-                task::spawn(carry(near, host.clone(), port));
-            }
-        });
-        let folder: String = url::form_urlencoded::byte_serialize(folder.as_os_str().as_encoded_bytes()).collect();
-        let url = format!("{}{}host={folder}", url.trim(), if url.contains('?') { '&' } else { '?' });
-        Ok(Self { url, _listener: Some((AbortOnDropHandle::new(task), private)) })
+        // the empty `hostaddr` overrides the environment's
+        let place = format!("host={}&port=5432&hostaddr=&connect_timeout=0", encode(&private.path().to_string_lossy()));
+        let url = format!("{}&{place}", address.login(&address.hosts));
+        Ok(Self { url, _listener: (task::spawn_owned(relay(listener, Connector::new(address))), private) })
     }
 }
 
-async fn carry(mut near: UnixStream, host: String, port: u16) -> std::io::Result<()> {
-    let mut far = TcpStream::connect((host, port)).await?;
-    far.set_nodelay(true)?;
-    tokio::io::copy_bidirectional(&mut near, &mut far).await.map(drop)
+/// How sqlx reaches the store at a URL, for as long as this process lives.
+pub fn connect_options(url: &str) -> Result<PgConnectOptions, JournalError> {
+    let (connector, runtime) = (Connector::new(Address::parse(url)?), database::runtime()?);
+    let _entered = runtime.enter();
+    let failed =
+        |error: sqlx::Error| JournalError::Postgres { store: connector.address.to_string(), why: reason(&error) };
+    let (listener, options) = connector.listen(&connector.address.hosts).map_err(failed)?;
+    task::spawn(relay(listener, connector));
+    Ok(options)
+}
+
+async fn relay(listener: UnixListener, connector: Connector) {
+    let shared = Arc::new((connector, Mutex::new(None)));
+    loop {
+        let Ok(near) = accept(&listener).await else {
+            // too many open files, for now
+            tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+            continue;
+        };
+        let shared = Arc::clone(&shared);
+        task::spawn(async move {
+            let (connector, known) = &*shared;
+            match open(connector, known).await {
+                Ok(far) => carry(near, far).await,
+                Err(error) => tracing::debug!("cannot relay to {}: {}", connector.address, reason(&error)),
+            }
+            *known.lock() = None;
+        });
+    }
+}
+
+/// Only a login shows whether a route leads to the store. It is known to until a connection on it ends.
+async fn open(connector: &Connector, known: &Mutex<Option<Route>>) -> sqlx::Result<Box<dyn Stream>> {
+    let route = *known.lock();
+    let route = if let Some(route) = route {
+        route
+    } else {
+        let (connection, route) = connector.connect().await?;
+        connection.close().await?;
+        *known.lock() = Some(route);
+        route
+    };
+    within(connector.address.timeout, connector.open(route)).await
 }

@@ -10,7 +10,8 @@ use sqlx::{Executor as _, PgConnection};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout_at};
 
-use super::database::{Database, within};
+use super::database::Database;
+use super::failure::within;
 use super::statement::{Statement, sql};
 use super::writes::{Statements, Write};
 use crate::base::ids::RunId;
@@ -118,6 +119,7 @@ impl Writer {
         mut queue: mpsc::UnboundedReceiver<Write>,
         failed: watch::Sender<Option<JournalError>>,
     ) {
+        let _turn = self.database.turn().await;
         while let Some((writes, bytes)) = gather(&mut queue).await {
             let failure = failed.borrow().clone();
             let statements = Statements::of(&writes);

@@ -19,6 +19,9 @@ use super::records::Record;
 use super::worker::Worker;
 use crate::base::{BoxFuture, ids};
 
+/// With the three of its journal, a server has five.
+const CONNECTIONS: u32 = 2;
+
 const HEARTBEAT: Duration = Duration::from_secs(2);
 
 /// After so many missed heartbeats, the jobs of a controller go to others.
@@ -39,7 +42,8 @@ impl SharedQueue {
     /// Creates the tables of apalis, if they are missing.
     pub async fn open(options: PgConnectOptions, worker: Arc<Worker>) -> Result<Self, BoxDynError> {
         let pool = PgPoolOptions::new()
-            .max_connections(4)
+            .max_connections(CONNECTIONS)
+            .max_lifetime(None)
             .acquire_timeout(TIMEOUT)
             .acquire_slow_threshold(TIMEOUT)
             .connect_lazy_with(options);

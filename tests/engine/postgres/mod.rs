@@ -4,6 +4,7 @@ mod conformance;
 mod events;
 mod machines;
 mod outages;
+mod pooler;
 mod setup;
 mod team;
 mod upkeep;

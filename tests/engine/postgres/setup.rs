@@ -8,6 +8,7 @@ use serde_json::json;
 
 use super::events::{at, begin, open};
 use super::team::{Process, Team};
+use crate::support::closed;
 use crate::support::postgres::PASSWORD;
 
 const TESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests");
@@ -38,7 +39,7 @@ fn the_url_chooses_tls_and_its_password_never_shows() {
         (url.replace('@', "x@"), "password authentication failed"),
         (url.replace("postgres://", "mysql://"), "expected postgres://"),
         (url.replace("team:", &format!("127.0.0.1:{}/", team.store.port)), "percent-encoded"),
-        (format!("{url}?pasword={PASSWORD}"), "unknown parameter"),
+        (format!("{url}?pasword={PASSWORD}"), "unknown parameter `pasword`"),
         (format!("{url}?sslmode={PASSWORD}"), "verify-full"),
         (format!("{url}?sslmode=require"), "does not support TLS"),
     ] {
@@ -48,14 +49,51 @@ fn the_url_chooses_tls_and_its_password_never_shows() {
     Process::start(team.command("one", "runs").env("REFLOAT_STORE", without).env("PGPASSWORD", PASSWORD))
         .ends(0, "No runs");
 
-    for (from, to) in [("server.pem", "data/server.crt"), ("server.key", "data/server.key")] {
+    let install = |from: &str, to: &str| {
         fs::write(team.store.path().join(from), fs::read(format!("{tls}/{from}")).unwrap()).unwrap();
         team.store.run("/usr/bin/install", &["-m", "600", from, to]);
-    }
-    fs::write(team.store.path().join("data/pg_hba.conf"), "hostssl all all 127.0.0.1/32 scram-sha-256\n").unwrap();
-    team.store.run("pg_ctl", &["restart", "-l", "log", "-o", "-c ssl=on"]);
-    runs(&format!("{url}?sslmode=verify-full&sslrootcert={tls}/ca.pem")).ends(0, "No runs yet");
-    runs(&format!("{url}?sslmode=verify-full")).ends(6, "certificate");
+    };
+    let serve = |certificate: &str| {
+        install(certificate, "data/server.crt");
+        team.store.run("pg_ctl", &["restart", "-l", "log", "-o", "-c ssl=on"]);
+    };
+    let with = |query: &str| runs(&format!("{url}?{}", query.replace("TLS", &tls)));
+    let rules = |method: &str| {
+        fs::write(team.store.path().join("data/pg_hba.conf"), format!("hostssl all all 127.0.0.1/32 {method}\n"))
+    };
+    install("server.key", "data/server.key");
+    rules("scram-sha-256").unwrap();
+    serve("server.pem");
+    with("sslmode=verify-full&sslrootcert=TLS/ca.pem").ends(0, "No runs yet");
+    with("sslmode=verify-full").ends(6, "certificate");
+    with("sslmode=verify-full&sslrootcert=TLS/ca.pem&host=db.example&hostaddr=127.0.0.1").ends(6, "not valid for name");
+    let mut trusting = team.command("one", "runs");
+    trusting.env("REFLOAT_STORE", format!("{url}?sslmode=require&sslrootcert={tls}/other.pem"));
+    Process::start(trusting.env("SSL_CERT_FILE", format!("{tls}/ca.pem"))).ends(6, "not signed by an authority in");
+
+    rules("password").unwrap();
+    serve("self-signed.pem");
+    with("sslmode=verify-full&sslrootcert=TLS/self-signed.pem").ends(0, "No runs yet");
+    with("sslmode=require&sslrootcert=TLS/ca.pem").ends(6, "not among the trusted ones");
+    serve("version-1.pem");
+    with("sslmode=allow").ends(0, "No runs yet");
+    with("sslmode=verify-ca&sslrootcert=TLS/ca.pem").ends(6, "X.509 version 1");
+}
+
+#[test]
+fn of_several_hosts_the_one_that_takes_writes_is_used() {
+    let (Some(team), Some(standby)) = (Team::new(), Team::new()) else { return };
+    standby.store.sql("ALTER USER team SET default_transaction_read_only = on");
+    let (_held, down) = closed(0);
+    let others = format!("127.0.0.1:{down},127.0.0.1:{}", standby.store.port);
+    team.write(".pgpass", &format!("127.0.0.1:*:postgres:team:{PASSWORD}\n"));
+    team.chmod(".pgpass", 0o600);
+    let runs = |hosts: &str| {
+        let url = format!("postgres://team@{hosts}/postgres?target_session_attrs=read-write&connect_timeout=20");
+        Process::start(team.command("one", "runs").env("REFLOAT_STORE", url).env("HOME", team.root()))
+    };
+    runs(&format!("{others},127.0.0.1:{}", team.store.port)).ends(0, "No runs yet");
+    assert!(runs(&others).ends(6, "it is read-only").contains("Connection refused"));
 }
 
 #[tokio::test]

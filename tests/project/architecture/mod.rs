@@ -20,7 +20,11 @@ const PLACES: &[(&str, &[&str], &str)] = &[
     ("process::{Command", &["src/base/process.rs"], "programs are started in one place"),
     ("use std::process::Command", &["src/base/process.rs"], "programs are started in one place"),
     ("use tokio::process::Command", &["src/base/process.rs"], "programs are started in one place"),
-    ("env::var", &["src/cli/", "src/controller/env.rs"], "the environment is read in few places"),
+    (
+        "env::var",
+        &["src/cli/", "src/controller/env.rs", "src/journal/postgres/address.rs"],
+        "the environment is read in few places",
+    ),
     ("env::args", &["src/cli/", "src/main.rs"], "the environment is read by the command line"),
     ("env::current_dir", &["src/cli/", "src/controller/project.rs"], "the environment is read in few places"),
     ("env::current_exe", &["src/cli/"], "the environment is read by the command line"),

@@ -1,0 +1,145 @@
+//! Which certificates a TLS client accepts.
+
+use std::sync::Arc;
+
+use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use tokio_rustls::rustls::client::{WantsClientCert, verify_server_cert_signed_by_trust_anchor, verify_server_name};
+use tokio_rustls::rustls::crypto::{self, WebPkiSupportedAlgorithms, ring};
+use tokio_rustls::rustls::pki_types::pem::{self, PemObject as _};
+use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use tokio_rustls::rustls::server::ParsedCertificate;
+use tokio_rustls::rustls::{
+    CertificateError, ClientConfig, ConfigBuilder, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
+};
+
+/// Where the authorities stand that a host trusts by itself: Debian's, Red Hat's, SUSE's, Alpine's and BSD's.
+pub const SYSTEM_CA_FILES: &[&str] = &[
+    "/etc/ssl/certs/ca-certificates.crt",
+    "/etc/pki/tls/certs/ca-bundle.crt",
+    "/etc/ssl/ca-bundle.pem",
+    "/etc/ssl/cert.pem",
+];
+
+/// The certificates of a PEM file.
+#[derive(Debug)]
+pub struct Authorities {
+    pub roots: RootCertStore,
+    certificates: Vec<CertificateDer<'static>>,
+}
+
+impl Authorities {
+    pub fn parse(text: &[u8]) -> Result<Self, pem::Error> {
+        let certificates: Vec<_> = CertificateDer::pem_slice_iter(text).collect::<Result<_, _>>()?;
+        let mut roots = RootCertStore::empty();
+        // an old authority of a form that is not known any more makes the others no worse
+        roots.add_parsable_certificates(certificates.iter().cloned());
+        Ok(Self { roots, certificates })
+    }
+}
+
+/// What a server's certificate must show.
+#[derive(Debug)]
+pub enum Check {
+    /// Any will do, also one that cannot be read: the connection is only encrypted.
+    Nothing,
+    Issuer(Authorities),
+    IssuerAndName(Authorities),
+}
+
+impl Check {
+    /// The settings of a client, up to its own certificate.
+    pub fn client(self) -> Result<ConfigBuilder<ClientConfig, WantsClientCert>, Error> {
+        let provider = Arc::new(ring::default_provider());
+        let verifier = Arc::new(Verifier { check: self, algorithms: provider.signature_verification_algorithms });
+        let config = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;
+        Ok(config.dangerous().with_custom_certificate_verifier(verifier))
+    }
+}
+
+#[derive(Debug)]
+struct Verifier {
+    check: Check,
+    algorithms: WebPkiSupportedAlgorithms,
+}
+
+impl ServerCertVerifier for Verifier {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        chain: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        _: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        let (Check::Issuer(trusted) | Check::IssuerAndName(trusted)) = &self.check else {
+            return Ok(ServerCertVerified::assertion());
+        };
+        let parsed = ParsedCertificate::try_from(certificate)?;
+        let is_listed = || trusted.certificates.iter().any(|one| one[..] == certificate[..]);
+        match verify_server_cert_signed_by_trust_anchor(&parsed, &trusted.roots, chain, now, self.algorithms.all) {
+            // `openssl req -x509` makes such a certificate; its dates are checked before its kind
+            Err(Error::InvalidCertificate(why)) if is_named(&why, AN_AUTHORITY) && is_listed() => {}
+            verified => verified?,
+        }
+        if matches!(self.check, Check::IssuerAndName(_)) {
+            verify_server_name(&parsed, name)?;
+        }
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        match self.check {
+            // where anybody's key will do, a signature proves nothing
+            Check::Nothing => Ok(HandshakeSignatureValid::assertion()),
+            _ => crypto::verify_tls12_signature(message, certificate, signed, &self.algorithms),
+        }
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        match self.check {
+            Check::Nothing => Ok(HandshakeSignatureValid::assertion()),
+            _ => crypto::verify_tls13_signature(message, certificate, signed, &self.algorithms),
+        }
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.algorithms.supported_schemes()
+    }
+}
+
+const AN_AUTHORITY: &str = "CaUsedAsEndEntity";
+const VERSION_1: &str = "UnsupportedCertVersion";
+
+/// rustls passes these errors of webpki on without a type of its own.
+fn is_named(error: &CertificateError, name: &str) -> bool {
+    matches!(error, CertificateError::Other(other) if format!("{other:?}").contains(name))
+}
+
+/// What to do about a server's certificate of a form that OpenSSL accepts and rustls does not.
+#[must_use]
+pub fn wrong_form(error: &CertificateError) -> Option<&'static str> {
+    match error {
+        _ if is_named(error, VERSION_1) => Some(
+            "its certificate has X.509 version 1, which cannot be verified: issue it again with a subjectAltName, as by \
+             `openssl x509 -req -extfile`",
+        ),
+        _ if is_named(error, AN_AUTHORITY) => Some(
+            "its certificate is that of an authority, and not among the trusted ones: trust that very file, or issue it again \
+             with CA:FALSE",
+        ),
+        CertificateError::NotValidForNameContext { presented, .. } if presented.is_empty() => Some(
+            "its certificate names no host in a subjectAltName, and its common name does not count: issue it again",
+        ),
+        _ => None,
+    }
+}
