@@ -32,10 +32,10 @@ pub enum TokenError {
     Algorithm,
     #[error("is not signed by the provider")]
     Signature,
-    #[error("is from another issuer")]
-    Issuer,
-    #[error("is for another client")]
-    Audience,
+    #[error("is from another issuer, {0:.200}")]
+    Issuer(String),
+    #[error("is for another client, {0:.200}")]
+    Audience(String),
     #[error("has expired; check the clocks")]
     Expired,
     #[error("is not valid yet; check the clocks")]
@@ -99,8 +99,11 @@ pub fn verify(token: &str, keys: &Keys, expected: &Expected<'_>) -> Result<Value
     let is_ours = claims.get("azp").map_or(audience.len() == 1, |party| *party == expected.client);
     let checks = [
         (is_signed, TokenError::Signature),
-        (claims["iss"] == expected.issuer, TokenError::Issuer),
-        (audience.contains(&expected.client) && is_ours, TokenError::Audience),
+        (claims["iss"] == expected.issuer, TokenError::Issuer(claims["iss"].to_string())),
+        (
+            audience.contains(&expected.client) && is_ours,
+            TokenError::Audience(claims.get("azp").unwrap_or(&claims["aud"]).to_string()),
+        ),
         (claims["exp"].as_i64().is_some_and(|end| expected.now - LEEWAY < end), TokenError::Expired),
         (claims["nbf"].as_i64().is_none_or(|start| start <= expected.now + LEEWAY), TokenError::NotYetValid),
         (claims["nonce"] == expected.nonce, TokenError::Nonce),

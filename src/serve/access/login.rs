@@ -187,11 +187,14 @@ async fn begin_session(
 ) -> Result<String, Problem> {
     let Access { journal, site, .. } = access;
     let mut act = Act::new(login.as_ref().map_or(claimed, |login| login.name.as_str()), "log in", &[]);
-    let login = login.and_then(|login| site.people().by_login(&login).map(|_| login));
+    let login = login.and_then(|login| site.people().by_login(&login).map(|caller| (login, caller)));
+    if let Ok((_, caller)) = &login {
+        act.by.clone_from(&caller.name);
+    }
     // set beforehand, so that a failure is never on record as a success
     act.error = login.as_ref().err().map(|problem| format!("{:.400} (from {})", problem.message, visitor.address));
     act.perform(journal, async { Ok(()) }).await.map_err(no_journal)?;
-    sessions::begin(journal, login?, site.limits.session()).await.map_err(no_journal)
+    sessions::begin(journal, login?.0, site.limits.session()).await.map_err(no_journal)
 }
 
 async fn log_out(

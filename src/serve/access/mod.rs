@@ -7,6 +7,7 @@
 //! Sessions and one-time links are in the journal, as hashes, so all controllers know them. Roles are looked up for each
 //! request. Only the counters of the limits are one server's own.
 
+mod claims;
 mod cookies;
 mod error;
 mod guard;

@@ -13,9 +13,10 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use url::{Url, form_urlencoded};
 
+use super::claims::{Claims, NameError};
 use super::id_token::{self, Expected, Keys, TokenError};
 use super::sessions::{Login, Method};
-use super::settings::{NAME_RULE, Oidc, is_name};
+use super::settings::Oidc;
 use super::{network, secrets};
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::digest::Digest;
@@ -48,12 +49,8 @@ pub enum OidcError {
     Token(TokenError),
     #[error("{url} describes another person than the ID token")]
     OtherPerson { url: String },
-    #[error("the provider sent no claim `{0}`; check `oidc.scopes` and `oidc.name_claim`")]
-    NoClaim(String),
-    #[error("the claim `{0}` is no valid name: {NAME_RULE}")]
-    InvalidName(String),
-    #[error("the provider has not verified {0}; verify it there, or set `oidc.name_claim`")]
-    Unverified(String),
+    #[error(transparent)]
+    Name(#[from] NameError),
 }
 
 /// One visit to the provider. All of it derives from a secret of the browser, so any controller can finish it, and
@@ -152,19 +149,30 @@ impl Provider {
         let expected =
             Expected { issuer: &discovery.issuer, client: &self.settings.client_id, nonce: &attempt.nonce, now };
         let claims = id_token::verify(&tokens.id_token, &keys, &expected).map_err(OidcError::Token)?;
+        self.person(claims, discovery.userinfo_endpoint.as_deref(), &tokens.access_token).await
+    }
+
+    /// Asks userinfo for what the ID token lacks. That is optional: without its answer, a person has fewer groups at worst.
+    async fn person(&self, token: Value, userinfo: Option<&str>, access_token: &str) -> Result<Login, OidcError> {
         let (name_claim, groups_claim) = claim_names(&self.settings);
-        let (mut name, mut groups) = (name_in(&claims, name_claim), groups_in(&claims, groups_claim));
-        if let Some(url) = discovery.userinfo_endpoint.as_ref().filter(|_| name.is_err() || groups.is_none()) {
-            let more: Value = self.ask(url, Some(format!("Bearer {}", tokens.access_token)), None).await?;
-            if more["sub"] != claims["sub"] {
-                return Err(OidcError::OtherPerson { url: url.clone() });
+        let (mut claims, mut failure) = (Claims(vec![token]), None);
+        if let Some(url) =
+            userinfo.filter(|_| claims.name(name_claim).is_err() || claims.groups(groups_claim).is_none())
+        {
+            match self.ask::<Value>(url, Some(format!("Bearer {access_token}")), None).await {
+                Ok(more) if more["sub"] == claims.0[0]["sub"] => claims.0.push(more),
+                Ok(_) => return Err(OidcError::OtherPerson { url: url.to_owned() }),
+                Err(error) => {
+                    tracing::warn!("the login goes by the ID token alone, since userinfo failed: {error}");
+                    failure = Some(format!(", and userinfo failed: {error}"));
+                }
             }
-            name = name.or_else(|_| name_in(&more, name_claim));
-            groups = groups.or_else(|| groups_in(&more, groups_claim));
         }
+        let groups = claims.groups(groups_claim).unwrap_or_default();
         Ok(Login {
-            name: name?,
-            method: Method::Oidc { stamp: stamp(&self.settings), groups: groups.unwrap_or_default() },
+            name: claims.name(name_claim)?,
+            method: Method::Oidc { stamp: stamp(&self.settings), groups },
+            came: Some(format!("{}{}", claims.about_groups(groups_claim), failure.unwrap_or_default())),
         })
     }
 
@@ -239,7 +247,10 @@ impl Provider {
         let json: Value = serde_json::from_str(&answer.body).unwrap_or_default();
         if answer.status != 200 {
             // only the code: a description may repeat the secret
-            let code = json["error"].as_str().unwrap_or("without a reason").to_owned();
+            let code = json["error"].as_str().unwrap_or("without a reason");
+            let code = json["error_codes"][0]
+                .as_u64()
+                .map_or_else(|| code.to_owned(), |number| format!("{code} AADSTS{number}"));
             return Err(OidcError::Refused { url: url.into(), status: answer.status, code });
         }
         serde_json::from_value(json).map_err(|_| OidcError::Malformed(url))
@@ -248,19 +259,4 @@ impl Provider {
 
 fn endpoint(url: &str) -> Result<Url, OidcError> {
     network::secure_url(url).ok_or_else(|| OidcError::Insecure(url.to_owned()))
-}
-
-fn name_in(claims: &Value, claim: &str) -> Result<String, OidcError> {
-    let name = claims[claim].as_str().ok_or_else(|| OidcError::NoClaim(claim.to_owned()))?;
-    if !is_name(name) {
-        return Err(OidcError::InvalidName(claim.to_owned()));
-    }
-    if claim == "email" && claims["email_verified"] != true && claims["email_verified"] != "true" {
-        return Err(OidcError::Unverified(name.to_owned()));
-    }
-    Ok(name.to_owned())
-}
-
-fn groups_in(claims: &Value, claim: &str) -> Option<Vec<String>> {
-    Some(id_token::strings(claims.get(claim)?).into_iter().map(str::to_owned).collect())
 }

@@ -54,7 +54,11 @@ impl People {
         // an unknown name takes as long as a known one
         let hash = &user.or(self.users.values().next()).ok_or_else(wrong)?.password.value;
         if passwords::verify(password, hash.clone()).await? && user.is_some() {
-            return Ok(Login { name: name.to_owned(), method: Method::Password { stamp: Digest::of(hash) } });
+            return Ok(Login {
+                name: name.to_owned(),
+                method: Method::Password { stamp: Digest::of(hash) },
+                came: None,
+            });
         }
         Err(wrong())
     }
@@ -65,7 +69,7 @@ impl People {
     }
 
     /// Judges a login by today's settings.
-    pub fn by_login(&self, Login { name, method }: &Login) -> Result<Caller, Problem> {
+    pub fn by_login(&self, Login { name, method, came }: &Login) -> Result<Caller, Problem> {
         let password = self.users.get(name).map(|user| Digest::of(&user.password.value));
         match method {
             Method::Link if self.accepts_links => {
@@ -76,9 +80,25 @@ impl People {
             Method::Oidc { .. } if self.is_reserved(name) => Err(forbidden(format!(
                 "the name {name} belongs to a local user or a token, so it cannot use single sign-on"
             ))),
-            Method::Oidc { stamp, groups } if Some(*stamp) == self.stamp => self.with_roles(name, groups),
+            Method::Oidc { stamp, groups } if Some(*stamp) == self.stamp => {
+                // Keycloak writes groups as paths
+                let short = groups.iter().filter_map(|group| group.strip_prefix('/')).map(str::to_owned);
+                let groups: Vec<String> = groups.iter().cloned().chain(short).collect();
+                self.with_roles(self.spelling(name), &groups).map_err(|refusal| match came {
+                    Some(came) => forbidden(format!("{}. The provider sent {came}", refusal.message)),
+                    None => refusal,
+                })
+            }
             _ => Err(unauthorized("this server does not accept that login")),
         }
+    }
+
+    /// An address as the settings spell it. Entra ID keeps the capitals of an account, and one person must have one name.
+    fn spelling<'a>(&'a self, name: &'a str) -> &'a str {
+        let in_rules = self.rules.iter().flat_map(|rule| each(rule.users.as_ref())).map(|user| &user.value);
+        let same =
+            in_rules.chain(self.tokens.values()).filter(|known| name.contains('@') && known.eq_ignore_ascii_case(name));
+        same.min_by_key(|known| (*known != name, *known)).map_or(name, String::as_str)
     }
 
     pub fn is_reserved(&self, name: &str) -> bool {

@@ -22,6 +22,9 @@ const LINK_SERVER: (&str, &str) = ("server", "link url");
 pub struct Login {
     pub name: String,
     pub method: Method,
+    /// What a provider has just sent about groups, for a refusal.
+    #[serde(skip)]
+    pub came: Option<String>,
 }
 
 /// How somebody has logged in. A session ends when the settings behind `stamp` change.
@@ -82,7 +85,7 @@ pub async fn accept_links(journal: &Journal, url: &str) -> Result<(), JournalErr
 /// A link that logs in once. None if no server has accepted links on this journal.
 pub async fn new_link(journal: &Journal, name: String) -> Result<Option<String>, JournalError> {
     let Some(Value::String(url)) = journal.get(LINK_SERVER.0, LINK_SERVER.1).await? else { return Ok(None) };
-    let secret = store(journal, LINKS, Login { name, method: Method::Link }, LINK_LASTS).await?;
+    let secret = store(journal, LINKS, Login { name, method: Method::Link, came: None }, LINK_LASTS).await?;
     Ok(Some(format!("{url}/login/link?code={secret}")))
 }
 

@@ -63,7 +63,7 @@ pub struct Oidc {
     pub scopes: Option<Vec<String>>,
     /// The claim with a person's name, which they must not be able to change; by default `email`.
     pub name_claim: Option<String>,
-    /// The claim with a person's groups; by default `groups`.
+    /// The claim with a person's groups, or a path such as `realm_access.roles`; by default `groups`.
     pub groups_claim: Option<String>,
     /// A PEM file with the authorities to trust instead of those of this machine.
     pub ca: Option<String>,
@@ -142,10 +142,10 @@ pub(super) fn each<T>(list: Option<&OneOrMany<T>>) -> &[T] {
 }
 
 /// What [`is_name`] asks for.
-pub const NAME_RULE: &str = "a name has 1 to 128 letters, digits and characters of `._-@+|'`";
+pub const NAME_RULE: &str = "a name has 1 to 128 letters, digits and characters of `._-@+|'#!^~`";
 
 /// Whether a text can stand for somebody in the history.
 #[must_use]
 pub fn is_name(text: &str) -> bool {
-    (1..=128).contains(&text.chars().count()) && text.chars().all(|c| c.is_alphanumeric() || "._-@+|'".contains(c))
+    (1..=128).contains(&text.chars().count()) && text.chars().all(|c| c.is_alphanumeric() || "._-@+|'#!^~".contains(c))
 }

@@ -200,7 +200,7 @@ fn roles_add_up_by_user_group_and_area() {
     client.log_in("ana", PASSWORD);
     assert_eq!(
         client.me().json()["grants"],
-        json!([{ "role": "view", "area": null }, { "role": "run", "area": "db" }])
+        json!([{ "role": "view", "area": null, "inventory": null }, { "role": "run", "area": "db", "inventory": null }])
     );
 }
 

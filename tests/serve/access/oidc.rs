@@ -107,11 +107,15 @@ fn wrong_tokens_and_people_are_refused() {
         ("email", json!("ana\0"), 502, "no valid name"),
         ("email", json!("Ana"), 403, "belongs to a local user"),
         ("groups", json!(["all"]), 403, "no role for eve@example.com"),
+        ("groups", json!(["/all/sre"]), 403, "sent the groups `/all/sre`"),
     ] {
         let mut claims = eve();
         claims[claim] = value;
         sso.log_in(&json!({ "claims": claims })).refused(status, words);
     }
+    let shaped = json!({ "email": "Eve@Example.com", "email_verified": true, "groups": ["/sre"] });
+    let me = sso.log_in(&json!({ "claims": shaped })).json();
+    assert_eq!((&me["name"], &me["groups"]), (&json!("Eve@Example.com"), &json!(["/sre", "sre"])));
     sso.log_in(&json!({ "deny": true })).refused(401, "access_denied");
 }
 
