@@ -1,5 +1,6 @@
 //! What a survey says of a system, as checks store and show it.
 
+use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -47,17 +48,48 @@ pub struct Diagnosed<T = String> {
     pub command: Option<T>,
     /// Whether this runbook fits, and was checked with the params that the survey found.
     pub proposed: bool,
+    /// What the hosts reported, as a table whose first row names the columns. Only if something is wrong.
+    #[serde(default = "Vec::<Vec<T>>::new", skip_serializing_if = "Vec::is_empty")]
+    pub hosts: Vec<Vec<T>>,
+    /// What a person must do or find out.
+    #[serde(default = "Vec::<T>::new", skip_serializing_if = "Vec::is_empty")]
+    pub causes: Vec<T>,
+    /// The recoveries that fit, the mildest first.
+    #[serde(default = "Vec::<Advised<T>>::new", skip_serializing_if = "Vec::is_empty")]
+    pub recoveries: Vec<Advised<T>>,
+}
+
+/// A recovery that fits.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "Advised")]
+pub struct Advised<T = String> {
+    /// The name of the runbook.
+    pub runbook: String,
+    /// As `-p` takes them, without secrets.
+    pub params: IndexMap<String, T>,
+    pub does: T,
+    /// Null: nothing.
+    pub loses: Option<T>,
 }
 
 impl<T> Diagnosed<T> {
     /// The same with another type of text.
     pub fn map<U>(&self, text: impl Fn(&T) -> U) -> Diagnosed<U> {
+        let advised = |one: &Advised<T>| Advised {
+            runbook: one.runbook.clone(),
+            params: one.params.iter().map(|(name, value)| (name.clone(), text(value))).collect(),
+            does: text(&one.does),
+            loses: one.loses.as_ref().map(&text),
+        };
         Diagnosed {
             survey: self.survey.clone(),
             state: self.state,
             summary: text(&self.summary),
             command: self.command.as_ref().map(&text),
             proposed: self.proposed,
+            hosts: self.hosts.iter().map(|row| row.iter().map(&text).collect()).collect(),
+            causes: self.causes.iter().map(&text).collect(),
+            recoveries: self.recoveries.iter().map(advised).collect(),
         }
     }
 }

@@ -13,6 +13,7 @@ use crate::cli::ui::print;
 use crate::controller;
 use crate::event::RunState;
 use crate::journal::{Journal, JournalError};
+use crate::notify::Server;
 use crate::plan::Plan;
 use crate::serve::jobs::Assignment;
 
@@ -45,6 +46,16 @@ pub fn follow_server() {
 /// The name of the job in the journal.
 pub fn label() -> Option<&'static str> {
     Some(&ASSIGNMENT.as_ref()?.label)
+}
+
+/// Whether the job is a diagnosis.
+pub fn is_diagnosis() -> bool {
+    ASSIGNMENT.as_ref().is_some_and(|job| job.diagnosis)
+}
+
+/// What the messages of a check link to.
+pub fn server() -> Option<&'static Server> {
+    ASSIGNMENT.as_ref()?.server.as_ref()
 }
 
 /// The checks or drills that earlier processes of the job have finished.

@@ -66,6 +66,11 @@ impl Journal {
         Ok(!self.store.rows(run, seq + 1).await?.is_empty())
     }
 
+    /// The events after the one with this number, as far as they can be read. Their chain is not verified.
+    pub async fn events_after(&self, run: &RunId, seq: u64) -> Result<Vec<Event>, JournalError> {
+        Ok(self.store.rows(run, seq + 1).await?.iter().filter_map(|row| decode(row).ok()).collect())
+    }
+
     pub async fn latest(&self) -> Result<RunId, JournalError> {
         let newest = self.store.runs("", 1).await?.pop();
         newest.ok_or_else(|| JournalError::NoRuns { location: self.location.to_string() })

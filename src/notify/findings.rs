@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::message::Topic;
 use crate::base::clock::Timestamp;
 use crate::base::digest::Digest;
+use crate::base::health::Health;
 use crate::base::reason::{Code, Reason, stored_code};
 use crate::event::{RunState, Symptom, legacy};
 
@@ -19,6 +20,19 @@ pub struct Round<'a> {
     /// The names of the runbooks that do not apply to the inventory.
     pub left_out: HashSet<&'a str>,
     pub at: Timestamp,
+    /// The server that has started the checks.
+    pub server: Option<&'a Server>,
+}
+
+/// What a message needs to link to the pages of a server.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Server {
+    /// Without a slash at its end.
+    pub url: String,
+    /// Its name for the inventory.
+    pub inventory: String,
+    /// The names of the runbooks that it offers.
+    pub runbooks: Vec<String>,
 }
 
 /// The check of one runbook.
@@ -94,7 +108,11 @@ impl Check<'_> {
             let new = missed.into_iter().filter(|(host, _)| dead.insert(*host));
             found.extend(new.map(|(host, why)| finding(Topic::Unreachable, Some(host), why.draft())));
         }
-        let first = blocked.first().filter(|_| dead.is_empty()).map(|first| first.cause.clone());
+        // during an outage it is no news that the recoveries for other outages are not ready
+        let is_for_another = state
+            .diagnosis()
+            .is_some_and(|found| found.state == Health::Outage && found.command.is_some() && !found.proposed);
+        let first = blocked.first().filter(|_| dead.is_empty() && !is_for_another).map(|first| first.cause.clone());
         found.extend(blocked.into_iter().map(|one| Finding { leads: Some(&one.cause) == first.as_ref(), ..one }));
         if state.symptom() == Some(Symptom::Present) {
             let ready = if found.is_empty() { "is ready to run" } else { "is not ready" };

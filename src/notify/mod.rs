@@ -20,7 +20,7 @@ mod web;
 mod wording;
 
 pub use failure::Failure;
-pub use findings::{Check, Round};
+pub use findings::{Check, Round, Server};
 pub use message::{Message, Status, Topic};
 pub use notifier::Notifier;
 pub use outbox::{Delivery, Outbox};

@@ -8,9 +8,10 @@ use super::alerts::{Alert, Change};
 use super::findings::{Finding, Round};
 use super::message::{Message, Status, Topic};
 use crate::base::clock::Timestamp;
-use crate::base::health::Health;
+use crate::base::health::{Diagnosed, Health};
 use crate::base::words::{clip, shorten};
 use crate::report::escape;
+use crate::view::start_path;
 
 /// How many of each a message names.
 const RUNBOOKS: usize = 8;
@@ -31,7 +32,7 @@ pub(super) fn message(change: &Change, open: &[Alert], round: &Round<'_>, contro
             (
                 alert,
                 Status::Firing,
-                subject(alert),
+                outage_subject(alert, round).unwrap_or_else(|| subject(alert)),
                 vec![reasons(&causes, |whole| whole), reasons(&outages, |whole| whole), runbooks, also],
             )
         }
@@ -52,7 +53,10 @@ pub(super) fn message(change: &Change, open: &[Alert], round: &Round<'_>, contro
         }
     };
     let mut footer = vec![format!("Checked {} on {controller}", time(round.at))];
-    footer.push(format!("Inventory: {}", round.inventory.join(", ")));
+    footer.push(format!(
+        "Inventory: {}",
+        round.server.map_or_else(|| round.inventory.join(", "), |server| server.inventory.clone())
+    ));
     if status == Status::Firing {
         footer.push(details(alert, round));
     }
@@ -73,17 +77,53 @@ pub(super) fn message(change: &Change, open: &[Alert], round: &Round<'_>, contro
     }
 }
 
-/// A paragraph for each survey behind the alert that found something wrong. Its command is never cut.
+/// A paragraph for each survey behind the alert that found something wrong, and one for its other outages. Commands and
+/// links are never cut.
 fn findings(alert: &Alert, round: &Round<'_>) -> Vec<String> {
+    let mut paragraphs: IndexSet<String> = diagnoses(alert, round).iter().map(|found| advice(found, round)).collect();
+    if paragraphs.is_empty() {
+        let outages = alert.findings.iter().filter(|one| one.topic == Topic::Outage).take(REASONS);
+        paragraphs.extend(outages.filter_map(|one| start_link(&one.runbook, &IndexMap::new(), round)));
+    }
+    paragraphs.into_iter().collect()
+}
+
+/// What the surveys of the alert's areas found wrong.
+fn diagnoses(alert: &Alert, round: &Round<'_>) -> Vec<Diagnosed> {
     let area = |runbook: &str| runbook.split('/').next().map(str::to_owned);
     let areas: BTreeSet<_> = alert.findings.iter().map(|one| area(&one.runbook)).collect();
-    let checks = round.checks.iter().filter(|check| areas.contains(&area(check.runbook)));
-    let found = checks.filter_map(|check| check.complete()?.diagnosis()).filter(|found| found.state != Health::Healthy);
-    let paragraphs = found.map(|found| {
-        let command = found.command.map(|command| format!("\nRecommended: {}", escape(&command)));
-        shorten(&escape(&found.summary), SUMMARY) + &command.unwrap_or_default()
+    let found = round.checks.iter().filter_map(|check| {
+        let found = check.result.as_ref().ok()?.diagnosis()?;
+        (areas.contains(&area(check.runbook)) || areas.contains(&area(&found.survey))).then_some(found)
     });
-    paragraphs.collect::<IndexSet<_>>().into_iter().collect()
+    found.filter(|found| found.state != Health::Healthy).collect()
+}
+
+/// A server has a name for the hosts, so its subject says where the outage is, and what it is.
+fn outage_subject(alert: &Alert, round: &Round<'_>) -> Option<String> {
+    let server = round.server.filter(|_| matches!(alert.topic, Topic::Outage | Topic::Unreachable))?;
+    let found = diagnoses(alert, round).into_iter().find(|found| found.state == Health::Outage)?;
+    Some(format!("Outage on {}: {}", server.inventory, found.summary))
+}
+
+fn advice(found: &Diagnosed, round: &Round<'_>) -> String {
+    let mut lines = vec![shorten(&escape(&found.summary), SUMMARY)];
+    let best = found.recoveries.first();
+    let link = best.and_then(|best| start_link(&best.runbook, &best.params, round));
+    if link.is_some() {
+        // a link is followed at once, so first what may be milder
+        lines.extend(found.causes.iter().take(REASONS).map(|cause| line(cause)));
+        lines.extend(best.and_then(|best| best.loses.as_ref()).map(|loses| line(&format!("May lose: {loses}"))));
+    }
+    lines.extend(link);
+    lines.extend(found.command.iter().map(|command| format!("Recommended: {}", escape(command))));
+    lines.join("\n")
+}
+
+/// The line that leads to the start form of a runbook, if a server offers it.
+fn start_link(runbook: &str, params: &IndexMap<String, String>, round: &Round<'_>) -> Option<String> {
+    let server = round.server.filter(|server| server.runbooks.iter().any(|name| name == runbook))?;
+    Some(format!("Start it: {}{}", server.url, start_path(runbook, &server.inventory, params)))
 }
 
 /// One short line without control characters.
@@ -147,12 +187,13 @@ fn aftermath(alert: &Alert, open: &[Alert]) -> Vec<Vec<String>> {
     vec![since, list("It no longer blocks:", &free), list("Not ready for another reason:", &still)]
 }
 
-/// The command that shows all of it.
+/// The page or the command that shows all of it.
 fn details(alert: &Alert, round: &Round<'_>) -> String {
     let check = round.checks.iter().find(|check| check.id() == alert.findings[0].check);
-    match check.and_then(|check| check.result.as_ref().ok()) {
-        Some(state) => format!("Details: refloat report {}", state.header().run),
-        None => "Details: refloat validate".to_owned(),
+    match (check.and_then(|check| check.result.as_ref().ok()), round.server) {
+        (Some(state), Some(server)) => format!("Details: {}/runs/{}", server.url, state.header().run),
+        (Some(state), None) => format!("Details: refloat report {}", state.header().run),
+        (None, _) => "Details: refloat validate".to_owned(),
     }
 }
 

@@ -32,6 +32,17 @@ impl Listed {
         built_in::is_below(&self.file)
     }
 
+    /// Whether a check needs a param that neither `given` nor `rehearse` sets.
+    #[must_use]
+    pub fn lacks_param(&self, given: &[(String, String)]) -> bool {
+        let Some(book) = &self.book else { return false };
+        let set = given.iter().map(|(name, _)| name).chain(book.rehearse.keys().map(|name| &name.value));
+        let set: Vec<&String> = set.collect();
+        book.params.iter().any(|(name, param)| {
+            param.default.is_none() && !param.limits.optional && !param.is_given_elsewhere() && !set.contains(&name)
+        })
+    }
+
     /// Its name, or its file if it cannot be listed.
     #[must_use]
     pub fn name(&self) -> String {
@@ -43,7 +54,7 @@ pub fn built_in() -> impl Iterator<Item = Listed> {
     built_in_files().map(Listed::read)
 }
 
-fn built_in_files() -> impl Iterator<Item = PathBuf> {
+pub fn built_in_files() -> impl Iterator<Item = PathBuf> {
     built_in::texts().into_iter().filter(|file| FileKind::of(file) == FileKind::Runbook)
 }
 

@@ -8,18 +8,21 @@ mod applicable;
 mod catalog;
 mod files;
 mod plan;
+mod revision;
 mod runbook;
 mod surveys;
 mod typed_paths;
 
 pub use applicable::left_out;
 pub use catalog::{
-    COPY_OF, Listed, area, built_in, built_in_digest, catalog, is_in_area, secret_vars, warn_of_old_copy,
+    COPY_OF, Listed, area, built_in, built_in_digest, built_in_files, catalog, is_in_area, secret_vars,
+    warn_of_old_copy,
 };
 pub use files::{
     FileKind, built_in_kit, built_in_runbook, config, files, files_of, find, find_kit, find_runbook, kits,
     runbook_name, server_settings,
 };
 pub use plan::{Inputs, Made, inventory, needs_inventory, plan, plan_for};
+pub use revision::{inventory_revision, revision, used_files};
 pub use runbook::{Loaded, complete, own_files, parse, read, runbook};
 pub use surveys::{Recovery, Survey, surveys, validate_surveys};

@@ -28,7 +28,7 @@ impl Recovery {
     #[must_use]
     pub fn argument(&self) -> String {
         let name = &self.book.name.value;
-        let whole = |file: &Path| std::path::absolute(file).ok();
+        let whole = |file: &Path| file.canonicalize().or_else(|_| std::path::absolute(file)).ok();
         let is_found = whole(&find(Path::new(name), ".yaml")) == whole(&self.file);
         if is_found { name.clone() } else { self.file.display().to_string() }
     }

@@ -6,6 +6,7 @@ use serde_json::{Map, Value};
 use super::escape::escape;
 use super::style::{BOLD, DIM, Look, columns, cut, pad, wrap};
 use crate::base::health::{Diagnosed, Health};
+use crate::base::words::clip;
 use crate::view::{CommandLine, DiagnosisView, DutyView, Findings, Mark};
 
 /// The summary of a diagnosis whose surveys are healthy, but which may lack one.
@@ -174,6 +175,20 @@ fn table(hosts: &[Row], layout: Layout, look: Look) -> Vec<String> {
         }
     }
     lines
+}
+
+/// The names of the columns, and a few rows that stand for all hosts.
+#[must_use]
+pub fn diagnosis_cells(hosts: &[Row]) -> Vec<Vec<String>> {
+    let has_value = |key: &&str| hosts.iter().any(|row| row.get(*key).is_some_and(|value| !text(value).is_empty()));
+    let keys: IndexSet<&str> = hosts.iter().flat_map(Map::keys).map(String::as_str).filter(has_value).collect();
+    let Some(&first) = keys.first() else { return Vec::new() };
+    let mut groups = fold(hosts, first);
+    let hidden: usize = groups.drain(ROWS.min(groups.len())..).map(|group| group.len()).sum();
+    let mut cells: Vec<Vec<String>> = vec![keys.iter().map(|key| escape(key)).collect()];
+    cells.extend(groups.iter().map(|group| keys.iter().map(|key| clip(&shared_cell(group, key))).collect()));
+    cells.extend((hidden > 0).then(|| vec![format!("and {hidden} more")]));
+    cells
 }
 
 /// A text below the table, in at most so many lines.

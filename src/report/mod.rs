@@ -57,7 +57,7 @@ use crate::event::Activity;
 
 pub use check::{Checks, Detail, Silent, check_json};
 pub use check_files::{CheckedBook, Unchecked};
-pub use diagnosis::{INCOMPLETE, diagnosed_text, diagnosis_text};
+pub use diagnosis::{INCOMPLETE, diagnosed_text, diagnosis_cells, diagnosis_text};
 pub use escape::{escape, escape_lines, in_markdown, inert};
 pub use junit::{junit, run_junit};
 pub use lines::{JsonLines, Plain};

@@ -8,6 +8,7 @@ use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use crate::base::digest::Digest;
 use crate::base::reason::Code;
 use crate::event::{Mode, Symptom};
 use crate::journal::{DrillResult, Filter, Journal, JournalError, Listed};
@@ -23,6 +24,16 @@ const FORGOTTEN: &str = "forgotten-runbook";
 
 /// The kind of the inventories that have met the `applies_to` of a runbook, by its name.
 const APPLIED: &str = "applied-runbook";
+
+/// The kind of [`Revision`], by runbook and inventory.
+const REVISION: &str = "checked-revision";
+
+/// The files that a check has read, as digests.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Revision {
+    pub runbook: Digest,
+    pub inventory: Digest,
+}
 
 /// A runbook that was invalid or left out.
 #[derive(Serialize, Deserialize)]
@@ -70,6 +81,21 @@ pub async fn record(journal: &Journal, rows: &[(String, &ReadinessRow)]) -> Resu
             _ => continue,
         };
         journal.put(SKIPPED, &key, &json!(skipped)).await?;
+    }
+    Ok(())
+}
+
+/// The revision of the last check, by runbook and inventory. Earlier versions recorded none.
+pub async fn revisions(journal: &Journal) -> Result<HashMap<(String, Vec<String>), Revision>, JournalError> {
+    let all = documents::<Revision>(journal, REVISION).await?.into_iter();
+    Ok(all.filter_map(|(key, revision)| Some((serde_json::from_str(&key).ok()?, revision))).collect())
+}
+
+/// Records the revision of a check, unless it is that of the last one.
+pub async fn record_revision(journal: &Journal, row: &ReadinessRow, revision: Revision) -> Result<(), JournalError> {
+    let (key, revision) = (json!([row.runbook, row.inventory]).to_string(), json!(revision));
+    if journal.get(REVISION, &key).await?.as_ref() != Some(&revision) {
+        journal.put(REVISION, &key, &revision).await?;
     }
     Ok(())
 }

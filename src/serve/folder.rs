@@ -1,60 +1,61 @@
 //! The runbooks and inventories that a server offers. Requests name them, and never a file.
 
-use std::path::PathBuf;
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use indexmap::IndexMap;
-use tokio::sync::Mutex;
-use tokio::time::Instant;
+use serde_json::json;
 
+use super::entries::Shelf;
+pub use super::entries::{Entry, entries};
 use super::problem::Problem;
-use crate::base::diag::Diagnostics;
-use crate::project::{self, FileKind, Listed};
+use super::release::ReleaseLink;
+use crate::base::sync::Mutex;
+use crate::journal::{Journal, JournalError};
 
-/// How long the list of runbooks is used before the files are read again.
-const FRESH: Duration = Duration::from_secs(2);
+/// The sources of each inventory, as runs record them.
+pub type Inventories = IndexMap<String, Vec<String>>;
 
 pub struct Folder {
-    /// The sources of each inventory, as runs record them.
-    pub inventories: IndexMap<String, Vec<String>>,
+    pub link: ReleaseLink,
+    inventories: Mutex<Arc<Inventories>>,
     /// Files, folders and names; none for the default.
-    named: Vec<PathBuf>,
-    read: Mutex<Option<(Instant, Arc<[Entry]>)>>,
-}
-
-/// A runbook, valid or not.
-#[derive(Clone, Debug)]
-pub struct Entry {
-    pub name: String,
-    pub file: PathBuf,
-    pub title: Option<String>,
-    pub owner: Option<String>,
-}
-
-impl Entry {
-    /// The drill beside it, if there is one.
-    #[must_use]
-    pub fn drill_file(&self) -> Option<PathBuf> {
-        Some(self.file.with_extension("drill.yaml")).filter(|file| crate::text::is_file(file))
-    }
+    named: Mutex<Vec<PathBuf>>,
+    /// The name that each list of sources has had: in this release and earlier ones, with and without the link.
+    names: Mutex<HashMap<Vec<String>, String>>,
+    /// The working folder changes only while this is locked.
+    shelf: Arc<tokio::sync::Mutex<Shelf>>,
 }
 
 impl Folder {
     #[must_use]
-    pub fn new(inventories: IndexMap<String, Vec<String>>, named: Vec<PathBuf>) -> Self {
-        Self { inventories, named, read: Mutex::default() }
+    pub fn new(link: ReleaseLink, inventories: Inventories, named: Vec<PathBuf>) -> Self {
+        let (inventories, named) = (Mutex::new(Arc::new(inventories)), Mutex::new(named));
+        Self { link, inventories, named, names: Mutex::default(), shelf: Arc::default() }
     }
 
+    /// Offers other inventories and runbooks from now on.
+    pub fn offer(&self, inventories: Inventories, named: Vec<PathBuf>) {
+        *self.inventories.lock() = Arc::new(inventories);
+        *self.named.lock() = named;
+    }
+
+    /// Follows the release link, if it has moved.
+    pub async fn enter(&self) {
+        let _shelf = self.shelf.lock().await;
+        self.link.enter();
+    }
+
+    /// The runbooks as their files are now, by name.
     pub async fn runbooks(&self) -> Result<Arc<[Entry]>, Problem> {
-        let mut read = self.read.lock().await;
-        if let Some((_, all)) = read.as_ref().filter(|(at, _)| at.elapsed() < FRESH) {
-            return Ok(Arc::clone(all));
-        }
-        let named = self.named.clone();
-        let all: Arc<[Entry]> = blocking(move || entries(&named)).await?.into();
-        *read = Some((Instant::now(), Arc::clone(&all)));
-        Ok(all)
+        let mut shelf = Arc::clone(&self.shelf).lock_owned().await;
+        let (link, named) = (self.link.clone(), self.named.lock().clone());
+        blocking(move || {
+            link.enter();
+            shelf.read(&named).into_iter().map(|entry| Entry { file: link.name(&entry.file), ..entry }).collect()
+        })
+        .await
     }
 
     /// The one runbook of a name.
@@ -70,41 +71,61 @@ impl Folder {
         }
     }
 
+    #[must_use]
+    pub fn inventories(&self) -> Arc<Inventories> {
+        Arc::clone(&self.inventories.lock())
+    }
+
     /// The name and the sources of an inventory. The name may be left out if there is only one.
-    pub fn inventory(&self, name: Option<&str>) -> Result<(&str, &[String]), Problem> {
+    pub fn inventory(&self, name: Option<&str>) -> Result<(String, Vec<String>), Problem> {
+        let all = self.inventories();
         let found = match name {
-            Some(name) => self.inventories.get_key_value(name),
-            None => self.inventories.first().filter(|_| self.inventories.len() == 1),
+            Some(name) => all.get_key_value(name),
+            None => all.first().filter(|_| all.len() == 1),
         };
-        found.map(|(name, sources)| (name.as_str(), sources.as_slice())).ok_or_else(|| {
-            let names: Vec<&str> = self.inventories.keys().map(String::as_str).collect();
+        found.map(|(name, sources)| (name.clone(), sources.clone())).ok_or_else(|| {
+            let names: Vec<&str> = all.keys().map(String::as_str).collect();
             Problem::not_found(format!("name one of this server's inventories: {}", names.join(", ")))
         })
     }
 
-    /// The name of the inventory with these sources.
+    /// The name of the inventory that has these sources, or had them.
     #[must_use]
-    pub fn inventory_name(&self, sources: &[String]) -> Option<&str> {
-        self.inventories.iter().find(|(_, own)| *own == sources).map(|(name, _)| name.as_str())
+    pub fn inventory_name(&self, sources: &[String]) -> Option<String> {
+        let all = self.inventories();
+        let present = all.iter().find(|(_, own)| *own == sources).map(|(name, _)| name.clone());
+        present.or_else(|| self.names.lock().get(sources).filter(|name| all.contains_key(*name)).cloned())
     }
-}
 
-/// The named runbooks. By default those of the folder `runbooks`, or the built-in ones if it has none.
-#[must_use]
-pub fn entries(named: &[PathBuf]) -> Vec<Entry> {
-    let files = project::files_of(FileKind::Runbook, named, &Diagnostics::new());
-    let mut listed: Vec<Listed> = files.iter().map(|file| Listed::read(project::find(file, ".yaml"))).collect();
-    if listed.is_empty() && named.is_empty() {
-        listed.extend(project::built_in());
+    /// All lists of sources that stand for an inventory in the journal, the present one first.
+    #[must_use]
+    pub fn recorded_as(&self, name: &str) -> Vec<Vec<String>> {
+        let mut all = Vec::from_iter(self.inventories().get(name).cloned());
+        let known: Vec<Vec<String>> = self.names.lock().keys().filter(|one| !all.contains(one)).cloned().collect();
+        all.extend(known.into_iter().filter(|sources| self.inventory_name(sources).as_deref() == Some(name)));
+        all
     }
-    let entry = |Listed { file, book }| match book {
-        Some(book) => Entry { name: book.name.value, file, title: book.title, owner: book.owner },
-        None => Entry { name: project::runbook_name(&file), file, title: None, owner: None },
-    };
-    let mut all: Vec<Entry> = listed.into_iter().map(entry).collect();
-    all.sort_by(|one, other| (&one.name, &one.file).cmp(&(&other.name, &other.file)));
-    all.dedup_by(|one, other| one.file == other.file);
-    all
+
+    /// Stores the names that the sources have now, and learns those that the project has given them before.
+    pub async fn remember(&self, journal: &Journal, project: &str) -> Result<(), JournalError> {
+        let resolve = |source: &String| self.link.resolve(Path::new(source)).display().to_string();
+        let mut present: HashMap<Vec<String>, String> = HashMap::new();
+        for (name, sources) in self.inventories().iter().rev() {
+            present.extend([sources.clone(), sources.iter().map(resolve).collect()].map(|one| (one, name.clone())));
+        }
+        present.retain(|sources, name| self.names.lock().get(sources) != Some(&*name));
+        if present.is_empty() {
+            return Ok(());
+        }
+        let kind = format!("inventory name {project}");
+        for (sources, name) in &present {
+            journal.put(&kind, &json!(sources).to_string(), &json!(name)).await?;
+        }
+        let stored = journal.documents(&kind).await?.into_iter();
+        let stored = stored.filter_map(|(key, name)| Some((serde_json::from_str(&key).ok()?, name.as_str()?.into())));
+        *self.names.lock() = stored.chain(present).collect();
+        Ok(())
+    }
 }
 
 /// Reads files or computes, without holding up other requests.

@@ -3,6 +3,7 @@
 //!
 //! Invariant: texts are as they were written or said. Whoever lays them out escapes them.
 
+mod address;
 mod approval;
 mod chain;
 mod diagnosis;
@@ -21,6 +22,7 @@ use serde_json::Value;
 
 use crate::base::span::Span;
 
+pub use address::{EMPTY_FIELD, PARAM_FIELD, runbook_path, start_path};
 pub use approval::{ApprovalView, PendingApproval};
 pub use chain::Because;
 pub use diagnosis::{Cause, CommandLine, DiagnosisView, DutyView, Findings, Recommendation};

@@ -3,6 +3,7 @@
 mod access;
 mod api;
 mod api_routes;
+mod board;
 mod browser;
 mod gates;
 pub mod jobs;

@@ -6,7 +6,7 @@ use std::net::TcpStream;
 use super::server::{Response, Server, Team, token};
 use crate::support::{Capture as _, diagnosis, until};
 
-fn send(server: &Server, who: &str, method: &str, path: &str, form: &str) -> Response {
+pub(super) fn send(server: &Server, who: &str, method: &str, path: &str, form: &str) -> Response {
     let bearer = format!("Bearer {}", token(who));
     let headers = [("Authorization", bearer.as_str()), ("Content-Type", "application/x-www-form-urlencoded")];
     server.send(method, path, &headers, form).expect("an answer")

@@ -13,7 +13,7 @@ use crate::base::span::Sources;
 use crate::exec::{self, Cancel};
 use crate::inventory::Inventory;
 use crate::plan::Plan;
-use crate::project::{self, Inputs, Recovery, Survey};
+use crate::project::{self, Inputs, Made, Recovery, Survey};
 use crate::report::escape;
 use crate::runbook::{Proposed, ValueType};
 use crate::template::Value;
@@ -37,6 +37,8 @@ pub struct Fit {
     pub recovery: Rc<Recovery>,
     pub proposed: Proposed,
     pub plan: Arc<Plan>,
+    /// The files that the plan was made from.
+    pub files: Vec<PathBuf>,
 }
 
 impl Diagnoser<'_> {
@@ -52,7 +54,7 @@ impl Diagnoser<'_> {
         let transport = &transport;
         let read = plans.into_iter().map(|plan| async move {
             let plan = match plan {
-                Ok(plan) => plan,
+                Ok(made) => made.plan,
                 Err(error) => return (Value::Null, Some(error.message)),
             };
             match exec::survey(plan, Arc::clone(transport), cancel.clone()).await {
@@ -79,7 +81,9 @@ impl Diagnoser<'_> {
             match book.diagnose[position].evaluate(&read[survey].0, &book.params, params) {
                 Ok(None) => {}
                 Ok(Some(proposed)) => match self.plan(&recovery.file, &proposed.params) {
-                    Ok(plan) => fits.push(Fit { survey, recovery: Rc::clone(recovery), proposed, plan }),
+                    Ok(Made { plan, files, .. }) => {
+                        fits.push(Fit { survey, recovery: Rc::clone(recovery), proposed, plan, files })
+                    }
                     Err(error) => warn(error.message),
                 },
                 Err(error) => warn(error.to_string()),
@@ -89,7 +93,7 @@ impl Diagnoser<'_> {
     }
 
     /// Plans a runbook with those params that it has, or returns its first error.
-    fn plan(&mut self, file: &Path, params: &[(String, String)]) -> Result<Arc<Plan>, Diagnostic> {
+    fn plan(&mut self, file: &Path, params: &[(String, String)]) -> Result<Made, Diagnostic> {
         let subject = Subject {
             runbook: file.to_owned(),
             inventory: self.paths.to_vec(),
@@ -100,7 +104,7 @@ impl Diagnoser<'_> {
         let made = project::plan_for(Some(self.inventory.clone()), inputs, &mut self.sources, &diags);
         match diags.into_sorted().into_iter().find(|finding| finding.severity == Severity::Error) {
             Some(error) => Err(error),
-            None => made.map(|made| made.plan).ok_or_else(|| Diagnostic::placeless("no-runbook", "it has no plan")),
+            None => made.ok_or_else(|| Diagnostic::placeless("no-runbook", "it has no plan")),
         }
     }
 }

@@ -7,7 +7,7 @@ use super::paging::Limit;
 use super::route::{Call, Nothing};
 use crate::serve::jobs::Job;
 use crate::serve::problem::Problem;
-use crate::serve::team::{Act, Board, NewCheck, NewRun, RunbookDetails, Subject};
+use crate::serve::team::{Act, Board, NewCheck, NewDiagnosis, NewRun, Notification, RunbookDetails, Subject};
 use crate::view::PlanView;
 
 pub async fn board(call: Call, _: Nothing) -> Result<Board, Problem> {
@@ -28,6 +28,26 @@ pub async fn start(call: Call, new: NewRun) -> Result<Job, Problem> {
 
 pub async fn check(call: Call, new: NewCheck) -> Result<Job, Problem> {
     call.app.check(&call.caller, new).await
+}
+
+pub async fn diagnose(call: Call, new: NewDiagnosis) -> Result<Job, Problem> {
+    call.app.diagnose(&call.caller, new).await
+}
+
+/// The diagnoses that alerts have started or joined; none if they were only repeated.
+#[derive(Serialize, JsonSchema)]
+pub struct AlertJobs {
+    jobs: Vec<Job>,
+}
+
+pub async fn alerts(call: Call, notification: Notification) -> Result<AlertJobs, Problem> {
+    call.app.alert(&call.caller, notification).await.map(|jobs| AlertJobs { jobs })
+}
+
+/// Answers with the board.
+pub async fn dismiss(call: Call, _: Nothing) -> Result<Board, Problem> {
+    call.app.dismiss(&call.caller, &call.id).await?;
+    call.app.board(&call.caller).await
 }
 
 /// A drill to start.

@@ -20,6 +20,7 @@ use crate::base::ids::RunId;
 use crate::base::process;
 use crate::base::reason::{Code, Reason};
 use crate::base::task;
+use crate::notify::Server;
 use crate::serve::folder::Folder;
 use crate::serve::problem::Problem;
 
@@ -39,6 +40,11 @@ pub struct Assignment {
     pub sessions: usize,
     /// What is not repeated: checks by their run IDs, drills by their variants.
     pub finished: Vec<String>,
+    /// Whether the job is a diagnosis, which leaves out what does not apply.
+    #[serde(default)]
+    pub diagnosis: bool,
+    /// What the messages of a check link to.
+    pub server: Option<Server>,
 }
 
 impl Assignment {
@@ -55,6 +61,8 @@ pub struct ErrorLine {
 /// What the processes of all jobs share.
 pub struct Launcher {
     pub folder: Arc<Folder>,
+    /// The address that people open.
+    pub url: String,
     pub settings: JobSettings,
     /// The variables that lead to the journal. Other users can read a command line.
     pub variables: Vec<(&'static str, OsString)>,
@@ -82,7 +90,8 @@ impl Launcher {
                 options.extend(reason.iter().map(|reason| format!("--reason={reason}")));
                 ("run", vec![self.folder.runbook(runbook).await?.file])
             }
-            Work::Check { runbooks, inventory, params } => {
+            Work::Check { runbooks, inventory, .. } | Work::Diagnose { runbooks, inventory, .. } => {
+                let params = if let Work::Check { params, .. } = &job.work { params } else { &IndexMap::new() };
                 options.extend(self.subject(inventory, params)?);
                 let channels = self.channels.as_ref().map(|file| format!("--config={}", file.display()));
                 options.push(channels.unwrap_or_else(|| "--no-notify".to_owned()));
@@ -106,8 +115,15 @@ impl Launcher {
     }
 
     fn subject(&self, inventory: &str, params: &IndexMap<String, String>) -> Result<Vec<String>, Problem> {
-        let sources = self.folder.inventory(Some(inventory))?.1.iter().map(|source| format!("--inventory={source}"));
+        let sources =
+            self.folder.inventory(Some(inventory))?.1.into_iter().map(|source| format!("--inventory={source}"));
         Ok(sources.chain(params.iter().map(|(name, value)| format!("--param={name}={value}"))).collect())
+    }
+
+    async fn server(&self, work: &Work) -> Option<Server> {
+        let (Work::Check { inventory, .. } | Work::Diagnose { inventory, .. }) = work else { return None };
+        let runbooks = self.folder.runbooks().await.ok()?.iter().map(|entry| entry.name.clone()).collect();
+        Some(Server { url: self.url.clone(), inventory: inventory.clone(), runbooks })
     }
 
     /// Runs a process to its end. When `detach` is ready, the process is told to leave.
@@ -120,7 +136,9 @@ impl Launcher {
     ) -> io::Result<End> {
         let (job, Progress { sessions, finished, .. }) = (&record.job, progress);
         let plan = if let Work::Run { plan, .. } = &job.work { Some(plan.clone()) } else { None };
-        let assignment = Assignment { label: job.label(), run: record.run.clone(), plan, sessions, finished };
+        let (diagnosis, server) = (matches!(job.work, Work::Diagnose { .. }), self.server(&job.work).await);
+        let assignment =
+            Assignment { label: job.label(), run: record.run.clone(), plan, sessions, finished, diagnosis, server };
         let mut command = process::piped(process::THIS_PROGRAM);
         command.arg0("refloat").args(arguments).envs(self.variables.clone()).env("REFLOAT_SERVED_FOR", &job.by);
         command.env(Assignment::VARIABLE, serde_json::to_string(&assignment)?).env("NO_COLOR", "1");

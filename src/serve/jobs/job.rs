@@ -15,6 +15,8 @@ use crate::base::reason::{Code, stored_code};
 pub enum Work {
     /// Checks runbooks in one go, so that one cause makes one notification.
     Check { runbooks: Vec<String>, inventory: String, params: IndexMap<String, String> },
+    /// Checks runbooks to find out what is wrong now. `cause` names the alerts, or the run that has ended.
+    Diagnose { runbooks: Vec<String>, inventory: String, cause: Option<String> },
     /// Runs the drill of a runbook.
     Drill { runbook: String },
     /// Runs a runbook, unless its plan now has another digest than `plan`.
@@ -26,7 +28,7 @@ pub enum Work {
 impl Work {
     pub(super) fn lane(&self) -> Lane {
         match self {
-            Self::Check { .. } => Lane::Checks,
+            Self::Check { .. } | Self::Diagnose { .. } => Lane::Checks,
             Self::Drill { .. } => Lane::Drills,
             Self::Run { .. } | Self::Resume { .. } => Lane::Runs,
         }
@@ -35,7 +37,7 @@ impl Work {
     #[must_use]
     pub fn runbooks(&self) -> &[String] {
         match self {
-            Self::Check { runbooks, .. } => runbooks,
+            Self::Check { runbooks, .. } | Self::Diagnose { runbooks, .. } => runbooks,
             Self::Drill { runbook } | Self::Run { runbook, .. } | Self::Resume { runbook, .. } => {
                 std::slice::from_ref(runbook)
             }

@@ -24,7 +24,7 @@ impl LocalQueue {
             Err(TryLockError::WouldBlock) => return Ok(()),
             locked => locked?,
         }
-        for record in self.worker.records.open().await? {
+        for record in self.worker.records.due().await? {
             self.worker.deliver(record.job.work.lane(), &record.job.id);
         }
         Ok(())

@@ -8,6 +8,7 @@
 
 mod child;
 mod decide;
+mod diagnoses;
 mod job;
 mod local;
 mod postgres;
@@ -40,6 +41,7 @@ use schedule::Schedule;
 use worker::Worker;
 
 pub use child::{Assignment, ErrorLine, Launcher};
+pub use diagnoses::{Signal, Wanted};
 pub use job::{Job, JobState, Work};
 pub use records::open_runs;
 pub use settings::JobSettings;
@@ -82,6 +84,7 @@ impl Jobs {
     /// Opens the queue. Nothing runs before [`Self::start`].
     pub async fn new(setup: Setup) -> Result<Self, Error> {
         let Setup { journal, database, project, launcher, schedules, stopping } = setup;
+        launcher.folder.remember(&journal, &project).await?;
         let worker = Arc::new(Worker::new(Records { journal, project }, launcher, stopping));
         let queue = match database {
             Some(database) => Queue::Shared(SharedQueue::open(database, Arc::clone(&worker)).await?),
@@ -123,6 +126,9 @@ impl Jobs {
     }
 
     async fn tick(&self) -> Result<(), Error> {
+        let (records, folder) = (&self.worker.records, &self.worker.launcher.folder);
+        folder.enter().await;
+        folder.remember(&records.journal, &records.project).await?;
         for schedule in self.schedules.iter() {
             schedule.tick(&self.worker.records, &self.worker.launcher.folder).await?;
         }
@@ -162,6 +168,13 @@ impl Jobs {
         records.add(&record).await?;
         self.submitted.notify_one();
         Ok(record.job)
+    }
+
+    /// Queues a diagnosis, or returns the open one that will see the same. None if its alerts are no news.
+    pub async fn diagnose(&self, wanted: &Wanted) -> Result<Option<Job>, Problem> {
+        let job = diagnoses::queue(&self.worker.records, wanted).await?;
+        self.submitted.notify_one();
+        Ok(job)
     }
 
     pub async fn get(&self, id: &str) -> Result<Option<Job>, Problem> {

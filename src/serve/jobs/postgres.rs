@@ -65,7 +65,7 @@ impl SharedQueue {
         let names = Lane::ALL.map(|lane| self.name(lane)).to_vec();
         sqlx::query(DONE).bind(names.clone()).execute(&self.pool).await?;
         sqlx::query(GONE).bind(names.clone()).execute(&self.pool).await?;
-        let open = self.worker.records.open().await?;
+        let open = self.worker.records.due().await?;
         let queued: Vec<String> = sqlx::query_scalar(QUEUED).bind(names).fetch_all(&self.pool).await?;
         for Record { job, .. } in open {
             if !queued.contains(&job.id) {

@@ -1,12 +1,13 @@
 //! Jobs as documents of the journal. These say what is to be done; a queue only says by which server.
 
+use std::collections::HashSet;
 use std::time::Duration;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::job::{Job, JobState, now};
+use super::job::{Job, JobState, Work, now};
 use crate::base::ids::RunId;
 use crate::journal::{Journal, JournalError};
 
@@ -63,6 +64,16 @@ impl Records {
     /// Those that are not archived, oldest first.
     pub async fn open(&self) -> Result<Vec<Record>, JournalError> {
         self.all(OPEN).await
+    }
+
+    /// The same without the diagnoses that wait for an earlier one of their inventory, whose findings they replace.
+    pub async fn due(&self) -> Result<Vec<Record>, JournalError> {
+        let (mut all, mut busy) = (self.open().await?, HashSet::new());
+        all.retain(|Record { job, .. }| match &job.work {
+            Work::Diagnose { inventory, .. } => busy.insert(inventory.clone()) || job.state != JobState::Queued,
+            _ => true,
+        });
+        Ok(all)
     }
 
     async fn all(&self, what: &str) -> Result<Vec<Record>, JournalError> {

@@ -13,6 +13,7 @@ use tokio_util::task::TaskTracker;
 
 use super::child::Launcher;
 use super::decide::{self, End, Next};
+use super::diagnoses;
 use super::job::{Job, JobState, Lane, now};
 use super::progress::{Progress, Stage};
 use super::records::{Record, Records};
@@ -175,6 +176,11 @@ impl Worker {
         if let (Stage::Interrupted | Stage::Cancelling, Some(run), Some(why)) = (&progress.stage, &record.run, &error) {
             tracing::warn!("run {run}: {why}");
             let _ = self.records.journal.note(run, "refloat serve", why).await;
+        }
+        if let Some(run) = &record.run
+            && let Err(problem) = diagnoses::after_run(&self.records, &self.launcher.folder, run).await
+        {
+            tracing::warn!("cannot queue the diagnosis after run {run}: {problem}");
         }
         let job = Job { state: JobState::Ended, runs: progress.runs, exit, error, code, ..record.job.clone() };
         self.records.replace(record, &Record { job, seen: now(), ..record.clone() }).await.map(drop)

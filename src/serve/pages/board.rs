@@ -1,33 +1,33 @@
-//! The board: what would work, by team and area.
+//! The board: what is wrong now, and what would work, by team and area.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use axum::response::Response;
+use axum::response::{Redirect, Response};
 use jiff::Timestamp;
 use maud::{Markup, html};
 
+use super::board_lead::Lead;
 use super::form::{Fields, Visit, address};
 use super::layout::{Page, post};
 use super::live::{self, Section};
 use super::parts::{self, empty, run_link, runbook_path, table};
-use crate::base::health::Health;
 use crate::journal::{Filter, Listed};
 use crate::report::html::{badge, section, text};
 use crate::report::{ago, took};
 use crate::serve::caller::{Caller, Role, Scope};
-use crate::serve::jobs::JobState;
+use crate::serve::jobs::{JobState, Work};
 use crate::serve::problem::Problem;
-use crate::serve::team::{Board, BoardRow};
-use crate::view::{LastDrill, Mark, Readiness, ReadinessRow, diagnoses};
+use crate::serve::team::{Board, BoardRow, NewDiagnosis};
+use crate::view::{LastDrill, Mark, Readiness, ReadinessRow};
 
 pub(super) async fn show(visit: Visit) -> Result<Page, Page> {
     let board = visit.app.board(&visit.caller).await?;
     let content = content(&visit, &board).await?;
     let body = html! {
         header.heading {
-            div { h1 { "Board" } p.meta { "Which runbooks would work, as of their last checks." } }
-            (check_all(&board, &visit.caller))
+            div { h1 { "Board" } p.meta { "What is wrong, and which runbooks would work, as of their last checks." } }
+            (buttons(&board, &visit.caller))
         }
         (content)
     };
@@ -41,12 +41,22 @@ pub(super) async fn updates(visit: Visit) -> Response {
     })
 }
 
+pub(super) async fn diagnose(Visit { app, caller, fields }: Visit) -> Result<Redirect, Page> {
+    app.diagnose(&caller, NewDiagnosis { inventory: fields.owned("inventory"), area: fields.owned("area") }).await?;
+    Ok(Redirect::to("/"))
+}
+
+pub(super) async fn dismiss(Visit { app, caller, fields }: Visit) -> Result<Redirect, Page> {
+    app.dismiss(&caller, fields.text("run")).await?;
+    Ok(Redirect::to("/"))
+}
+
 async fn content(Visit { app, caller, fields }: &Visit, board: &Board) -> Result<Section, Problem> {
     let running = app.runs(caller, Filter { states: vec![Listed::RUNNING.to_owned()], ..Filter::default() }).await?;
     let jobs = app.open_jobs(caller).await?;
     let now = html! {
         (parts::runs(&running, false))
-        @for job in jobs.iter().filter(|job| job.runs.is_empty()) {
+        @for job in jobs.iter().filter(|job| job.runs.is_empty() || matches!(job.work, Work::Diagnose { .. })) {
             p.job {
                 a href={ "/jobs/" (job.id) } { (text(&super::job::title(job))) } " by " (text(&job.by))
                 @if job.state == JobState::Queued { " is queued" } @else { " has started" }
@@ -58,7 +68,7 @@ async fn content(Visit { app, caller, fields }: &Visit, board: &Board) -> Result
     let mut shown: Vec<&BoardRow> = board.rows.iter().filter(passes).collect();
     shown.sort_by_key(|row| (row.team.is_none(), row.team.clone()));
     let body = html! {
-        (findings(&shown, board.at))
+        (Lead { app, caller, board, running: &running }.render())
         @if !shown.is_empty() { (figures(&shown)) }
         (filters(board, fields))
         (section("now", "Running now", &now))
@@ -103,39 +113,20 @@ fn filters(board: &Board, fields: &Fields) -> Markup {
     }
 }
 
-fn check_all(board: &Board, caller: &Caller) -> Markup {
+fn buttons(board: &Board, caller: &Caller) -> Markup {
     let allowed = board.rows.iter().filter(|row| caller.may(Role::Check, &Scope::on(&row.runbook, &row.inventory)));
     let inventories: BTreeSet<&str> = allowed.map(|row| row.inventory.as_str()).collect();
     let buttons = html! {
         div.actions {
             @for name in &inventories {
+                button formaction="/diagnoses" name="inventory" value=(name) {
+                    "Diagnose" @if inventories.len() > 1 { " " (text(name)) }
+                }
                 button name="inventory" value=(name) { "Check all" @if inventories.len() > 1 { " on " (text(name)) } }
             }
         }
     };
     html! { @if !inventories.is_empty() { (post(caller, "/checks", &buttons)) } }
-}
-
-/// What the surveys found wrong at their last checks, and the command that recovers it.
-fn findings(rows: &[&BoardRow], now: Timestamp) -> Markup {
-    let mut all = diagnoses(rows.iter().filter_map(|row| row.last.as_ref()));
-    all.retain(|(_, found)| found.state != Health::Healthy);
-    let inventory = |last: &ReadinessRow| {
-        let row = rows.iter().find(|row| row.last.as_ref().is_some_and(|own| own.inventory == last.inventory));
-        row.map_or("", |row| row.inventory.as_str())
-    };
-    html! {
-        @for (last, found) in all {
-            div.card {
-                p { (badge(found.state.into(), found.state.word())) " " (text(&found.summary)) }
-                @if let Some(command) = &found.command { p { "Recommended: " code { (text(command)) } } }
-                p.meta {
-                    (text(&found.survey)) " on " (text(inventory(last)))
-                    " · " (relative(last.checked, &ago(last.checked, now)))
-                }
-            }
-        }
-    }
 }
 
 fn figures(rows: &[&BoardRow]) -> Markup {
@@ -164,7 +155,7 @@ pub(super) fn rows(all: &[&BoardRow], now: Timestamp) -> Markup {
                     @if row.inventory != "default" { " " span.pill.quiet { (text(&row.inventory)) } }
                     @if let Some(title) = &row.title { p.meta { (text(title)) } }
                 }
-                td.whole { @if let Some(last) = last { (readiness(last, now)) } @else { (badge(Mark::Doubt, "never checked")) } }
+                td.whole { @if let Some(last) = last { (readiness(last, row.changed, now)) } @else { (badge(Mark::Doubt, "never checked")) } }
                 td data-label="Symptom" {
                     @match last.and_then(|last| last.symptom) {
                         Some("absent") => "absent",
@@ -188,13 +179,13 @@ pub(super) fn rows(all: &[&BoardRow], now: Timestamp) -> Markup {
     table("board", &["Runbook", "Last check", "Symptom", "Last drill", "Next check"], &rows)
 }
 
-fn readiness(last: &ReadinessRow, now: Timestamp) -> Markup {
+fn readiness(last: &ReadinessRow, changed: bool, now: Timestamp) -> Markup {
     // the symptom has a column of its own
     let mark = if last.state == Readiness::Ready && !last.outdated { Mark::Good } else { last.mark() };
     html! {
         (run_link(last.run.as_deref(), &badge(mark, last.state.words())))
         span.meta { " · " (relative(last.checked, &ago(last.checked, now))) }
-        @if last.outdated { " " span.pill.doubt { "outdated" } }
+        @if last.outdated { " " span.pill.doubt { @if changed { "files changed since" } @else { "outdated" } } }
         @if let Some(reason) = &last.reason {
             p.meta[last.state == Readiness::LeftOut] {
                 (text(reason)) @if last.more_reasons > 0 { span.meta { " (and " (last.more_reasons) " more)" } }
@@ -232,7 +223,7 @@ fn curve(millis: &[u64]) -> Markup {
     }
 }
 
-fn relative(at: Timestamp, words: &str) -> Markup {
+pub(super) fn relative(at: Timestamp, words: &str) -> Markup {
     html! { time datetime=(format!("{at:.0}")) title=(at.strftime("%Y-%m-%d %H:%M UTC").to_string()) { (words) } }
 }
 

@@ -1,5 +1,6 @@
 //! What a browser sends, and the fields that show it again.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use axum::Form;
@@ -13,6 +14,7 @@ use crate::report::html::text;
 use crate::serve::app::App;
 use crate::serve::caller::Caller;
 use crate::serve::problem::Problem;
+use crate::view::PARAM_FIELD;
 
 /// A request for a page.
 pub(super) struct Visit {
@@ -33,7 +35,7 @@ impl FromRequest<Arc<App>> for Visit {
             return Err(Problem::invalid("a field cannot contain NUL").into());
         }
         fields.retain(|(name, value)| name != "csrf" && !value.is_empty());
-        Ok(Self { app: Arc::clone(app), caller, fields: Fields(fields) })
+        Ok(Self { app: Arc::clone(app), caller, fields: Fields::joined(fields) })
     }
 }
 
@@ -42,6 +44,20 @@ impl FromRequest<Arc<App>> for Visit {
 pub(super) struct Fields(Vec<(String, String)>);
 
 impl Fields {
+    /// The checkboxes of a param become one list.
+    fn joined(sent: Vec<(String, String)>) -> Self {
+        let (mut all, mut params) = (Vec::<(String, String)>::new(), HashMap::new());
+        for (name, value) in sent {
+            let next = all.len();
+            let at = if name.starts_with(PARAM_FIELD) { *params.entry(name.clone()).or_insert(next) } else { next };
+            match all.get_mut(at) {
+                Some((_, list)) => list.extend([",", &value]),
+                None => all.push((name, value)),
+            }
+        }
+        Self(all)
+    }
+
     pub fn all(&self) -> impl Iterator<Item = (&str, &str)> {
         self.0.iter().map(|(name, value)| (name.as_str(), value.as_str()))
     }

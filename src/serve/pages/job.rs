@@ -58,7 +58,13 @@ fn only_run(job: &Job, runs: &[Listed]) -> Option<String> {
 }
 
 pub(super) fn title(job: &Job) -> String {
-    let kind = match job.work {
+    let kind = match &job.work {
+        Work::Diagnose { inventory, cause, .. } => {
+            return format!(
+                "Diagnosis of {inventory}{}",
+                cause.as_ref().map_or_else(String::new, |why| format!(" ({why})"))
+            );
+        }
         Work::Check { .. } => "Check",
         Work::Drill { .. } => "Drill",
         Work::Run { .. } | Work::Resume { .. } => "Run",
@@ -74,7 +80,7 @@ fn content(job: &Job, runs: &[Listed]) -> Section {
         (JobState::Queued, _) => (Mark::Start, "Queued".to_owned()),
         (JobState::Running, _) => (Mark::Start, "Running".to_owned()),
         (JobState::Ended, Some(0)) => (Mark::Good, "Done".to_owned()),
-        (JobState::Ended, Some(1)) if matches!(job.work, Work::Check { .. }) => {
+        (JobState::Ended, Some(1)) if matches!(job.work, Work::Check { .. } | Work::Diagnose { .. }) => {
             (Mark::Bad, "Ended: not all are ready".to_owned())
         }
         (JobState::Ended, Some(exit)) => (Mark::Bad, format!("Ended with exit code {exit}")),

@@ -4,6 +4,7 @@
 
 mod approvals;
 mod board;
+mod board_lead;
 mod compare;
 mod feed;
 mod form;
@@ -17,6 +18,7 @@ mod run;
 mod run_controls;
 mod run_sections;
 mod runbook;
+mod start_form;
 
 use std::sync::Arc;
 
@@ -36,6 +38,8 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
         .route("/", get(board::show))
         .route("/runbooks/{*name}", get(runbook::show))
         .route("/checks", post(runbook::check))
+        .route("/diagnoses", post(board::diagnose))
+        .route("/dismissals", post(board::dismiss))
         .route("/drills", post(runbook::drill))
         .route("/plans", post(runbook::review))
         .route("/runs", post(runbook::start))

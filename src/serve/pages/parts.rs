@@ -2,22 +2,16 @@
 
 use jiff::Timestamp;
 use maud::{Markup, html};
-use url::form_urlencoded::byte_serialize;
 
 use crate::journal::Listed;
 use crate::report::html::{badge, text};
 use crate::report::{took, verdict_mark};
 use crate::view::Mark;
+pub(super) use crate::view::runbook_path;
 
 /// The day and the minute in UTC.
 pub(super) fn moment(at: Timestamp) -> Markup {
     html! { time datetime=(format!("{at:.0}")) { (at.strftime("%Y-%m-%d %H:%M").to_string()) } }
-}
-
-/// An invalid runbook is named after its file, so a name can hold anything.
-pub(super) fn runbook_path(name: &str) -> String {
-    let encoded: String = byte_serialize(name.as_bytes()).collect();
-    format!("/runbooks/{}", encoded.replace('+', "%20").replace("%2F", "/"))
 }
 
 pub(super) fn runbook_link(name: &str) -> Markup {

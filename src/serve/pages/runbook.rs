@@ -5,21 +5,19 @@ use axum::response::Redirect;
 use maud::{Markup, html};
 
 use super::board;
-use super::form::{Fields, Visit, address, hidden};
+use super::form::{Visit, address, hidden};
 use super::layout::{Page, post};
 use super::parts::{self, empty, risk, runbook_link, runbook_path};
 use super::plan::plan;
+use super::start_form::{self, subject};
 use crate::journal::Filter;
 use crate::report::html::{pairs, section, text};
 use crate::report::{paragraphs, runbook_sections};
-use crate::serve::caller::{Caller, Role, Scope};
+use crate::serve::caller::{Role, Scope};
 use crate::serve::jobs::Job;
 use crate::serve::problem::Problem;
-use crate::serve::team::{NewCheck, NewRun, ParamField, RunbookDetails, Subject};
+use crate::serve::team::{NewCheck, NewRun, Subject};
 use crate::view::{Line, Named, RunbookView};
-
-/// What the fields of params begin with.
-const PARAM: &str = "param.";
 
 pub(super) async fn show(Path(name): Path<String>, visit: Visit) -> Result<Page, Page> {
     Ok(page(&visit, &name).await?)
@@ -46,8 +44,11 @@ pub(super) async fn review(visit: Visit) -> Result<Page, Page> {
     let Visit { app, caller, fields } = &visit;
     let subject = subject(fields);
     let view = or_form(&visit, app.plan(caller, &subject).await).await?;
-    let given = fields.all().filter(|(name, _)| *name != "runbook");
-    let mut facts: Vec<Named> = given.map(|(name, value)| Named::new(name.trim_start_matches(PARAM), value)).collect();
+    let params =
+        subject.params.iter().map(|(name, value)| (name.as_str(), if value.is_empty() { "(empty)" } else { value }));
+    let given = |name| Some((name, fields.get(name)?));
+    let given = given("inventory").into_iter().chain(params).chain(given("reason"));
+    let mut facts: Vec<Named> = given.map(|(name, value)| Named::new(name, value)).collect();
     facts.push(Named::new("plan", view.plan.as_str()));
     let body = html! {
         p.meta { (runbook_link(&view.runbook)) " " (risk(&view.risk)) }
@@ -67,16 +68,6 @@ pub(super) async fn review(visit: Visit) -> Result<Page, Page> {
     Ok(Page::new(&format!("Plan of {}", view.runbook), body))
 }
 
-fn subject(fields: &Fields) -> Subject {
-    let params =
-        fields.all().filter_map(|(name, value)| Some((name.strip_prefix(PARAM)?.to_owned(), value.to_owned())));
-    Subject {
-        runbook: fields.text("runbook").to_owned(),
-        inventory: fields.owned("inventory"),
-        params: params.collect(),
-    }
-}
-
 fn follow(job: &Job) -> Redirect {
     Redirect::to(&format!("/jobs/{}", job.id))
 }
@@ -92,9 +83,11 @@ async fn or_form<T>(visit: &Visit, result: Result<T, Problem>) -> Result<T, Page
     }
 }
 
-async fn page(Visit { app, caller, fields }: &Visit, name: &str) -> Result<Page, Problem> {
+async fn page(visit: &Visit, name: &str) -> Result<Page, Problem> {
+    let Visit { app, caller, .. } = visit;
     let details = app.runbook(caller, name).await?;
     let has_drill = app.folder.runbook(name).await?.drill_file().is_some();
+    let form = start_form::form(visit, &details, has_drill).await;
     let runs =
         app.runs(caller, Filter { runbook: Some(name.to_owned()), limit: Some(10), ..Filter::default() }).await?;
     let all = app.board(caller).await?;
@@ -108,7 +101,7 @@ async fn page(Visit { app, caller, fields }: &Visit, name: &str) -> Result<Page,
             (about(view))
             section.side #start {
                 h2 { "Start" }
-                @if caller.may(Role::Check, &Scope::anywhere(name)) { (form(&details, caller, fields, has_drill)) }
+                @if caller.may(Role::Check, &Scope::anywhere(name)) { (form) }
                 @if !caller.may(Role::Run, &Scope::anywhere(name)) { p.meta { "Starting a run needs the role " code { "run" } "." } }
             }
             (steps(view))
@@ -163,62 +156,6 @@ fn lines(all: &[Line]) -> Markup {
                 Line::Point(words) => p.point { (text(words)) },
                 Line::Text(words) => pre { (text(words)) },
             }
-        }
-    }
-}
-
-fn form(details: &RunbookDetails, caller: &Caller, typed: &Fields, has_drill: bool) -> Markup {
-    let may_run = caller.may(Role::Run, &Scope::anywhere(&details.view.runbook));
-    let fields = html! {
-        (hidden("runbook", &details.view.runbook))
-        @if let [only] = &details.inventories[..] {
-            (hidden("inventory", only))
-        } @else {
-            label {
-                "Inventory"
-                select name="inventory" { (typed.options("inventory", details.inventories.iter().map(String::as_str))) }
-            }
-        }
-        @if may_run {
-            @for one in &details.params { (param(one, typed)) }
-            (typed.input("Reason for the run", "reason", "text"))
-        }
-        div.actions {
-            @if may_run { button.primary { "Show the plan" } }
-            button formaction="/checks" formnovalidate { "Check now" }
-            @if has_drill { button formaction="/drills" formnovalidate { "Drill in a lab" } }
-        }
-    };
-    post(caller, "/plans", &fields)
-}
-
-/// An empty field is not sent, so the param has its default.
-fn param(field: &ParamField, typed: &Fields) -> Markup {
-    if field.secret {
-        return html! { p.hint { b { (text(&field.name)) } " is a secret: the server reads it, and it cannot be typed here." } };
-    }
-    let (name, hint) = (format!("{PARAM}{}", field.name), format!("hint-{}", field.name));
-    let default = field.default.as_ref().map(|default| format!("default: {default}")).unwrap_or_default();
-    html! {
-        label {
-            (text(&field.name)) @if field.required { span.meta { " (required)" } }
-            @if field.choices.is_empty() && field.r#type == "map" {
-                textarea name=(name) rows="4" placeholder=(text(&default)) required[field.required]
-                    aria-describedby=(hint) autocapitalize="none" spellcheck="false" { (typed.text(&name)) }
-            } @else if field.choices.is_empty() {
-                input name=(name) value=(typed.text(&name)) placeholder=(text(&default)) required[field.required]
-                    aria-describedby=(hint) autocapitalize="none" spellcheck="false";
-            } @else {
-                select name=(name) required[field.required] aria-describedby=(hint) {
-                    option value="" { (text(&default)) }
-                    (typed.options(&name, field.choices.iter().map(String::as_str)))
-                }
-            }
-        }
-        p.hint id=(hint) {
-            @if let Some(description) = &field.description { (text(description)) br; }
-            "Expects " (text(&field.expects))
-            @if let Some(example) = &field.example { ", such as " code { (text(example)) } }
         }
     }
 }

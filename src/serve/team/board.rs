@@ -1,24 +1,45 @@
-//! Each runbook on each inventory.
+//! What is wrong now, and each runbook on each inventory.
 
-use std::collections::HashMap;
+use std::cmp::Reverse;
 
+use indexmap::IndexSet;
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::attention::BoardRun;
 use crate::base::clock::{Clock as _, SystemClock};
-use crate::report::readiness;
+use crate::base::health::{Diagnosed, Health};
 use crate::serve::app::App;
 use crate::serve::caller::{Caller, Role, Scope, area};
+use crate::serve::last_checks::{self, LastCheck};
 use crate::serve::problem::Problem;
-use crate::view::ReadinessRow;
+use crate::view::{ReadinessRow, diagnoses};
 
 /// What would work, as of the last checks.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Board {
     #[schemars(with = "String")]
     pub at: Timestamp,
+    /// What the surveys found wrong at their last checks, the worst first.
+    pub findings: Vec<Finding>,
+    /// The runs with open duties, newest first.
+    pub duties: Vec<BoardRun>,
+    /// The runs that wait for a person, or have stopped halfway and were neither dismissed nor run again with success.
+    pub attention: Vec<BoardRun>,
     pub rows: Vec<BoardRow>,
+}
+
+/// What a survey found on an inventory.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[schemars(rename = "BoardFinding")]
+pub struct Finding {
+    pub inventory: String,
+    #[schemars(with = "String")]
+    pub checked: Timestamp,
+    /// The check that has it.
+    pub run: Option<String>,
+    pub found: Diagnosed,
 }
 
 /// A runbook on an inventory.
@@ -32,6 +53,8 @@ pub struct BoardRow {
     pub inventory: String,
     /// Null if it was never checked.
     pub last: Option<ReadinessRow>,
+    /// Whether the runbook or the inventory has changed since that check, which is outdated then.
+    pub changed: bool,
     /// Null if no schedule checks it.
     #[schemars(with = "Option<String>")]
     pub next_check: Option<Timestamp>,
@@ -40,21 +63,36 @@ pub struct BoardRow {
 impl App {
     pub async fn board(&self, caller: &Caller) -> Result<Board, Problem> {
         let at = SystemClock::default().now().into();
-        let known = readiness::load(&self.journal, at, readiness::MAX_AGE).await?.runbooks;
-        let known: HashMap<_, _> = known.iter().map(|row| ((&row.runbook, &row.inventory), row)).collect();
-        let mut rows = Vec::new();
-        for entry in self.folder.runbooks().await?.iter() {
-            rows.extend(self.folder.inventories.iter().map(|(inventory, sources)| BoardRow {
-                runbook: entry.name.clone(),
-                title: entry.title.clone(),
-                area: area(&entry.name).to_owned(),
-                team: entry.owner.clone(),
-                inventory: inventory.clone(),
-                last: known.get(&(&entry.name, sources)).copied().cloned(),
-                next_check: self.jobs.next_check(&entry.name, inventory, at),
-            }));
-        }
-        rows.retain(|row| caller.may(Role::View, &Scope::on(&row.runbook, &row.inventory)));
-        Ok(Board { at, rows })
+        let mut checks = last_checks::load(&self.journal, &self.folder, at).await?;
+        checks.retain(|check| caller.may(Role::View, &Scope::on(&check.entry.name, &check.inventory)));
+        let row = |LastCheck { entry, inventory, row, changed }| BoardRow {
+            area: area(&entry.name).to_owned(),
+            next_check: self.jobs.next_check(&entry.name, &inventory, at),
+            runbook: entry.name,
+            title: entry.title,
+            team: entry.owner,
+            inventory,
+            last: row,
+            changed,
+        };
+        let rows: Vec<BoardRow> = checks.into_iter().map(row).collect();
+        let (duties, attention) = self.open_runs(caller).await?;
+        Ok(Board { at, findings: findings(&rows), duties, attention, rows })
     }
+}
+
+fn findings(rows: &[BoardRow]) -> Vec<Finding> {
+    let mut all = Vec::new();
+    for inventory in rows.iter().map(|row| &row.inventory).collect::<IndexSet<_>>() {
+        let checks = rows.iter().filter(|row| row.inventory == *inventory).filter_map(|row| row.last.as_ref());
+        let wrong = diagnoses(checks).into_iter().filter(|(_, found)| found.state != Health::Healthy);
+        all.extend(wrong.map(|(last, found)| Finding {
+            inventory: inventory.clone(),
+            checked: last.checked,
+            run: last.run.clone(),
+            found: found.clone(),
+        }));
+    }
+    all.sort_by_key(|one| Reverse(one.found.state));
+    all
 }

@@ -2,8 +2,11 @@
 //! and acts recorded in one place.
 
 pub mod acts;
+mod attention;
 mod board;
+mod diagnose;
 mod gates;
+mod hosts;
 pub mod reminders;
 mod runbooks;
 mod runs;
@@ -11,7 +14,10 @@ mod scope;
 mod start;
 
 pub use acts::Act;
-pub use board::{Board, BoardRow};
+pub use attention::{Awaited, BoardRun};
+pub use board::{Board, BoardRow, Finding};
+pub use diagnose::{NewDiagnosis, Notification};
 pub use gates::{Approvals, NewAnswer, NewVote, OpenQuestion};
+pub use hosts::KnownHost;
 pub use runbooks::{ParamField, RunbookDetails};
 pub use start::{NewCheck, NewRun, Subject};

@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use crate::base::diag::{Diagnostics, Severity};
 use crate::base::span::Sources;
+use crate::inventory::Selector;
 use crate::plan::{InventoryTargets, describe};
 use crate::project;
 use crate::runbook::{Param, ValueType, as_typed};
@@ -43,9 +44,19 @@ pub struct ParamField {
     pub secret: bool,
     pub description: Option<String>,
     pub example: Option<String>,
+    /// The selector that its hosts must be among.
+    pub of: Option<String>,
+    /// Whether it can be set to no host, and that differs from not setting it.
+    #[serde(skip)]
+    pub may_be_none: bool,
 }
 
 impl ParamField {
+    #[must_use]
+    pub fn takes_hosts(&self) -> bool {
+        [ValueType::Host, ValueType::Hosts].map(ValueType::word).contains(&self.r#type)
+    }
+
     fn of(param: &Param) -> Self {
         let (limits, kind) = (&param.limits, param.limits.kind.value);
         let secret = kind == ValueType::Secret;
@@ -63,6 +74,8 @@ impl ParamField {
             secret,
             description: param.description.clone(),
             example: param.example.clone(),
+            of: param.of.as_ref().map(Selector::text),
+            may_be_none: limits.min.is_some_and(|min| min < 1.0) && !limits.optional,
         }
     }
 }

@@ -12,7 +12,7 @@ impl App {
     pub fn scope(&self, run: &Listed) -> Scope {
         match self.folder.inventory_name(&run.inventory) {
             _ if run.drill => Scope::anywhere(&run.runbook),
-            Some(inventory) => Scope::on(&run.runbook, inventory),
+            Some(inventory) => Scope::on(&run.runbook, &inventory),
             None => Scope::elsewhere(&run.runbook),
         }
     }
@@ -20,7 +20,7 @@ impl App {
     /// One for each runbook of a job.
     pub async fn job_scopes(&self, job: &Job) -> Result<Vec<Scope>, Problem> {
         Ok(match &job.work {
-            Work::Check { inventory, .. } | Work::Run { inventory, .. } => {
+            Work::Check { inventory, .. } | Work::Diagnose { inventory, .. } | Work::Run { inventory, .. } => {
                 job.work.runbooks().iter().map(|runbook| Scope::on(runbook, inventory)).collect()
             }
             Work::Drill { runbook } => vec![Scope::anywhere(runbook)],
@@ -39,6 +39,6 @@ impl App {
     /// The names of the inventories on which a caller has a role for a runbook.
     #[must_use]
     pub fn inventories(&self, caller: &Caller, role: Role, runbook: &str) -> Vec<String> {
-        self.folder.inventories.keys().filter(|name| caller.may(role, &Scope::on(runbook, name))).cloned().collect()
+        self.folder.inventories().keys().filter(|name| caller.may(role, &Scope::on(runbook, name))).cloned().collect()
     }
 }

@@ -104,7 +104,7 @@ impl App {
             }
             let reason = reason.filter(|reason| !reason.trim().is_empty());
             reason.iter().try_for_each(|reason| check_text("the reason", reason))?;
-            let inventory = self.folder.inventory(subject.inventory.as_deref())?.0.to_owned();
+            let inventory = self.folder.inventory(subject.inventory.as_deref())?.0;
             let Subject { runbook, params, .. } = subject;
             self.jobs.submit(Work::Run { runbook, inventory, params, plan, reason }, &caller.name).await
         };
@@ -140,7 +140,7 @@ impl App {
                 runbooks.iter().try_for_each(|name| caller.require(Role::Run, &scope(name)))?;
             }
             self.check_params(caller, &runbooks, &params).await?;
-            let inventory = self.folder.inventory(inventory.as_deref())?.0.to_owned();
+            let inventory = self.folder.inventory(inventory.as_deref())?.0;
             self.jobs.submit(Work::Check { runbooks, inventory, params }, &caller.name).await
         };
         act.perform(&self.journal, work).await
@@ -173,12 +173,14 @@ impl App {
 
     /// The scope of a request. If it names no inventory of the server, it fails later with the names to choose from.
     fn asked(&self, runbook: &str, inventory: Option<&str>) -> Scope {
-        self.folder.inventory(inventory).map_or_else(|_| Scope::anywhere(runbook), |(name, _)| Scope::on(runbook, name))
+        self.folder
+            .inventory(inventory)
+            .map_or_else(|_| Scope::anywhere(runbook), |(name, _)| Scope::on(runbook, &name))
     }
 
     fn naming(&self, act: Act, inventory: Option<&str>) -> Act {
         match self.folder.inventory(inventory) {
-            Ok((name, _)) => act.on(name),
+            Ok((name, _)) => act.on(&name),
             Err(_) => act,
         }
     }

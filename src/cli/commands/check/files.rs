@@ -39,13 +39,5 @@ fn area(named: &Path) -> Option<Vec<Listed>> {
 
 /// Leaves out the built-in runbooks that lack a param: the user cannot give them a `rehearse`.
 fn usable(runbooks: Vec<Listed>, params: &[(String, String)]) -> Vec<PathBuf> {
-    let lacks_param = |one: &Listed| {
-        let Some(book) = &one.book else { return false };
-        let set = params.iter().map(|(name, _)| name).chain(book.rehearse.keys().map(|name| &name.value));
-        let set: Vec<&String> = set.collect();
-        book.params.iter().any(|(name, param)| {
-            param.default.is_none() && !param.limits.optional && !param.is_given_elsewhere() && !set.contains(&name)
-        })
-    };
-    runbooks.into_iter().filter(|one| !(one.is_built_in() && lacks_param(one))).map(|one| one.file).collect()
+    runbooks.into_iter().filter(|one| !(one.is_built_in() && one.lacks_param(params))).map(|one| one.file).collect()
 }

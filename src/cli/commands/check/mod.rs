@@ -120,6 +120,7 @@ fn make_plans(args: &CheckArgs, common: &Common, table: &mut Table) -> Result<Pl
         return Err(print::findings(&Sources::default(), &diags.into_sorted(), common));
     }
     load::require_inventory(&args.inventory, &files)?;
+    table.take_revisions(&files);
     let shared = files.len() > 1;
     let inventory = LazyCell::new(|| {
         project::inventory(&args.inventory, &Refresh::Now, &mut Sources::default(), &diags)
@@ -128,7 +129,8 @@ fn make_plans(args: &CheckArgs, common: &Common, table: &mut Table) -> Result<Pl
     let mut left_out = Vec::new();
     files.retain(|file| {
         // a server names all runbooks of its folder
-        let in_folder = Some(file).filter(|file| !args.runbooks.contains(file) || (shared && job::label().is_some()));
+        let is_swept = job::is_diagnosis() || (shared && job::label().is_some());
+        let in_folder = Some(file).filter(|file| !args.runbooks.contains(file) || is_swept);
         let Some((book, why)) = in_folder.and_then(|file| project::left_out(file, &args.param, || inventory.as_ref()))
         else {
             return true;
@@ -228,8 +230,7 @@ async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, mut plan
         }
     }
     if args.param.is_empty() && args.limit.is_none() && args.plan.is_none() {
-        let made = plans.iter_mut().filter_map(|(_, planned)| planned.as_mut().ok()).collect();
-        surveys::apply(made, &args.inventory, transport.clone(), &handle.cancel).await;
+        surveys::apply(&mut plans, &args.inventory, transport.clone(), &handle.cancel).await;
     }
     let mut checker = Checker { args, common, handle, transport, commands, journal, earlier: None, invalid, finished };
     let mut checked: Vec<Checked> = Vec::new();

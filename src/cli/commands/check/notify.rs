@@ -143,6 +143,7 @@ pub fn round<'a>(
         checks: checks.collect(),
         left_out: rows(Readiness::LeftOut).map(|row| row.runbook.as_str()).collect(),
         at: SystemClock::default().now(),
+        server: crate::cli::job::server(),
     }
 }
 

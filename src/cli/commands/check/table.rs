@@ -1,5 +1,6 @@
 //! The table at the end of `check`, and what `readiness` needs to show it again.
 
+use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
 use crate::base::clock::{Clock as _, SystemClock};
@@ -9,7 +10,7 @@ use crate::discovery;
 use crate::journal::{Journal, JournalError};
 use crate::plan::Plan;
 use crate::project;
-use crate::report::readiness;
+use crate::report::readiness::{self, Revision};
 use crate::text;
 use crate::view::{Readiness, ReadinessRow, ReadinessView};
 
@@ -17,12 +18,23 @@ use crate::view::{Readiness, ReadinessRow, ReadinessView};
 pub struct Table {
     inventory: Vec<String>,
     rows: Vec<(PathBuf, ReadinessRow)>,
+    /// By the file of each runbook.
+    revisions: HashMap<PathBuf, Revision>,
 }
 
 impl Table {
     pub fn new(inventory: &[PathBuf]) -> Self {
         let located = inventory.iter().map(|source| discovery::locate(source).display().to_string());
-        Self { inventory: located.collect(), rows: Vec::new() }
+        Self { inventory: located.collect(), rows: Vec::new(), revisions: HashMap::new() }
+    }
+
+    /// Takes the revisions of runbooks before they are planned, so that an edit during the check counts as a later one.
+    pub fn take_revisions(&mut self, runbooks: &[PathBuf]) {
+        let inventory = project::inventory_revision(&self.inventory);
+        for file in runbooks.iter().map(|runbook| project::find(runbook, ".yaml")) {
+            let runbook = project::revision(&project::used_files(&file));
+            self.revisions.insert(file, Revision { runbook, inventory });
+        }
     }
 
     pub fn has(&self, runbook: &Path) -> bool {
@@ -30,8 +42,11 @@ impl Table {
         self.rows.iter().any(|(file, _)| *file == wanted)
     }
 
+    /// A runbook that lacked a param is no longer invalid once a survey has found it.
     pub fn add(&mut self, runbook: &Path, row: ReadinessRow) {
-        self.rows.push((project::find(runbook, ".yaml"), row));
+        let file = project::find(runbook, ".yaml");
+        self.rows.retain(|(own, old)| *own != file || old.state != Readiness::Invalid || row.run.is_none());
+        self.rows.push((file, row));
     }
 
     /// Adds a runbook whose check did not start.
@@ -92,6 +107,11 @@ impl Table {
                 |file: &PathBuf| std::path::absolute(file).unwrap_or_else(|_| file.clone()).display().to_string();
             let rows = self.rows.iter().filter(|(file, _)| text::is_file(file));
             readiness::record(journal, &rows.map(|(file, row)| (whole(file), row)).collect::<Vec<_>>()).await?;
+            for (file, row) in self.rows.iter().filter(|(_, row)| row.state != Readiness::NotChecked) {
+                if let Some(revision) = self.revisions.get(file) {
+                    readiness::record_revision(journal, row, *revision).await?;
+                }
+            }
         }
         for known in load().await?.runbooks {
             for (_, row) in self.rows.iter_mut().filter(|(_, row)| row.runbook == known.runbook) {

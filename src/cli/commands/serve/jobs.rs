@@ -1,16 +1,13 @@
 //! What the jobs of `refloat serve` take from its command line and environment.
 
 use std::ffi::OsString;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use tokio_util::sync::CancellationToken;
 
-use crate::base::digest::Digest;
 use crate::base::exit::Exit;
 use crate::cli::args::Common;
 use crate::cli::runtime::OrExit as _;
-use crate::discovery;
 use crate::journal::Journal;
 use crate::lab::job_labs;
 use crate::notify::Notifier;
@@ -19,16 +16,8 @@ use crate::serve::jobs::schedule::Schedule;
 use crate::serve::jobs::{Jobs, Launcher, Setup};
 use crate::serve::settings::Settings;
 
-/// Servers in other folders, or with other files, may use the same journal and the same names for other things.
-pub fn project(config: Option<&Path>, inventory: &[PathBuf]) -> String {
-    let own = [Path::new("."), config.unwrap_or(Path::new("serve.yaml"))];
-    let paths = own.into_iter().chain(inventory.iter().map(PathBuf::as_path));
-    let paths: Vec<String> = paths.map(|path| discovery::locate(path).display().to_string()).collect();
-    Digest::of_parts(paths.iter().map(String::as_str)).short()
-}
-
 pub async fn open(
-    project: String,
+    (project, url): (String, String),
     settings: &Settings,
     folder: &Arc<Folder>,
     journal: &Journal,
@@ -42,6 +31,7 @@ pub async fn open(
     let store = common.store.as_deref();
     let launcher = Launcher {
         folder: Arc::clone(folder),
+        url,
         settings: settings.jobs.clone().unwrap_or_default(),
         variables: state.chain(store.map(|url| ("REFLOAT_STORE", OsString::from(url)))).collect(),
         channels: notifier.map(|notifier| notifier.context.file.clone()),

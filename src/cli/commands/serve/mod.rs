@@ -1,5 +1,6 @@
 //! `refloat serve`: pages, an API and schedules for the runbooks of this folder.
 
+mod folder;
 mod jobs;
 mod logins;
 
@@ -8,7 +9,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
-use indexmap::IndexMap;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
@@ -22,7 +22,6 @@ use crate::cli::args::{Common, Output};
 use crate::cli::runtime::{self, OrExit as _};
 use crate::cli::ui::print;
 use crate::controller;
-use crate::discovery;
 use crate::journal::{Journal, Location, Patience};
 use crate::notify::{Context, Notifier};
 use crate::project;
@@ -65,10 +64,6 @@ Exit codes:
   · 3    invalid settings
   · 6    cannot listen, or cannot use the journal";
 
-/// Where a folder without settings has its inventory.
-const USUAL_INVENTORIES: [&str; 8] =
-    ["inventory.yaml", "inventory.yml", "inventory.ini", "inventory", "hosts.yaml", "hosts.yml", "hosts.ini", "hosts"];
-
 pub fn run(args: &ServeArgs, common: &Common) -> Result<Exit, Exit> {
     let file = args.config.clone().or_else(project::server_settings);
     let settings = || file.as_deref().map_or_else(|| Ok(Settings::default()), |file| load(file, common));
@@ -76,8 +71,15 @@ pub fn run(args: &ServeArgs, common: &Common) -> Result<Exit, Exit> {
         return logins::run(command, settings, common);
     }
     let settings = Arc::new(settings()?);
-    let folder = Folder::new(inventories(&args.inventory, &settings).or_exit(Exit::Usage)?, settings.runbook_paths());
-    let notifier = notify::ConfigArg::new(file.filter(|_| settings.notify.is_some())).notifier(common)?;
+    folder::require_inventories(&args.inventory, &settings).or_exit(Exit::Usage)?;
+    let link = folder::link();
+    let inventories = folder::inventories(&args.inventory, &settings, &link).or_exit(Exit::Usage)?;
+    let channels = file.filter(|_| settings.notify.is_some()).or_else(project::config).map(|file| link.name(&file));
+    let notifier = notify::ConfigArg::new(channels).notifier(common)?;
+    let folder = Folder::new(link, inventories, settings.runbook_paths());
+    // the journal stays where it is when the working folder changes
+    let state = common.state.as_ref().map(|state| std::path::absolute(state).unwrap_or_else(|_| state.clone()));
+    let common = &Common { state, ..common.clone() };
     runtime::block_on_hosts(serve(args, common, &settings, Arc::new(folder), notifier))?
 }
 
@@ -96,10 +98,12 @@ async fn serve(
     let location = Location { patience: Patience::Never, ..runtime::location(common)? };
     let journal = Journal::write_at(&location).or_exit(Exit::Unreachable)?;
 
-    let project = jobs::project(args.config.as_deref(), &args.inventory);
-    let jobs = jobs::open(project, settings, &folder, &journal, notifier.as_ref(), &stopping, common).await?;
+    let project = folder::project(args.config.as_deref(), &args.inventory, &folder.link, &journal).await;
+    let names = (project.or_exit(Exit::Unreachable)?, listener.site.url());
+    let jobs = jobs::open(names, settings, &folder, &journal, notifier.as_ref(), &stopping, common).await?;
 
     let app = Arc::new(App { journal, folder, jobs, settings: Arc::clone(&live), stopping });
+    task::spawn(folder::follow(Arc::clone(&app.folder), args.inventory.clone(), live.subscribe()));
     task::spawn(live.follow(Arc::clone(&listener.site.logins)));
 
     let url = listener.site.url();
@@ -157,30 +161,4 @@ pub(super) fn load(file: &Path, common: &Common) -> Result<Settings, Exit> {
     let settings = Settings::read(file, &mut sources, &diags);
     let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
     settings.filter(|_| exit == Exit::Ok).ok_or(Exit::Text)
-}
-
-/// The sources of each inventory: from `-i`, else from the settings, else by a usual name.
-fn inventories(given: &[PathBuf], settings: &Settings) -> Result<IndexMap<String, Vec<String>>, String> {
-    let locate = |source: &Path| {
-        let found = discovery::locate(source);
-        let is_there = found.exists() || crate::text::is_file(&found) || discovery::is_host_list(&found);
-        is_there
-            .then(|| found.to_string_lossy().into_owned())
-            .ok_or_else(|| format!("no inventory {}", source.display()))
-    };
-    let single = |sources: Vec<PathBuf>| vec![("default".to_owned(), sources)];
-    let named = match &settings.inventories {
-        _ if !given.is_empty() => single(given.to_vec()),
-        Some(all) if !all.is_empty() => {
-            all.iter().map(|(name, sources)| (name.clone(), sources.0.iter().map(PathBuf::from).collect())).collect()
-        }
-        _ => {
-            let usual = USUAL_INVENTORIES.into_iter().map(PathBuf::from).find(|path| path.exists());
-            single(vec![usual.ok_or("no inventory here; name one with -i, or under `inventories` in serve.yaml")?])
-        }
-    };
-    let located = |(name, sources): (String, Vec<PathBuf>)| {
-        Ok((name, sources.iter().map(|source| locate(source)).collect::<Result<_, String>>()?))
-    };
-    named.into_iter().map(located).collect()
 }

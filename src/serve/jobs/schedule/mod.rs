@@ -45,7 +45,8 @@ struct State {
 
 impl Schedule {
     pub fn new(name: &str, settings: &ScheduleSettings, folder: &Folder) -> Result<Self, ScheduleError> {
-        let inventories: Vec<&str> = folder.inventories.keys().map(String::as_str).collect();
+        let inventories = folder.inventories();
+        let inventories: Vec<&str> = inventories.keys().map(String::as_str).collect();
         if let Some(unknown) = settings.unknown_inventory(&inventories) {
             return Err(ScheduleError::NoInventory { name: name.to_owned(), inventory: unknown.to_owned() });
         }
@@ -84,7 +85,8 @@ impl Schedule {
     /// The jobs of a slot, without those that are still open from an earlier one.
     async fn jobs(&self, open: &[Record], folder: &Folder, queued: Timestamp) -> Result<Vec<Job>, Problem> {
         let entries = folder.runbooks().await?;
-        let checks = folder.inventories.keys().map(|inventory| {
+        let inventories = folder.inventories();
+        let checks = inventories.keys().map(|inventory| {
             let names = entries.iter().map(|entry| entry.name.clone());
             let runbooks = names.filter(|name| self.settings.checks(name, inventory)).collect();
             Work::Check { runbooks, inventory: inventory.clone(), params: IndexMap::new() }

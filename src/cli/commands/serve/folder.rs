@@ -1,0 +1,102 @@
+//! What `refloat serve` offers, from its working folder, its command line and its settings.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use serde_json::json;
+use tokio::sync::watch;
+
+use crate::base::digest::Digest;
+use crate::journal::{Journal, JournalError};
+use crate::serve::folder::{Folder, Inventories};
+use crate::serve::release::ReleaseLink;
+use crate::serve::settings::Settings;
+use crate::{controller, discovery, project, text};
+
+/// Where a folder without settings has its inventory.
+const USUAL_INVENTORIES: [&str; 8] =
+    ["inventory.yaml", "inventory.yml", "inventory.ini", "inventory", "hosts.yaml", "hosts.yml", "hosts.ini", "hosts"];
+
+/// Why a server has no hosts.
+#[derive(Debug, thiserror::Error)]
+pub enum NoInventory {
+    #[error("no inventory here; name one with -i, or under `inventories` in serve.yaml")]
+    Unnamed,
+    #[error("no inventory {0}")]
+    Missing(PathBuf),
+}
+
+pub fn link() -> ReleaseLink {
+    let entered = controller::var("PWD").map(PathBuf::from);
+    std::env::current_dir().map(|real| ReleaseLink::to(&real, entered)).unwrap_or_default()
+}
+
+/// The sources of each inventory as they are written: from `-i`, else from the settings, else by a usual name.
+fn written(given: &[PathBuf], settings: &Settings) -> Result<Vec<(String, Vec<PathBuf>)>, NoInventory> {
+    let single = |sources: Vec<PathBuf>| vec![("default".to_owned(), sources)];
+    Ok(match &settings.inventories {
+        _ if !given.is_empty() => single(given.to_vec()),
+        Some(all) if !all.is_empty() => {
+            all.iter().map(|(name, sources)| (name.clone(), sources.0.iter().map(PathBuf::from).collect())).collect()
+        }
+        _ => {
+            let usual = USUAL_INVENTORIES.into_iter().map(PathBuf::from).find(|path| path.exists());
+            single(vec![usual.ok_or(NoInventory::Unnamed)?])
+        }
+    })
+}
+
+/// The same as runs record them.
+pub fn inventories(given: &[PathBuf], settings: &Settings, link: &ReleaseLink) -> Result<Inventories, NoInventory> {
+    let located = |sources: &[PathBuf]| sources.iter().map(|one| locate(one, link)).collect::<Vec<_>>();
+    Ok(written(given, settings)?.into_iter().map(|(name, sources)| (name, located(&sources))).collect())
+}
+
+/// Offers what the settings name, whenever they change.
+pub async fn follow(folder: Arc<Folder>, given: Vec<PathBuf>, mut settings: watch::Receiver<Arc<Settings>>) {
+    while settings.changed().await.is_ok() {
+        let now = Arc::clone(&settings.borrow_and_update());
+        match inventories(&given, &now, &folder.link) {
+            Ok(all) => folder.offer(all, now.runbook_paths()),
+            Err(error) => tracing::warn!("the server keeps its inventories and runbooks: {error}"),
+        }
+    }
+}
+
+/// A server does not start without its inventories. If one goes missing later, its checks say so.
+pub fn require_inventories(given: &[PathBuf], settings: &Settings) -> Result<(), NoInventory> {
+    let is_missing = |source: &PathBuf| {
+        let found = discovery::locate(source);
+        !(found.exists() || text::is_file(&found) || discovery::is_host_list(&found))
+    };
+    let missing = written(given, settings)?.into_iter().flat_map(|(_, sources)| sources).find(is_missing);
+    missing.map_or(Ok(()), |source| Err(NoInventory::Missing(source)))
+}
+
+fn locate(source: &Path, link: &ReleaseLink) -> String {
+    let named = if discovery::is_host_list(source) { source.to_owned() } else { link.name(&project::find(source, "")) };
+    discovery::locate(&named).to_string_lossy().into_owned()
+}
+
+/// Servers in other folders, or with other files, may use the same journal and the same names for other things. All
+/// releases behind a link are the project of the first one.
+pub async fn project(
+    config: Option<&Path>,
+    inventory: &[PathBuf],
+    link: &ReleaseLink,
+    journal: &Journal,
+) -> Result<String, JournalError> {
+    const KIND: &str = "linked project";
+    let digest = |link: &ReleaseLink| {
+        let own = [Path::new("."), config.unwrap_or(Path::new("serve.yaml"))];
+        let paths = own.into_iter().chain(inventory.iter().map(PathBuf::as_path));
+        let paths: Vec<String> = paths.map(|path| locate(path, link)).collect();
+        Digest::of_parts(paths.iter().map(String::as_str)).short()
+    };
+    let (real, linked) = (digest(&ReleaseLink::default()), digest(link));
+    if real == linked {
+        return Ok(real);
+    }
+    journal.swap(KIND, &linked, None, Some(&json!(real))).await?;
+    Ok(journal.get(KIND, &linked).await?.and_then(|first| serde_json::from_value(first).ok()).unwrap_or(real))
+}

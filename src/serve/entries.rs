@@ -1,0 +1,150 @@
+//! The runbooks of a server, as their files are now. A runbook is read again only if one of its files has changed.
+
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::base::clock::{Clock as _, SystemClock};
+use crate::base::diag::{Diagnostics, Severity};
+use crate::base::digest::Digest;
+use crate::base::span::Sources;
+use crate::project::{self, FileKind, Listed};
+use crate::text::built_in;
+
+/// After so long a runbook is read again anyway: a new template may have taken the place of a built-in one.
+const TRUSTED: Duration = Duration::from_mins(1);
+
+/// A runbook, valid or not.
+#[derive(Clone, Debug)]
+pub struct Entry {
+    pub name: String,
+    pub file: PathBuf,
+    pub title: Option<String>,
+    pub owner: Option<String>,
+    /// Whether it has the key `diagnose`.
+    pub diagnoses: bool,
+    /// Whether a check needs a param that `rehearse` does not set.
+    pub lacks_param: bool,
+    /// The revision of its files; none until they were read.
+    pub revision: Option<Digest>,
+    /// Its first error.
+    pub error: Option<String>,
+}
+
+impl Entry {
+    /// Reads only its head.
+    fn of(file: &Path) -> Self {
+        let listed = Listed::read(file.to_owned());
+        let (lacks_param, book) = (listed.lacks_param(&[]), listed.book.as_ref());
+        Self {
+            name: book.map_or_else(|| project::runbook_name(file), |book| book.name.value.clone()),
+            file: file.to_owned(),
+            title: book.and_then(|book| book.title.clone()),
+            owner: book.and_then(|book| book.owner.clone()),
+            diagnoses: book.is_some_and(|book| !book.diagnose.is_empty()),
+            lacks_param,
+            revision: None,
+            error: None,
+        }
+    }
+
+    /// The drill beside it, if there is one.
+    #[must_use]
+    pub fn drill_file(&self) -> Option<PathBuf> {
+        Some(self.file.with_extension("drill.yaml")).filter(|file| crate::text::is_file(file))
+    }
+}
+
+/// The named runbooks by name, without their revisions and errors.
+#[must_use]
+pub fn entries(named: &[PathBuf]) -> Vec<Entry> {
+    by_name(files(named).iter().map(|file| Entry::of(file)).collect())
+}
+
+/// By default those of the folder `runbooks`, or the built-in ones if it has none.
+fn files(named: &[PathBuf]) -> Vec<PathBuf> {
+    let files = project::files_of(FileKind::Runbook, named, &Diagnostics::new());
+    if files.is_empty() && named.is_empty() {
+        return project::built_in_files().collect();
+    }
+    files.iter().map(|file| project::find(file, ".yaml")).collect()
+}
+
+fn by_name(mut all: Vec<Entry>) -> Vec<Entry> {
+    all.sort_by(|one, other| (&one.name, &one.file).cmp(&(&other.name, &other.file)));
+    all.dedup_by(|one, other| one.file == other.file);
+    all
+}
+
+/// The runbooks as they were last read.
+#[derive(Default)]
+pub(super) struct Shelf {
+    loaded: Vec<Loaded>,
+    /// All files of the folders. A new part may take the place of a built-in one.
+    listing: Vec<PathBuf>,
+}
+
+impl Shelf {
+    /// The named runbooks by name.
+    pub fn read(&mut self, named: &[PathBuf]) -> Vec<Entry> {
+        let (mut before, listing) = (std::mem::take(&mut self.loaded), project::files(named, &Diagnostics::new()));
+        before.retain(|_| listing == self.listing);
+        self.listing = listing;
+        for file in files(named) {
+            let known = before.iter().position(|one| one.entry.file == file).map(|at| before.swap_remove(at));
+            self.loaded.push(known.filter(Loaded::is_current).unwrap_or_else(|| Loaded::read(&file)));
+        }
+        by_name(self.loaded.iter().map(|one| one.entry.clone()).collect())
+    }
+}
+
+struct Loaded {
+    entry: Entry,
+    files: Vec<PathBuf>,
+    /// None if it has to be read again: it may lack a file, or one was written while it was read.
+    stamps: Option<Vec<Option<Stamp>>>,
+    at: Instant,
+}
+
+impl Loaded {
+    fn read(file: &Path) -> Self {
+        // the times of files may be rounded to seconds
+        let settled = SystemClock::default().now().0 / 1_000 - 1;
+        let (files, error) = (project::used_files(file), first_error(file));
+        let entry = Entry { revision: Some(project::revision(&files)), error, ..Entry::of(file) };
+        let stamps = stamps(&files);
+        let holds = entry.error.is_none() && stamps.iter().flatten().all(|stamp| stamp.changed.0 < settled);
+        Self { entry, files, stamps: holds.then_some(stamps), at: Instant::now() }
+    }
+
+    fn is_current(&self) -> bool {
+        let is_recent = self.at.elapsed() < TRUSTED || built_in::is_below(&self.entry.file);
+        is_recent && self.stamps.as_ref().is_some_and(|then| *then == stamps(&self.files))
+    }
+}
+
+fn first_error(file: &Path) -> Option<String> {
+    if built_in::is_below(file) {
+        return None;
+    }
+    let diags = Diagnostics::new();
+    project::runbook(file, None, &mut Sources::default(), &diags);
+    diags.into_sorted().into_iter().find(|one| one.severity == Severity::Error).map(|one| one.message)
+}
+
+/// What differs after a file was written or replaced.
+#[derive(PartialEq)]
+struct Stamp {
+    inode: (u64, u64),
+    changed: (i64, i64),
+}
+
+fn stamps(files: &[PathBuf]) -> Vec<Option<Stamp>> {
+    let stamp = |file: &PathBuf| {
+        let meta = std::fs::metadata(file).ok()?;
+        Some(Stamp { inode: (meta.dev(), meta.ino()), changed: (meta.ctime(), meta.ctime_nsec()) })
+    };
+    files.iter().map(stamp).collect()
+}

@@ -1,0 +1,197 @@
+//! Queues diagnoses: one for each piece of news, however often and to however many controllers it is told.
+//!
+//! The controllers share a document for each inventory and set of runbooks. The one that swaps it has queued the job.
+
+use std::collections::BTreeMap;
+
+use jiff::{SignedDuration, Timestamp};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::job::{Job, JobState, Work, now};
+use super::records::{Record, Records};
+use crate::base::digest::Digest;
+use crate::base::ids::RunId;
+use crate::journal::{Filter, JournalError};
+use crate::serve::caller::area;
+use crate::serve::folder::Folder;
+use crate::serve::last_checks::{self, LastCheck};
+use crate::serve::problem::Problem;
+
+/// An alert that was not repeated for so long is news again.
+const FORGOTTEN: SignedDuration = SignedDuration::from_hours(7 * 24);
+
+/// The most alerts that one document remembers.
+const REMEMBERED: usize = 5_000;
+
+/// For so long, a job that is in the document alone is taken for one whose controller died before storing it.
+const UNSTORED: SignedDuration = SignedDuration::from_mins(10);
+
+/// A diagnosis that somebody wants.
+pub struct Wanted {
+    pub runbooks: Vec<String>,
+    pub inventory: String,
+    /// Why, in a few words.
+    pub cause: Option<String>,
+    pub by: String,
+    /// Without any, the wish itself is the news.
+    pub alerts: Vec<Signal>,
+    /// Whether it is news that an alert has ended.
+    pub on_resolved: bool,
+}
+
+/// An alert, as far as it tells one outage from another.
+#[derive(Clone)]
+pub struct Signal {
+    /// The same each time that it is repeated.
+    pub id: String,
+    pub firing: bool,
+    /// When it began or ended, by the clock of its sender.
+    pub since: Option<Timestamp>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+struct State {
+    /// The newest job.
+    last: Option<Job>,
+    /// Whether each alert fired when it was last told, and when that was.
+    alerts: BTreeMap<String, (bool, Timestamp)>,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+enum Decision {
+    Known,
+    /// The last job will see it.
+    Join,
+    Start,
+}
+
+impl State {
+    /// `last`: how far the last job is.
+    fn decide(&self, wanted: &Wanted, last: JobState) -> Decision {
+        let is_news = |alert: &&Signal| {
+            let before = self.alerts.get(&alert.id).map(|(firing, _)| *firing);
+            before != Some(alert.firing) && (alert.firing || wanted.on_resolved)
+        };
+        let news: Vec<&Signal> = wanted.alerts.iter().filter(is_news).collect();
+        let began_later = |job: &Job| news.iter().all(|alert| alert.since.is_none_or(|since| since <= job.queued));
+        match last {
+            _ if news.is_empty() && !wanted.alerts.is_empty() => Decision::Known,
+            JobState::Queued => Decision::Join,
+            JobState::Running if !news.is_empty() && self.last.as_ref().is_some_and(began_later) => Decision::Join,
+            JobState::Running | JobState::Ended => Decision::Start,
+        }
+    }
+
+    fn hear(&mut self, alerts: &[Signal], now: Timestamp) {
+        self.alerts.retain(|_, (_, told)| now.duration_since(*told) < FORGOTTEN);
+        if self.alerts.len() > REMEMBERED {
+            self.alerts.retain(|_, (firing, _)| *firing);
+        }
+        self.alerts.extend(alerts.iter().map(|alert| (alert.id.clone(), (alert.firing, now))));
+    }
+}
+
+/// The job that will see the news. None if there is no news.
+pub(super) async fn queue(records: &Records, wanted: &Wanted) -> Result<Option<Job>, JournalError> {
+    let Wanted { runbooks, inventory, cause, by, .. } = wanted;
+    let kind = records.kind("diagnosis");
+    let key = Digest::of_parts([inventory].into_iter().chain(runbooks).map(String::as_str)).to_string();
+    loop {
+        let stored = records.journal.get(&kind, &key).await?;
+        let mut state: State = stored.clone().and_then(|json| serde_json::from_value(json).ok()).unwrap_or_default();
+        let last = match &state.last {
+            Some(job) => current(records, job).await?,
+            None => None,
+        };
+        let decision = state.decide(wanted, last.as_ref().map_or(JobState::Ended, |job| job.state));
+        state.hear(&wanted.alerts, now());
+        let answer = match decision {
+            Decision::Known => None,
+            Decision::Join => last,
+            Decision::Start => {
+                let work =
+                    Work::Diagnose { runbooks: runbooks.clone(), inventory: inventory.clone(), cause: cause.clone() };
+                Some(state.last.insert(Job::new(work, by)).clone())
+            }
+        };
+        if records.journal.swap(&kind, &key, stored.as_ref(), Some(&json!(state))).await? {
+            return match answer {
+                Some(job) => current(records, &job).await,
+                None => Ok(None),
+            };
+        }
+    }
+}
+
+/// A job of the document as it is now. Whoever finds it missing stores it.
+async fn current(records: &Records, job: &Job) -> Result<Option<Job>, JournalError> {
+    match records.get(&job.id).await? {
+        Some(record) => Ok(Some(record.job)),
+        None if now().duration_since(job.queued) > UNSTORED => Ok(None),
+        None => records.add(&Record::new(job.clone())).await.map(|()| Some(job.clone())),
+    }
+}
+
+/// Looks again at the area and the inventory of a run that has ended, if their checks show trouble.
+pub(super) async fn after_run(records: &Records, folder: &Folder, run: &RunId) -> Result<(), Problem> {
+    let filter = Filter { run: Some(run.clone()), ..Filter::default() };
+    let Some(run) = records.journal.list(&filter).await?.pop() else { return Ok(()) };
+    let Some(inventory) = folder.inventory_name(&run.inventory) else { return Ok(()) };
+    let all = last_checks::load(&records.journal, folder, now()).await?;
+    let is_near = |check: &&LastCheck| {
+        let can_be_checked = check.entry.diagnoses || !check.entry.lacks_param;
+        check.inventory == inventory && area(&check.entry.name) == area(&run.runbook) && can_be_checked
+    };
+    let near: Vec<&LastCheck> = all.iter().filter(is_near).filter(|check| check.row.is_some()).collect();
+    if last_checks::show_trouble(&near) {
+        let wanted = Wanted {
+            runbooks: near.iter().map(|check| check.entry.name.clone()).collect(),
+            inventory,
+            cause: Some(format!("{} has ended", run.runbook)),
+            by: "refloat serve".to_owned(),
+            alerts: Vec::new(),
+            on_resolved: false,
+        };
+        queue(records, &wanted).await?;
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_news_starts_a_diagnosis() {
+        use Decision::{Join, Known, Start};
+        use JobState::{Ended, Queued, Running};
+        let job = Job::new(Work::Drill { runbook: String::new() }, "");
+        let minute = SignedDuration::from_mins(1);
+        let (before, after) = (Some(job.queued - minute), Some(job.queued + minute));
+        let alert = |id: &str, firing, since| Signal { id: id.to_owned(), firing, since };
+        let mut state = State { last: Some(job), ..State::default() };
+        state.hear(&[alert("told", true, before), alert("over", false, before)], now());
+        state.alerts.insert("old".to_owned(), (true, now() - FORGOTTEN));
+        state.hear(&[], now());
+        let cases = [
+            (vec![alert("told", true, before)], false, Ended, Known),
+            (vec![alert("told", true, before), alert("new", true, before)], false, Ended, Start),
+            (vec![alert("new", true, after)], false, Queued, Join),
+            (vec![alert("new", true, before)], false, Running, Join),
+            (vec![alert("new", true, after)], false, Running, Start),
+            (vec![alert("told", false, after)], false, Ended, Known),
+            (vec![alert("told", false, after)], true, Ended, Start),
+            (vec![alert("over", false, after)], true, Ended, Known),
+            (vec![alert("over", true, before)], false, Ended, Start),
+            (vec![alert("old", true, before)], false, Ended, Start),
+            (Vec::new(), false, Queued, Join),
+            (Vec::new(), false, Running, Start),
+        ];
+        for (case, (alerts, on_resolved, last, expected)) in cases.into_iter().enumerate() {
+            let (inventory, by) = (String::new(), String::new());
+            let wanted = Wanted { runbooks: Vec::new(), inventory, cause: None, by, alerts, on_resolved };
+            assert_eq!(state.decide(&wanted, last), expected, "case {case}");
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! The last check of each runbook on each inventory of a server, held against the files as they are now.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use jiff::Timestamp;
+
+use super::folder::{Entry, Folder, blocking};
+use super::problem::Problem;
+use crate::base::digest::Digest;
+use crate::base::health::Health;
+use crate::journal::Journal;
+use crate::project;
+use crate::report::readiness::{self, Revision};
+use crate::view::{Mark, Readiness, ReadinessRow, diagnoses};
+
+/// A runbook on an inventory.
+pub struct LastCheck {
+    pub entry: Entry,
+    pub inventory: String,
+    /// None if it was never checked.
+    pub row: Option<ReadinessRow>,
+    /// Whether the runbook or the inventory has changed since. The row is outdated then.
+    pub changed: bool,
+}
+
+/// By runbook, then in the order of the inventories.
+pub async fn load(journal: &Journal, folder: &Folder, now: Timestamp) -> Result<Vec<LastCheck>, Problem> {
+    let (entries, inventories) = (folder.runbooks().await?, folder.inventories());
+    let known = readiness::load(journal, now, readiness::MAX_AGE).await?.runbooks;
+    let known: HashMap<_, _> = known.iter().map(|row| ((&row.runbook, &row.inventory), row)).collect();
+    let checked = readiness::revisions(journal).await?;
+    let all = Arc::clone(&inventories);
+    let revisions: Vec<Digest> =
+        blocking(move || all.values().map(|sources| project::inventory_revision(sources)).collect()).await?;
+    let recorded: Vec<_> = inventories.keys().map(|name| folder.recorded_as(name)).collect();
+    let mut all = Vec::new();
+    for entry in entries.iter() {
+        for (((name, sources), recorded), inventory) in inventories.iter().zip(&recorded).zip(&revisions) {
+            let rows = recorded.iter().filter_map(|sources| known.get(&(&entry.name, sources)).copied());
+            let last = rows.max_by_key(|row| row.checked);
+            let then = last.and_then(|row| checked.get(&(row.runbook.clone(), row.inventory.clone())));
+            let present = entry.revision.map(|runbook| Revision { runbook, inventory: *inventory });
+            let changed = then.zip(present).is_some_and(|(then, present)| *then != present);
+            let (row, changed) = as_it_is_now(last, entry, sources, changed, now);
+            all.push(LastCheck { entry: entry.clone(), inventory: name.clone(), row, changed });
+        }
+    }
+    Ok(all)
+}
+
+/// An error in a runbook needs no check to be seen. Says whether the row is about other files.
+fn as_it_is_now(
+    last: Option<&ReadinessRow>,
+    entry: &Entry,
+    sources: &[String],
+    changed: bool,
+    now: Timestamp,
+) -> (Option<ReadinessRow>, bool) {
+    match &entry.error {
+        Some(error) if changed || last.is_none_or(|row| row.state != Readiness::Invalid) => {
+            let invalid = readiness::without_check(&entry.name, sources, Readiness::Invalid, error, now);
+            (Some(ReadinessRow { drill: last.and_then(|row| row.drill.clone()), ..invalid }), false)
+        }
+        _ => {
+            let row = |row: &ReadinessRow| ReadinessRow {
+                inventory: sources.to_vec(),
+                outdated: row.outdated || changed,
+                ..row.clone()
+            };
+            (last.map(row), changed)
+        }
+    }
+}
+
+/// Whether these checks have found something wrong with the hosts, which a recovery or time may put right.
+pub fn show_trouble(checks: &[&LastCheck]) -> bool {
+    let rows = || checks.iter().filter_map(|check| check.row.as_ref());
+    let is_wrong = |row: &ReadinessRow| {
+        row.symptom == Some("present") || (row.mark() == Mark::Bad && row.state != Readiness::Invalid)
+    };
+    rows().any(is_wrong) || diagnoses(rows()).iter().any(|(_, found)| found.state != Health::Healthy)
+}

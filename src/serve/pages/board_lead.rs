@@ -1,0 +1,220 @@
+//! The top of the board: outages, open duties, and runs that need attention.
+
+use indexmap::{IndexMap, IndexSet};
+use jiff::Timestamp;
+use maud::{Markup, html};
+
+use super::board::relative;
+use super::form::hidden;
+use super::layout::post;
+use super::parts::{self, run_link};
+use crate::base::health::{Advised, Health};
+use crate::journal::Listed;
+use crate::report::ago;
+use crate::report::html::{badge, section, text, tone};
+use crate::serve::app::App;
+use crate::serve::caller::{Caller, Role, Scope};
+use crate::serve::team::{Awaited, Board, BoardRow, BoardRun, Finding};
+use crate::view::{Mark, Readiness, ReadinessRow, start_path};
+
+/// The most runs that a list shows before it folds.
+const SHOWN: usize = 5;
+
+/// A board for one reader.
+pub(super) struct Lead<'a> {
+    pub app: &'a App,
+    pub caller: &'a Caller,
+    pub board: &'a Board,
+    /// The runs, checks and drills in progress.
+    pub running: &'a [Listed],
+}
+
+impl Lead<'_> {
+    pub fn render(&self) -> Markup {
+        let Board { findings, duties, attention, rows, .. } = self.board;
+        let symptoms: Vec<&BoardRow> = rows.iter().filter(|row| row.last.as_ref().is_some_and(is_outage)).collect();
+        let is_quiet = findings.is_empty() && symptoms.is_empty() && duties.is_empty() && attention.is_empty();
+        let mut checked =
+            rows.iter().filter_map(|row| row.last.as_ref()).filter(|last| last.mark() != Mark::Skip).peekable();
+        let is_clear = is_quiet && checked.peek().is_some() && checked.all(|last| last.mark() == Mark::Good);
+        html! {
+            @if !findings.is_empty() || !symptoms.is_empty() {
+                div #findings {
+                    @for finding in findings { (self.finding(finding)) }
+                    @for row in symptoms { (self.symptom(row)) }
+                }
+            }
+            (section("duties", "Open duties", &folded(duties, |one| self.duties(one))))
+            (section("attention", "Needs attention", &folded(attention, |one| self.attention(one))))
+            @if is_clear {
+                section.card #all-clear {
+                    div.banner.good {
+                        h2 { (badge(Mark::Good, "All clear")) }
+                        p { "The last checks found nothing wrong, and no run or duty waits for anybody." }
+                    }
+                }
+            }
+        }
+    }
+
+    fn finding(&self, Finding { inventory, checked, run, found }: &Finding) -> Markup {
+        let mark = Mark::from(found.state);
+        html! {
+            section.card {
+                div.banner.(tone(mark)) {
+                    h2 { (badge(mark, &title(found.state, inventory))) }
+                    p { (text(&found.summary)) }
+                    p.meta { (run_link(run.as_deref(), &text(&found.survey))) " · " (self.when(*checked)) }
+                }
+                @if !found.causes.is_empty() { div { @for cause in &found.causes { p { (badge(Mark::Doubt, cause)) } } } }
+                @for (rank, one) in found.recoveries.iter().enumerate() {
+                    div.advice { (self.recovery(one, inventory, rank == 0)) }
+                }
+                @if let Some((columns, rows)) = found.hosts.split_first() { (hosts(columns, rows)) }
+                @if let Some(command) = &found.command {
+                    p.meta { "At a terminal: " code { (text(command)) } }
+                } @else if found.state != Health::Unknown {
+                    p { "No runbook fits these findings." }
+                }
+            }
+        }
+    }
+
+    fn recovery(&self, one: &Advised, inventory: &str, is_best: bool) -> Markup {
+        html! {
+            div {
+                p { b { @if is_best { "Recommended: " } @else { "Otherwise: " } } (text(&one.does)) }
+                p.meta { @if let Some(loses) = &one.loses { "May lose: " (text(loses)) } @else { "Loses nothing." } }
+            }
+            (self.start(&one.runbook, inventory, &one.params, is_best))
+        }
+    }
+
+    fn symptom(&self, row: &BoardRow) -> Markup {
+        html! {
+            section.card {
+                div.banner.bad {
+                    h2 { (badge(Mark::Bad, &title(Health::Outage, &row.inventory))) }
+                    p { "The symptom of " (text(&row.runbook)) " is present." }
+                    @if let Some(last) = &row.last { p.meta { (run_link(last.run.as_deref(), &self.when(last.checked))) } }
+                }
+                div.advice {
+                    p { (text(row.title.as_deref().unwrap_or(&row.runbook))) }
+                    (self.start(&row.runbook, &row.inventory, &IndexMap::new(), true))
+                }
+            }
+        }
+    }
+
+    /// A link to the filled-in form, or why there is none.
+    fn start(&self, runbook: &str, inventory: &str, params: &IndexMap<String, String>, is_best: bool) -> Markup {
+        let is_same = |run: &&Listed| {
+            let name = self.app.folder.inventory_name(&run.inventory);
+            run.kind() == "run" && run.runbook == runbook && name.as_deref() == Some(inventory)
+        };
+        html! {
+            @if let Some(run) = self.running.iter().find(is_same) {
+                a.button href={ "/runs/" (run.run) } { (text(runbook)) " is running" }
+            } @else if !self.caller.may(Role::Run, &Scope::on(runbook, inventory)) {
+                p.meta { "Starting " (text(runbook)) " needs the role " code { "run" } "." }
+            } @else if self.board.rows.iter().any(|row| row.runbook == runbook) {
+                a.button.primary[is_best] href=(start_path(runbook, inventory, params)) { "Start " (text(runbook)) }
+            } @else {
+                p.meta { "This server does not offer " (text(runbook)) "; add it to " code { "runbooks" } " in serve.yaml." }
+            }
+        }
+    }
+
+    fn duties(&self, one: &BoardRun) -> Markup {
+        let mut hosts: IndexMap<&str, IndexSet<&str>> = IndexMap::new();
+        for duty in &one.run.duties {
+            hosts.entry(&duty.step).or_default().insert(&duty.host);
+        }
+        let may_finish = self.caller.may(Role::Run, &self.app.scope(&one.run));
+        html! {
+            div {
+                (self.about(one))
+                @for (step, hosts) in hosts { p { code { (text(step)) } " on " (text(&some(&hosts))) } }
+            }
+            a.button href={ "/runs/" (one.run.run) "#duties" } { @if may_finish { "Finish the duties" } @else { "See the duties" } }
+        }
+    }
+
+    fn attention(&self, one: &BoardRun) -> Markup {
+        let run = &one.run;
+        html! {
+            div {
+                (self.about(one))
+                p {
+                    @match one.waits_for {
+                        Some(Awaited::Answer) => (badge(Mark::Ask, "waits for an answer")),
+                        Some(Awaited::Approval) => (badge(Mark::Ask, "waits for approval")),
+                        None => { (parts::state(run)) @if let Some(why) = &run.failure { " " (text(why)) } },
+                    }
+                }
+            }
+            div.actions {
+                @if one.waits_for == Some(Awaited::Approval) {
+                    a.button href={ "/approvals/" (run.run) } { "Open the approval" }
+                } @else {
+                    a.button href={ "/runs/" (run.run) } { "Open the run" }
+                }
+                @if one.waits_for.is_none() && self.caller.may(Role::Run, &self.app.scope(run)) {
+                    (post(self.caller, "/dismissals", &html! { (hidden("run", run.run.as_str())) button { "Dismiss" } }))
+                }
+            }
+        }
+    }
+
+    fn about(&self, BoardRun { run, inventory, .. }: &BoardRun) -> Markup {
+        html! {
+            p {
+                b { (run_link(Some(run.run.as_str()), &text(&run.runbook))) }
+                @if let Some(name) = inventory.as_ref().filter(|name| *name != "default") { " " span.pill.quiet { (text(name)) } }
+                span.meta { " · " (text(&run.operator)) " · " (self.when(run.opened.into())) }
+            }
+        }
+    }
+
+    fn when(&self, at: Timestamp) -> Markup {
+        relative(at, &ago(at, self.board.at))
+    }
+}
+
+/// Whether a symptom is present of which no survey speaks.
+fn is_outage(last: &ReadinessRow) -> bool {
+    let is_diagnosed = last.diagnosis.as_ref().is_some_and(|found| found.state != Health::Healthy);
+    last.symptom == Some("present") && last.state != Readiness::Invalid && !is_diagnosed
+}
+
+fn title(state: Health, inventory: &str) -> String {
+    let (first, rest) = state.word().split_at(1);
+    let place = if inventory == "default" { String::new() } else { format!(" on {inventory}") };
+    format!("{}{rest}{place}", first.to_uppercase())
+}
+
+fn hosts(columns: &[String], rows: &[Vec<String>]) -> Markup {
+    html! {
+        div.scroll tabindex="0" {
+            table.found {
+                thead { tr { @for name in columns { th scope="col" { (text(name)) } } } }
+                tbody { @for row in rows { tr { @for cell in row { td { (text(cell)) } } } } }
+            }
+        }
+    }
+}
+
+fn folded(runs: &[BoardRun], render: impl Fn(&BoardRun) -> Markup) -> Markup {
+    let list = |runs: &[BoardRun]| html! { @for one in runs { div.advice data-key=(one.run.run) { (render(one)) } } };
+    let (shown, others) = runs.split_at(runs.len().min(SHOWN));
+    html! {
+        (list(shown))
+        @if !others.is_empty() { details.more { summary { (others.len()) " older" } (list(others)) } }
+    }
+}
+
+/// The first few names, and how many more there are.
+fn some(names: &IndexSet<&str>) -> String {
+    let first = names.iter().take(SHOWN).copied().collect::<Vec<_>>().join(", ");
+    if names.len() > SHOWN { format!("{first} and {} more", names.len() - SHOWN) } else { first }
+}

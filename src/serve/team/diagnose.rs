@@ -1,0 +1,192 @@
+//! Diagnoses, asked for by a person or by Alertmanager. They only read: no alert starts a recovery.
+
+use std::collections::BTreeMap;
+
+use indexmap::{IndexMap, IndexSet};
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_json::json;
+
+use super::acts::Act;
+use crate::base::clock::{Clock as _, SystemClock};
+use crate::base::digest::Digest;
+use crate::base::words::shorten;
+use crate::serve::app::App;
+use crate::serve::caller::{Caller, Role, Scope, area};
+use crate::serve::folder::Entry;
+use crate::serve::jobs::{Job, Signal, Wanted};
+use crate::serve::last_checks::{self, LastCheck};
+use crate::serve::problem::Problem;
+
+/// The labels by which an alert says what to diagnose.
+const INVENTORY_LABEL: &str = "refloat_inventory";
+const AREA_LABEL: &str = "refloat_area";
+
+/// What to diagnose.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewDiagnosis {
+    /// May be left out if the server has only one.
+    pub inventory: Option<String>,
+    /// By default all areas that the caller may check.
+    pub area: Option<String>,
+}
+
+/// The body of Alertmanager's webhook. Other fields are ignored.
+#[derive(Debug, Deserialize, JsonSchema)]
+pub struct Notification {
+    /// For the alerts that have none; by default `firing`.
+    status: Option<AlertStatus>,
+    alerts: Vec<Alert>,
+}
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct Alert {
+    status: Option<AlertStatus>,
+    /// `refloat_inventory` and `refloat_area` say what to diagnose; by default all that the caller may check.
+    #[serde(default)]
+    labels: BTreeMap<String, String>,
+    starts_at: Option<String>,
+    ends_at: Option<String>,
+    fingerprint: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+enum AlertStatus {
+    Firing,
+    Resolved,
+}
+
+impl Alert {
+    /// To Prometheus, an empty label is none.
+    fn label(&self, name: &str) -> Option<&str> {
+        self.labels.get(name).map(String::as_str).filter(|value| !value.is_empty())
+    }
+
+    fn is_firing(&self) -> bool {
+        self.status != Some(AlertStatus::Resolved)
+    }
+
+    fn signal(&self) -> Signal {
+        let id = Digest::of(json!([self.labels, self.fingerprint, self.starts_at]).to_string()).to_string();
+        let since = if self.is_firing() { &self.starts_at } else { &self.ends_at };
+        Signal {
+            id: format!("{id:.16}"),
+            firing: self.is_firing(),
+            since: since.as_ref().and_then(|at| at.parse().ok()),
+        }
+    }
+}
+
+/// Alerts in a few words.
+fn cause(alerts: &[&Alert]) -> String {
+    let fires = alerts.iter().any(|alert| alert.is_firing());
+    let told = alerts.iter().filter(|alert| alert.is_firing() == fires);
+    let names: IndexSet<&str> = told.map(|alert| alert.label("alertname").unwrap_or("without a name")).collect();
+    format!("{}alert {}", if fires { "" } else { "resolved " }, shorten(&Vec::from_iter(names).join(", "), 100))
+}
+
+impl App {
+    /// Queues a diagnosis, or returns one that has not begun yet.
+    pub async fn diagnose(&self, caller: &Caller, new: NewDiagnosis) -> Result<Job, Problem> {
+        let job = self.request(caller, new.inventory.as_deref(), new.area.as_deref(), &[]).await?;
+        job.ok_or_else(|| Problem::unavailable("the diagnosis was not queued; try again"))
+    }
+
+    /// The jobs that will see what is new in these alerts. An alert that is refused holds back no other.
+    pub async fn alert(&self, caller: &Caller, mut notification: Notification) -> Result<Vec<Job>, Problem> {
+        for alert in &mut notification.alerts {
+            alert.status = alert.status.or(notification.status);
+        }
+        let (entries, inventories) = (self.folder.runbooks().await?, self.folder.inventories());
+        let mut groups: IndexMap<(&str, Option<&str>), Vec<&Alert>> = IndexMap::new();
+        for alert in &notification.alerts {
+            let wanted = alert.label(AREA_LABEL);
+            let is_allowed = |inventory: &&str| in_area(&entries, wanted).any(|one| may_check(caller, one, inventory));
+            let all = || inventories.keys().map(String::as_str);
+            let mut meant = Vec::from_iter(alert.label(INVENTORY_LABEL));
+            if meant.is_empty() {
+                meant.extend(all().filter(is_allowed));
+            }
+            // who may check none is told so for the first
+            for inventory in if meant.is_empty() { all().take(1).collect() } else { meant } {
+                groups.entry((inventory, wanted)).or_default().push(alert);
+            }
+        }
+        let (mut jobs, mut refusals) = (Vec::new(), Vec::new());
+        for ((inventory, wanted), alerts) in groups {
+            match self.request(caller, Some(inventory), wanted, &alerts).await {
+                Ok(job) => jobs.extend(job),
+                Err(problem) => refusals.push(problem),
+            }
+        }
+        // Alertmanager sends again after a 5xx
+        refusals.into_iter().max_by_key(|problem| problem.status).map_or(Ok(jobs), Err)
+    }
+
+    async fn request(
+        &self,
+        caller: &Caller,
+        inventory: Option<&str>,
+        wanted: Option<&str>,
+        alerts: &[&Alert],
+    ) -> Result<Option<Job>, Problem> {
+        let entries = self.folder.runbooks().await?;
+        let inventory = self.folder.inventory(inventory).map(|(name, _)| name);
+        let chosen = inventory.clone().and_then(|name| Ok((choose(caller, &entries, &name, wanted)?, name)));
+        let runbooks = chosen.as_ref().map(|(runbooks, _)| runbooks.as_slice()).unwrap_or_default();
+        let act = Act::new(&caller.name, if alerts.is_empty() { "diagnose" } else { "alert" }, runbooks);
+        let act = if let Ok(name) = &inventory { act.on(name) } else { act };
+        let work = async {
+            let (runbooks, inventory) = chosen?;
+            let has_resolved = alerts.iter().any(|alert| !alert.is_firing());
+            let wanted = Wanted {
+                on_resolved: has_resolved && self.shows_trouble(&runbooks, &inventory).await?,
+                runbooks,
+                inventory,
+                cause: (!alerts.is_empty()).then(|| cause(alerts)),
+                by: caller.name.clone(),
+                alerts: alerts.iter().map(|alert| alert.signal()).collect(),
+            };
+            self.jobs.diagnose(&wanted).await
+        };
+        match work.await {
+            // a repetition does nothing, so it is no act
+            Ok(None) => Ok(None),
+            done => act.perform(&self.journal, std::future::ready(done)).await,
+        }
+    }
+
+    async fn shows_trouble(&self, runbooks: &[String], inventory: &str) -> Result<bool, Problem> {
+        let all = last_checks::load(&self.journal, &self.folder, SystemClock::default().now().into()).await?;
+        let is_meant = |check: &&LastCheck| check.inventory == inventory && runbooks.contains(&check.entry.name);
+        Ok(last_checks::show_trouble(&all.iter().filter(is_meant).collect::<Vec<_>>()))
+    }
+}
+
+fn in_area<'a>(entries: &'a [Entry], wanted: Option<&'a str>) -> impl Iterator<Item = &'a Entry> {
+    entries.iter().filter(move |entry| wanted.is_none_or(|wanted| area(&entry.name) == wanted))
+}
+
+fn may_check(caller: &Caller, entry: &Entry, inventory: &str) -> bool {
+    caller.may(Role::Check, &Scope::on(&entry.name, inventory))
+}
+
+/// The runbooks with `diagnose` that a caller may check. Without any, the symptoms of the others have to tell.
+fn choose(caller: &Caller, entries: &[Entry], inventory: &str, wanted: Option<&str>) -> Result<Vec<String>, Problem> {
+    let mut allowed: Vec<&Entry> = in_area(entries, wanted).filter(|one| may_check(caller, one, inventory)).collect();
+    if allowed.is_empty() {
+        if let Some(first) = in_area(entries, wanted).next() {
+            caller.require(Role::Check, &Scope::on(&first.name, inventory))?;
+        }
+        let place = wanted.map(|wanted| format!(" in the area `{}`", shorten(wanted, 100))).unwrap_or_default();
+        return Err(Problem::not_found(format!("this server has no runbook{place}")));
+    }
+    let preferences: [fn(&&Entry) -> bool; 2] = [|entry| entry.diagnoses, |entry| !entry.lacks_param];
+    if let Some(is_preferred) = preferences.into_iter().find(|is_preferred| allowed.iter().any(is_preferred)) {
+        allowed.retain(is_preferred);
+    }
+    Ok(allowed.into_iter().map(|entry| entry.name.clone()).collect())
+}

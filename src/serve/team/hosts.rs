@@ -1,0 +1,44 @@
+//! The hosts of an inventory, for a form to pick from.
+
+use std::time::Duration;
+
+use serde::Deserialize;
+use tokio::sync::Semaphore;
+
+use crate::base::process;
+use crate::serve::app::App;
+use crate::serve::caller::{Caller, Role, Scope};
+use crate::serve::problem::Problem;
+
+/// A form is shown without the hosts after so long: a dynamic inventory may be part of the outage.
+const TIMEOUT: Duration = Duration::from_secs(15);
+
+/// How many inventories are read at once.
+static READERS: Semaphore = Semaphore::const_new(4);
+
+/// A host of an inventory.
+#[derive(Debug, Deserialize)]
+pub struct KnownHost {
+    #[serde(rename = "host")]
+    pub name: String,
+    pub groups: Vec<String>,
+}
+
+impl App {
+    /// `refloat hosts` lists them, so the server runs no inventory program itself.
+    pub async fn hosts(&self, caller: &Caller, runbook: &str, inventory: &str) -> Result<Vec<KnownHost>, Problem> {
+        caller.require(Role::Run, &Scope::on(runbook, inventory))?;
+        let (_, sources) = self.folder.inventory(Some(inventory))?;
+        let mut command = process::piped(process::THIS_PROGRAM);
+        command.env("REFLOAT_SERVED_FOR", &caller.name);
+        command.args(["hosts", "--output=json"]).args(sources.iter().map(|source| format!("--inventory={source}")));
+        let read = async {
+            let _turn = READERS.acquire().await;
+            command.output().await
+        };
+        let output = tokio::time::timeout(TIMEOUT, read).await.unwrap_or_else(|late| Err(late.into()));
+        let output = output.map_err(|error| Problem::unavailable(format!("cannot list the hosts: {error}")))?;
+        serde_json::from_slice(&output.stdout)
+            .map_err(|_| Problem::conflict("cannot list the hosts: the inventory is invalid, or does not answer"))
+    }
+}

@@ -1,0 +1,31 @@
+//! The addresses of a server's pages that messages link to.
+
+use indexmap::IndexMap;
+use url::form_urlencoded::{Serializer, byte_serialize};
+
+/// What the fields of params begin with.
+pub const PARAM_FIELD: &str = "param.";
+
+/// The field that names a param whose value is empty. An empty field of its own stands for the default.
+pub const EMPTY_FIELD: &str = "empty";
+
+/// An invalid runbook is named after its file, so a name can hold anything.
+#[must_use]
+pub fn runbook_path(name: &str) -> String {
+    let encoded: String = byte_serialize(name.as_bytes()).collect();
+    format!("/runbooks/{}", encoded.replace('+', "%20").replace("%2F", "/"))
+}
+
+/// The start form of a runbook, filled in.
+#[must_use]
+pub fn start_path(runbook: &str, inventory: &str, params: &IndexMap<String, String>) -> String {
+    let mut query = Serializer::new(String::new());
+    query.append_pair("inventory", inventory);
+    for (name, value) in params {
+        match value.as_str() {
+            "" => query.append_pair(EMPTY_FIELD, name),
+            value => query.append_pair(&format!("{PARAM_FIELD}{name}"), value),
+        };
+    }
+    format!("{}?{}#start", runbook_path(runbook), query.finish())
+}
