@@ -190,6 +190,10 @@ pub trait Action: Debug + Send + Sync {
 pub trait Ready: Debug + Send + Sync {
     /// One line for plans, journals and screens. Holds no secret.
     fn summary(&self) -> String;
+    /// The same without a cut, in as many lines as it takes.
+    fn in_full(&self) -> String {
+        self.summary()
+    }
     /// Everything that decides what will happen: its digest is kept with the unit's start, so that a resumed run can
     /// prove that it does the same.
     fn body(&self) -> String;

@@ -268,6 +268,10 @@ impl Ready for Invocation {
         clip(&self.text())
     }
 
+    fn in_full(&self) -> String {
+        self.text() + &self.inline.as_ref().map(|text| format!("\n{text}")).unwrap_or_default()
+    }
+
     fn body(&self) -> String {
         super::body(&self.work, &[])
     }
@@ -287,8 +291,7 @@ impl Ready for Invocation {
     }
 
     fn check<'a>(&'a self, _look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
-        let inline = self.inline.as_ref().map(|text| format!("\n{text}")).unwrap_or_default();
-        Box::pin(async move { Ok(Prediction::WouldRun(self.text() + &inline)) })
+        Box::pin(async move { Ok(Prediction::WouldRun(self.in_full())) })
     }
 
     fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {

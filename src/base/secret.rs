@@ -271,6 +271,12 @@ impl Redactor {
             .any(|piece| pieces.contains(piece))
     }
 
+    /// Whether it knows no secret.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.0.read().unwrap_or_else(PoisonError::into_inner).forms.is_empty()
+    }
+
     /// None: there are no secrets.
     fn finder(&self) -> Option<Arc<Finder>> {
         {

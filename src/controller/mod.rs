@@ -1,6 +1,7 @@
 //! The machine that refloat runs on: its environment, users, files and programs.
 
 pub mod files;
+pub mod git;
 pub mod login;
 pub mod program;
 pub mod project;

@@ -14,6 +14,8 @@ pub struct Activity {
     pub reconnecting: BTreeSet<String>,
     /// The last line of output of some running units.
     pub last_lines: HashMap<UnitKey, Redacted>,
+    /// The last lines of their standard output and error.
+    pub tails: HashMap<UnitKey, [Redacted; 2]>,
     /// How far the long work of some running units is.
     pub progress: HashMap<UnitKey, Redacted>,
     /// Whether the run is being cancelled.

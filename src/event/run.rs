@@ -42,6 +42,9 @@ pub struct Opened {
     /// The files that it was planned from; runs of drills have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
+    /// The git commit of those files, for a run on real hosts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub commit: Option<Commit>,
     /// The project's folder, in which commands on the controller run. Without it they run in `/`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub folder: Option<Redacted>,
@@ -66,6 +69,30 @@ pub struct Origin {
     /// The selector of `--limit`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<String>,
+}
+
+/// The git commit that was checked out when a run began.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Commit {
+    pub id: String,
+    pub branch: Option<Redacted>,
+    /// The files of the run that differ from it, or are not in it.
+    pub changed: Vec<Redacted>,
+}
+
+impl Commit {
+    /// `ID on main`, and what is not as it was committed.
+    #[must_use]
+    pub fn words(&self) -> String {
+        let branch = self.branch.as_ref().map(|branch| format!(" on {branch}")).unwrap_or_default();
+        let changed: Vec<&str> = self.changed.iter().map(Redacted::as_str).collect();
+        let changed = if changed.is_empty() {
+            String::new()
+        } else {
+            format!(", with uncommitted changes in {}", changed.join(", "))
+        };
+        format!("{}{branch}{changed}", self.id)
+    }
 }
 
 /// One step of the plan, for the outline.

@@ -51,6 +51,7 @@ fn opened(mode: Mode) -> EventKind {
         wording: None,
         reason: None,
         origin: None,
+        commit: None,
         folder: None,
         from: None,
         diagnosis: None,

@@ -8,6 +8,7 @@ use crate::event::Note;
 use crate::journal::{Answer, JournalError, Request, RunLog, Want};
 
 use super::cancel::{CancelLevel, Canceller};
+use super::last_line::live_output;
 use super::operator::Ballot;
 use super::remote::{Remote, RemoteError};
 
@@ -65,6 +66,7 @@ async fn one(log: &RunLog, canceller: &Canceller, remote: &Remote, request: &Req
             let ballot = Ballot { approved: *approved, reason: reason.clone() };
             reply(remote.call(&request.by, groups, Some((question.clone(), ballot))).await)
         }
+        Want::Output => Answer::Accepted(serde_json::json!(live_output(log)).to_string()),
         Want::Unknown => {
             Answer::Refused("the refloat that executes the run is too old for this; use its version".to_owned())
         }

@@ -3,6 +3,8 @@
 //! [`Operator::approvers`](super::Operator::approvers) says who calls. Here is decided whether a vote counts, so every
 //! way to vote has the same rules: nobody who executed the run, nobody twice, and only for the question that was read.
 
+use std::sync::Arc;
+
 use futures_util::StreamExt as _;
 use indexmap::{IndexMap, IndexSet};
 use tokio::time::Instant;
@@ -10,16 +12,19 @@ use tokio::time::Instant;
 use crate::action::seconds;
 use crate::base::digest::Digest;
 use crate::base::reason::Code;
-use crate::event::{EventKind, Opening, Phase, Question, RunState, SkipReason, StepOutcome, Vote, legacy};
+use crate::base::secret::Redacted;
+use crate::event::{Commit, EventKind, Opening, Phase, Question, RunState, SkipReason, StepOutcome, Vote, legacy};
 use crate::journal::RunLog;
 use crate::plan::Plan;
 use crate::runbook::{Approvers, Step};
+use crate::template::Value;
 use crate::view::ApprovalView;
 
+use super::briefing::Briefing;
 use super::cancel::{Cancel, CancelLevel};
 use super::guards::NOT_SHOWN;
 use super::halt::{Halt, Stop, StopKind};
-use super::operator::{Ballot, Call, NoApprovers, Operator, Person, VoteError};
+use super::operator::{Ballot, Call, NoApprovers, Operator, Person, Reading, VoteError};
 use super::outputs;
 use super::place::Place;
 use super::progress::Loops;
@@ -33,6 +38,8 @@ pub(super) struct Request<'a> {
     pub(super) asked: Question,
     /// The operator's answer to an `ask`.
     pub(super) answer: Option<&'a str>,
+    /// The same as later steps read it.
+    pub(super) value: Option<&'a Value>,
     pub(super) deadline: Option<Instant>,
 }
 
@@ -68,6 +75,7 @@ impl Approvals<'_> {
         if missing() == 0 {
             return Ok(());
         }
+        let briefing = Briefing::new(at, request.step, request.hosts, request.value, self.skips, self.log);
         let mut calls = self.operator.approvers(&request.step.path, request.approvers);
         let (mut announced, served) = (0, self.operator.is_served());
         while missing() > 0 {
@@ -87,7 +95,7 @@ impl Approvals<'_> {
                 call = calls.next() => call.unwrap_or(Err(NoApprovers::Closed)),
             };
             let call = call.map_err(|why| refused(format!("not approved: {why}")))?;
-            if let Some(vote) = self.handle_call(&poll, call).await?.filter(|vote| !vote.approved) {
+            if let Some(vote) = self.handle_call(&poll, &briefing, call).await?.filter(|vote| !vote.approved) {
                 return Err(refused(format!("refused by {}: {}", vote.by, vote.reason)));
             }
         }
@@ -95,7 +103,7 @@ impl Approvals<'_> {
     }
 
     /// Answers a call. A vote that counts is durable before the caller hears so.
-    async fn handle_call(&self, poll: &Poll<'_>, call: Call) -> Result<Option<Vote>, Halt> {
+    async fn handle_call(&self, poll: &Poll<'_>, briefing: &Briefing, call: Call) -> Result<Option<Vote>, Halt> {
         let Call { person, question, ballot, reply } = call;
         let objection = |ballot| self.log.with_state(|state| poll.objection(state, &person, ballot));
         let outdated = question.filter(|read| *read != poll.question.short()).map(|_| VoteError::Outdated);
@@ -112,7 +120,8 @@ impl Approvals<'_> {
             reason: self.log.redactor().redact(ballot.reason.trim()),
         });
         self.log.write(vote.clone().map(EventKind::Voted)).await?;
-        reply(Ok(self.log.with_state(|state| poll.view(state, &person)))).await;
+        let gate = self.log.with_state(|state| poll.view(state, briefing, &person));
+        reply(Ok(Reading { gate, steps: Arc::clone(&briefing.steps) })).await;
         Ok(vote)
     }
 
@@ -216,10 +225,14 @@ impl Poll<'_> {
         }
     }
 
-    fn view(&self, state: &RunState, reader: &Person) -> ApprovalView {
+    fn view(&self, state: &RunState, briefing: &Briefing, reader: &Person) -> ApprovalView {
         let (header, step) = (state.header(), self.request.step);
         let left = |deadline: Instant| std::time::Duration::from_secs((deadline - Instant::now()).as_secs());
+        let sources = header.origin.iter().flat_map(|origin| &origin.inventory).map(Redacted::as_str);
         let about = [
+            ("inventory", Some(sources.collect::<Vec<_>>().join(", ")).filter(|sources| !sources.is_empty())),
+            ("limit", header.origin.as_ref().and_then(|origin| origin.limit.clone())),
+            ("commit", header.commit.as_ref().map(Commit::words)),
             ("run by", Some(Vec::from_iter(operators(state)).join(", "))),
             ("reason", header.reason.as_ref().map(ToString::to_string)),
             ("plan", Some(format!("{}, {}", header.plan.short(), header.risk))),
@@ -237,6 +250,9 @@ impl Poll<'_> {
             question: self.question.short(),
             message: self.request.asked.message.to_string(),
             facts: about.chain(self.facts.clone()).collect(),
+            params: briefing.params.clone(),
+            losses: Some(briefing.losses.clone()),
+            earlier: briefing.earlier.clone(),
             votes: votes.map(|(at, vote)| format!("{} {}: {}", at.rfc3339(), vote.words(), vote.reason)).collect(),
             missing: self.missing(state),
             cannot_approve: self.cannot_approve(state, reader).map(|why| why.to_string()),

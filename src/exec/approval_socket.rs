@@ -17,11 +17,11 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::time::timeout;
 
-use super::operator::{Ballot, Call, Calls, NoApprovers, Person};
+use super::operator::{Ballot, Call, Calls, NoApprovers, Person, Reading};
 use crate::base::ids::{self, RunId};
 use crate::controller::login::{self, Account};
 use crate::runbook::Approvers;
-use crate::view::ApprovalView;
+use crate::view::{ApprovalView, StepView};
 
 const PREFIX: &str = "refloat/approve/";
 /// How long a run waits for a caller to send or to read, and a caller for the run.
@@ -32,7 +32,7 @@ const MAX_CALLERS: usize = 32;
 const MAX_BALLOT: u64 = 16 << 10;
 const MAX_REPLY: u64 = 256 << 20;
 
-/// A gate that waits, with the plan of its run as `refloat plan` prints it.
+/// A gate that waits, with the plan of its run as text.
 #[derive(Serialize, Deserialize)]
 pub struct Waiting {
     #[serde(flatten)]
@@ -40,8 +40,11 @@ pub struct Waiting {
     pub plan: String,
 }
 
+/// Lays out the steps of a run.
+pub type PlanText = Arc<dyn Fn(&[StepView]) -> String + Send + Sync>;
+
 /// Listens until the stream is dropped.
-pub fn listen<'a>(run: &RunId, approvers: &'a Approvers, plan: Arc<str>) -> Calls<'a> {
+pub fn listen<'a>(run: &RunId, approvers: &'a Approvers, plan: PlanText) -> Calls<'a> {
     let listener = match UnixListener::bind(format!("\0{PREFIX}{run}/{}", &ids::nonce()[..20])) {
         Ok(listener) => listener,
         Err(error) => return stream::iter([Err(error.into())]).boxed(),
@@ -54,7 +57,7 @@ pub fn listen<'a>(run: &RunId, approvers: &'a Approvers, plan: Arc<str>) -> Call
 }
 
 /// The call on a connection. Whoever may not make it is told why, and nothing else.
-async fn admit(mut stream: UnixStream, approvers: &Approvers, plan: Arc<str>) -> Option<Call> {
+async fn admit(mut stream: UnixStream, approvers: &Approvers, plan: PlanText) -> Option<Call> {
     let (person, ballot) = match identify(&mut stream, approvers).await {
         Ok(caller) => caller,
         Err(why) => {
@@ -62,7 +65,7 @@ async fn admit(mut stream: UnixStream, approvers: &Approvers, plan: Arc<str>) ->
             return None;
         }
     };
-    let with_plan = move |view| Waiting { view, plan: plan.to_string() };
+    let with_plan = move |Reading { gate, steps }| Waiting { view: gate, plan: plan(&steps) };
     Some(Call {
         person,
         question: None,

@@ -141,7 +141,10 @@ impl<'a> Units<'a> {
             }
         };
         let millis = millis_since(self.clock, part.since);
-        self.log.activity().send_if_modified(|activity| activity.last_lines.remove(part.writer.key()).is_some());
+        self.log.activity().send_if_modified(|activity| {
+            activity.last_lines.remove(part.writer.key());
+            activity.tails.remove(part.writer.key()).is_some()
+        });
         let done = match kept_quiet(step, done) {
             Err(error) if cut.is_cancelled() && !cancelled && !matches!(error, ActionError::Link(_)) => {
                 let reason = "stopped: its log says what it must never say".to_owned();

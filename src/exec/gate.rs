@@ -85,8 +85,8 @@ impl Gates<'_> {
         if let Some(approvers) = &gate.approvers {
             let (asked, answer) =
                 (question.stored(&at.pass, self.log.redactor()), value.is_some().then_some(text.as_str()));
-            let approved =
-                self.approvals.collect(at, &Request { step, approvers, hosts, asked, answer, deadline }).await;
+            let request = Request { step, approvers, hosts, asked, answer, value: value.as_ref(), deadline };
+            let approved = self.approvals.collect(at, &request).await;
             self.guards.hosts.silences.forget();
             approved?;
         }

@@ -42,6 +42,7 @@ impl History {
             wording: None,
             reason: None,
             origin: None,
+            commit: None,
             folder: None,
             from: None,
             diagnosis: None,

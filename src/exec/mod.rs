@@ -13,6 +13,7 @@ mod approval;
 pub mod approval_socket;
 mod attempt;
 mod branch;
+mod briefing;
 mod cancel;
 mod check;
 mod components;

@@ -1,5 +1,7 @@
 //! The person at the gates, a seam: a terminal, options of the command line, a test.
 
+use std::sync::Arc;
+
 use futures_util::stream::BoxStream;
 use serde::{Deserialize, Serialize};
 
@@ -9,7 +11,7 @@ use crate::base::secret::Redactor;
 use crate::event::{self, QuestionKey, QuestionKind};
 use crate::runbook::{Approvers, Limits, Runbook, ValueError, as_typed};
 use crate::template::Value;
-use crate::view::ApprovalView;
+use crate::view::{ApprovalView, StepView};
 
 /// Where a person is asked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -218,7 +220,14 @@ pub struct Call {
     pub reply: Respond,
 }
 
-type Respond = Box<dyn FnOnce(Result<ApprovalView, VoteError>) -> BoxFuture<'static, ()> + Send>;
+/// What an approver reads.
+pub struct Reading {
+    pub gate: ApprovalView,
+    /// The steps of the run, as they are known at the gate.
+    pub steps: Arc<[StepView]>,
+}
+
+type Respond = Box<dyn FnOnce(Result<Reading, VoteError>) -> BoxFuture<'static, ()> + Send>;
 
 /// Why a vote does not count.
 #[derive(Debug, thiserror::Error)]

@@ -1,11 +1,11 @@
 //! People who reach a run through a server. The server establishes who they are, and puts their requests into the journal.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use futures_util::{StreamExt as _, stream};
 use tokio::sync::{mpsc, oneshot};
 
-use super::operator::{Ballot, Call, Calls, Expects, Operator, Person, Question, Reply, VoteError};
+use super::operator::{Ballot, Call, Calls, Expects, Operator, Person, Question, Reading, Reply, VoteError};
 use crate::base::BoxFuture;
 use crate::base::secret::Redacted;
 use crate::base::sync::Mutex;
@@ -13,14 +13,13 @@ use crate::event::{EventKind, RunState};
 use crate::journal::{JournalError, RunLog};
 use crate::plan::{self, Plan};
 use crate::runbook::Approvers;
-use crate::view::{PendingApproval, PlanView};
+use crate::view::PendingApproval;
 
 /// Adds the approvers of a server to those of another operator. If a server started the run, questions go there too.
 pub struct Remote {
     local: Arc<dyn Operator>,
     served: bool,
     plan: Arc<Plan>,
-    outline: OnceLock<PlanView>,
     asked: Mutex<Option<(Expects, oneshot::Sender<Reply>)>>,
     gate: Mutex<Option<(Approvers, mpsc::UnboundedSender<Call>)>>,
 }
@@ -46,7 +45,7 @@ pub(super) enum RemoteError {
 
 impl Remote {
     pub fn new(local: Arc<dyn Operator>, plan: Arc<Plan>, served: bool) -> Self {
-        Self { local, served, plan, outline: OnceLock::new(), asked: Mutex::default(), gate: Mutex::default() }
+        Self { local, served, plan, asked: Mutex::default(), gate: Mutex::default() }
     }
 
     /// Answers the question with this number, and waits until that is durable. After an error the question stays open.
@@ -100,9 +99,9 @@ impl Remote {
         let call =
             Call { person, question, ballot, reply: Box::new(|view| Box::pin(async { drop(sender.send(view)) })) };
         calls.send(call).map_err(|_| RemoteError::NoGate)?;
-        let mut gate = replied.await.map_err(|_| RemoteError::NoGate)??;
+        let Reading { mut gate, steps } = replied.await.map_err(|_| RemoteError::NoGate)??;
         gate.cannot_approve = if among { gate.cannot_approve } else { Some(stranger().to_string()) };
-        let plan = self.outline.get_or_init(|| plan::outline(&self.plan, plan::preview(&self.plan))).clone();
+        let plan = plan::outline(&self.plan, steps.to_vec());
         Ok(serde_json::json!(PendingApproval { gate, may_refuse: among, plan }).to_string())
     }
 }

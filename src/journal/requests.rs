@@ -31,6 +31,8 @@ pub enum Want {
     Approval { groups: Vec<String> },
     /// That it counts a vote on the question with this ID.
     Vote { groups: Vec<String>, question: String, approved: bool, reason: String },
+    /// What its running steps have printed.
+    Output,
     /// Something that this version does not know.
     #[serde(other)]
     Unknown,

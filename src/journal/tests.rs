@@ -74,6 +74,7 @@ fn opened(name: &str) -> Opened {
         wording: None,
         reason: None,
         origin: None,
+        commit: None,
         folder: None,
         from: None,
         diagnosis: None,

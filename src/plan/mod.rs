@@ -2,6 +2,7 @@
 //!
 //! [`Plan`] holds what is fixed for the run; [`RunScope`] is what is known while it runs, and what expressions read.
 
+mod at_gate;
 mod blast_radius;
 mod build;
 mod condition;
@@ -30,6 +31,7 @@ mod target_resolver;
 pub mod unsupported;
 mod view;
 
+pub use at_gate::AtGate;
 pub use build::build;
 pub use describe::describe;
 pub use drift::{Drift, Now, drift};
@@ -43,7 +45,7 @@ pub use params::listed;
 pub use part::PartError;
 pub use plan_diff::differences;
 pub use plan_file::{PlanFile, PlanFileError};
-pub use preview::{preview, refuse};
+pub use preview::{preview, preview_at, refuse};
 pub use render::{log_of, prepare, surroundings, watch_spec};
 pub use restore::{keeps_param, restore, restore_shown};
 pub use run_scope::{Items, RunFacts, RunScope};

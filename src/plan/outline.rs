@@ -1,19 +1,36 @@
 //! A plan for programs and pages.
 
+use std::collections::HashMap;
+
 use super::model::Plan;
-use crate::view::{HostView, PlanHost, PlanStep, PlanView, StepView};
+use crate::view::{HostState, HostView, PlanHost, PlanStep, PlanView, StepView, is_group};
 
 /// The view of a plan with this preview.
 #[must_use]
 pub fn outline(plan: &Plan, preview: Vec<StepView>) -> PlanView {
-    let host = |HostView { host, user, what, .. }| PlanHost { host, user, what };
-    let step = |StepView { step, title, action, on, how, hosts, .. }| PlanStep {
-        step,
-        title,
-        action: action.to_owned(),
-        on,
-        how,
-        hosts: hosts.into_iter().map(host).collect(),
+    let counted = plan.runbook.all_steps().into_iter().filter(|step| !is_group(step.body.key()));
+    let counted: HashMap<_, _> =
+        (1..).zip(counted).map(|(number, step)| (step.path.as_str(), (number, step))).collect();
+    let host = |HostView { host, user, what, sends, state, .. }| PlanHost {
+        host,
+        user,
+        what,
+        skipped: state == HostState::Skipped,
+        sends,
+    };
+    let step = |StepView { step, title, action, on, how, hosts, done, .. }| {
+        let own = counted.get(step.as_str());
+        PlanStep {
+            number: own.map(|(number, _)| *number),
+            changes: own.is_some_and(|(_, step)| step.changes_hosts()),
+            step,
+            title,
+            action: action.to_owned(),
+            on,
+            how,
+            hosts: hosts.into_iter().map(host).collect(),
+            done,
+        }
     };
     let targets = plan
         .targets
@@ -24,6 +41,7 @@ pub fn outline(plan: &Plan, preview: Vec<StepView>) -> PlanView {
         risk: plan.runbook.risk.value.word().to_owned(),
         plan: plan.digest.to_string(),
         targets: targets.collect(),
+        step_count: counted.len(),
         steps: preview.into_iter().map(step).collect(),
     }
 }

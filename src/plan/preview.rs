@@ -1,19 +1,21 @@
 //! What a plan would do, resolved offline: every step, host and rendered command, with marked holes where a value is not
-//! known before a step has run.
+//! known before a step has run. At a gate, the same with what the run has found so far.
 
 use std::sync::Arc;
 
 use crate::action::ControllerAction;
 use crate::action::fleet::Placement;
 use crate::base::diag::Diagnostics;
+use crate::base::secret::Redactor;
 use crate::base::words::count;
 use crate::inventory::Selector;
 use crate::runbook::{Body, Step, Use};
 use crate::view::{HostState, HostView, StepView};
 
+use super::at_gate::{AtGate, list_as_done, with_members};
 use super::condition::{Condition, condition, excluded_hosts, unknown_condition};
 use super::describe::{how, named, set_by_params};
-use super::render::{hole, log_of, picked_later, user, watch_spec, what};
+use super::render::{hole, in_full, log_of, picked_later, sent_along, user, watch_spec, what};
 use super::target_resolver::enter_part;
 use super::{Items, Plan, RunScope, View};
 
@@ -21,9 +23,18 @@ use super::{Items, Plan, RunScope, View};
 #[must_use]
 pub fn preview(plan: &Arc<Plan>) -> Vec<StepView> {
     let redactor = plan.redactor();
-    let mut scope = RunScope::offline(Arc::clone(plan));
-    let mut steps = Vec::new();
-    let around = Around { number: "", perhaps: false, each: &[None], without: &[] };
+    all_steps(RunScope::offline(Arc::clone(plan)), None, &redactor)
+}
+
+/// The same with all that a run knows at a gate, and with whole commands. Steps that are over have no hosts.
+#[must_use]
+pub fn preview_at(gate: &AtGate<'_>, scope: &RunScope, redactor: &Redactor) -> Vec<StepView> {
+    all_steps(scope.ahead(), Some(gate), redactor)
+}
+
+fn all_steps(mut scope: RunScope, gate: Option<&AtGate<'_>>, redactor: &Redactor) -> Vec<StepView> {
+    let (plan, mut steps) = (Arc::clone(scope.plan()), Vec::new());
+    let around = Around { number: "", perhaps: false, each: &[None], without: &[], gate };
     walk(&plan.runbook.steps, 1, around, &mut scope, &mut steps);
     let clean = |text: &mut String| *text = redactor.redact(std::mem::take(text)).to_string();
     for step in &mut steps {
@@ -32,7 +43,7 @@ pub fn preview(plan: &Arc<Plan>) -> Vec<StepView> {
         for host in &mut step.hosts {
             host.step.clone_from(&step.step);
             clean(&mut host.what);
-            host.user.iter_mut().for_each(clean);
+            host.user.iter_mut().chain(&mut host.sends).for_each(clean);
         }
     }
     steps
@@ -59,56 +70,96 @@ struct Around<'a> {
     each: &'a [Option<Items>],
     /// The hosts for which a group is not carried out.
     without: &'a [String],
+    /// Where the run waits; none: it has not begun.
+    gate: Option<&'a AtGate<'a>>,
+}
+
+impl Around<'_> {
+    /// Whether a step would make a secret of what the run has found.
+    fn hides(&self, step: &Step) -> bool {
+        self.gate.is_some() && step.sensitive && matches!(step.body, Body::Controller(_))
+    }
 }
 
 /// `first`: the number of the first step in what is around them.
 fn walk(steps: &[Step], first: usize, around: Around<'_>, scope: &mut RunScope, into: &mut Vec<StepView>) {
     for (at, step) in (first..).zip(steps) {
-        let perhaps = around.perhaps || !step.when.is_empty() || !step.done_when.is_empty();
-        let (mut shown, own) = one(step, at, around, scope);
-        let each = own.as_deref().unwrap_or(around.each);
-        let has_nobody = without_hosts(step, scope).is_some();
-        // its hosts are found before its own `when` is asked
-        if around.perhaps || (perhaps && !has_nobody) {
-            shown.hosts.iter_mut().for_each(|host| host.state = HostState::Planned);
-        }
-        let number = shown.number.clone();
-        into.push(shown);
-        if has_nobody {
-            continue;
-        }
-        if let (Body::Controller(action), false, [None]) = (&step.body, perhaps, each) {
-            foresee(&**action, step, scope);
-        }
-        let mut inner = Around { number: &number, perhaps, each, ..around };
-        let without;
-        let mut members = 0;
-        if matches!(step.body, Body::Group(_) | Body::Use(_)) {
-            let hosts = step.hosts.as_ref().and_then(|hosts| scope.subjects(hosts).ok()).unwrap_or_default();
-            let skipped = excluded_hosts(step, &hosts, scope);
-            let nobody = !hosts.is_empty() && skipped.len() == hosts.len();
-            if nobody || matches!(condition(step, None, scope), Condition::Fails(_)) {
-                // nothing of it is carried out
-                continue;
+        match around.gate {
+            None => visit(step, at, around, scope, into),
+            Some(gate) if gate.is_in(step) => {
+                visit(step, at, around, scope, into);
+                // after a loop, later steps read what all of its passes have found
+                if gate.pass_of(step).is_some() {
+                    with_members(step, scope, RunScope::unlearn);
+                }
             }
-            without = [&skipped, around.without].concat();
-            inner.without = &without;
-        }
-        match &step.body {
-            Body::Use(uses) => part(step, uses, inner, scope, into),
-            Body::Group(steps) => {
-                walk(steps, 1, inner, scope, into);
-                members = steps.len();
+            Some(gate) if (gate.is_over)(step) => {
+                with_members(step, scope, RunScope::settle);
+                list_as_done(step, around.number, at, into);
             }
-            _ => {}
+            Some(_) => {
+                scope.unlearn(step);
+                visit(step, at, around, scope, into);
+            }
         }
-        walk(&step.flow.always, members + 1, inner, scope, into);
     }
+}
+
+/// A step, and then those in it.
+fn visit(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope, into: &mut Vec<StepView>) {
+    let perhaps = around.perhaps || !step.when.is_empty() || !step.done_when.is_empty();
+    let (mut shown, own) = one(step, at, around, scope);
+    let each = own.as_deref().unwrap_or(around.each);
+    let has_nobody = without_hosts(step, scope).is_some();
+    // its hosts are found before its own `when` is asked
+    if around.perhaps || (perhaps && !has_nobody) {
+        let broken = shown.hosts.iter_mut().filter(|host| host.state == HostState::Impossible);
+        broken.for_each(|host| host.state = HostState::Planned);
+    }
+    let number = shown.number.clone();
+    into.push(shown);
+    if has_nobody {
+        return;
+    }
+    if let (Body::Controller(action), false, [None]) = (&step.body, perhaps || around.hides(step), each) {
+        foresee(&**action, step, scope);
+    }
+    // what is around a gate that waits has begun
+    let has_begun = around.gate.is_some_and(|gate| gate.is_in(step));
+    let mut inner = Around { number: &number, perhaps: perhaps && !has_begun, each, ..around };
+    let without;
+    let mut members = 0;
+    if matches!(step.body, Body::Group(_) | Body::Use(_)) {
+        let hosts = step.hosts.as_ref().and_then(|hosts| scope.subjects(hosts).ok()).unwrap_or_default();
+        let mut skipped = excluded_hosts(step, &hosts, scope);
+        let nobody = !hosts.is_empty() && skipped.len() == hosts.len();
+        if !has_begun && (nobody || matches!(condition(step, None, scope), Condition::Fails(_))) {
+            // nothing of it is carried out
+            return;
+        }
+        if let Some(batch) = around.gate.and_then(|gate| gate.batch_of(step)) {
+            skipped.extend(hosts.into_iter().filter(|host| !batch.contains(host)));
+        }
+        without = [&skipped, around.without].concat();
+        inner.without = &without;
+    }
+    match &step.body {
+        Body::Use(uses) => part(step, uses, inner, scope, into),
+        Body::Group(steps) => {
+            walk(steps, 1, inner, scope, into);
+            members = steps.len();
+        }
+        _ => {}
+    }
+    walk(&step.flow.always, members + 1, inner, scope, into);
 }
 
 /// The steps of a part, in its own names. What is not known yet when it begins is not known in it.
 fn part(step: &Step, uses: &Use, inner: Around<'_>, scope: &mut RunScope, into: &mut Vec<StepView>) {
-    let (before, begun) = enter_part(scope, step, uses);
+    let (before, begun) = match inner.gate {
+        Some(gate) if gate.is_in(step) => (scope.enter(&step.path), Ok(())),
+        _ => enter_part(scope, step, uses),
+    };
     if let Err(why) = begun
         && let Some(shown) = into.last_mut()
     {
@@ -154,7 +205,9 @@ fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (Ste
     let some = !hosts.is_empty();
     hosts.retain(|host| !around.without.contains(host));
     let nobody = some && hosts.is_empty();
+    let approved = around.gate.and_then(|gate| gate.items_of(step));
     let (own, wrong) = match Items::of(step, &hosts, scope) {
+        _ if approved.is_some() => (Some(vec![approved.cloned()]), None),
         Ok(None) if step.flow.repeat.is_some() => (Some(vec![Some(Items::first_round(step, &hosts))]), None),
         Ok(items) => (items.map(|items| items.into_iter().map(Some).collect::<Vec<_>>()), None),
         Err(wrong) => (Some(Vec::new()), Some(wrong)),
@@ -165,7 +218,7 @@ fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (Ste
     }
     if nobody {
         let what = "skipped: its group leaves out all of its hosts".to_owned();
-        rows.push(on(None, what, false));
+        rows.push(left_out(None, what));
     }
     for items in own.as_deref().unwrap_or(around.each).iter().filter(|_| !nobody) {
         if matches!(step.body, Body::Group(_)) {
@@ -178,10 +231,10 @@ fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (Ste
         scope.each(items.clone());
         let about = |host: &&String| items.as_ref().is_none_or(|it| it.round_of.is_some() || it.of.contains_key(*host));
         if hosts.is_empty() || matches!(step.body, Body::Use(_)) {
-            rows.push(row(step, None, scope));
+            rows.push(row(step, None, around, scope));
             continue;
         }
-        rows.extend(hosts.iter().filter(about).map(|host| row(step, Some(host), scope)));
+        rows.extend(hosts.iter().filter(about).map(|host| row(step, Some(host), around, scope)));
     }
     if !rows.is_empty() {
         rows.extend(unwatchable(step, &hosts, scope));
@@ -194,6 +247,7 @@ fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (Ste
     how.extend(step.flow.repeat.as_ref().map(|repeat| format!("at most {}", count(repeat.at_most as usize, "round"))));
     how.extend(step.flow.parallel_steps.then(|| "its steps run at the same time".to_owned()));
     how.extend(scope.book().settings_of(step).map(set_by_params));
+    how.extend(around.gate.and_then(|gate| gate.pass_of(step)));
     let shown = StepView { on: later, how, hosts: rows, ..named(step, around.number, at) };
     (shown, own)
 }
@@ -202,7 +256,7 @@ fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (Ste
 fn without_hosts(step: &Step, scope: &RunScope) -> Option<HostView> {
     let selector = step.hosts.as_ref().filter(|selector| scope.waits_for(selector).is_none())?;
     match scope.resolve(selector) {
-        Ok(hosts) if hosts.is_empty() => Some(on(None, format!("skipped: `{}` has no hosts", selector.text()), false)),
+        Ok(hosts) if hosts.is_empty() => Some(left_out(None, format!("skipped: `{}` has no hosts", selector.text()))),
         Ok(_) => None,
         Err(why) => Some(on(None, format!("has no hosts: {why}"), true)),
     }
@@ -212,6 +266,10 @@ fn without_hosts(step: &Step, scope: &RunScope) -> Option<HostView> {
 fn on(host: Option<&str>, what: String, broken: bool) -> HostView {
     let state = if broken { HostState::Impossible } else { HostState::Planned };
     HostView { host: host.map(str::to_owned), state, mark: state.mark(), what, ..HostView::default() }
+}
+
+fn left_out(host: Option<&str>, why: String) -> HostView {
+    HostView { state: HostState::Skipped, ..on(host, why, false) }
 }
 
 /// Why the logs of a watch can never be read, or what is watched for is nothing that can be.
@@ -231,10 +289,10 @@ fn unwatchable(step: &Step, about: &[String], scope: &RunScope) -> Option<HostVi
 /// What is known to be skipped.
 fn skipped(step: &Step, host: Option<&str>, scope: &RunScope) -> Option<HostView> {
     let Condition::Fails(when) = condition(step, host, scope) else { return None };
-    Some(on(host, format!("skipped: `{when}` is false"), false))
+    Some(left_out(host, format!("skipped: `{when}` is false")))
 }
 
-fn row(step: &Step, host: Option<&str>, scope: &RunScope) -> HostView {
+fn row(step: &Step, host: Option<&str>, around: Around<'_>, scope: &RunScope) -> HostView {
     if let Some(skipped) = skipped(step, host, scope) {
         return skipped;
     }
@@ -243,7 +301,12 @@ fn row(step: &Step, host: Option<&str>, scope: &RunScope) -> HostView {
         let executor = elsewhere.unwrap_or_else(|| host.to_owned());
         user(step, &Placement { subject: host.to_owned(), executor }, scope)
     });
+    if let (Body::Action(action), Some(_)) = (&step.body, around.gate) {
+        let (what, sends) = (in_full(&**action, step, host, scope), sent_along(&**action, step, host, scope));
+        return HostView { user, sends, ..on(host, what, false) };
+    }
     let (what, broken) = match what(step, host, scope) {
+        _ if around.hides(step) => ("not shown: the step is sensitive".to_owned(), false),
         Ok(what) => (what, false),
         Err(error) => hole(&error, host.is_none() && step.hosts.is_some()),
     };

@@ -5,10 +5,11 @@ use secrecy::SecretString;
 use crate::action::fleet::Placement;
 use crate::action::guard::Amount;
 use crate::action::transfer::{Route, SourceHost, SourceUser, Transfer};
-use crate::action::{Action, Cx, Holes, Login, Ready, clip, invalid, known, seconds};
+use crate::action::{Action, Cx, Description, Holes, Login, Ready, clip, invalid, known, seconds};
+use crate::base::words::count;
 use crate::inventory::{HostName, Selector};
 use crate::runbook::{Body, Entry, LogName, Pattern, Step, Sudo, Wants, Watch};
-use crate::template::{EvalError, Text, UnknownReason};
+use crate::template::{EvalError, Rendered, Text, UnknownReason};
 use crate::transport::LogSource;
 use crate::watch::matcher;
 
@@ -173,14 +174,48 @@ fn ready(
     })
 }
 
+fn first_placement(step: &Step, host: &str, scope: &RunScope) -> Placement {
+    let elsewhere = step.flow.run_on.as_ref().and_then(|on| scope.resolve(on).ok()?.into_iter().next());
+    Placement { subject: host.to_owned(), executor: elsewhere.unwrap_or_else(|| host.to_owned()) }
+}
+
+/// What an action does on a host, uncut, with marked holes for what is not known. Failing that, as it is written.
+pub(super) fn in_full(action: &dyn Action, step: &Step, host: Option<&str>, scope: &RunScope) -> String {
+    let placement = host.map(|host| first_placement(step, host, scope));
+    if let Ok(ready) = ready(action, step, placement.as_ref(), &Login::default(), scope, Holes::Anywhere) {
+        return ready.in_full();
+    }
+    let Description { what, text } = action.describe();
+    format!(
+        "as written, since its values are not known: {what}{}",
+        text.map(|text| format!("\n{text}")).unwrap_or_default()
+    )
+}
+
+/// The folder, variables and input of a command. A text with a secret stays as it is written.
+pub(super) fn sent_along(action: &dyn Action, step: &Step, host: Option<&str>, scope: &RunScope) -> Option<String> {
+    let (stdin, view) = (action.invoked()?.stdin, View::new(scope, host, None));
+    let line = |(label, text): (String, &Text)| {
+        let shown = match text.render_unless_null(&view) {
+            Ok(None) => return None,
+            Ok(Some(Rendered { text, secret: false, .. })) if !step.sensitive => text,
+            _ => text.source().value.clone(),
+        };
+        Some(label + shown.trim_end())
+    };
+    let cwd = step.surroundings.cwd.iter().map(|text| ("cwd: ".to_owned(), text));
+    let env = step.surroundings.env.iter().map(|(name, text)| (format!("env: {name}="), text));
+    let lines: Vec<String> =
+        cwd.chain(env).chain(stdin.map(|text| ("stdin: ".to_owned(), text))).filter_map(line).collect();
+    (!lines.is_empty()).then(|| lines.join("\n"))
+}
+
 /// What a step does on a host, in one line.
 pub(super) fn what(step: &Step, host: Option<&str>, scope: &RunScope) -> Result<String, EvalError> {
     let view = View::new(scope, host, None);
     Ok(match &step.body {
         Body::Action(action) => {
-            let elsewhere = step.flow.run_on.as_ref().and_then(|on| scope.resolve(on).ok()?.into_iter().next());
-            let placement =
-                host.map(|host| Placement { subject: host.to_owned(), executor: elsewhere.unwrap_or(host.to_owned()) });
+            let placement = host.map(|host| first_placement(step, host, scope));
             ready(&**action, step, placement.as_ref(), &Login::default(), scope, Holes::No)?.summary()
         }
         Body::Controller(action) => action.render(&view)?.summary,
@@ -189,9 +224,9 @@ pub(super) fn what(step: &Step, host: Option<&str>, scope: &RunScope) -> Result<
             let names: Vec<&str> = picks.iter().map(|pick| pick.name.value.as_str()).collect();
             format!("picks {}", names.join(", "))
         }
-        Body::Judge(_, guards) => format!("{} guard{}", guards.len(), if guards.len() == 1 { "" } else { "s" }),
+        Body::Judge(_, guards) => format!("checks {}", count(guards.len(), "condition")),
         Body::Wait(wait) => {
-            format!("until {} guard(s) hold, within {}", wait.until.len(), seconds(wait.within))
+            format!("waits up to {} for {}", seconds(wait.within), count(wait.until.len(), "condition"))
         }
         Body::Watch => {
             let watch = step.watch.as_ref();

@@ -111,6 +111,8 @@ pub(super) struct Known {
     /// The picks that a dry run cannot make.
     left_open: HashSet<String>,
     results: HashMap<String, Results>,
+    /// The steps that will find nothing more, in a look ahead.
+    over: HashSet<String>,
     /// The parts that have begun.
     pub(super) parts: HashMap<String, Arc<Part>>,
 }
@@ -391,7 +393,7 @@ impl RunScope {
             return unknown;
         }
         let known = self.lock();
-        let Some(results) = self.results(&known, step, host) else { return self.nothing(step) };
+        let Some(results) = self.results(&known, step, host) else { return self.nothing(&known, step) };
         let place = match host {
             Some(host) if results.outputs.contains_key(host) || results.lost.contains_key(host) => host,
             // a step that ran on one host is read from everywhere
@@ -410,7 +412,7 @@ impl RunScope {
         if let Some(why) = results.lost.get(place) {
             return Value::unasked(&**why);
         }
-        let Some(outputs) = outputs else { return self.nothing(step) };
+        let Some(outputs) = outputs else { return self.nothing(&known, step) };
         match name {
             Some(name) => outputs.get(name).cloned().unwrap_or(Value::Null),
             None => Value::map(outputs.clone()),
@@ -423,18 +425,18 @@ impl RunScope {
             return unknown;
         }
         let known = self.lock();
-        let Some(results) = self.results(&known, step, host) else { return self.nothing(step) };
+        let Some(results) = self.results(&known, step, host) else { return self.nothing(&known, step) };
         let place = match (host, results.hosts.as_slice()) {
             (Some(host), _) if results.outcomes.contains_key(host) => host,
             (_, [one]) => one,
             (_, []) => "",
             (host, _) => host.unwrap_or_default(),
         };
-        results.outcomes.get(place).cloned().unwrap_or_else(|| self.nothing(step))
+        results.outcomes.get(place).cloned().unwrap_or_else(|| self.nothing(&known, step))
     }
 
-    fn nothing(&self, step: &str) -> Value {
-        if self.offline { Value::unknown(step) } else { Value::Null }
+    fn nothing(&self, known: &Known, step: &str) -> Value {
+        if self.offline && !known.over.contains(&self.qualified(step)) { Value::unknown(step) } else { Value::Null }
     }
 }
 

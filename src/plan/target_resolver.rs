@@ -21,6 +21,9 @@ pub trait TargetResolver<'a> {
     /// And from here on those of whoever uses it.
     fn leave(&mut self);
 
+    /// In words, the hosts that were given to the part that was entered.
+    fn given(&self) -> Option<&str>;
+
     /// Whether steps may be about a host.
     fn admits(&self, _host: &str) -> bool {
         true
@@ -34,10 +37,23 @@ pub trait TargetResolver<'a> {
     /// The same of one whose hosts are not known.
     fn later(&self, selector: &Selector) -> String {
         let words = selector.words();
+        if words == HOSTS {
+            let own = || self.book().targets.get(HOSTS).map(|target| target.selector.words());
+            let param = || self.book().params.contains_key(HOSTS).then(|| format!("the param `{HOSTS}`"));
+            if let Some(meant) = self.given().map(str::to_owned).or_else(own).or_else(param) {
+                return meant;
+            }
+        }
         let names = selector.names();
         let chosen = self.book().picks().find(|(_, pick)| names.iter().any(|name| name.value == pick.name.value));
         chosen.map_or_else(|| words.clone(), |(step, _)| format!("{words} (picked at `{}`)", step.id.value))
     }
+}
+
+/// The hosts that a step gives to its part, in the words of whoever uses it.
+fn given_words(step: &Step, uses: &Use, targets: &dyn TargetResolver<'_>) -> Option<String> {
+    let argument = uses.params.get(HOSTS).and_then(|argument| argument.hosts.as_ref());
+    uses.hosts.and(step.hosts.as_ref()).or(argument).map(|hosts| targets.later(hosts))
 }
 
 pub(super) fn names(hosts: &[String]) -> String {
@@ -51,6 +67,8 @@ pub struct InventoryTargets<'a> {
     targets: Targets,
     /// The parts that were entered, and their targets.
     parts: Vec<(&'a Runbook, Targets)>,
+    /// The hosts that each of them was given, in words.
+    given: Vec<Option<String>>,
 }
 
 /// The targets whose hosts are known.
@@ -60,7 +78,7 @@ impl<'a> InventoryTargets<'a> {
     /// `given`: the params of hosts that somebody gave.
     #[must_use]
     pub fn new(book: &'a Runbook, inventory: Option<&'a Inventory>, given: &IndexMap<String, Selector>) -> Self {
-        let mut this = Self { inventory, book, targets: Targets::new(), parts: Vec::new() };
+        let mut this = Self { inventory, book, targets: Targets::new(), parts: Vec::new(), given: Vec::new() };
         this.targets = this.begin(book, &|name| given.get(name).cloned(), None);
         this
     }
@@ -109,11 +127,18 @@ impl<'a> TargetResolver<'a> for InventoryTargets<'a> {
         let given = |name: &String| uses.params.get(name).and_then(|argument| argument.hosts.clone());
         let hosts = uses.hosts.and(step.hosts.as_ref()).and_then(|hosts| self.resolve(hosts));
         let targets = self.begin(book, &given, hosts);
+        let words = given_words(step, uses, self);
+        self.given.push(words);
         self.parts.push((book, targets));
     }
 
     fn leave(&mut self) {
         self.parts.pop();
+        self.given.pop();
+    }
+
+    fn given(&self) -> Option<&str> {
+        self.given.last()?.as_deref()
     }
 }
 
@@ -122,6 +147,8 @@ pub struct RunTargets {
     scope: RunScope,
     /// The parts around the one whose names are read, and whether what it was given is known.
     around: Vec<(String, bool)>,
+    /// The hosts that each of them was given, in words.
+    given: Vec<Option<String>>,
 }
 
 impl RunTargets {
@@ -130,7 +157,7 @@ impl RunTargets {
     pub fn new(scope: &RunScope) -> Self {
         let mut scope = scope.clone();
         scope.enter("");
-        Self { scope, around: Vec::new() }
+        Self { scope, around: Vec::new(), given: Vec::new() }
     }
 }
 
@@ -149,6 +176,8 @@ impl TargetResolver<'_> for RunTargets {
     }
 
     fn enter(&mut self, step: &Step, uses: &Use) {
+        let words = given_words(step, uses, self);
+        self.given.push(words);
         let (before, begun) = enter_part(&mut self.scope, step, uses);
         self.around.push((before, begun.is_ok()));
     }
@@ -157,6 +186,11 @@ impl TargetResolver<'_> for RunTargets {
         if let Some((before, _)) = self.around.pop() {
             self.scope.enter(&before);
         }
+        self.given.pop();
+    }
+
+    fn given(&self) -> Option<&str> {
+        self.given.last()?.as_deref()
     }
 }
 

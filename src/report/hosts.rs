@@ -116,7 +116,8 @@ fn row(step: &str, host: &str, state: HostState, what: &str) -> HostView {
     HostView { step, host, state, mark: state.mark(), what, ..HostView::default() }
 }
 
-pub(super) fn of_unit(unit: &UnitState) -> HostView {
+/// What a unit does.
+pub(super) fn work(unit: &UnitState) -> String {
     let of = &unit.start.unit;
     let mut what = unit.start.summary.to_string();
     if let Some(on) = of.on.as_ref().filter(|on| *on != of.host()) {
@@ -125,6 +126,11 @@ pub(super) fn of_unit(unit: &UnitState) -> HostView {
     if of.attempt > 1 {
         what = format!("{what} (attempt {})", of.attempt);
     }
+    what
+}
+
+pub(super) fn of_unit(unit: &UnitState) -> HostView {
+    let (of, mut what) = (&unit.start.unit, work(unit));
     let Some(end) = &unit.end else {
         let what = format!("{what} (started {})", time_of_day(unit.started));
         return row(&unit_step(of), of.host(), HostState::MayHaveRun, &what);

@@ -8,7 +8,7 @@ use super::style::outcome_words;
 use crate::base::clock::Timestamp;
 use crate::base::secret::Redacted;
 use crate::event::{Activity, HostStatus, Phase, PlannedStep, RunState, Stage, StepOutcome, StepState, UnitState};
-use crate::view::{HostGroup, HostLine, Mark, Progress, RunningStep};
+use crate::view::{HostGroup, HostLine, Mark, Progress, RunningStep, is_group};
 
 /// How far a run is at `now`.
 #[must_use]
@@ -38,11 +38,6 @@ pub fn progress(state: &RunState, activity: &Activity, now: Timestamp) -> Progre
         running: open.iter().map(|step| running(step, state, activity, now)).collect(),
         next: planned.get(step).filter(|_| goes_on).map(|next| next_words(current, next)),
     }
-}
-
-/// Whether an action only holds other steps.
-pub(super) fn is_group(action: &str) -> bool {
-    matches!(action, "steps" | "use")
 }
 
 /// Whether the next step of the plan is expected after this one.

@@ -16,9 +16,9 @@ use super::shown::{shown, shown_lines};
 use super::steps::{Printed, matrix, steps};
 use super::style::{between, pad, time_of_day, took};
 use crate::base::clock::Timestamp;
-use crate::event::{Event, EventKind, HostStatus, Mode, Note, Resumed, RunState, Verdict};
+use crate::event::{Event, EventKind, HostStatus, Mode, Note, Phase, Resumed, RunState, Verdict};
 use crate::journal::{Head, RunStatus};
-use crate::view::{EventView, HostState, HostView, Named, RunKind, RunView, host_list, only};
+use crate::view::{EventView, HostState, HostView, Named, RunKind, RunView, host_list, is_group, only};
 
 /// A run, read back.
 #[derive(Clone, Copy, Debug)]
@@ -107,13 +107,14 @@ impl<'a> Report<'a> {
             (None, Some(end)) => Named::new("Duration", between(view.started, end)),
             (None, None) => Named::new("Until the last event", between(view.started, self.state.last_at())),
         };
-        let started = view.steps.iter().filter(|step| !step.periods.is_empty()).count();
+        let planned = || self.state.header().outline.iter().filter(|step| !is_group(&step.action));
+        let started = planned().filter(|step| self.state.step(&step.step, Phase::Apply).is_some()).count();
         let hosts: Vec<_> = self.state.hosts().iter().filter(|(name, _)| name.as_str() != CONTROLLER).collect();
         let reached = hosts.iter().filter(|(_, host)| matches!(host, HostStatus::Reached(_))).count();
         let steps = if view.kind == RunKind::Check { "Steps checked" } else { "Steps reached" };
         vec![
             time,
-            Named::new(steps, format!("{started} of {}", view.steps.len())),
+            Named::new(steps, format!("{started} of {}", planned().count())),
             Named::new("Hosts reached", format!("{reached} of {}", hosts.len())),
             Named::new("Started by", &self.state.header().operator),
         ]

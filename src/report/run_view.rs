@@ -83,6 +83,7 @@ fn facts(state: &RunState) -> Vec<Named> {
         Named::new("by", format!("{}@{}, refloat {}", header.operator, header.controller, header.version)),
     ];
     facts.extend(header.reason.iter().map(|reason| Named::new("reason", reason.as_str())));
+    facts.extend(header.commit.iter().map(|commit| Named::new("commit", commit.words())));
     facts.extend(header.origin.iter().flat_map(|origin| &origin.limit).map(|limit| Named::new("limit", limit)));
     facts.extend(header.from.iter().map(|from| Named::new("from step", from)));
     facts.push(Named::new("started", state.opened().rfc3339()));

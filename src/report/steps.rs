@@ -6,7 +6,7 @@ use indexmap::IndexMap;
 
 use super::events::{phase_words, unit_step};
 use super::evidence::Evidence;
-use super::hosts::{CONTROLLER, of_unit, path, without_units};
+use super::hosts::{CONTROLLER, of_unit, path, without_units, work};
 use super::run_view::foreseen;
 use crate::event::{Event, EventKind, Mode, Output, Phase, RunState, Stage, StepState};
 use crate::view::{Cell, HostColumn, HostState, HostView, Mark, Period, ResultView, StepRun, TextKind};
@@ -96,7 +96,8 @@ fn attempts(state: &RunState, alive: bool) -> impl Iterator<Item = Row<'_>> {
             HostState::Undone => (view.mark, "undone".to_owned()),
             _ => (view.mark, outcome),
         };
-        let view = HostView { step: unit_step(of), mark, outcome, text: TextKind::Command, ..view };
+        let what = if mark == Mark::Start { work(unit) } else { view.what };
+        let view = HostView { step: unit_step(of), mark, outcome, what, text: TextKind::Command, ..view };
         Row { view, retried, outputs: &unit.output }
     })
 }

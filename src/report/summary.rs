@@ -9,13 +9,12 @@ use indexmap::{IndexMap, IndexSet};
 use super::escape::{escape, escape_lines};
 use super::evidence::Evidence;
 use super::fold::{FEW, LIST, causes, similar};
-use super::progress::is_group;
 use super::run_view::{run_view, status};
 use super::sections::{Keep, LABEL, Section, fit};
 use super::style::{BOLD, DIM, Look, cut, style, took};
 use crate::event::{Event, EventKind, Note, Phase, RunState, Stream, UnitState};
 use crate::journal::Head;
-use crate::view::{HostState, HostView, Mark, RunView, host_list};
+use crate::view::{HostState, HostView, Mark, RunView, host_list, is_group};
 
 /// The most lines of evidence; the report has them all.
 const EVIDENCE: usize = 8;

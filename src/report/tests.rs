@@ -77,6 +77,7 @@ fn opened(mode: Mode) -> EventKind {
         wording: None,
         reason: Some(text("INC-7")),
         origin: None,
+        commit: None,
         folder: None,
         from: None,
         diagnosis: None,

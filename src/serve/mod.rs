@@ -12,6 +12,7 @@ pub mod api;
 mod app;
 pub mod caller;
 mod entries;
+mod files;
 pub mod folder;
 pub mod jobs;
 mod last_checks;

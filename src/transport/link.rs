@@ -97,6 +97,15 @@ pub enum Notice {
 /// Hears of a host's link.
 pub type Tell = Box<dyn Fn(&str, Notice) + Send + Sync>;
 
+/// The end of what a running command has printed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Tail {
+    pub stdout: Vec<u8>,
+    pub stderr: Vec<u8>,
+    /// Whether it wrote to standard error last.
+    pub stderr_is_newer: bool,
+}
+
 /// A connection to a host. Work needs a permit: see [`super::HostWriter`].
 pub trait Link: HostReader {
     /// The host's name in the inventory.
@@ -117,8 +126,8 @@ pub trait Link: HostReader {
     ) -> BoxFuture<'a, Result<Done, LinkError>>;
 
     /// The last bytes that an author's command has printed while it runs under this key; empty if none is running.
-    fn tail<'a>(&'a self, _key: &'a UnitKey, _bytes: usize) -> BoxFuture<'a, Result<Vec<u8>, LinkError>> {
-        Box::pin(async { Ok(Vec::new()) })
+    fn tail<'a>(&'a self, _key: &'a UnitKey, _bytes: usize) -> BoxFuture<'a, Result<Tail, LinkError>> {
+        Box::pin(async { Ok(Tail::default()) })
     }
 
     /// Opens a shell as this user for later requests. Unlike them, it may ask a person for a password.

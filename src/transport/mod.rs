@@ -58,7 +58,7 @@ pub use container::{LogCommand, LogCommandError};
 pub use error::LinkError;
 pub use host_reader::{Answer, Command, Dialed, HostReader, Port};
 pub use host_writer::HostWriter;
-pub use link::{Bulk, Claims, Facts, Link, Notice, Record};
+pub use link::{Bulk, Claims, Facts, Link, Notice, Record, Tail};
 pub use lock::{Holder, Locked, Ticket};
 pub use log::{Cursor, LogSource};
 pub use quote::{MAX_SCRIPT, MAX_STDIN};

@@ -21,7 +21,7 @@ use tokio::time::Instant;
 
 use super::host_reader::{Answer, Command, Dialed, HostReader, Port};
 use super::knocks::{Debts, Knocks};
-use super::link::{Bulk, Claims, Facts, Link, Notice, Record, Tell};
+use super::link::{Bulk, Claims, Facts, Link, Notice, Record, Tail, Tell};
 use super::lock::{Locked, Ticket};
 use super::outage::{HostConnection, State};
 use super::work::{Done, Started, Work};
@@ -264,12 +264,12 @@ impl Link for ReconnectingLink {
         Box::pin(self.do_claim(permit, work, started))
     }
 
-    fn tail<'a>(&'a self, key: &'a UnitKey, bytes: usize) -> BoxFuture<'a, Result<Vec<u8>, LinkError>> {
+    fn tail<'a>(&'a self, key: &'a UnitKey, bytes: usize) -> BoxFuture<'a, Result<Tail, LinkError>> {
         Box::pin(async move {
             // a loss is for the work itself to notice and heal
-            let State::Up(link) = self.line.state() else { return Ok(Vec::new()) };
+            let State::Up(link) = self.line.state() else { return Ok(Tail::default()) };
             match link.tail(key, bytes).await {
-                Err(LinkError::Lost { .. }) => Ok(Vec::new()),
+                Err(LinkError::Lost { .. }) => Ok(Tail::default()),
                 tail => tail,
             }
         })

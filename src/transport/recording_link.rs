@@ -7,7 +7,7 @@ use tokio::sync::oneshot;
 
 use super::LinkError;
 use super::host_reader::{Answer, Command, Dialed, HostReader, Port};
-use super::link::{Bulk, Claims, Facts, Link, Record, Tell};
+use super::link::{Bulk, Claims, Facts, Link, Record, Tail, Tell};
 use super::lock::{Locked, Ticket};
 use super::ports;
 use super::work::{Done, Started, Work};
@@ -118,7 +118,7 @@ impl Link for RecordingLink {
         })
     }
 
-    fn tail<'a>(&'a self, key: &'a UnitKey, bytes: usize) -> BoxFuture<'a, Result<Vec<u8>, LinkError>> {
+    fn tail<'a>(&'a self, key: &'a UnitKey, bytes: usize) -> BoxFuture<'a, Result<Tail, LinkError>> {
         self.link.tail(key, bytes)
     }
 

@@ -13,7 +13,7 @@ use super::bulk::Streaming;
 use super::channel::Opener;
 use super::frame::{Frame, WorkExit};
 use super::host_reader::{Answer, Command, Dialed, HostReader};
-use super::link::{Bulk, Claims, Facts, Link, Record};
+use super::link::{Bulk, Claims, Facts, Link, Record, Tail};
 use super::lock::{self, Locked, Ticket};
 use super::log;
 use super::pool::Pool;
@@ -185,13 +185,13 @@ impl RunnerLink {
     }
 
     /// The end of the stream that was written last.
-    async fn do_tail(&self, key: &UnitKey, bytes: usize) -> Result<Vec<u8>, LinkError> {
+    async fn do_tail(&self, key: &UnitKey, bytes: usize) -> Result<Tail, LinkError> {
         let running = self.running.lock().get(&key.to_string()).cloned();
-        let Some((user, record)) = running else { return Ok(Vec::new()) };
+        let Some((user, record)) = running else { return Ok(Tail::default()) };
         let script = format!(
-            r#"f={}; s=o
-            if [ -s "$f.e" ] && {{ [ ! -s "$f.o" ] || [ "$f.e" -nt "$f.o" ]; }}; then s=e; fi
-            tail -c {bytes} <"$f.$s""#,
+            r#"f={}
+            {{ tail -c {bytes} <"$f.o"; tail -c {bytes} <"$f.e" >&3; }} 3>&2 2>/dev/null
+            [ -s "$f.e" ] && {{ [ ! -s "$f.o" ] || [ "$f.e" -nt "$f.o" ]; }}"#,
             quote::word(&record)
         );
         let (text, stdin) = (Command { script, ..Command::default() }.text("")?, quote::stdin(&[])?);
@@ -200,7 +200,7 @@ impl RunnerLink {
         let mut lease = self.pool.spare(&*self.opener, &user).await?;
         let answer = lease.session.ask(&text, &stdin, Duration::from_secs(10)).await?;
         self.pool.put(&user, lease);
-        Ok(answer.stdout)
+        Ok(Tail { stdout: answer.stdout, stderr: answer.stderr, stderr_is_newer: answer.exit == 0 })
     }
 
     /// What the runner of this user is to find in the host's lock, if this run has one.
@@ -414,7 +414,7 @@ impl Link for RunnerLink {
         trace::request(&self.name, ("run", work.command.label()), done, |end| format!("exit {}", end.exit))
     }
 
-    fn tail<'a>(&'a self, key: &'a UnitKey, bytes: usize) -> BoxFuture<'a, Result<Vec<u8>, LinkError>> {
+    fn tail<'a>(&'a self, key: &'a UnitKey, bytes: usize) -> BoxFuture<'a, Result<Tail, LinkError>> {
         Box::pin(self.do_tail(key, bytes))
     }
 

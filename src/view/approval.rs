@@ -1,9 +1,16 @@
 //! A gate that waits for approvers.
 
+use indexmap::{IndexMap, IndexSet};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::hosts::host_list;
 use super::plan::PlanView;
+use crate::base::words::{clip, count, shorten};
+
+/// The most commands in a notification, and the most characters of its question.
+const COMMANDS: usize = 8;
+const MESSAGE: usize = 1500;
 
 /// What an approver reads before deciding.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -18,8 +25,17 @@ pub struct ApprovalView {
     pub question: String,
     /// What is asked, and which hosts the run may change afterwards.
     pub message: String,
-    /// What else bears on it, by name: who runs it and why, the hosts, the answer.
-    pub facts: indexmap::IndexMap<String, String>,
+    /// What else bears on it, by name: `inventory`, `commit`, who runs it and why, the hosts, the answer.
+    pub facts: IndexMap<String, String>,
+    /// The params that have a value, also by default. A secret is `[secret]`.
+    #[serde(default)]
+    pub params: IndexMap<String, String>,
+    /// What cannot be taken back after the gate, in sentences. The message ends with them. Null if an earlier version
+    /// executes the run.
+    pub losses: Option<Vec<String>>,
+    /// What the operator has agreed to at earlier gates, by step.
+    #[serde(default)]
+    pub earlier: IndexMap<String, String>,
     /// The votes so far, with time and reason.
     pub votes: Vec<String>,
     /// How many approvals are missing.
@@ -28,11 +44,68 @@ pub struct ApprovalView {
     pub cannot_approve: Option<String>,
 }
 
+impl ApprovalView {
+    /// `db/drop waits for approval on production`.
+    #[must_use]
+    pub fn subject(&self) -> String {
+        let on = self.facts.get("inventory").map(|name| format!(" on {name}")).unwrap_or_default();
+        format!("{} waits for approval{on}", self.runbook)
+    }
+
+    /// The message without the losses at its end.
+    #[must_use]
+    pub fn asked(&self) -> &str {
+        self.losses
+            .as_ref()
+            .and_then(|losses| self.message.strip_suffix(&losses.join("\n")))
+            .unwrap_or(&self.message)
+            .trim_end()
+    }
+}
+
 /// A gate that waits, with the plan of its run.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct PendingApproval {
     pub gate: ApprovalView,
     /// Whether the reader may refuse. Whoever has approved still may.
     pub may_refuse: bool,
+    /// With the commands as they are known at the gate.
     pub plan: PlanView,
+}
+
+impl PendingApproval {
+    /// The text of a notification. Channels cut long ones, so the link comes before the details.
+    #[must_use]
+    pub fn brief(&self, link: &str) -> String {
+        let gate = &self.gate;
+        let line = |name: &str, words: &str| format!("{name}: {}", clip(words));
+        let facts = ["inventory", "commit", "run by", "reason", "answer", "approvers"].into_iter();
+        let facts: Vec<String> = facts.filter_map(|name| Some(line(name, gate.facts.get(name)?))).collect();
+        let params: Vec<String> = gate.params.iter().map(|(name, value)| line(name, value)).collect();
+        let list =
+            |title: &str, lines: Vec<String>| (!lines.is_empty()).then(|| format!("{title}\n{}", lines.join("\n")));
+        let blocks = [
+            Some(shorten(gate.asked(), MESSAGE)),
+            Some(format!("Read the plan and decide: {link}")),
+            list("What may be lost:", gate.losses.clone().unwrap_or_default()),
+            Some(facts.join("\n")),
+            list("Params:", params),
+            list("Changes after the approval:", self.changes()),
+        ];
+        blocks.into_iter().flatten().collect::<Vec<_>>().join("\n\n")
+    }
+
+    /// The first commands that change a host, one line for the hosts that do the same.
+    fn changes(&self) -> Vec<String> {
+        let mut alike: IndexMap<(&str, &str), IndexSet<&String>> = IndexMap::new();
+        for step in self.plan.steps.iter().filter(|step| step.changes && !step.done) {
+            for one in step.hosts.iter().filter(|one| !one.skipped) {
+                alike.entry((&step.step, &one.what)).or_default().extend(one.host.as_ref().or(step.on.as_ref()));
+            }
+        }
+        let more = alike.len().checked_sub(COMMANDS).filter(|more| *more > 0);
+        let lines = alike.into_iter().take(COMMANDS);
+        let lines = lines.map(|((step, what), hosts)| format!("{step} on {}: {}", host_list(hosts, 60), clip(what)));
+        lines.chain(more.map(|more| format!("and {}", count(more, "more command")))).collect()
+    }
 }

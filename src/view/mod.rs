@@ -9,6 +9,7 @@ mod chain;
 mod diagnosis;
 mod hosts;
 mod mark;
+mod output;
 mod plan;
 mod progress;
 mod readiness;
@@ -28,6 +29,7 @@ pub use chain::Because;
 pub use diagnosis::{Cause, CommandLine, DiagnosisView, DutyView, Findings, Recommendation};
 pub use hosts::host_list;
 pub use mark::Mark;
+pub use output::{DownloadView, LiveOutput};
 pub use plan::{PlanHost, PlanStep, PlanView};
 pub use progress::{HostGroup, HostLine, Progress, RunningStep};
 pub use readiness::{LastDrill, Readiness, ReadinessRow, ReadinessView, diagnoses};
@@ -42,6 +44,12 @@ pub use run::{
 pub fn only(view: &impl Serialize, keys: &[&str]) -> Value {
     let mut all = serde_json::json!(view);
     keys.iter().map(|key| ((*key).to_owned(), all[*key].take())).collect()
+}
+
+/// Whether an action only holds other steps. Such a step counts in no number of steps.
+#[must_use]
+pub fn is_group(action: &str) -> bool {
+    matches!(action, "steps" | "use")
 }
 
 /// A runbook, for readers who have never seen the tool.
@@ -121,6 +129,9 @@ pub struct StepView {
     pub how: Vec<String>,
     /// What is done on each host, or once without a host.
     pub hosts: Vec<HostView>,
+    /// Whether it is over, in a run that waits at a gate.
+    #[serde(skip)]
+    pub done: bool,
     /// Its id in the runbook.
     #[serde(skip)]
     pub at: Span,
@@ -178,7 +189,7 @@ pub struct HostView {
     pub what: String,
     /// What kind of text that is.
     pub text: TextKind,
-    /// What a dry run would send to the host.
+    /// What a dry run would send to the host; at a gate, what goes along with a command.
     pub sends: Option<String>,
 }
 
@@ -296,6 +307,14 @@ impl BlastRadius {
             return vec!["Changes nothing on any host.".to_owned()];
         }
         let mut words = vec![format!("May change {}.", self.changes.words())];
+        words.extend(self.losses());
+        words
+    }
+
+    /// What cannot be taken back, in sentences.
+    #[must_use]
+    pub fn losses(&self) -> Vec<String> {
+        let mut words = Vec::new();
         if !self.for_good_words.is_empty() {
             let steps: Vec<&str> = self.for_good_words.iter().map(String::as_str).collect();
             words.push(format!("Cannot be undone: {}.", steps.join("; ")));

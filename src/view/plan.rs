@@ -14,6 +14,9 @@ pub struct PlanView {
     pub plan: String,
     /// The hosts behind each name.
     pub targets: IndexMap<String, Vec<String>>,
+    /// How many steps the runbook has. Groups do not count.
+    #[serde(default)]
+    pub step_count: usize,
     pub steps: Vec<PlanStep>,
 }
 
@@ -29,6 +32,14 @@ pub struct PlanStep {
     /// How it goes over its hosts.
     pub how: Vec<String>,
     pub hosts: Vec<PlanHost>,
+    /// Its number in the progress of a run; a group has none.
+    pub number: Option<usize>,
+    /// Whether it may change a host.
+    #[serde(default)]
+    pub changes: bool,
+    /// At a gate: it has ended or is skipped, and `hosts` says what it did.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub done: bool,
 }
 
 /// What a step does on one host, or once without a host.
@@ -38,4 +49,10 @@ pub struct PlanHost {
     /// The user, if it is not the login.
     pub user: Option<String>,
     pub what: String,
+    /// Whether nothing is done there; `what` says why.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub skipped: bool,
+    /// At a gate: the folder, variables and input of a command.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sends: Option<String>,
 }

@@ -31,14 +31,16 @@ struct Case {
 impl Case {
     /// A part of the route, with real values for its parameters.
     fn fill(&self, route: &str) -> String {
-        route.replace("{id}", &self.id).replace("{area}", "web").replace("{name}", "restart")
+        route.replace("{id}", &self.id).replace("{area}", "web").replace("{name}", "restart").replace("{number}", "1")
     }
 }
 
 /// A server with a run in each state that a route needs.
 fn scene() -> (Team, Server, Vec<Case>) {
     let team = Team::new("");
-    runbook(&team, "web/quick", QUICK);
+    let download =
+        format!("{{ id: keep, hosts: web-1, download: {{ path: {}, as: kept }} }}", team.path("serve.yaml").display());
+    runbook(&team, "web/quick", &format!("{QUICK}, {download}"));
     runbook(&team, "web/fails", "{ id: fail, hosts: web, run: 'false', undo: none, why: harmless }");
     runbook(&team, "web/asks", ASKS);
     runbook(&team, "web/long", ASKS);
@@ -83,6 +85,10 @@ fn scene() -> (Team, Server, Vec<Case>) {
         get("/runs/{id}", &asks, VIEW),
         get("/runs/{id}/report", &failed, VIEW),
         get("/runs/{id}/events", &done, VIEW),
+        get("/runs/{id}/output", &asks, VIEW),
+        get("/runs/{id}/log", &done, VIEW),
+        get("/runs/{id}/downloads", &done, VIEW),
+        get("/runs/{id}/downloads/{number}", &done, RUN),
         get("/runs/{id}/approval", &waits, VIEW),
         post("/checks", "", json!({ "runbooks": ["web/quick"] }), CHECK),
         post("/diagnoses", "", json!({ "area": "web" }), CHECK),

@@ -12,3 +12,4 @@ mod pages;
 pub mod processes;
 mod remote;
 pub mod server;
+mod shown;

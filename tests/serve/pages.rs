@@ -71,6 +71,8 @@ fn each_route_is_tried_with_each_role() {
         ("/runbooks/web/restart", "", own_area),
         ("/runs/RUN", "", own_area),
         ("/runs/RUN/report.html", "", own_area),
+        ("/runs/RUN/log", "", own_area),
+        ("/runs/RUN/downloads/1", "", [403, 403, 403, 404, 403]),
         ("/live/runs/RUN", "", own_area),
         ("/approvals/RUN", "", own_area),
         ("/history/compare?run=RUN&run=RUN", "", own_area),

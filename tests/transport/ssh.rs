@@ -321,7 +321,7 @@ async fn running_output_is_read_only_without_another_login() {
             std::fs::remove_file(&busy).expect("removed");
             tail
         });
-        assert_eq!((done.expect("an end").exit, tail.ok()), (0, wanted));
+        assert_eq!((done.expect("an end").exit, tail.ok().map(|tail| tail.stdout)), (0, wanted));
         link.finish(Claims::Remove).await;
     }
 }

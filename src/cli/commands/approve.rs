@@ -177,6 +177,12 @@ fn show(Waiting { view, plan }: &Waiting) {
     {
         outln!("  {:<10} {}", escape(name), escape(words));
     }
+    for (name, value) in &view.params {
+        outln!("  {:<10} {}={}", "param", escape(name), escape(value));
+    }
+    for (step, words) in &view.earlier {
+        outln!("\nEarlier, at {}:\n  {}", escape(step), escape_lines(words).join("\n  "));
+    }
     outln!("\n{}\n", escape_lines(&view.message).join("\n"));
 }
 

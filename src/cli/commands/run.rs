@@ -16,6 +16,7 @@ use crate::cli::ui::execute::{self, Answers};
 use crate::cli::ui::passwords::PasswordArgs;
 use crate::cli::ui::signals::CancelHandle;
 use crate::cli::ui::{help_text, operator, print, space};
+use crate::controller::git::{self, Checkout};
 use crate::event::Origin;
 use crate::exec::{Engine, NewRun};
 use crate::plan::{Plan, StartStepError};
@@ -78,7 +79,9 @@ pub fn run(args: &RunArgs, common: &Common) -> Result<Exit, Exit> {
         Planned::new(&subject, planned::inputs(&subject), common)?
     };
     planned.check_owners().map_err(|why| print::refusal(Code::UntrustedFile, why))?;
-    let Planned { plan, origin, .. } = planned;
+    let Planned { plan, origin, files, .. } = planned;
+    // a saved plan may be of another commit
+    let checkout = args.plan.is_none().then(|| git::checkout(&files)).flatten();
     job::check_plan(&plan)?;
     let digest = plan.digest.to_string();
     if let Some((_, wanted)) = args.confirm.iter().find(|(_, wanted)| !digest.starts_with(wanted.as_str())) {
@@ -91,7 +94,8 @@ pub fn run(args: &RunArgs, common: &Common) -> Result<Exit, Exit> {
     if let Some(step) = &args.from {
         begin_at(&plan, step)?;
     }
-    runtime::block_on_hosts(execute_run(args, common, plan, origin))?.map_err(|stop| stop.exit(runtime::no_journal))
+    runtime::block_on_hosts(execute_run(args, common, plan, origin, checkout))?
+        .map_err(|stop| stop.exit(runtime::no_journal))
 }
 
 /// Prints which steps `--from` skips.
@@ -107,14 +111,20 @@ fn begin_at(plan: &Arc<Plan>, step: &str) -> Result<(), Exit> {
     Ok(())
 }
 
-async fn execute_run(args: &RunArgs, common: &Common, plan: Arc<Plan>, origin: Origin) -> Result<Exit, Stop> {
+async fn execute_run(
+    args: &RunArgs,
+    common: &Common,
+    plan: Arc<Plan>,
+    origin: Origin,
+    checkout: Option<Checkout>,
+) -> Result<Exit, Stop> {
     let handle = CancelHandle::new();
     let passwords = args.password.read(&handle).await?;
     let engine = Engine::open(&runtime::location(common)?, job::label())?;
     space::warn(engine.journal()).await;
     let (reason, from, takeover) = (args.reason.as_deref(), args.from.clone(), args.takeover.clone());
     let answers = Answers::new(&plan, &args.confirm, args.yes).by_step(args.step);
-    let new = NewRun { id: job::run(), reason, origin: Some(origin), from, takeover, drill: false };
+    let new = NewRun { id: job::run(), reason, origin: Some(origin), checkout, from, takeover, drill: false };
     let session = engine.start(plan, new).await?;
     Ok(execute::attend(session, answers, passwords, handle, common).await?.verdict.exit())
 }

@@ -19,7 +19,7 @@ use crate::base::ids::RunId;
 use crate::controller;
 use crate::exec::approval_socket;
 use crate::exec::{Calls, CancelLevel, Canceller, Expects, Operator, Question, Reply};
-use crate::plan::{self, Plan};
+use crate::plan::Plan;
 use crate::runbook::Approvers;
 
 /// How long to wait for the reporter to show a question before the prompt.
@@ -112,7 +112,8 @@ impl Operator for TerminalOperator {
     }
 
     fn approvers<'a>(&'a self, _step: &'a str, approvers: &'a Approvers) -> Calls<'a> {
-        approval_socket::listen(&self.run, approvers, plan_text::text(&self.plan, &plan::preview(&self.plan)).into())
+        let plan = Arc::clone(&self.plan);
+        approval_socket::listen(&self.run, approvers, Arc::new(move |steps| plan_text::text(&plan, steps)))
     }
 
     fn ask<'a>(&'a self, question: &'a Question) -> BoxFuture<'a, Reply> {

@@ -3,8 +3,11 @@
 use std::fmt::Write as _;
 
 use crate::plan::Plan;
-use crate::report::escape;
+use crate::report::{escape, escape_lines};
 use crate::view::{HostView, PlanHost, PlanView, StepView};
+
+/// Marks a step that is over when its run waits at a gate.
+const DONE: &str = "(over)";
 
 pub fn text(plan: &Plan, steps: &[StepView]) -> String {
     let mut out = String::new();
@@ -25,14 +28,19 @@ pub fn text(plan: &Plan, steps: &[StepView]) -> String {
         if let Some(why) = &step.why {
             let _ = writeln!(out, "{indent}  why: {}", escape(why));
         }
+        if step.done {
+            let _ = writeln!(out, "{indent}  {DONE}");
+        }
         if !step.how.is_empty() {
             let _ = writeln!(out, "{indent}  {}", step.how.join(", "));
         }
         if let Some(later) = &step.on {
             let _ = writeln!(out, "{indent}  on {later}");
         }
-        for HostView { host, user, what, .. } in &step.hosts {
-            let _ = writeln!(out, "{indent}  {}", escape(&on_host(host.as_deref(), user.as_deref(), what)));
+        for HostView { host, user, what, sends, .. } in &step.hosts {
+            for line in on_host(host.as_deref(), user.as_deref(), what, sends.as_deref()) {
+                let _ = writeln!(out, "{indent}  {line}");
+            }
         }
     }
     out
@@ -46,16 +54,23 @@ pub fn outline(plan: &PlanView) -> String {
     }
     for step in &plan.steps {
         lines.extend([String::new(), format!("{} [{}] {}", step.step, step.action, step.title)]);
+        lines.extend(step.done.then(|| format!("  {DONE}")));
         lines.extend((!step.how.is_empty()).then(|| format!("  {}", step.how.join(", "))));
         lines.extend(step.on.iter().map(|later| format!("  on {later}")));
-        for PlanHost { host, user, what } in &step.hosts {
-            lines.push(format!("  {}", on_host(host.as_deref(), user.as_deref(), what)));
+        for PlanHost { host, user, what, sends, .. } in &step.hosts {
+            let work = on_host(host.as_deref(), user.as_deref(), what, sends.as_deref());
+            lines.extend(work.into_iter().map(|line| format!("  {line}")));
         }
     }
     lines.iter().map(|line| escape(line) + "\n").collect()
 }
 
-fn on_host(host: Option<&str>, user: Option<&str>, what: &str) -> String {
+/// Escaped lines; all but the first are indented.
+fn on_host(host: Option<&str>, user: Option<&str>, what: &str, sends: Option<&str>) -> Vec<String> {
     let user = user.map(|user| format!(" as {user}")).unwrap_or_default();
-    host.map(|name| format!("{name}{user}: ")).unwrap_or_default() + what
+    let place = escape(&host.map(|name| format!("{name}{user}: ")).unwrap_or_default());
+    let mut lines = escape_lines(what).into_iter();
+    let first = place + &lines.next().unwrap_or_default();
+    let rest = lines.chain(escape_lines(sends.unwrap_or_default())).map(|line| format!("    {line}"));
+    std::iter::once(first).chain(rest).collect()
 }

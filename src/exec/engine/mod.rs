@@ -22,9 +22,10 @@ use super::undo::{Undone, undo_run};
 use crate::base::clock::{Clock, SystemClock};
 use crate::base::ids::RunId;
 use crate::base::secret::Redactor;
+use crate::controller::git::Checkout;
 use crate::controller::{self, login, project};
 use crate::event::{
-    BlobRef, Closed, Duty, Event, EventKind, Mode, Opened, Origin, PlannedStep, Resumed, RunState, WORDING,
+    BlobRef, Closed, Commit, Duty, Event, EventKind, Mode, Opened, Origin, PlannedStep, Resumed, RunState, WORDING,
 };
 use crate::journal::{Journal, JournalError, Location, RunStatus};
 use crate::plan::{Plan, RunFacts, RunScope};
@@ -45,6 +46,7 @@ pub struct NewRun<'a> {
     pub id: Option<RunId>,
     pub reason: Option<&'a str>,
     pub origin: Option<Origin>,
+    pub checkout: Option<Checkout>,
     pub from: Option<String>,
     /// The run to take over hosts from.
     pub takeover: Option<RunId>,
@@ -199,7 +201,7 @@ impl Engine {
 
     /// Records the first event of a run, or of a dry run.
     async fn begin(&self, plan: Arc<Plan>, new: NewRun<'_>, dry: Option<&mut Dry>) -> Result<Claimed, EngineError> {
-        let NewRun { id, reason, origin, from, drill, .. } = new;
+        let NewRun { id, reason, origin, checkout, from, drill, .. } = new;
         let (redactor, clock) = (plan.redactor(), Arc::clone(&self.clock));
         let mode = if dry.is_some() { Mode::Check } else { Mode::Run };
         let diagnosis = dry.as_ref().and_then(|dry| dry.diagnosis.as_ref());
@@ -245,6 +247,11 @@ impl Engine {
             wording: Some(WORDING),
             reason: reason.map(|reason| redactor.redact(reason)),
             origin,
+            commit: checkout.map(|Checkout { id, branch, changed }| Commit {
+                id,
+                branch: branch.map(|branch| redactor.redact(branch)),
+                changed: changed.into_iter().map(|file| redactor.redact(file)).collect(),
+            }),
             folder: folder.map(|folder| redactor.redact(folder)),
             from,
             drill,

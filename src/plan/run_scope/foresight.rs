@@ -1,7 +1,8 @@
-//! What a dry run does not know yet.
+//! What a dry run or a look ahead does not know yet.
 
 use super::RunScope;
 use crate::inventory::Selector;
+use crate::runbook::{Body, Step};
 use crate::template::Value;
 
 impl RunScope {
@@ -18,6 +19,23 @@ impl RunScope {
             results.hosts.clone()
         });
         hosts.iter().map(String::as_str).chain([""]).for_each(|host| self.foresee(step, host));
+    }
+
+    /// A step is over: where it found nothing, later steps read null.
+    pub(in crate::plan) fn settle(&self, step: &Step) {
+        self.lock().over.insert(self.qualified(&step.id.value));
+    }
+
+    /// A step is still to come: what it found in an earlier pass says nothing.
+    pub(in crate::plan) fn unlearn(&self, step: &Step) {
+        let (id, mut known) = (self.qualified(&step.id.value), self.lock());
+        known.results.remove(&id);
+        known.over.remove(&id);
+        if let Body::Pick(picks) = &step.body {
+            for pick in picks {
+                known.picks.shift_remove(&self.qualified(&pick.name.value));
+            }
+        }
     }
 
     /// Whom a dry run would pick is not known.

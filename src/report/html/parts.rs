@@ -11,6 +11,16 @@ pub fn text(text: &str) -> Markup {
     html! { (escape_lines(text).join("\n")) }
 }
 
+/// The same for a text that may start with a time in RFC 3339, which pages show in the reader's zone.
+#[must_use]
+pub fn timed(words: &str) -> Markup {
+    let (first, rest) = words.split_at(words.find(' ').unwrap_or(words.len()));
+    match first.parse::<jiff::Timestamp>() {
+        Ok(at) => html! { time datetime=(first) { (at.strftime("%Y-%m-%d %H:%M:%S UTC").to_string()) } (text(rest)) },
+        Err(_) => text(words),
+    }
+}
+
 /// The class that gives an element the colours of a mark.
 #[must_use]
 pub fn tone(mark: Mark) -> &'static str {

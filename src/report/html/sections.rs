@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use super::parts::{badge, folded, pairs, section, text, tone};
+use super::parts::{badge, folded, pairs, section, text, timed, tone};
 use crate::base::clock::Timestamp;
 use crate::view::{EventView, HostState, Mark, Named, RunKind, RunView};
 
@@ -49,7 +49,8 @@ pub fn summary(view: &RunView) -> Markup {
 /// What happened, without the routine.
 #[must_use]
 pub fn timeline(view: &RunView) -> Markup {
-    section("timeline", "Timeline (UTC)", &folded(&view.timeline, 60, |some| events(some, view.started)))
+    let body = folded(&view.timeline, 60, |some| events(some, view.started));
+    html! { @if !body.0.is_empty() { section #timeline { h2 { "Timeline (" span.zone { "UTC" } ")" } (body) } } }
 }
 
 /// Who did what.
@@ -122,7 +123,17 @@ pub fn record(view: &RunView) -> Markup {
     facts.extend_from_slice(&view.facts);
     facts.extend(view.exit.map(|exit| Named::new("exit code", exit.to_string())));
     facts.extend(view.journal.iter().map(|journal| Named::new("journal", journal)));
-    section("record", "Record", &pairs(&facts))
+    let value = |Named { name, words }: &Named| match name.as_str() {
+        "started" => timed(words),
+        // they start with a time of day
+        "then" | "vote" => text(&words.replacen("Z ", " UTC ", 1)),
+        _ => text(words),
+    };
+    section(
+        "record",
+        "Record",
+        &html! { dl.pairs { @for one in &facts { dt { (text(&one.name)) } dd { code { (value(one)) } } } } },
+    )
 }
 
 fn list(lines: &[String]) -> Markup {

@@ -19,6 +19,11 @@ const COLUMNS: usize = 6;
 /// Each step with a bar for its time, and what it did folded below. The first failures are unfolded.
 #[must_use]
 pub fn steps(view: &RunView) -> Markup {
+    linked_steps(view, &|_| html! {})
+}
+
+/// The same, with a `link` below each result that has output.
+pub(crate) fn linked_steps(view: &RunView, link: &dyn Fn(&ResultView) -> Markup) -> Markup {
     let whole = view.steps.iter().flat_map(|step| &step.periods).map(|period| period.to).max().unwrap_or(0).max(1);
     let failed = view.steps.iter().enumerate().filter(|(_, step)| step.mark == Mark::Bad);
     let unfolded: Vec<usize> = failed.map(|(n, _)| n).take(3).collect();
@@ -34,7 +39,7 @@ pub fn steps(view: &RunView) -> Markup {
                 div id={ "step-" (n) } {
                     @if let Some(why) = &step.why { p.meta { (text(why)) } }
                     @if let Some(reason) = &step.reason { p.lines { (text(reason)) } }
-                    (folded(&step.results, 5, |results| html! { @for one in results { (result(step, one)) "\n" } }))
+                    (folded(&step.results, 5, |results| html! { @for one in results { (result(step, one, link)) "\n" } }))
                 }
             }
         }
@@ -53,7 +58,7 @@ fn bar(step: &StepRun, whole: u64) -> Markup {
     }
 }
 
-fn result(step: &StepRun, result: &ResultView) -> Markup {
+fn result(step: &StepRun, result: &ResultView, link: &dyn Fn(&ResultView) -> Markup) -> Markup {
     html! {
         div.result data-key=[result.hosts.first().map(|host| text(host))] {
             div.who {
@@ -70,6 +75,7 @@ fn result(step: &StepRun, result: &ResultView) -> Markup {
                 }
             }
             @for one in &result.outputs { (output(one, result.state == HostState::Failed && !result.retried)) }
+            @if !result.outputs.is_empty() { (link(result)) }
         }
     }
 }

@@ -6,6 +6,7 @@
 mod events;
 mod monitoring;
 mod openapi;
+mod output;
 mod paging;
 mod route;
 mod runs;
@@ -20,6 +21,7 @@ use axum::routing::{any, get};
 use serde_json::Value;
 
 use super::app::App;
+use super::files;
 use super::problem::Problem;
 use route::{Call, Nothing, Route, refusal};
 
@@ -46,6 +48,10 @@ fn table() -> Vec<Route> {
         Route::get("/runs/{id}", "Get a run", runs::details),
         Route::get("/runs/{id}/report", "Get a report", runs::report),
         Route::get("/runs/{id}/events", "List events", events::page),
+        Route::get("/runs/{id}/output", "Get live output", output::running),
+        Route::file("/runs/{id}/log", "Get a log", files::TEXT, output::log),
+        Route::get("/runs/{id}/downloads", "List downloads", output::downloads),
+        Route::file("/runs/{id}/downloads/{number}", "Get a download", files::BYTES, output::download),
         Route::post("/runs/{id}/answer", "Answer a question", runs::answer),
         Route::post("/runs/{id}/notes", "Add a note", runs::note),
         Route::post("/runs/{id}/cancel", "Cancel a run", runs::cancel),

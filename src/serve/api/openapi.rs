@@ -5,7 +5,7 @@ use schemars::SchemaGenerator;
 use schemars::generate::SchemaSettings;
 use serde_json::{Value, json};
 
-use super::route::{BASE, Refusal, Route};
+use super::route::{BASE, JSON, Refusal, Route};
 
 /// Status, name and meaning.
 const REFUSALS: [(&str, &str, &str); 12] = [
@@ -65,7 +65,7 @@ fn operation(route: &Route, inputs: &mut SchemaGenerator, outputs: &mut SchemaGe
         operation["requestBody"] = json!({ "required": true, "content": content(&input) });
     }
     operation["parameters"] = parameters.into();
-    let output = content((route.output)(outputs).as_value());
+    let output = json!({ route.media: { "schema": (route.output)(outputs) } });
     operation["responses"]["200"] = json!({ "description": "Success.", "content": output });
     for (status, name, _) in REFUSALS {
         operation["responses"][status] = json!({ "$ref": format!("#/components/responses/{name}") });
@@ -86,5 +86,5 @@ fn in_query(name: &str, mut schema: Value) -> Value {
 }
 
 fn content(schema: &Value) -> Value {
-    json!({ "application/json": { "schema": schema } })
+    json!({ JSON: { "schema": schema } })
 }

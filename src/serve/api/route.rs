@@ -23,6 +23,8 @@ use crate::serve::problem::Problem;
 /// What all paths start with.
 pub const BASE: &str = "/api/v1";
 
+pub const JSON: &str = "application/json";
+
 /// What every handler gets beside its input.
 pub struct Call {
     pub app: Arc<App>,
@@ -61,6 +63,8 @@ pub struct Route {
     /// The query of a GET, or the body of a POST.
     pub input: Describe,
     pub output: Describe,
+    /// The media type of a success.
+    pub media: &'static str,
     handler: Handler,
 }
 
@@ -76,7 +80,20 @@ impl Route {
             Ok(reply(handle(call, input)))
         });
         let output = SchemaGenerator::subschema_for::<O>;
-        Self { method: Method::GET, path, summary, input: I::json_schema, output, handler }
+        Self { method: Method::GET, path, summary, input: I::json_schema, output, media: JSON, handler }
+    }
+
+    /// A GET whose success is a file of this media type.
+    pub fn file<I, F>(path: &'static str, summary: &'static str, media: &'static str, handle: fn(Call, I) -> F) -> Self
+    where
+        I: DeserializeOwned + JsonSchema + 'static,
+        F: Future<Output = Result<Response, Problem>> + Send + 'static,
+    {
+        let handler: Handler = Arc::new(move |call: Call, uri: &Uri, _: &[u8]| {
+            let Query(input) = Query::try_from_uri(uri).map_err(|error| invalid("query", &error))?;
+            Ok(Box::pin(handle(call, input)) as Reply)
+        });
+        Self { method: Method::GET, path, summary, input: I::json_schema, output: String::json_schema, media, handler }
     }
 
     pub fn post<I, O, F>(path: &'static str, summary: &'static str, handle: fn(Call, I) -> F) -> Self
@@ -90,7 +107,7 @@ impl Route {
             Ok(reply(handle(call, input)))
         });
         let output = SchemaGenerator::subschema_for::<O>;
-        Self { method: Method::POST, path, summary, input: I::json_schema, output, handler }
+        Self { method: Method::POST, path, summary, input: I::json_schema, output, media: JSON, handler }
     }
 
     pub fn add_to(self, router: Router<Arc<App>>) -> Router<Arc<App>> {
@@ -129,7 +146,7 @@ async fn json_body(request: Request) -> Result<Bytes, Problem> {
         return Err(Problem::invalid("this route takes no query; send the values in the body"));
     }
     let kind = request.headers().get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()?.split(';').next());
-    if !kind.is_some_and(|kind| kind.trim().eq_ignore_ascii_case("application/json")) {
+    if !kind.is_some_and(|kind| kind.trim().eq_ignore_ascii_case(JSON)) {
         return Err(Problem::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "expected `Content-Type: application/json`"));
     }
     let body = Bytes::from_request(request, &()).await;

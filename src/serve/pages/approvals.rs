@@ -10,14 +10,17 @@ use maud::{Markup, html};
 use super::form::{Visit, hidden};
 use super::layout::{Page, post};
 use super::live::{self, Section};
-use super::parts::{self, empty, risk, run_link, runbook_link};
+use super::parts::{self, empty, prose, risk, run_link, runbook_link};
 use super::plan::plan;
 use crate::base::words::count;
-use crate::report::html::{badge, text};
+use crate::report::html::{badge, text, timed};
 use crate::serve::caller::Caller;
 use crate::serve::problem::Problem;
 use crate::serve::team::NewVote;
 use crate::view::{ApprovalView, Mark, PendingApproval};
+
+/// The facts that say what a run is made of.
+const SUBJECT: [&str; 3] = ["inventory", "limit", "commit"];
 
 pub(super) async fn list(visit: Visit) -> Result<Page, Page> {
     let waiting = waiting(&visit).await?;
@@ -64,7 +67,7 @@ async fn waiting(visit: &Visit) -> Result<Section, Problem> {
                     div { h2 { (text(&gate.runbook)) } p { "Needs " (count(gate.missing, "approval")) " at " (text(&gate.step)) } }
                     a.button.primary[gate.cannot_approve.is_none()] href={ "/approvals/" (gate.run) } { "Review" }
                 }
-                (question(gate))
+                (question(gate, false))
             }
         }
         @for run in &all.silent {
@@ -85,9 +88,9 @@ async fn page(Visit { app, caller, .. }: &Visit, id: &str, reason: &str) -> Resu
             h1 { "Approve this run?" }
             section.card {
                 div.banner.doubt { h2 { (badge(Mark::Ask, &format!("Needs {}", count(pending.gate.missing, "approval")))) } }
-                (question(&pending.gate))
+                (question(&pending.gate, true))
                 div {
-                    p { a href="#plan" { "Read the plan" } " or " a href={ "/runs/" (id) } { "see the run so far" } "." }
+                    p { a href="#plan" { "Read the commands" } " or " a href={ "/runs/" (id) } { "see the run so far" } "." }
                     (decision(&pending, caller, reason))
                 }
             }
@@ -104,12 +107,34 @@ async fn page(Visit { app, caller, .. }: &Visit, id: &str, reason: &str) -> Resu
     Ok(Page::new(&format!("Approval of {}", run.runbook), body))
 }
 
-fn question(gate: &ApprovalView) -> Markup {
+/// What is approved: where, with what, the question, and what may be lost. `alone`: the page has no other gate.
+fn question(gate: &ApprovalView, alone: bool) -> Markup {
+    let (subject, rest): (Vec<_>, Vec<_>) = gate.facts.iter().partition(|(name, _)| SUBJECT.contains(&name.as_str()));
     html! {
-        p.lines { (text(&gate.message)) }
+        @if !subject.is_empty() || !gate.params.is_empty() {
+            dl.pairs.facts id=[alone.then_some("subject")] {
+                @for (name, words) in subject {
+                    dt { (text(name)) }
+                    dd { @if name == "inventory" { b { (text(words)) } } @else { code { (text(words)) } } }
+                }
+                @if !gate.params.is_empty() {
+                    dt { "params" }
+                    dd { @for (name, value) in &gate.params { div { code { (text(name)) "=" b { (text(value)) } } } } }
+                }
+            }
+        }
+        p.lines { (prose(gate.asked())) }
+        @if let Some(losses) = &gate.losses {
+            div.losses id=[alone.then_some("losses")] {
+                h3 { "What may be lost" }
+                @for words in losses { p.point { (prose(words)) } }
+                @if losses.is_empty() { p.meta { "Every change after this gate can be undone." } }
+            }
+        }
         dl.pairs.facts {
-            @for (name, words) in &gate.facts { dt { (text(name)) } dd { (text(words)) } }
-            @for vote in &gate.votes { dt { "vote" } dd { (text(vote)) } }
+            @for (name, words) in rest { dt { (text(name)) } dd { (text(words)) } }
+            @for (step, words) in &gate.earlier { dt { "earlier, at " (text(step)) } dd.lines { (prose(words)) } }
+            @for vote in &gate.votes { dt { "vote" } dd { (timed(vote)) } }
         }
     }
 }

@@ -1,6 +1,6 @@
 //! One task for each run that somebody watches. It renders the run when it has changed, and all watchers share that.
 //!
-//! The task reads only the journal, so it goes on whichever process executes the run next.
+//! The task goes through the journal for everything, so it goes on whichever process executes the run next.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -13,11 +13,13 @@ use tokio::time::{Instant, sleep};
 
 use super::live::Section;
 use super::run_controls::Status;
+use super::run_output;
 use super::run_sections::{self, Sections};
 use crate::base::ids::RunId;
 use crate::base::sync::Mutex;
 use crate::base::task;
-use crate::journal::RunStatus;
+use crate::event::RunState;
+use crate::journal::{Listed, RunStatus};
 use crate::report::Recorded;
 use crate::serve::app::App;
 use crate::serve::folder::blocking;
@@ -27,12 +29,46 @@ use crate::serve::problem::Problem;
 const PAUSE: Duration = Duration::from_millis(200);
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
 
+/// The pause between two requests for the output of running steps.
+const OUTPUT_EVERY: Duration = Duration::from_millis(700);
+
 /// A run at one moment.
 pub(super) struct Frame {
     recorded: Arc<Recorded>,
     pub sections: Arc<Sections>,
     pub progress: Section,
+    pub live: Live,
     pub status: Status,
+}
+
+impl Frame {
+    pub fn summary(&self) -> Section {
+        let is_taken_over = self.status.served && self.status.listed.is_cut_off();
+        if is_taken_over { run_sections::takeover() } else { self.sections.summary.clone() }
+    }
+}
+
+/// What running steps have printed, and when their process was asked for it.
+#[derive(Clone)]
+pub(super) struct Live {
+    pub section: Section,
+    asked: Option<Instant>,
+}
+
+impl Live {
+    /// If the process does not answer, the page keeps what it has.
+    async fn read(app: &App, run: &Listed, state: &RunState, last: Option<Self>) -> Self {
+        let nothing = || Self { section: run_output::running(&[]), asked: None };
+        if state.open_units().next().is_none() {
+            return nothing();
+        }
+        let last = last.unwrap_or_else(nothing);
+        if last.asked.is_some_and(|at| at.elapsed() < OUTPUT_EVERY) {
+            return last;
+        }
+        let section = app.output_of(run).await.map_or(last.section, |all| run_output::running(&all));
+        Self { section, asked: Some(Instant::now()) }
+    }
 }
 
 type Rendered = Result<Arc<Frame>, Problem>;
@@ -88,6 +124,7 @@ impl Feeds {
 }
 
 async fn look(app: Arc<App>, run: RunId, last: Option<Arc<Frame>>) -> Rendered {
+    let live = last.as_ref().map(|last| last.live.clone());
     let (recorded, sections) = match last {
         Some(last) if !has_changed(&app, &run, &last.recorded).await? => {
             (Arc::clone(&last.recorded), Arc::clone(&last.sections))
@@ -95,16 +132,18 @@ async fn look(app: Arc<App>, run: RunId, last: Option<Arc<Frame>>) -> Rendered {
         _ => {
             let recorded = Recorded::read(&app.journal, &run).await?;
             let view = recorded.view(&app.journal).await?;
-            let sections = Sections::of(&view, &recorded.report());
+            let inventory = app.inventory_of(&Listed::of(recorded.report().state));
+            let sections = Sections::of(&view, &recorded.report(), inventory.as_deref());
             (Arc::new(recorded), Arc::new(sections))
         }
     };
     let mut status = Status::of(&app, &recorded.report());
-    if status.question.is_some() {
+    if status.question.is_some() || status.listed.is_cut_off() {
         status.served = app.jobs.open().await?.iter().any(|job| job.runs.iter().any(|own| own == run.as_str()));
     }
     let progress = run_sections::progress(&recorded.report());
-    Ok(Arc::new(Frame { recorded, sections, progress, status }))
+    let live = Live::read(&app, &status.listed, recorded.report().state, live).await;
+    Ok(Arc::new(Frame { recorded, sections, progress, live, status }))
 }
 
 async fn has_changed(app: &App, run: &RunId, known: &Recorded) -> Result<bool, Problem> {

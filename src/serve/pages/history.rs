@@ -4,7 +4,7 @@ use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
 
-use super::form::{Fields, Visit};
+use super::form::{Fields, Visit, hidden};
 use super::layout::Page;
 use super::parts::{self, empty, moment, run_link, runbook_link, table};
 use crate::base::clock::Timestamp;
@@ -80,11 +80,13 @@ fn scope(fields: &Fields) -> Markup {
         @if let Some(name) = fields.get("runbook") { (fields.select("Runbook", "runbook", [name])) }
         (fields.input("From", "from", "date"))
         (fields.input("To", "to", "date"))
+        // `live.js` fills it in
+        (hidden("zone", fields.text("zone")))
     }
 }
 
 fn filter(fields: &Fields) -> Result<Filter, Problem> {
-    const DAY_MILLIS: i64 = 24 * 60 * 60 * 1000;
+    let zone = fields.get("zone").and_then(|name| TimeZone::get(name).ok()).unwrap_or(TimeZone::UTC);
     let (mode, drill) = match fields.get("kind") {
         None => (None, None),
         Some("check") => (Some(Mode::Check), None),
@@ -96,17 +98,18 @@ fn filter(fields: &Fields) -> Result<Filter, Problem> {
         mode,
         drill,
         states: Vec::from_iter(fields.owned("state")),
-        since: fields.get("from").map(midnight).transpose()?,
-        until: fields.get("to").map(midnight).transpose()?.map(|start| Timestamp(start.0 + DAY_MILLIS)),
+        since: fields.get("from").map(|day| midnight(day, 0, &zone)).transpose()?,
+        until: fields.get("to").map(|day| midnight(day, 1, &zone)).transpose()?,
         text: fields.get("text").map(|words| words.trim().to_owned()),
         before: fields.get("before").and_then(RunId::parse),
         ..Filter::default()
     })
 }
 
-/// The start of a day in UTC.
-fn midnight(day: &str) -> Result<Timestamp, Problem> {
-    let start = day.parse::<Date>().and_then(|date| date.to_zoned_datetime(TimeZone::UTC));
+/// The start of the day that comes so many days `after` one.
+fn midnight(day: &str, after: i32, zone: &TimeZone) -> Result<Timestamp, Problem> {
+    let date = day.parse::<Date>().and_then(|date| date.checked_add(jiff::Span::new().days(after)));
+    let start = date.and_then(|date| date.to_zoned_datetime(zone.clone()));
     let start = start.map_err(|_| Problem::invalid(format!("expected a day such as 2026-11-30, got `{day}`")))?;
     Ok(Timestamp(start.timestamp().as_millisecond()))
 }
@@ -125,7 +128,7 @@ fn run_list(found: &[Listed], fields: &Fields) -> Markup {
                     }
                 }
             }
-        } @else if fields.all().next().is_some() {
+        } @else if fields.all().any(|(name, _)| name != "zone") {
             (empty("No run matches", "Try fewer words, or fewer filters."))
         } @else {
             (empty("No runs yet", "Checks, drills and runs appear here, also those from a terminal."))
@@ -181,7 +184,7 @@ fn act_list(all: &[Act], fields: &Fields) -> Markup {
         }
     };
     html! {
-        (table("acts", &["Time (UTC)", "Person", "Act", "Runbook", "Error"], &rows))
+        (table("acts", &["Time", "Person", "Act", "Runbook", "Error"], &rows))
         @if found.len() > ROWS {
             div.actions { a.button rel="next" href=(fields.address_with("/history/acts", "skip", &(skip + ROWS).to_string())) { "Older" } }
         }

@@ -23,7 +23,7 @@ pub(super) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Respons
         return Ok(Redirect::to(&next).into_response());
     }
     let body = html! {
-        p.meta { "Queued by " (text(&job.by)) " · " (moment(job.queued)) " UTC" }
+        p.meta { "Queued by " (text(&job.by)) " · " (moment(job.queued)) }
         h1 { (text(&title(&job))) }
         (content(&job, &runs))
         @if job.state != JobState::Ended { noscript { meta http-equiv="refresh" content="2"; } }

@@ -1,5 +1,6 @@
 // @ts-check
 // Applies the events of live.rs. Nodes are changed in place, which keeps focus, typed text, scroll positions and folds.
+// Shows times in the reader's zone.
 
 /** Milliseconds without a heartbeat after which the connection counts as lost. */
 const SILENCE = 25_000;
@@ -13,6 +14,35 @@ const toggled = new WeakSet();
 let source;
 let timer = 0;
 let updated = new Date();
+
+/** @type {(number: number) => string} */
+const two = (number) => String(number).padStart(2, "0");
+/** @type {(at: Date) => string} */
+const day = (at) => `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())}`;
+/** @type {(at: Date, seconds: boolean) => string} */
+const clock = (at, seconds) => [at.getHours(), at.getMinutes(), ...(seconds ? [at.getSeconds()] : [])].map(two).join(":");
+const zones = new Intl.DateTimeFormat(undefined, { timeZoneName: "short" });
+/** Such as `CET`. @type {(at: Date) => string} */
+const zone = (at) => zones.formatToParts(at).find(({ type }) => type === "timeZoneName")?.value ?? "";
+
+/** The server writes UTC. A time such as "5 min ago" gets only a title. @type {(root: ParentNode) => void} */
+function localize(root) {
+  /** @type {(element: Element) => Date} */
+  const first = (element) => new Date(element.closest("section")?.querySelector("time")?.dateTime ?? Date.now());
+  for (const time of root.querySelectorAll("time")) {
+    const at = new Date(time.dateTime);
+    time.title = `${day(at)} ${clock(at, true)} ${zone(at)} (${time.dateTime})`;
+    const form = /^(?:[\d-]{10} )?\d\d:\d\d(:\d\d)?( UTC)?$/.exec(time.textContent ?? "");
+    if (!form) continue;
+    // in a list of events, only another day than the first is named
+    const date = form[2] || day(at) !== day(first(time)) ? `${day(at)} ` : "";
+    time.textContent = `${date}${clock(at, Boolean(form[1]))}${form[2] ? ` ${zone(at)}` : ""}`;
+  }
+  for (const name of root.querySelectorAll(".zone")) name.textContent = zone(first(name));
+  for (const field of root.querySelectorAll("input[type=hidden][name=zone]")) {
+    field.setAttribute("value", zones.resolvedOptions().timeZone);
+  }
+}
 
 /** Siblings with the same key are matched in their order. @type {(node: Node) => string} */
 const key = (node) =>
@@ -59,9 +89,10 @@ function updateChildren(old, fresh) {
 /** @type {(html: string) => void} */
 function apply(html) {
   const fresh = Object.assign(document.createElement("template"), { innerHTML: html }).content.children[0];
+  localize(fresh);
   const [old, focused] = [document.getElementById(fresh.id), document.activeElement];
   // a node that moves loses its focus and its scroll position
-  const boxes = [...(old?.querySelectorAll("[open] > pre") ?? [])].map((box) => ({ box, top: box.scrollTop }));
+  const boxes = [...(old?.querySelectorAll("[open] > pre, #running pre") ?? [])].map((box) => ({ box, top: box.scrollTop }));
   if (old) update(old, fresh);
   for (const { box, top } of boxes) if (box.scrollTop !== top) box.scrollTop = top;
   if (focused instanceof HTMLElement && focused !== document.activeElement) focused.focus({ preventScroll: true });
@@ -74,7 +105,7 @@ function apply(html) {
 
 /** @type {(why: string) => void} */
 function warn(why) {
-  const words = `${why} This page shows the state at ${updated.toISOString().slice(11, 19)} UTC.`;
+  const words = `${why} This page shows the state at ${clock(updated, true)} ${zone(updated)}.`;
   if (notice.textContent !== words) notice.textContent = words;
 }
 
@@ -132,4 +163,5 @@ document.addEventListener("submit", (event) => {
 });
 
 document.addEventListener("visibilitychange", connect);
+localize(document);
 connect();

@@ -16,8 +16,10 @@ mod parts;
 mod plan;
 mod run;
 mod run_controls;
+mod run_output;
 mod run_sections;
 mod runbook;
+mod runbook_text;
 mod start_form;
 
 use std::sync::Arc;
@@ -46,6 +48,8 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
         .route("/jobs/{id}", get(job::show))
         .route("/runs/{id}", get(run::show))
         .route("/runs/{id}/report.html", get(run::download))
+        .route("/runs/{id}/log", get(run_output::log))
+        .route("/runs/{id}/downloads/{number}", get(run_output::download))
         .route("/runs/{id}/{act}", post(run::act))
         .route("/approvals", get(approvals::list))
         .route("/approvals/{run}", get(approvals::show).post(approvals::vote))

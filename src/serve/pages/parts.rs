@@ -9,9 +9,20 @@ use crate::report::{took, verdict_mark};
 use crate::view::Mark;
 pub(super) use crate::view::runbook_path;
 
-/// The day and the minute in UTC.
+/// The day and the minute in UTC. `live.js` shows it in the reader's zone.
 pub(super) fn moment(at: Timestamp) -> Markup {
-    html! { time datetime=(format!("{at:.0}")) { (at.strftime("%Y-%m-%d %H:%M").to_string()) } }
+    html! { time datetime=(format!("{at:.0}")) { (at.strftime("%Y-%m-%d %H:%M UTC").to_string()) } }
+}
+
+/// A sentence from outside. What it has between backticks is code, if these are paired.
+pub(super) fn prose(words: &str) -> Markup {
+    let parts: Vec<&str> = words.split('`').collect();
+    if parts.len().is_multiple_of(2) {
+        return text(words);
+    }
+    // `text` drops a final line break
+    let part = |part: &str| html! { (text(part)) @if part.ends_with('\n') { "\n" } };
+    html! { @for pair in parts.chunks(2) { (part(pair[0])) @if let Some(code) = pair.get(1) { code { (part(code)) } } } }
 }
 
 pub(super) fn runbook_link(name: &str) -> Markup {
@@ -75,5 +86,5 @@ pub(super) fn runs(all: &[Listed], pick: bool) -> Markup {
             }
         }
     };
-    html! { @if !all.is_empty() { (table("runs", &["Run", "State", "By", "Started (UTC)", "Took"], &rows)) } }
+    html! { @if !all.is_empty() { (table("runs", &["Run", "State", "By", "Started", "Took"], &rows)) } }
 }

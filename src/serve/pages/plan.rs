@@ -3,34 +3,51 @@
 use indexmap::{IndexMap, IndexSet};
 use maud::{Markup, html};
 
+use super::parts::prose;
 use crate::base::words::count;
 use crate::report::html::{folded, names, text};
-use crate::view::{PlanStep, PlanView};
+use crate::view::{PlanHost, PlanStep, PlanView};
 
-/// Every step with its hosts and commands. `gate` is the step at which the run waits.
+/// The actions whose work is a sentence, and no command.
+const OWN_WORDS: [&str; 9] = ["confirm", "ask", "manual", "require", "symptom", "wait", "watch", "gather", "pick"];
+
+/// Every step with its hosts and commands. `gate` is the step at which the run waits; what is over by then is folded.
 pub(super) fn plan(view: &PlanView, gate: Option<&str>) -> Markup {
     let hosts: IndexSet<String> =
         view.steps.iter().flat_map(|step| &step.hosts).filter_map(|one| one.host.clone()).collect();
     let hosts = Vec::from_iter(hosts);
+    let (over, coming): (Vec<&PlanStep>, Vec<&PlanStep>) = view.steps.iter().partition(|step| step.done);
     html! {
         section #plan {
-            h2 { "Plan" }
+            h2 { "Plan of " (count(view.step_count, "step")) }
             dl.pairs {
                 @if !hosts.is_empty() { dt { (count(hosts.len(), "host")) } dd { (names(&hosts, 12)) } }
                 @for (name, hosts) in &view.targets {
                     dt { (text(name)) } dd { @if hosts.is_empty() { "no hosts" } @else { (names(hosts, 12)) } }
                 }
             }
-            ol.outline {
-                @for (n, step) in view.steps.iter().enumerate() {
-                    li {
-                        span.meta { (n + 1) }
-                        div {
-                            b { (text(&step.step)) } " "
-                            @if step.step.rsplit('/').next() != Some(step.title.as_str()) { (text(&step.title)) " " }
-                            @if gate == Some(step.step.as_str()) { span.pill.doubt { "waits here" } }
-                            (work(step))
-                        }
+            @if !over.is_empty() {
+                details.fold {
+                    summary { "Done or skipped: " (count(over.iter().filter_map(|step| step.number).count(), "step")) }
+                    (outline(&over, None))
+                }
+            }
+            (outline(&coming, gate))
+        }
+    }
+}
+
+fn outline(steps: &[&PlanStep], gate: Option<&str>) -> Markup {
+    html! {
+        ol.outline {
+            @for step in steps {
+                li {
+                    span.meta { @if let Some(number) = step.number { (number) } }
+                    div {
+                        b { (text(&step.step)) } " "
+                        @if step.step.rsplit('/').next() != Some(step.title.as_str()) { (prose(&step.title)) " " }
+                        @if gate == Some(step.step.as_str()) { span.pill.doubt { "waits here" } }
+                        (work(step))
                     }
                 }
             }
@@ -40,21 +57,26 @@ pub(super) fn plan(view: &PlanView, gate: Option<&str>) -> Markup {
 
 /// Hosts that do the same are shown once.
 fn work(step: &PlanStep) -> Markup {
-    let mut alike: IndexMap<(&str, Option<&str>), Vec<String>> = IndexMap::new();
+    let mut alike: IndexMap<_, (&PlanHost, Vec<String>)> = IndexMap::new();
     for one in &step.hosts {
-        alike.entry((one.what.as_str(), one.user.as_deref())).or_default().extend(one.host.clone());
+        alike.entry((&one.what, &one.user, &one.sends)).or_insert((one, Vec::new())).1.extend(one.host.clone());
     }
-    let commands = folded(&Vec::from_iter(alike), 5, |some| {
+    let commands = folded(&Vec::from_iter(alike.into_values()), 5, |some| {
         html! {
-            @for ((what, user), hosts) in some {
-                div.who.meta { (names(hosts, 6)) @if let Some(user) = user { span { " as " (text(user)) } } }
-                @if !what.is_empty() { pre { (text(what)) } }
+            @for (one, hosts) in some {
+                div.who.meta { (names(hosts, 6)) @if let Some(user) = &one.user { span { " as " (text(user)) } } }
+                @if one.skipped || OWN_WORDS.contains(&step.action.as_str()) {
+                    p.meta { (prose(&one.what)) }
+                } @else if !one.what.is_empty() {
+                    pre { (text(&one.what)) }
+                }
+                @if let Some(sends) = &one.sends { pre.sends { (text(sends)) } }
             }
         }
     });
     html! {
-        @if let Some(on) = &step.on { p.meta { "on " (text(on)) } }
-        @if !step.how.is_empty() { p.meta { (text(&step.how.join("; "))) } }
+        @if let Some(on) = &step.on { p.meta { "on " (prose(on)) } }
+        @if !step.how.is_empty() { p.meta { (prose(&step.how.join("; "))) } }
         (commands)
     }
 }

@@ -13,9 +13,10 @@ use super::feed::{Feeds, Frame, off_thread};
 use super::form::{Fields, Visit};
 use super::layout::{Page, post};
 use super::live::{self, Section};
+use super::run_output;
 use crate::report::html::{document, text};
 use crate::report::load_view;
-use crate::serve::caller::Caller;
+use crate::serve::caller::{Caller, Role};
 use crate::serve::problem::Problem;
 use crate::serve::team::NewAnswer;
 
@@ -87,7 +88,12 @@ async fn page(visit: &Visit, feeds: &Arc<Feeds>, id: &str, typed: &Fields) -> Re
 
 fn sections(frame: &Frame, caller: &Caller) -> Vec<Section> {
     let own = [frame.status.gate(caller, &Fields::default()), frame.status.actions(caller), frame.progress.clone()];
-    own.into_iter().chain(frame.sections.all().cloned()).collect()
+    let shown = [frame.summary(), frame.live.section.clone(), downloads(frame, caller)];
+    own.into_iter().chain(shown).chain(frame.sections.all().cloned()).collect()
+}
+
+fn downloads(Frame { sections, status, .. }: &Frame, caller: &Caller) -> Section {
+    run_output::downloads(status.listed.run.as_str(), &sections.downloads, caller.may(Role::Run, &status.scope))
 }
 
 fn body(frame: &Frame, caller: &Caller, typed: &Fields) -> Markup {
@@ -98,14 +104,16 @@ fn body(frame: &Frame, caller: &Caller, typed: &Fields) -> Markup {
             div { (sections.heading) }
             div.actions {
                 a.button href={ "/history/compare?run=" (run) } { "Compare" }
+                a.button href={ "/runs/" (run) "/log" } { "Whole log" }
                 a.button href={ "/runs/" (run) "/report.html" } download { "Download report" }
                 (status.actions(caller))
             }
         }
-        div aria-live="polite" { (status.gate(caller, typed)) (sections.summary) }
+        div aria-live="polite" { (status.gate(caller, typed)) (frame.summary()) }
         (progress)
+        (frame.live.section)
         div.columns {
-            div { @for section in &sections.work { (section) } }
+            div { @for section in &sections.work { (section) } (downloads(frame, caller)) }
             section.side #notes {
                 h2 { "Notes" }
                 (sections.notes)

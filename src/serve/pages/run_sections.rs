@@ -4,41 +4,49 @@ use maud::{Markup, html};
 
 use super::live::Section;
 use super::parts::{moment, runbook_link};
+use super::run_output;
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::event::{Activity, Event, EventKind};
 use crate::journal::RunStatus;
 use crate::report::html::{self as report, badge, names, text};
 use crate::report::{Report, progress as progress_of};
-use crate::view::{Mark, Progress, RunView};
+use crate::view::{DownloadView, Mark, Progress, RunView};
 
 /// What changes only with the events of a run.
 pub(super) struct Sections {
     pub heading: Markup,
     pub summary: Section,
     pub work: [Section; 3],
+    pub downloads: Vec<DownloadView>,
     pub notes: Section,
     pub record: [Section; 5],
 }
 
 impl Sections {
-    pub fn of(view: &RunView, run: &Report<'_>) -> Self {
+    pub fn of(view: &RunView, run: &Report<'_>, inventory: Option<&str>) -> Self {
         let header = run.state.header();
         let summary = html! { @if !is_running(run) || !view.warnings.is_empty() { (report::summary(view)) } };
         Self {
             heading: html! {
                 p.meta {
-                    (view.kind.title()) " of " (runbook_link(&view.runbook)) " by " (text(&header.operator))
-                    " · " (moment(view.started.into())) " UTC"
+                    (view.kind.title()) " of " (runbook_link(&view.runbook))
+                    @if let Some(inventory) = inventory { " on " b { (text(inventory)) } }
+                    " by " (text(&header.operator)) " · " (moment(view.started.into()))
+                    @if let Some(commit) = &header.commit {
+                        " · commit " code { (text(&format!("{:.10}", commit.id))) }
+                        @if !commit.changed.is_empty() { " with uncommitted changes" }
+                    }
                 }
                 h1 { (text(view.heading())) }
                 @if let Some(reason) = &header.reason { p.meta { (text(reason.as_str())) } }
             },
             summary: Section::new("summary", &summary),
             work: [
-                Section::new("steps", &report::steps(view)),
+                Section::new("steps", &report::linked_steps(view, &|result| run_output::whole(&view.run, result))),
                 Section::new("output", &report::shown(view)),
                 Section::new("hosts", &report::matrix(view)),
             ],
+            downloads: run.downloads().into_iter().map(|(file, _)| file).collect(),
             notes: Section::new("notes", &notes(run.events)),
             record: [
                 Section::new("timeline", &report::timeline(view)),
@@ -50,9 +58,26 @@ impl Sections {
         }
     }
 
+    /// All but the summary.
     pub fn all(&self) -> impl Iterator<Item = &Section> {
-        [&self.summary, &self.notes].into_iter().chain(&self.work).chain(&self.record)
+        std::iter::once(&self.notes).chain(&self.work).chain(&self.record)
     }
+}
+
+/// Stands for the summary of a run whose controller has stopped, while a server is going to resume it.
+pub(super) fn takeover() -> Section {
+    let body = html! {
+        section.card #takeover {
+            div.banner.active {
+                h2 { (badge(Mark::Start, "A controller takes over")) }
+                p {
+                    "The process of this run has stopped, and a server resumes the run by itself, usually within a minute. "
+                    "Running steps continue on their hosts, and no finished step runs again."
+                }
+            }
+        }
+    };
+    Section::new("summary", &body)
 }
 
 pub(super) fn is_running(run: &Report<'_>) -> bool {

@@ -2,22 +2,22 @@
 
 use axum::extract::Path;
 use axum::response::Redirect;
-use maud::{Markup, html};
+use maud::html;
 
 use super::board;
 use super::form::{Visit, address, hidden};
 use super::layout::{Page, post};
 use super::parts::{self, empty, risk, runbook_link, runbook_path};
 use super::plan::plan;
+use super::runbook_text;
 use super::start_form::{self, subject};
 use crate::journal::Filter;
 use crate::report::html::{pairs, section, text};
-use crate::report::{paragraphs, runbook_sections};
 use crate::serve::caller::{Role, Scope};
 use crate::serve::jobs::Job;
 use crate::serve::problem::Problem;
 use crate::serve::team::{NewCheck, NewRun, Subject};
-use crate::view::{Line, Named, RunbookView};
+use crate::view::Named;
 
 pub(super) async fn show(Path(name): Path<String>, visit: Visit) -> Result<Page, Page> {
     Ok(page(&visit, &name).await?)
@@ -93,18 +93,29 @@ async fn page(visit: &Visit, name: &str) -> Result<Page, Problem> {
     let all = app.board(caller).await?;
     let (view, rows) = (&details.view, all.rows.iter().filter(|row| row.runbook == name).collect::<Vec<_>>());
     let body = html! {
-        p.meta { (text(name)) @if let Some(owner) = &view.owner { " · owned by " (text(owner)) } }
-        h1 { (text(view.title.as_deref().unwrap_or(name))) }
-        p.meta { (risk(view.risk)) " " (view.risk_words) }
-        (section("readiness", "Readiness", &board::rows(&rows, all.at)))
+        header.heading {
+            div {
+                p.meta { (text(name)) @if let Some(owner) = &view.owner { " · owned by " (text(owner)) } }
+                h1 { (text(view.title.as_deref().unwrap_or(name))) }
+                p.meta { (risk(view.risk)) " " (view.risk_words) }
+            }
+            div.actions {
+                @if caller.may(Role::Run, &Scope::anywhere(name)) { a.button.primary href="#start" { "Start a run" } }
+                a.button href="#history" { "Last runs" }
+            }
+        }
         div.columns {
-            (about(view))
+            (runbook_text::summary(view))
             section.side #start {
                 h2 { "Start" }
                 @if caller.may(Role::Check, &Scope::anywhere(name)) { (form) }
                 @if !caller.may(Role::Run, &Scope::anywhere(name)) { p.meta { "Starting a run needs the role " code { "run" } "." } }
             }
-            (steps(view))
+            div {
+                (section("readiness", "Readiness", &board::rows(&rows, all.at)))
+                (runbook_text::details(view))
+                (runbook_text::steps(view))
+            }
         }
         section #history {
             h2 { "History" }
@@ -120,42 +131,4 @@ async fn page(visit: &Visit, name: &str) -> Result<Page, Problem> {
         }
     };
     Ok(Page::new(name, body))
-}
-
-fn about(view: &RunbookView) -> Markup {
-    let body = html! {
-        @for words in paragraphs(view.description.as_deref().unwrap_or_default()) { p { (text(&words)) } }
-        dl.pairs { @for (title, all) in runbook_sections(view) { dt { (title) } dd { (lines(&all)) } } }
-    };
-    section("about", "What it does and needs", &body)
-}
-
-fn steps(view: &RunbookView) -> Markup {
-    let body = html! {
-        ol.outline {
-            @for step in &view.steps {
-                @let (id, title) = step.names();
-                li {
-                    span.meta { (step.number) }
-                    div {
-                        b { (text(id)) } " " (text(title))
-                        div.meta { @if let Some(why) = &step.why { p { "Why: " (text(why)) } } (lines(&step.lines)) }
-                    }
-                }
-            }
-        }
-    };
-    section("steps", "Steps", &body)
-}
-
-fn lines(all: &[Line]) -> Markup {
-    html! {
-        @for line in all {
-            @match line {
-                Line::Say(words) => p { (text(words)) },
-                Line::Point(words) => p.point { (text(words)) },
-                Line::Text(words) => pre { (text(words)) },
-            }
-        }
-    }
 }

@@ -121,6 +121,9 @@ impl App {
         let run = &found.run;
         let mut pending: PendingApproval = serde_json::from_str(&self.ask(&caller.name, run, want).await?)
             .map_err(|error| Problem::unavailable(format!("cannot read the answer of run {run}: {error}")))?;
+        if let Some(inventory) = self.inventory_of(found) {
+            pending.gate.facts.shift_insert(0, "inventory".to_owned(), inventory);
+        }
         if let Err(problem) = caller.require(Role::Approve, &self.scope(found)) {
             pending.gate.cannot_approve = Some(problem.message);
             pending.may_refuse = false;

@@ -7,6 +7,7 @@ mod board;
 mod diagnose;
 mod gates;
 mod hosts;
+mod output;
 pub mod reminders;
 mod runbooks;
 mod runs;

@@ -10,7 +10,7 @@ use crate::notify::{Message, Notifier, Status, Topic};
 use crate::serve::app::App;
 use crate::serve::caller::Caller;
 use crate::serve::problem::Problem;
-use crate::view::ApprovalView;
+use crate::view::PendingApproval;
 
 const EVERY: Duration = Duration::from_secs(3);
 
@@ -35,7 +35,7 @@ async fn send_changes(app: &App, notifier: &Notifier, url: &str, retry: bool) ->
     let (now, at) = (app.approvals(&Caller::reader()).await?, SystemClock::default().now());
     let mut messages = Vec::new();
     // of several servers, the one that swaps the document sends
-    for message in now.waiting.iter().map(|pending| waits(&pending.gate, url, at)) {
+    for message in now.waiting.iter().map(|pending| waits(pending, url, at)) {
         if sent.remove(&message.key).is_none()
             && app.journal.swap(KIND, &message.key, None, Some(&json!(message))).await?
         {
@@ -58,16 +58,15 @@ async fn send_changes(app: &App, notifier: &Notifier, url: &str, retry: bool) ->
     Ok(())
 }
 
-fn waits(gate: &ApprovalView, url: &str, at: Timestamp) -> Message {
-    let fact = |name| gate.facts.get(name).map(|words| format!("\n{name}: {words}"));
-    let facts: String = ["run by", "reason", "approvers"].into_iter().filter_map(fact).collect();
+fn waits(pending: &PendingApproval, url: &str, at: Timestamp) -> Message {
+    let gate = &pending.gate;
     Message {
         key: format!("refloat-{}-{}", gate.run, gate.question),
         topics: vec![Topic::Approval],
         status: Status::Firing,
         code: None,
-        subject: format!("{} waits for approval", gate.runbook),
-        text: format!("{}\n{facts}\n\nRead the plan and decide: {url}/approvals/{}", gate.message, gate.run),
+        subject: gate.subject(),
+        text: pending.brief(&format!("{url}/approvals/{}", gate.run)),
         at,
         hosts: Vec::new(),
         runbooks: vec![gate.runbook.clone()],

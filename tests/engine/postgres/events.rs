@@ -45,6 +45,7 @@ pub fn opened(run: &str) -> Opened {
         wording: None,
         reason: None,
         origin: None,
+        commit: None,
         folder: None,
         from: None,
         diagnosis: None,

@@ -1,0 +1,65 @@
+//! Where a run waits for approvers, so that its preview can say what is over and what comes.
+
+use crate::runbook::{Body, Step};
+use crate::view::StepView;
+
+use super::describe::named;
+use super::{Items, RunScope};
+
+/// The place of a gate in its run.
+pub struct AtGate<'a> {
+    /// The path of the gate.
+    pub step: &'a str,
+    /// The items of the loop around it.
+    pub items: Option<&'a Items>,
+    /// The hosts of the batch around it.
+    pub batch: Option<&'a [String]>,
+    /// Whether a step has ended before the gate, or is skipped.
+    pub is_over: &'a dyn Fn(&Step) -> bool,
+}
+
+impl AtGate<'_> {
+    /// Whether a step is the gate, or holds it.
+    pub(super) fn is_in(&self, step: &Step) -> bool {
+        step.path == self.step || step.encloses(self.step)
+    }
+
+    /// The items that are approved now, if a step goes over items with the gate.
+    pub(super) fn items_of(&self, step: &Step) -> Option<&Items> {
+        self.items.filter(|_| step.flow.has_items() && self.is_in(step))
+    }
+
+    /// The hosts that are approved now, if a step goes over batches with the gate.
+    pub(super) fn batch_of(&self, step: &Step) -> Option<&[String]> {
+        self.batch.filter(|_| step.flow.rolling.is_some() && self.is_in(step))
+    }
+
+    /// Says that only one pass of a loop is shown.
+    pub(super) fn pass_of(&self, step: &Step) -> Option<String> {
+        let item = self.items_of(step).map(|items| if items.round_of.is_some() { "round" } else { "item" });
+        item.or(self.batch_of(step).map(|_| "batch")).map(|pass| format!("only this {pass} is shown"))
+    }
+}
+
+/// Lists a step that is over, and all in it.
+pub(super) fn list_as_done(step: &Step, outer: &str, n: usize, into: &mut Vec<StepView>) {
+    let view = StepView { done: true, ..named(step, outer, n) };
+    let number = view.number.clone();
+    into.push(view);
+    let inside = if let Body::Use(uses) = &step.body { uses.steps() } else { members(step) };
+    for (n, inner) in (1..).zip(inside.iter().chain(&step.flow.always)) {
+        list_as_done(inner, &number, n, into);
+    }
+}
+
+/// Visits a step and those in it whose names its neighbours can read.
+pub(super) fn with_members(step: &Step, scope: &RunScope, visit: fn(&RunScope, &Step)) {
+    visit(scope, step);
+    for inner in members(step).iter().chain(&step.flow.always) {
+        with_members(inner, scope, visit);
+    }
+}
+
+fn members(step: &Step) -> &[Step] {
+    if let Body::Group(members) = &step.body { members } else { &[] }
+}

@@ -1,0 +1,49 @@
+//! What a run has printed and fetched.
+
+use axum::response::Response;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::route::{Call, Nothing};
+use crate::report::LogFilter;
+use crate::serve::files;
+use crate::serve::problem::Problem;
+use crate::view::{DownloadView, LiveOutput};
+
+/// The last lines of the steps that are running.
+#[derive(Serialize, JsonSchema)]
+pub struct OutputList {
+    running: Vec<LiveOutput>,
+}
+
+pub async fn running(call: Call, _: Nothing) -> Result<OutputList, Problem> {
+    Ok(OutputList { running: call.app.output(&call.caller, &call.id).await? })
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LogQuery {
+    /// Only the output of the step or group with this path.
+    step: Option<String>,
+    /// Only the output of this host.
+    host: Option<String>,
+}
+
+pub async fn log(call: Call, LogQuery { step, host }: LogQuery) -> Result<Response, Problem> {
+    files::log(&call.app, &call.caller, &call.id, &LogFilter { step, host }).await
+}
+
+/// The files that the steps of a run have fetched.
+#[derive(Serialize, JsonSchema)]
+pub struct DownloadList {
+    downloads: Vec<DownloadView>,
+}
+
+pub async fn downloads(call: Call, _: Nothing) -> Result<DownloadList, Problem> {
+    Ok(DownloadList { downloads: call.app.downloads(&call.caller, &call.id).await? })
+}
+
+pub async fn download(call: Call, _: Nothing) -> Result<Response, Problem> {
+    let (id, number) = call.id.split_once('/').unwrap_or_default();
+    files::download(&call.app, &call.caller, id, number).await
+}

@@ -1,0 +1,78 @@
+//! A runbook in words: a summary, and the rest folded.
+
+use maud::{Markup, html};
+
+use super::parts::prose;
+use crate::base::words::count;
+use crate::report::html::{section, text};
+use crate::report::{paragraphs, runbook_sections};
+use crate::view::{Line, RunbookView, StepView, is_group};
+
+/// What it is for, how long it is, and what cannot be taken back.
+pub(super) fn summary(view: &RunbookView) -> Markup {
+    let about = paragraphs(view.description.as_deref().unwrap_or_default());
+    let mut size = vec![count(counted(&view.steps), "step")];
+    size.extend((!view.people.is_empty()).then(|| count(view.people.len(), "question")));
+    let for_good = view.reach.for_good_words.len();
+    size.extend((for_good > 0).then(|| format!("{} that cannot be undone", count(for_good, "change"))));
+    size.extend((!view.reach.no_return_words.is_empty()).then(|| "a point of no return".to_owned()));
+    let body = html! {
+        @if let Some(first) = about.first() { p { (prose(first)) } }
+        p.meta { (size.join(" · ")) }
+        @if about.len() > 1 { details.more { summary { "More" } @for words in &about[1..] { p { (prose(words)) } } } }
+    };
+    section("about", "Summary", &body)
+}
+
+/// Its hosts, params, undo and outputs.
+pub(super) fn details(view: &RunbookView) -> Markup {
+    let body = html! { @for (title, all) in runbook_sections(view) { details.fold { summary { (title) } div { (lines(&all)) } } } };
+    section("details", "What it changes and needs", &body)
+}
+
+/// One line for each outermost step, with the numbers that a run gives them.
+pub(super) fn steps(view: &RunbookView) -> Markup {
+    let mut done = 0;
+    let outermost = view.steps.chunk_by(|_, next| next.depth() > 0).map(|steps| {
+        let first = done + 1;
+        done += counted(steps);
+        (if done > first { format!("{first}–{done}") } else { first.to_string() }, steps)
+    });
+    let body = html! {
+        @for (numbers, steps) in outermost {
+            details.fold {
+                summary { span.meta { (numbers) } " " (name(&steps[0])) }
+                div {
+                    (work(&steps[0]))
+                    @for inner in &steps[1..] { p.member { (name(inner)) } (work(inner)) }
+                }
+            }
+        }
+    };
+    section("steps", "Steps", &body)
+}
+
+fn counted(steps: &[StepView]) -> usize {
+    steps.iter().filter(|step| !is_group(step.action)).count()
+}
+
+fn name(step: &StepView) -> Markup {
+    let (id, title) = step.names();
+    html! { b { (text(id)) } " " (prose(title)) }
+}
+
+fn work(step: &StepView) -> Markup {
+    html! { div.meta { @if let Some(why) = &step.why { p { "Why: " (prose(why)) } } (lines(&step.lines)) } }
+}
+
+fn lines(all: &[Line]) -> Markup {
+    html! {
+        @for line in all {
+            @match line {
+                Line::Say(words) => p { (prose(words)) },
+                Line::Point(words) => p.point { (prose(words)) },
+                Line::Text(words) => pre { (text(words)) },
+            }
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! What a run has printed and fetched.
+
+use std::time::Duration;
+
+use futures_util::{Stream, StreamExt as _, stream};
+
+use super::acts::Act;
+use crate::base::ids::RunId;
+use crate::journal::{Answer, JournalError, Listed, Reply, Want};
+use crate::report::{LogEntry, LogFilter, Recorded};
+use crate::serve::app::App;
+use crate::serve::caller::{Caller, Role};
+use crate::serve::problem::Problem;
+use crate::view::{DownloadView, LiveOutput};
+
+/// Pages wait for this, and they ask again soon.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
+
+impl App {
+    /// The last lines of the steps that are running.
+    pub async fn output(&self, caller: &Caller, id: &str) -> Result<Vec<LiveOutput>, Problem> {
+        self.output_of(&self.run(caller, id).await?).await
+    }
+
+    /// The same for a run that the caller may see. Its process has them, wherever that is; they are not stored.
+    pub(in crate::serve) async fn output_of(&self, run: &Listed) -> Result<Vec<LiveOutput>, Problem> {
+        if run.state != Listed::RUNNING || run.kind() != "run" {
+            return Ok(Vec::new());
+        }
+        match self.journal.ask(&run.run, "refloat serve", &Want::Output, ANSWER_TIMEOUT).await? {
+            Reply::Answered(Answer::Accepted(json)) => serde_json::from_str(&json)
+                .map_err(|error| Problem::unavailable(format!("cannot read the answer of run {}: {error}", run.run))),
+            // it has just ended, or is of an earlier version
+            Reply::Answered(Answer::Refused(_)) | Reply::Gone => Ok(Vec::new()),
+            Reply::Silent => Err(Problem::unavailable("the process of this run does not answer")),
+        }
+    }
+
+    /// The log of a run as text. Output is read piece by piece, since all of it may not fit into memory.
+    pub async fn log(
+        &self,
+        caller: &Caller,
+        id: &str,
+        filter: &LogFilter,
+    ) -> Result<(RunId, impl Stream<Item = Result<String, JournalError>> + Send + use<>), Problem> {
+        let found = self.run(caller, id).await?;
+        let running = self.output_of(&found).await.unwrap_or_default();
+        let mut entries = Recorded::read(&self.journal, &found.run).await?.report().log(filter);
+        entries.extend(running.into_iter().filter_map(|output| LogEntry::live(output, filter)));
+        if entries.is_empty() {
+            return Err(Problem::not_found("this run has no output of that step or host"));
+        }
+        let (journal, run) = (self.journal.clone(), found.run.clone());
+        let text = stream::iter(entries).then(move |entry| entry.read(journal.clone(), run.clone()));
+        Ok((found.run, text))
+    }
+
+    /// The files that the steps of a run have fetched.
+    pub async fn downloads(&self, caller: &Caller, id: &str) -> Result<Vec<DownloadView>, Problem> {
+        let run = self.run(caller, id).await?.run;
+        Ok(Recorded::read(&self.journal, &run).await?.report().downloads().into_iter().map(|(view, _)| view).collect())
+    }
+
+    /// One of them. Secrets in it are not masked, so it needs the role `run`, and the act is recorded.
+    pub async fn download(&self, caller: &Caller, id: &str, number: &str) -> Result<(DownloadView, Vec<u8>), Problem> {
+        let found = self.run(caller, id).await?;
+        let (run, scope) = (&found.run, self.scope(&found));
+        let work = async {
+            caller.require(Role::Run, &scope)?;
+            let all = Recorded::read(&self.journal, run).await?.report().downloads();
+            let file = all.into_iter().find(|(view, _)| view.number.to_string() == number);
+            let (view, blob) =
+                file.ok_or_else(|| Problem::not_found(format!("this run has no download `{number}`")))?;
+            let bytes = self.journal.blob(run, &blob).await?;
+            Ok((view, bytes.ok_or_else(|| Problem::conflict("the stored download is missing or was changed"))?))
+        };
+        Act::on_run(caller, "download", &scope, run).perform(&self.journal, work).await
+    }
+
+    /// The server's name for the inventory of a run; failing that, its files. None: it has no inventory.
+    #[must_use]
+    pub fn inventory_of(&self, run: &Listed) -> Option<String> {
+        let files = || Some(run.inventory.join(", ")).filter(|files| !files.is_empty());
+        self.folder.inventory_name(&run.inventory).or_else(files)
+    }
+}
