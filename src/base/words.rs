@@ -16,6 +16,13 @@ pub fn shorten(line: &str, width: usize) -> String {
     if line.chars().count() <= width { line.to_owned() } else { line.chars().take(width - 1).chain(['…']).collect() }
 }
 
+/// Whether a line of advice names a command of refloat, which only somebody at a terminal can follow.
+#[must_use]
+pub fn needs_terminal(advice: &str) -> bool {
+    let verbs = ["resume", "undo", "duty", "report", "attach", "check"];
+    advice.contains("--takeover") || verbs.iter().any(|verb| advice.contains(&format!("refloat {verb}")))
+}
+
 /// `1 host`, `2 hosts`.
 #[must_use]
 pub fn count(count: usize, noun: &str) -> String {

@@ -150,6 +150,9 @@ pub enum EventKind {
         choices: Vec<Redacted>,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         question_key: Option<QuestionKey>,
+        /// Whether the answer is a secret.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        sensitive: bool,
     },
     /// The answer.
     Answered { step: String, by: String, answer: Answer, text: Redacted },

@@ -15,6 +15,8 @@ pub struct Question {
     pub expects: Redacted,
     /// The answers to choose from, if it has a closed list.
     pub choices: Vec<Redacted>,
+    /// Whether the answer is a secret. Earlier versions did not say.
+    pub sensitive: bool,
     /// Who answered, what, and in which words. None: it is still open.
     pub answer: Option<(String, Answer, Redacted)>,
 }
@@ -36,7 +38,7 @@ impl Question {
 }
 
 impl From<Question> for EventKind {
-    fn from(Question { step, key, message, expects, choices, .. }: Question) -> Self {
-        Self::Asked { step, message, expects, choices, question_key: key }
+    fn from(Question { step, key, message, expects, choices, sensitive, .. }: Question) -> Self {
+        Self::Asked { step, message, expects, choices, question_key: key, sensitive }
     }
 }

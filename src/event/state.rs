@@ -239,10 +239,11 @@ impl RunState {
                     opening.picked.push((name.clone(), hosts.clone()));
                 }
             }
-            EventKind::Asked { step, message, expects, choices, question_key } => {
+            EventKind::Asked { step, message, expects, choices, question_key, sensitive } => {
                 let (step, key, message, expects) =
                     (step.clone(), question_key.clone(), message.clone(), expects.clone());
-                self.ask(Question { step, key, message, expects, choices: choices.clone(), answer: None })?;
+                let (choices, sensitive) = (choices.clone(), *sensitive);
+                self.ask(Question { step, key, message, expects, choices, sensitive, answer: None })?;
             }
             EventKind::Answered { step, by, answer, text } => {
                 let question = self.questions.iter_mut().find(|q| q.step == *step && q.answer.is_none());

@@ -143,6 +143,7 @@ fn asked(step: &str) -> EventKind {
         expects: text("yes"),
         choices: Vec::new(),
         question_key: None,
+        sensitive: false,
     }
 }
 
@@ -525,7 +526,14 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
                 asked: None,
             },
             13 => EventKind::TargetPicked { name, hosts: list, why: one, reads: RedactedJson::default() },
-            14 => EventKind::Asked { step: name, message: one, expects: two, choices: Vec::new(), question_key: None },
+            14 => EventKind::Asked {
+                step: name,
+                message: one,
+                expects: two,
+                choices: Vec::new(),
+                question_key: None,
+                sensitive: false,
+            },
             15 => EventKind::Answered { step: name.clone(), by: name, answer: Answer::Expired, text: one },
             16 => EventKind::LogMatched {
                 step: name.clone(),

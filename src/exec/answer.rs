@@ -61,6 +61,8 @@ async fn one(log: &RunLog, canceller: &Canceller, remote: &Remote, request: &Req
             note.map_or_else(|error| refused(&error), |()| Answer::Accepted("noted".to_owned()))
         }
         Want::Answer { question, text } => reply(remote.answer(log, &request.by, *question, text).await),
+        Want::Address { question } => reply(remote.address(log, *question)),
+        Want::Secret { question, sealed } => reply(remote.secret(log, &request.by, *question, sealed).await),
         Want::Approval { groups } => reply(remote.call(&request.by, groups, None).await),
         Want::Vote { groups, question, approved, reason } => {
             let ballot = Ballot { approved: *approved, reason: reason.clone() };

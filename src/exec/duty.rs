@@ -10,7 +10,8 @@ use indexmap::IndexSet;
 
 use crate::base::ids::UnitKey;
 use crate::base::reason::Code;
-use crate::event::{Closed, Duty, EventKind, Phase, RunState, UnitState, Verdict};
+use crate::base::words::needs_terminal;
+use crate::event::{Closed, Duty, EventKind, Note, Phase, RunState, UnitState, Verdict};
 use crate::inventory::HostName;
 use crate::journal::{JournalError, RunLog};
 use crate::plan;
@@ -41,6 +42,17 @@ pub enum Served {
     Unreachable(String),
     /// It was begun and did not end well, or was refused: it stays open.
     Stopped(Verdict, String),
+}
+
+impl Served {
+    #[must_use]
+    pub fn words(&self) -> String {
+        match self {
+            Self::Done => "done".to_owned(),
+            Self::Unreachable(why) => format!("still open: host unreachable: {why}"),
+            Self::Stopped(verdict, why) => format!("still open: {}: {why}", verdict.words()),
+        }
+    }
 }
 
 /// Which duties to carry out, and for whom.
@@ -175,6 +187,11 @@ impl Run {
                 let waits = Served::Stopped(*verdict, format!("not started: it comes after `{}`", duty.step));
                 held_up.entry(duty.host.clone()).or_insert(waits);
             }
+            // nobody reads what a server's process prints
+            if served != Served::Done && self.operator.is_served() {
+                let text = self.redactor().redact(format!("{}: {}", duty.name(), served.words()));
+                self.record([Note::Setback.in_step(None, text)]).await?;
+            }
             all.push((duty.clone(), served));
         }
         let recovered = self.log.with_state(|state| state.recovery().map(|recovery| recovery.end.clone()));
@@ -230,6 +247,7 @@ impl Run {
                     stop.verdict(!changed().is_subset(&before), self.progress.no_return.lock().contains(&duty.host));
                 // only a person can say what became of it
                 let ways = stop.next.iter().filter(|_| stop.kind == StopKind::Unknown);
+                let ways = ways.filter(|way| !(self.operator.is_served() && needs_terminal(way)));
                 let why = ways.fold(format!("{path}: {}", stop.reason), |why, way| format!("{why}; {way}"));
                 Ok(Served::Stopped(verdict, why))
             }

@@ -147,7 +147,8 @@ impl Gates<'_> {
         hosts: &[String],
     ) -> Result<Accepted, Halt> {
         let redact = |text: &str| self.log.redactor().redact(text);
-        let due = question.stored(&at.pass, self.log.redactor());
+        let mut due = question.stored(&at.pass, self.log.redactor());
+        due.sensitive = step.sensitive && matches!(question.expects, Expects::Answer { .. });
         // the journal does not have a sensitive answer
         let before = self.memory.filter(|_| !step.sensitive).and_then(|memory| memory.answered(at, step, &due));
         if let Some((text, Ok(value))) = before.map(|text| (text.to_owned(), question.expects.accepts(text))) {

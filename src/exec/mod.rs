@@ -42,6 +42,7 @@ mod look_ahead;
 mod memory;
 mod next;
 mod operator;
+mod options;
 mod outputs;
 mod parallel;
 mod pick;
@@ -81,6 +82,7 @@ pub use hosts::address;
 pub use operator::{
     AnswerError, Asking, Ballot, Call, Calls, Expects, NoApprovers, Operator, Person, Question, Reply, VoteError,
 };
+pub use options::{FailedStep, Options, Resumes, UnknownStep};
 pub use run::Dry;
 pub use survey::{SurveyError, Surveyed, survey};
 pub use undo::{Undone, can_be_undone};

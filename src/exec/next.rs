@@ -66,7 +66,7 @@ fn name(unit: &UnitState) -> String {
 }
 
 /// Whether a plain `resume` would stop again: at a unit that has failed or was stopped, or at what was undone.
-fn has_to_retry(state: &RunState) -> bool {
+pub(super) fn has_to_retry(state: &RunState) -> bool {
     let stands_failed = |unit: &UnitState| {
         let of = &unit.start.unit;
         let outcome = state.last_attempt(of).and_then(|last| Some(&last.end.as_ref()?.outcome));

@@ -46,6 +46,7 @@ impl Question {
             message: redactor.redact(&self.message),
             expects: redactor.redact(self.expects.words()),
             choices: self.expects.choices().into_iter().map(|choice| redactor.redact(choice)).collect(),
+            sensitive: false,
             answer: None,
         }
     }
@@ -53,7 +54,7 @@ impl Question {
     /// Whether it is a sensitive `ask` of this runbook.
     #[must_use]
     pub fn is_sensitive(&self, book: &Runbook) -> bool {
-        matches!(self.expects, Expects::Answer { .. }) && book.sensitive_asks().any(|step| step.path == self.step)
+        self.kind == QuestionKind::Gate && book.sensitive_asks().any(|step| step.path == self.step)
     }
 }
 

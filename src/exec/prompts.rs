@@ -84,18 +84,18 @@ impl Prompts<'_> {
         })
     }
 
-    /// Asks a person at a terminal whether to take hosts over from a run of this journal that has ended without freeing them.
+    /// Asks a person, at a terminal or a server, whether to take hosts over from a run of this journal that has ended without freeing them.
     pub(super) async fn take_over(&self, at: &Place, step: &str, run: &RunId, hosts: &[&str]) -> Result<bool, Halt> {
-        if !self.operator.is_present() || !self.has_ended(run).await? {
+        if !(self.operator.is_present() || self.operator.is_served()) || !self.has_ended(run).await? {
             return Ok(false);
         }
+        let report = if self.operator.is_served() { "Its page".to_owned() } else { format!("`refloat report {run}`") };
         let question = Question {
             step: step.to_owned(),
             kind: QuestionKind::Takeover,
             values: json!([run, hosts]),
             message: format!(
-                "Run {run} has ended, and still locks {}. `refloat report {run}` shows what it left unfinished.\n\
-                 Take over from it?",
+                "Run {run} has ended, and still locks {}. {report} shows what it left unfinished.\nTake over from it?",
                 hosts.join(", ")
             ),
             expects: Expects::Way { skip: false },

@@ -1,5 +1,7 @@
 //! People who reach a run through a server. The server establishes who they are, and puts their requests into the journal.
+//! A sensitive answer passes through it encrypted, with a key that only this process has.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use futures_util::{StreamExt as _, stream};
@@ -7,6 +9,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::operator::{Ballot, Call, Calls, Expects, Operator, Person, Question, Reading, Reply, VoteError};
 use crate::base::BoxFuture;
+use crate::base::sealed::{Address, OneTimeKey, SealError, Sealed};
 use crate::base::secret::Redacted;
 use crate::base::sync::Mutex;
 use crate::event::{EventKind, RunState};
@@ -15,13 +18,26 @@ use crate::plan::{self, Plan};
 use crate::runbook::Approvers;
 use crate::view::PendingApproval;
 
+/// How many people can be sending a secret at the same moment.
+const SENDERS: usize = 16;
+
 /// Adds the approvers of a server to those of another operator. If a server started the run, questions go there too.
 pub struct Remote {
     local: Arc<dyn Operator>,
     served: bool,
     plan: Arc<Plan>,
-    asked: Mutex<Option<(Expects, oneshot::Sender<Reply>)>>,
+    asked: Mutex<Option<Asked>>,
     gate: Mutex<Option<(Approvers, mpsc::UnboundedSender<Call>)>>,
+}
+
+/// The question that waits for an answer from a server.
+struct Asked {
+    expects: Expects,
+    sensitive: bool,
+    /// The keys whose addresses were given out, oldest first.
+    keys: VecDeque<OneTimeKey>,
+    /// None once it is answered.
+    reply: Option<oneshot::Sender<Reply>>,
 }
 
 /// Why a request from a server is refused.
@@ -37,6 +53,10 @@ pub(super) enum RemoteError {
     Stranger { by: String, approvers: String },
     #[error("{0}")]
     Answer(Redacted),
+    #[error("this answer is a secret, and the server is too old to encrypt it; upgrade the server")]
+    NotSealed,
+    #[error(transparent)]
+    Seal(#[from] SealError),
     #[error(transparent)]
     Vote(#[from] VoteError),
     #[error(transparent)]
@@ -48,7 +68,52 @@ impl Remote {
         Self { local, served, plan, asked: Mutex::default(), gate: Mutex::default() }
     }
 
-    /// Answers the question with this number, and waits until that is durable. After an error the question stays open.
+    /// Works on the open question, if it has this number.
+    fn at_question<T>(
+        &self,
+        log: &RunLog,
+        number: usize,
+        work: impl FnOnce(&mut Asked) -> Result<T, RemoteError>,
+    ) -> Result<T, RemoteError> {
+        if !self.served {
+            return Err(RemoteError::AtTerminal);
+        }
+        let mut asked = self.asked.lock();
+        let is_last = log.with_state(RunState::asked) == number;
+        work(asked.as_mut().filter(|asked| is_last && asked.reply.is_some()).ok_or(RemoteError::NoQuestion)?)
+    }
+
+    /// Makes a key for one secret.
+    pub(super) fn address(&self, log: &RunLog, question: usize) -> Result<Address, RemoteError> {
+        self.at_question(log, question, |asked| {
+            let key = OneTimeKey::new()?;
+            let address = key.address().to_owned();
+            asked.keys.push_back(key);
+            if asked.keys.len() > SENDERS {
+                asked.keys.pop_front();
+            }
+            Ok(address)
+        })
+    }
+
+    /// Answers with a secret, which no error quotes.
+    pub(super) async fn secret(
+        &self,
+        log: &RunLog,
+        by: &str,
+        question: usize,
+        sealed: &Sealed,
+    ) -> Result<String, RemoteError> {
+        self.reply(log, by, question, |asked| {
+            let place = asked.keys.iter().position(|key| key.address() == sealed.to);
+            let text = place.and_then(|place| asked.keys.remove(place)).ok_or(SealError)?.open(sealed)?;
+            let unfit =
+                || log.redactor().redact(format!("this answer does not fit; expected {}", asked.expects.words()));
+            asked.expects.typed(&text).map_err(|_| RemoteError::Answer(unfit()))
+        })
+        .await
+    }
+
     pub(super) async fn answer(
         &self,
         log: &RunLog,
@@ -56,19 +121,29 @@ impl Remote {
         question: usize,
         text: &str,
     ) -> Result<String, RemoteError> {
-        if !self.served {
-            return Err(RemoteError::AtTerminal);
-        }
+        self.reply(log, by, question, |asked| {
+            if asked.sensitive {
+                return Err(RemoteError::NotSealed);
+            }
+            asked.expects.typed(text).map_err(|why| RemoteError::Answer(log.redactor().redact(why.to_string())))
+        })
+        .await
+    }
+
+    /// Answers the question with this number, and waits until that is durable. After an error the question stays open.
+    async fn reply(
+        &self,
+        log: &RunLog,
+        by: &str,
+        question: usize,
+        read: impl FnOnce(&mut Asked) -> Result<String, RemoteError>,
+    ) -> Result<String, RemoteError> {
         let mut events = log.subscribe(log.head().seq + 1);
-        {
-            let mut asked = self.asked.lock();
-            let is_last = log.with_state(RunState::asked) == question;
-            let (expects, _) = asked.as_ref().filter(|_| is_last).ok_or(RemoteError::NoQuestion)?;
-            let text =
-                expects.typed(text).map_err(|why| RemoteError::Answer(log.redactor().redact(why.to_string())))?;
-            let (_, reply) = asked.take().ok_or(RemoteError::NoQuestion)?;
-            reply.send(Reply::Typed { text, by: by.to_owned() }).map_err(|_| RemoteError::NoQuestion)?;
-        }
+        self.at_question(log, question, |asked| {
+            let text = read(asked)?;
+            let reply = asked.reply.take().ok_or(RemoteError::NoQuestion)?;
+            reply.send(Reply::Typed { text, by: by.to_owned() }).map_err(|_| RemoteError::NoQuestion)
+        })?;
         loop {
             match events.next().await?.map(|event| event.kind) {
                 Some(EventKind::Answered { by: who, .. }) if who == by => return Ok("answered".to_owned()),
@@ -124,13 +199,9 @@ impl Operator for Remote {
             return self.local.ask(question);
         }
         Box::pin(async move {
-            if question.is_sensitive(&self.plan.runbook) {
-                return Reply::Nobody(
-                    "a sensitive answer must not pass through the journal; resume the run at a terminal".to_owned(),
-                );
-            }
             let (sender, reply) = oneshot::channel();
-            *self.asked.lock() = Some((question.expects.clone(), sender));
+            let (expects, sensitive) = (question.expects.clone(), question.is_sensitive(&self.plan.runbook));
+            *self.asked.lock() = Some(Asked { expects, sensitive, keys: VecDeque::new(), reply: Some(sender) });
             reply.await.unwrap_or_else(|_| Reply::Nobody("another question took its place".to_owned()))
         })
     }

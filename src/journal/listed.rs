@@ -75,6 +75,14 @@ pub struct OpenDuty {
     pub reason: String,
 }
 
+impl OpenDuty {
+    /// As people name it: `consul-3/fence`.
+    #[must_use]
+    pub fn name(&self) -> String {
+        format!("{}/{}", self.host, self.step)
+    }
+}
+
 /// What a check found.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CheckResult {

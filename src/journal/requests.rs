@@ -10,6 +10,7 @@ use tokio::sync::mpsc;
 use super::error::JournalError;
 use super::store::{Pending, Store};
 use crate::base::ids::RunId;
+use crate::base::sealed::Sealed;
 
 /// How often the answer is looked for.
 const POLL: Duration = Duration::from_millis(50);
@@ -27,6 +28,10 @@ pub enum Want {
     Note { text: String },
     /// That it takes an answer to its question with this number.
     Answer { question: usize, text: String },
+    /// Where to send one secret for its question with this number.
+    Address { question: usize },
+    /// That it takes a secret as the answer. Only its process can read it, and only once.
+    Secret { question: usize, sealed: Sealed },
     /// What it asks of approvers, as a member of these groups reads it.
     Approval { groups: Vec<String> },
     /// That it counts a vote on the question with this ID.

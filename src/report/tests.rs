@@ -177,6 +177,7 @@ fn half() -> Vec<EventKind> {
         step("agree", "Do we agree?", None, &[], Phase::Apply),
         EventKind::Asked {
             question_key: None,
+            sensitive: false,
             step: "agree".into(),
             message: text("Data since the last snapshot is lost.\nNot proved dead: c-4"),
             expects: text("typing dc1"),

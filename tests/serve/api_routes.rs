@@ -47,12 +47,22 @@ fn scene() -> (Team, Server, Vec<Case>) {
     runbook(&team, "web/votes", &ASKS.replace("type:", "approvers: 1, type:"));
     // invalid, so its job ends without a lab
     team.write("runbooks/web/quick.drill.yaml", "drill: quick\n");
+    runbook(&team, "web/changes", "{ id: touch, hosts: web-1, run: 'true', undo: { run: 'true' } }");
+    let probe = "{ timeout: 5m, command: 'while [ -d ~ ]; do sleep 1; done' }";
+    runbook(&team, "web/slow", &format!("{{ id: look, hosts: web-1, gather: {{ up: {probe} }} }}"));
+    // its duties stay open, whatever is tried
+    team.write(
+        "inventory.yaml",
+        &format!("{}  gone: {{ connect: {{ via: exec, command: ['false'] }} }}\n", team.read("inventory.yaml")),
+    );
+    runbook(&team, "web/owes", &QUICK.replace("hosts: web", "hosts: gone, reach: later"));
     let server = team.serve(&[]);
-    let [done, failed] = ["web/quick", "web/fails"].map(|name| {
-        let run = server.start_run("ruth", name);
-        server.wait_for(&format!("/runs/{run}"), |run| run["summary"]["state"] != "running");
-        run
-    });
+    let [done, failed, changed, owes, closes] =
+        ["web/quick", "web/fails", "web/changes", "web/owes", "web/owes"].map(|name| {
+            let run = server.start_run("ruth", name);
+            server.wait_for(&format!("/runs/{run}"), |run| run["summary"]["state"] != "running");
+            run
+        });
     let job = server.post("chris", "/checks", &json!({ "runbooks": ["web/quick"] })).json();
     let job = job["id"].as_str().expect("an ID");
     server.wait_for(&format!("/jobs/{job}"), |job| job["state"] == "ended");
@@ -67,6 +77,7 @@ fn scene() -> (Team, Server, Vec<Case>) {
         server.wait_for(&format!("/runs/{run}/approval"), |_| true)
     });
     let vote = json!({ "question": gate["gate"]["question"], "approved": true, "reason": "looks right" });
+    let slow = server.post("chris", "/checks", &json!({ "runbooks": ["web/slow"] })).json();
     let subject = json!({ "runbook": "web/quick" });
     let plan = server.post("ruth", "/plans", &subject).json();
     let get = |route, id: &str, allowed| Case { method: "GET", route, id: id.to_owned(), body: None, allowed };
@@ -83,6 +94,7 @@ fn scene() -> (Team, Server, Vec<Case>) {
         get("/runbooks/{area}/{name}", "", VIEW),
         get("/jobs/{id}", job, VIEW),
         get("/runs/{id}", &asks, VIEW),
+        get("/runs/{id}/options", &failed, VIEW),
         get("/runs/{id}/report", &failed, VIEW),
         get("/runs/{id}/events", &done, VIEW),
         get("/runs/{id}/output", &asks, VIEW),
@@ -101,6 +113,10 @@ fn scene() -> (Team, Server, Vec<Case>) {
         post("/runs/{id}/notes", &done, json!({ "text": "seen" }), NOTE),
         post("/runs/{id}/cancel", &long, json!({ "now": false }), RUN),
         post("/runs/{id}/resume", &failed, json!({ "retry_failed": true }), RUN),
+        post("/runs/{id}/undo", &changed, json!({}), RUN),
+        post("/runs/{id}/duties", &owes, json!({}), RUN),
+        post("/runs/{id}/duties/close", &closes, json!({ "duties": ["gone"], "reason": "sold" }), RUN),
+        post("/jobs/{id}/cancel", slow["id"].as_str().expect("an ID"), json!({}), CHECK),
         post("/runs/{id}/votes", &votes, vote, APPROVE),
     ];
     (team, server, cases)

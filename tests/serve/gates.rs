@@ -97,15 +97,12 @@ fn a_list_found_in_the_run_is_offered_as_choices() {
 }
 
 #[test]
-fn secrets_do_not_pass_through_a_server() {
+fn a_secret_param_cannot_be_sent() {
     let team = Team::new("");
     edit(&team, "params:\n", "params:\n  key: { type: secret, optional: true }\n");
-    edit(&team, "steps:\n", "steps:\n  - { id: pin, sensitive: true, ask: { message: The PIN?, type: string } }\n");
     let server = team.serve(&[]);
     let subject = json!({ "runbook": "web/restart", "params": { "key": "hunter2-hunter2" } });
     server.post("ruth", "/plans", &subject).refused(422, "`key` is a secret");
-    let ended = ends(&server, &server.start_run("ruth", "web/restart"), "refused");
-    assert!(ended["summary"]["failure"].to_string().contains("resume the run at a terminal"), "{ended}");
 }
 
 #[test]

@@ -152,10 +152,25 @@ fn a_cancelled_or_long_interrupted_run_is_left_to_a_person() {
 }
 
 #[test]
+fn the_run_of_a_removed_user_is_left_to_others() {
+    let team = team("");
+    let server = team.serve(&[]);
+    let (job, run) = in_first_step(&team, &server);
+    crash(server);
+    release(&team);
+    let settings = team.read("serve.yaml");
+    team.write("serve.yaml", &settings.lines().filter(|line| !line.contains("ruth")).collect::<Vec<_>>().join("\n"));
+    let server = team.serve(&[]);
+    assert!(ended(&server, &job)["error"].to_string().contains("ruth no longer has the role `run`"));
+    assert_eq!(team.read("web-1/effects"), "first\n");
+    assert_eq!(ended(&server, &server.post("ada", &format!("{run}/resume"), &json!({})).json())["exit"], 0);
+}
+
+#[test]
 fn an_unknown_outcome_is_left_to_a_person() {
     let team = team("");
     let server = team.serve(&[]);
-    let (job, _) = in_first_step(&team, &server);
+    let (job, run) = in_first_step(&team, &server);
     crash(server);
     // the step dies with whatever would record its end
     for pid in team.read("web-1/pid").split_whitespace() {
@@ -164,8 +179,13 @@ fn an_unknown_outcome_is_left_to_a_person() {
         kill_process_group(group, Signal::KILL).expect("sent");
     }
     release(&team);
-    assert_eq!(ended(&team.serve(&[]), &job)["exit"], 5);
+    let server = team.serve(&[]);
+    assert_eq!(ended(&server, &job)["exit"], 5);
     assert_eq!(team.read("web-1/effects"), "first\n");
+    assert!(super::pages::page(&server, "ruth", &run).contains("Set the outcome…"));
+    let job = server.post("ruth", &format!("{run}/resume"), &json!({ "marks": { "first@web-1": "ok" } })).json();
+    assert_eq!(ended(&server, &job)["exit"], 0);
+    assert_eq!(team.read("web-1/effects"), "first\nsecond\n");
 }
 
 /// The backup is from before the first change, so the hosts cannot tell.
@@ -331,6 +351,32 @@ fn only_the_interrupted_drill_is_repeated_and_its_lab_is_removed() {
     assert!(end["exit"] == 0 && end["runs"].as_array().is_some_and(|runs| runs.len() == 2), "{end}");
     assert_eq!(end["runs"][0], first["runs"][0]);
     until("no lab is left", || !has_lab(tmp.path()));
+}
+
+#[test]
+fn a_cancelled_drill_removes_its_lab() {
+    if !namespaces() {
+        return;
+    }
+    let (team, tmp) = (team(""), tempfile::tempdir().expect("a folder"));
+    add_drill(&team, "");
+    team.write(
+        "runbooks/lab/mend.yaml",
+        &team.read("runbooks/lab/mend.yaml").replace("rm /var/lib/broken", "sleep 600"),
+    );
+    let server = Server::start(team.command(&["serve", "--listen", "127.0.0.1:0"]).env("TMPDIR", tmp.path()));
+    let drill = || server.post("chris", "/drills", &json!({ "runbook": "lab/mend" })).json();
+    let running = drill();
+    let run =
+        server.wait_for("/runs?kind=drill", |list| list["runs"][0]["state"] == "running")["runs"][0]["run"].take();
+    let queued = drill();
+    assert!(super::pages::page(&server, "chris", &path(&queued)).contains(">Cancel the drill</button>"));
+    server.post("chris", &format!("{}/cancel", path(&queued)), &json!({})).json();
+    assert_eq!(server.get("vera", &path(&queued)).json()["error"], "cancelled by chris");
+    server.post("ruth", &format!("/runs/{}/cancel", run.as_str().expect("an ID")), &json!({})).json();
+    assert_eq!(ended(&server, &running)["error"], "cancelled by ruth");
+    until("no lab is left", || !has_lab(tmp.path()));
+    assert_eq!(runs(&server).len(), 1);
 }
 
 #[test]

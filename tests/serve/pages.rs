@@ -25,7 +25,7 @@ fn stream(server: &Server, who: &str, path: &str) -> impl Iterator<Item = String
     BufReader::new(socket).lines().map_while(Result::ok)
 }
 
-fn location(response: &Response) -> &str {
+pub(super) fn location(response: &Response) -> &str {
     response.head.lines().find_map(|line| line.strip_prefix("location: ")).unwrap_or_else(|| panic!("{response:?}"))
 }
 
@@ -85,6 +85,9 @@ fn each_route_is_tried_with_each_role() {
         ("/runs/RUN/answer", "question=1&answer=web", [403, 403, 403, 409, 403]),
         ("/runs/RUN/cancel", "now=on", [403, 403, 403, 409, 403]),
         ("/runs/RUN/resume", "retry_failed=on", [403, 403, 403, 409, 403]),
+        ("/runs/RUN/undo", "reason=x", [403, 403, 403, 409, 403]),
+        ("/runs/RUN/duties", "reason=x", [403, 403, 403, 409, 403]),
+        ("/runs/RUN/close-duty", "duty=a&reason=x", [403, 403, 403, 409, 403]),
         ("/runs/RUN/notes", "note=hello", [403, 303, 303, 303, 403]),
         ("/approvals/RUN", "question=a&vote=approve&reason=fine", [403, 403, 409, 403, 403]),
     ];
@@ -139,7 +142,7 @@ fn people_see_only_the_buttons_that_they_may_use() {
 
     assert_eq!(location(&send(&server, "ruth", "POST", &format!("{run}/cancel"), "")), run);
     until("the end", || page(&server, "vera", &run).contains("cancelled at"));
-    assert_eq!(who_sees(&run, "Resume the run"), "ruth");
+    assert_eq!(who_sees(&run, "Resume"), "ruth");
     assert!(page(&server, "april", &approval).contains("Nothing to approve"));
 }
 

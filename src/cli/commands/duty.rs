@@ -73,7 +73,14 @@ async fn finish_duties(
 ) -> Result<Exit, Stop> {
     let engine = Engine::open(location, job::label())?;
     let run = engine.load(run).await?;
-    let (id, duties, reason) = (run.id.clone(), run.duties(&args.duties)?, args.reason.as_deref());
+    job::check_sessions(&run.state)?;
+    let duties = if job::label().is_some() {
+        // an earlier process of the job may have finished some
+        run.state.open_duties().filter(|duty| args.duties.contains(&duty.name())).cloned().collect()
+    } else {
+        run.duties(&args.duties)?
+    };
+    let (id, reason) = (run.id.clone(), args.reason.as_deref());
     if duties.is_empty() && run.state.unproved().is_none() {
         outln!("Run {id} has no open duties.");
         return Ok(Exit::Ok);
@@ -93,7 +100,7 @@ async fn finish_duties(
     }
     let reason = (!reasons.is_empty()).then(|| reasons.join("; "));
     let answers = Answers::checked(&plan, &args.confirm, args.yes)?;
-    let attended = operator::has_terminal() || !args.confirm.is_empty();
+    let attended = operator::has_terminal() || !args.confirm.is_empty() || job::label().is_some();
     let handle = CancelHandle::new();
     let passwords = args.password.read(&handle).await?;
     let session = engine.duty(plan, run, duties, reason.as_deref(), attended).await?;
@@ -121,13 +128,7 @@ fn follow(plan: &mut Plan, now: &Inventory) -> Result<Vec<String>, Exit> {
 fn print(served: &[(Duty, Served)], run: &RunId) {
     outln!();
     for (duty, served) in served {
-        let name = escape(&duty.name());
-        let said = match served {
-            Served::Done => "done".to_owned(),
-            Served::Unreachable(why) => format!("still open: host unreachable: {why}"),
-            Served::Stopped(verdict, why) => format!("still open: {}: {why}", verdict.words()),
-        };
-        outln!("{name}: {}", escape(&said));
+        outln!("{}: {}", escape(&duty.name()), escape(&served.words()));
     }
     let open = served.iter().filter(|(_, served)| *served != Served::Done);
     let open: Vec<String> = open.map(|(duty, _)| escape(&duty.name())).collect();

@@ -49,6 +49,7 @@ async fn undo_run(args: &UndoArgs, common: &Common, location: &Location) -> Resu
     let handle = CancelHandle::new();
     let engine = Engine::open(location, job::label())?;
     let run = engine.load_idle(&args.run).await?;
+    job::check_sessions(&run.state)?;
     if run.state.header().mode == Mode::Check {
         outln!("Run {} was a check; there is nothing to undo.", run.id);
         return Ok(Exit::Ok);

@@ -1,5 +1,8 @@
 //! Checks a request to resume a run against the state of that run.
 
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
 use super::error::EngineError;
 use super::resumable::Resumable;
 use crate::base::ids::RunId;
@@ -11,12 +14,25 @@ use crate::exec::memory::ResumeOptions;
 use crate::plan::Plan;
 
 /// The outcome that a user found for an unknown unit.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[schemars(rename = "MarkedOutcome")]
 pub enum Mark {
     /// It took effect.
     Ok,
     /// It had no effect, and nothing of it still runs.
     Failed,
+}
+
+impl Mark {
+    /// As `--mark` takes it.
+    #[must_use]
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Ok => "ok",
+            Self::Failed => "failed",
+        }
+    }
 }
 
 /// How the user wants a run to continue.

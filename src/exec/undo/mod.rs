@@ -22,7 +22,7 @@ use crate::base::digest::Digest;
 use crate::base::ids::UnitKey;
 use crate::base::reason::Code;
 use crate::base::secret::RedactedJson;
-use crate::event::{EventKind, Phase, StepOutcome, Unit, UnitStart, UnitState};
+use crate::event::{EventKind, Outcome, Phase, RunState, StepOutcome, Unit, UnitStart, UnitState};
 use crate::journal::{JournalError, RunLog};
 use crate::plan::Plan;
 use crate::runbook::{Body, Step, Undo, UndoEntry};
@@ -42,6 +42,27 @@ pub use requested::{Undone, can_be_undone, undo_run};
 
 /// Hosts on which something is left, and why.
 pub(super) type Left = IndexMap<String, String>;
+
+/// The hosts on which an undo would change something, and whether it needs the run's backups there.
+pub(super) fn undoable_hosts(plan: &Plan, state: &RunState) -> IndexMap<String, bool> {
+    let steps: Vec<&Step> = plan.runbook.steps.iter().collect();
+    let changed = |key: &UnitKey| {
+        state.unit(key).and_then(|unit| unit.end.as_ref()).is_some_and(|end| end.outcome == Outcome::Changed)
+    };
+    let (mut hosts, mut left) = (IndexMap::new(), Vec::new());
+    for back in unwind(state, &steps, None).iter().filter(|back| !matches!(back.step.undo, Undo::None)) {
+        let is_auto = back.step.undo.has_auto();
+        for (placement, keys) in &back.placements {
+            *hosts.entry(placement.subject.clone()).or_insert(false) |= is_auto && keys.iter().any(changed);
+        }
+        // a host on which one step cannot be undone is left as it is
+        if is_auto && !matches!(&back.step.body, Body::Action(action) if action.undoes_itself()) {
+            left.extend(back.hosts().into_iter().map(str::to_owned));
+        }
+    }
+    hosts.retain(|host, _| !left.contains(host));
+    hosts
+}
 
 /// Undoes steps, newest first.
 pub(super) struct Undoer<'a> {
@@ -142,15 +163,7 @@ impl Undoer<'_> {
     /// Whether `refloat undo` would undo something, as far as that is known without trying.
     pub(super) async fn would_work(&self, at: &Place) -> bool {
         let (state, steps) = (self.log.state(), self.plan.runbook.steps.iter().collect::<Vec<_>>());
-        // a host on which one step cannot be undone is left as it is
-        let mut hosts: IndexMap<String, bool> = IndexMap::new();
-        for back in unwind(&state, &steps, None).iter().filter(|back| !matches!(back.step.undo, Undo::None)) {
-            let can = !back.step.undo.has_auto() || matches!(&back.step.body, Body::Action(it) if it.undoes_itself());
-            for host in back.hosts() {
-                *hosts.entry(host.to_owned()).or_insert(true) &= can;
-            }
-        }
-        hosts.iter().any(|(host, can)| *can && !self.bare.lock().contains(host))
+        undoable_hosts(self.plan, &state).keys().any(|host| !self.bare.lock().contains(host))
             && self.no_return.lock().is_empty()
             && !self.seems_past_return(at, &state, &steps).await
     }

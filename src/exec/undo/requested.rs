@@ -10,7 +10,8 @@ use indexmap::{IndexMap, IndexSet};
 
 use crate::action::fleet::Placement;
 use crate::base::reason::Code;
-use crate::event::{Closed, EventKind, QuestionKind, RunState, UnitStart, Verdict};
+use crate::base::words::needs_terminal;
+use crate::event::{Closed, EventKind, Note, QuestionKind, RunState, UnitStart, Verdict};
 use crate::inventory::HostName;
 use crate::journal::{JournalError, RunLog};
 use crate::plan::{self, Plan, RunScope};
@@ -142,8 +143,7 @@ impl UndoRequest<'_> {
             Ok(left) => left,
             Err(Halt::Journal(error)) => return Err(error),
             Err(Halt::Stop(stop)) => {
-                let (verdict, why, next) = (stop.verdict(false, false), stop.reason.text, stop.next);
-                return Ok((unchanged(self.log, before), Undone::Untouched { verdict, why, next }));
+                return self.untouched(stop.verdict(false, false), stop, before).await;
             }
         };
         let by = self.operator();
@@ -153,8 +153,7 @@ impl UndoRequest<'_> {
             .await?;
         if !self.undoer.no_return.lock().is_empty() && stop.kind != StopKind::Unknown {
             // past the point of no return since a person was asked
-            let (verdict, why, next) = (Verdict::NeedsAttention, stop.reason.text, stop.next);
-            return Ok((unchanged(self.log, before), Undone::Untouched { verdict, why, next }));
+            return self.untouched(Verdict::NeedsAttention, stop, before).await;
         }
         let redact = |text: &str| self.log.redactor().redact(text);
         let whole = stop.kind != StopKind::Unknown;
@@ -174,6 +173,22 @@ impl UndoRequest<'_> {
             self.close_duties(&by).await?;
         }
         Ok((closed, if whole { Undone::Whole } else { Undone::Partly }))
+    }
+
+    /// The end of an undo that has changed nothing. Nobody reads what a server's process prints, so a note says why.
+    async fn untouched(
+        &self,
+        verdict: Verdict,
+        stop: Stop,
+        before: Option<Closed>,
+    ) -> Result<(Closed, Undone), JournalError> {
+        let (why, next) = (stop.reason.text, stop.next);
+        if self.gates.operator.is_served() {
+            let advice = next.iter().filter(|line| !needs_terminal(line)).cloned();
+            let lines: Vec<String> = std::iter::once(format!("Nothing was undone: {why}")).chain(advice).collect();
+            self.log.write([Note::Setback.in_step(None, self.log.redactor().redact(lines.join("\n")))]).await?;
+        }
+        Ok((unchanged(self.log, before), Undone::Untouched { verdict, why, next }))
     }
 
     /// Checks all obstacles, asks the operator, and locks the hosts. Returns the hosts to leave alone.

@@ -32,7 +32,7 @@ pub(super) mod validate;
 
 pub use error::SiteError;
 pub use listener::Listener;
-pub use logins::{Logins, may_still};
+pub use logins::{Logins, is_local, may_still};
 pub use mount::Mount;
 pub(crate) use network::is_loopback;
 pub use site::Site;

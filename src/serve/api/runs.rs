@@ -12,7 +12,7 @@ use crate::journal::{Filter, Listed};
 use crate::report::load_view;
 use crate::serve::jobs::Job;
 use crate::serve::problem::Problem;
-use crate::serve::team::{Approvals, NewAnswer, NewVote, OpenQuestion};
+use crate::serve::team::{Approvals, FollowUps, NewAnswer, NewDuties, NewResume, NewUndo, NewVote, OpenQuestion};
 use crate::view::{PendingApproval, RecoveryTimes, RunView};
 
 #[derive(Clone, Copy, PartialEq, Deserialize, JsonSchema)]
@@ -174,14 +174,26 @@ pub async fn cancel(call: Call, cancel: Cancel) -> Result<Accepted, Problem> {
     Ok(Accepted { message: call.app.cancel(&call.caller, &call.id, cancel.now).await? })
 }
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Resume {
-    /// Retry failed steps.
-    #[serde(default)]
-    retry_failed: bool,
+pub async fn cancel_job(call: Call, _: Nothing) -> Result<Accepted, Problem> {
+    Ok(Accepted { message: call.app.cancel_job(&call.caller, &call.id).await? })
 }
 
-pub async fn resume(call: Call, resume: Resume) -> Result<Job, Problem> {
-    call.app.resume(&call.caller, &call.id, resume.retry_failed).await
+pub async fn options(call: Call, _: Nothing) -> Result<FollowUps, Problem> {
+    call.app.follow_ups(&call.caller, &call.id).await
+}
+
+pub async fn resume(call: Call, new: NewResume) -> Result<Job, Problem> {
+    call.app.resume(&call.caller, &call.id, new).await
+}
+
+pub async fn undo(call: Call, new: NewUndo) -> Result<Job, Problem> {
+    call.app.undo(&call.caller, &call.id, new).await
+}
+
+pub async fn carry_out_duties(call: Call, new: NewDuties) -> Result<Job, Problem> {
+    call.app.carry_out_duties(&call.caller, &call.id, new).await
+}
+
+pub async fn close_duties(call: Call, new: NewDuties) -> Result<Job, Problem> {
+    call.app.close_duties(&call.caller, &call.id, new).await
 }

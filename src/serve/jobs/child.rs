@@ -23,6 +23,7 @@ use crate::base::task;
 use crate::notify::Server;
 use crate::serve::folder::Folder;
 use crate::serve::problem::Problem;
+use crate::serve::reload::LiveSettings;
 
 /// The most errors of a process that its job keeps.
 const ERRORS: usize = 10;
@@ -64,6 +65,8 @@ pub struct Launcher {
     /// The address that people open.
     pub url: String,
     pub settings: JobSettings,
+    /// Who may start a process now.
+    pub logins: Arc<LiveSettings>,
     /// The variables that lead to the journal. Other users can read a command line.
     pub variables: Vec<(&'static str, OsString)>,
     /// The file with the channels that checks notify.
@@ -76,13 +79,29 @@ impl Launcher {
         let mut options: Vec<String> = Vec::new();
         let (job, label) = (&record.job, record.job.label());
         let (verb, operands): (&str, Vec<PathBuf>) = match &job.work {
+            // an undo asks again, and duties that are done stay so
+            Work::Undo { run, reason, .. } => {
+                options.extend(reason.iter().map(|reason| format!("--reason={reason}")));
+                ("undo", vec![run.into()])
+            }
+            Work::Duty { run, inventory, duties, close, reason, .. } => {
+                // its hosts may have moved since
+                if !close {
+                    options.extend(self.subject(inventory, &IndexMap::new())?);
+                }
+                options.extend(reason.iter().map(|reason| format!("--reason={reason}")));
+                options.extend(close.then(|| "--close".to_owned()));
+                ("duty", std::iter::once(run).chain(duties).map(PathBuf::from).collect())
+            }
             _ if *stage == Stage::Interrupted => {
                 options.push(format!("--reason=the server resumed {label} after an interruption"));
                 ("resume", record.run.iter().map(|run| PathBuf::from(run.as_str())).collect())
             }
-            Work::Resume { run, retry_failed, .. } => {
-                options.push(format!("--reason={label}"));
+            Work::Resume { run, retry_failed, skip, marks, reason, .. } => {
+                options.push(format!("--reason={}", reason.as_ref().unwrap_or(&label)));
                 options.extend(retry_failed.then(|| "--retry-failed".to_owned()));
+                options.extend(skip.iter().map(|step| format!("--skip={step}")));
+                options.extend(marks.iter().map(|(key, mark)| format!("--mark={key}={}", mark.word())));
                 ("resume", vec![run.into()])
             }
             Work::Run { runbook, inventory, params, reason, .. } => {

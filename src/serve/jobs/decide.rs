@@ -31,6 +31,10 @@ impl End {
         Self { exit: None, error: Some(Reason::new(code, why)) }
     }
 
+    pub fn cancelled(by: &str) -> Self {
+        Self { exit: Some(Exit::Cancelled.code()), ..Self::error(Code::Cancelled, format!("cancelled by {by}")) }
+    }
+
     /// Whether the process found a lock that this run holds.
     pub fn is_locked_by(&self, run: &str) -> bool {
         self.error.as_ref().is_some_and(|error| error.code == Some(Code::Locked) && error.found.as_deref() == Some(run))
@@ -55,8 +59,16 @@ pub(super) enum Next {
 /// `tried`: the processes of this delivery. `idle`: the time since the job was last seen in progress.
 pub(super) fn next(lane: Lane, progress: &Progress, tried: &[End], idle: Duration, resume_within: Duration) -> Next {
     let leave = |code, why: &str| Next::End(End::error(code, format!("the server does not resume this run: {why}")));
+    if let Some(by) = progress.cancelled.as_ref().filter(|_| progress.stage != Stage::Alive) {
+        return Next::End(End::cancelled(by));
+    }
     match (&progress.stage, tried.last()) {
         (Stage::Alive, _) => Next::Wait,
+        (Stage::Ended(_) | Stage::Interrupted | Stage::Cancelling, Some(last))
+            if progress.own_result && last.exit.is_some_and(|exit| exit != Exit::Detached.code()) =>
+        {
+            Next::End(last.clone())
+        }
         (Stage::Ended(verdict), _) => Next::End(End { exit: Some(verdict.exit().code()), error: None }),
         (Stage::TakenOver(by), _) => Next::End(End::error(Code::Conflict, format!("{by} has taken over this run"))),
         (Stage::Cancelling, _) => {
@@ -100,6 +112,21 @@ mod tests {
         assert!(end(Code::Locked, "01own").is_locked_by("01own"));
         assert!(!end(Code::Locked, "01other").is_locked_by("01own"));
         assert!(!end(Code::Conflict, "01own").is_locked_by("01own"));
+    }
+
+    #[test]
+    fn undo_and_duties_end_as_their_process_does() {
+        let after = |stage, exit| {
+            let progress = Progress { stage, own_result: true, ..Progress::default() };
+            next(Lane::Runs, &progress, &[End { exit, error: None }], Duration::ZERO, Duration::from_mins(10))
+        };
+        let ends = |exit| Next::End(End { exit: Some(exit), error: None });
+        assert_eq!(after(Stage::Ended(Verdict::Cancelled), Some(0)), ends(0));
+        assert_eq!(after(Stage::Ended(Verdict::Recovered), Some(6)), ends(6));
+        // an undo that was declined leaves an interrupted run as it was
+        assert_eq!(after(Stage::Interrupted, Some(4)), ends(4));
+        assert_eq!(after(Stage::Interrupted, Some(Exit::Detached.code())), Next::Start);
+        assert_eq!(after(Stage::Interrupted, None), Next::Start);
     }
 
     #[test]

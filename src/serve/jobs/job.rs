@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::ids::RunId;
 use crate::base::reason::{Code, stored_code};
+use crate::exec::Mark;
 
 /// What a job does. Runbooks and inventories have the names that the server gives them. It holds no secret.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -22,7 +23,23 @@ pub enum Work {
     /// Runs a runbook, unless its plan now has another digest than `plan`.
     Run { runbook: String, inventory: String, params: IndexMap<String, String>, plan: String, reason: Option<String> },
     /// Continues a run.
-    Resume { runbook: String, run: String, retry_failed: bool },
+    Resume {
+        runbook: String,
+        run: String,
+        retry_failed: bool,
+        /// The steps that it skips.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        skip: Vec<String>,
+        /// The outcomes that it sets, by the keys of unknown steps.
+        #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
+        marks: IndexMap<String, Mark>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        reason: Option<String>,
+    },
+    /// Undoes a run, once somebody has confirmed that.
+    Undo { runbook: String, run: String, reason: Option<String> },
+    /// Carries out duties of a run, or only closes them.
+    Duty { runbook: String, run: String, inventory: String, duties: Vec<String>, close: bool, reason: Option<String> },
 }
 
 impl Work {
@@ -30,7 +47,7 @@ impl Work {
         match self {
             Self::Check { .. } | Self::Diagnose { .. } => Lane::Checks,
             Self::Drill { .. } => Lane::Drills,
-            Self::Run { .. } | Self::Resume { .. } => Lane::Runs,
+            Self::Run { .. } | Self::Resume { .. } | Self::Undo { .. } | Self::Duty { .. } => Lane::Runs,
         }
     }
 
@@ -38,10 +55,32 @@ impl Work {
     pub fn runbooks(&self) -> &[String] {
         match self {
             Self::Check { runbooks, .. } | Self::Diagnose { runbooks, .. } => runbooks,
-            Self::Drill { runbook } | Self::Run { runbook, .. } | Self::Resume { runbook, .. } => {
-                std::slice::from_ref(runbook)
-            }
+            Self::Drill { runbook }
+            | Self::Run { runbook, .. }
+            | Self::Resume { runbook, .. }
+            | Self::Undo { runbook, .. }
+            | Self::Duty { runbook, .. } => std::slice::from_ref(runbook),
         }
+    }
+
+    /// The run that it works on, unless it starts its own.
+    #[must_use]
+    pub fn continues(&self) -> Option<&str> {
+        match self {
+            Self::Resume { run, .. } | Self::Undo { run, .. } | Self::Duty { run, .. } => Some(run),
+            _ => None,
+        }
+    }
+
+    /// Whether it works on a run, and so may change real hosts.
+    #[must_use]
+    pub fn changes_hosts(&self) -> bool {
+        self.lane() == Lane::Runs
+    }
+
+    /// Whether its result is not that of its run: a duty may stay open after a recovery.
+    pub(super) fn has_own_result(&self) -> bool {
+        matches!(self, Self::Undo { .. } | Self::Duty { .. })
     }
 }
 

@@ -16,6 +16,7 @@ mod progress;
 mod records;
 pub mod schedule;
 mod settings;
+mod standing;
 mod worker;
 
 use std::sync::Arc;
@@ -28,8 +29,10 @@ use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
+use super::access;
 use super::problem::Problem;
 use crate::base::ids::RunId;
+use crate::base::reason::Code;
 use crate::base::task;
 use crate::journal::Journal;
 use job::Lane;
@@ -159,8 +162,9 @@ impl Jobs {
         let mut record = Record::new(Job::new(work, by));
         if lane == Lane::Runs {
             record.journal = Some(records.journal.identity().await?);
+            record.local = access::is_local(&self.worker.launcher.logins.current(), by);
         }
-        if let Work::Resume { run, .. } = &record.job.work {
+        if let Some(run) = record.job.work.continues() {
             let run = records.journal.find(run).await?;
             record.sessions = records.journal.summary(&run).await?.state.sessions().len();
             record.run = Some(run);
@@ -175,6 +179,24 @@ impl Jobs {
         let job = diagnoses::queue(&self.worker.records, wanted).await?;
         self.submitted.notify_one();
         Ok(job)
+    }
+
+    /// Ends a job that waits, or stops a check or drill, on whichever server. Returns what happens, in words.
+    pub async fn cancel(&self, id: &str, by: &str) -> Result<&'static str, Problem> {
+        let record = self.worker.records.get(id).await?.ok_or_else(|| Problem::not_found(format!("no job `{id}`")))?;
+        match (record.job.state, record.job.code) {
+            (JobState::Ended, Some(Code::Cancelled)) => return Ok("the job is cancelled already"),
+            (JobState::Ended, _) => return Err(Problem::conflict("this job has ended")),
+            _ => {}
+        }
+        if self.worker.withdraw(&record, by).await? {
+            return Ok("the job will not start");
+        }
+        if record.job.work.changes_hosts() {
+            return Err(Problem::conflict("this job has started; cancel its run"));
+        }
+        self.worker.records.cancel(id, by).await?;
+        Ok("the job stops")
     }
 
     pub async fn get(&self, id: &str) -> Result<Option<Job>, Problem> {

@@ -22,6 +22,10 @@ pub(super) struct Progress {
     pub sessions: usize,
     /// Whether the journal is a copy of the one that accepted the job, so that it may lack what was done since.
     pub copied: bool,
+    /// Whether the job ends as its process does, whatever the verdict of its run.
+    pub own_result: bool,
+    /// Who has cancelled the job.
+    pub cancelled: Option<String>,
 }
 
 /// Where the run of a job stands. Checks and drills have only the first three.
@@ -45,7 +49,8 @@ impl Progress {
             Lane::Runs => {
                 let now = journal.identity().await?;
                 let copied = record.journal.as_ref().is_some_and(|then| *then != now);
-                Ok(Self { copied, ..Self::of_run(journal, record).await? })
+                let own_result = record.job.work.has_own_result();
+                Ok(Self { copied, own_result, ..Self::of_run(journal, record).await? })
             }
             Lane::Checks => Self::of_checks(journal, record).await,
             Lane::Drills => Self::of_drills(journal, record).await,

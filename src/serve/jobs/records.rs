@@ -26,11 +26,14 @@ pub(super) struct Record {
     /// The identity of the journal that accepted a run. Earlier versions did not say.
     #[serde(default)]
     pub journal: Option<String>,
+    /// Whether a user or token of the settings asked for it, and not somebody from single sign-on.
+    #[serde(default)]
+    pub local: bool,
 }
 
 impl Record {
     pub fn new(job: Job) -> Self {
-        Self { seen: job.queued, job, run: None, sessions: 0, holder: String::new(), journal: None }
+        Self { seen: job.queued, job, run: None, sessions: 0, holder: String::new(), journal: None, local: false }
     }
 
     /// The time since it was last seen in progress.
@@ -91,9 +94,19 @@ impl Records {
         self.journal.swap(&kind, id, stored.as_ref(), Some(&json!(next))).await
     }
 
+    /// Notes who cancels a job. That is a document of its own, since only the holder may change a record.
+    pub async fn cancel(&self, id: &str, by: &str) -> Result<(), JournalError> {
+        self.journal.put(&self.kind(CANCELLED), id, &json!(by)).await
+    }
+
+    pub async fn cancelled_by(&self, id: &str) -> Result<Option<String>, JournalError> {
+        Ok(self.journal.get(&self.kind(CANCELLED), id).await?.and_then(|by| serde_json::from_value(by).ok()))
+    }
+
     /// Moves a job that has ended.
     pub async fn archive(&self, record: &Record) -> Result<(), JournalError> {
         self.journal.put(&self.kind(ENDED), &record.job.id, &json!(record)).await?;
+        self.journal.remove(&self.kind(CANCELLED), &record.job.id).await?;
         self.journal.remove(&self.kind(OPEN), &record.job.id).await
     }
 
@@ -119,6 +132,7 @@ pub async fn open_runs(journal: &Journal) -> Result<Vec<RunId>, JournalError> {
 
 const OPEN: &str = "open job";
 const ENDED: &str = "ended job";
+const CANCELLED: &str = "cancelled job";
 
 fn decode(json: Value) -> Option<Record> {
     serde_json::from_value(json).ok()

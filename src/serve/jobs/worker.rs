@@ -17,6 +17,7 @@ use super::diagnoses;
 use super::job::{Job, JobState, Lane, now};
 use super::progress::{Progress, Stage};
 use super::records::{Record, Records};
+use super::standing;
 use crate::base::exit::Exit;
 use crate::base::ids;
 use crate::base::reason::Code;
@@ -101,13 +102,19 @@ impl Worker {
             };
         }
         delivery.has_taken = true;
-        let progress = Progress::read(&self.records.journal, &record).await?;
+        let cancelled = self.records.cancelled_by(&record.job.id).await?;
+        let progress = Progress { cancelled, ..Progress::read(&self.records.journal, &record).await? };
         let (idle, resume_within) = (record.idle(now()), self.launcher.settings.resume_within());
         match decide::next(record.job.work.lane(), &progress, &delivery.tried, idle, resume_within) {
             Next::End(end) => self.end(&record, progress, end).await?,
             Next::Wait => {
                 self.renew(&record).await?;
                 sleep(PAUSE).await;
+            }
+            Next::Start if standing::has_lapsed(&self.records.journal, &self.launcher, &record).await? => {
+                let why =
+                    format!("{} no longer has the role `run`, so the server does nothing in that name", record.job.by);
+                self.end(&record, progress, End::error(Code::Conflict, why)).await?;
             }
             Next::Start => match self.launcher.arguments(&record, &progress.stage).await {
                 Ok(arguments) => self.attempt(arguments, &record, progress, &mut delivery.tried).await,
@@ -150,10 +157,14 @@ impl Worker {
         }
     }
 
-    /// Keeps the record fresh. Returns when another server repeats the check or drill; for a live run, that server waits.
+    /// Keeps the record fresh. Returns when a check or drill is cancelled, or another server repeats it; for a live run,
+    /// that server waits.
     async fn hold(&self, record: &Record) {
         loop {
             sleep(PAUSE).await;
+            if matches!(self.records.cancelled_by(&record.job.id).await, Ok(Some(_))) {
+                return;
+            }
             let Ok(Some(stored)) = self.records.get(&record.job.id).await else { continue };
             if stored.holder == record.holder {
                 let _ = self.renew(&stored).await;
@@ -170,10 +181,18 @@ impl Worker {
         Ok(())
     }
 
-    async fn end(&self, record: &Record, progress: Progress, End { exit, error }: End) -> Result<(), JournalError> {
-        let (code, error) = (error.as_ref().and_then(|error| error.code), error.map(|error| error.text));
+    /// Ends a job that no server has taken, and says whether it did.
+    pub async fn withdraw(&self, record: &Record, by: &str) -> Result<bool, JournalError> {
+        if record.job.state != JobState::Queued {
+            return Ok(false);
+        }
+        self.close(record, Vec::new(), End::cancelled(by)).await
+    }
+
+    async fn end(&self, record: &Record, progress: Progress, end: End) -> Result<(), JournalError> {
+        let error = end.error.as_ref().map(|error| &error.text);
         // people watch the run, not its job
-        if let (Stage::Interrupted | Stage::Cancelling, Some(run), Some(why)) = (&progress.stage, &record.run, &error) {
+        if let (Stage::Interrupted | Stage::Cancelling, Some(run), Some(why)) = (&progress.stage, &record.run, error) {
             tracing::warn!("run {run}: {why}");
             let _ = self.records.journal.note(run, "refloat serve", why).await;
         }
@@ -182,7 +201,12 @@ impl Worker {
         {
             tracing::warn!("cannot queue the diagnosis after run {run}: {problem}");
         }
-        let job = Job { state: JobState::Ended, runs: progress.runs, exit, error, code, ..record.job.clone() };
-        self.records.replace(record, &Record { job, seen: now(), ..record.clone() }).await.map(drop)
+        self.close(record, progress.runs, end).await.map(drop)
+    }
+
+    async fn close(&self, record: &Record, runs: Vec<String>, End { exit, error }: End) -> Result<bool, JournalError> {
+        let (code, error) = (error.as_ref().and_then(|error| error.code), error.map(|error| error.text));
+        let job = Job { state: JobState::Ended, runs, exit, error, code, ..record.job.clone() };
+        self.records.replace(record, &Record { job, seen: now(), ..record.clone() }).await
     }
 }

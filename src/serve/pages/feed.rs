@@ -13,6 +13,7 @@ use tokio::time::{Instant, sleep};
 
 use super::live::Section;
 use super::run_controls::Status;
+use super::run_next::Next;
 use super::run_output;
 use super::run_sections::{self, Sections};
 use crate::base::ids::RunId;
@@ -39,6 +40,7 @@ pub(super) struct Frame {
     pub progress: Section,
     pub live: Live,
     pub status: Status,
+    pub next: Arc<Next>,
 }
 
 impl Frame {
@@ -125,16 +127,20 @@ impl Feeds {
 
 async fn look(app: Arc<App>, run: RunId, last: Option<Arc<Frame>>) -> Rendered {
     let live = last.as_ref().map(|last| last.live.clone());
-    let (recorded, sections) = match last {
+    let (recorded, sections, next) = match last {
         Some(last) if !has_changed(&app, &run, &last.recorded).await? => {
-            (Arc::clone(&last.recorded), Arc::clone(&last.sections))
+            let is_stale = last.next.is_stale();
+            let next = if is_stale { Next::of(&app, &last.recorded.report()).await? } else { Arc::clone(&last.next) };
+            (Arc::clone(&last.recorded), Arc::clone(&last.sections), next)
         }
         _ => {
             let recorded = Recorded::read(&app.journal, &run).await?;
-            let view = recorded.view(&app.journal).await?;
+            let mut view = recorded.view(&app.journal).await?;
+            let next = Next::of(&app, &recorded.report()).await?;
+            view.next.retain(|advice| next.keeps(advice));
             let inventory = app.inventory_of(&Listed::of(recorded.report().state));
             let sections = Sections::of(&view, &recorded.report(), inventory.as_deref());
-            (Arc::new(recorded), Arc::new(sections))
+            (Arc::new(recorded), Arc::new(sections), next)
         }
     };
     let mut status = Status::of(&app, &recorded.report());
@@ -143,7 +149,7 @@ async fn look(app: Arc<App>, run: RunId, last: Option<Arc<Frame>>) -> Rendered {
     }
     let progress = run_sections::progress(&recorded.report());
     let live = Live::read(&app, &status.listed, recorded.report().state, live).await;
-    Ok(Arc::new(Frame { recorded, sections, progress, live, status }))
+    Ok(Arc::new(Frame { recorded, sections, progress, live, status, next }))
 }
 
 async fn has_changed(app: &App, run: &RunId, known: &Recorded) -> Result<bool, Problem> {

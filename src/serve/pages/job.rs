@@ -7,9 +7,10 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use maud::html;
 
 use super::form::Visit;
-use super::layout::Page;
+use super::layout::{Page, post};
 use super::live::{self, Section};
 use super::parts::{self, moment};
+use crate::base::reason::Code;
 use crate::base::words::count;
 use crate::journal::Listed;
 use crate::report::html::{badge, section, text, tone};
@@ -25,7 +26,7 @@ pub(super) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Respons
     let body = html! {
         p.meta { "Queued by " (text(&job.by)) " · " (moment(job.queued)) }
         h1 { (text(&title(&job))) }
-        (content(&job, &runs))
+        (content(&visit, &job, &runs).await?)
         @if job.state != JobState::Ended { noscript { meta http-equiv="refresh" content="2"; } }
     };
     Ok(Page::new(&title(&job), body).live(format!("/live/jobs/{}", job.id)).into_response())
@@ -35,8 +36,16 @@ pub(super) async fn updates(Path(id): Path<String>, visit: Visit) -> Result<Resp
     visit.app.job(&visit.caller, &id).await?;
     Ok(live::poll(visit, Duration::from_millis(500), move |visit| {
         let id = id.clone();
-        async move { load(&visit, &id).await.map(|(job, runs)| content(&job, &runs)) }
+        async move {
+            let (job, runs) = load(&visit, &id).await?;
+            content(&visit, &job, &runs).await
+        }
     }))
+}
+
+pub(super) async fn cancel(Path(id): Path<String>, visit: Visit) -> Result<Redirect, Page> {
+    visit.app.cancel_job(&visit.caller, &id).await?;
+    Ok(Redirect::to(&format!("/jobs/{id}")))
 }
 
 async fn load(Visit { app, caller, .. }: &Visit, id: &str) -> Result<(Job, Vec<Listed>), Problem> {
@@ -68,6 +77,8 @@ pub(super) fn title(job: &Job) -> String {
         Work::Check { .. } => "Check",
         Work::Drill { .. } => "Drill",
         Work::Run { .. } | Work::Resume { .. } => "Run",
+        Work::Undo { .. } => "Undo",
+        Work::Duty { .. } => "Duties",
     };
     match job.work.runbooks() {
         [one] => format!("{kind} of {one}"),
@@ -75,11 +86,13 @@ pub(super) fn title(job: &Job) -> String {
     }
 }
 
-fn content(job: &Job, runs: &[Listed]) -> Section {
+async fn content(Visit { app, caller, .. }: &Visit, job: &Job, runs: &[Listed]) -> Result<Section, Problem> {
+    let may_cancel = app.may_cancel_job(caller, job).await?;
     let (mark, words) = match (job.state, job.exit) {
         (JobState::Queued, _) => (Mark::Start, "Queued".to_owned()),
         (JobState::Running, _) => (Mark::Start, "Running".to_owned()),
         (JobState::Ended, Some(0)) => (Mark::Good, "Done".to_owned()),
+        (JobState::Ended, _) if job.code == Some(Code::Cancelled) => (Mark::Skip, "Cancelled".to_owned()),
         (JobState::Ended, Some(1)) if matches!(job.work, Work::Check { .. } | Work::Diagnose { .. }) => {
             (Mark::Bad, "Ended: not all are ready".to_owned())
         }
@@ -100,8 +113,12 @@ fn content(job: &Job, runs: &[Listed]) -> Section {
                 }
             }
             @if let Some(error) = &job.error { p { code { (text(error)) } } }
+            @if may_cancel {
+                @let kind = if matches!(job.work, Work::Drill { .. }) { "drill" } else { "job" };
+                (post(caller, &format!("/jobs/{}/cancel", job.id), &html! { div.way { button.danger { "Cancel the " (kind) } } }))
+            }
         }
         (section("runs", "Runs", &parts::runs(runs, false)))
     };
-    Section::new("job", &body)
+    Ok(Section::new("job", &body))
 }

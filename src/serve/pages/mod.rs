@@ -16,6 +16,7 @@ mod parts;
 mod plan;
 mod run;
 mod run_controls;
+mod run_next;
 mod run_output;
 mod run_sections;
 mod runbook;
@@ -46,6 +47,7 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
         .route("/plans", post(runbook::review))
         .route("/runs", post(runbook::start))
         .route("/jobs/{id}", get(job::show))
+        .route("/jobs/{id}/cancel", post(job::cancel))
         .route("/runs/{id}", get(run::show))
         .route("/runs/{id}/report.html", get(run::download))
         .route("/runs/{id}/log", get(run_output::log))

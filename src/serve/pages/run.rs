@@ -13,12 +13,12 @@ use super::feed::{Feeds, Frame, off_thread};
 use super::form::{Fields, Visit};
 use super::layout::{Page, post};
 use super::live::{self, Section};
-use super::run_output;
+use super::{run_next, run_output};
 use crate::report::html::{document, text};
 use crate::report::load_view;
 use crate::serve::caller::{Caller, Role};
 use crate::serve::problem::Problem;
-use crate::serve::team::NewAnswer;
+use crate::serve::team::{NewAnswer, NewUndo};
 
 pub(super) async fn show(Path(id): Path<String>, feeds: Extension<Arc<Feeds>>, visit: Visit) -> Result<Page, Page> {
     // a link must not fill in a confirmation
@@ -47,26 +47,33 @@ pub(super) async fn act(
     feeds: Extension<Arc<Feeds>>,
     visit: Visit,
 ) -> Result<Redirect, Page> {
-    let Visit { app, caller, fields } = &visit;
-    let done = match act.as_str() {
-        "answer" => {
-            let question = fields.text("question").parse().unwrap_or_default();
-            let answer = NewAnswer { question, text: fields.text("answer").to_owned() };
-            app.answer(caller, &id, answer).await.map(|()| format!("/runs/{id}"))
-        }
-        "notes" => app.note(caller, &id, fields.text("note")).await.map(|()| format!("/runs/{id}#notes")),
-        "cancel" => app.cancel(caller, &id, fields.get("now").is_some()).await.map(|_| format!("/runs/{id}")),
-        "resume" => {
-            app.resume(caller, &id, fields.get("retry_failed").is_some()).await.map(|job| format!("/jobs/{}", job.id))
-        }
-        _ => Err(Problem::not_found("there is no form at this address")),
-    };
-    match done {
+    match perform(&visit, &id, &act).await {
         Ok(next) => Ok(Redirect::to(&next)),
         Err(problem) => {
-            Err(page(&visit, &feeds, &id, fields).await.unwrap_or_else(|_| unsent(fields)).refused(problem))
+            let typed = &visit.fields;
+            Err(page(&visit, &feeds, &id, typed).await.unwrap_or_else(|_| unsent(typed)).refused(problem))
         }
     }
+}
+
+/// Returns the address to go to next.
+async fn perform(Visit { app, caller, fields }: &Visit, id: &str, act: &str) -> Result<String, Problem> {
+    let job = match act {
+        "answer" => {
+            let question = fields.text("question").parse().unwrap_or_default();
+            // no page shows the field `secret` again
+            let text = fields.get("secret").unwrap_or_else(|| fields.text("answer")).to_owned();
+            return app.answer(caller, id, NewAnswer { question, text }).await.map(|()| format!("/runs/{id}"));
+        }
+        "notes" => return app.note(caller, id, fields.text("note")).await.map(|()| format!("/runs/{id}#notes")),
+        "cancel" => return app.cancel(caller, id, fields.get("now").is_some()).await.map(|_| format!("/runs/{id}")),
+        "resume" => app.resume(caller, id, run_next::resume(fields)?).await?,
+        "undo" => app.undo(caller, id, NewUndo { reason: fields.owned("reason") }).await?,
+        "duties" => app.carry_out_duties(caller, id, run_next::duties(fields)).await?,
+        "close-duty" => app.close_duties(caller, id, run_next::duties(fields)).await?,
+        _ => return Err(Problem::not_found("there is no form at this address")),
+    };
+    Ok(format!("/jobs/{}", job.id))
 }
 
 /// For when not even the run can be shown.
@@ -87,7 +94,12 @@ async fn page(visit: &Visit, feeds: &Arc<Feeds>, id: &str, typed: &Fields) -> Re
 }
 
 fn sections(frame: &Frame, caller: &Caller) -> Vec<Section> {
-    let own = [frame.status.gate(caller, &Fields::default()), frame.status.actions(caller), frame.progress.clone()];
+    let own = [
+        frame.status.gate(caller, &Fields::default()),
+        frame.status.actions(caller, &frame.next),
+        frame.next.section(&frame.status, caller, &Fields::default()),
+        frame.progress.clone(),
+    ];
     let shown = [frame.summary(), frame.live.section.clone(), downloads(frame, caller)];
     own.into_iter().chain(shown).chain(frame.sections.all().cloned()).collect()
 }
@@ -106,10 +118,11 @@ fn body(frame: &Frame, caller: &Caller, typed: &Fields) -> Markup {
                 a.button href={ "/history/compare?run=" (run) } { "Compare" }
                 a.button href={ "/runs/" (run) "/log" } { "Whole log" }
                 a.button href={ "/runs/" (run) "/report.html" } download { "Download report" }
-                (status.actions(caller))
+                (status.actions(caller, &frame.next))
             }
         }
         div aria-live="polite" { (status.gate(caller, typed)) (frame.summary()) }
+        (frame.next.section(status, caller, typed))
         (progress)
         (frame.live.section)
         div.columns {

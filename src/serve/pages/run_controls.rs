@@ -5,9 +5,10 @@ use maud::{Markup, html};
 use super::form::{Fields, hidden};
 use super::layout::post;
 use super::live::Section;
+use super::run_next::Next;
 use super::run_sections::is_running;
 use crate::base::words::count;
-use crate::event::{EventKind, Verdict};
+use crate::event::EventKind;
 use crate::journal::Listed;
 use crate::report::Report;
 use crate::report::html::{badge, text};
@@ -76,7 +77,13 @@ impl Status {
         let fields = html! {
             (hidden("question", &number))
             div.fields {
-                @if asked.choices.is_empty() {
+                @if asked.sensitive {
+                    label.grow {
+                        "To continue, type " kbd { (text(&asked.expects)) }
+                        // a browser does not offer to save a one-time code
+                        input type="password" name="secret" autocomplete="one-time-code" aria-describedby="secret-hint";
+                    }
+                } @else if asked.choices.is_empty() {
                     label {
                         "To continue, type " kbd { (text(&asked.expects)) }
                         input name="answer" value=[before] autocomplete="off" autocapitalize="none" spellcheck="false";
@@ -92,33 +99,28 @@ impl Status {
                 }
                 button.primary { "Answer" }
             }
+            @if asked.sensitive { p.hint #secret-hint { "This answer is a secret. It is neither shown nor stored." } }
         };
         post(caller, &format!("/runs/{}/answer", self.listed.run), &fields)
     }
 
-    /// Cancel or resume. Each unfolds first, so that no single tap does it.
-    pub fn actions(&self, caller: &Caller) -> Section {
-        let Listed { run, state, verdict, undone, .. } = &self.listed;
-        let is_real = self.listed.kind() == "run";
-        let may = caller.may(if is_real { Role::Run } else { Role::Check }, &self.scope);
+    /// Run again, or cancel. That unfolds first, so that no single tap does it.
+    pub fn actions(&self, caller: &Caller, next: &Next) -> Section {
+        let (run, kind) = (&self.listed.run, self.listed.kind());
+        let may = caller.may(if kind == "run" { Role::Run } else { Role::Check }, &self.scope);
         let body = html! {
-            @if may && !self.listed.drill && (state == Listed::RUNNING || self.listed.is_cut_off()) {
+            @if may { (next.again()) }
+            @if may && (self.listed.state == Listed::RUNNING || self.listed.is_cut_off()) {
                 details.menu #cancel {
                     summary.button { "Cancel…" }
                     (post(caller, &format!("/runs/{run}/cancel"), &html! {
-                        p { "No new step starts, and nothing is undone. A second cancel also stops running steps." }
-                        label.tick { input type="checkbox" name="now"; "Stop running steps now" }
-                        button.danger { "Cancel the " (self.listed.kind()) }
-                    }))
-                }
-            }
-            @if may && is_real && state != Listed::RUNNING && !*undone && !verdict.is_some_and(Verdict::is_good) {
-                details.menu #resume {
-                    summary.button { "Resume…" }
-                    (post(caller, &format!("/runs/{run}/resume"), &html! {
-                        p { "Finished steps are kept. Unfinished ones are checked on their hosts." }
-                        label.tick { input type="checkbox" name="retry_failed"; "Retry failed steps" }
-                        button.primary { "Resume the run" }
+                        @if self.listed.drill {
+                            p { "The drill stops, and its lab is removed." }
+                        } @else {
+                            p { "No new step starts, and nothing is undone. A second cancel also stops running steps." }
+                            label.tick { input type="checkbox" name="now"; "Stop running steps now" }
+                        }
+                        button.danger { "Cancel the " (kind) }
                     }))
                 }
             }

@@ -77,7 +77,7 @@ impl Act {
     fn is_visible_to(&self, caller: &Caller) -> bool {
         let scope = |runbook: &str| match &self.inventory {
             Some(inventory) => Scope::on(runbook, inventory),
-            None if self.what == "drill" => Scope::anywhere(runbook),
+            None if self.what.ends_with("drill") => Scope::anywhere(runbook),
             None => Scope::elsewhere(runbook),
         };
         let sees = |runbook: &str| caller.may(Role::View, &scope(runbook));

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::acts::Act;
 use super::start::check_text;
+use crate::base::sealed::OneTimeKey;
 use crate::event::{Mode, RunState};
 use crate::exec::Ballot;
 use crate::journal::{Filter, Listed, Want};
@@ -26,6 +27,9 @@ pub struct OpenQuestion {
     /// The answers to choose from, if it has a closed list.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub choices: Vec<String>,
+    /// Whether the answer is a secret, which is neither shown nor stored.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub sensitive: bool,
 }
 
 impl OpenQuestion {
@@ -35,12 +39,19 @@ impl OpenQuestion {
         let last = state.questions().last().filter(|last| last.answer.is_none() && state.closed().is_none())?;
         let (message, expects) = (last.message.to_string(), last.expects.to_string());
         let choices = last.choices.iter().map(ToString::to_string).collect();
-        Some(Self { question: state.asked(), step: last.step.clone(), message, expects, choices })
+        Some(Self {
+            question: state.asked(),
+            step: last.step.clone(),
+            message,
+            expects,
+            choices,
+            sensitive: last.sensitive,
+        })
     }
 }
 
 /// An answer, as typed at a terminal.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewAnswer {
     /// The number of the question that was read.
@@ -76,7 +87,19 @@ impl App {
             caller.require(Role::Run, &scope)?;
             self.offers(&found).await?;
             check_text("the answer", &text)?;
-            self.ask(&caller.name, &run, &Want::Answer { question, text }).await.map(drop)
+            // an answer to any other question may be a secret too, so it does not go into the journal
+            let open =
+                OpenQuestion::of(&self.journal.summary(&run).await?.state).filter(|open| open.question == question);
+            let open =
+                open.ok_or_else(|| Problem::conflict("the run does not wait at this question; look at it again"))?;
+            let want = if open.sensitive {
+                let address = self.ask(&caller.name, &run, &Want::Address { question }).await?;
+                let sealed = OneTimeKey::new().and_then(|key| key.seal(&text, &address));
+                Want::Secret { question, sealed: sealed.map_err(|error| Problem::unavailable(error.to_string()))? }
+            } else {
+                Want::Answer { question, text }
+            };
+            self.ask(&caller.name, &run, &want).await.map(drop)
         };
         Act::on_run(caller, "answer", &scope, &run).perform(&self.journal, work).await
     }

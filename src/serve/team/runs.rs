@@ -5,12 +5,12 @@ use std::time::Duration;
 use super::acts::Act;
 use super::start::check_text;
 use crate::base::ids::RunId;
-use crate::event::{Note, Verdict, legacy};
+use crate::event::{Note, legacy};
 use crate::journal::{Answer, Filter, Listed, Reply, RunSummary, Want};
 use crate::report::recovery_times;
 use crate::serve::app::App;
 use crate::serve::caller::{Caller, Role};
-use crate::serve::jobs::{Job, Work};
+use crate::serve::jobs::{Job, JobState, Work};
 use crate::serve::problem::Problem;
 use crate::view::RecoveryTimes;
 
@@ -69,7 +69,9 @@ impl App {
         let work = async {
             let role = if found.kind() == "run" { Role::Run } else { Role::Check };
             caller.require(role, &scope)?;
-            takes_requests(&found)?;
+            if found.drill && found.state == Listed::RUNNING {
+                return self.cancel_drill(&caller.name, &found).await;
+            }
             // it ends the other checks of its job too
             let job = self.jobs.open().await?.into_iter().find(|job| job.runs.iter().any(|id| id == run.as_str()));
             if let Some(job) = job {
@@ -115,24 +117,39 @@ impl App {
         Act::on_run(caller, "note", &scope, &run).perform(&self.journal, work).await
     }
 
-    /// As `refloat resume`.
-    pub async fn resume(&self, caller: &Caller, id: &str, retry_failed: bool) -> Result<Job, Problem> {
-        let found = self.run(caller, id).await?;
-        let (Listed { run, runbook, state, .. }, scope) = (&found, self.scope(&found));
+    /// Ends a job that has not started, or stops a check or a drill. Returns what happens, in words.
+    pub async fn cancel_job(&self, caller: &Caller, id: &str) -> Result<String, Problem> {
+        let job = self.job(caller, id).await?;
+        let scopes = self.job_scopes(&job).await?;
         let work = async {
-            caller.require(Role::Run, &scope)?;
-            if found.kind() != "run" || state == Listed::RUNNING || found.verdict.is_some_and(Verdict::is_good) {
-                return Err(Problem::conflict(format!("this {} cannot be resumed; its state: {state}", found.kind())));
-            }
-            self.offers(&found).await?;
-            let work = Work::Resume { runbook: runbook.clone(), run: run.to_string(), retry_failed };
-            self.jobs.submit(work, &caller.name).await
+            scopes.iter().try_for_each(|scope| caller.require(role_to_cancel(&job), scope))?;
+            self.jobs.cancel(&job.id, &caller.name).await.map(str::to_owned)
         };
-        Act::on_run(caller, "resume", &scope, run).perform(&self.journal, work).await
+        let what = if matches!(job.work, Work::Drill { .. }) { "cancel drill" } else { "cancel" };
+        let inventory = scopes.first().and_then(|scope| scope.inventory()).map(str::to_owned);
+        Act { inventory, ..Act::new(&caller.name, what, job.work.runbooks()) }.perform(&self.journal, work).await
+    }
+
+    /// Whether [`Self::cancel_job`] would take the request.
+    pub async fn may_cancel_job(&self, caller: &Caller, job: &Job) -> Result<bool, Problem> {
+        let is_open = job.state == JobState::Queued || (job.state == JobState::Running && !job.work.changes_hosts());
+        Ok(is_open && self.job_scopes(job).await?.iter().all(|scope| caller.may(role_to_cancel(job), scope)))
+    }
+
+    /// The run of a drill takes no requests, so its job is cancelled.
+    async fn cancel_drill(&self, by: &str, run: &Listed) -> Result<String, Problem> {
+        let mut jobs = self.jobs.open().await?;
+        jobs.retain(|job| job.state == JobState::Running && job.by == run.operator);
+        jobs.retain(|job| matches!(&job.work, Work::Drill { runbook } if *runbook == run.runbook));
+        match &jobs[..] {
+            [job] => self.jobs.cancel(&job.id, by).await.map(str::to_owned),
+            [] => Err(Problem::conflict("no job of this server runs this drill; cancel it where it was started")),
+            _ => Err(Problem::conflict("several jobs drill this runbook; cancel the one that you mean on its page")),
+        }
     }
 
     /// Refuses a run that this server could not have started. Others may share its journal.
-    pub(super) async fn offers(&self, run: &Listed) -> Result<(), Problem> {
+    pub(in crate::serve) async fn offers(&self, run: &Listed) -> Result<(), Problem> {
         let has_runbook = self.folder.runbooks().await?.iter().any(|entry| entry.name == run.runbook);
         if has_runbook && self.folder.inventory_name(&run.inventory).is_some() {
             return Ok(());
@@ -156,9 +173,13 @@ impl App {
     }
 }
 
+fn role_to_cancel(job: &Job) -> Role {
+    if job.work.changes_hosts() { Role::Run } else { Role::Check }
+}
+
 fn takes_requests(run: &Listed) -> Result<(), Problem> {
     if run.drill && run.state == Listed::RUNNING {
-        return Err(Problem::conflict("a drill takes no requests while it runs; wait for its end"));
+        return Err(Problem::conflict("a drill takes no notes while it runs; wait for its end"));
     }
     Ok(())
 }

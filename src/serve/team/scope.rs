@@ -24,7 +24,9 @@ impl App {
                 job.work.runbooks().iter().map(|runbook| Scope::on(runbook, inventory)).collect()
             }
             Work::Drill { runbook } => vec![Scope::anywhere(runbook)],
-            Work::Resume { runbook, run, .. } => vec![self.scope_by_id(runbook, run).await?],
+            Work::Resume { runbook, run, .. } | Work::Undo { runbook, run, .. } | Work::Duty { runbook, run, .. } => {
+                vec![self.scope_by_id(runbook, run).await?]
+            }
         })
     }
 

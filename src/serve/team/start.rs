@@ -102,8 +102,7 @@ impl App {
             if self.plan(caller, &subject).await?.plan != plan {
                 return Err(Problem::conflict("the plan has changed since it was shown; review it again"));
             }
-            let reason = reason.filter(|reason| !reason.trim().is_empty());
-            reason.iter().try_for_each(|reason| check_text("the reason", reason))?;
+            let reason = check_reason(reason)?;
             let inventory = self.folder.inventory(subject.inventory.as_deref())?.0;
             let Subject { runbook, params, .. } = subject;
             self.jobs.submit(Work::Run { runbook, inventory, params, plan, reason }, &caller.name).await
@@ -220,6 +219,13 @@ pub(super) fn check_text(name: &str, text: &str) -> Result<(), Problem> {
         return Err(Problem::invalid(format!("{name}: expected at most {LONGEST} characters, and no NUL")));
     }
     Ok(())
+}
+
+/// A blank reason is none.
+pub(super) fn check_reason(reason: Option<String>) -> Result<Option<String>, Problem> {
+    let reason = reason.filter(|reason| !reason.trim().is_empty());
+    reason.iter().try_for_each(|reason| check_text("the reason", reason))?;
+    Ok(reason)
 }
 
 /// The errors that `refloat plan` printed as JSON, without the lines of files that they point to.

@@ -14,17 +14,18 @@ use crate::notify::Notifier;
 use crate::serve::folder::Folder;
 use crate::serve::jobs::schedule::Schedule;
 use crate::serve::jobs::{Jobs, Launcher, Setup};
-use crate::serve::settings::Settings;
+use crate::serve::reload::LiveSettings;
 
 pub async fn open(
     (project, url): (String, String),
-    settings: &Settings,
+    live: &Arc<LiveSettings>,
     folder: &Arc<Folder>,
     journal: &Journal,
     notifier: Option<&Notifier>,
     stopping: &CancellationToken,
     common: &Common,
 ) -> Result<Jobs, Exit> {
+    let settings = live.current();
     let schedules = settings.schedules.iter().flatten().map(|(name, one)| Schedule::new(name, one, folder));
     let schedules = schedules.collect::<Result<Vec<_>, _>>().or_exit(Exit::Usage)?;
     let state = common.state.iter().map(|state| ("REFLOAT_STATE", OsString::from(state)));
@@ -33,6 +34,7 @@ pub async fn open(
         folder: Arc::clone(folder),
         url,
         settings: settings.jobs.clone().unwrap_or_default(),
+        logins: Arc::clone(live),
         variables: state.chain(store.map(|url| ("REFLOAT_STORE", OsString::from(url)))).collect(),
         channels: notifier.map(|notifier| notifier.context.file.clone()),
     };

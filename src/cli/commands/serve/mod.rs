@@ -100,7 +100,7 @@ async fn serve(
 
     let project = folder::project(args.config.as_deref(), &args.inventory, &folder.link, &journal).await;
     let names = (project.or_exit(Exit::Unreachable)?, listener.site.url());
-    let jobs = jobs::open(names, settings, &folder, &journal, notifier.as_ref(), &stopping, common).await?;
+    let jobs = jobs::open(names, &live, &folder, &journal, notifier.as_ref(), &stopping, common).await?;
 
     let app = Arc::new(App { journal, folder, jobs, settings: Arc::clone(&live), stopping });
     task::spawn(folder::follow(Arc::clone(&app.folder), args.inventory.clone(), live.subscribe()));

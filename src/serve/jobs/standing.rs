@@ -1,0 +1,23 @@
+//! Whether a job may still act in the name of who asked for it.
+
+use super::child::Launcher;
+use super::job::Work;
+use super::records::Record;
+use crate::journal::{Filter, Journal, JournalError};
+use crate::serve::access::may_still;
+use crate::serve::caller::{Role, Scope};
+
+/// Whether its user was removed, or has lost the role `run`, since a job that changes hosts was accepted.
+pub(super) async fn has_lapsed(journal: &Journal, launcher: &Launcher, record: &Record) -> Result<bool, JournalError> {
+    let (job, Some(run)) = (&record.job, &record.run) else { return Ok(false) };
+    let inventory = if let Work::Run { inventory, .. } = &job.work {
+        Some(inventory.clone())
+    } else {
+        let found = journal.list(&Filter { run: Some(run.clone()), ..Filter::default() }).await?.pop();
+        found.and_then(|run| launcher.folder.inventory_name(&run.inventory))
+    };
+    let scope =
+        |runbook: &str| inventory.as_ref().map_or_else(|| Scope::elsewhere(runbook), |on| Scope::on(runbook, on));
+    let settings = launcher.logins.current();
+    Ok(!job.work.runbooks().iter().all(|name| may_still(&settings, &job.by, record.local, Role::Run, &scope(name))))
+}

@@ -1,0 +1,268 @@
+//! What follows the end of a run: retry, skip, undo, duties, and the same run again.
+//!
+//! Each is a job in the caller's name, so the caller can no longer approve a gate of that run. Only a step that has failed
+//! can be skipped: nobody can leave out a gate, or other parts of what was approved.
+
+use indexmap::IndexMap;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::acts::Act;
+use super::start::{Subject, check_reason};
+use crate::base::secret::MASK;
+use crate::event::{Mode, RunState, Verdict};
+use crate::exec::{Mark, Options, Resumes};
+use crate::journal::{Filter, Listed, RunStatus};
+use crate::plan;
+use crate::serve::app::App;
+use crate::serve::caller::{Caller, Role};
+use crate::serve::folder::blocking;
+use crate::serve::jobs::{Job, Work};
+use crate::serve::problem::Problem;
+
+/// How many of the newest runs are searched for one that has removed the backups of another.
+const LATER_RUNS: usize = 200;
+
+/// What somebody with the role `run` can do with a run. Nothing while it runs, or if this server lacks its runbook or inventory.
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
+pub struct FollowUps {
+    #[serde(flatten)]
+    pub options: Options,
+    /// What to plan, in order to run it again with the same params.
+    pub again: Option<Subject>,
+}
+
+/// How a run continues.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "Resume")]
+pub struct NewResume {
+    /// Run failed steps again. By default yes, if the run would otherwise stop at them.
+    pub retry_failed: Option<bool>,
+    /// Failed steps to leave out, by their paths.
+    #[serde(default)]
+    pub skip: Vec<String>,
+    /// The outcomes of unknown steps, by key or name.
+    #[serde(default)]
+    pub marks: IndexMap<String, Mark>,
+    pub reason: Option<String>,
+}
+
+/// An undo. The run lists what it would undo, and asks for the word `undo`.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewUndo {
+    pub reason: Option<String>,
+}
+
+/// Duties to carry out, or to close.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewDuties {
+    /// Each as `HOST` or `HOST/STEP`. To carry out all that are open, name none.
+    #[serde(default)]
+    pub duties: Vec<String>,
+    /// Required to close them.
+    pub reason: Option<String>,
+}
+
+impl App {
+    pub async fn follow_ups(&self, caller: &Caller, id: &str) -> Result<FollowUps, Problem> {
+        let run = self.run(caller, id).await?;
+        if run.kind() != "run" {
+            return Ok(FollowUps::default());
+        }
+        let summary = self.journal.summary(&run.run).await?;
+        let mut all = self.follow_ups_of(&summary.state, summary.status).await?;
+        self.consider_later_runs(&run, &mut all.options).await?;
+        Ok(all)
+    }
+
+    /// By the events of the run alone.
+    pub(in crate::serve) async fn follow_ups_of(
+        &self,
+        state: &RunState,
+        status: RunStatus,
+    ) -> Result<FollowUps, Problem> {
+        let run = Listed::of(state);
+        if run.kind() != "run" || is_running(state, status) || self.offers(&run).await.is_err() {
+            return Ok(FollowUps::default());
+        }
+        Ok(FollowUps { options: self.options(state).await?, again: self.same_subject(&run, state) })
+    }
+
+    /// Withdraws the offer of an undo whose backups a later run has removed.
+    pub(in crate::serve) async fn consider_later_runs(
+        &self,
+        run: &Listed,
+        options: &mut Options,
+    ) -> Result<(), Problem> {
+        let Some(since) = options.backups_since() else { return Ok(()) };
+        let filter = Filter { mode: Some(Mode::Run), drill: Some(false), limit: Some(LATER_RUNS), ..Filter::default() };
+        let inventory = self.folder.inventory_name(&run.inventory);
+        for other in self.journal.list(&filter).await? {
+            let is_later = other.run != run.run && other.verdict.is_some() && other.updated > since;
+            if options.undo && is_later && self.folder.inventory_name(&other.inventory) == inventory {
+                // one that was pruned meanwhile, or is damaged, tells nothing
+                if let Ok(summary) = self.journal.summary(&other.run).await {
+                    options.consider(&summary.state);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn options(&self, state: &RunState) -> Result<Options, Problem> {
+        let state = state.clone();
+        let stored = self.journal.blob(&state.header().run, &state.header().stored).await?;
+        blocking(move || {
+            let plan = stored.and_then(|stored| plan::restore_shown(&stored, state.header().plan));
+            Options::of(plan.as_ref(), &state)
+        })
+        .await
+    }
+
+    /// None after `--limit` or `--from`: the same params would then do more than that run did.
+    fn same_subject(&self, run: &Listed, state: &RunState) -> Option<Subject> {
+        let given = &state.header().origin.as_ref().filter(|_| !run.partial)?.params;
+        let params = given.iter().filter_map(|param| param.as_str().split_once('='));
+        let params = params.filter(|(_, value)| !value.contains(MASK));
+        Some(Subject {
+            runbook: run.runbook.clone(),
+            inventory: Some(self.folder.inventory_name(&run.inventory)?),
+            params: params.map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
+        })
+    }
+
+    /// As `refloat resume`.
+    pub async fn resume(&self, caller: &Caller, id: &str, new: NewResume) -> Result<Job, Problem> {
+        let what = match (new.skip.is_empty(), new.marks.is_empty()) {
+            (false, _) => "skip",
+            (true, false) => "set outcome",
+            (true, true) => "resume",
+        };
+        self.follow_up(caller, id, what, |run, options| resumption(run, options, new)).await
+    }
+
+    /// As `refloat undo`.
+    pub async fn undo(&self, caller: &Caller, id: &str, new: NewUndo) -> Result<Job, Problem> {
+        self.follow_up(caller, id, "undo", |run, options| {
+            if !options.undo {
+                let why = options.no_undo.as_deref().unwrap_or("it has no changes that can be undone");
+                return Err(Problem::conflict(format!("this run cannot be undone: {why}")));
+            }
+            Ok(Work::Undo { runbook: run.runbook.clone(), run: run.run.to_string(), reason: check_reason(new.reason)? })
+        })
+        .await
+    }
+
+    /// As `refloat duty`.
+    pub async fn carry_out_duties(&self, caller: &Caller, id: &str, new: NewDuties) -> Result<Job, Problem> {
+        self.follow_up(caller, id, "carry out duties", |run, options| self.duty_work(run, options, new, false)).await
+    }
+
+    /// As `refloat duty --close`.
+    pub async fn close_duties(&self, caller: &Caller, id: &str, new: NewDuties) -> Result<Job, Problem> {
+        self.follow_up(caller, id, "close duties", |run, options| self.duty_work(run, options, new, true)).await
+    }
+
+    /// The job names each duty, so it does only those that are open now.
+    fn duty_work(&self, run: &Listed, options: &Options, new: NewDuties, close: bool) -> Result<Work, Problem> {
+        if !options.duties {
+            return Err(Problem::conflict("this run has no open duties"));
+        }
+        let reason = check_reason(new.reason)?;
+        if close && (new.duties.is_empty() || reason.is_none()) {
+            return Err(Problem::invalid("to close duties, name them and give a reason"));
+        }
+        let inventory = self.folder.inventory_name(&run.inventory).unwrap_or_default();
+        let duties = open_duties(run, &new.duties)?;
+        Ok(Work::Duty { runbook: run.runbook.clone(), run: run.run.to_string(), inventory, duties, close, reason })
+    }
+
+    /// Queues work on a run that no process executes, and records the act.
+    async fn follow_up(
+        &self,
+        caller: &Caller,
+        id: &str,
+        what: &str,
+        decide: impl FnOnce(&Listed, &Options) -> Result<Work, Problem> + Send,
+    ) -> Result<Job, Problem> {
+        let found = self.run(caller, id).await?;
+        let scope = self.scope(&found);
+        let work = async {
+            caller.require(Role::Run, &scope)?;
+            if found.kind() != "run" {
+                return Err(Problem::conflict(format!("this is a {}, not a run on real hosts", found.kind())));
+            }
+            self.offers(&found).await?;
+            let summary = self.journal.summary(&found.run).await?;
+            if is_running(&summary.state, summary.status) {
+                return Err(Problem::conflict("this run is running; wait for its end, or cancel it"));
+            }
+            let options = self.options(&summary.state).await?;
+            let work = decide(&Listed::of(&summary.state), &options)?;
+            self.jobs.submit(work, &caller.name).await
+        };
+        Act::on_run(caller, what, &scope, &found.run).perform(&self.journal, work).await
+    }
+}
+
+/// A process holds a run for a moment after its end. A job waits for that.
+fn is_running(state: &RunState, status: RunStatus) -> bool {
+    status == RunStatus::Alive && state.closed().is_none()
+}
+
+fn resumption(run: &Listed, options: &Options, new: NewResume) -> Result<Work, Problem> {
+    let NewResume { retry_failed, mut skip, marks, reason } = new;
+    if run.undone || run.verdict.is_some_and(Verdict::is_good) {
+        return Err(Problem::conflict(format!("this run cannot be resumed; its state: {}", run.state)));
+    }
+    let failed: Vec<&str> = options.skip.iter().map(|one| one.step.as_str()).collect();
+    if let Some(step) = skip.iter().find(|step| !failed.contains(&step.as_str())) {
+        let rule = "only a step that has failed can be skipped, and never a gate";
+        return Err(Problem::conflict(format!("cannot skip `{step}`: {rule}; this run has: {}", list(&failed))));
+    }
+    skip.sort();
+    skip.dedup();
+    let marks: IndexMap<String, Mark> = marks
+        .into_iter()
+        .map(|(name, mark)| Ok((unknown_key(options, &name)?, mark)))
+        .collect::<Result<_, Problem>>()?;
+    let by_default = options.resume == Some(Resumes::Retry) || marks.values().any(|mark| *mark == Mark::Failed);
+    Ok(Work::Resume {
+        runbook: run.runbook.clone(),
+        run: run.run.to_string(),
+        retry_failed: retry_failed.unwrap_or(by_default),
+        skip,
+        marks,
+        reason: check_reason(reason)?,
+    })
+}
+
+fn unknown_key(options: &Options, name: &str) -> Result<String, Problem> {
+    match options.unknown.iter().filter(|one| one.key == name || one.name == name).collect::<Vec<_>>()[..] {
+        [one] => Ok(one.key.clone()),
+        [] => {
+            let names: Vec<&str> = options.unknown.iter().map(|one| one.name.as_str()).collect();
+            Err(Problem::conflict(format!("no unknown step `{name}`; this run has: {}", list(&names))))
+        }
+        _ => Err(Problem::conflict(format!("several unknown steps are named `{name}`; use their keys"))),
+    }
+}
+
+/// The open duties with these names or hosts; all of them without a name.
+fn open_duties(run: &Listed, wanted: &[String]) -> Result<Vec<String>, Problem> {
+    let open: Vec<(&String, String)> = run.duties.iter().map(|duty| (&duty.host, duty.name())).collect();
+    let is = |(host, name): &(&String, String), wanted: &String| *host == wanted || name == wanted;
+    if let Some(missing) = wanted.iter().find(|wanted| !open.iter().any(|duty| is(duty, wanted))) {
+        let names: Vec<&str> = open.iter().map(|(_, name)| name.as_str()).collect();
+        return Err(Problem::conflict(format!("no open duty `{missing}`; this run has: {}", list(&names))));
+    }
+    let meant = open.iter().filter(|duty| wanted.is_empty() || wanted.iter().any(|wanted| is(duty, wanted)));
+    Ok(meant.map(|(_, name)| name.clone()).collect())
+}
+
+fn list(names: &[&str]) -> String {
+    if names.is_empty() { "none".to_owned() } else { names.join(", ") }
+}

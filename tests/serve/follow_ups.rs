@@ -1,0 +1,204 @@
+//! Retry, skip, undo, duties and typed secrets, through the pages and the API.
+
+use std::fs;
+use std::path::Path;
+
+use serde_json::{Value, json};
+
+use super::api::{answer_question, runbook};
+use super::pages::{location, page, send};
+use super::server::{Server, Team};
+use crate::support::{history, until};
+
+/// Waits for the end of a job, by its path, and returns its exit code.
+fn exit(server: &Server, job: &str) -> Value {
+    server.wait_for(job, |job| job["state"] == "ended")["exit"].take()
+}
+
+/// Sends a form of a run's page as ruth, and returns the path of its job.
+fn press(server: &Server, run: &str, act: &str, form: &str) -> String {
+    location(&send(server, "ruth", "POST", &format!("/runs/{run}/{act}"), form)).to_owned()
+}
+
+fn state(server: &Server, run: &str) -> Value {
+    let ended = |run: &Value| run["summary"]["state"] != "running";
+    server.wait_for(&format!("/runs/{run}"), ended)["summary"]["state"].take()
+}
+
+fn options(server: &Server, run: &str) -> Value {
+    server.get("vera", &format!("/runs/{run}/options")).json()
+}
+
+/// The page of a run, which must name no command for a terminal.
+fn shown(server: &Server, who: &str, run: &str) -> String {
+    let html = page(server, who, &format!("/runs/{run}"));
+    for verb in ["resume", "undo", "duty"] {
+        assert!(!html.contains(&format!("refloat {verb}")), "{html}");
+    }
+    html
+}
+
+/// Answers the open question of a run. Returns its message.
+fn answer(server: &Server, run: &str, text: &str) -> String {
+    let (path, mut asked) = (format!("/runs/{run}"), Value::Null);
+    until("the answer counts", || {
+        asked = server.wait_for(&path, |run| run["question"].is_object())["question"].take();
+        let answer = json!({ "question": asked["question"], "text": text });
+        server.post("ruth", &format!("{path}/answer"), &answer).status == 200
+    });
+    asked["message"].to_string()
+}
+
+#[test]
+fn a_failed_run_is_retried_skipped_and_undone() {
+    let team = Team::new("");
+    let file = team.path("web-1/config").display().to_string();
+    let steps = format!(
+        "{{ id: write, hosts: web-1, file: {{ path: '{file}', content: new }} }},
+         {{ id: reload, hosts: web-1, run: 'test -e ~/fixed', undo: none, why: harmless }},
+         {{ id: prove, hosts: web-1, require: {{ command: 'false' }} }}"
+    );
+    runbook(&team, "web/edit", &steps);
+    runbook(&team, "web/other", &format!("{{ id: write, hosts: web-1, file: {{ path: '{file}2', content: x }} }}"));
+    team.write("web-1/config", "old");
+    let server = team.serve(&[]);
+    let run = server.start_run("ruth", "web/edit");
+    assert_eq!(state(&server, &run), "failed");
+    let (runner, reader) = (shown(&server, "ruth", &run), shown(&server, "chris", &run));
+    for button in [">Retry<", ">Skip the step…<", ">Undo…<", ">Run again<"] {
+        assert!(runner.contains(button) && !reader.contains(button), "{button}: {runner}");
+    }
+    let resume = |body| server.post("ruth", &format!("/runs/{run}/resume"), &body);
+    resume(json!({ "skip": ["prove"] })).refused(409, "only a step that has failed can be skipped");
+    resume(json!({ "marks": { "reload@web-1": "ok" } })).refused(409, "no unknown step");
+
+    team.write("web-1/fixed", "");
+    assert_eq!(exit(&server, &press(&server, &run, "resume", "")), 1);
+    assert_eq!(options(&server, &run)["skip"], json!([{ "step": "prove", "guard": true }]));
+    assert_eq!(exit(&server, &press(&server, &run, "resume", "skip=prove&reason=--a+typo")), 0);
+    assert!(shown(&server, "vera", &run).contains("skipped by ruth: --a typo"));
+
+    let declined = press(&server, &run, "undo", "");
+    assert!(answer(&server, &run, "no").contains("write on web-1"));
+    assert_eq!((exit(&server, &declined), team.read("web-1/config")), (json!(4), "new".to_owned()));
+    assert!(shown(&server, "ruth", &run).contains("Nothing was undone: not confirmed"));
+    let confirmed = press(&server, &run, "undo", "");
+    answer(&server, &run, "undo");
+    assert_eq!((exit(&server, &confirmed), team.read("web-1/config")), (json!(0), "old".to_owned()));
+    server.post("ruth", &format!("/runs/{run}/undo"), &json!({})).refused(409, "no changes that can be undone");
+    let acts = server.get("vera", "/acts").json();
+    let done = acts["acts"].as_array().expect("acts").iter().filter(|act| act["error"].is_null());
+    let done: Value = done.map(|act| act["what"].clone()).collect();
+    assert_eq!(done, json!(["answer", "undo", "answer", "undo", "skip", "resume", "run"]));
+
+    // a host keeps only the backups of its last run
+    let run = server.start_run("ruth", "web/edit");
+    state(&server, &run);
+    assert_eq!(options(&server, &run)["undo"], true);
+    state(&server, &server.start_run("ruth", "web/other"));
+    let html = shown(&server, "ruth", &run);
+    assert!(!html.contains("Undo…") && html.contains("no longer have the backups"), "{html}");
+    assert_eq!(exit(&server, &press(&server, &run, "undo", "")), 4);
+    assert!(shown(&server, "ruth", &run).contains("the host no longer has the backup"));
+}
+
+/// Makes `web-2` unreachable while its home has the file `down`.
+fn unplug(team: &Team) {
+    let home = team.path("web-2").display().to_string();
+    let guard = format!(r#"[sh, -c, 'test ! -e {home}/down && exec "$@"', web-2, env, 'HOME={home}']"#);
+    team.write("inventory.yaml", &team.read("inventory.yaml").replace(&format!("[env, 'HOME={home}']"), &guard));
+    team.write("web-2/down", "");
+}
+
+#[test]
+fn duties_are_carried_out_or_closed() {
+    let team = Team::new("");
+    unplug(&team);
+    let late = |id| format!("{{ id: {id}, hosts: web, reach: later, run: 'echo {id} >> ~/done', undo: none }}");
+    let head = "runbook: web/owe\nrisk: destructive\nparams: { word: { type: string, default: a } }";
+    team.write("runbooks/web/owe.yaml", &format!("{head}\nsteps: [{}, {}]\n", late("fence"), late("wipe")));
+    let server = team.serve(&[]);
+    team.ends(0, "run web/owe -i inventory.yaml -p word=a&b=c");
+    let run = server.get("vera", "/runs").json()["runs"][0]["run"].as_str().expect("an ID").to_owned();
+    let html = shown(&server, "ruth", &run);
+    assert!(html.contains("2 open duties") && html.contains("param.word=a%26b%3Dc#start"), "{html}");
+    let post = |act: &str, body| server.post("ruth", &format!("/runs/{run}/{act}"), &body);
+    post("duties", json!({ "duties": ["web-1"] })).refused(409, "no open duty `web-1`");
+    post("duties/close", json!({ "duties": ["web-2"], "reason": " " })).refused(422, "give a reason");
+
+    assert_eq!(exit(&server, &press(&server, &run, "duties", "")), 6);
+    assert!(shown(&server, "vera", &run).contains("web-2/fence: still open: host unreachable"));
+    assert_eq!(exit(&server, &press(&server, &run, "close-duty", "duty=web-2/wipe&reason=rebuilt")), 0);
+    fs::remove_file(team.path("web-2/down")).expect("removed");
+    let job = press(&server, &run, "duties", "");
+    assert!(answer(&server, &run, "duty").contains("fence on web-2"));
+    assert_eq!((exit(&server, &job), team.read("web-2/done")), (json!(0), "fence\n".to_owned()));
+    let html = shown(&server, "ruth", &run);
+    assert!(
+        html.contains("rebuilt")
+            && !html.contains("id=\"duties\"")
+            && !html.contains("still open: host unreachable</p>")
+    );
+}
+
+#[test]
+fn nobody_skips_a_gate_or_approves_their_own_retry() {
+    let team = Team::new("");
+    let server = team.serve(&[]);
+    let run = server.start_run("ruth", "web/restart");
+    let vote = |who: &str, approved: bool| {
+        let question = &server.wait_for(&format!("/runs/{run}/approval"), |_| true)["gate"]["question"];
+        let vote = json!({ "question": question, "approved": approved, "reason": "I read it" });
+        server.post(who, &format!("/runs/{run}/votes"), &vote)
+    };
+    answer_question(&server, &run);
+    vote("april", false).json();
+    assert_eq!(state(&server, &run), "refused");
+    let resume = |body| server.post("ada", &format!("/runs/{run}/resume"), &body);
+    resume(json!({ "skip": ["sure"] })).refused(409, "never a gate");
+    resume(json!({})).json();
+    answer_question(&server, &run);
+    vote("ada", true).refused(409, "ada started or resumed this run");
+    assert_eq!(team.read("web-1/restarts"), "");
+}
+
+/// Whether a file in a folder has a text.
+fn has(folder: &Path, text: &str) -> bool {
+    fs::read_dir(folder).expect("a folder").flatten().map(|entry| entry.path()).any(|path| {
+        if path.is_dir() {
+            return has(&path, text);
+        }
+        path.is_file() && String::from_utf8_lossy(&fs::read(path).unwrap_or_default()).contains(text)
+    })
+}
+
+#[test]
+fn secrets_of_two_people_reach_only_the_host() {
+    let (team, journal) = (Team::new(""), tempfile::tempdir().expect("a folder"));
+    let steps = "{ id: keys, for_each: [1, 2], steps: [
+        { id: key, sensitive: true, ask: { message: 'Key {{item}}?', pattern: 'key-.+' } },
+        { id: give, hosts: web-1, run: { command: 'tee -a ~/keys', stdin: '{{outputs.key.answer}}' }, undo: none, why: a test } ] }";
+    runbook(&team, "web/unseal", steps);
+    let words = ["-vv", "--state", journal.path().to_str().expect("UTF-8")];
+    let first = team.serve(&words);
+    let run = first.start_run("ruth", "web/unseal");
+    // the first server has the run
+    let (second, path) = (team.serve(&words), format!("/runs/{run}"));
+    assert_eq!(second.wait_for(&path, |run| run["question"].is_object())["question"]["sensitive"], true);
+    assert!(page(&second, "ruth", &path).contains("type=\"password\""));
+    let typed =
+        |text: &str| send(&second, "ruth", "POST", &format!("{path}/answer"), &format!("question=1&secret={text}"));
+    let wrong = typed("mistyped-hunter2");
+    wrong.refused(409, "does not fit");
+    assert!(!wrong.body.contains("hunter2"));
+    assert_eq!(typed("key-of-ruth-hunter2").status, 303);
+    second.wait_for(&path, |run| run["question"]["question"] == 2);
+    typed("key-too-late-hunter2").refused(409, "does not wait at this question");
+    let answer = json!({ "question": 2, "text": "key-of-ada-hunter2" });
+    until("the answer counts", || second.post("ada", &format!("{path}/answer"), &answer).status == 200);
+    assert_eq!(state(&second, &run), "done");
+    assert_eq!(team.read("web-1/keys"), "key-of-ruth-hunter2key-of-ada-hunter2");
+    let stored = history::unpacked(journal.path());
+    assert!(has(stored, "Key 2?") && !has(stored, "hunter2"));
+    assert!(!(first.output() + &second.output()).contains("hunter2"));
+}
