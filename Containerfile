@@ -8,6 +8,8 @@
 ARG BASE=docker.io/library/alpine:latest
 FROM ${BASE}
 RUN command -v ssh || apk add --no-cache openssh-client
+# for the `timezone` of schedules
+RUN [ -d /usr/share/zoneinfo ] || ! command -v apk || apk add --no-cache tzdata
 COPY refloat /usr/local/bin/refloat
 # the journal wants a folder that is closed to others, so it makes its own
 ENV REFLOAT_STATE=/var/lib/refloat/state SSH_AUTH_SOCK=/run/ssh-agent

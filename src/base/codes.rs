@@ -166,6 +166,7 @@ pub const CODES: &[Code] = &[
     error("secret-in-command", "a secret is in a command line, where other users of the host can read it"),
     error("secret-in-drill", "a drill passes a secret to a place that would show or store it"),
     warning("secret-shown", "a step that reads a secret is not `sensitive`"),
+    warning("setting-ignored", "a setting of a channel or a schedule has no effect"),
     error("shell-syntax", "a shell command has a syntax error"),
     error("since-beside-action", "`since` is used with an action"),
     warning("slash-encoded", "a `/` in a value is encoded in the path of a URL"),

@@ -13,7 +13,7 @@ use crate::cli::ui::print;
 use crate::controller;
 use crate::event::RunState;
 use crate::journal::{Journal, JournalError};
-use crate::notify::Server;
+use crate::notify::{Handover, Server};
 use crate::plan::Plan;
 use crate::serve::jobs::Assignment;
 
@@ -56,6 +56,11 @@ pub fn is_diagnosis() -> bool {
 /// What the messages of a check link to.
 pub fn server() -> Option<&'static Server> {
     ASSIGNMENT.as_ref()?.server.as_ref()
+}
+
+/// The channels that the server has for its checks.
+pub fn channels() -> Option<&'static Handover> {
+    ASSIGNMENT.as_ref()?.channels.as_ref()
 }
 
 /// The checks or drills that earlier processes of the job have finished.

@@ -17,7 +17,7 @@ rf_unlocked() {
   case $rf_owner in
   *' .')
     rf_run=${rf_run%.*}
-    echo "it is locked by run $rf_run of ${rf_owner%' .'}; to resume that run, where it was started: refloat resume $rf_run; to take over its hosts: refloat run --takeover $rf_run" ;;
+    echo "it is locked by run $rf_run of ${rf_owner%' .'}; wait for that run, or if it was interrupted, resume it where it was started: refloat resume $rf_run; to take over its hosts: refloat run --takeover $rf_run" ;;
   *) echo ok ;;
   esac
 }

@@ -17,6 +17,19 @@ pub enum Error {
     Failed { address: String, cause: Cause },
 }
 
+impl Error {
+    /// Whether the network or the other end failed, so that another attempt may succeed.
+    #[must_use]
+    pub fn is_temporary(&self) -> bool {
+        let Self::Failed { cause, .. } = self else { return false };
+        match cause {
+            Cause::Connect(_) | Cause::Timeout(_) | Cause::ProxyUnreachable { .. } | Cause::Exchange(_) => true,
+            Cause::ProxyRefused { status, .. } => status.starts_with('5'),
+            _ => false,
+        }
+    }
+}
+
 /// The stage at which a request failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Cause {

@@ -5,6 +5,7 @@ use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Waker};
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited};
 use hyper::body::Bytes;
 use hyper_util::rt::TokioIo;
@@ -68,6 +69,11 @@ pub fn request<'a>(
         .header("user-agent", concat!("refloat/", env!("CARGO_PKG_VERSION")));
     for (name, value) in headers {
         request = request.header(name, value);
+    }
+    // as with curl, a header takes precedence
+    let has_header = request.headers_ref().is_some_and(|headers| headers.contains_key("authorization"));
+    if let Some(login) = target.login.as_ref().filter(|_| !has_header) {
+        request = request.header("authorization", format!("Basic {}", BASE64_STANDARD.encode(login)));
     }
     request.body(Full::new(Bytes::from(body.unwrap_or_default())))
 }
@@ -147,6 +153,20 @@ impl AsyncWrite for Fetched {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn login_of_url_is_sent() {
+        let sent = |url: &str, headers: &[(String, String)]| {
+            let request = request("GET", &Target::parse(url).unwrap(), headers, None).unwrap();
+            let values = request.headers().get_all("authorization");
+            values.iter().map(|value| value.to_str().unwrap().to_owned()).collect::<Vec<_>>()
+        };
+        let basic = |login: &str| [format!("Basic {}", BASE64_STANDARD.encode(login))];
+        assert_eq!(sent("https://me:p%40ss+w:rd@h/", &[]), basic("me:p@ss+w:rd"));
+        assert_eq!(sent("https://token@h/", &[]), basic("token:"));
+        assert_eq!(sent("https://me:pw@h/", &[("Authorization".to_owned(), "Bearer x".to_owned())]), ["Bearer x"]);
+        assert!(sent("https://h/a@b", &[]).is_empty());
+    }
 
     #[tokio::test]
     async fn a_response_that_is_too_large_names_the_limit() {

@@ -6,10 +6,10 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use ipnet::IpNet;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
-use url::{Url, form_urlencoded};
+use url::Url;
 
 use super::error::Cause;
-use super::target::Target;
+use super::target::{Target, percent_decoded};
 use crate::base::words::clip;
 
 /// The most that is read of a proxy's answer.
@@ -58,12 +58,6 @@ impl Proxy {
         }
         Err(Cause::ProxyRefused { address: self.address.clone(), status: clip(status) })
     }
-}
-
-/// The decoder is that of forms, in which `+` and `&` mean more.
-fn percent_decoded(text: &str) -> String {
-    let form = format!("={}", text.replace('+', "%2B").replace('&', "%26"));
-    form_urlencoded::parse(form.as_bytes()).map(|(_, value)| value).collect()
 }
 
 /// Whether an entry of `NO_PROXY` is `*`, the target, a domain above it, or its network.

@@ -1,6 +1,7 @@
 //! A URL, taken apart.
 
 use hyper::Uri;
+use url::form_urlencoded;
 
 use crate::base::address::with_port;
 
@@ -16,6 +17,8 @@ pub struct Target {
     pub host: String,
     /// Path and query.
     pub path: String,
+    /// `user:password`, if the URL has them.
+    pub login: Option<String>,
 }
 
 impl Target {
@@ -36,7 +39,11 @@ impl Target {
         }
         let name = authority.host().trim_matches(['[', ']']).to_owned();
         let path = uri.path_and_query().map_or_else(|| "/".to_owned(), ToString::to_string);
-        Some(Self { tls, name, port: authority.port_u16().unwrap_or(usual), host: place.to_owned(), path })
+        let login = authority.as_str().rsplit_once('@').map(|(login, _)| {
+            let (user, password) = login.split_once(':').unwrap_or((login, ""));
+            percent_decoded(&format!("{user}:{password}"))
+        });
+        Some(Self { tls, name, port: authority.port_u16().unwrap_or(usual), host: place.to_owned(), path, login })
     }
 
     /// `host:port`.
@@ -48,6 +55,12 @@ impl Target {
     pub fn url(&self, name: &str) -> String {
         format!("{}://{}{}", if self.tls { "https" } else { "http" }, with_port(name, self.port), self.path)
     }
+}
+
+/// The decoder is that of forms, in which `+` and `&` mean more.
+pub(super) fn percent_decoded(text: &str) -> String {
+    let form = format!("={}", text.replace('+', "%2B").replace('&', "%26"));
+    form_urlencoded::parse(form.as_bytes()).map(|(_, value)| value).collect()
 }
 
 /// Whether a request can be sent to a URL.

@@ -52,6 +52,7 @@ impl Trust {
         let name = ServerName::try_from(host.to_owned()).map_err(|_| Cause::InvalidHostName(host.to_owned()))?;
         match TlsConnector::from(Arc::clone(&self.config)).connect(name, stream).await {
             Ok(stream) => Ok(Box::new(LastWord::new(stream))),
+            Err(error) if tls_words::tls_in(&error).is_none() => Err(Cause::Exchange(tls_words::plain(&error))),
             Err(error) => Err(Cause::Handshake(self.words(&error, host))),
         }
     }

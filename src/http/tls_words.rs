@@ -67,7 +67,7 @@ pub fn is_refusal(error: &(dyn StdError + 'static)) -> bool {
 }
 
 /// What TLS had to say, however deep.
-fn tls_in<'a>(error: &'a (dyn StdError + 'static)) -> Option<&'a Tls> {
+pub(super) fn tls_in<'a>(error: &'a (dyn StdError + 'static)) -> Option<&'a Tls> {
     let mut next = Some(error);
     while let Some(error) = next {
         if let Some(tls) = error.downcast_ref() {

@@ -200,6 +200,25 @@ impl Listed {
         self.kind() == "run" && self.state != Self::RUNNING && matches!(self.verdict, None | Some(Verdict::Detached))
     }
 
+    /// Whether it is a run on real hosts that stopped before its work was done, and not because somebody said no.
+    #[must_use]
+    pub fn has_failed(&self) -> bool {
+        let is_bad = |verdict: Verdict| !verdict.is_good() && !matches!(verdict, Verdict::Refused | Verdict::Cancelled);
+        self.kind() == "run" && self.state != Self::RUNNING && self.verdict.is_none_or(is_bad)
+    }
+
+    /// Whether it is a run on real hosts that has done all its work, with nothing left out.
+    #[must_use]
+    pub fn has_succeeded(&self) -> bool {
+        self.kind() == "run" && !self.partial && self.verdict.is_some_and(Verdict::is_good)
+    }
+
+    /// When it ended, without duties that were finished later; else the time of its last event.
+    #[must_use]
+    pub fn ended(&self) -> Timestamp {
+        self.millis.map_or(self.updated, |millis| Timestamp(self.opened.0.saturating_add_unsigned(millis)))
+    }
+
     #[must_use]
     pub fn kind(&self) -> &'static str {
         if self.drill { "drill" } else { self.mode.word() }
@@ -255,6 +274,12 @@ pub struct Filter {
 }
 
 impl Filter {
+    /// The runs on real hosts: no checks, and no drills.
+    #[must_use]
+    pub fn real_runs() -> Self {
+        Self { mode: Some(Mode::Run), drill: Some(false), ..Self::default() }
+    }
+
     #[must_use]
     pub fn matches(&self, run: &Listed) -> bool {
         self.runbook.as_ref().is_none_or(|name| *name == run.runbook)

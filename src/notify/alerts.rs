@@ -6,10 +6,11 @@ use std::time::Duration;
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
-use super::findings::{Finding, Round};
+use super::findings::{Check, Finding, Round};
 use super::message::Topic;
 use crate::base::clock::Timestamp;
 use crate::base::digest::Digest;
+use crate::base::health::Health;
 use crate::base::reason::{Code, stored_code};
 use crate::event::{RunState, Symptom};
 
@@ -30,6 +31,9 @@ pub(super) struct Alert {
     pub runbooks: BTreeSet<String>,
     /// The runbooks whose symptom came with its unreachable hosts.
     pub symptoms: BTreeSet<String>,
+    /// Whether it is an outage that only a survey has found.
+    #[serde(default)]
+    pub is_of_survey: bool,
     /// It is open as long as it has one.
     pub findings: Vec<Finding>,
 }
@@ -47,7 +51,11 @@ pub(super) enum Change {
 
 /// Applies a round to the open alerts of its inventory. `scope` keeps their keys apart from those of other inventories.
 pub(super) fn update(open: &mut Vec<Alert>, round: &Round<'_>, scope: &str) -> Vec<Change> {
-    let found: Vec<Finding> = round.checks.iter().flat_map(|check| check.findings(round.at)).collect();
+    let mut found = round.findings();
+    // halfway through its recovery, no runbook may fit an outage that people know of
+    if round.is_busy && open.iter().flat_map(|alert| &alert.findings).any(|one| one.topic == Topic::Outage) {
+        found.retain(|one| !one.is_of_survey());
+    }
     let proof = Proof::of(round, &found);
     let identity = |one: &Finding| (one.topic, one.cause.clone(), one.host.clone());
     let repeated: HashSet<_> = found.iter().map(|one| (identity(one), one.check)).collect();
@@ -105,6 +113,7 @@ impl Alert {
             code: first.code,
             hosts,
             symptoms: BTreeSet::new(),
+            is_of_survey: first.is_of_survey(),
             runbooks: findings.iter().map(|one| one.runbook.clone()).collect(),
             findings: findings.iter().copied().cloned().collect(),
         }
@@ -125,13 +134,17 @@ struct Proof<'a> {
     reached: HashSet<&'a str>,
     /// The checks that lacked a host that they need.
     partial: HashSet<Digest>,
+    /// The surveys whose system works.
+    working: HashSet<String>,
 }
 
 impl<'a> Proof<'a> {
     fn of(round: &'a Round<'_>, found: &[Finding]) -> Self {
         let checks: HashMap<_, _> = round.checks.iter().filter_map(|one| Some((one.id(), one.complete()?))).collect();
         let hosts = checks.values().flat_map(|&state| state.hosts().keys().map(move |host| (state, host.as_str())));
+        let surveys = round.checks.iter().filter_map(Check::diagnosis);
         Self {
+            working: surveys.filter(|found| found.state <= Health::Degraded).map(|found| found.survey).collect(),
             reached: hosts.filter(|(state, host)| state.unreachable(host).is_none()).map(|(_, host)| host).collect(),
             files: round.checks.iter().map(|one| one.file.as_str()).collect(),
             partial: found.iter().filter(|one| one.topic == Topic::Unreachable).map(|one| one.check).collect(),
@@ -143,7 +156,7 @@ impl<'a> Proof<'a> {
     /// Whether the check of a finding could not reach one of these hosts. A proposed recovery may not even try.
     fn lacks_any(&self, finding: &Finding, hosts: &HashSet<String>) -> bool {
         let Some(state) = self.checks.get(&finding.check) else { return false };
-        let proposed = state.header().diagnosis.as_ref().is_some_and(|found| found.proposed);
+        let proposed = finding.is_of_survey() || state.header().diagnosis.as_ref().is_some_and(|found| found.proposed);
         hosts.iter().any(|host| proposed || state.unreachable(host).is_some())
     }
 
@@ -153,6 +166,7 @@ impl<'a> Proof<'a> {
         let looked = state.is_some_and(|state| state.unreachable(host).is_none());
         match finding.topic {
             Topic::Invalid => self.files.contains(&*finding.file) || self.left_out.contains(&*finding.runbook),
+            Topic::Outage if finding.is_of_survey() => self.working.contains(&finding.runbook),
             Topic::Outage => state.is_some_and(|state| match state.symptom() {
                 Some(symptom) => symptom != Symptom::Unknown,
                 // a group that is blocked, or has lost its hosts, does not come to its symptom
@@ -160,7 +174,7 @@ impl<'a> Proof<'a> {
                     state.obstacles().is_empty() && state.hosts().keys().all(|host| state.unreachable(host).is_none())
                 }
             }),
-            Topic::Approval => false,
+            Topic::Approval | Topic::Run | Topic::Failure | Topic::Duty | Topic::Storage => false,
             Topic::Unreachable => looked || self.reached.contains(host),
             Topic::Blocked => looked && !self.partial.contains(&finding.check),
         }

@@ -16,6 +16,18 @@ pub enum Failure {
     /// It may be due to this message, so the next one is worth a try.
     #[error("{0}")]
     Message(String),
+    /// The service or the way to it is down. Another attempt may succeed; the next message would fare no better.
+    #[error("{0}")]
+    Unavailable(String),
+    /// The service has failed at this message. Another attempt may succeed, and so may the next message.
+    #[error("{0}")]
+    ServerError(String),
+    /// Some recipients have the message, and the others are refused for good.
+    #[error("{0}")]
+    Undeliverable(String),
+    /// These recipients have the message, and others may take it later.
+    #[error("{why}")]
+    Deferred { why: String, reached: Vec<String> },
     /// The service asks for a pause.
     #[error("rate limited: the service asks to wait {} s", .0.as_secs())]
     RateLimited(Duration),
@@ -23,7 +35,7 @@ pub enum Failure {
 
 impl From<crate::http::Error> for Failure {
     fn from(error: crate::http::Error) -> Self {
-        Self::Channel(error.to_string())
+        if error.is_temporary() { Self::Unavailable(error.to_string()) } else { Self::Channel(error.to_string()) }
     }
 }
 

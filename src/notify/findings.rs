@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::message::Topic;
 use crate::base::clock::Timestamp;
 use crate::base::digest::Digest;
-use crate::base::health::Health;
+use crate::base::health::{Diagnosed, Health};
 use crate::base::reason::{Code, Reason, stored_code};
 use crate::event::{RunState, Symptom, legacy};
 
@@ -20,6 +20,8 @@ pub struct Round<'a> {
     /// The names of the runbooks that do not apply to the inventory.
     pub left_out: HashSet<&'a str>,
     pub at: Timestamp,
+    /// Whether a run was at work during the checks.
+    pub is_busy: bool,
     /// The server that has started the checks.
     pub server: Option<&'a Server>,
 }
@@ -33,6 +35,31 @@ pub struct Server {
     pub inventory: String,
     /// The names of the runbooks that it offers.
     pub runbooks: Vec<String>,
+}
+
+/// The cause of an outage that a survey has found, and no symptom.
+const SURVEY: &str = "survey ";
+
+impl Round<'_> {
+    pub(super) fn findings(&self) -> Vec<Finding> {
+        let mut found: Vec<Finding> = self.checks.iter().flat_map(|check| check.findings(self.at)).collect();
+        // a lock is in order while a run works, and so is what else a check sees on the hosts of that run
+        let locked = found.iter().filter(|one| self.is_busy && one.code == Some(Code::Locked));
+        let locked: HashSet<Digest> = locked.map(|one| one.check).collect();
+        for one in found.iter_mut().filter(|one| one.topic == Topic::Blocked && locked.contains(&one.check)) {
+            one.leads = false;
+        }
+        let surveyed = || self.checks.iter().filter_map(|check| Some((check, check.diagnosis()?)));
+        let has_symptom = |check: &Check<'_>| check.complete().and_then(RunState::symptom) == Some(Symptom::Present);
+        let mut told: HashSet<String> =
+            surveyed().filter(|(check, _)| has_symptom(check)).map(|(_, found)| found.survey).collect();
+        for (check, diagnosis) in surveyed() {
+            if diagnosis.state == Health::Outage && told.insert(diagnosis.survey.clone()) {
+                found.push(check.outage(diagnosis, self.at));
+            }
+        }
+        found
+    }
 }
 
 /// The check of one runbook.
@@ -76,7 +103,31 @@ impl Check<'_> {
         self.result.as_ref().ok().copied().filter(|state| state.ready().is_some())
     }
 
-    pub(super) fn findings(&self, seen: Timestamp) -> Vec<Finding> {
+    pub(super) fn diagnosis(&self) -> Option<Diagnosed> {
+        self.result.as_ref().ok()?.diagnosis()
+    }
+
+    /// An outage for which no checked runbook has its symptom.
+    fn outage(&self, found: Diagnosed, seen: Timestamp) -> Finding {
+        let reason = match found.command {
+            Some(_) => "No runbook of this check matches this outage.",
+            None => "No runbook fits this outage. To see all that was found: refloat diagnose",
+        };
+        Finding {
+            topic: Topic::Outage,
+            cause: format!("{SURVEY}{}", found.survey),
+            code: None,
+            host: None,
+            reason: reason.to_owned(),
+            runbook: found.survey,
+            file: self.file.clone(),
+            check: self.id(),
+            leads: true,
+            seen,
+        }
+    }
+
+    fn findings(&self, seen: Timestamp) -> Vec<Finding> {
         let check = self.id();
         let finding = |topic, host: Option<&str>, reason: Reason<String>| Finding {
             topic,
@@ -124,6 +175,11 @@ impl Check<'_> {
 }
 
 impl Finding {
+    /// Whether it is an outage that only a survey has found. Then `runbook` is that survey.
+    pub(super) fn is_of_survey(&self) -> bool {
+        self.topic == Topic::Outage && self.cause.starts_with(SURVEY)
+    }
+
     /// Whether a release without codes stored this, and `new` is the same finding. If no sentence of the round is the
     /// stored one, it may have been reworded, and the finding in the same place of the same check takes over.
     pub(super) fn is_continued_by(&self, new: &Self, round: &[Self]) -> bool {

@@ -1,13 +1,17 @@
 //! Mail, by SMTP.
 
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+
+use lettre::Address;
 use lettre::message::header::{HeaderName, HeaderValue};
 use lettre::message::{Mailbox, SinglePart};
-use lettre::transport::smtp::authentication::Credentials;
-use lettre::transport::smtp::client::{Certificate, CertificateStore, Tls, TlsParameters};
-use lettre::transport::smtp::{self, extension::ClientId};
-use lettre::{AsyncSmtpTransport, AsyncTransport as _, Tokio1Executor};
+use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
+use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, CertificateStore, TlsParameters};
+use lettre::transport::smtp::extension::{ClientId, Extension, MailBodyParameter, MailParameter};
+use lettre::transport::smtp::{self, commands};
 use schemars::JsonSchema;
 use serde::Deserialize;
+use tokio::net::{UdpSocket, lookup_host};
 
 use super::failure::{Failure, TIMEOUT};
 use super::message::Message;
@@ -31,6 +35,8 @@ pub(super) struct Mail {
     /// The password of that user.
     #[schemars(with = "Option<Secret>")]
     password: Option<Sp<Source>>,
+    /// The name to greet the server with; by default the full name of this machine, else its address.
+    hello: Option<Sp<String>>,
     /// The sender.
     from: Sp<String>,
     /// The recipients.
@@ -48,20 +54,35 @@ enum Encryption {
     None,
 }
 
+/// What the server said to the recipients of one mail.
+#[derive(Default)]
+struct Recipients {
+    reached: Vec<String>,
+    /// Each with the reason.
+    refused: Vec<String>,
+    /// Whether one of those is refused only for now.
+    is_deferred: bool,
+}
+
 impl Mail {
+    /// Finds the mistakes that keep all recipients from their mail.
     pub(super) fn validate(&self, diags: &Diagnostics) {
         let error = |code, span: Span, message: &str| {
             if !span.is_nowhere() {
                 diags.error(code, span, message);
             }
         };
-        if self.host.parse::<std::net::IpAddr>().is_err() && url::Host::parse(&self.host).is_err() {
+        if self.host.parse::<IpAddr>().is_err() && url::Host::parse(&self.host).is_err() {
             error("wrong-value", self.host.span, "expected a host name or an address; set the port with `port`");
         }
-        for address in self.to.0.iter().chain([&self.from]) {
-            if let Err(why) = mailbox(address) {
-                error("wrong-value", address.span, &why);
-            }
+        if let Some(hello) = self.hello.as_ref().filter(|hello| client_id(hello).is_none()) {
+            error("wrong-value", hello.span, "expected a host name or an address");
+        }
+        if let Err(why) = mailbox(&self.from) {
+            error("wrong-value", self.from.span, &why);
+        }
+        if self.to.0.iter().all(|to| mailbox(to).is_err()) {
+            self.validate_recipients(diags);
         }
         if self.to.0.is_empty() {
             error("wrong-value", self.to.span, "expected at least one recipient");
@@ -77,6 +98,18 @@ impl Mail {
         }
     }
 
+    pub(super) fn validate_recipients(&self, diags: &Diagnostics) {
+        for to in &self.to.0 {
+            if let Err(why) = mailbox(to) {
+                diags.error("wrong-value", to.span, why);
+            }
+        }
+    }
+
+    pub(super) fn is_unencrypted(&self) -> bool {
+        self.encryption() == Encryption::None
+    }
+
     fn encryption(&self) -> Encryption {
         self.tls.unwrap_or(if self.port == Some(465) { Encryption::Implicit } else { Encryption::Starttls })
     }
@@ -90,25 +123,70 @@ impl Mail {
     }
 
     pub(super) async fn send(&self, message: &Message, ca: Option<&str>, context: &Context) -> Result<(), Failure> {
-        let tls = match self.encryption() {
-            Encryption::Starttls => Tls::Required(self.trust(ca, context)?),
-            Encryption::Implicit => Tls::Wrapper(self.trust(ca, context)?),
-            Encryption::None => Tls::None,
+        let tls = if self.is_unencrypted() { None } else { Some(self.trust(ca, context)?) };
+        let login = match (&self.user, &self.password) {
+            (Some(user), Some(password)) => Some(Credentials::new(user.value.clone(), context.read(password)?)),
+            _ => None,
         };
-        let mut server = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(self.host.as_str())
-            .port(self.port())
-            .tls(tls)
-            .hello_name(ClientId::Domain(context.controller.clone()));
-        if let (Some(user), Some(password)) = (&self.user, &self.password) {
-            server = server.credentials(Credentials::new(user.value.clone(), context.read(password)?));
-        }
-        let (server, address) = (server.build::<Tokio1Executor>(), with_port(&self.host, self.port()));
-        match tokio::time::timeout(TIMEOUT, server.send(self.compose(message)?)).await {
-            Ok(sent) => sent.map(drop).map_err(|error| failure(&error, &address, context)),
-            Err(_) => {
-                Err(format!("{address}: no answer within {} s; check `port` and `tls`", TIMEOUT.as_secs()).into())
+        let (mail, address) = (self.compose(message)?, with_port(&self.host, self.port()));
+        let session = async {
+            let mut server = self.connect(tls, login, context).await?;
+            let recipients = transfer(&mut server, &mail, &message.reached).await;
+            recipients.map(|recipients| (server, recipients))
+        };
+        let Ok(ended) = tokio::time::timeout(TIMEOUT, Box::pin(session)).await else {
+            let why = format!("{address}: no answer within {} s; check `port` and `tls`", TIMEOUT.as_secs());
+            return Err(Failure::Unavailable(why));
+        };
+        let (mut server, Recipients { reached, refused, is_deferred }) =
+            ended.map_err(|error| failure(&error, &address, context))?;
+        // the mail is accepted, however this ends
+        let _ = tokio::time::timeout(TIMEOUT, server.abort()).await;
+        let why = context.redactor.redact(format!("{address} refused {}", refused.join("; "))).to_string();
+        match (refused.is_empty(), is_deferred) {
+            (true, _) => Ok(()),
+            (false, true) => Err(Failure::Deferred { why, reached }),
+            (false, false) if reached.is_empty() && message.reached.is_empty() => {
+                Err(Failure::Channel(format!("{why}; check `from` and `to`")))
             }
+            (false, false) => Err(Failure::Undeliverable(format!("{why}; the other recipients have the mail"))),
         }
+    }
+
+    async fn connect(
+        &self,
+        tls: Option<TlsParameters>,
+        login: Option<Credentials>,
+        context: &Context,
+    ) -> Result<AsyncSmtpConnection, smtp::Error> {
+        let (at_once, later) = if self.encryption() == Encryption::Implicit { (tls, None) } else { (None, tls) };
+        let (place, hello) = ((self.host.as_str(), self.port()), self.hello(&context.controller).await);
+        let mut server = AsyncSmtpConnection::connect_tokio1(place, None, &hello, at_once, None).await?;
+        if let Some(tls) = later {
+            server.starttls(tls, &hello).await?;
+        }
+        if let Some(login) = login {
+            server.auth(DEFAULT_MECHANISMS, &login).await?;
+        }
+        Ok(server)
+    }
+
+    /// Strict servers refuse a name without a domain.
+    async fn hello(&self, controller: &str) -> ClientId {
+        let name = self.hello.as_deref().map(String::as_str).or(controller.contains('.').then_some(controller));
+        if let Some(id) = name.and_then(client_id) {
+            return id;
+        }
+        self.own_address().await.map_or_else(|| ClientId::Domain(controller.to_owned()), literal)
+    }
+
+    /// The address from which this machine reaches the server. No packet is sent.
+    async fn own_address(&self) -> Option<IpAddr> {
+        let server = lookup_host((self.host.as_str(), self.port())).await.ok()?.next()?;
+        let any: IpAddr = if server.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
+        let socket = UdpSocket::bind((any, 0)).await.ok()?;
+        socket.connect(server).await.ok()?;
+        socket.local_addr().ok().map(|own| own.ip())
     }
 
     fn trust(&self, ca: Option<&str>, context: &Context) -> Result<TlsParameters, Failure> {
@@ -131,10 +209,56 @@ impl Mail {
             .raw_header(automatic)
             .subject(format!("[refloat] {}", message.subject))
             .from(from);
-        for to in &self.to.0 {
-            mail = mail.to(mailbox(to)?);
+        for to in self.to.0.iter().filter_map(|to| mailbox(to).ok()) {
+            mail = mail.to(to);
         }
         mail.singlepart(SinglePart::plain(message.text.clone())).map_err(|error| error.to_string())
+    }
+}
+
+/// Hands a mail to the server, for each recipient that it accepts and that does not have it yet.
+async fn transfer(
+    server: &mut AsyncSmtpConnection,
+    mail: &lettre::Message,
+    spared: &[String],
+) -> Result<Recipients, smtp::Error> {
+    let (envelope, bytes, mut recipients) = (mail.envelope(), mail.formatted(), Recipients::default());
+    let is_international = |address: &Address| !address.to_string().is_ascii();
+    let has_utf8 = envelope.to().iter().chain(envelope.from()).any(is_international);
+    let options = [
+        (has_utf8, Extension::SmtpUtfEight, MailParameter::SmtpUtfEight),
+        (!bytes.is_ascii(), Extension::EightBitMime, MailParameter::Body(MailBodyParameter::EightBitMime)),
+    ];
+    let offered =
+        options.into_iter().filter(|(needed, name, _)| *needed && server.server_info().supports_feature(*name));
+    let options = offered.map(|(.., option)| option).collect();
+    server.command(commands::Mail::new(envelope.from().cloned(), options)).await?;
+    for to in envelope.to().iter().filter(|to| !spared.contains(&to.to_string())) {
+        match server.command(commands::Rcpt::new(to.clone(), Vec::new())).await {
+            Ok(_) => recipients.reached.push(to.to_string()),
+            Err(error) if error.status().is_none() => return Err(error),
+            Err(error) => {
+                recipients.is_deferred |= error.is_transient();
+                recipients.refused.push(format!("{to}: {error}"));
+            }
+        }
+    }
+    if !recipients.reached.is_empty() {
+        server.command(commands::Data).await?;
+        server.message(&bytes).await?;
+    }
+    Ok(recipients)
+}
+
+fn client_id(name: &str) -> Option<ClientId> {
+    let is_name = !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '-'));
+    name.parse().ok().map(literal).or_else(|| is_name.then(|| ClientId::Domain(name.to_owned())))
+}
+
+fn literal(address: IpAddr) -> ClientId {
+    match address {
+        IpAddr::V4(address) => ClientId::Ipv4(address),
+        IpAddr::V6(address) => ClientId::Ipv6(address),
     }
 }
 
@@ -145,7 +269,7 @@ fn mailbox(address: &str) -> Result<Mailbox, String> {
 fn failure(error: &smtp::Error, address: &str, context: &Context) -> Failure {
     let (code, text) = (error.status().map(u16::from), error.to_string());
     let help = match code {
-        Some(530 | 534 | 535) => "; check `user` and `password`",
+        Some(530 | 534 | 535) => "; check `user` and `password`, and that the server still accepts passwords",
         Some(550 | 553) => "; check `from` and `to`",
         None if text.contains("UnknownIssuer") || text.contains("BadSignature") => {
             "; name the file of its CA with `ca`"
@@ -157,6 +281,11 @@ fn failure(error: &smtp::Error, address: &str, context: &Context) -> Failure {
         .redactor
         .redact(text.trim_start_matches("internal client error: ").trim_start_matches("Connection error: "));
     let why = format!("{address}: {text}{help}");
-    // too large, or taken for spam
-    if matches!(code, Some(552 | 554)) { Failure::Message(why) } else { Failure::Channel(why) }
+    match code {
+        // too large, or taken for spam
+        Some(552 | 554) => Failure::Message(why),
+        Some(400..500) => Failure::Unavailable(why),
+        None if help.is_empty() && !error.is_client() && !error.is_tls() => Failure::Unavailable(why),
+        _ => Failure::Channel(why),
+    }
 }

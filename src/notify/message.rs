@@ -7,7 +7,7 @@ use crate::base::clock::Timestamp;
 use crate::base::reason::{Code, stored_code};
 
 /// A message for people, in plain text.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Message {
     /// The same for a problem and its resolution; letters, digits and `-`.
     pub key: String,
@@ -24,9 +24,29 @@ pub struct Message {
     pub at: Timestamp,
     pub hosts: Vec<String>,
     pub runbooks: Vec<String>,
+    /// The recipients of a mail who have it already.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub reached: Vec<String>,
 }
 
 impl Message {
+    /// A message about no host and no runbook.
+    #[must_use]
+    pub fn new(key: String, topics: Vec<Topic>, status: Status, subject: String, text: String, at: Timestamp) -> Self {
+        let (hosts, runbooks, reached) = (Vec::new(), Vec::new(), Vec::new());
+        Self { key, topics, status, code: None, subject, text, at, hosts, runbooks, reached }
+    }
+
+    /// The subject behind a sign for its status, for chats.
+    pub(super) fn headline(&self) -> String {
+        let mark = match self.status {
+            Status::Firing => "🔴",
+            Status::Info => "🔵",
+            Status::Resolved | Status::Test => "✅",
+        };
+        format!("{mark} {}", self.subject)
+    }
+
     /// The same for each attempt to send this message, so that a receiver can drop a repetition.
     pub(super) fn id(&self) -> String {
         format!("{}-{}", self.key, self.at.0)
@@ -37,16 +57,24 @@ impl Message {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Topic {
-    /// The symptom of a runbook is present.
+    /// The symptom of a runbook is present, or a survey finds an outage.
     Outage,
     /// A runbook needs a host that cannot be reached.
     Unreachable,
     /// A runbook is not ready for another reason.
     Blocked,
-    /// A runbook, a param or the inventory is invalid.
+    /// A runbook, a param, the inventory or a setting is invalid.
     Invalid,
     /// A gate waits for approvers; only `refloat serve` sends this.
     Approval,
+    /// A run has ended, in any way.
+    Run,
+    /// A run has failed, needs attention, or was interrupted.
+    Failure,
+    /// A run has left work for a host.
+    Duty,
+    /// The journal is running out of space.
+    Storage,
 }
 
 /// Whether something begins or ends.
@@ -55,6 +83,8 @@ pub enum Topic {
 pub enum Status {
     Firing,
     Resolved,
+    /// Something has happened that leaves nothing open.
+    Info,
     /// It only shows that the channel works, and leaves nothing open.
     Test,
 }

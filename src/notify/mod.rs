@@ -1,7 +1,9 @@
 //! Tells people what has changed: by mail, in a chat, by pager, or through a webhook.
 //!
 //! ```text
-//! checks → findings → alerts, one for each cause → messages → an outbox for each channel → the service
+//! checks → findings → alerts, one for each cause ┐
+//! runs that have ended, and their duties         ├→ messages → an outbox for each channel → the service
+//! warnings about refloat itself                  ┘
 //! ```
 //!
 //! Open alerts and outboxes are documents in the journal. A message is stored before its alert counts as told, and
@@ -14,17 +16,24 @@ mod mail;
 mod message;
 mod notifier;
 mod outbox;
+mod retry;
+mod runs;
 mod settings;
 mod source;
+mod teams;
+mod warning;
 mod web;
 mod wording;
 
 pub use failure::Failure;
 pub use findings::{Check, Round, Server};
 pub use message::{Message, Status, Topic};
-pub use notifier::Notifier;
+pub use notifier::{Handover, Notifier};
 pub use outbox::{Delivery, Outbox};
+pub use retry::{Queued, patiently};
+pub use runs::Run;
 pub use settings::{Config, Settings};
 pub use source::{Context, SettingError, hide_secrets};
 pub(crate) use source::{Source, validate_secret};
-pub use web::post_signed;
+pub use warning::Warning;
+pub use web::{UrlError, check_url, post_signed};

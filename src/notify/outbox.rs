@@ -1,11 +1,13 @@
 //! Messages that wait for a channel, in the journal.
 
+use std::marker::PhantomData;
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::failure::Failure;
+use super::retry::{Queued, briefly, patiently};
 use crate::base::clock::{Clock as _, SystemClock, Timestamp};
 use crate::base::digest::Digest;
 use crate::journal::{Journal, JournalError, Lock, LockName};
@@ -13,9 +15,6 @@ use crate::journal::{Journal, JournalError, Lock, LockName};
 const KIND: &str = "outbox";
 /// The most messages that wait for a channel; older ones are dropped.
 const MAX_WAITING: usize = 100;
-/// The longest pause that this process waits for, and how often for one message.
-const MAX_WAIT: Duration = Duration::from_secs(30);
-const RETRIES: usize = 2;
 /// No service can silence a channel for longer.
 const MAX_PAUSE: Duration = Duration::from_hours(12);
 
@@ -36,85 +35,116 @@ struct Stored<T> {
     waiting: Vec<(String, T)>,
 }
 
-/// The outbox of one channel. Other processes wait until it is dropped.
+/// The outbox of one channel. One process at a time sends from it; others can add to it meanwhile.
 pub struct Outbox<'a, T> {
     journal: &'a Journal,
     key: String,
-    stored: Stored<T>,
-    _lock: Lock,
+    holds: PhantomData<fn() -> T>,
 }
 
-impl<'a, T: Clone + Serialize + DeserializeOwned> Outbox<'a, T> {
-    pub async fn open(journal: &'a Journal, channel: Digest) -> Result<Self, JournalError> {
-        let key = channel.to_string();
-        let lock = lock(journal, &key).await?;
-        let stored = load(journal, KIND, &key).await?;
-        let stored = stored.unwrap_or(Stored { not_before: Timestamp::default(), waiting: Vec::new() });
-        Ok(Self { journal, key, stored, _lock: lock })
+impl<'a, T: Queued> Outbox<'a, T> {
+    #[must_use]
+    pub fn new(journal: &'a Journal, channel: Digest) -> Self {
+        Self { journal, key: channel.to_string(), holds: PhantomData }
+    }
+
+    /// How many messages wait.
+    pub async fn waiting(&self) -> Result<usize, JournalError> {
+        Ok(self.read().await?.waiting.len())
     }
 
     /// Stores messages, each with what it is about.
-    pub async fn add(&mut self, messages: Vec<(String, T)>) -> Result<(), JournalError> {
-        let waiting = &mut self.stored.waiting;
-        let old = waiting.len();
-        waiting.extend(messages);
-        let dropped = waiting.drain(..waiting.len().saturating_sub(MAX_WAITING).min(old)).count();
-        if dropped > 0 {
-            tracing::warn!("more than {MAX_WAITING} notifications wait for one channel; dropped the oldest {dropped}");
-        }
-        self.save().await
+    pub async fn add(&self, messages: Vec<(String, T)>) -> Result<(), JournalError> {
+        self.change(|Stored { waiting, .. }| {
+            let old = waiting.len();
+            waiting.extend(messages);
+            let dropped = waiting.drain(..waiting.len().saturating_sub(MAX_WAITING).min(old)).count();
+            if dropped > 0 {
+                tracing::warn!("more than {MAX_WAITING} messages wait for one channel; dropped the oldest {dropped}");
+            }
+        })
+        .await
     }
 
     /// Sends what waits, in order. A refused message holds up no other, and never follows a newer one about the same.
-    pub async fn deliver<F>(mut self, send: impl Fn(T) -> F) -> Result<Delivery, JournalError>
+    pub async fn deliver<F>(&self, send: impl Fn(T) -> F) -> Result<Delivery, JournalError>
     where
         F: Future<Output = Result<(), Failure>>,
     {
-        let clock = SystemClock::default();
-        let pause = self.stored.not_before.since(clock.now());
-        if !pause.is_zero() && pause <= MAX_PAUSE {
-            let failure = Some(Failure::RateLimited(pause));
-            return Ok(Delivery { sent: 0, waiting: self.stored.waiting.len(), failure });
+        let (clock, mut delivery, mut refused) = (SystemClock::default(), Delivery::default(), Vec::new());
+        if self.waiting().await? == 0 {
+            return Ok(delivery);
         }
-        let (mut next, mut sent, mut failure) = (0, 0, None);
-        while let Some((about, message)) = self.stored.waiting.get(next).cloned() {
-            let Err(failed) = patiently(|| send(message.clone())).await else {
-                let outdated = self.stored.waiting.extract_if(..=next, |(other, _)| *other == about).count();
-                (next, sent) = (next + 1 - outdated, sent + 1);
-                self.save().await?;
-                continue;
+        let _sending = lock(self.journal, &Digest::of_parts(["sending", &self.key]).to_string()).await?;
+        loop {
+            let Stored { not_before, waiting } = self.read().await?;
+            let pause = not_before.since(clock.now());
+            if !pause.is_zero() && pause <= MAX_PAUSE {
+                delivery.failure = Some(Failure::RateLimited(pause));
+                break;
+            }
+            let Some(at) = waiting.iter().position(|entry| !refused.contains(entry)) else { break };
+            let (entry, is_newest) = (waiting[at].clone(), at + 1 == waiting.len());
+            let mut message = entry.1.clone();
+            // pauses for each of many old messages would delay the new one
+            let sent = if refused.is_empty() || is_newest {
+                patiently(&mut message, &send).await
+            } else {
+                briefly(&mut message, &send).await
             };
-            match *failure.insert(failed) {
-                Failure::Message(_) => next += 1,
-                Failure::Channel(_) => break,
-                Failure::RateLimited(pause) => {
-                    let pause = i64::try_from(pause.min(MAX_PAUSE).as_millis()).unwrap_or_default();
-                    self.stored.not_before = Timestamp(clock.now().0 + pause);
-                    self.save().await?;
-                    break;
+            match &sent {
+                Ok(()) | Err(Failure::Undeliverable(_)) => {
+                    delivery.sent += 1;
+                    self.change(|stored| stored.remove(&entry)).await?;
+                }
+                Err(failure) => {
+                    self.change(|stored| stored.keep(&entry, message.clone(), failure, clock.now())).await?;
+                    refused.push((entry.0, message));
                 }
             }
+            let is_down = matches!(sent, Err(Failure::Channel(_) | Failure::Unavailable(_) | Failure::RateLimited(_)));
+            delivery.failure = sent.err().or(delivery.failure);
+            if is_down {
+                break;
+            }
         }
-        Ok(Delivery { sent, waiting: self.stored.waiting.len(), failure })
+        Ok(Delivery { waiting: self.waiting().await?, ..delivery })
     }
 
-    async fn save(&self) -> Result<(), JournalError> {
-        if self.stored.waiting.is_empty() {
+    async fn read(&self) -> Result<Stored<T>, JournalError> {
+        let stored = load(self.journal, KIND, &self.key).await?;
+        Ok(stored.unwrap_or(Stored { not_before: Timestamp::default(), waiting: Vec::new() }))
+    }
+
+    async fn change(&self, edit: impl FnOnce(&mut Stored<T>)) -> Result<(), JournalError> {
+        let _lock = lock(self.journal, &self.key).await?;
+        let mut stored = self.read().await?;
+        edit(&mut stored);
+        if stored.waiting.is_empty() {
             return self.journal.remove(KIND, &self.key).await;
         }
-        self.journal.put(KIND, &self.key, &serde_json::json!(self.stored)).await
+        self.journal.put(KIND, &self.key, &serde_json::json!(stored)).await
     }
 }
 
-/// Sends, and waits out short rate limits.
-pub(super) async fn patiently<F: Future<Output = Result<(), Failure>>>(send: impl Fn() -> F) -> Result<(), Failure> {
-    for _ in 0..RETRIES {
-        match send().await {
-            Err(Failure::RateLimited(pause)) if pause <= MAX_WAIT => tokio::time::sleep(pause).await,
-            ended => return ended,
+impl<T: Queued> Stored<T> {
+    /// Removes a message that was sent, and older ones about the same.
+    fn remove(&mut self, sent: &(String, T)) {
+        if let Some(at) = self.waiting.iter().position(|entry| entry == sent) {
+            self.waiting.extract_if(..=at, |(about, _)| *about == sent.0).for_each(drop);
         }
     }
-    send().await
+
+    /// Keeps what is left of a message that has failed.
+    fn keep(&mut self, failed: &(String, T), left: T, failure: &Failure, now: Timestamp) {
+        if let Some(entry) = self.waiting.iter_mut().find(|entry| **entry == *failed) {
+            entry.1 = left;
+        }
+        if let Failure::RateLimited(pause) = failure {
+            let pause = i64::try_from(MAX_PAUSE.min(*pause).as_millis()).unwrap_or_default();
+            self.not_before = Timestamp(now.0 + pause);
+        }
+    }
 }
 
 /// Reads a document. One that cannot be decoded counts as absent, so that it does not stop all later messages.

@@ -1,23 +1,28 @@
 //! `refloat.yaml`: the channels, and which messages each gets.
 
+use std::fmt;
+
 use indexmap::IndexMap;
 use schemars::{JsonSchema, Schema};
 use serde::Deserialize;
 
 use super::failure::Failure;
 use super::mail::Mail;
-use super::message::{Message, Topic};
-use super::source::{Context, hide_secrets};
+use super::message::{Message, Status, Topic};
+use super::source::{Context, Source, hide_secrets};
+use super::teams::Teams;
 use super::web::{PagerDuty, Slack, Webhook};
 use crate::base::diag::Diagnostics;
-use crate::base::span::{SourceId, Sources};
-use crate::text::{self, OneOrMany, Sp, schema};
+use crate::base::span::{SourceId, Sources, Span};
+use crate::text::{self, Node, OneOrMany, Sp, Tree, schema};
+
+const SERVICES: [&str; 5] = ["mail", "slack", "teams", "pagerduty", "webhook"];
 
 /// The settings of a project.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct Config {
-    /// Who is notified when the result of a check changes.
+    /// Who is notified when the result of a check changes, or a run ends.
     pub notify: Option<Settings>,
 }
 
@@ -38,36 +43,64 @@ impl Config {
 }
 
 /// Channels, by names of your choice.
-#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[derive(Clone, Deserialize, JsonSchema)]
 #[serde(transparent)]
-pub struct Settings(pub(super) IndexMap<String, Sp<Channel>>);
+pub struct Settings(#[schemars(with = "IndexMap<String, Sp<Channel>>")] Tree);
+
+/// Without the URLs, which may be secrets.
+impl fmt::Debug for Settings {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.0.entries().iter().map(|(name, _)| &name.value)).finish()
+    }
+}
 
 impl Settings {
-    /// Finds the mistakes that decoding does not. Reads no secret.
+    /// Finds all mistakes. Reads no secret.
     pub fn validate(&self, diags: &Diagnostics) {
-        for (name, channel) in &self.0 {
-            let Channel { mail, slack, pagerduty, webhook, .. } = &channel.value;
-            let set = [mail.is_some(), slack.is_some(), pagerduty.is_some(), webhook.is_some()];
-            let services = set.into_iter().filter(|set| *set).count();
-            if services != 1 && !diags.has_errors_within(channel.span) {
-                let code = if services == 0 { "missing-key" } else { "not-together" };
-                let message = format!("`{name}` needs exactly one of `mail`, `slack`, `pagerduty` and `webhook`");
-                diags.error(code, channel.span, message);
-            }
-            mail.as_ref().inspect(|mail| mail.validate(diags));
-            slack.as_ref().inspect(|slack| slack.validate(diags));
-            pagerduty.as_ref().inspect(|pagerduty| pagerduty.validate(diags));
-            webhook.as_ref().inspect(|webhook| webhook.validate(diags));
+        for (name, channel) in text::decode::<IndexMap<String, Sp<Channel>>>(&self.0, diags).iter().flatten() {
+            channel.validate(name, channel.span, diags);
+            channel.mail.as_ref().inspect(|mail| mail.validate_recipients(diags));
         }
     }
 
-    pub fn names(&self) -> impl Iterator<Item = &str> {
-        self.0.keys().map(String::as_str)
+    /// The channels that can be used, and the names of those with a mistake. One with a wrong recipient is in both.
+    pub(super) fn channels(&self) -> (IndexMap<String, Channel>, Vec<String>) {
+        let (mut usable, mut invalid) = (IndexMap::new(), Vec::new());
+        for (name, tree) in self.0.entries() {
+            let diags = Diagnostics::new();
+            let channel = text::decode::<Channel>(tree, &diags);
+            channel.as_ref().inspect(|channel| channel.validate(name, tree.span, &diags));
+            let channel = channel.filter(|_| !diags.has_errors() && !usable.contains_key(&name.value));
+            channel.iter().flat_map(|channel| &channel.mail).for_each(|mail| mail.validate_recipients(&diags));
+            if channel.is_none() || diags.has_errors() {
+                invalid.push(name.value.clone());
+            }
+            usable.extend(channel.map(|channel| (name.value.clone(), channel)));
+        }
+        (usable, invalid)
     }
 
-    /// Leaves out the channels that are not named.
-    pub fn keep(&mut self, names: &[String]) {
-        self.0.retain(|name, _| names.contains(name));
+    /// As one line of YAML, which [`Self::from_line`] reads.
+    pub(super) fn to_line(&self) -> String {
+        flow(&self.0)
+    }
+
+    pub(super) fn from_line(line: &str) -> Option<Self> {
+        text::parse(Sources::default().add("notify", line), line, &Diagnostics::new()).map(Self)
+    }
+}
+
+fn flow(tree: &Tree) -> String {
+    let quoted = |text: &str| serde_json::Value::from(text).to_string();
+    match &tree.value {
+        Node::Null => "null".to_owned(),
+        Node::Literal(literal) => literal.written().to_owned(),
+        Node::Str(text) => quoted(text),
+        Node::List(items) => format!("[{}]", items.iter().map(flow).collect::<Vec<_>>().join(", ")),
+        Node::Map(entries) => {
+            let entries = entries.iter().map(|(key, value)| format!("{}: {}", quoted(key), flow(value)));
+            format!("{{ {} }}", entries.collect::<Vec<_>>().join(", "))
+        }
     }
 }
 
@@ -79,31 +112,72 @@ pub(super) struct Channel {
     mail: Option<Mail>,
     /// Post to an incoming webhook of Slack, or of a chat that accepts the same.
     slack: Option<Slack>,
+    /// Post an Adaptive Card to a workflow of Microsoft Teams.
+    teams: Option<Teams>,
     /// Trigger and resolve alerts through the Events API v2.
     pagerduty: Option<PagerDuty>,
     /// Post signed JSON.
     webhook: Option<Webhook>,
     /// The topics that this channel gets; by default, all.
-    only: Option<OneOrMany<Topic>>,
+    only: Option<Sp<OneOrMany<Topic>>>,
     /// A PEM file with the authorities to trust instead of those of this machine.
-    ca: Option<String>,
+    ca: Option<Sp<String>>,
 }
 
 fn one_service(schema: &mut Schema) {
-    schema::exactly_one(schema, ["mail", "slack", "pagerduty", "webhook"], Vec::new());
+    schema::exactly_one(schema, SERVICES, Vec::new());
 }
 
 impl Channel {
+    /// Finds the mistakes that keep the whole channel from being used.
+    fn validate(&self, name: &str, span: Span, diags: &Diagnostics) {
+        let Self { mail, slack, teams, pagerduty, webhook, only, ca } = self;
+        let set = [mail.is_some(), slack.is_some(), teams.is_some(), pagerduty.is_some(), webhook.is_some()];
+        let services = set.into_iter().filter(|set| *set).count();
+        if services != 1 && !diags.has_errors_within(span) {
+            let code = if services == 0 { "missing-key" } else { "not-together" };
+            diags.error(code, span, format!("`{name}` needs exactly one of `{}`", SERVICES.join("`, `")));
+        }
+        mail.as_ref().inspect(|mail| mail.validate(diags));
+        slack.as_ref().inspect(|slack| slack.validate(diags));
+        teams.as_ref().inspect(|teams| teams.validate(diags));
+        pagerduty.as_ref().inspect(|pagerduty| pagerduty.validate(diags));
+        webhook.as_ref().inspect(|webhook| webhook.validate(diags));
+        if let Some(only) = only.as_ref().filter(|only| only.0.is_empty() && !diags.has_errors_within(only.span)) {
+            let message = format!("`{name}` has no topic, so it hears of no check and no run");
+            diags.warning("setting-ignored", only.span, message).help("for all topics, remove `only`");
+        }
+        if let Some(ca) = ca.as_ref().filter(|_| self.is_unencrypted()) {
+            diags.warning("setting-ignored", ca.span, format!("`ca` has no effect: `{name}` does not use TLS"));
+        }
+    }
+
+    fn is_unencrypted(&self) -> bool {
+        let urls = [
+            self.slack.as_ref().map(Slack::url),
+            self.teams.as_ref().map(Teams::url),
+            self.pagerduty.as_ref().and_then(PagerDuty::url),
+            self.webhook.as_ref().map(Webhook::url),
+        ];
+        urls.into_iter().flatten().filter_map(Source::written).any(|url| url.starts_with("http:"))
+            || self.mail.as_ref().is_some_and(Mail::is_unencrypted)
+    }
+
     pub(super) fn wants(&self, message: &Message) -> bool {
+        // nothing would resolve it there
+        if self.pagerduty.is_some() && message.status == Status::Info {
+            return false;
+        }
         let topics = &message.topics;
         topics.is_empty() || self.only.as_ref().is_none_or(|only| only.0.iter().any(|topic| topics.contains(topic)))
     }
 
     pub(super) async fn send(&self, message: Message, context: &Context) -> Result<(), Failure> {
-        let ca = self.ca.as_deref();
+        let ca = self.ca.as_deref().map(String::as_str);
         match self {
             Self { mail: Some(mail), .. } => mail.send(&message, ca, context).await,
             Self { slack: Some(slack), .. } => slack.send(&message, ca, context).await,
+            Self { teams: Some(teams), .. } => teams.send(&message, ca, context).await,
             Self { pagerduty: Some(pagerduty), .. } => pagerduty.send(&message, ca, context).await,
             Self { webhook: Some(webhook), .. } => webhook.send(&message, ca, context).await,
             _ => Err(Failure::Channel("the channel names no service".to_owned())),

@@ -11,7 +11,7 @@ use serde::{Deserialize, Deserializer};
 use crate::base::diag::Diagnostics;
 use crate::base::secret::Redactor;
 use crate::base::span::{SourceId, Sources};
-use crate::http::{Variables, is_url};
+use crate::http::Variables;
 use crate::text::{self, Shape, Shaped, Sp, Tree, schema};
 
 /// What channels need to know of this process.
@@ -77,6 +77,13 @@ pub(crate) enum Source {
     Secret(Secret),
 }
 
+impl Source {
+    /// The value, if the file has it.
+    pub(super) fn written(&self) -> Option<&str> {
+        if let Self::Written(value) = self { Some(value.expose_secret()) } else { None }
+    }
+}
+
 /// Where a secret is read.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields, transform = env_or_file)]
@@ -125,17 +132,6 @@ pub(crate) fn validate_secret(source: &Sp<Source>, diags: &Diagnostics) {
     };
     if !source.span.is_nowhere() && !diags.has_errors_within(source.span) {
         diags.error("from", source.span, message).help("write `{ env: NAME }` or `{ file: PATH }`");
-    }
-}
-
-pub(super) fn validate_url(source: &Sp<Source>, diags: &Diagnostics) {
-    match &source.value {
-        Source::Secret(_) => validate_secret(source, diags),
-        Source::Written(url) if source.span.is_nowhere() || is_url(url.expose_secret()) => {}
-        Source::Written(_) => {
-            let help = "write `https://HOST/PATH`, `{ env: NAME }` or `{ file: PATH }`";
-            diags.error("wrong-value", source.span, "invalid URL").help(help);
-        }
     }
 }
 

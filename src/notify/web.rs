@@ -9,18 +9,48 @@ use serde_json::json;
 
 use super::failure::{Failure, TIMEOUT};
 use super::message::{Message, Status, Topic};
-use super::source::{Context, Secret, Source, validate_secret, validate_url};
+use super::source::{Context, Secret, Source, validate_secret};
 use crate::base::clock::{Clock as _, SystemClock, Timestamp};
 use crate::base::diag::Diagnostics;
 use crate::base::digest::hex;
 use crate::base::secret::Redactor;
 use crate::base::words::clip;
-use crate::http::{Exchange, Request, fetch};
+use crate::http::{Exchange, Request, Target, fetch, is_url};
 use crate::text::Sp;
 
 const PAGERDUTY: &str = "https://events.pagerduty.com/v2/enqueue";
 /// The pause after a rate limit that names none.
 const PAUSE: Duration = Duration::from_secs(5);
+
+/// Why nothing is posted to a URL. It is not quoted, since it may be a secret.
+#[derive(Debug, thiserror::Error)]
+pub enum UrlError {
+    #[error("invalid URL: expected https://HOST/PATH")]
+    Invalid,
+    #[error("invalid URL: what follows `#` would not be sent; write `%23` for this character")]
+    Fragment,
+    #[error("this is the URL of a Teams workflow, which would accept the message and drop it; use the service `teams`")]
+    Teams,
+}
+
+/// Refuses a URL that would not be used whole.
+pub fn check_url(url: &str) -> Result<(), UrlError> {
+    if url.contains('#') {
+        return Err(UrlError::Fragment);
+    }
+    is_url(url).then_some(()).ok_or(UrlError::Invalid)
+}
+
+pub(super) fn validate_url(source: &Sp<Source>, diags: &Diagnostics) {
+    match source.written().map(check_url) {
+        None => validate_secret(source, diags),
+        Some(Err(why)) => {
+            let help = "write `https://HOST/PATH`, `{ env: NAME }` or `{ file: PATH }`";
+            diags.error("wrong-value", source.span, why.to_string()).help(help);
+        }
+        Some(Ok(())) => {}
+    }
+}
 
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
@@ -32,14 +62,29 @@ pub(super) struct Slack {
 impl Slack {
     pub(super) fn validate(&self, diags: &Diagnostics) {
         validate_url(&self.url, diags);
+        if self.url.written().is_some_and(is_of_teams) {
+            diags.error("wrong-value", self.url.span, UrlError::Teams.to_string());
+        }
+    }
+
+    pub(super) fn url(&self) -> &Source {
+        &self.url
     }
 
     pub(super) async fn send(&self, message: &Message, ca: Option<&str>, context: &Context) -> Result<(), Failure> {
-        let mark = if message.status == Status::Firing { "🔴" } else { "✅" };
-        let text = in_chat(&format!("{mark} {}\n\n{}", message.subject, message.text));
+        let url = context.read(&self.url)?;
+        if is_of_teams(&url) {
+            return Err(UrlError::Teams.to_string().into());
+        }
+        let text = in_chat(&format!("{}\n\n{}", message.headline(), message.text));
         let body = json!({ "text": text, "mrkdwn": false, "unfurl_links": false, "unfurl_media": false });
-        post(&context.read(&self.url)?, body.to_string(), None, ca, context).await
+        post(&url, body.to_string(), None, ca, context).await
     }
+}
+
+/// Workflows have many host names, and one path.
+fn is_of_teams(url: &str) -> bool {
+    url.contains("/triggers/manual/paths/invoke")
 }
 
 /// Text that mentions nobody and disguises no link. Other chats ignore `mrkdwn`; a zero-width space works there.
@@ -64,6 +109,10 @@ impl PagerDuty {
         self.url.as_ref().inspect(|url| validate_url(url, diags));
     }
 
+    pub(super) fn url(&self) -> Option<&Source> {
+        self.url.as_deref()
+    }
+
     pub(super) async fn send(&self, message: &Message, ca: Option<&str>, context: &Context) -> Result<(), Failure> {
         let url = self.url.as_ref().map_or_else(|| Ok(PAGERDUTY.to_owned()), |url| context.read(url))?;
         let key = context.read(&self.routing_key)?;
@@ -72,6 +121,7 @@ impl PagerDuty {
             let severity = match message.status {
                 Status::Test => "info",
                 _ if message.topics.contains(&Topic::Outage) => "critical",
+                _ if message.topics.contains(&Topic::Failure) => "error",
                 _ => "warning",
             };
             let mut trigger = event("trigger");
@@ -108,6 +158,10 @@ impl Webhook {
         validate_secret(&self.secret, diags);
     }
 
+    pub(super) fn url(&self) -> &Source {
+        &self.url
+    }
+
     pub(super) async fn send(&self, message: &Message, ca: Option<&str>, context: &Context) -> Result<(), Failure> {
         let mut body = json!(message);
         body["at"] = json!(message.at.rfc3339());
@@ -119,19 +173,26 @@ impl Webhook {
 
 /// Posts JSON with a signature, and without a proxy.
 pub async fn post_signed(url: &str, body: String, key: &str) -> Result<(), Failure> {
-    accepted(&fetch(request(url, body, Some(key)), |_| None).await?, &Redactor::default())
+    accepted(&fetch(request(url, body, Some(key))?, |_| None).await?, &Redactor::default())
 }
 
-async fn post(url: &str, body: String, key: Option<&str>, ca: Option<&str>, context: &Context) -> Result<(), Failure> {
+pub(super) async fn post(
+    url: &str,
+    body: String,
+    key: Option<&str>,
+    ca: Option<&str>,
+    context: &Context,
+) -> Result<(), Failure> {
     let ca = ca.map(|ca| context.path(ca));
-    let request = Request { ca: ca.as_deref(), ..request(url, body, key) };
+    let request = Request { ca: ca.as_deref(), ..request(url, body, key)? };
     accepted(&fetch(request, context.variables).await?, &context.redactor)
 }
 
-fn request<'a>(url: &'a str, body: String, key: Option<&str>) -> Request<'a> {
+fn request<'a>(url: &'a str, body: String, key: Option<&str>) -> Result<Request<'a>, Failure> {
+    check_url(url).map_err(|why| why.to_string())?;
     let mut headers = vec![("Content-Type".to_owned(), "application/json".to_owned())];
     headers.extend(key.map(|key| ("X-Refloat-Signature".to_owned(), signature(key, &body))));
-    Request { method: "POST", url, headers, body: Some(body), ca: None, timeout: TIMEOUT }
+    Ok(Request { method: "POST", url, headers, body: Some(body), ca: None, timeout: TIMEOUT })
 }
 
 fn signature(key: &str, body: &str) -> String {
@@ -143,16 +204,19 @@ fn accepted(answer: &Exchange, redactor: &Redactor) -> Result<(), Failure> {
     let why = |help: &str| {
         // error pages repeat the path, which is the secret of a chat's URL
         answer.url.split(['/', '?', '=', '&']).skip(3).for_each(|part| redactor.learn_part(part));
+        let login = Target::parse(&answer.url).and_then(|target| target.login);
+        login.iter().flat_map(|login| login.split(':')).for_each(|part| redactor.learn_part(part));
         let said = format!("HTTP {} {}", answer.status, redactor.redact(answer.body.as_str()));
         format!("{}{help}", clip(&said))
     };
     Err(match (answer.status, retry_after(answer)) {
         (200..300, _) => return Ok(()),
         (429, pause) | (503, pause @ Some(_)) => Failure::RateLimited(pause.unwrap_or(PAUSE)),
-        (300..400, _) => Failure::Channel(why("; refloat follows no redirect, so use the final URL")),
+        (300..=399, _) => Failure::Channel(why("; refloat follows no redirect, so use the final URL")),
         (401 | 403 | 404 | 410, _) => Failure::Channel(why("; check that the URL and its secret are still valid")),
-        (400..=500, _) => Failure::Message(why("")),
-        _ => Failure::Channel(why("")),
+        (408 | 501.., _) => Failure::Unavailable(why("")),
+        (500, _) => Failure::ServerError(why("")),
+        _ => Failure::Message(why("")),
     })
 }
 

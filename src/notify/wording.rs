@@ -40,6 +40,10 @@ pub(super) fn message(change: &Change, open: &[Alert], round: &Round<'_>, contro
             let subject = format!("{} reachable again", are(&alert.hosts, "hosts"));
             (alert, Status::Resolved, subject, aftermath(alert, open))
         }
+        Change::Resolved(alert) if alert.is_of_survey => {
+            let subject = format!("Resolved: {} no longer finds an outage", named(&alert.runbooks, "surveys"));
+            (alert, Status::Resolved, subject, aftermath(alert, open))
+        }
         Change::Resolved(alert) if alert.topic == Topic::Outage => {
             let subject = format!("Resolved: the symptom of {} is gone", named(&alert.runbooks, "runbooks"));
             (alert, Status::Resolved, subject, aftermath(alert, open))
@@ -74,6 +78,7 @@ pub(super) fn message(change: &Change, open: &[Alert], round: &Round<'_>, contro
         at: round.at,
         hosts: alert.hosts.iter().cloned().collect(),
         runbooks: alert.runbooks.union(&alert.symptoms).cloned().collect(),
+        reached: Vec::new(),
     }
 }
 
@@ -93,7 +98,7 @@ fn diagnoses(alert: &Alert, round: &Round<'_>) -> Vec<Diagnosed> {
     let area = |runbook: &str| runbook.split('/').next().map(str::to_owned);
     let areas: BTreeSet<_> = alert.findings.iter().map(|one| area(&one.runbook)).collect();
     let found = round.checks.iter().filter_map(|check| {
-        let found = check.result.as_ref().ok()?.diagnosis()?;
+        let found = check.diagnosis()?;
         (areas.contains(&area(check.runbook)) || areas.contains(&area(&found.survey))).then_some(found)
     });
     found.filter(|found| found.state != Health::Healthy).collect()
@@ -127,7 +132,7 @@ fn start_link(runbook: &str, params: &IndexMap<String, String>, round: &Round<'_
 }
 
 /// One short line without control characters.
-fn line(text: &str) -> String {
+pub(super) fn line(text: &str) -> String {
     clip(&escape(&clip(text)))
 }
 
@@ -137,17 +142,18 @@ fn subject(alert: &Alert) -> String {
         Topic::Outage => format!("Outage: {}", cause(alert)),
         Topic::Unreachable if !alert.symptoms.is_empty() => format!("Outage: {}; {runbooks} not ready", cause(alert)),
         Topic::Unreachable => format!("{}: {runbooks} not ready", cause(alert)),
-        Topic::Blocked | Topic::Invalid | Topic::Approval => format!("{runbooks} not ready: {}", cause(alert)),
+        _ => format!("{runbooks} not ready: {}", cause(alert)),
     }
 }
 
 fn cause(alert: &Alert) -> String {
     let reason = headline(&alert.reason);
     match alert.topic {
+        Topic::Outage if alert.is_of_survey => format!("{} finds the system down", named(&alert.runbooks, "surveys")),
         Topic::Outage => format!("the symptom of {} is present", named(&alert.runbooks, "runbooks")),
         Topic::Unreachable => format!("{} unreachable", are(&alert.hosts, "hosts")),
         _ if alert.hosts.is_empty() => reason.to_owned(),
-        Topic::Blocked | Topic::Invalid | Topic::Approval => format!("{reason} ({})", named(&alert.hosts, "hosts")),
+        _ => format!("{reason} ({})", named(&alert.hosts, "hosts")),
     }
 }
 
@@ -203,7 +209,7 @@ fn list(heading: &str, names: &BTreeSet<String>) -> Vec<String> {
 }
 
 /// The first few, and how many more there are.
-fn some(all: impl ExactSizeIterator<Item = String>, most: usize) -> Vec<String> {
+pub(super) fn some(all: impl ExactSizeIterator<Item = String>, most: usize) -> Vec<String> {
     let more = all.len().saturating_sub(most);
     all.take(most).chain((more > 0).then(|| format!("and {more} more"))).collect()
 }
@@ -217,6 +223,6 @@ fn are(names: &BTreeSet<String>, plural: &str) -> String {
     format!("{} {}", named(names, plural), if names.len() == 1 { "is" } else { "are" })
 }
 
-fn time(at: Timestamp) -> String {
+pub(super) fn time(at: Timestamp) -> String {
     format!("{:.16} UTC", at.rfc3339().replace('T', " "))
 }

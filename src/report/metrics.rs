@@ -1,14 +1,14 @@
-//! Checks as metrics for Prometheus.
+//! Checks and runs as metrics for Prometheus.
 
 use std::fmt::{Display, Write as _};
 
-use indexmap::{IndexMap, IndexSet};
+use indexmap::IndexMap;
 
 use super::check_files::CheckedBook;
 use super::escape::inert;
-use crate::base::clock::Timestamp;
 use crate::base::unmet::lasting;
 use crate::event::{RunState, Symptom};
+use crate::journal::Listed;
 use crate::view::{Readiness, ReadinessRow};
 
 /// The name and the help of a metric.
@@ -24,8 +24,13 @@ const AGE: Gauge = ("refloat_check_age_seconds", "How long ago the last check wa
 const DRILL_PASSED: Gauge = ("refloat_drill_passed", "Whether the last drill went as expected.");
 const DRILLED: Gauge = ("refloat_drill_last_run_timestamp_seconds", "When the last drill ended.");
 const RECOVERY: Gauge = ("refloat_drill_recovery_seconds", "How long the last recovery in a drill took.");
+const FAILED: Gauge = ("refloat_run_failed", "Whether a run has failed, and no later one has succeeded.");
+const RUN_STATE: Gauge = ("refloat_run_state", "How the last run ended.");
+const RUN_ENDED: Gauge = ("refloat_run_last_end_timestamp_seconds", "When the last run ended.");
+const RUN_DURATION: Gauge = ("refloat_run_duration_seconds", "How long the last run took.");
+const DUTIES: Gauge = ("refloat_duties_open", "How many duties the runs have left open.");
 
-/// The metrics of a server. Each series has one value, since Prometheus refuses duplicates.
+/// Metrics. Each series has one value, since Prometheus refuses duplicates.
 #[derive(Default)]
 pub struct Gauges(IndexMap<Gauge, IndexMap<String, String>>);
 
@@ -58,7 +63,42 @@ impl Gauges {
         self.set(DRILL_PASSED, &[runbook], &u8::from(drill.passed));
         self.set(DRILLED, &[runbook], &drill.at.as_second());
         if let Some(millis) = drill.recovery_millis.last() {
-            self.set(RECOVERY, &[runbook], &format!("{}.{:03}", millis / 1_000, millis % 1_000));
+            self.set(RECOVERY, &[runbook], &seconds(*millis));
+        }
+    }
+
+    /// Adds the runs of a runbook on an inventory, newest first.
+    pub fn runs(&mut self, runbook: &str, inventory: &str, runs: &[&Listed]) {
+        let labels = [("runbook", runbook), ("inventory", inventory)];
+        let decisive = runs.iter().find(|run| run.has_failed() || run.has_succeeded());
+        self.set(FAILED, &labels, &u8::from(decisive.is_some_and(|run| run.has_failed())));
+        self.set(DUTIES, &labels, &runs.iter().map(|run| run.duties.len()).sum::<usize>());
+        let Some(last) = runs.iter().find(|run| run.state != Listed::RUNNING) else { return };
+        self.set(RUN_STATE, &[labels[0], labels[1], ("state", &last.state.replace(' ', "_"))], &1);
+        self.set(RUN_ENDED, &labels, &last.ended().seconds());
+        if let Some(millis) = last.millis {
+            self.set(RUN_DURATION, &labels, &seconds(millis));
+        }
+    }
+
+    /// Adds a check that has just been made.
+    fn check(&mut self, book: &CheckedBook<'_>, inventory: &str) {
+        let (runbook, inventory) = (("runbook", book.name), ("inventory", inventory));
+        self.set(READY, &[runbook, inventory], &u8::from(book.is_ready()));
+        let none = book.state.err().map(|why| ("", "", why.words()));
+        let obstacles = book.state.into_iter().flat_map(RunState::obstacles);
+        let obstacles = obstacles.map(|found| (found.step, found.host.unwrap_or(""), found.reason.as_str()));
+        for (step, host, reason) in none.into_iter().chain(obstacles) {
+            self.set(BLOCKED, &[runbook, inventory, ("step", step), ("host", host), ("reason", &stable(reason))], &1);
+        }
+        if let Some(found) = book.state.ok().and_then(RunState::symptom) {
+            for one in [Symptom::Present, Symptom::Absent, Symptom::Unknown] {
+                self.set(SYMPTOM, &[runbook, inventory, ("symptom", one.word())], &u8::from(one == found));
+            }
+        }
+        if let Some(ended) = book.ended() {
+            self.set(CHECKED, &[runbook, inventory], &seconds(ended.0.unsigned_abs()));
+            self.set(DURATION, &[runbook, inventory], &format!("{:.3}", book.seconds()));
         }
     }
 
@@ -66,76 +106,49 @@ impl Gauges {
     #[must_use]
     pub fn text(&self) -> String {
         let mut out = String::new();
-        for (gauge, series) in &self.0 {
-            write_family(&mut out, *gauge, series.iter().map(|(labels, value)| format!("{{{labels}}} {value}")));
+        for ((name, help), series) in &self.0 {
+            let _ = writeln!(out, "# HELP {name} {help}\n# TYPE {name} gauge");
+            for (labels, value) in series {
+                let _ = writeln!(out, "{name}{{{labels}}} {value}");
+            }
         }
         out
     }
 }
 
-fn write_family(out: &mut String, (name, help): Gauge, lines: impl IntoIterator<Item = String>) {
-    let _ = writeln!(out, "# HELP {name} {help}\n# TYPE {name} gauge");
-    for line in lines {
-        let _ = writeln!(out, "{name}{line}");
+/// The results of one `refloat check`, in the exposition format of Prometheus. `runs` are newest first.
+///
+/// A collector merges the files of all checks, and only the paths of an inventory are sure to tell it from others.
+#[must_use]
+pub fn prometheus(books: &[CheckedBook<'_>], rows: &[ReadinessRow], runs: Option<&[Listed]>) -> String {
+    let sources = rows.first().map(|row| row.inventory.as_slice()).unwrap_or_default();
+    let (inventory, mut gauges) = (sources.join(","), Gauges::default());
+    for book in books {
+        gauges.check(book, &inventory);
     }
+    for ReadinessRow { runbook, .. } in rows {
+        for state in Readiness::ALL {
+            // two files may hold runbooks of the same name
+            let is = rows.iter().any(|row| row.runbook == *runbook && row.state == state);
+            let word = state.words().replace(' ', "_");
+            gauges.set(STATE, &[("runbook", runbook), ("inventory", &inventory), ("state", &word)], &u8::from(is));
+        }
+    }
+    if let Some(runs) = runs {
+        for ReadinessRow { runbook, .. } in rows.iter().filter(|row| row.state != Readiness::LeftOut) {
+            let own = runs.iter().filter(|run| run.runbook == *runbook && run.inventory == sources);
+            gauges.runs(runbook, &inventory, &own.collect::<Vec<_>>());
+        }
+    }
+    gauges.text()
 }
 
-/// The results of one `refloat check`, in the exposition format of Prometheus.
-#[must_use]
-pub fn prometheus(books: &[CheckedBook<'_>], rows: &[ReadinessRow]) -> String {
-    let mut out = String::new();
-    let mut family = |gauge: Gauge, lines: Vec<String>| write_family(&mut out, gauge, lines);
-    let each = |value: &dyn Fn(&CheckedBook<'_>) -> Option<String>| -> Vec<String> {
-        let line = |book: &CheckedBook<'_>| Some(format!("{{runbook=\"{}\"}} {}", label(book.name), value(book)?));
-        books.iter().filter_map(line).collect()
-    };
-    family(READY, each(&|book| Some(u8::from(book.is_ready()).to_string())));
-    family(STATE, states(rows));
-    let obstacles = books.iter().flat_map(|book| {
-        let one = |step: &str, host: &str, reason: &str| {
-            let reason = label(&stable(reason));
-            let (name, step, host) = (label(book.name), label(step), label(host));
-            format!("{{runbook=\"{name}\",step=\"{step}\",host=\"{host}\",reason=\"{reason}\"}} 1")
-        };
-        let none = book.state.err().map(|why| one("", "", why.words()));
-        let all = book.state.into_iter().flat_map(RunState::obstacles);
-        none.into_iter()
-            .chain(all.map(move |found| one(found.step, found.host.unwrap_or(""), found.reason.as_str())))
-            .collect::<Vec<_>>()
-    });
-    // reasons that differ below their first line are one series
-    let obstacles: IndexSet<String> = obstacles.collect();
-    family(BLOCKED, obstacles.into_iter().collect());
-    let symptoms = books.iter().flat_map(|book| {
-        let found = book.state.ok().and_then(RunState::symptom);
-        let line = |one: Symptom| {
-            let is = u8::from(found == Some(one));
-            format!("{{runbook=\"{}\",symptom=\"{}\"}} {is}", label(book.name), one.word())
-        };
-        let all = [Symptom::Present, Symptom::Absent, Symptom::Unknown].map(line);
-        found.map(|_| all).into_iter().flatten()
-    });
-    family(SYMPTOM, symptoms.collect());
-    #[expect(clippy::cast_precision_loss, reason = "milliseconds of this era fit into 52 bits")]
-    let time = |at: Timestamp| format!("{:.3}", at.0 as f64 / 1_000.0);
-    family(CHECKED, each(&|book| book.ended().map(time)));
-    family(DURATION, each(&|book| book.ended().map(|_| format!("{:.3}", book.seconds()))));
-    out
+fn seconds(millis: u64) -> String {
+    format!("{}.{:03}", millis / 1_000, millis % 1_000)
 }
 
 fn label(text: &str) -> String {
     inert(text).replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n")
-}
-
-/// The same series for each runbook, whatever its state.
-fn states(rows: &[ReadinessRow]) -> Vec<String> {
-    let found: IndexSet<_> = rows.iter().map(|row| (row.runbook.as_str(), row.state.words())).collect();
-    let names: IndexSet<&str> = found.iter().map(|(name, _)| *name).collect();
-    let line = |name: &str, state: &'static str| {
-        let is = u8::from(found.contains(&(name, state)));
-        format!("{{runbook=\"{}\",state=\"{}\"}} {is}", label(name), state.replace(' ', "_"))
-    };
-    names.into_iter().flat_map(|name| Readiness::ALL.map(|state| line(name, state.words()))).collect()
 }
 
 /// A reason that is the same every night: its first line, without what was found, and with `N` for sizes and durations.

@@ -510,7 +510,7 @@ fn another_value_that_was_found_is_no_other_series() {
             },
         ]);
         let state = RunState::fold(&events).expect("legal");
-        prometheus(&[CheckedBook { name: "consul/quorum", state: Ok(&state) }], &[])
+        prometheus(&[CheckedBook { name: "consul/quorum", state: Ok(&state) }], &[], None)
     };
     let (beta, gamma) = (metrics("beta"), metrics("gamma"));
     assert_eq!(beta, gamma);

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use tokio_util::sync::CancellationToken;
 
+use super::channels::Channels;
 use super::folder::Folder;
 use super::jobs::Jobs;
 use super::reload::LiveSettings;
@@ -14,6 +15,7 @@ pub struct App {
     pub journal: Journal,
     pub folder: Arc<Folder>,
     pub jobs: Jobs,
+    pub channels: Arc<Channels>,
     pub settings: Arc<LiveSettings>,
     /// Cancelled when the server stops.
     pub stopping: CancellationToken,

@@ -11,6 +11,7 @@ pub mod access;
 pub mod api;
 mod app;
 pub mod caller;
+pub mod channels;
 mod entries;
 mod files;
 pub mod folder;

@@ -9,7 +9,7 @@ use serde::Deserialize;
 
 use super::access::settings::{Limits, Names, Oidc, Rule, Tls, Token, User};
 use super::access::validate::validate;
-use super::folder;
+use super::folder::Entry;
 use super::jobs::JobSettings;
 use super::jobs::schedule::ScheduleSettings;
 use super::retention::Retention;
@@ -70,25 +70,32 @@ impl Settings {
         let settings = Self { written, ..text::decode(&tree, diags)? };
         validate(&settings, diags);
         settings.notify.as_ref().inspect(|notify| notify.validate(diags));
-        for named in settings.runbooks.iter().flatten() {
+        settings.validate_jobs(diags);
+        Some(settings)
+    }
+
+    /// Finds the names that match none of these runbooks. Such a name may have been right before the last `git pull`, so
+    /// a server goes on with it.
+    pub fn validate_names(&self, runbooks: &[Entry], diags: &Diagnostics) {
+        for named in self.runbooks.iter().flatten() {
             let found = project::find(named.value.as_ref(), ".yaml");
             if !found.is_dir() && !text::is_file(&found) {
                 let error = Diagnostic::error("no-runbook", named.span, format!("no runbook `{}`", named.value));
                 diags.push(error.help("list them with `refloat runbooks`"));
             }
         }
-        settings.validate_jobs(diags);
-        Some(settings)
+        for (name, schedule) in self.schedules.iter().flatten() {
+            schedule.validate_names(name, runbooks, diags);
+        }
     }
 
     fn validate_jobs(&self, diags: &Diagnostics) {
         self.jobs.as_ref().inspect(|jobs| jobs.validate(diags));
         let Some(schedules) = &self.schedules else { return };
-        let runbooks = folder::entries(&self.runbook_paths());
         let named = self.inventories.as_ref().map(|all| all.keys().map(String::as_str).collect());
         let inventories: Vec<&str> = named.unwrap_or_else(|| vec!["default"]);
         for schedule in schedules.values() {
-            schedule.validate(&runbooks, &inventories, diags);
+            schedule.validate(&inventories, diags);
         }
     }
 

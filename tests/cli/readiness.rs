@@ -22,7 +22,7 @@ fn a_check_ends_with_a_table_that_readiness_shows_again() {
     book(&env, "db-2", "applies_to: [ { group: pair }, { group: db } ]");
     block(&env);
     let checked = env.ends(3, "check -i i.yaml --textfile m");
-    let metrics = fs::read_to_string(env.path("m")).expect("metrics");
+    let metrics = crate::support::without_inventory(&fs::read_to_string(env.path("m")).expect("metrics"));
     has(&metrics, "refloat_check_ready{runbook=\"t/torn\"} 0");
     has(&metrics, "refloat_check_state{runbook=\"t/torn\",state=\"invalid\"} 1");
     has(&metrics, "refloat_check_state{runbook=\"t/torn\",state=\"ready\"} 0");

@@ -233,7 +233,7 @@ fn two_hundred_kills() {
 
 #[test]
 fn the_run_of_a_frozen_controller_is_waited_for_and_each_slot_is_taken_once() {
-    let Some(mut fleet) = Fleet::start("schedules: { often: { cron: '*/4 * * * * *', check: db/look } }") else {
+    let Some(mut fleet) = Fleet::start("schedules: { often: { cron: '@every 4s', check: db/look } }") else {
         return;
     };
     let run = format!("/runs/{}", fleet.servers[0].start_run("ruth", "web/restart"));

@@ -125,7 +125,8 @@ fn two_servers_tell_once_that_a_gate_waits_and_once_that_it_is_over() {
         String::from_utf8(body).expect("text")
     };
     let address = chat.local_addr().expect("an address");
-    let team = Team::new(&format!("notify:\n  chat: {{ slack: {{ url: 'http://{address}/hook' }} }}\n"));
+    let team =
+        Team::new(&format!("notify:\n  chat: {{ slack: {{ url: 'http://{address}/hook' }}, only: approval }}\n"));
     let (server, _other) = (team.serve(&[]), team.serve(&[]));
     let run = server.start_run("ruth", "web/restart");
     answer(&server, "ruth", &run, 1, "web").json();

@@ -381,7 +381,7 @@ fn a_cancelled_drill_removes_its_lab() {
 
 #[test]
 fn a_schedule_does_not_overlap_itself() {
-    let team = team("schedules:\n  often: { cron: '* * * * * *', check: web/probe }\n");
+    let team = team("schedules:\n  often: { cron: '@every 1s', check: web/probe }\n");
     let (server, other) = (team.serve(&[]), team.serve(&[]));
     until("three slots are skipped", || (server.output() + &other.output()).matches("often skips").count() >= 3);
     let jobs = server.get("vera", "/jobs").json()["jobs"].take();

@@ -9,6 +9,7 @@ mod follow_ups;
 mod gates;
 pub mod jobs;
 mod logs;
+mod notices;
 mod pages;
 pub mod processes;
 mod remote;

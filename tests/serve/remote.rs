@@ -208,7 +208,9 @@ fn check_has_the_results_and_exit_codes_of_a_local_one() {
     }
     ends(&mut there("chris", "check -i default --junit all.xml --textfile all.prom"), 3, "not ready");
     assert!(team.read("laptop/all.xml").contains("web/blocked"));
-    assert!(team.read("laptop/all.prom").contains("refloat_check_ready{runbook=\"db/health\"} 1"));
+    let metrics = team.read("laptop/all.prom");
+    let ready = metrics.lines().find(|line| line.starts_with("refloat_check_ready{runbook=\"db/health\",inventory="));
+    assert!(ready.is_some_and(|line| line.ends_with("} 1")), "{metrics}");
     assert!(!ends(&mut there("dora", "check"), 0, "db/health").contains("web/"));
     ends(&mut there("ruth", "check web/restart -p word=again"), 0, "echo again");
     ends(&mut there("vera", "check"), 4, "lacks the role");

@@ -24,7 +24,7 @@ use std::time::{Duration, Instant};
 use rustix::net::{AddressFamily, SocketType, bind, getsockname, socket};
 
 pub use env::TestEnv;
-pub use output::{Capture, CommandOutput};
+pub use output::{Capture, CommandOutput, without_inventory};
 
 /// Waits for a condition; longer than anything here takes on a busy machine. A costly look, such as a login, is
 /// followed by a longer pause, so that it leaves the CPU to what it waits for.

@@ -47,3 +47,16 @@ impl Capture for Command {
         CommandOutput::of(&self.output().expect("the program starts"))
     }
 }
+
+/// Metrics without their label `inventory`, which each series must have.
+#[track_caller]
+pub fn without_inventory(metrics: &str) -> String {
+    let line = |line: &str| {
+        if line.starts_with('#') {
+            return format!("{line}\n");
+        }
+        let (before, label) = line.split_once(",inventory=\"").expect("the label `inventory`");
+        format!("{before}{}\n", label.split_once('"').expect("a closing quote").1)
+    };
+    metrics.lines().map(line).collect()
+}

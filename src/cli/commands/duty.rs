@@ -18,7 +18,7 @@ use crate::cli::ui::{help_text, operator, print};
 use crate::event::{Duty, Verdict};
 use crate::exec::{Engine, Served};
 use crate::inventory::Inventory;
-use crate::journal::Location;
+use crate::journal::{Listed, Location};
 use crate::plan::Plan;
 use crate::report::escape;
 
@@ -90,6 +90,9 @@ async fn finish_duties(
         for duty in &duties {
             outln!("closed: {}", escape(&duty.name()));
         }
+        let row = Listed::of(&engine.load(id.as_str()).await?.state);
+        let since = row.updated;
+        super::notify::tell_of_run(row, since, common).await;
         return Ok(Exit::Ok);
     }
     let bytes = engine.stored_plan(&run).await?.unwrap_or_default();

@@ -14,7 +14,7 @@ mod hosts;
 mod lab;
 mod manual;
 mod new;
-mod notify;
+pub(super) mod notify;
 mod plan;
 mod readiness;
 pub mod remote;

@@ -5,20 +5,22 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use serde_json::json;
 
+use crate::base::clock::Timestamp;
 use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
 use crate::base::secret::Redactor;
 use crate::base::span::Sources;
 use crate::base::words::count;
 use crate::cli::args::{Common, Output};
-use crate::cli::env;
 use crate::cli::runtime::{self, OrExit as _};
 use crate::cli::ui::{help_text, print};
+use crate::cli::{env, job};
 use crate::controller;
-use crate::journal::Journal;
-use crate::notify::{Config, Context, Delivery, Notifier, Status};
+use crate::journal::{Journal, JournalError, Listed};
+use crate::notify::{Config, Context, Delivery, Message, Notifier, Run, Status};
 use crate::project::{self, FileKind};
 use crate::report::escape;
+use crate::serve::folder;
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::NOTIFY)]
@@ -34,7 +36,7 @@ pub struct NotifyArgs {
 }
 
 /// Where the channels are set.
-#[derive(Args, Debug)]
+#[derive(Args, Debug, Default)]
 pub struct ConfigArg {
     /// File with the channels to notify [default: refloat.yaml].
     #[arg(long, value_name = "FILE")]
@@ -42,46 +44,55 @@ pub struct ConfigArg {
 }
 
 impl ConfigArg {
-    pub fn new(config: Option<PathBuf>) -> Self {
-        Self { config }
-    }
-
-    /// Reads the channels, and prints the mistakes of their file. None if there are no channels.
-    pub fn notifier(&self, common: &Common) -> Result<Option<Notifier>, Exit> {
-        let Some(file) = self.config.clone().or_else(project::config) else { return Ok(None) };
+    /// The channels that can be used, if there are any, and the exit code of their file, whose mistakes it prints.
+    pub fn notifier(&self, common: &Common) -> (Option<Notifier>, Exit) {
+        let Some(file) = self.config.clone().or_else(project::config) else { return (None, Exit::Ok) };
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
         let config = read(&file, &mut sources, &diags);
         let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
-        let settings = config.filter(|_| exit == Exit::Ok).ok_or(Exit::Text)?.notify.unwrap_or_default();
-        let file = std::path::absolute(&file).unwrap_or(file);
-        let context =
-            Context { file, controller: controller::name(), variables: controller::var, redactor: Redactor::default() };
-        let has_channels = settings.names().next().is_some();
-        Ok(has_channels.then_some(Notifier { settings, context }))
+        let context = context(std::path::absolute(&file).unwrap_or(file));
+        (config.and_then(|config| Notifier::new(config.notify?, context)), exit)
     }
+}
+
+/// What the channels of a file need to know of this process.
+pub fn context(file: PathBuf) -> Context {
+    Context { file, controller: controller::name(), variables: controller::var, redactor: Redactor::default() }
 }
 
 /// Reads and validates a settings file.
 pub fn read(file: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<Config> {
     if FileKind::of(file) == FileKind::Server {
-        return Some(Config { notify: crate::serve::settings::Settings::read(file, sources, diags)?.notify });
+        let settings = crate::serve::settings::Settings::read(file, sources, diags)?;
+        settings.validate_names(&folder::entries(&settings.runbook_paths()), diags);
+        return Some(Config { notify: settings.notify });
     }
     Config::parse(project::read(file, sources, diags)?, sources, diags)
 }
 
 pub fn run(args: &NotifyArgs, common: &Common) -> Result<Exit, Exit> {
     let none = "no channels are set; add one to refloat.yaml, as `refloat notify --help` shows";
-    let mut notifier = args.config.notifier(common)?.ok_or(none).or_exit(Exit::Text)?;
-    let names: Vec<&str> = notifier.settings.names().collect();
+    // the one JSON document is that of the deliveries
+    let (mut notifier, settings) = match args.config.notifier(&Common { output: Output::Text, ..common.clone() }) {
+        (notifier, Exit::Ok) => (notifier.ok_or(none).or_exit(Exit::Text)?, Exit::Ok),
+        (Some(notifier), exit) => (notifier, exit),
+        (None, exit) if common.output == Output::Text => return Err(exit),
+        // or else that of the mistakes
+        (None, _) => return Err(args.config.notifier(common).1),
+    };
+    let names: Vec<&str> = notifier.names().collect();
     if let Some(unknown) = args.channels.iter().find(|name| !names.contains(&name.as_str())) {
+        if settings != Exit::Ok {
+            return Err(settings);
+        }
         print::error(format!("unknown channel `{unknown}`: expected one of {}", names.join(", ")));
         return Err(Exit::Usage);
     }
     if !args.channels.is_empty() {
-        notifier.settings.keep(&args.channels);
+        notifier.keep(&args.channels);
     }
     if common.output == Output::Text {
-        errln!("Sending to {}", escape(&notifier.settings.names().collect::<Vec<_>>().join(", ")));
+        errln!("Sending to {}", escape(&notifier.names().collect::<Vec<_>>().join(", ")));
     }
     let deliveries = if args.test {
         let subject = format!("Test from refloat on {}", notifier.context.controller);
@@ -93,7 +104,40 @@ pub fn run(args: &NotifyArgs, common: &Common) -> Result<Exit, Exit> {
         runtime::block_on(notifier.deliver(&journal))?.or_exit(Exit::Unreachable)?
     };
     show(&deliveries, common);
-    Ok(if deliveries.iter().any(|(_, one)| one.failure.is_some()) { Exit::Failed } else { Exit::Ok })
+    let has_failed = deliveries.iter().any(|(_, one)| one.failure.is_some());
+    Ok(if has_failed && settings == Exit::Ok { Exit::Failed } else { settings })
+}
+
+/// Tells the channels of `refloat.yaml` what has become of a run since a moment. A server does so for its jobs.
+pub async fn tell_of_run(row: Listed, since: Timestamp, common: &Common) {
+    if job::label().is_some() || row.kind() != "run" {
+        return;
+    }
+    let for_people = Common { output: Output::Text, ..common.clone() };
+    let (Some(notifier), _) = ConfigArg::default().notifier(&for_people) else { return };
+    let runs = [Run { inventory: row.inventory.join(", "), row, page: None }];
+    let Ok(journal) = journal(common).map_err(|why| print::error(format!("cannot notify: {why}"))) else { return };
+    let work = async { send_news(&notifier, &journal, notifier.observe_runs(&journal, &runs, since).await?).await };
+    tokio::select! {
+        sent = Box::pin(work) => sent.unwrap_or_else(|why| print::error(format!("cannot notify: {why}"))),
+        Ok(()) = tokio::signal::ctrl_c() => errln!("Cancelled: the remaining notifications will be sent next time"),
+    }
+}
+
+/// Prints the news, adds the mistakes of channels to them, and sends all that waits.
+pub async fn send_news(notifier: &Notifier, journal: &Journal, mut news: Vec<Message>) -> Result<(), JournalError> {
+    news.extend(notifier.hold(journal, Notifier::MISTAKES, notifier.mistakes()).await?);
+    for message in news {
+        errln!("Notifying: {}", escape(&message.subject));
+    }
+    warn_of_all(&notifier.deliver(journal).await?);
+    Ok(())
+}
+
+pub fn warn_of_all(deliveries: &[(&str, Delivery)]) {
+    for (name, delivery) in deliveries {
+        warn(&format!("notifying `{name}`"), delivery);
+    }
 }
 
 /// The journal, which has the outboxes.

@@ -8,12 +8,15 @@ use super::hidden_input::{self, Muted};
 use super::operator::{Lines, TerminalOperator};
 use super::signals::CancelHandle;
 use super::{live_output, print, usual_time};
+use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::exit::Exit;
 use crate::base::task;
 use crate::cli::args::{Common, Output};
+use crate::cli::commands::notify::tell_of_run;
 use crate::cli::env;
 use crate::event::Mode;
 use crate::exec::{Asking, CancelLevel, Claimed, Session, Wiring};
+use crate::journal::Listed;
 use crate::plan::Plan;
 use crate::report::{self, Reporter};
 use crate::runbook::Risk;
@@ -55,7 +58,7 @@ impl Answers {
     }
 }
 
-/// Executes a session over its own connections, and shows it in the way that fits standard output.
+/// Executes a session over its own connections, shows it in the way that fits standard output, and notifies of its end.
 pub async fn attend<T: Send + 'static>(
     session: Session<T>,
     answers: Answers,
@@ -71,7 +74,12 @@ pub async fn attend<T: Send + 'static>(
         env::verbosity(common),
         log.activity(),
     );
-    attend_with(session, answers, transport, reporter, handle, common).await
+    let (log, began) = (log.clone(), SystemClock::default().now());
+    let ended = attend_with(session, answers, transport, reporter, handle, common).await;
+    let row = log.with_state(Listed::of);
+    drop(log);
+    tell_of_run(row, began, common).await;
+    ended
 }
 
 /// Executes a session. If it breaks off, prints why and returns the exit code.

@@ -149,9 +149,10 @@ Examples:
   refloat notify --test team    # only this channel
   refloat notify                # send now what failed before
 
-`refloat check` notifies the channels in refloat.yaml:
+Checks and runs notify the channels in refloat.yaml:
   notify:
     team: { slack: { url: { env: SLACK_URL } } }
+    office: { teams: { url: { env: TEAMS_URL } } }
     pager: { pagerduty: { routing_key: { file: pager.key } }, only: outage }
     ops: { mail: { host: smtp.example.org, from: refloat@example.org, to: ops@example.org } }
     bot: { webhook: { url: https://example.org/refloat, secret: { env: BOT_KEY } } }

@@ -8,6 +8,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse as _, Response};
+use indexmap::IndexMap;
 
 use super::route::refusal;
 use crate::journal::{Filter, Listed};
@@ -38,9 +39,21 @@ async fn gauges(app: &App, caller: &Caller) -> Result<Gauges, Problem> {
     let board = app.board(caller).await?;
     let jobs = app.open_jobs(caller).await?;
     let running = app.runs(caller, Filter { states: vec![Listed::RUNNING.to_owned()], ..Filter::default() }).await?;
+    let runs = app.runs(caller, Filter::real_runs()).await?;
     let mut gauges = Gauges::default();
     for row in &board.rows {
         gauges.readiness(&row.runbook, &row.inventory, row.last.as_ref(), board.at);
+        gauges.runs(&row.runbook, &row.inventory, &[]);
+    }
+    // also those of a runbook that is gone
+    let mut by_subject: IndexMap<_, Vec<&Listed>> = IndexMap::new();
+    for run in &runs {
+        if let Some(inventory) = app.folder.inventory_name(&run.inventory) {
+            by_subject.entry((&run.runbook, inventory)).or_default().push(run);
+        }
+    }
+    for ((runbook, inventory), runs) in &by_subject {
+        gauges.runs(runbook, inventory, runs);
     }
     for (word, state) in [("queued", JobState::Queued), ("running", JobState::Running)] {
         let count = jobs.iter().filter(|job| job.state == state).count();

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 
 use super::decide::End;
-use super::job::Work;
+use super::job::{Lane, Work};
 use super::progress::{Progress, Stage};
 use super::records::Record;
 use super::settings::JobSettings;
@@ -20,7 +20,8 @@ use crate::base::ids::RunId;
 use crate::base::process;
 use crate::base::reason::{Code, Reason};
 use crate::base::task;
-use crate::notify::Server;
+use crate::notify::{Handover, Server};
+use crate::serve::channels::Channels;
 use crate::serve::folder::Folder;
 use crate::serve::problem::Problem;
 use crate::serve::reload::LiveSettings;
@@ -41,6 +42,8 @@ pub struct Assignment {
     pub sessions: usize,
     /// What is not repeated: checks by their run IDs, drills by their variants.
     pub finished: Vec<String>,
+    /// The channels that a check notifies. It reads no settings, which may be invalid by now.
+    pub channels: Option<Handover>,
     /// Whether the job is a diagnosis, which leaves out what does not apply.
     #[serde(default)]
     pub diagnosis: bool,
@@ -69,8 +72,7 @@ pub struct Launcher {
     pub logins: Arc<LiveSettings>,
     /// The variables that lead to the journal. Other users can read a command line.
     pub variables: Vec<(&'static str, OsString)>,
-    /// The file with the channels that checks notify.
-    pub channels: Option<PathBuf>,
+    pub channels: Arc<Channels>,
 }
 
 impl Launcher {
@@ -112,8 +114,6 @@ impl Launcher {
             Work::Check { runbooks, inventory, .. } | Work::Diagnose { runbooks, inventory, .. } => {
                 let params = if let Work::Check { params, .. } = &job.work { params } else { &IndexMap::new() };
                 options.extend(self.subject(inventory, params)?);
-                let channels = self.channels.as_ref().map(|file| format!("--config={}", file.display()));
-                options.push(channels.unwrap_or_else(|| "--no-notify".to_owned()));
                 let all = self.folder.runbooks().await?;
                 let wanted = all.iter().filter(|entry| runbooks.contains(&entry.name));
                 ("check", wanted.map(|entry| entry.file.clone()).collect())
@@ -156,8 +156,17 @@ impl Launcher {
         let (job, Progress { sessions, finished, .. }) = (&record.job, progress);
         let plan = if let Work::Run { plan, .. } = &job.work { Some(plan.clone()) } else { None };
         let (diagnosis, server) = (matches!(job.work, Work::Diagnose { .. }), self.server(&job.work).await);
-        let assignment =
-            Assignment { label: job.label(), run: record.run.clone(), plan, sessions, finished, diagnosis, server };
+        let channels = self.channels.current().filter(|_| job.work.lane() == Lane::Checks).map(|all| all.hand_over());
+        let assignment = Assignment {
+            label: job.label(),
+            run: record.run.clone(),
+            plan,
+            sessions,
+            finished,
+            diagnosis,
+            server,
+            channels,
+        };
         let mut command = process::piped(process::THIS_PROGRAM);
         command.arg0("refloat").args(arguments).envs(self.variables.clone()).env("REFLOAT_SERVED_FOR", &job.by);
         command.env(Assignment::VARIABLE, serde_json::to_string(&assignment)?).env("NO_COLOR", "1");

@@ -31,6 +31,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::access;
 use super::problem::Problem;
+use super::reload::LiveSettings;
 use crate::base::ids::RunId;
 use crate::base::reason::Code;
 use crate::base::task;
@@ -40,7 +41,7 @@ use local::LocalQueue;
 use postgres::SharedQueue;
 use progress::Progress;
 use records::{Record, Records};
-use schedule::Schedule;
+use schedule::{Schedules, failures};
 use worker::Worker;
 
 pub use child::{Assignment, ErrorLine, Launcher};
@@ -65,7 +66,8 @@ pub struct Setup {
     /// Servers with the same project share their jobs and schedules.
     pub project: String,
     pub launcher: Launcher,
-    pub schedules: Vec<Schedule>,
+    /// Has the schedules.
+    pub settings: Arc<LiveSettings>,
     pub stopping: CancellationToken,
 }
 
@@ -74,7 +76,7 @@ pub struct Setup {
 pub struct Jobs {
     worker: Arc<Worker>,
     queue: Arc<Queue>,
-    schedules: Arc<[Schedule]>,
+    schedules: Arc<Schedules>,
     submitted: Arc<Notify>,
 }
 
@@ -86,14 +88,19 @@ enum Queue {
 impl Jobs {
     /// Opens the queue. Nothing runs before [`Self::start`].
     pub async fn new(setup: Setup) -> Result<Self, Error> {
-        let Setup { journal, database, project, launcher, schedules, stopping } = setup;
+        let Setup { journal, database, project, launcher, settings, stopping } = setup;
         launcher.folder.remember(&journal, &project).await?;
         let worker = Arc::new(Worker::new(Records { journal, project }, launcher, stopping));
         let queue = match database {
             Some(database) => Queue::Shared(SharedQueue::open(database, Arc::clone(&worker)).await?),
             None => Queue::Local(LocalQueue::open(Arc::clone(&worker))?),
         };
-        Ok(Self { worker, queue: Arc::new(queue), schedules: schedules.into(), submitted: Arc::default() })
+        Ok(Self {
+            worker,
+            queue: Arc::new(queue),
+            schedules: Arc::new(Schedules::new(settings)),
+            submitted: Arc::default(),
+        })
     }
 
     /// Carries out jobs until the server stops, beginning with those that are open.
@@ -132,13 +139,16 @@ impl Jobs {
         let (records, folder) = (&self.worker.records, &self.worker.launcher.folder);
         folder.enter().await;
         folder.remember(&records.journal, &records.project).await?;
-        for schedule in self.schedules.iter() {
-            schedule.tick(&self.worker.records, &self.worker.launcher.folder).await?;
+        // one that fails holds up nothing else
+        let mut scheduled = Ok(());
+        for schedule in self.schedules.current().iter() {
+            scheduled = scheduled.and(schedule.tick(&self.worker.records, &self.worker.launcher.folder).await);
         }
         match &*self.queue {
-            Queue::Local(queue) => queue.fill().await,
-            Queue::Shared(queue) => queue.fill().await,
+            Queue::Local(queue) => queue.fill().await?,
+            Queue::Shared(queue) => queue.fill().await?,
         }
+        Ok(scheduled?)
     }
 
     async fn prune(self) {
@@ -214,6 +224,16 @@ impl Jobs {
         Ok(all)
     }
 
+    /// The runs of the jobs that have not ended.
+    pub async fn attended(&self) -> Result<Vec<RunId>, Problem> {
+        Ok(self.unended().await?.into_iter().filter_map(|record| record.run).collect())
+    }
+
+    /// The checks of schedules that could not start the last time, each with the reason.
+    pub async fn failing_schedules(&self) -> Result<Vec<(String, String)>, Problem> {
+        Ok(failures::read(&self.worker.records, &self.schedules.current(), &self.worker.launcher.folder).await?)
+    }
+
     async fn unended(&self) -> Result<Vec<Record>, Problem> {
         let mut all = self.worker.records.open().await?;
         all.retain(|record| record.job.state != JobState::Ended);
@@ -230,6 +250,6 @@ impl Jobs {
     /// When a schedule next checks a runbook on an inventory.
     #[must_use]
     pub fn next_check(&self, runbook: &str, inventory: &str, now: Timestamp) -> Option<Timestamp> {
-        self.schedules.iter().filter_map(|schedule| schedule.next_check(runbook, inventory, now)).min()
+        self.schedules.current().iter().filter_map(|schedule| schedule.next_check(runbook, inventory, now)).min()
     }
 }

@@ -17,6 +17,7 @@ use super::diagnoses;
 use super::job::{Job, JobState, Lane, now};
 use super::progress::{Progress, Stage};
 use super::records::{Record, Records};
+use super::schedule::failures;
 use super::standing;
 use crate::base::exit::Exit;
 use crate::base::ids;
@@ -207,6 +208,7 @@ impl Worker {
     async fn close(&self, record: &Record, runs: Vec<String>, End { exit, error }: End) -> Result<bool, JournalError> {
         let (code, error) = (error.as_ref().and_then(|error| error.code), error.map(|error| error.text));
         let job = Job { state: JobState::Ended, runs, exit, error, code, ..record.job.clone() };
+        failures::record(&self.records, &job).await?;
         self.records.replace(record, &Record { job, seen: now(), ..record.clone() }).await
     }
 }

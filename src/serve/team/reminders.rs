@@ -1,36 +1,24 @@
 //! Tells the team's channels when a gate waits for approvers, and when it no longer does.
 
 use std::collections::HashMap;
-use std::time::Duration;
 
 use serde_json::json;
 
 use crate::base::clock::{Clock as _, SystemClock, Timestamp};
+use crate::base::ids::RunId;
+use crate::event::{Event, EventKind, Verdict};
+use crate::journal::JournalError;
 use crate::notify::{Message, Notifier, Status, Topic};
 use crate::serve::app::App;
 use crate::serve::caller::Caller;
 use crate::serve::problem::Problem;
 use crate::view::PendingApproval;
 
-const EVERY: Duration = Duration::from_secs(3);
-
-/// After so many rounds, messages that a channel did not accept are sent again.
-const RETRY_ROUNDS: usize = 100;
-
 /// The messages that were sent for gates that still wait, by run and question.
 const KIND: &str = "reminder";
 
-/// Never returns. `url` is the address of the server, without a slash at its end.
-pub async fn send(app: &App, notifier: &Notifier, url: &str) {
-    for round in (0..RETRY_ROUNDS).cycle() {
-        if let Err(problem) = send_changes(app, notifier, url, round == 0).await {
-            tracing::debug!("cannot look for gates that wait: {problem}");
-        }
-        tokio::time::sleep(EVERY).await;
-    }
-}
-
-async fn send_changes(app: &App, notifier: &Notifier, url: &str, retry: bool) -> Result<(), Problem> {
+/// Queues what has changed. `url` is the address of the server, without a slash at its end.
+pub(super) async fn queue(app: &App, notifier: &Notifier, url: &str) -> Result<(), Problem> {
     let mut sent: HashMap<_, _> = app.journal.documents(KIND).await?.into_iter().collect();
     let (now, at) = (app.approvals(&Caller::reader()).await?, SystemClock::default().now());
     let mut messages = Vec::new();
@@ -43,19 +31,37 @@ async fn send_changes(app: &App, notifier: &Notifier, url: &str, retry: bool) ->
         }
     }
     for (key, before) in sent {
-        if !now.silent.iter().any(|run| key.contains(run)) && app.journal.swap(KIND, &key, Some(&before), None).await? {
+        let is_undecided = now.silent.iter().any(|run| key.contains(run)) || is_interrupted(app, &key).await?;
+        if !is_undecided && app.journal.swap(KIND, &key, Some(&before), None).await? {
             messages.extend(serde_json::from_value(before).ok().map(|before| is_over(before, at)));
         }
     }
-    if retry || !messages.is_empty() {
-        notifier.queue(&app.journal, &messages).await?;
-        for (channel, delivery) in notifier.deliver(&app.journal).await? {
-            if let Some(why) = delivery.failure {
-                tracing::warn!("notifying `{channel}` failed: {why}");
-            }
-        }
+    Ok(notifier.queue(&app.journal, &messages).await?)
+}
+
+/// Whether the run of a message has left its gate only for a moment, as during a restart of the server.
+async fn is_interrupted(app: &App, key: &str) -> Result<bool, Problem> {
+    let ids = key.strip_prefix("refloat-").and_then(|ids| ids.rsplit_once('-'));
+    let Some((run, question)) = ids.and_then(|(run, question)| Some((RunId::parse(run)?, question))) else {
+        return Ok(false);
+    };
+    let goes_on = app.jobs.attended().await?.contains(&run) || app.journal.alive(&run).await?;
+    match app.journal.history(&run).await {
+        Err(JournalError::NoSuchRun { .. }) => Ok(false),
+        history => Ok(goes_on && is_open(&history?.events, question)),
     }
-    Ok(())
+}
+
+/// Whether this question is the last that was put to approvers, and nothing has decided it.
+fn is_open(events: &[Event], question: &str) -> bool {
+    let last = events.iter().rev().find_map(|event| match &event.kind {
+        EventKind::ApprovalAsked { question: asked, .. } => Some(asked.short() == question),
+        // if more votes are needed, the question is put again
+        EventKind::Voted(_) => Some(false),
+        EventKind::RunClosed(closed) if closed.verdict != Verdict::Detached => Some(false),
+        _ => None,
+    });
+    last == Some(true)
 }
 
 fn waits(pending: &PendingApproval, url: &str, at: Timestamp) -> Message {
@@ -70,6 +76,7 @@ fn waits(pending: &PendingApproval, url: &str, at: Timestamp) -> Message {
         at,
         hosts: Vec::new(),
         runbooks: vec![gate.runbook.clone()],
+        reached: Vec::new(),
     }
 }
 

@@ -44,7 +44,7 @@ fn a_check_that_is_ended_calls_nothing_ready_that_it_did_not_look_at() {
         let (first, second) = (&document["checks"][0], &document["checks"][1]);
         assert_eq!((&first["check"]["ready"], &second["check"]), (&Value::Null, &Value::Null), "{document:#}");
         assert_eq!(second["exit"], 130);
-        let metrics = fs::read_to_string(env.path("x.prom")).expect("metrics");
+        let metrics = crate::support::without_inventory(&fs::read_to_string(env.path("x.prom")).expect("metrics"));
         for name in ["test/talk", "test/other"] {
             assert!(metrics.contains(&format!("refloat_check_ready{{runbook=\"{name}\"}} 0\n")), "{metrics}");
         }

@@ -4,6 +4,7 @@ use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
 use std::process::Command;
 
 use serde_json::Value;
@@ -33,9 +34,13 @@ pub fn line(env: &LocalRun, etc: &str) -> String {
         assert_eq!(line.matches(theirs).count(), 1, "{theirs} in {line}");
         line = line.replace(theirs, &ours);
     }
-    // packages install it in /usr/bin, where cron finds it by its name
-    let (before, after) = line.split_once("refloat check ").expect("refloat check");
-    format!("{}{} check {after}", before.trim_end_matches("/usr/bin/"), TestEnv::bin())
+    line
+}
+
+/// Puts refloat where `cargo install` does, which is not on cron's `PATH`.
+pub fn install(home: &Path) {
+    fs::create_dir_all(home.join(".cargo/bin")).expect("a folder");
+    std::os::unix::fs::symlink(TestEnv::bin(), home.join(".cargo/bin/refloat")).expect("a link");
 }
 
 /// As cron would: a shell, a small environment.
@@ -56,6 +61,7 @@ fn the_line_of_the_documentation_tells_of_each_change_once() {
     let env = LocalRun::with(STEPS);
     fs::create_dir(env.path("runbooks")).expect("a folder");
     fs::rename(env.path("book.yaml"), env.path("runbooks/book.yaml")).expect("a file");
+    install(&env.path(""));
     let log = || fs::read_to_string(env.path("log")).expect("a log");
     env.touch("flag");
     assert_eq!(night(&env).code, Some(0), "{}", log());
@@ -74,7 +80,7 @@ fn the_line_of_the_documentation_tells_of_each_change_once() {
         (&Value::from(false), &Value::from("flag")),
         "{all:#?}"
     );
-    let metrics = fs::read_to_string(env.path("refloat.prom")).expect("metrics");
+    let metrics = crate::support::without_inventory(&fs::read_to_string(env.path("refloat.prom")).expect("metrics"));
     assert!(metrics.contains("refloat_check_ready{runbook=\"test/talk\"} 0\n"), "{metrics}");
     let blocked =
         "refloat_check_blocked{runbook=\"test/talk\",step=\"flag\",host=\"a\",reason=\"no \\\"flag\\\" <here>";
@@ -148,12 +154,28 @@ fn each_series_of_the_metrics_is_there_once() {
     fs::copy(env.path("book.yaml"), env.path("again.yaml")).expect("a file");
     let said = env.refloat(&["check", "-i", "inventory.yaml", "book.yaml", "again.yaml", "--textfile", "x.prom"]);
     assert_eq!(said.code, Some(1), "{said:?}");
-    let metrics = fs::read_to_string(env.path("x.prom")).expect("metrics");
+    let metrics = crate::support::without_inventory(&fs::read_to_string(env.path("x.prom")).expect("metrics"));
     let series: Vec<&str> = metrics.lines().filter(|line| !line.starts_with('#')).collect();
     let names: std::collections::BTreeSet<&str> =
         series.iter().map(|line| line.rsplit_once(' ').expect("a value").0).collect();
     assert_eq!(series.len(), names.len(), "{metrics}");
     assert!(metrics.contains("refloat_check_ready{runbook=\"test/talk (again.yaml)\"} 0"), "{metrics}");
+}
+
+#[test]
+fn two_inventories_share_no_series() {
+    let env = LocalRun::with(STEPS);
+    // the same name inside, and the same name of the file
+    fs::create_dir(env.path("west")).expect("a folder");
+    fs::copy(env.path("inventory.yaml"), env.path("west/inventory.yaml")).expect("a file");
+    let [east, west] = ["inventory.yaml", "west/inventory.yaml"].map(|inventory| {
+        assert_eq!(env.refloat(&["check", "-i", inventory, "book.yaml", "--textfile", "x.prom"]).code, Some(1));
+        fs::read_to_string(env.path("x.prom")).expect("metrics")
+    });
+    assert!(east.contains("refloat_duties_open{"), "{east}");
+    for line in east.lines().filter(|line| !line.starts_with('#')) {
+        assert!(!west.contains(line.rsplit_once(' ').expect("a value").0), "{line}");
+    }
 }
 
 #[test]
@@ -249,7 +271,7 @@ fn junit_has_a_case_for_each_step_and_host_and_a_broken_text_is_one_too() {
     assert!(python.status.success(), "{xml}\n{}", String::from_utf8_lossy(&python.stderr));
     assert!(read.contains("test/talk 2 1\n  outage on a []\n  flag on a [('failure', 'no \"flag\" <here> ("), "{read}");
     assert!(read.contains("test/wrong 1 1\n  text [('error', "), "{read}");
-    let metrics = fs::read_to_string(env.path("out.prom")).expect("metrics");
+    let metrics = crate::support::without_inventory(&fs::read_to_string(env.path("out.prom")).expect("metrics"));
     assert!(metrics.contains("refloat_check_ready{runbook=\"test/wrong\"} 0\n"), "{metrics}");
     let said = env.refloat(&["check", "-i", "inventory.yaml", "book.yaml", "--textfile", "no/such/folder/x.prom"]);
     assert_eq!(said.code, Some(6), "{said:?}");

@@ -6,7 +6,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use super::night::line;
+use super::night::{install, line};
 use crate::support::local_run::LocalRun;
 use crate::support::sshd::{Sshd, available};
 use crate::support::{Capture as _, TestEnv, tier};
@@ -42,11 +42,12 @@ fn files(env: &LocalRun) -> BTreeSet<PathBuf> {
 fn the_line_for_cron_works_as_cron_starts_it() {
     let env = env(None);
     let before = files(&env);
-    fs::create_dir(env.path("home")).expect("a folder");
+    install(&env.path("home"));
     let mut shell = Command::new("/bin/sh");
     shell.args(["-c", &line(&env, "etc")]).current_dir(env.path("home")).stdin(Stdio::null()).env_clear();
     shell.env("SHELL", "/bin/sh").env("LOGNAME", "ops").env("HOME", env.path("home")).env("PATH", "/usr/bin:/bin");
-    let ended = shell.status().expect("a shell");
+    let std::process::Output { status: ended, stderr, .. } = shell.output().expect("a shell");
+    assert_eq!(String::from_utf8_lossy(&stderr), "", "cron would mail this every night");
     let log = fs::read_to_string(env.path("log")).expect("a log");
     assert!(ended.success() && log.contains("ready: yes"), "{ended}\n{log}");
     assert!(env.path("home/.local/state/refloat/journal.db").exists(), "{log}");

@@ -7,7 +7,7 @@ use std::process::Stdio;
 use refloat::event::legacy::gist;
 
 use super::team::{ALL, Team, has, needs};
-use crate::support::diagnosis;
+use crate::support::{diagnosis, until};
 
 const NOTHING: [&str; 0] = [];
 
@@ -76,6 +76,38 @@ fn alert_leads_with_the_diagnosis() {
     dead(&[]);
     diagnosis::found(&team.env, &serde_json::json!({}));
     assert_eq!(team.night(0, ""), ["web-3 is reachable again"]);
+}
+
+#[test]
+fn outage_without_a_proposal_alerts() {
+    let Some(team) = Team::new() else { return };
+    team.env.write("i.yaml", &(team.env.read("i.yaml") + "groups: { web: { hosts: 'web-*' } }\n"));
+    diagnosis::write_runbooks(&team.env);
+    let file = "runbooks/web/start.yaml";
+    team.env.write(file, &team.env.read(file).replace("symptom: { that: gt", "require: { that: gt"));
+    let night = |state: &str| {
+        diagnosis::found(&team.env, &serde_json::json!({ "state": state, "summary": "The disks are full." }));
+        team.night(0, "web/start")
+    };
+    assert_eq!(night("outage"), ["Outage: web/survey finds the system down"]);
+    has(&team.field("webhook", "/text")[0], &["The disks are full.", "No runbook fits"]);
+    assert_eq!(team.field("pagerduty", "/payload/severity"), ["critical"]);
+    assert_eq!(night("unknown"), NOTHING);
+    assert_eq!(night("healthy"), ["Resolved: web/survey no longer finds an outage"]);
+}
+
+#[test]
+fn only_the_lock_of_a_dead_run_alerts() {
+    let Some(team) = Team::new() else { return };
+    let root = team.env.root().display();
+    let command = format!("touch {root}/began; while [ -e {root}/began ]; do sleep 0.1; done");
+    let step = format!("{{ id: a, hosts: web-1, run: '{command}', undo: none, why: a test }}");
+    team.env.write("runbooks/a.yaml", &format!("runbook: web/a\nrisk: reversible\nsteps: [{step}]\n"));
+    let mut run = team.command("run web/a -i i.yaml").stdout(Stdio::null()).spawn().expect("it starts");
+    until("the step runs", || team.env.path("began").exists());
+    assert_eq!(team.night(1, ""), NOTHING);
+    run.kill().and_then(|()| run.wait()).expect("it ends");
+    has(&team.night(1, "")[0], &["locked by run"]);
 }
 
 #[test]

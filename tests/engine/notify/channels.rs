@@ -60,9 +60,9 @@ fn mail_is_encrypted_unless_the_settings_say_otherwise() {
 #[test]
 fn what_failed_is_sent_next_time_in_order_and_only_where_it_failed() {
     let Some(team) = blocked() else { return };
-    team.refuse("mail", 451, None, "4.7.1 Rate limit reached, try again later");
+    team.answer("mail", &[451; 4]);
     team.refuse("slack", 410, None, "channel_is_archived");
-    team.refuse("pagerduty", 500, None, "");
+    team.answer("pagerduty", &[500; 4]);
     let said = team.ends(1, "check -i i.yaml");
     has(&said.err, &["451", "`slack` failed: HTTP 410 channel_is_archived", "1 message will be sent next time"]);
     assert_eq!(team.counts(), [0, 0, 0, 1]);
@@ -72,12 +72,74 @@ fn what_failed_is_sent_next_time_in_order_and_only_where_it_failed() {
     }
     assert_eq!(team.ends(0, "notify mail webhook").out, "mail: sent 1 message\nwebhook: nothing to send\n");
     team.env.write("flag", "");
-    team.refuse("webhook", 502, None, "");
+    team.refuse("webhook", 404, None, "");
     team.night(0, "");
     assert_eq!(team.counts(), [2, 2, 2, 1]);
     assert_eq!(team.field("pagerduty", "/event_action"), ["trigger", "resolve"]);
     team.night(0, "");
     assert_eq!(team.counts(), [2; 4]);
+}
+
+#[test]
+fn temporary_failures_are_retried_in_the_same_check() {
+    let Some(team) = blocked() else { return };
+    for (service, status) in [("mail", 451), ("slack", 500), ("pagerduty", 502), ("webhook", 503)] {
+        team.answer(service, &[status]);
+    }
+    assert!(!team.ends(1, "check -i i.yaml").err.contains("failed"));
+    assert_eq!(team.counts(), [1; 4]);
+}
+
+#[test]
+fn one_recipient_holds_up_no_other() {
+    let Some(team) = blocked() else { return };
+    team.settings(&ALL.replace("b@example.org", "gone@example.org, nobody, full@example.org, b@example.org"));
+    team.answer("gone@example.org", &[550; 2]);
+    team.answer("full@example.org", &[452]);
+    let said = team.ends(3, "check -i i.yaml").err;
+    has(&said, &["invalid mail address `nobody`", "refused gone@example.org: permanent error (550)"]);
+    let mails = team.got("mail");
+    let recipients = |at: usize| &mails[at]["recipients"];
+    assert_eq!(
+        [recipients(0), recipients(1)],
+        [&json!(["a@example.org", "b@example.org"]), &json!(["full@example.org"])]
+    );
+    has(&team.field("mail", "/Subject")[2], &["`mail` has a mistake"]);
+    assert!(mails[0]["hello"].to_string().contains('.'), "{}", mails[0]);
+}
+
+#[test]
+fn teams_gets_a_card_and_the_whole_url() {
+    let Some(mut team) = blocked() else { return };
+    team.vars.insert(
+        "URL",
+        "http://me:p%40ss@127.0.0.1:$PLAIN_HTTP/workflows/1/triggers/manual/paths/invoke?sp=%2Ftriggers&sig=x",
+    );
+    team.settings(
+        "notify:
+  typo: { slak: { url: { env: URL } } }
+  chat: { slack: { url: { env: URL } } }
+  office: { teams: { url: { env: URL } }, only: blocked }",
+    );
+    has(&team.ends(3, "check -i i.yaml").err, &["unknown key `slak`", "`chat` failed: this is the URL of a Teams"]);
+    let [message] = &team.got("teams")[..] else { panic!("{:?}", team.got("teams")) };
+    assert_eq!(message["authorization"], "Basic bWU6cEBzcw==");
+    let attachment = &message["attachments"][0];
+    assert_eq!(attachment["contentType"], "application/vnd.microsoft.card.adaptive");
+    assert_eq!(attachment["content"]["body"][0]["inlines"][0]["text"], "🔴 web/a is not ready: no flag (web-1)");
+}
+
+#[test]
+fn run_at_a_terminal_is_told() {
+    let Some(team) = Team::new() else { return };
+    let step = |command| format!("{{ id: a, hosts: web-1, run: '{command}', undo: none, why: a test }}");
+    for (command, code) in [("false", 1), ("true", 0)] {
+        team.env.write("fix.yaml", &format!("runbook: web/fix\nrisk: reversible\nsteps: [{}]\n", step(command)));
+        team.ends(code, "run fix.yaml -i i.yaml");
+    }
+    assert_eq!(team.field("webhook", "/status"), ["firing", "info", "resolved"]);
+    assert_eq!(team.field("pagerduty", "/event_action"), ["trigger", "resolve"]);
+    has(&team.field("webhook", "/subject")[0], &["web/fix on /", "i.yaml: failed"]);
 }
 
 #[test]
@@ -143,7 +205,7 @@ fn the_hooks_keep_their_bodies_and_are_sent_again() {
     team.settings("notify: {}\n");
     let line = "check -i i.yaml --output json --webhook http://127.0.0.1:$PLAIN_HTTP/hook \
                 --notify 'test -e up && cat >>command.got'";
-    team.refuse("webhook", 502, None, "");
+    team.refuse("webhook", 404, None, "");
     let first = team.ends(1, line);
     has(&first.err, &["--notify failed", "--webhook failed"]);
     let change = [serde_json::from_str::<Value>(&first.out).expect("JSON")["checks"][0]["since_last"].take()];

@@ -1,4 +1,4 @@
-"""Mail servers, Slack, PagerDuty, a webhook and a proxy on loopback, until standard input ends.
+"""Mail servers, Slack, Teams, PagerDuty, a webhook and a proxy on loopback, until standard input ends.
 
 Prints its ports as JSON. In the working folder, it adds a line to `NAME.got` for each message that a service accepts. A
 service first uses up the refusals in `NAME.refuse`, a JSON list of [status, headers, body].
@@ -21,6 +21,12 @@ from typing import Any
 from aiosmtpd.smtp import SMTP, AuthResult, Envelope, LoginPassword, Session
 
 Answer = tuple[int, dict[str, str], str]
+PATHS = {
+    "/services/T0/B0/slack-token": "slack",
+    "/workflows/1/triggers/manual/paths/invoke?sp=%2Ftriggers&sig=x": "teams",
+    "/v2/enqueue": "pagerduty",
+    "/hook": "webhook",
+}
 paused_until: dict[str, float] = {}
 
 
@@ -63,7 +69,7 @@ def pagerduty(event: dict[str, Any]) -> Answer:
 
 
 def post(path: str, headers: dict[str, str], body: bytes) -> Answer:
-    name = {"/services/T0/B0/slack-token": "slack", "/v2/enqueue": "pagerduty", "/hook": "webhook"}.get(path)
+    name = PATHS.get(path)
     if name is None:
         return 404, {}, f"Cannot POST {path}"
     if refused := refusal(name):
@@ -74,6 +80,10 @@ def post(path: str, headers: dict[str, str], body: bytes) -> Answer:
     answer: Answer
     if name == "pagerduty":
         answer = pagerduty(message)
+    elif name == "teams":
+        # a workflow answers before it reads
+        answer = 202, {}, ""
+        message["authorization"] = headers.get("authorization")
     elif name == "slack":
         answer = (200, {}, "ok") if message.get("text") else (400, {}, "no_text")
     else:
@@ -110,12 +120,19 @@ async def http(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> No
 
 
 class Inbox:
+    async def handle_RCPT(self, _server: SMTP, _session: Session, envelope: Envelope, to: str, _: list[str]) -> str:
+        if refused := refusal(to):
+            return f"{refused[0]} {refused[2]}"
+        envelope.rcpt_tos.append(to)
+        return "250 OK"
+
     async def handle_DATA(self, _server: SMTP, session: Session, envelope: Envelope) -> str:
         if refused := refusal("mail"):
             return f"{refused[0]} {refused[2]}"
         mail = email.message_from_bytes(envelope.content, policy=email.policy.default)
         text = mail.get_content().replace("\r\n", "\n").strip()
-        accept("mail", {**mail, "text": text, "recipients": envelope.rcpt_tos, "login": bool(session.authenticated)})
+        about = {"recipients": envelope.rcpt_tos, "login": bool(session.authenticated), "hello": session.host_name}
+        accept("mail", {**mail, "text": text, **about})
         return "250 OK"
 
 

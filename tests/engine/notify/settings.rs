@@ -8,7 +8,7 @@ use crate::support::TestEnv;
 const NOTE: &str = "runbook: test/note\nrisk: read-only\nsteps: [{ id: say, note: hello }]\n";
 
 /// A channel with one mistake, what is said of it, and whether the schema can see it.
-const WRONG: [(&str, &str, bool); 11] = [
+const WRONG: [(&str, &str, bool); 13] = [
     ("slak: { url: 'https://localhost/hunter2' }", "`slack`", true),
     ("only: outage", "exactly one", true),
     ("slack: { url: { env: A } }, webhook: { url: { env: A }, secret: { env: A } }", "exactly one", true),
@@ -17,6 +17,8 @@ const WRONG: [(&str, &str, bool); 11] = [
     ("slack: { url: { env: A } }, only: outages", "`outage`", true),
     ("webhook: { url: { env: A }, secret: hunter2 }", "a secret cannot be written", true),
     ("slack: { url: localhost/hunter2 }", "invalid URL", false),
+    ("teams: { url: 'https://localhost/a#hunter2' }", "what follows `#`", false),
+    ("slack: { url: 'https://localhost/triggers/manual/paths/invoke' }", "the service `teams`", false),
     ("mail: { host: 'localhost:25', from: a@b.org, to: a@b.org }", "with `port`", false),
     ("mail: { host: localhost, from: a@b.org, to: ops }", "invalid mail address `ops`", false),
     ("mail: { host: localhost, from: a@b.org, to: a@b.org, tls: none, user: a, password: { env: A } }", "TLS", false),

@@ -137,6 +137,12 @@ impl Team {
         SERVICES.map(|service| self.got(service).len())
     }
 
+    /// The service, or the mailbox, answers its next requests with these statuses.
+    pub fn answer(&self, service: &str, statuses: &[u16]) {
+        let answers: Value = statuses.iter().map(|status| json!([status, {}, "not now"])).collect();
+        self.env.write(&format!("{service}.refuse"), &answers.to_string());
+    }
+
     /// The service refuses its next message.
     pub fn refuse(&self, service: &str, status: u16, retry_after: Option<&str>, body: &str) {
         let headers = retry_after.map_or_else(|| json!({}), |after| json!({ "Retry-After": after }));

@@ -6,7 +6,9 @@ use clap::Args;
 
 use crate::base::exit::Exit;
 use crate::cli::runtime::OrExit as _;
+use crate::cli::ui::print;
 use crate::controller;
+use crate::journal::{Filter, Journal, Listed};
 use crate::report::{self, CheckedBook};
 use crate::view::ReadinessRow;
 
@@ -21,9 +23,17 @@ pub struct Exports {
 }
 
 impl Exports {
+    /// The runs that the metrics tell of; none if they are not wanted, or cannot be read.
+    pub async fn runs(&self, journal: Option<&Journal>) -> Option<Vec<Listed>> {
+        let journal = journal.filter(|_| self.textfile.is_some())?;
+        journal.list(&Filter::real_runs()).await.map_err(|error| print::failure(&error)).ok()
+    }
+
     /// Writes the files. If one cannot be written, the command fails.
-    pub fn write(&self, books: &[CheckedBook<'_>], rows: &[ReadinessRow]) -> Result<(), Exit> {
-        for (path, text) in [(&self.textfile, report::prometheus(books, rows)), (&self.junit, report::junit(books))] {
+    pub fn write(&self, books: &[CheckedBook<'_>], rows: &[ReadinessRow], runs: Option<&[Listed]>) -> Result<(), Exit> {
+        for (path, text) in
+            [(&self.textfile, report::prometheus(books, rows, runs)), (&self.junit, report::junit(books))]
+        {
             let Some(path) = path else { continue };
             // collectors run as other users
             let written = controller::files::replace(path, text.as_bytes(), 0o644);

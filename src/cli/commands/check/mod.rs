@@ -252,8 +252,8 @@ async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, mut plan
         one.add_to(&mut table);
     }
     let table = table.finish(checker.journal.as_ref(), args.plan.is_none() && args.limit.is_none()).await;
-    let channels = args.notify.channels(common);
-    let exit = worst(&checked, channels.as_ref().err().copied());
+    let (channels, settings) = args.notify.channels(common);
+    let exit = worst(&checked, Some(settings));
     match common.output {
         Output::Json => print::json(&document(&checked, &table, exit)),
         // the report of one named runbook needs no summary
@@ -270,11 +270,10 @@ async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, mut plan
     let names = unique_names(&checked);
     let states = checked.iter().map(|one| one.state.as_ref().map_err(|why| *why));
     let books: Vec<_> = names.iter().zip(states).map(|(name, state)| CheckedBook { name, state }).collect();
-    let written = args.exports.write(&books, &table.runbooks);
+    let runs = args.exports.runs(checker.journal.as_ref()).await;
+    let written = args.exports.write(&books, &table.runbooks, runs.as_deref());
     let each = checked.iter().map(|one| (one.name.as_str(), one.runbook.as_path(), one.state.as_ref().ok()));
-    args.notify
-        .send(channels.ok().flatten().as_ref(), &notify::round(each, &table), &checker.handle.cancel, common)
-        .await;
+    args.notify.send(channels.as_ref(), &mut notify::round(each, &table), &checker.handle.cancel, common).await;
     written.err().unwrap_or(exit)
 }
 

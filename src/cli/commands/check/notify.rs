@@ -9,6 +9,7 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use clap::Args;
+use futures_util::future::{join, join_all};
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::Value;
 
@@ -18,13 +19,17 @@ use crate::base::exit::Exit;
 use crate::base::process;
 use crate::base::reason::Reason;
 use crate::cli::args::{Common, Output, load};
-use crate::cli::commands::notify::{ConfigArg, journal, warn};
+use crate::cli::commands::notify::{ConfigArg, context, journal, send_news, warn, warn_of_all};
+use crate::cli::job;
 use crate::cli::runtime::OrExit as _;
 use crate::cli::ui::print;
 use crate::controller;
 use crate::event::RunState;
 use crate::exec::{Cancel, CancelLevel};
-use crate::notify::{Check, Delivery, Failure, Notifier, Outbox, Round, Status, post_signed};
+use crate::journal::{Filter, Journal, JournalError, Listed};
+use crate::notify::{
+    Check, Delivery, Failure, Handover, Notifier, Outbox, Round, Status, check_url, patiently, post_signed,
+};
 use crate::report::escape;
 use crate::view::{Readiness, ReadinessView};
 
@@ -65,8 +70,11 @@ impl Notify {
         self.command.as_deref().map(Hook::Command).into_iter().chain(self.webhook.as_deref().map(Hook::Url))
     }
 
-    /// Whether the key of the signature is set, if it is needed.
+    /// Whether the key of the signature is set, if it is needed. A wrong URL is reported now, and not with the first change.
     pub fn can_sign(&self) -> Result<(), Exit> {
+        if let Some(Err(why)) = self.webhook.as_deref().map(check_url) {
+            print::error(format!("--webhook: {why}"));
+        }
         match (&self.webhook, controller::var(SECRET)) {
             (Some(_), None) => {
                 Err(format!("--webhook signs its requests; set {SECRET} to a key that the receiver knows"))
@@ -80,35 +88,40 @@ impl Notify {
     pub async fn queue(&self, change: &Value, common: &Common) {
         for hook in self.hooks() {
             if hook.queue(change, common).await.is_err() {
-                warn(hook.flag(), &Delivery { failure: hook.send(change.clone()).await.err(), ..Delivery::default() });
+                let failure = patiently(&mut change.clone(), |change| hook.send(change)).await.err();
+                warn(hook.flag(), &Delivery { failure, ..Delivery::default() });
             }
         }
     }
 
-    /// Reads the channels, and prints the mistakes of their file.
-    pub fn channels(&self, common: &Common) -> Result<Option<Notifier>, Exit> {
+    /// The channels that can be used, and the exit code of their file, whose mistakes it prints.
+    pub fn channels(&self, common: &Common) -> (Option<Notifier>, Exit) {
+        if job::label().is_some() {
+            let take_over = |handover: &Handover| Notifier::take_over(handover, context(handover.file.clone()));
+            return (job::channels().and_then(take_over), Exit::Ok);
+        }
         // the one JSON document is that of the check
         let for_people = Common { output: Output::Text, ..common.clone() };
-        if self.silent { Ok(None) } else { self.config.notifier(&for_people) }
+        if self.silent { (None, Exit::Ok) } else { self.config.notifier(&for_people) }
     }
 
     /// Sends what is new, and what failed before. Failures are printed, and do not affect the exit code.
-    pub async fn send(&self, channels: Option<&Notifier>, round: &Round<'_>, cancel: &Cancel, common: &Common) {
-        let work = async {
+    pub async fn send(&self, channels: Option<&Notifier>, round: &mut Round<'_>, cancel: &Cancel, common: &Common) {
+        let to_channels = async {
             if let Some(notifier) = channels
                 && let Err(why) = tell(notifier, round, common).await
             {
                 tell_of_no_journal(notifier, &why.to_string()).await;
             }
-            for hook in self.hooks() {
-                match hook.deliver(common).await {
-                    Ok(delivery) => warn(hook.flag(), &delivery),
-                    Err(why) => print::error(format!("{}: {why}", hook.flag())),
-                }
-            }
         };
+        let to_hooks = self.hooks().map(|hook| async move {
+            match hook.deliver(common).await {
+                Ok(delivery) => warn(hook.flag(), &delivery),
+                Err(why) => print::error(format!("{}: {why}", hook.flag())),
+            }
+        });
         tokio::select! {
-            () = work => {}
+            _ = join(to_channels, join_all(to_hooks)) => {}
             () = cancelled(cancel) => errln!("Cancelled: the remaining notifications will be sent next time"),
         }
     }
@@ -143,17 +156,24 @@ pub fn round<'a>(
         checks: checks.collect(),
         left_out: rows(Readiness::LeftOut).map(|row| row.runbook.as_str()).collect(),
         at: SystemClock::default().now(),
-        server: crate::cli::job::server(),
+        server: job::server(),
+        is_busy: false,
     }
 }
 
-async fn tell(notifier: &Notifier, round: &Round<'_>, common: &Common) -> Result<(), Error> {
+async fn tell(notifier: &Notifier, round: &mut Round<'_>, common: &Common) -> Result<(), Error> {
     let journal = journal(common)?;
-    for message in notifier.observe(&journal, round).await? {
-        errln!("Notifying: {}", escape(&message.subject));
-    }
-    warn_of_all(&notifier.deliver(&journal).await?);
-    Ok(())
+    round.is_busy = is_busy(&journal, round).await?;
+    let news = notifier.observe(&journal, round).await?;
+    Ok(send_news(notifier, &journal, news).await?)
+}
+
+/// Whether a run was at work at any time during the checks.
+async fn is_busy(journal: &Journal, round: &Round<'_>) -> Result<bool, JournalError> {
+    const RECENT: usize = 50;
+    let began = round.checks.iter().filter_map(|check| Some(check.result.as_ref().ok()?.opened())).min();
+    let runs = journal.list(&Filter { limit: Some(RECENT), ..Filter::real_runs() }).await?;
+    Ok(runs.iter().any(|run| run.state == Listed::RUNNING || began.is_some_and(|began| run.updated >= began)))
 }
 
 /// Silence would mean that all is well.
@@ -161,12 +181,6 @@ async fn tell_of_no_journal(notifier: &Notifier, why: &str) {
     let subject = format!("Checks on {} cannot use their journal", notifier.context.controller);
     errln!("Notifying: {}", escape(&subject));
     warn_of_all(&notifier.announce(Status::Firing, subject, why.to_owned()).await);
-}
-
-fn warn_of_all(deliveries: &[(&str, Delivery)]) {
-    for (name, delivery) in deliveries {
-        warn(&format!("notifying `{name}`"), delivery);
-    }
 }
 
 #[derive(Clone, Copy)]
@@ -190,11 +204,11 @@ impl Hook<'_> {
 
     async fn queue(self, change: &Value, common: &Common) -> Result<(), Error> {
         let changes = vec![(change["runbook"].to_string(), change.clone())];
-        Ok(Outbox::open(&journal(common)?, self.outbox()).await?.add(changes).await?)
+        Ok(Outbox::new(&journal(common)?, self.outbox()).add(changes).await?)
     }
 
     async fn deliver(self, common: &Common) -> Result<Delivery, Error> {
-        Ok(Outbox::open(&journal(common)?, self.outbox()).await?.deliver(|change| self.send(change)).await?)
+        Ok(Outbox::new(&journal(common)?, self.outbox()).deliver(|change| self.send(change)).await?)
     }
 
     async fn send(self, change: Value) -> Result<(), Failure> {

@@ -78,7 +78,11 @@ pub async fn run(client: &Client, args: &CheckArgs, common: &Common) -> Result<E
     }
     let books =
         checked.iter().map(|one| CheckedBook { name: &one.name, state: one.state.as_ref().map_err(|why| *why) });
-    Ok(args.exports.write(&books.collect::<Vec<_>>(), &table.runbooks).err().unwrap_or_else(|| worst(&checked, None)))
+    Ok(args
+        .exports
+        .write(&books.collect::<Vec<_>>(), &table.runbooks, None)
+        .err()
+        .unwrap_or_else(|| worst(&checked, None)))
 }
 
 /// Returns the job once it has ended, and its checks by runbook.

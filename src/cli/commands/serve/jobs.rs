@@ -10,9 +10,8 @@ use crate::cli::args::Common;
 use crate::cli::runtime::OrExit as _;
 use crate::journal::Journal;
 use crate::lab::job_labs;
-use crate::notify::Notifier;
+use crate::serve::channels::Channels;
 use crate::serve::folder::Folder;
-use crate::serve::jobs::schedule::Schedule;
 use crate::serve::jobs::{Jobs, Launcher, Setup};
 use crate::serve::reload::LiveSettings;
 
@@ -21,25 +20,29 @@ pub async fn open(
     live: &Arc<LiveSettings>,
     folder: &Arc<Folder>,
     journal: &Journal,
-    notifier: Option<&Notifier>,
+    channels: &Arc<Channels>,
     stopping: &CancellationToken,
     common: &Common,
 ) -> Result<Jobs, Exit> {
-    let settings = live.current();
-    let schedules = settings.schedules.iter().flatten().map(|(name, one)| Schedule::new(name, one, folder));
-    let schedules = schedules.collect::<Result<Vec<_>, _>>().or_exit(Exit::Usage)?;
     let state = common.state.iter().map(|state| ("REFLOAT_STATE", OsString::from(state)));
     let store = common.store.as_deref();
     let launcher = Launcher {
         folder: Arc::clone(folder),
         url,
-        settings: settings.jobs.clone().unwrap_or_default(),
+        settings: live.current().jobs.clone().unwrap_or_default(),
         logins: Arc::clone(live),
         variables: state.chain(store.map(|url| ("REFLOAT_STORE", OsString::from(url)))).collect(),
-        channels: notifier.map(|notifier| notifier.context.file.clone()),
+        channels: Arc::clone(channels),
     };
     let database = store.map(crate::journal::connect_options).transpose().or_exit(Exit::Unreachable)?;
-    let setup = Setup { journal: journal.clone(), database, project, launcher, schedules, stopping: stopping.clone() };
+    let setup = Setup {
+        journal: journal.clone(),
+        database,
+        project,
+        launcher,
+        settings: Arc::clone(live),
+        stopping: stopping.clone(),
+    };
     std::thread::spawn(|| job_labs::sweep(&std::env::temp_dir()));
     Jobs::new(setup).await.map_err(|why| format!("cannot open the queue of jobs: {why}")).or_exit(Exit::Unreachable)
 }

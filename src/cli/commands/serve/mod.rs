@@ -13,23 +13,22 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
 use super::notify;
+use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
-use crate::base::secret::Redactor;
 use crate::base::span::Sources;
 use crate::base::task;
 use crate::cli::args::{Common, Output};
 use crate::cli::runtime::{self, OrExit as _};
 use crate::cli::ui::print;
-use crate::controller;
 use crate::journal::{Journal, Location, Patience};
-use crate::notify::{Context, Notifier};
 use crate::project;
 use crate::serve::access::{Listener, Site};
+use crate::serve::channels::Channels;
 use crate::serve::folder::Folder;
 use crate::serve::reload::LiveSettings;
 use crate::serve::settings::Settings;
-use crate::serve::team::reminders;
+use crate::serve::team::notices;
 use crate::serve::{self, App};
 use logins::LoginCommand;
 
@@ -74,46 +73,45 @@ pub fn run(args: &ServeArgs, common: &Common) -> Result<Exit, Exit> {
     folder::require_inventories(&args.inventory, &settings).or_exit(Exit::Usage)?;
     let link = folder::link();
     let inventories = folder::inventories(&args.inventory, &settings, &link).or_exit(Exit::Usage)?;
-    let channels = file.filter(|_| settings.notify.is_some()).or_else(project::config).map(|file| link.name(&file));
-    let notifier = notify::ConfigArg::new(channels).notifier(common)?;
+    if settings.notify.is_none() {
+        // a mistake in refloat.yaml is fatal only now, while somebody is looking
+        let (_, exit) = notify::ConfigArg::default().notifier(common);
+        if exit != Exit::Ok {
+            return Err(exit);
+        }
+    } else if project::config().is_some() {
+        tracing::warn!("the server does not notify the channels of refloat.yaml, since it has its own");
+    }
     let folder = Folder::new(link, inventories, settings.runbook_paths());
     // the journal stays where it is when the working folder changes
     let state = common.state.as_ref().map(|state| std::path::absolute(state).unwrap_or_else(|_| state.clone()));
     let common = &Common { state, ..common.clone() };
-    runtime::block_on_hosts(serve(args, common, &settings, Arc::new(folder), notifier))?
+    runtime::block_on_hosts(serve(args, common, &settings, Arc::new(folder)))?
 }
 
-async fn serve(
-    args: &ServeArgs,
-    common: &Common,
-    settings: &Arc<Settings>,
-    folder: Arc<Folder>,
-    notifier: Option<Notifier>,
-) -> Result<Exit, Exit> {
+async fn serve(args: &ServeArgs, common: &Common, settings: &Arc<Settings>, folder: Arc<Folder>) -> Result<Exit, Exit> {
     let listener = Listener::bind(site(args, settings)?).await.or_exit(Exit::Unreachable)?;
     let stopping = on_signal().or_exit(Exit::Unreachable)?;
     let file = args.config.clone().or_else(project::server_settings).unwrap_or_else(|| "serve.yaml".into());
-    let live = Arc::new(LiveSettings::new(file, Arc::clone(settings)));
+    let live = Arc::new(LiveSettings::new(file.clone(), Arc::clone(settings)));
+    let channels = Arc::new(Channels::new(Arc::clone(&live), folder.link.clone(), notify::context(file)));
     reload_on_hangup(&live).or_exit(Exit::Unreachable)?;
     let location = Location { patience: Patience::Never, ..runtime::location(common)? };
     let journal = Journal::write_at(&location).or_exit(Exit::Unreachable)?;
 
     let project = folder::project(args.config.as_deref(), &args.inventory, &folder.link, &journal).await;
     let names = (project.or_exit(Exit::Unreachable)?, listener.site.url());
-    let jobs = jobs::open(names, &live, &folder, &journal, notifier.as_ref(), &stopping, common).await?;
+    let jobs = jobs::open(names, &live, &folder, &journal, &channels, &stopping, common).await?;
 
-    let app = Arc::new(App { journal, folder, jobs, settings: Arc::clone(&live), stopping });
+    let app = Arc::new(App { journal, folder, jobs, channels, settings: Arc::clone(&live), stopping });
     task::spawn(folder::follow(Arc::clone(&app.folder), args.inventory.clone(), live.subscribe()));
     task::spawn(live.follow(Arc::clone(&listener.site.logins)));
 
-    let url = listener.site.url();
+    let (url, since) = (listener.site.url(), SystemClock::default().now());
     logins::announce(&listener.site, &app.journal).await?;
 
     app.jobs.start();
-    if let Some(notifier) = notifier {
-        let (app, url) = (Arc::clone(&app), url.clone());
-        task::spawn(async move { reminders::send(&app, &notifier, &url).await });
-    }
+    task::spawn(notices::send(Arc::clone(&app), url, since));
 
     listener.serve(serve::routes(&app), app.journal.clone(), app.stopping.clone()).await;
 
@@ -151,9 +149,7 @@ fn reload_on_hangup(settings: &Arc<LiveSettings>) -> std::io::Result<()> {
 
 fn site(args: &ServeArgs, settings: &Settings) -> Result<Site, Exit> {
     let file = args.config.clone().or_else(project::server_settings).unwrap_or_default();
-    let context =
-        Context { file, controller: controller::name(), variables: controller::var, redactor: Redactor::default() };
-    Site::new(settings, args.listen, &context).or_exit(Exit::Text)
+    Site::new(settings, args.listen, &notify::context(file)).or_exit(Exit::Text)
 }
 
 pub(super) fn load(file: &Path, common: &Common) -> Result<Settings, Exit> {

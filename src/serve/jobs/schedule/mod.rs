@@ -1,8 +1,11 @@
 //! Queues checks and drills at fixed times. Each controller looks at each schedule; the one that swaps its document has
 //! the slot.
 
+pub(super) mod failures;
 mod settings;
 mod times;
+
+use std::sync::Arc;
 
 use indexmap::IndexMap;
 use jiff::Timestamp;
@@ -11,27 +14,54 @@ use serde_json::json;
 
 use super::job::{Job, Work, now};
 use super::records::{Record, Records};
-use crate::base::diag::Diagnostic;
+use crate::base::sync::Mutex;
 use crate::serve::folder::Folder;
 use crate::serve::problem::Problem;
+use crate::serve::reload::LiveSettings;
+use crate::serve::settings::Settings;
 use times::Times;
 
 pub use settings::ScheduleSettings;
 
-/// Why a schedule cannot run.
-#[derive(Debug, thiserror::Error)]
-pub enum ScheduleError {
-    #[error("schedule `{name}` needs the inventory `{inventory}`; start the server without -i")]
-    NoInventory { name: String, inventory: String },
-    #[error(transparent)]
-    Times(#[from] Diagnostic),
+/// With its name, who starts the jobs of a schedule. No user has such a name.
+const PREFIX: &str = "schedule ";
+
+/// The schedules of the last valid settings.
+pub(super) struct Schedules {
+    settings: Arc<LiveSettings>,
+    /// With the settings that they were made of.
+    loaded: Mutex<(Arc<Settings>, Arc<[Schedule]>)>,
 }
 
-pub struct Schedule {
+impl Schedules {
+    pub fn new(settings: Arc<LiveSettings>) -> Self {
+        let first = settings.current();
+        let schedules = Schedule::all(&first).collect();
+        Self { settings, loaded: Mutex::new((first, schedules)) }
+    }
+
+    pub fn current(&self) -> Arc<[Schedule]> {
+        let mut loaded = self.loaded.lock();
+        let settings = self.settings.current();
+        if !Arc::ptr_eq(&settings, &loaded.0) {
+            let reloaded = |new: Schedule| {
+                let old = loaded.1.iter().find(|old| old.name == new.name && old.times == new.times);
+                Schedule { since: old.map_or_else(|| Some(now()), |old| old.since), ..new }
+            };
+            let schedules = Schedule::all(&settings).map(reloaded).collect();
+            *loaded = (settings, schedules);
+        }
+        Arc::clone(&loaded.1)
+    }
+}
+
+pub(super) struct Schedule {
     /// Such as `schedule nightly`: who starts its jobs.
-    name: String,
+    pub name: String,
     settings: ScheduleSettings,
     times: Times,
+    /// When a reload gave it these times. It has missed none before that.
+    since: Option<Timestamp>,
 }
 
 /// What the controllers share of a schedule.
@@ -44,14 +74,12 @@ struct State {
 }
 
 impl Schedule {
-    pub fn new(name: &str, settings: &ScheduleSettings, folder: &Folder) -> Result<Self, ScheduleError> {
-        let inventories = folder.inventories();
-        let inventories: Vec<&str> = inventories.keys().map(String::as_str).collect();
-        if let Some(unknown) = settings.unknown_inventory(&inventories) {
-            return Err(ScheduleError::NoInventory { name: name.to_owned(), inventory: unknown.to_owned() });
-        }
-        let times = settings.times()?.with_jitter(settings.jitter.unwrap_or_default().0, name);
-        Ok(Self { name: format!("schedule {name}"), settings: settings.clone(), times })
+    fn all(settings: &Settings) -> impl Iterator<Item = Self> {
+        settings.schedules.iter().flatten().filter_map(|(name, settings)| {
+            let times = settings.times().inspect_err(|why| tracing::warn!("schedule {name}: {}", why.message)).ok()?;
+            let times = times.with_jitter(settings.jitter.unwrap_or_default().0, name);
+            Some(Self { name: format!("{PREFIX}{name}"), settings: settings.clone(), times, since: None })
+        })
     }
 
     pub(super) fn next_check(&self, runbook: &str, inventory: &str, now: Timestamp) -> Option<Timestamp> {
@@ -61,6 +89,7 @@ impl Schedule {
     /// Queues what is due.
     pub(super) async fn tick(&self, records: &Records, folder: &Folder) -> Result<(), Problem> {
         let (kind, now) = (records.kind("schedule"), now());
+        let since = self.since.filter(|since| *since <= now).unwrap_or(Timestamp::MIN);
         loop {
             let stored = records.journal.get(&kind, &self.name).await?;
             let next = match stored.clone().and_then(|json| serde_json::from_value::<State>(json).ok()) {
@@ -71,7 +100,7 @@ impl Schedule {
                     }
                     State { handled, pending: Vec::new() }
                 }
-                Some(state) if self.times.is_due(state.handled, now) => {
+                Some(state) if self.times.is_due(state.handled.max(since), now) => {
                     State { handled: now, pending: self.jobs(&records.open().await?, folder, now).await? }
                 }
                 Some(_) => return Ok(()),

@@ -17,7 +17,7 @@ type Names = Option<Sp<OneOrMany<String>>>;
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct ScheduleSettings {
-    /// Minute, hour, day, month and weekday, such as `30 5 * * mon-fri`.
+    /// Minute, hour, day, month and weekday, such as `30 5 * * mon-fri`; or `@daily`, `@every 90s` and the like.
     cron: Sp<String>,
     /// The time zone of `cron`, such as `Europe/Berlin`; by default UTC.
     timezone: Option<Sp<String>>,
@@ -34,9 +34,13 @@ pub struct ScheduleSettings {
 }
 
 impl ScheduleSettings {
-    pub fn validate(&self, runbooks: &[Entry], inventories: &[&str], diags: &Diagnostics) {
-        if let Err(error) = self.times() {
-            diags.push(error);
+    pub fn validate(&self, inventories: &[&str], diags: &Diagnostics) {
+        match (self.times(), &self.timezone) {
+            (Err(error), _) => diags.push(error),
+            (Ok(times), Some(zone)) if !times.follows_clock() => {
+                diags.warning("setting-ignored", zone.span, "`timezone` has no effect on `@every`");
+            }
+            _ => {}
         }
         if let Some(run) = &self.run {
             let error = Diagnostic::error("unknown-key", run.span, "a schedule cannot start a run");
@@ -45,25 +49,38 @@ impl ScheduleSettings {
             let error = Diagnostic::error("missing-key", self.cron.span, "this schedule does nothing");
             diags.push(error.help("add `check: all` or `drill: all`"));
         }
-        for (list, code, what) in [(&self.check, "no-runbook", "runbook"), (&self.drill, "no-drill", "drill")] {
-            let Some(list) = list else { continue };
-            let usable = |entry: &&Entry| what == "runbook" || entry.drill_file().is_some();
-            for name in &list.value.0 {
-                if !runbooks.iter().filter(usable).any(|entry| selects(name, &entry.name)) {
-                    let error =
-                        Diagnostic::error(code, list.span, format!("`{name}` matches no {what} of this server"));
-                    diags.push(error.help("write the name of a runbook, an area, or `all`"));
-                }
+        self.validate_inventories(inventories, diags);
+        match &self.inventories {
+            Some(list) if self.check.is_none() && self.drill.is_some() => {
+                diags.warning("setting-ignored", list.span, "`inventories` has no effect: a drill has its own lab");
             }
-        }
-        if let (Some(list), Some(name)) = (&self.inventories, self.unknown_inventory(inventories)) {
-            let error = Diagnostic::error("unknown-name", list.span, format!("no inventory `{name}`"));
-            diags.push(error.help(format!("this server has: {}", inventories.join(", "))));
+            Some(list) if list.value.0.is_empty() => {
+                diags.warning("setting-ignored", list.span, "without an inventory, this schedule checks nothing");
+            }
+            _ => {}
         }
     }
 
-    pub(super) fn unknown_inventory(&self, known: &[&str]) -> Option<&str> {
-        names(self.inventories.as_ref()).find(|name| !known.contains(name))
+    pub fn validate_inventories(&self, known: &[&str], diags: &Diagnostics) {
+        let Some(list) = &self.inventories else { return };
+        for name in list.value.0.iter().filter(|name| !known.contains(&name.as_str())) {
+            let error = Diagnostic::error("unknown-name", list.span, format!("no inventory `{name}`"));
+            diags.push(error.help(format!("this server has: {}", known.join(", "))));
+        }
+    }
+
+    /// Finds the names that match nothing.
+    pub fn validate_names(&self, schedule: &str, runbooks: &[Entry], diags: &Diagnostics) {
+        for (list, code, what) in [(&self.check, "no-runbook", "runbook"), (&self.drill, "no-drill", "drill")] {
+            let Some(list) = list else { continue };
+            for name in &list.value.0 {
+                let is_usable = |entry: &Entry| what == "runbook" || entry.drill_file().is_some();
+                if !runbooks.iter().any(|entry| selects(name, &entry.name) && is_usable(entry)) {
+                    let message = format!("schedule `{schedule}`: `{name}` matches no {what} of this server");
+                    diags.error(code, list.span, message).help("write the name of a runbook, an area, or `all`");
+                }
+            }
+        }
     }
 
     pub(super) fn times(&self) -> Result<Times, Diagnostic> {

@@ -2,26 +2,63 @@
 
 use std::time::Duration;
 
-use croner::parser::{CronParser, FixedTimeRule};
+use croner::parser::{CronParser, FixedTimeRule, Seconds};
 use croner::{Cron, CronError};
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::base::digest::Digest;
+use crate::text::Dur;
+
+/// Why a value of `cron` is refused.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum InvalidTimes {
+    #[error("expected 5 fields, found {0}")]
+    Fields(usize),
+    #[error("`@every` needs a duration of at least a second, such as `90s`")]
+    Interval,
+    #[error(transparent)]
+    Cron(#[from] CronError),
+}
+
+#[derive(PartialEq)]
+enum Rule {
+    Cron(Box<Cron>),
+    /// The multiples of so many seconds.
+    Every(i64),
+}
 
 /// The slots of a schedule.
+#[derive(PartialEq)]
 pub(super) struct Times {
-    cron: Cron,
+    rule: Rule,
     zone: TimeZone,
     /// The seconds by which each slot is later than the expression says.
     delay: i64,
 }
 
 impl Times {
-    pub fn new(cron: &str, zone: TimeZone) -> Result<Self, CronError> {
-        // as in cron, `30 2,14 * * *` is due twice also on a day when the clocks change
-        let cron = CronParser::builder().fixed_time_rule(FixedTimeRule::NoWildcard).build().parse(cron)?;
-        Ok(Self { cron, zone, delay: 0 })
+    pub fn new(cron: &str, zone: TimeZone) -> Result<Self, InvalidTimes> {
+        let rule = match cron.split_whitespace().collect::<Vec<_>>()[..] {
+            ["@every", interval] => {
+                let seconds = interval.parse::<Dur>().ok().and_then(|interval| interval.0.as_secs().try_into().ok());
+                Rule::Every(seconds.filter(|seconds| *seconds > 0).ok_or(InvalidTimes::Interval)?)
+            }
+            ["@every", ..] => return Err(InvalidTimes::Interval),
+            [_] | [_, _, _, _, _] => {
+                // as in cron, `30 2,14 * * *` is due twice also on a day when the clocks change
+                let parser =
+                    CronParser::builder().seconds(Seconds::Disallowed).fixed_time_rule(FixedTimeRule::NoWildcard);
+                Rule::Cron(parser.build().parse(cron)?.into())
+            }
+            ref fields => return Err(InvalidTimes::Fields(fields.len())),
+        };
+        Ok(Self { rule, zone, delay: 0 })
+    }
+
+    /// Whether the time zone means anything to it.
+    pub fn follows_clock(&self) -> bool {
+        matches!(self.rule, Rule::Cron(_))
     }
 
     /// Delays all slots by up to `jitter`. The delay follows from `seed`, so all controllers agree on it.
@@ -32,9 +69,15 @@ impl Times {
 
     /// The first slot after a moment.
     pub fn next(&self, after: Timestamp) -> Option<Timestamp> {
-        let after = Timestamp::from_second(after.as_second() - self.delay).ok()?.to_zoned_datetime(self.zone.clone());
-        let slot = self.cron.find_next_occurrence(&after, false).ok()?;
-        slot.timestamp().checked_add(SignedDuration::from_secs(self.delay)).ok()
+        let after = after.as_second() - self.delay;
+        let slot = match &self.rule {
+            Rule::Cron(cron) => {
+                let after = Timestamp::from_second(after).ok()?.to_zoned_datetime(self.zone.clone());
+                cron.find_next_occurrence(&after, false).ok()?.timestamp()
+            }
+            Rule::Every(seconds) => Timestamp::from_second((after.div_euclid(*seconds) + 1) * seconds).ok()?,
+        };
+        slot.checked_add(SignedDuration::from_secs(self.delay)).ok()
     }
 
     /// Whether any slot has come since `handled`. A clock that was far ahead does not stop the schedule.
@@ -69,6 +112,15 @@ mod tests {
                 assert_eq!(berlin(cron).next(at(pair[0])), Some(at(pair[1])), "{cron}");
             }
         }
+    }
+
+    #[test]
+    fn cron_has_five_fields() {
+        for cron in ["0 3 * * * *", "0 0 3 * * * *", "0 3 * *", "@daily now", "@every", "@every 0s", "@every 5"] {
+            assert!(Times::new(cron, TimeZone::UTC).is_err(), "{cron}");
+        }
+        assert_eq!(berlin("@every 90s").next(at("01-01T00:01:30")), Some(at("01-01T00:03")));
+        assert_eq!(berlin("@daily").next(at("01-01T00:00")), Some(at("01-01T23:00")));
     }
 
     #[test]

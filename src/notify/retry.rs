@@ -1,0 +1,102 @@
+//! When a message is sent again by the same process.
+
+use std::time::Duration;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tokio::time::Instant;
+
+use super::failure::Failure;
+use super::message::Message;
+
+/// The pauses after temporary failures.
+const PAUSES: [Duration; 3] = [Duration::from_secs(1), Duration::from_secs(3), Duration::from_secs(6)];
+/// After so long, a temporary failure is left to the next delivery.
+const PATIENCE: Duration = Duration::from_secs(45);
+/// The longest rate limit that is waited out, and how often for one message.
+const MAX_WAIT: Duration = Duration::from_secs(30);
+const MAX_WAITS: usize = 2;
+
+/// What an outbox can hold.
+pub trait Queued: Clone + PartialEq + Serialize + DeserializeOwned {
+    /// Keeps further attempts from these recipients, who have it.
+    fn spare(&mut self, _recipients: &[String]) {}
+}
+
+impl Queued for serde_json::Value {}
+
+impl Queued for Message {
+    fn spare(&mut self, recipients: &[String]) {
+        self.reached.extend_from_slice(recipients);
+    }
+}
+
+/// Sends, tries again after temporary failures, and waits out short rate limits.
+pub async fn patiently<T: Queued, F>(message: &mut T, send: impl Fn(T) -> F) -> Result<(), Failure>
+where
+    F: Future<Output = Result<(), Failure>>,
+{
+    with_pauses(message, send, &PAUSES).await
+}
+
+/// The same without another attempt after a temporary failure.
+pub(super) async fn briefly<T: Queued, F>(message: &mut T, send: impl Fn(T) -> F) -> Result<(), Failure>
+where
+    F: Future<Output = Result<(), Failure>>,
+{
+    with_pauses(message, send, &[]).await
+}
+
+async fn with_pauses<T: Queued, F>(message: &mut T, send: impl Fn(T) -> F, pauses: &[Duration]) -> Result<(), Failure>
+where
+    F: Future<Output = Result<(), Failure>>,
+{
+    let (began, mut pauses, mut waits) = (Instant::now(), pauses.iter().copied(), 0);
+    loop {
+        let Err(failure) = send(message.clone()).await else { return Ok(()) };
+        if let Failure::Deferred { reached, .. } = &failure {
+            message.spare(reached);
+        }
+        let pause = match failure {
+            Failure::RateLimited(pause) => {
+                waits += 1;
+                Some(pause).filter(|pause| *pause <= MAX_WAIT && waits <= MAX_WAITS)
+            }
+            Failure::Unavailable(_) | Failure::ServerError(_) | Failure::Deferred { .. } => {
+                pauses.next().filter(|_| began.elapsed() < PATIENCE)
+            }
+            Failure::Channel(_) | Failure::Message(_) | Failure::Undeliverable(_) => None,
+        };
+        tokio::time::sleep(pause.ok_or(failure)?).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+
+    /// How often a message is tried if each attempt takes so many seconds and fails so.
+    async fn attempts(seconds: u64, failure: fn() -> Failure) -> usize {
+        let count = &Cell::new(0);
+        let send = |_| async move {
+            count.set(count.get() + 1);
+            tokio::time::sleep(Duration::from_secs(seconds)).await;
+            Err(failure())
+        };
+        assert!(patiently(&mut serde_json::Value::Null, send).await.is_err());
+        count.get()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_temporary_failures_are_retried() {
+        assert_eq!(attempts(0, || Failure::Unavailable(String::new())).await, 4);
+        assert_eq!(attempts(0, || Failure::ServerError(String::new())).await, 4);
+        assert_eq!(attempts(30, || Failure::Unavailable(String::new())).await, 2);
+        assert_eq!(attempts(0, || Failure::RateLimited(MAX_WAIT)).await, 3);
+        assert_eq!(attempts(0, || Failure::RateLimited(MAX_WAIT * 2)).await, 1);
+        assert_eq!(attempts(0, || Failure::Channel(String::new())).await, 1);
+        assert_eq!(attempts(0, || Failure::Message(String::new())).await, 1);
+    }
+}

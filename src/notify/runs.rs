@@ -1,0 +1,267 @@
+//! Decides what to say of runs: that one has ended or failed, and that it has open duties. Pure.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::message::{Message, Status, Topic};
+use super::wording::{line, some, time};
+use crate::base::clock::Timestamp;
+use crate::base::words::shorten;
+use crate::event::Verdict;
+use crate::journal::Listed;
+use crate::report::escape;
+use crate::text::Dur;
+
+/// An older end is no news.
+const NEWS: Duration = Duration::from_hours(7 * 24);
+/// A failure that nobody has dealt with for so long is forgotten.
+const FORGOTTEN: Duration = Duration::from_hours(35 * 24);
+/// How many duties a message names.
+const DUTIES: usize = 8;
+/// The longest failure, in characters.
+const FAILURE: usize = 400;
+
+/// A run, as people know it.
+#[derive(Clone, Debug)]
+pub struct Run {
+    pub row: Listed,
+    /// The name of its inventory.
+    pub inventory: String,
+    /// Its page, if a server shows it.
+    pub page: Option<String>,
+}
+
+/// What people were told.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Told {
+    /// Runs that ended earlier are history.
+    since: Timestamp,
+    runs: BTreeMap<String, Known>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Known {
+    seq: u64,
+    runbook: String,
+    inventory: String,
+    sources: Vec<String>,
+    /// Its state and its duration, which a resume or an undo changes, and a note or a duty does not.
+    end: (String, Option<u64>),
+    ended: Timestamp,
+    is_failing: bool,
+    /// As `HOST/STEP`.
+    duties: BTreeSet<String>,
+}
+
+impl Told {
+    pub(super) fn new(since: Timestamp) -> Self {
+        Self { since, runs: BTreeMap::new() }
+    }
+
+    /// The runs whose failure or duties are open.
+    pub(super) fn open(&self) -> Vec<String> {
+        let open = self.runs.iter().filter(|(_, known)| known.is_failing || !known.duties.is_empty());
+        open.map(|(run, _)| run.clone()).collect()
+    }
+
+    /// Returns the news about these runs. Others stay as they were.
+    pub(super) fn update(&mut self, runs: &[Run], now: Timestamp) -> Vec<Message> {
+        let mut ended: Vec<&Run> = runs.iter().filter(|run| run.row.state != Listed::RUNNING).collect();
+        ended.sort_by_key(|run| run.row.ended());
+        let messages = ended.into_iter().flat_map(|run| self.news(run, now)).collect();
+        self.runs.retain(|_, known| {
+            !known.duties.is_empty() || now.since(known.ended) <= if known.is_failing { FORGOTTEN } else { NEWS }
+        });
+        messages
+    }
+
+    fn news(&mut self, run: &Run, now: Timestamp) -> Vec<Message> {
+        let (row, mut known, mut messages) = (&run.row, Known::of(run), Vec::new());
+        let before = self.runs.get(row.run.as_str()).cloned();
+        let has_ended = match &before {
+            Some(before) if before.seq >= row.seq => return messages,
+            Some(before) => before.end != known.end,
+            None => known.ended >= self.since && now.since(known.ended) <= NEWS,
+        };
+        let (was_failing, owed) = before.map(|before| (before.is_failing, before.duties)).unwrap_or_default();
+        if !has_ended && known.duties.is_empty() && !self.runs.contains_key(row.run.as_str()) {
+            return messages;
+        }
+        known.is_failing = was_failing;
+        if has_ended {
+            // a refused resume mends nothing
+            known.is_failing = row.has_failed() || (was_failing && row.verdict == Some(Verdict::Refused));
+            messages.push(run.end(was_failing && !known.is_failing, now));
+            messages.extend(self.supersede(run, now));
+        }
+        if !known.duties.is_subset(&owed) || (known.duties.is_empty() && !owed.is_empty()) {
+            messages.push(run.duties(now));
+        }
+        self.runs.insert(row.run.to_string(), known);
+        messages
+    }
+
+    /// Resolves the failures of earlier runs, if this one has done their work.
+    fn supersede(&mut self, run: &Run, now: Timestamp) -> Vec<Message> {
+        let mut messages = Vec::new();
+        for (id, known) in &mut self.runs {
+            let is_same = known.runbook == run.row.runbook
+                && (known.inventory == run.inventory || known.sources == run.row.inventory);
+            if run.row.has_succeeded() && known.is_failing && is_same && id.as_str() < run.row.run.as_str() {
+                known.is_failing = false;
+                let text = vec![format!("Run {id} stays as it ended: {}.", known.end.0)];
+                let message = run.message(Topic::Failure, Status::Resolved, "a later run has succeeded", &text, now);
+                messages.push(Message { key: format!("refloat-{id}"), ..message });
+            }
+        }
+        messages
+    }
+}
+
+impl Known {
+    fn of(Run { row, inventory, .. }: &Run) -> Self {
+        Self {
+            seq: row.seq,
+            runbook: row.runbook.clone(),
+            inventory: inventory.clone(),
+            sources: row.inventory.clone(),
+            end: (row.state.clone(), row.millis),
+            ended: row.ended(),
+            is_failing: false,
+            duties: row.duties.iter().map(|duty| format!("{}/{}", duty.host, duty.step)).collect(),
+        }
+    }
+}
+
+impl Run {
+    fn end(&self, resolves: bool, now: Timestamp) -> Message {
+        let row = &self.row;
+        let status = match (row.has_failed(), resolves) {
+            (true, _) => Status::Firing,
+            (false, true) => Status::Resolved,
+            (false, false) => Status::Info,
+        };
+        let took = row.millis.map(|millis| format!(", and took {}", Dur(Duration::from_secs(millis.div_ceil(1_000)))));
+        let mut about =
+            vec![format!("Started by {} at {}{}", row.operator, time(row.opened), took.unwrap_or_default())];
+        about.extend(row.reason.iter().map(|reason| format!("Reason: {reason}")));
+        about.extend((!row.duties.is_empty()).then(|| format!("It leaves {}.", open_duties(row.duties.len()))));
+        let why = row.failure.as_deref().or(row.is_cut_off().then_some("Its process stopped, and nothing resumes it."));
+        let mut text: Vec<String> = why.map(|why| shorten(&escape(why), FAILURE)).into_iter().collect();
+        text.push(about.iter().map(|one| line(one)).collect::<Vec<_>>().join("\n"));
+        let mut message = self.message(Topic::Run, status, &row.state, &text, now);
+        message.topics.extend((status != Status::Info).then_some(Topic::Failure));
+        Message { code: row.code, ..message }
+    }
+
+    fn duties(&self, now: Timestamp) -> Message {
+        let (run, duties) = (&self.row.run, &self.row.duties);
+        let each = duties.iter().map(|duty| line(&format!("- {}: {} ({})", duty.host, duty.step, duty.reason)));
+        let finish = match &self.page {
+            Some(page) => format!("Finish them: {page}#duties"),
+            None => format!("Finish them: refloat duty {run}"),
+        };
+        let (status, text) = if duties.is_empty() {
+            (Status::Resolved, vec!["All duties of this run are done or closed.".to_owned()])
+        } else {
+            (Status::Firing, vec![format!("The run has left this work:\n{}", some(each, DUTIES).join("\n")), finish])
+        };
+        let hosts: BTreeSet<String> = duties.iter().map(|duty| duty.host.clone()).collect();
+        let message = self.message(Topic::Duty, status, &open_duties(duties.len()), &text, now);
+        Message { key: format!("refloat-{run}-duties"), hosts: hosts.into_iter().collect(), ..message }
+    }
+
+    fn message(&self, topic: Topic, status: Status, what: &str, paragraphs: &[String], now: Timestamp) -> Message {
+        let Listed { run, runbook, .. } = &self.row;
+        let place = if self.inventory.is_empty() { String::new() } else { format!(" on {}", self.inventory) };
+        let subject = format!("{}: {what}", line(&format!("{runbook}{place}")));
+        let details = self.page.clone().unwrap_or_else(|| format!("refloat report {run}"));
+        let text = format!("{}\n\nDetails: {details}", paragraphs.join("\n\n"));
+        let message = Message::new(format!("refloat-{run}"), vec![topic], status, subject, text, now);
+        Message { runbooks: vec![runbook.clone()], ..message }
+    }
+}
+
+fn open_duties(number: usize) -> String {
+    match number {
+        0 => "no open duties".to_owned(),
+        1 => "1 open duty".to_owned(),
+        _ => format!("{number} open duties"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    const NOW: Timestamp = Timestamp(1_000);
+
+    /// A run that opened at 0 and whose last event, the `seq`th, came after as many milliseconds.
+    fn run(id: char, seq: u64, verdict: Verdict, duties: &[&str]) -> Run {
+        let duties: Vec<_> =
+            duties.iter().map(|host| json!({ "step": "fence", "host": host, "reason": "off" })).collect();
+        let row = json!({
+            "run": format!("01kbc3v0q8n5t2w7xj4m9rze6{id}"), "seq": seq, "runbook": "a/b", "mode": "run", "drill": false,
+            "partial": false, "inventory": ["i.yaml"], "operator": "ana", "opened": 0, "updated": seq, "millis": seq,
+            "state": verdict.words(), "verdict": verdict, "undone": false, "duties": duties,
+        });
+        Run { row: serde_json::from_value(row).unwrap(), inventory: "prod".to_owned(), page: None }
+    }
+
+    fn news(told: &mut Told, runs: &[Run]) -> Vec<String> {
+        let words = |one: &Message| format!("{:?} {}", one.status, one.subject.trim_start_matches("a/b on prod: "));
+        told.update(runs, NOW).iter().map(words).collect()
+    }
+
+    /// The same run after an event that does not move its end.
+    fn later(mut run: Run) -> Run {
+        run.row.seq += 100;
+        run
+    }
+
+    #[test]
+    fn each_end_is_told_once() {
+        let told = &mut Told::new(Timestamp(0));
+        let failed = run('a', 5, Verdict::Failed, &[]);
+        assert_eq!(news(told, std::slice::from_ref(&failed)), ["Firing failed"]);
+        assert_eq!(news(told, &[run('a', 7, Verdict::Failed, &[])]), ["Firing failed"]);
+        assert_eq!(news(told, &[run('a', 8, Verdict::Refused, &[])]), ["Info refused"]);
+        assert_eq!(told.open().len(), 1);
+        assert_eq!(news(told, &[run('a', 9, Verdict::Recovered, &[])]), ["Resolved recovered"]);
+        assert!(news(told, &[failed, later(run('a', 9, Verdict::Recovered, &[]))]).is_empty());
+        assert!(told.open().is_empty());
+    }
+
+    #[test]
+    fn later_success_resolves_failure() {
+        let told = &mut Told::new(Timestamp(0));
+        assert_eq!(news(told, &[run('a', 5, Verdict::NeedsAttention, &[])]), ["Firing needs attention"]);
+        let mut limited = run('b', 6, Verdict::Recovered, &[]);
+        limited.row.partial = true;
+        assert_eq!(news(told, &[limited]), ["Info recovered"]);
+        let whole = [run('c', 7, Verdict::Recovered, &[])];
+        assert_eq!(news(told, &whole), ["Info recovered", "Resolved a later run has succeeded"]);
+    }
+
+    #[test]
+    fn of_history_only_duties_are_told() {
+        let told = &mut Told::new(Timestamp(100));
+        let owing = |hosts| run('b', 6, Verdict::Recovered, hosts);
+        assert_eq!(news(told, &[run('a', 5, Verdict::Failed, &[]), owing(&["x", "y"])]), ["Firing 2 open duties"]);
+        assert!(news(told, &[later(owing(&["x"]))]).is_empty());
+        assert_eq!(news(told, &[later(later(owing(&[])))]), ["Resolved no open duties"]);
+    }
+
+    #[test]
+    fn old_runs_are_forgotten_silently() {
+        let (told, runs) = (&mut Told::new(Timestamp(0)), [run('a', 5, Verdict::Failed, &[])]);
+        assert_eq!(news(told, &runs).len(), 1);
+        for _ in 0..2 {
+            assert!(told.update(&runs, Timestamp(40 * 86_400_000)).is_empty() && told.runs.is_empty());
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! The channels of a server: those of `serve.yaml`, else those of `refloat.yaml`. A broken file silences none of them.
+
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use super::release::ReleaseLink;
+use super::reload::LiveSettings;
+use crate::base::diag::Diagnostics;
+use crate::base::span::Sources;
+use crate::base::sync::Mutex;
+use crate::journal::{Journal, JournalError};
+use crate::notify::{Config, Context, Notifier, Settings, Warning};
+use crate::project;
+
+pub struct Channels {
+    settings: Arc<LiveSettings>,
+    link: ReleaseLink,
+    /// With the path of `serve.yaml`.
+    context: Context,
+    /// What `refloat.yaml` had when it could last be read.
+    shared: Mutex<Option<Settings>>,
+    /// By group, the IDs of the warnings that this server has last seen.
+    held: Mutex<HashMap<String, Vec<String>>>,
+}
+
+impl Channels {
+    #[must_use]
+    pub fn new(settings: Arc<LiveSettings>, link: ReleaseLink, context: Context) -> Self {
+        let context = Context { file: whole(&link, &context.file), ..context };
+        Self { settings, link, context, shared: Mutex::default(), held: Mutex::default() }
+    }
+
+    /// None if there are no channels.
+    #[must_use]
+    pub fn current(&self) -> Option<Notifier> {
+        if let Some(own) = &self.settings.current().notify {
+            return Notifier::new(own.clone(), self.context.clone());
+        }
+        let file = project::config()?;
+        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let source = project::read(&file, &mut sources, &diags);
+        let read = source.and_then(|source| Config::parse(source, &mut sources, &diags)?.notify);
+        let context = Context { file: whole(&self.link, &file), ..self.context.clone() };
+        let mut shared = self.shared.lock();
+        if !diags.has_errors() || read.clone().and_then(|read| Notifier::new(read, context.clone())).is_some() {
+            *shared = read;
+        }
+        Notifier::new(shared.clone()?, context)
+    }
+
+    /// Says all that is wrong now in a group. A new warning is sent once, and one that is gone is resolved.
+    ///
+    /// Only a change of this server's own view counts, so servers whose files differ do not contradict each other for ever.
+    pub async fn hold(&self, journal: &Journal, group: &str, warnings: Vec<Warning>) -> Result<(), JournalError> {
+        let ids: Vec<String> = warnings.iter().map(|warning| warning.id.clone()).collect();
+        let is_known = self.held.lock().get(group) == Some(&ids);
+        let Some(notifier) = (!is_known).then(|| self.current()).flatten() else { return Ok(()) };
+        notifier.hold(journal, group, warnings).await?;
+        self.held.lock().insert(group.to_owned(), ids);
+        Ok(())
+    }
+}
+
+fn whole(link: &ReleaseLink, file: &Path) -> PathBuf {
+    let named = link.name(file);
+    std::path::absolute(&named).unwrap_or(named)
+}

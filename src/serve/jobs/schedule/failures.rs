@@ -1,0 +1,47 @@
+//! Scheduled checks that could not start. Their process has told nobody, and nobody watches their job.
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::{PREFIX, Schedule};
+use crate::base::exit::Exit;
+use crate::base::reason::Code;
+use crate::journal::JournalError;
+use crate::serve::folder::Folder;
+use crate::serve::jobs::job::{Job, Work};
+use crate::serve::jobs::records::Records;
+
+const KIND: &str = "failed schedule";
+
+#[derive(Serialize, Deserialize)]
+struct Failure {
+    by: String,
+    inventory: String,
+    why: String,
+}
+
+/// Takes note of a job that has ended.
+pub(in crate::serve::jobs) async fn record(records: &Records, job: &Job) -> Result<(), JournalError> {
+    let (Work::Check { inventory, .. }, true) = (&job.work, job.by.starts_with(PREFIX)) else { return Ok(()) };
+    let (kind, key) = (records.kind(KIND), json!([job.by, inventory]).to_string());
+    // of invalid files, the check itself tells
+    if !job.runs.is_empty() || job.exit == Some(Exit::Text.code()) || job.code == Some(Code::Cancelled) {
+        return records.journal.remove(&kind, &key).await;
+    }
+    let why = job.error.clone().unwrap_or_else(|| "The server's log says why.".to_owned());
+    records.journal.put(&kind, &key, &json!(Failure { by: job.by.clone(), inventory: inventory.clone(), why })).await
+}
+
+/// The name and the reason of each, if its schedule and its inventory still exist.
+pub(in crate::serve::jobs) async fn read(
+    records: &Records,
+    schedules: &[Schedule],
+    folder: &Folder,
+) -> Result<Vec<(String, String)>, JournalError> {
+    let stored = records.journal.documents(&records.kind(KIND)).await?.into_iter();
+    let stored = stored.filter_map(|(_, json)| serde_json::from_value::<Failure>(json).ok());
+    let exists = |one: &Failure| {
+        schedules.iter().any(|schedule| schedule.name == one.by) && folder.inventory(Some(&one.inventory)).is_ok()
+    };
+    Ok(stored.filter(exists).map(|one| (format!("The check of {} on {}", one.by, one.inventory), one.why)).collect())
+}

@@ -1,0 +1,136 @@
+//! Tells the team's channels what only the server can see: gates, runs, and settings that no longer fit the files.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep};
+use tokio_util::task::AbortOnDropHandle;
+
+use super::reminders;
+use crate::base::clock::Timestamp;
+use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::ids::RunId;
+use crate::base::task;
+use crate::journal::{Filter, Journal, Listed};
+use crate::notify::{Notifier, Run, Topic, Warning};
+use crate::report::escape;
+use crate::serve::app::App;
+use crate::serve::problem::Problem;
+
+const EVERY: Duration = Duration::from_secs(3);
+
+/// After so long, messages that a channel did not accept are sent again.
+const RETRY_AFTER: Duration = Duration::from_mins(1);
+
+/// How many runs each look takes in, beside those that are known to be open.
+const RECENT: usize = 100;
+
+/// Never returns. `url` is the address of the server, without a slash at its end. It has begun to serve at `since`.
+pub async fn send(app: Arc<App>, url: String, since: Timestamp) {
+    let (mut logged, mut limit) = (Vec::new(), None);
+    let mut senders: HashMap<String, AbortOnDropHandle<()>> = HashMap::new();
+    loop {
+        let mut looks = vec![tell_of_settings(&app, &mut logged).await];
+        if let Some(notifier) = app.channels.current() {
+            looks.push(
+                app.channels.hold(&app.journal, Notifier::MISTAKES, notifier.mistakes()).await.map_err(Into::into),
+            );
+            // the first look takes in all runs, for their duties
+            looks.push(tell_of_runs(&app, &notifier, &url, since, limit).await.inspect(|()| limit = Some(RECENT)));
+            looks.push(reminders::queue(&app, &notifier, &url).await);
+            senders.retain(|_, sender| !sender.is_finished());
+            for name in notifier.names() {
+                let start = || task::spawn_owned(deliver(app.journal.clone(), notifier.clone(), name.to_owned()));
+                senders.entry(name.to_owned()).or_insert_with(start);
+            }
+        }
+        for problem in looks.into_iter().filter_map(Result::err) {
+            tracing::debug!("cannot look for what to notify: {problem}");
+        }
+        sleep(EVERY).await;
+    }
+}
+
+/// Sends to one channel, so that a slow one holds up no other. What fails waits for a new message, or for its time.
+async fn deliver(journal: Journal, mut notifier: Notifier, channel: String) {
+    notifier.keep(std::slice::from_ref(&channel));
+    let Ok(Some((_, delivery))) = notifier.deliver(&journal).await.map(|mut all| all.pop()) else { return };
+    let Some(why) = delivery.failure else { return };
+    tracing::warn!("notifying `{channel}` failed: {why}");
+    let (failed, left) = (Instant::now(), delivery.waiting);
+    while left > 0 && failed.elapsed() < RETRY_AFTER && notifier.waiting(&journal, &channel).await.ok() == Some(left) {
+        sleep(EVERY).await;
+    }
+}
+
+/// Of the runs on this server's inventories, whoever has started them.
+async fn tell_of_runs(
+    app: &App,
+    notifier: &Notifier,
+    url: &str,
+    since: Timestamp,
+    limit: Option<usize>,
+) -> Result<(), Problem> {
+    let mut rows = app.journal.list(&Filter { limit, ..Filter::real_runs() }).await?;
+    for run in notifier.open_runs(&app.journal).await?.iter().filter_map(|id| RunId::parse(id)) {
+        if rows.iter().all(|row| row.run != run) {
+            rows.extend(app.journal.list(&Filter { run: Some(run), ..Filter::default() }).await?);
+        }
+    }
+    if rows.iter().any(Listed::is_cut_off) {
+        // the job of such a run resumes it, or ends
+        let attended = app.jobs.attended().await?;
+        rows.retain(|row| !(row.is_cut_off() && attended.contains(&row.run)));
+    }
+    let own = |row: Listed| {
+        let (inventory, page) = (app.folder.inventory_name(&row.inventory)?, format!("{url}/runs/{}", row.run));
+        Some(Run { row, inventory, page: Some(page) })
+    };
+    let runs: Vec<Run> = rows.into_iter().filter_map(own).collect();
+    notifier.observe_runs(&app.journal, &runs, since).await?;
+    Ok(())
+}
+
+/// `logged` has the warnings that the log has already.
+async fn tell_of_settings(app: &App, logged: &mut Vec<Warning>) -> Result<(), Problem> {
+    let warning = |id: String, subject: &str, text: &str| Warning {
+        id,
+        topic: Topic::Invalid,
+        subject: escape(subject),
+        text: escape(text),
+    };
+    let mut warnings = Vec::new();
+    for Diagnostic { message, .. } in stale_names(app).await? {
+        let subject = format!("serve.yaml: {message}");
+        warnings.push(warning(message, &subject, "Correct or remove this name. Everything else goes on."));
+    }
+    for (check, why) in app.jobs.failing_schedules().await? {
+        warnings.push(warning(check.clone(), &format!("{check} cannot start"), &why));
+    }
+    for new in warnings.iter().filter(|one| !logged.contains(one)) {
+        tracing::warn!("{}", new.subject);
+    }
+    logged.clone_from(&warnings);
+    if !app.settings.is_valid() {
+        let text = app.settings.notice().unwrap_or_default();
+        warnings.push(warning("file".to_owned(), "serve.yaml is invalid", &text));
+    }
+    Ok(app.channels.hold(&app.journal, "settings", warnings).await?)
+}
+
+/// The names in the settings that match nothing that the server has now.
+async fn stale_names(app: &App) -> Result<Vec<Diagnostic>, Problem> {
+    let settings = app.settings.current();
+    if settings.schedules.is_none() && settings.runbooks.is_none() {
+        return Ok(Vec::new());
+    }
+    let (runbooks, inventories) = (app.folder.runbooks().await?, app.folder.inventories());
+    let (inventories, diags): (Vec<&str>, _) = (inventories.keys().map(String::as_str).collect(), Diagnostics::new());
+    settings.validate_names(&runbooks, &diags);
+    for schedule in settings.schedules.iter().flat_map(|all| all.values()) {
+        // `-i` replaces the inventories of the file
+        schedule.validate_inventories(&inventories, &diags);
+    }
+    Ok(diags.into_sorted())
+}
