@@ -19,6 +19,8 @@ pub(super) const LONGEST: usize = 256 << 20;
 /// The shortest copy from the expected place, and from any other.
 const NEAR: usize = 8;
 const FAR: usize = 64;
+/// How much longer or shorter a changed value may be for the text after it to be found at once.
+const SHIFT: usize = 16;
 /// The distance between the places that are looked up.
 const STRIDE: usize = 32;
 
@@ -30,7 +32,7 @@ pub(super) fn encode(base: &[u8], text: &[u8]) -> Vec<u8> {
     // the text is covered up to `done`, by a copy whose source ended at `source`
     let (mut at, mut done, mut source) = (base.len(), base.len(), 0);
     while at < all.len() {
-        let Some((mut from, mut length)) = places.find(at, source + at - done) else {
+        let Some((mut from, mut length)) = places.find(at, source, at - done) else {
             at += 1;
             continue;
         };
@@ -87,16 +89,21 @@ impl<'a> Places<'a> {
         Self { all, table: vec![0; (all.len() / STRIDE * 2).next_power_of_two()], next: 0 }
     }
 
-    /// The source and length of a copy for the bytes at `at`. One from the expected place costs least.
-    fn find(&mut self, at: usize, expected: usize) -> Option<(usize, usize)> {
+    /// The source and length of a copy for the bytes at `at`, so many `new` bytes after a copy that ended at `source`. One
+    /// that goes on from there costs least.
+    fn find(&mut self, at: usize, source: usize, new: usize) -> Option<(usize, usize)> {
         while self.next + FAR <= at {
             let slot = self.slot(self.next)?;
             self.table[slot] = self.next;
             self.next += STRIDE;
         }
-        let near = self.common(expected, at);
-        let far = self.slot(at).map(|slot| self.table[slot]).map(|from| (from, self.common(from, at)));
-        far.filter(|(_, length)| *length >= near + FAR).or((near >= NEAR).then_some((expected, near)))
+        let copy = |from: usize, least: usize| Some((from, self.common(from, at))).filter(|copy| copy.1 >= least);
+        let mut near = copy(source + new, NEAR);
+        if near.is_none() && new < SHIFT {
+            near = (source..source + SHIFT).find_map(|from| copy(from, 2 * NEAR));
+        }
+        let least = near.map_or(0, |(_, length)| length) + FAR;
+        self.slot(at).and_then(|slot| copy(self.table[slot], least)).or(near)
     }
 
     fn slot(&self, at: usize) -> Option<usize> {

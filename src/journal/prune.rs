@@ -66,6 +66,20 @@ fn why_kept(row: &Listed) -> Option<Kept> {
     }
 }
 
+/// The least that [`Filter::last_answers`] may find among these checks, which are newest first.
+fn last_answers(checks: &[Listed]) -> impl Iterator<Item = &RunId> {
+    let mut subjects: HashMap<String, Vec<&Listed>> = HashMap::new();
+    for check in checks {
+        subjects.entry(check.subject()).or_default().push(check);
+    }
+    subjects.into_values().flat_map(|mut checks| {
+        let (answer, mut seen) = (checks[0].answer(), HashSet::new());
+        let since = checks.iter().copied().take_while(|check| check.answer() == answer).last();
+        checks.retain(|check| seen.insert(check.answer()));
+        checks.into_iter().chain(since).map(|check| &check.run)
+    })
+}
+
 fn changed_hosts(state: &RunState) -> impl Iterator<Item = String> {
     let units = state.units().filter(|unit| unit.may_have_had_an_effect()).map(|unit| &unit.start.unit);
     units.flat_map(|unit| [unit.about.clone(), unit.on.clone()]).flatten()
@@ -105,7 +119,7 @@ impl Journal {
         let checks = self.list(&Filter { mode: Some(Mode::Check), last_answers: true, ..Filter::default() }).await?;
         let drills = self.drills().await?.into_iter().map(|result| ((result.drill, result.variant), result.run));
         let drills = drills.collect::<HashMap<_, _>>().into_values().flatten();
-        Ok(checks.iter().map(|check| check.run.to_string()).chain(drills).collect())
+        Ok(last_answers(&checks).map(ToString::to_string).chain(drills).collect())
     }
 
     /// For each host of the runs that stay and can be resumed, the newest of the old runs that changed it later.

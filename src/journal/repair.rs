@@ -97,7 +97,7 @@ fn make(new: &Path, folder: &Folder, salvage: &Salvage) -> Result<Vec<(RunId, Sa
         let (loose, files) = (salvage.rows(&run, 1), folder.run(&run));
         let rows = if let Some((packed, _)) = &packed { unpack(&run, packed, loose) } else { loose };
         let (mut rows, mut saved) = left(&run, rows, &files);
-        if saved == Saved::Whole && packed.is_none() && !files.join(PLAN).exists() {
+        if saved == Saved::Whole && packed.is_none() && files.exists() && !files.join(PLAN).exists() {
             saved = Saved::Partly { events: rows.len() as u64, damage: Damage::Blob { seq: 1, file: PLAN.to_owned() } };
         }
         if saved != Saved::Lost {
