@@ -33,6 +33,12 @@ impl Shortage {
     pub const ADVICE: &str = "No run can start on a full disk. Free some space, set `retention` in serve.yaml, or see \
                               what can go: refloat runs --prune --until 30d --dry-run";
 
+    /// What is wrong, and what to do.
+    #[must_use]
+    pub fn sentences(&self) -> String {
+        format!("Low on space: {}. {}", self.what, Self::ADVICE)
+    }
+
     /// A level that was reached `before` lasts until there is a tenth more room, so that a warning does not flap.
     #[must_use]
     pub fn of(space: Space, thresholds: Thresholds, location: &Location, before: Option<Level>) -> Option<Self> {

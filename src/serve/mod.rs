@@ -24,6 +24,7 @@ pub mod reload;
 pub mod retention;
 pub mod settings;
 pub mod team;
+pub mod upkeep;
 
 use std::sync::Arc;
 

@@ -17,7 +17,8 @@ use crate::base::sync::Mutex;
 use crate::text;
 
 /// The keys whose changes count at once. The others need a restart.
-const RELOADED: [&str; 8] = ["users", "tokens", "oidc", "roles", "schedules", "notify", "inventories", "runbooks"];
+const RELOADED: [&str; 9] =
+    ["users", "tokens", "oidc", "roles", "schedules", "notify", "inventories", "runbooks", "retention"];
 
 /// A text is read once it has lasted from one look to the next, so that a file is not taken while it is being written.
 const LOOK_EVERY: Duration = Duration::from_millis(400);

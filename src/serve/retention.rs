@@ -7,15 +7,16 @@ use serde::Deserialize;
 
 use super::jobs;
 use crate::base::clock::{Timestamp, millis};
+use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::event::Mode;
 use crate::journal::{Filter, Journal, JournalError, Pruning};
-use crate::text::Dur;
+use crate::text::{Dur, Sp};
 
 /// How the kinds of acts begin; the month follows. Their keys begin with their time in milliseconds.
 const ACTS: &str = "acts ";
 
 /// How long history is kept, in the whole journal. What has no time here is kept for ever.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct Retention {
     /// How long checks are kept, such as `7d`. Those that the board shows stay.
@@ -23,25 +24,44 @@ pub struct Retention {
     /// How long drills are kept. The last result of each stays.
     drills: Option<Dur>,
     /// How long runs are kept after their last event. Open runs, and runs with open duties, stay.
-    runs: Option<Dur>,
+    runs: Option<Sp<Dur>>,
     /// How long the record of who did what is kept.
-    acts: Option<Dur>,
+    acts: Option<Sp<Dur>>,
 }
 
 /// The kind and key of a stored act.
 pub struct OldAct(String, String);
 
 impl Retention {
+    /// Whoever takes `6m` for six months would lose the history at once.
+    pub fn validate(&self, diags: &Diagnostics) {
+        for time in [self.runs, self.acts].into_iter().flatten() {
+            if (Duration::from_mins(1)..Duration::from_hours(1)).contains(&time.value.0) {
+                let error = Diagnostic::error("wrong-value", time.span, "this deletes history after minutes");
+                diags.push(error.help("for months, write days, such as `180d`; for a test, less than `60s`"));
+            }
+        }
+    }
+
+    fn runs(&self) -> Option<Dur> {
+        self.runs.map(|time| time.value)
+    }
+
+    fn acts(&self) -> Option<Dur> {
+        self.acts.map(|time| time.value)
+    }
+
     /// None if everything is kept.
     #[must_use]
     pub fn shortest(&self) -> Option<Duration> {
-        [self.checks, self.drills, self.runs, self.acts].into_iter().flatten().min().map(Duration::from)
+        [self.checks, self.drills, self.runs(), self.acts()].into_iter().flatten().min().map(Duration::from)
     }
 
     /// A filter for the old runs of each kind, within `chosen`.
     #[must_use]
     pub fn filters(&self, chosen: &Filter, now: Timestamp) -> Vec<Filter> {
-        let kinds = [(self.runs, Mode::Run, false), (self.drills, Mode::Run, true), (self.checks, Mode::Check, false)];
+        let kinds =
+            [(self.runs(), Mode::Run, false), (self.drills, Mode::Run, true), (self.checks, Mode::Check, false)];
         let filter = |(kept, mode, drill): (Option<Dur>, Mode, bool)| {
             let drill = (mode == Mode::Run).then_some(drill);
             let is_chosen = chosen.mode.is_none_or(|only| only == mode)
@@ -53,7 +73,7 @@ impl Retention {
     }
 
     pub async fn old_acts(&self, journal: &Journal, now: Timestamp) -> Result<Vec<OldAct>, JournalError> {
-        let Some(until) = self.acts.map(|kept| before(now, kept)) else { return Ok(Vec::new()) };
+        let Some(until) = self.acts().map(|kept| before(now, kept)) else { return Ok(Vec::new()) };
         let last = format!("{ACTS}{:.7}", until.rfc3339());
         let is_old =
             |key: &str| key.split(' ').next().and_then(|at| at.parse().ok()).is_some_and(|at: i64| at < until.0);

@@ -91,6 +91,7 @@ impl Settings {
 
     fn validate_jobs(&self, diags: &Diagnostics) {
         self.jobs.as_ref().inspect(|jobs| jobs.validate(diags));
+        self.retention.as_ref().inspect(|retention| retention.validate(diags));
         let Some(schedules) = &self.schedules else { return };
         let named = self.inventories.as_ref().map(|all| all.keys().map(String::as_str).collect());
         let inventories: Vec<&str> = named.unwrap_or_else(|| vec!["default"]);

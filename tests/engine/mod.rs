@@ -18,5 +18,5 @@ mod rounds;
 mod secrets;
 mod sensitive;
 mod signals;
-mod stored;
+pub mod stored;
 mod watch;

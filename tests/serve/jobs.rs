@@ -206,24 +206,29 @@ fn a_restored_journal_repeats_nothing() {
             assert!(server.process.wait().expect("it ends").success());
         };
         let server = team.serve(&store);
+        ended(&server, &check(&server, &["db/health"]));
         server.start_run("ruth", "web/slow");
         until("the run waits", || team.path("web-1/waits").exists());
         let job = server.get("vera", "/jobs").json()["jobs"][0].take();
-        stop(server);
         match (&database, &url) {
-            (Some(database), Some(url)) => drop(database.run("pg_dump", &["--clean", "-f", "backup.sql", url])),
-            _ => shell("cp -a journal backup"),
+            (Some(database), Some(url)) => drop(database.run("pg_dump", &["--format=custom", "--file=backup", url])),
+            _ => drop(team.ends(0, "runs --backup backup --state journal")),
         }
         release(&team);
-        let server = team.serve(&store);
         assert_eq!(ended(&server, &job)["exit"], 0);
         stop(server);
         match (&database, &url) {
-            (Some(database), Some(url)) => drop(database.run("psql", &["-Xq", "-f", "backup.sql", url])),
-            _ => shell("rm -r journal; mv backup journal"),
+            (Some(database), Some(url)) => {
+                database.sql("DROP SCHEMA refloat, apalis CASCADE; DROP EXTENSION IF EXISTS hstore, pgcrypto");
+                database.run("pg_restore", &["--no-owner", "--single-transaction", "--dbname", url, "backup"]);
+            }
+            _ => shell("mv journal journal.old; cp -a backup journal"),
         }
         let end = ended(&team.serve(&store), &job);
         assert!(end["error"].to_string().contains("the journal was restored"), "{end}");
+        for run in ["@1", "@2"] {
+            team.refloat(&[&["report", run, "--verify"], &store[..]].concat()).is(0, "intact");
+        }
         assert_eq!(team.read("web-1/effects"), "first\nsecond\n");
     }
 }

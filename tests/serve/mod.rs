@@ -15,3 +15,4 @@ pub mod processes;
 mod remote;
 pub mod server;
 mod shown;
+mod stored;

@@ -146,3 +146,15 @@ fn restart_at_a_gate_tells_nothing() {
     inbox.message(": recovered");
     assert_eq!(inbox.about("").len(), 3, "{:#?}", inbox.all);
 }
+
+#[test]
+fn a_disk_that_fills_is_told_and_resolved() {
+    let (mut inbox, team, _silent) = Inbox::with_team("");
+    let mut serve = team.command(&["serve", "--listen", "127.0.0.1:0"]);
+    let server = Server::start(serve.env("REFLOAT_WARN_FREE", "9999TiB"));
+    let told = inbox.message("has almost no disk space left");
+    assert_eq!((&told["status"], &told["topics"]), (&json!("firing"), &json!(["storage"])));
+    drop(server);
+    team.ends(0, "check db/health -i inventory.yaml --config serve.yaml");
+    assert_eq!(inbox.message("Resolved: The journal on")["key"], told["key"]);
+}

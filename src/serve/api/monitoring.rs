@@ -65,5 +65,12 @@ async fn gauges(app: &App, caller: &Caller) -> Result<Gauges, Problem> {
     }
     let valid = ("refloat_settings_valid", "Whether serve.yaml is valid; if not, the last valid settings are in use.");
     gauges.set(valid, &[], &u8::from(app.settings.is_valid()));
+    let space = app.journal.space().await?;
+    gauges.set(("refloat_store_database_bytes", "The size of the journal's database."), &[], &space.database);
+    if let Some(disk) = space.disk {
+        gauges.set(("refloat_store_disk_free_bytes", "The free space on the disk of the journal."), &[], &disk.free);
+    }
+    let low = ("refloat_store_low_on_space", "Whether the server warns that the journal is running out of room.");
+    gauges.set(low, &[], &u8::from(app.shortage().is_some()));
     Ok(gauges)
 }

@@ -103,6 +103,7 @@ fn document(app: &App, page: &Page, caller: Option<&Caller>, path: &str) -> Mark
                     p.doubt #connection role="status" {}
                     @if page.live.is_some() { noscript { p.meta { "JavaScript is off: reload the page to see changes." } } }
                     @if let Some(notice) = app.settings.notice() { p.doubt #settings { (text(&notice)) } }
+                    @if let Some(shortage) = app.shortage() { p.doubt #space { (text(&shortage.sentences())) } }
                     @if let Some(problem) = &page.problem { p.error role="alert" { (text(&problem.message)) } }
                     (page.body)
                 }

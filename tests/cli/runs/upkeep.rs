@@ -27,6 +27,8 @@ fn prune_deletes_only_what_was_asked_for() {
     assert_eq!(ids(&env, "runs -n 999").len(), 203);
 
     let (before, readiness) = (size(&env.path("state")), json(&env, 0, "readiness")["runbooks"].take());
+    env.write("serve.yaml", "retention: { runs: 6m }\n");
+    has(&env.ends(3, "runs --prune").err, "for months, write days");
     env.write("serve.yaml", "retention: { checks: 30d }\n");
     assert_eq!(
         json(&env, 0, "runs --prune")["deleted"][0],

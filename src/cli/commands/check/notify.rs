@@ -22,13 +22,14 @@ use crate::cli::args::{Common, Output, load};
 use crate::cli::commands::notify::{ConfigArg, context, journal, send_news, warn, warn_of_all};
 use crate::cli::job;
 use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::print;
+use crate::cli::ui::{print, space};
 use crate::controller;
 use crate::event::RunState;
 use crate::exec::{Cancel, CancelLevel};
 use crate::journal::{Filter, Journal, JournalError, Listed};
 use crate::notify::{
     Check, Delivery, Failure, Handover, Notifier, Outbox, Round, Status, check_url, patiently, post_signed,
+    space_warnings,
 };
 use crate::report::escape;
 use crate::view::{Readiness, ReadinessView};
@@ -164,7 +165,13 @@ pub fn round<'a>(
 async fn tell(notifier: &Notifier, round: &mut Round<'_>, common: &Common) -> Result<(), Error> {
     let journal = journal(common)?;
     round.is_busy = is_busy(&journal, round).await?;
-    let news = notifier.observe(&journal, round).await?;
+    let mut news = notifier.observe(&journal, round).await?;
+    // a server watches the space itself
+    if job::label().is_none() {
+        let shortage = space::shortage(&journal).await;
+        let (group, warnings) = space_warnings(shortage.as_ref(), journal.location(), &controller::name());
+        news.extend(notifier.hold(&journal, &group, warnings).await?);
+    }
     Ok(send_news(notifier, &journal, news).await?)
 }
 

@@ -17,10 +17,11 @@ use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
 use crate::base::span::Sources;
+use crate::base::sync::Mutex;
 use crate::base::task;
 use crate::cli::args::{Common, Output};
 use crate::cli::runtime::{self, OrExit as _};
-use crate::cli::ui::print;
+use crate::cli::ui::{print, space};
 use crate::journal::{Journal, Location, Patience};
 use crate::project;
 use crate::serve::access::{Listener, Site};
@@ -29,7 +30,7 @@ use crate::serve::folder::Folder;
 use crate::serve::reload::LiveSettings;
 use crate::serve::settings::Settings;
 use crate::serve::team::notices;
-use crate::serve::{self, App};
+use crate::serve::{self, App, upkeep};
 use logins::LoginCommand;
 
 #[derive(Args, Debug)]
@@ -103,7 +104,15 @@ async fn serve(args: &ServeArgs, common: &Common, settings: &Arc<Settings>, fold
     let names = (project.or_exit(Exit::Unreachable)?, listener.site.url());
     let jobs = jobs::open(names, &live, &folder, &journal, &channels, &stopping, common).await?;
 
-    let app = Arc::new(App { journal, folder, jobs, channels, settings: Arc::clone(&live), stopping });
+    let app = Arc::new(App {
+        journal,
+        folder,
+        jobs,
+        channels,
+        settings: Arc::clone(&live),
+        shortage: Mutex::default(),
+        stopping,
+    });
     task::spawn(folder::follow(Arc::clone(&app.folder), args.inventory.clone(), live.subscribe()));
     task::spawn(live.follow(Arc::clone(&listener.site.logins)));
 
@@ -111,6 +120,8 @@ async fn serve(args: &ServeArgs, common: &Common, settings: &Arc<Settings>, fold
     logins::announce(&listener.site, &app.journal).await?;
 
     app.jobs.start();
+    task::spawn(app.stopping.clone().run_until_cancelled_owned(upkeep::prune(Arc::clone(&app))));
+    task::spawn(upkeep::watch_space(Arc::clone(&app), space::thresholds()));
     task::spawn(notices::send(Arc::clone(&app), url, since));
 
     listener.serve(serve::routes(&app), app.journal.clone(), app.stopping.clone()).await;

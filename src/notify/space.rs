@@ -1,0 +1,26 @@
+//! The warning that a journal is running out of room. Pure.
+
+use super::message::Topic;
+use super::warning::Warning;
+use crate::journal::Location;
+use crate::report::space::{Level, Shortage};
+
+/// The group of the warning, and the warning if there is a shortage. Each level is told once.
+#[must_use]
+pub fn space_warnings(shortage: Option<&Shortage>, location: &Location, controller: &str) -> (String, Vec<Warning>) {
+    let journal = if location.store.is_some() { "in PostgreSQL".to_owned() } else { format!("on {controller}") };
+    let warning = |Shortage { level, what }: &Shortage| {
+        let (id, state) = match level {
+            Level::Large => ("large", "has grown large"),
+            Level::Low => ("low", "is running out of disk space"),
+            Level::Critical => ("critical", "has almost no disk space left"),
+        };
+        Warning {
+            id: id.to_owned(),
+            topic: Topic::Storage,
+            subject: format!("The journal {journal} {state}"),
+            text: format!("Warning: {what}.\n{}", Shortage::ADVICE),
+        }
+    };
+    (format!("space {journal}"), shortage.map(warning).into_iter().collect())
+}

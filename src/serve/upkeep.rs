@@ -1,0 +1,67 @@
+//! Keeps the journal of a server from filling its disk: applies `retention`, and warns when room runs out.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::{sleep, timeout};
+
+use super::app::App;
+use super::retention::{self, Retention};
+use crate::base::clock::{Clock as _, SystemClock};
+use crate::journal::{Filter, Journal, JournalError};
+use crate::report::space::{Shortage, Thresholds};
+use crate::{controller, notify};
+
+const PRUNE_EVERY: Duration = Duration::from_hours(1);
+const MEASURE_EVERY: Duration = Duration::from_secs(15);
+
+/// Never returns.
+pub async fn prune(app: Arc<App>) {
+    let mut settings = app.settings.subscribe();
+    loop {
+        let retention = settings.borrow_and_update().retention.unwrap_or_default();
+        if retention.shortest().is_some()
+            && let Err(error) = prune_once(&app.journal, &retention).await
+        {
+            tracing::warn!("cannot apply `retention`: {error}");
+        }
+        // a time of less than an hour is kept to as well
+        let pause = retention.shortest().unwrap_or(PRUNE_EVERY).clamp(Duration::from_secs(1), PRUNE_EVERY);
+        let _ = timeout(pause, settings.changed()).await;
+    }
+}
+
+async fn prune_once(journal: &Journal, retention: &Retention) -> Result<(), JournalError> {
+    let now = SystemClock::default().now();
+    let pruning = retention::plan(journal, &retention.filters(&Filter::default(), now)).await?;
+    let deleted = journal.prune(&pruning.delete, |_| {}).await?;
+    let acts = retention.old_acts(journal, now).await?;
+    retention::delete_acts(journal, &acts).await?;
+    if !deleted.is_empty() || !acts.is_empty() {
+        tracing::info!("retention deleted {} runs, checks and drills, and {} acts", deleted.len(), acts.len());
+    }
+    Ok(())
+}
+
+/// Never returns.
+pub async fn watch_space(app: Arc<App>, thresholds: Thresholds) {
+    loop {
+        if let Err(error) = measure(&app, thresholds).await {
+            tracing::debug!("cannot measure the journal, or tell of it: {error}");
+        }
+        sleep(MEASURE_EVERY).await;
+    }
+}
+
+async fn measure(app: &App, thresholds: Thresholds) -> Result<(), JournalError> {
+    let (journal, before) = (&app.journal, app.shortage().map(|shortage| shortage.level));
+    let now = Shortage::of(journal.space().await?, thresholds, journal.location(), before);
+    match &now {
+        Some(shortage) if Some(shortage.level) != before => tracing::warn!("{}", shortage.sentences()),
+        None if before.is_some() => tracing::warn!("the journal has enough room again"),
+        _ => {}
+    }
+    let (group, warnings) = notify::space_warnings(now.as_ref(), journal.location(), &controller::name());
+    *app.shortage.lock() = now;
+    app.channels.hold(journal, &group, warnings).await
+}
