@@ -160,7 +160,7 @@ fn follow_output(team: &Team, server: &Server, other: &Server) {
     assert!(page(other, "vera", &path).contains("Step 1 of 2"));
 
     fs::write(team.path("web-1/go"), "").expect("written");
-    other.wait_for(&path, |run| run["summary"]["state"] == "recovered");
+    other.wait_for(&path, |run| run["summary"]["state"] == "done");
     let (shown, link) = (page(other, "ruth", &path), format!("{path}/log?step=all%2Fslow&amp;host=web-1"));
     assert!(shown.contains(&link) && shown.contains("2 of 2") && !shown.contains("\n10000\n"), "{shown}");
     for log in [page(other, "vera", &link.replace("&amp;", "&")), other.get("vera", &format!("{path}/log")).body] {
