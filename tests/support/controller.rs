@@ -26,6 +26,8 @@ pub struct Controller<'a> {
     outside: bool,
     broken: bool,
     replays: bool,
+    /// The seconds after which a command is ended.
+    patience: &'static str,
 }
 
 /// A run that was written down.
@@ -40,12 +42,18 @@ impl<'a> Controller<'a> {
         let env = TestEnv::new().with_cwd("here").with_state().with_control();
         // the lock and the claims of this machine itself are in this home
         let home = env.path("here");
-        Self { lab, env: env.with_var("HOME", home), outside: false, broken: false, replays: false }
+        Self { lab, env: env.with_var("HOME", home), outside: false, broken: false, replays: false, patience: PATIENCE }
     }
 
     /// The same fixture with one more variable in its environment.
     pub fn env(mut self, name: &str, value: &str) -> Self {
         self.env = self.env.with_var(name, value);
+        self
+    }
+
+    /// The same fixture for commands that do the work of several.
+    pub fn patient(mut self) -> Self {
+        self.patience = "600";
         self
     }
 
@@ -86,7 +94,7 @@ impl<'a> Controller<'a> {
 
     fn words(&self, args: &[&str]) -> Vec<String> {
         // in the foreground: in a process group of its own it could not read from the terminal
-        let program = ["timeout", "--foreground", "-k", "5", PATIENCE, TestEnv::bin()];
+        let program = ["timeout", "--foreground", "-k", "5", self.patience, TestEnv::bin()];
         let mut enter = if self.outside { Vec::new() } else { self.lab.enter() };
         if self.broken {
             let hide = "mount --bind /dev/null /etc/resolv.conf; exec \"$@\"";

@@ -16,7 +16,7 @@ const CHECKS: [&str; 7] = [
 
 /// For a test that has such a lab anyway.
 pub fn an_unchanged_round_of_checks_adds_at_most_120_kb(lab: &TestLab) {
-    let env = Controller::at(lab);
+    let env = Controller::at(lab).patient();
     let inventory = env.inventory();
     let round = || {
         env.refloat(&[&["check", "-i", &inventory], &CHECKS[..]].concat()).is(0, "7 ready");
