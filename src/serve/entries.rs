@@ -2,6 +2,7 @@
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -65,9 +66,10 @@ pub fn entries(named: &[PathBuf]) -> Vec<Entry> {
 
 /// By default those of the folder `runbooks`, or the built-in ones if it has none.
 fn files(named: &[PathBuf]) -> Vec<PathBuf> {
+    static BUILT_IN: LazyLock<Vec<PathBuf>> = LazyLock::new(|| project::built_in_files().collect());
     let files = project::files_of(FileKind::Runbook, named, &Diagnostics::new());
     if files.is_empty() && named.is_empty() {
-        return project::built_in_files().collect();
+        return BUILT_IN.clone();
     }
     files.iter().map(|file| project::find(file, ".yaml")).collect()
 }

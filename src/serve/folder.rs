@@ -60,15 +60,7 @@ impl Folder {
 
     /// The one runbook of a name.
     pub async fn runbook(&self, name: &str) -> Result<Entry, Problem> {
-        let all = self.runbooks().await?;
-        match all.iter().filter(|entry| entry.name == name).collect::<Vec<_>>()[..] {
-            [] => Err(Problem::not_found(format!("this server has no runbook `{name}`"))),
-            [entry] => Ok(entry.clone()),
-            [one, other, ..] => {
-                let (one, other) = (one.file.display(), other.file.display());
-                Err(Problem::conflict(format!("{one} and {other} are both named `{name}`; rename one")))
-            }
-        }
+        named(&self.runbooks().await?, name).cloned()
     }
 
     #[must_use]
@@ -125,6 +117,18 @@ impl Folder {
         let stored = stored.filter_map(|(key, name)| Some((serde_json::from_str(&key).ok()?, name.as_str()?.into())));
         *self.names.lock() = stored.chain(present).collect();
         Ok(())
+    }
+}
+
+/// The one runbook of a name among these.
+pub fn named<'a>(all: &'a [Entry], name: &str) -> Result<&'a Entry, Problem> {
+    match all.iter().filter(|entry| entry.name == name).collect::<Vec<_>>()[..] {
+        [] => Err(Problem::not_found(format!("this server has no runbook `{name}`"))),
+        [entry] => Ok(entry),
+        [one, other, ..] => {
+            let (one, other) = (one.file.display(), other.file.display());
+            Err(Problem::conflict(format!("{one} and {other} are both named `{name}`; rename one")))
+        }
     }
 }
 

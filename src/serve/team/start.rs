@@ -12,6 +12,7 @@ use super::acts::Act;
 use crate::base::process;
 use crate::serve::app::App;
 use crate::serve::caller::{Caller, Role, Scope};
+use crate::serve::folder;
 use crate::serve::jobs::{Job, Work};
 use crate::serve::problem::Problem;
 use crate::view::PlanView;
@@ -113,8 +114,8 @@ impl App {
     pub async fn check(&self, caller: &Caller, new: NewCheck) -> Result<Job, Problem> {
         let NewCheck { mut runbooks, inventory, params } = new;
         let scope = |runbook: &str| self.asked(runbook, inventory.as_deref());
+        let all = self.folder.runbooks().await?;
         if runbooks.is_empty() {
-            let all = self.folder.runbooks().await?;
             // a caller who may check nothing is told so below
             let role = if all.iter().any(|entry| caller.may(Role::Check, &scope(&entry.name))) {
                 Role::Check
@@ -126,13 +127,13 @@ impl App {
         runbooks.sort();
         runbooks.dedup();
         // an act has no more names than there are runbooks, whatever a request sends
-        let most = runbooks.len().min(self.folder.runbooks().await?.len());
+        let most = runbooks.len().min(all.len());
         let act = self.naming(Act::new(&caller.name, "check", &runbooks[..most]), inventory.as_deref());
         let work = async {
             runbooks.first().ok_or_else(|| Problem::not_found("there is no runbook that you may check"))?;
             for name in &runbooks {
                 caller.require(Role::Check, &scope(name))?;
-                self.folder.runbook(name).await?;
+                folder::named(&all, name)?;
             }
             // a param can decide what a probe runs on a host
             if !params.is_empty() {
