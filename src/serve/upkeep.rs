@@ -8,9 +8,10 @@ use tokio::time::{sleep, timeout};
 use super::app::App;
 use super::retention::{self, Retention};
 use crate::base::clock::{Clock as _, SystemClock};
+use crate::controller;
 use crate::journal::{Filter, Journal, JournalError};
+use crate::notify;
 use crate::report::space::{Shortage, Thresholds};
-use crate::{controller, notify};
 
 const PRUNE_EVERY: Duration = Duration::from_hours(1);
 const MEASURE_EVERY: Duration = Duration::from_secs(15);

@@ -7,11 +7,14 @@ use serde_json::json;
 use tokio::sync::watch;
 
 use crate::base::digest::Digest;
+use crate::controller;
+use crate::discovery;
 use crate::journal::{Journal, JournalError};
+use crate::project;
 use crate::serve::folder::{Folder, Inventories};
 use crate::serve::release::ReleaseLink;
 use crate::serve::settings::Settings;
-use crate::{controller, discovery, project, text};
+use crate::text;
 
 /// Where a folder without settings has its inventory.
 const USUAL_INVENTORIES: [&str; 8] =
