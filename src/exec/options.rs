@@ -141,13 +141,16 @@ fn outcome<'a>(state: &'a RunState, step: &str) -> Option<&'a StepOutcome> {
 /// The innermost steps that ended badly. A gate is answered, never skipped. Neither is a guard that has refused the run
 /// before its first change: that is what it is there for.
 fn skippable(plan: &Plan, state: &RunState) -> Vec<FailedStep> {
+    if plan.runbook.all_steps().into_iter().any(|step| may_be_left_out(plan, state, step)) {
+        return Vec::new();
+    }
     let is_bad = |step: &Step| {
         outcome(state, &step.path).is_some_and(|end| !end.is_good() && !matches!(end, StepOutcome::Cancelled { .. }))
     };
     let has_changed = changes(plan, state).next().is_some();
     let can_skip = |step: &&Step| {
         let inside = step.and_inside();
-        let has_gate = step.needs_approval() || matches!(step.body, Body::Gate(_));
+        let has_gate = inside.iter().any(|inner| matches!(inner.body, Body::Gate(_)));
         let is_open = state.open_units().any(|unit| unit.start.unit.step == step.path);
         let is_innermost = is_bad(step) && !inside.iter().any(|inner| inner.path != step.path && is_bad(inner));
         is_innermost && !has_gate && !is_open && (has_changed || matches!(step.body, Body::Action(_)))
@@ -157,6 +160,21 @@ fn skippable(plan: &Plan, state: &RunState) -> Vec<FailedStep> {
         guard: !step.and_inside().into_iter().any(Step::changes_hosts),
     };
     plan.runbook.all_steps().into_iter().filter(can_skip).map(failed).collect()
+}
+
+/// Whether a step is a gate with approvers that is still to come, and only under a condition. A skip could decide that.
+fn may_be_left_out(plan: &Plan, state: &RunState, gate: &Step) -> bool {
+    if !matches!(gate.body, Body::Gate(_)) || !gate.needs_approval() {
+        return false;
+    }
+    let mut steps = plan.runbook.around(gate);
+    steps.push(gate);
+    let is_over = |step: &Step| outcome(state, &step.path).is_some_and(StepOutcome::is_good);
+    let repeats = |step: &Step| step.flow.has_items() || step.flow.rolling.is_some();
+    let has_condition =
+        |step: &Step| step.hosts.is_some() || !step.when.is_empty() || !step.done_when.is_empty() || repeats(step);
+    let is_to_come = !is_over(gate) || steps.iter().any(|step| repeats(step) && !is_over(step));
+    is_to_come && steps.iter().any(|step| has_condition(step))
 }
 
 /// The units that only a person can decide. Those of an interrupted run are not among them: a resume asks the hosts.

@@ -12,11 +12,11 @@ use super::problem::Problem;
 pub enum Role {
     /// Read the board, runbooks and runs.
     View,
-    /// Start checks and drills, and cancel checks.
+    /// Start and cancel checks and drills.
     Check,
     /// Approve or refuse gates.
     Approve,
-    /// Start, answer, resume and cancel runs.
+    /// Start, answer, resume, undo and cancel runs, and finish their duties.
     Run,
 }
 

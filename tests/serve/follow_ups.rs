@@ -144,7 +144,14 @@ fn duties_are_carried_out_or_closed() {
 #[test]
 fn nobody_skips_a_gate_or_approves_their_own_retry() {
     let team = Team::new("");
+    let fails = "{ id: look, hosts: web-1, run: 'false', outputs: { said: result.stdout }, undo: none, why: harmless }";
+    let gate = r#"{ id: sure, when: 'outputs.look.said == "busy"', confirm: { message: 'Sure?', approvers: 1 } }"#;
+    runbook(&team, "web/maybe", &format!("{fails}, {gate}"));
     let server = team.serve(&[]);
+    let run = server.start_run("ruth", "web/maybe");
+    assert_eq!(state(&server, &run), "failed");
+    server.post("ruth", &format!("/runs/{run}/resume"), &json!({ "skip": ["look"] })).refused(409, "cannot skip");
+
     let run = server.start_run("ruth", "web/restart");
     let vote = |who: &str, approved: bool| {
         let question = &server.wait_for(&format!("/runs/{run}/approval"), |_| true)["gate"]["question"];

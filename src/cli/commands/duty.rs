@@ -55,7 +55,9 @@ pub struct DutyArgs {
 pub fn run(args: &DutyArgs, common: &Common) -> Result<Exit, Exit> {
     let location = runtime::location(common)?;
     let Some(run) = &args.run else { return runs::duties(common) };
-    let now = (!args.inventory.is_empty()).then(|| load::fresh(&args.inventory, common)).transpose()?;
+    let now = (!args.inventory.is_empty()).then(|| load::fresh(&args.inventory, common)).transpose();
+    // a page cannot leave -i out, so a job goes by the stored addresses while the inventory is down
+    let now = if job::label().is_some() { now.ok().flatten() } else { now? };
     let now = now.map(|(inventory, _)| inventory);
     runtime::block_on_hosts(finish_duties(args, (run, now), common, &location))?.map_err(|stop| {
         stop.exit(|error| {
@@ -98,6 +100,7 @@ async fn finish_duties(
     let bytes = engine.stored_plan(&run).await?.unwrap_or_default();
     let mut plan = stored::restore_run(&bytes, &run.state, &args.param, common)?;
     let mut reasons: Vec<String> = args.reason.iter().cloned().collect();
+    let now = now.filter(|now| job::label().is_none() || now.name() == plan.inventory.name());
     if let (Some(now), Some(plan)) = (now, Arc::get_mut(&mut plan)) {
         reasons.extend(follow(plan, &now)?);
     }

@@ -113,6 +113,8 @@ impl Records {
     pub async fn prune(&self, keep: Duration) -> Result<(), JournalError> {
         for record in self.all(ENDED).await? {
             if record.idle(now()) > keep {
+                // a cancel may have come just after its end
+                self.journal.remove(&self.kind(CANCELLED), &record.job.id).await?;
                 self.journal.remove(&self.kind(ENDED), &record.job.id).await?;
             }
         }

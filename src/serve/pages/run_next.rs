@@ -155,7 +155,7 @@ impl Forms<'_> {
         let fields = html! {
             @if let [one] = failed {
                 (hidden("skip", &one.step))
-                p { "The run continues without " code { (text(&one.step)) } ". Steps that read its outputs will fail." }
+                p { "The run continues without " code { (text(&one.step)) } ", on all hosts. Steps that read its outputs will fail." }
             } @else {
                 p { "The run continues without it, and retries the others. Steps that read its outputs will fail." }
                 label {

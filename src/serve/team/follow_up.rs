@@ -122,11 +122,16 @@ impl App {
         .await
     }
 
-    /// None after `--limit` or `--from`: the same params would then do more than that run did.
+    /// None after `--limit` or `--from`: the same params would then do more than that run did. None if a secret
+    /// is hidden inside of another param.
     fn same_subject(&self, run: &Listed, state: &RunState) -> Option<Subject> {
         let given = &state.header().origin.as_ref().filter(|_| !run.partial)?.params;
         let params = given.iter().filter_map(|param| param.as_str().split_once('='));
-        let params = params.filter(|(_, value)| !value.contains(MASK));
+        // the server reads secrets itself
+        let params = params.filter(|(_, value)| *value != MASK);
+        if params.clone().any(|(_, value)| value.contains(MASK)) {
+            return None;
+        }
         Some(Subject {
             runbook: run.runbook.clone(),
             inventory: Some(self.folder.inventory_name(&run.inventory)?),
@@ -220,7 +225,7 @@ fn resumption(run: &Listed, options: &Options, new: NewResume) -> Result<Work, P
     }
     let failed: Vec<&str> = options.skip.iter().map(|one| one.step.as_str()).collect();
     if let Some(step) = skip.iter().find(|step| !failed.contains(&step.as_str())) {
-        let rule = "only a step that has failed can be skipped, and never a gate";
+        let rule = "only a step that has failed can be skipped, and never a gate or what may decide one";
         return Err(Problem::conflict(format!("cannot skip `{step}`: {rule}; this run has: {}", list(&failed))));
     }
     skip.sort();
