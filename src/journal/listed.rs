@@ -213,6 +213,12 @@ impl Listed {
         self.kind() == "run" && !self.partial && self.verdict.is_some_and(Verdict::is_good)
     }
 
+    /// Its open duties, unless it ended before its first change: then it owes nothing.
+    #[must_use]
+    pub fn owed(&self) -> &[OpenDuty] {
+        if matches!(self.verdict, Some(Verdict::Refused | Verdict::Unreachable)) { &[] } else { &self.duties }
+    }
+
     /// When it ended, without duties that were finished later; else the time of its last event.
     #[must_use]
     pub fn ended(&self) -> Timestamp {

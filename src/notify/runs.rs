@@ -16,7 +16,7 @@ use crate::text::Dur;
 
 /// An older end is no news.
 const NEWS: Duration = Duration::from_hours(7 * 24);
-/// A failure that nobody has dealt with for so long is forgotten.
+/// A failure that nobody has dealt with for so long is forgotten, and older duties are no news.
 const FORGOTTEN: Duration = Duration::from_hours(35 * 24);
 /// How many duties a message names.
 const DUTIES: usize = 8;
@@ -86,6 +86,9 @@ impl Told {
             None => known.ended >= self.since && now.since(known.ended) <= NEWS,
         };
         let (was_failing, owed) = before.map(|before| (before.is_failing, before.duties)).unwrap_or_default();
+        if owed.is_empty() && (row.owed().is_empty() || now.since(known.ended) > FORGOTTEN) {
+            known.duties.clear();
+        }
         if !has_ended && known.duties.is_empty() && !self.runs.contains_key(row.run.as_str()) {
             return messages;
         }
@@ -147,7 +150,7 @@ impl Run {
         let mut about =
             vec![format!("Started by {} at {}{}", row.operator, time(row.opened), took.unwrap_or_default())];
         about.extend(row.reason.iter().map(|reason| format!("Reason: {reason}")));
-        about.extend((!row.duties.is_empty()).then(|| format!("It leaves {}.", open_duties(row.duties.len()))));
+        about.extend((!row.owed().is_empty()).then(|| format!("It leaves {}.", open_duties(row.duties.len()))));
         let why = row.failure.as_deref().or(row.is_cut_off().then_some("Its process stopped, and nothing resumes it."));
         let mut text: Vec<String> = why.map(|why| shorten(&escape(why), FAILURE)).into_iter().collect();
         text.push(about.iter().map(|one| line(one)).collect::<Vec<_>>().join("\n"));
@@ -254,6 +257,11 @@ mod tests {
         assert_eq!(news(told, &[run('a', 5, Verdict::Failed, &[]), owing(&["x", "y"])]), ["Firing 2 open duties"]);
         assert!(news(told, &[later(owing(&["x"]))]).is_empty());
         assert_eq!(news(told, &[later(later(owing(&[])))]), ["Resolved no open duties"]);
+    }
+
+    #[test]
+    fn refused_run_owes_nothing() {
+        assert_eq!(news(&mut Told::new(Timestamp(0)), &[run('a', 5, Verdict::Refused, &["x"])]), ["Info refused"]);
     }
 
     #[test]

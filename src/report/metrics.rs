@@ -72,7 +72,7 @@ impl Gauges {
         let labels = [("runbook", runbook), ("inventory", inventory)];
         let decisive = runs.iter().find(|run| run.has_failed() || run.has_succeeded());
         self.set(FAILED, &labels, &u8::from(decisive.is_some_and(|run| run.has_failed())));
-        self.set(DUTIES, &labels, &runs.iter().map(|run| run.duties.len()).sum::<usize>());
+        self.set(DUTIES, &labels, &runs.iter().map(|run| run.owed().len()).sum::<usize>());
         let Some(last) = runs.iter().find(|run| run.state != Listed::RUNNING) else { return };
         self.set(RUN_STATE, &[labels[0], labels[1], ("state", &last.state.replace(' ', "_"))], &1);
         self.set(RUN_ENDED, &labels, &last.ended().seconds());

@@ -87,10 +87,8 @@ impl App {
     }
 }
 
-/// As for `refloat diagnose`, a run that ended before its first change owes nothing.
 fn owes(run: &Listed) -> bool {
-    let changed_nothing = matches!(run.verdict, Some(Verdict::Refused | Verdict::Unreachable));
-    !run.duties.is_empty() && run.state != Listed::RUNNING && !changed_nothing
+    !run.owed().is_empty() && run.state != Listed::RUNNING
 }
 
 /// Whether it may have left hosts half changed.

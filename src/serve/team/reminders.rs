@@ -21,22 +21,23 @@ const KIND: &str = "reminder";
 pub(super) async fn queue(app: &App, notifier: &Notifier, url: &str) -> Result<(), Problem> {
     let mut sent: HashMap<_, _> = app.journal.documents(KIND).await?.into_iter().collect();
     let (now, at) = (app.approvals(&Caller::reader()).await?, SystemClock::default().now());
-    let mut messages = Vec::new();
     // of several servers, the one that swaps the document sends
     for message in now.waiting.iter().map(|pending| waits(pending, url, at)) {
         if sent.remove(&message.key).is_none()
             && app.journal.swap(KIND, &message.key, None, Some(&json!(message))).await?
         {
-            messages.push(message);
+            notifier.queue(&app.journal, &[message]).await?;
         }
     }
     for (key, before) in sent {
-        let is_undecided = now.silent.iter().any(|run| key.contains(run)) || is_interrupted(app, &key).await?;
+        let is_undecided =
+            now.silent.iter().any(|run| key.contains(run)) || is_interrupted(app, &key).await.unwrap_or(true);
         if !is_undecided && app.journal.swap(KIND, &key, Some(&before), None).await? {
-            messages.extend(serde_json::from_value(before).ok().map(|before| is_over(before, at)));
+            let over = serde_json::from_value(before).ok().map(|before| is_over(before, at));
+            notifier.queue(&app.journal, over.as_slice()).await?;
         }
     }
-    Ok(notifier.queue(&app.journal, &messages).await?)
+    Ok(())
 }
 
 /// Whether the run of a message has left its gate only for a moment, as during a restart of the server.

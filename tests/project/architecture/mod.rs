@@ -37,11 +37,11 @@ const PLACES: &[(&str, &[&str], &str)] = &[
     ("SystemTime::now", &["src/base/clock.rs"], "time is a seam"),
     ("std::time::Instant", &["src/base/clock.rs"], "time is a seam; a deadline takes tokio's, which tests can pause"),
     ("use std::time::{Duration, Instant", &["src/base/clock.rs"], "time is a seam"),
-    // deadlines of connections, waits and log watches: they race with timers of tokio and must follow the same clock;
+    // deadlines of connections, waits, retries and log watches: they race with timers of tokio and must follow the same clock;
     // the rate limits and caches of the server must not jump with the time of day
     (
         "tokio::time::Instant",
-        &["src/exec/", "src/transport/", "src/watch/", "src/lab/sim/", "src/serve/"],
+        &["src/exec/", "src/transport/", "src/watch/", "src/lab/sim/", "src/serve/", "src/notify/retry.rs"],
         "time is a seam",
     ),
     ("#[allow(", &[], "`expect` with a reason notices when it is no longer needed"),
