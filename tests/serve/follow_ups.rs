@@ -181,12 +181,12 @@ fn has(folder: &Path, text: &str) -> bool {
 
 #[test]
 fn secrets_of_two_people_reach_only_the_host() {
-    let (team, journal) = (Team::new(""), tempfile::tempdir().expect("a folder"));
+    let team = Team::new("");
     let steps = "{ id: keys, for_each: [1, 2], steps: [
         { id: key, sensitive: true, ask: { message: 'Key {{item}}?', pattern: 'key-.+' } },
         { id: give, hosts: web-1, run: { command: 'tee -a ~/keys', stdin: '{{outputs.key.answer}}' }, undo: none, why: a test } ] }";
     runbook(&team, "web/unseal", steps);
-    let words = ["-vv", "--state", journal.path().to_str().expect("UTF-8")];
+    let words = ["-vv"];
     let first = team.serve(&words);
     let run = first.start_run("ruth", "web/unseal");
     // the first server has the run
@@ -205,7 +205,8 @@ fn secrets_of_two_people_reach_only_the_host() {
     until("the answer counts", || second.post("ada", &format!("{path}/answer"), &answer).status == 200);
     assert_eq!(state(&second, &run), "done");
     assert_eq!(team.read("web-1/keys"), "key-of-ruth-hunter2key-of-ada-hunter2");
-    let stored = history::unpacked(journal.path());
+    let journal = team.path("state");
+    let stored = history::unpacked(&journal);
     assert!(has(stored, "Key 2?") && !has(stored, "hunter2"));
     assert!(!(first.output() + &second.output()).contains("hunter2"));
 }
