@@ -27,6 +27,9 @@ const REMEMBERED: usize = 5_000;
 /// For so long, a job that is in the document alone is taken for one whose controller died before storing it.
 const UNSTORED: SignedDuration = SignedDuration::from_mins(10);
 
+/// So long after a diagnosis that could check nothing, a repeated alert starts another.
+const RETRY_AFTER: SignedDuration = SignedDuration::from_mins(5);
+
 /// A diagnosis that somebody wants.
 pub struct Wanted {
     pub runbooks: Vec<String>,
@@ -83,6 +86,13 @@ impl State {
         }
     }
 
+    /// The alerts of a job that has checked nothing still have to be diagnosed.
+    fn forget_if_failed(&mut self, last: &Job, now: Timestamp) {
+        if last.state == JobState::Ended && last.runs.is_empty() && now.duration_since(last.queued) >= RETRY_AFTER {
+            self.alerts.retain(|_, (firing, _)| !*firing);
+        }
+    }
+
     fn hear(&mut self, alerts: &[Signal], now: Timestamp) {
         self.alerts.retain(|_, (_, told)| now.duration_since(*told) < FORGOTTEN);
         if self.alerts.len() > REMEMBERED {
@@ -104,6 +114,9 @@ pub(super) async fn queue(records: &Records, wanted: &Wanted) -> Result<Option<J
             Some(job) => current(records, job).await?,
             None => None,
         };
+        if let Some(last) = &last {
+            state.forget_if_failed(last, now());
+        }
         let decision = state.decide(wanted, last.as_ref().map_or(JobState::Ended, |job| job.state));
         state.hear(&wanted.alerts, now());
         let answer = match decision {
@@ -161,6 +174,21 @@ pub(super) async fn after_run(records: &Records, folder: &Folder, run: &RunId) -
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn failed_diagnosis_forgets_its_alerts() {
+        let mut job = Job { state: JobState::Ended, ..Job::new(Work::Drill { runbook: String::new() }, "") };
+        let remembers = |job: &Job, after: SignedDuration| {
+            let mut state = State::default();
+            state.hear(&[Signal { id: "down".to_owned(), firing: true, since: None }], job.queued);
+            state.forget_if_failed(job, job.queued + after);
+            !state.alerts.is_empty()
+        };
+        assert!(remembers(&job, SignedDuration::ZERO));
+        assert!(!remembers(&job, RETRY_AFTER));
+        job.runs.push("a check".to_owned());
+        assert!(remembers(&job, RETRY_AFTER));
+    }
 
     #[test]
     fn only_news_starts_a_diagnosis() {

@@ -117,6 +117,11 @@ impl App {
         }
         let (mut jobs, mut refusals) = (Vec::new(), Vec::new());
         for ((inventory, wanted), alerts) in groups {
+            // labels can have any number of wrong values, and one refusal says it
+            let exists = inventories.contains_key(inventory) && in_area(&entries, wanted).next().is_some();
+            if !exists && !refusals.is_empty() {
+                continue;
+            }
             match self.request(caller, Some(inventory), wanted, &alerts).await {
                 Ok(job) => jobs.extend(job),
                 Err(problem) => refusals.push(problem),
