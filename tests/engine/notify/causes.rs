@@ -103,7 +103,7 @@ fn only_the_lock_of_a_dead_run_alerts() {
     let command = format!("touch {root}/began; while [ -e {root}/began ]; do sleep 0.1; done");
     let step = format!("{{ id: a, hosts: web-1, run: '{command}', undo: none, why: a test }}");
     team.env.write("runbooks/a.yaml", &format!("runbook: web/a\nrisk: reversible\nsteps: [{step}]\n"));
-    let mut run = team.command("run web/a -i i.yaml").stdout(Stdio::null()).spawn().expect("it starts");
+    let mut run = team.command("run runbooks/a.yaml -i i.yaml").stdout(Stdio::null()).spawn().expect("it starts");
     until("the step runs", || team.env.path("began").exists());
     assert_eq!(team.night(1, ""), NOTHING);
     run.kill().and_then(|()| run.wait()).expect("it ends");

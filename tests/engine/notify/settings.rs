@@ -18,7 +18,7 @@ const WRONG: [(&str, &str, bool); 13] = [
     ("webhook: { url: { env: A }, secret: hunter2 }", "a secret cannot be written", true),
     ("slack: { url: localhost/hunter2 }", "invalid URL", false),
     ("teams: { url: 'https://localhost/a#hunter2' }", "what follows `#`", false),
-    ("slack: { url: 'https://localhost/triggers/manual/paths/invoke' }", "the service `teams`", false),
+    ("slack: { url: 'https://localhost/triggers/manual/paths/invoke' }", "a Teams workflow", false),
     ("mail: { host: 'localhost:25', from: a@b.org, to: a@b.org }", "with `port`", false),
     ("mail: { host: localhost, from: a@b.org, to: ops }", "invalid mail address `ops`", false),
     ("mail: { host: localhost, from: a@b.org, to: a@b.org, tls: none, user: a, password: { env: A } }", "TLS", false),
