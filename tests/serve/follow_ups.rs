@@ -182,9 +182,10 @@ fn has(folder: &Path, text: &str) -> bool {
 #[test]
 fn secrets_of_two_people_reach_only_the_host() {
     let team = Team::new("");
-    let steps = "{ id: keys, for_each: [1, 2], steps: [
-        { id: key, sensitive: true, ask: { message: 'Key {{item}}?', pattern: 'key-.+' } },
-        { id: give, hosts: web-1, run: { command: 'tee -a ~/keys', stdin: '{{outputs.key.answer}}' }, undo: none, why: a test } ] }";
+    let steps = "{ id: pin, sensitive: true, ask: { message: 'The PIN?', type: int } },
+        { id: key, sensitive: true, ask: { message: 'The key?' } },
+        { id: give, hosts: web-1, undo: none, why: a test,
+          run: { command: 'tee ~/keys', stdin: '{{outputs.pin.answer}} {{outputs.key.answer}}' } }";
     runbook(&team, "web/unseal", steps);
     let words = ["-vv"];
     let first = team.serve(&words);
@@ -198,15 +199,18 @@ fn secrets_of_two_people_reach_only_the_host() {
     let wrong = typed("mistyped-hunter2");
     wrong.refused(409, "does not fit");
     assert!(!wrong.body.contains("hunter2"));
-    assert_eq!(typed("key-of-ruth-hunter2").status, 303);
+    assert_eq!(typed("7310582946").status, 303);
     second.wait_for(&path, |run| run["question"]["question"] == 2);
     typed("key-too-late-hunter2").refused(409, "does not wait at this question");
     let answer = json!({ "question": 2, "text": "key-of-ada-hunter2" });
     until("the answer counts", || second.post("ada", &format!("{path}/answer"), &answer).status == 200);
     assert_eq!(state(&second, &run), "done");
-    assert_eq!(team.read("web-1/keys"), "key-of-ruth-hunter2key-of-ada-hunter2");
+    assert_eq!(team.read("web-1/keys"), "7310582946 key-of-ada-hunter2");
     let journal = team.path("state");
     let stored = history::unpacked(&journal);
-    assert!(has(stored, "Key 2?") && !has(stored, "hunter2"));
-    assert!(!(first.output() + &second.output()).contains("hunter2"));
+    let logs = first.output() + &second.output();
+    assert!(has(stored, "The key?"));
+    for secret in ["hunter2", "7310582946"] {
+        assert!(!has(stored, secret) && !logs.contains(secret), "{secret}");
+    }
 }
