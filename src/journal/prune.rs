@@ -1,5 +1,6 @@
 //! Deletes old runs, and decides which of them must stay.
 
+use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
@@ -40,12 +41,12 @@ pub struct OldRun {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Kept {
-    /// It is running, was interrupted, needs attention, or belongs to an open job.
+    /// It is running, was interrupted, needs attention, has failed last, or belongs to an open job.
     Open,
     Duties,
     /// Readiness rests on this check or drill.
     Readiness,
-    /// It tells `resume` that the hosts of an earlier run have changed since.
+    /// It tells `resume` or the board that an earlier run is out of date.
     Supersedes,
 }
 
@@ -56,14 +57,22 @@ pub struct Pruning {
     pub keep: Vec<(OldRun, Kept)>,
 }
 
-/// Checks and drills cannot be resumed, and the hosts of a drill are gone.
-fn why_kept(row: &Listed) -> Option<Kept> {
+/// Checks and drills cannot be resumed, and the hosts of a drill are gone. `runs` are all runs on real hosts.
+fn why_kept(row: &Listed, runs: &[Listed]) -> Option<Kept> {
     match row.verdict {
         _ if row.state == Listed::RUNNING => Some(Kept::Open),
         _ if row.kind() != "run" => None,
         None | Some(Verdict::Detached | Verdict::NeedsAttention | Verdict::Bug) => Some(Kept::Open),
+        Some(Verdict::Failed) if !row.undone && later_success(row, runs).is_none() => Some(Kept::Open),
         Some(_) => (!row.duties.is_empty()).then_some(Kept::Duties),
     }
+}
+
+/// The last complete success of the same runbook on the same inventory, if it came later. `runs` are newest first.
+fn later_success<'a>(of: &Listed, runs: &'a [Listed]) -> Option<&'a RunId> {
+    let later = runs.iter().take_while(|row| row.run > of.run);
+    let mut same = later.filter(|row| row.runbook == of.runbook && row.inventory == of.inventory);
+    same.find(|row| row.has_succeeded() && !row.undone).map(|row| &row.run)
 }
 
 /// The least that [`Filter::last_answers`] may find among these checks, which are newest first.
@@ -90,6 +99,7 @@ impl Journal {
     /// open jobs. Nothing is changed.
     pub async fn plan_prune(&self, filters: &[Filter], busy: &[RunId]) -> Result<Pruning, JournalError> {
         let (shown, mut pruning) = (self.readiness_runs().await?, Pruning::default());
+        let runs = self.list(&Filter { mode: Some(Mode::Run), drill: Some(false), ..Filter::default() }).await?;
         for filter in filters {
             let mut page = Filter { limit: Some(PAGE), ..filter.clone() };
             loop {
@@ -97,7 +107,7 @@ impl Journal {
                 let Some(last) = rows.last() else { break };
                 page.before = Some(last.run.clone());
                 for row in rows.into_iter().filter(|row| filter.until.is_some_and(|until| row.updated < until)) {
-                    let kept = why_kept(&row).or(busy.contains(&row.run).then_some(Kept::Open));
+                    let kept = why_kept(&row, &runs).or(busy.contains(&row.run).then_some(Kept::Open));
                     let kept = kept.or(shown.contains(row.run.as_str()).then_some(Kept::Readiness));
                     let kind = row.kind();
                     let old = OldRun { run: row.run, runbook: row.runbook, kind, updated: row.updated, seq: row.seq };
@@ -108,7 +118,7 @@ impl Journal {
                 }
             }
         }
-        let later = self.superseding(&pruning.delete).await?;
+        let later = self.superseding(&pruning.delete, &runs).await?;
         let later = pruning.delete.extract_if(.., |old| later.contains(&old.run));
         pruning.keep.extend(later.map(|old| (old, Kept::Supersedes)));
         Ok(pruning)
@@ -119,32 +129,46 @@ impl Journal {
         let checks = self.list(&Filter { mode: Some(Mode::Check), last_answers: true, ..Filter::default() }).await?;
         let drills = self.drills().await?.into_iter().map(|result| ((result.drill, result.variant), result.run));
         let drills = drills.collect::<HashMap<_, _>>().into_values().flatten();
-        Ok(last_answers(&checks).map(ToString::to_string).chain(drills).collect())
+        // the results of earlier versions are read with the help of their runs
+        let earlier = self.drills_of_file().await?.into_iter().filter_map(|result| result.run);
+        Ok(last_answers(&checks).map(ToString::to_string).chain(drills).chain(earlier).collect())
     }
 
-    /// For each host of the runs that stay and can be resumed, the newest of the old runs that changed it later.
-    async fn superseding(&self, old: &[OldRun]) -> Result<HashSet<RunId>, JournalError> {
-        let old: Vec<&OldRun> = old.iter().filter(|old| old.kind == "run").collect();
-        let Some(newest) = old.iter().map(|old| old.updated).max() else { return Ok(HashSet::new()) };
+    /// Of the old runs, those that tell of a run that stays and can be resumed: the last one that changed each of its
+    /// hosts later, those that took it over, and the last success of its runbook.
+    async fn superseding(&self, old: &[OldRun], runs: &[Listed]) -> Result<HashSet<RunId>, JournalError> {
+        let mut old: Vec<&OldRun> = old.iter().filter(|old| old.kind == "run").collect();
+        old.sort_by_key(|old| Reverse(old.updated));
+        let Some(newest) = old.first().map(|old| old.updated) else { return Ok(HashSet::new()) };
         let going: HashSet<&RunId> = old.iter().map(|old| &old.run).collect();
-        let earlier = Filter { mode: Some(Mode::Run), drill: Some(false), until: Some(newest), ..Filter::default() };
-        let mut hosts = HashMap::new();
-        for row in self.list(&earlier).await? {
-            if row.verdict != Some(Verdict::Recovered) && !going.contains(&row.run) {
-                hosts.extend(changed_hosts(&self.summary(&row.run).await?.state).map(|host| (host, row.opened)));
-            }
+        let stays = |row: &&Listed| row.verdict != Some(Verdict::Recovered) && !going.contains(&row.run);
+        let staying: Vec<&Listed> = runs.iter().filter(stays).filter(|row| row.opened < newest).collect();
+        let mut found: HashSet<RunId> = staying.iter().filter_map(|row| later_success(row, runs)).cloned().collect();
+        let mut hosts: HashMap<String, Timestamp> = HashMap::new();
+        for row in &staying {
+            let Some(state) = self.state_if_readable(&row.run).await? else { continue };
+            hosts.extend(changed_hosts(&state).map(|host| (host, row.opened)));
         }
-        let mut found = HashSet::new();
         for old in old {
-            if hosts.values().any(|opened| *opened < old.updated) {
-                for host in changed_hosts(&self.summary(&old.run).await?.state) {
-                    if hosts.remove(&host).is_some_and(|opened| opened < old.updated) {
-                        found.insert(old.run.clone());
-                    }
-                }
+            if staying.iter().all(|row| row.opened >= old.updated) {
+                break;
+            }
+            let Some(state) = self.state_if_readable(&old.run).await? else { continue };
+            let (changed, before) = (changed_hosts(&state).collect::<HashSet<_>>(), hosts.len());
+            hosts.retain(|host, opened| *opened >= old.updated || !changed.contains(host));
+            if hosts.len() < before || staying.iter().any(|row| state.has_taken_over(&row.run)) {
+                found.insert(old.run.clone());
             }
         }
         Ok(found)
+    }
+
+    /// None if it is damaged, or another process has just deleted it.
+    async fn state_if_readable(&self, run: &RunId) -> Result<Option<RunState>, JournalError> {
+        match self.history(run).await {
+            Err(JournalError::NoSuchRun { .. }) => Ok(None),
+            history => Ok(history?.state),
+        }
     }
 
     /// Deletes these runs, except those that somebody has taken up meanwhile, and returns the deleted ones. `progress` is

@@ -96,7 +96,7 @@ fn make(new: &Path, folder: &Folder, salvage: &Salvage) -> Result<Vec<(RunId, Sa
         let packed = packed.filter(|(packed, _)| packed.open().is_some());
         let (loose, files) = (salvage.rows(&run, 1), folder.run(&run));
         let rows = if let Some((packed, _)) = &packed { unpack(&run, packed, loose) } else { loose };
-        let (mut rows, mut saved) = left(&run, rows, &files);
+        let (mut rows, mut saved) = left(&run, rows, &files, packed.is_some());
         if saved == Saved::Whole && packed.is_none() && files.exists() && !files.join(PLAN).exists() {
             saved = Saved::Partly { events: rows.len() as u64, damage: Damage::Blob { seq: 1, file: PLAN.to_owned() } };
         }
@@ -118,9 +118,12 @@ fn make(new: &Path, folder: &Folder, salvage: &Salvage) -> Result<Vec<(RunId, Sa
 }
 
 /// What is left of a run, and the rows that say so: a gap stays a gap, so that nobody resumes behind it.
-fn left(run: &RunId, mut rows: Vec<Row>, folder: &Path) -> (Vec<Row>, Saved) {
-    let last = transcript::last(folder);
+fn left(run: &RunId, mut rows: Vec<Row>, folder: &Path, is_packed: bool) -> (Vec<Row>, Saved) {
     let end = rows.last().map_or(0, |row| row.head.seq);
+    // a packed run had an end, and whoever continues it makes its transcript loose again
+    let had_end = is_packed && !folder.join(transcript::NAME).exists();
+    let lost_end = had_end && History::of(run, &rows).state.is_some_and(|state| state.closed().is_none());
+    let last = transcript::last(folder).or(lost_end.then_some(end + 2));
     // hosts answered after an event that is gone: its place is kept
     if let Some(seq) = last.filter(|last| *last > end) {
         rows.push(Row { head: Head { seq, digest: Digest::of("lost") }, json: "null".to_owned() });

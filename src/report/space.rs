@@ -1,6 +1,7 @@
 //! Says when a journal is running out of room. Pure.
 
-use crate::journal::{Location, Space};
+use crate::journal::Location;
+use crate::journal::space::Space;
 
 const GIB: u64 = 1 << 30;
 
@@ -72,7 +73,7 @@ pub fn bytes(bytes: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::journal::Disk;
+    use crate::journal::space::Disk;
 
     #[test]
     fn warns_early_and_does_not_flap() {

@@ -5,11 +5,10 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::jobs;
 use crate::base::clock::{Timestamp, millis};
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::event::Mode;
-use crate::journal::{Filter, Journal, JournalError, Pruning};
+use crate::journal::{Filter, Journal, JournalError};
 use crate::text::{Dur, Sp};
 
 /// How the kinds of acts begin; the month follows. Their keys begin with their time in milliseconds.
@@ -22,7 +21,7 @@ pub struct Retention {
     /// How long checks are kept, such as `7d`. Those that the board shows stay.
     checks: Option<Dur>,
     /// How long drills are kept. The last result of each stays.
-    drills: Option<Dur>,
+    drills: Option<Sp<Dur>>,
     /// How long runs are kept after their last event. Open runs, and runs with open duties, stay.
     runs: Option<Sp<Dur>>,
     /// How long the record of who did what is kept.
@@ -35,12 +34,16 @@ pub struct OldAct(String, String);
 impl Retention {
     /// Whoever takes `6m` for six months would lose the history at once.
     pub fn validate(&self, diags: &Diagnostics) {
-        for time in [self.runs, self.acts].into_iter().flatten() {
+        for time in [self.drills, self.runs, self.acts].into_iter().flatten() {
             if (Duration::from_mins(1)..Duration::from_hours(1)).contains(&time.value.0) {
                 let error = Diagnostic::error("wrong-value", time.span, "this deletes history after minutes");
                 diags.push(error.help("for months, write days, such as `180d`; for a test, less than `60s`"));
             }
         }
+    }
+
+    fn drills(&self) -> Option<Dur> {
+        self.drills.map(|time| time.value)
     }
 
     fn runs(&self) -> Option<Dur> {
@@ -54,14 +57,14 @@ impl Retention {
     /// None if everything is kept.
     #[must_use]
     pub fn shortest(&self) -> Option<Duration> {
-        [self.checks, self.drills, self.runs(), self.acts()].into_iter().flatten().min().map(Duration::from)
+        [self.checks, self.drills(), self.runs(), self.acts()].into_iter().flatten().min().map(Duration::from)
     }
 
     /// A filter for the old runs of each kind, within `chosen`.
     #[must_use]
     pub fn filters(&self, chosen: &Filter, now: Timestamp) -> Vec<Filter> {
         let kinds =
-            [(self.runs(), Mode::Run, false), (self.drills, Mode::Run, true), (self.checks, Mode::Check, false)];
+            [(self.runs(), Mode::Run, false), (self.drills(), Mode::Run, true), (self.checks, Mode::Check, false)];
         let filter = |(kept, mode, drill): (Option<Dur>, Mode, bool)| {
             let drill = (mode == Mode::Run).then_some(drill);
             let is_chosen = chosen.mode.is_none_or(|only| only == mode)
@@ -88,11 +91,6 @@ impl Retention {
 
 fn before(now: Timestamp, kept: Dur) -> Timestamp {
     Timestamp(now.0.saturating_sub_unsigned(millis(kept.0)).max(0))
-}
-
-/// [`Journal::plan_prune`], without the runs that a server may still look for.
-pub async fn plan(journal: &Journal, filters: &[Filter]) -> Result<Pruning, JournalError> {
-    journal.plan_prune(filters, &jobs::open_runs(journal).await?).await
 }
 
 pub async fn delete_acts(journal: &Journal, old: &[OldAct]) -> Result<(), JournalError> {

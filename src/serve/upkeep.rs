@@ -6,9 +6,11 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
 use super::app::App;
+use super::jobs;
 use super::retention::{self, Retention};
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::controller;
+use crate::journal::prune::Pruning;
 use crate::journal::{Filter, Journal, JournalError};
 use crate::notify;
 use crate::report::space::{Shortage, Thresholds};
@@ -32,9 +34,14 @@ pub async fn prune(app: Arc<App>) {
     }
 }
 
+/// [`Journal::plan_prune`], without the runs that a server may still look for.
+pub async fn plan(journal: &Journal, filters: &[Filter]) -> Result<Pruning, JournalError> {
+    journal.plan_prune(filters, &jobs::open_runs(journal).await?).await
+}
+
 async fn prune_once(journal: &Journal, retention: &Retention) -> Result<(), JournalError> {
     let now = SystemClock::default().now();
-    let pruning = retention::plan(journal, &retention.filters(&Filter::default(), now)).await?;
+    let pruning = plan(journal, &retention.filters(&Filter::default(), now)).await?;
     let deleted = journal.prune(&pruning.delete, |_| {}).await?;
     let acts = retention.old_acts(journal, now).await?;
     retention::delete_acts(journal, &acts).await?;

@@ -64,7 +64,8 @@ impl Files for Database {
         let (database, run, name) = (self.clone(), run.clone(), name.to_owned());
         Box::pin(async move {
             let Some(end) = length(&database, &run, &name).await? else { return Ok(None) };
-            range(&database, &run, &name, 0, end).await.map(Some)
+            // one that is packed meanwhile ends early
+            Ok(Some(range(&database, &run, &name, 0, end).await?).filter(|bytes| bytes.len() as u64 == end))
         })
     }
 

@@ -20,6 +20,7 @@ fn prune_deletes_only_what_was_asked_for() {
     }
     has(&env.ends(2, "runs --prune").err, "needs an age");
     env.ends(2, "runs --dry-run");
+    has(&env.ends(2, "runs --prune --until 6m").err, "for months write `mo`");
     let shown = env.ends(0, "runs --prune --until 30d --dry-run").out;
     has(&shown, "Would delete:\n run 001 2020-01-01 t/one\n 199 checks of t/one, 2020-01-02 to 2020-01-02\n");
     has(&shown, "Kept:\n 1 check: needed for readiness");

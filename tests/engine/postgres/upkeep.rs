@@ -3,7 +3,8 @@
 use refloat::base::clock::Timestamp;
 use refloat::base::digest::Digest;
 use refloat::event::{EventKind, Mode, Opened, Stream, Verdict};
-use refloat::journal::{DrillResult, Filter, Journal, JournalError, Kept, OldRun, RunLog};
+use refloat::journal::prune::{Kept, OldRun};
+use refloat::journal::{DrillResult, Filter, Journal, JournalError, RunLog};
 use serde_json::json;
 
 use super::events::{begin, closed, id, note, opened, resumed, text, unit};
@@ -75,12 +76,15 @@ fn names<'a>(runs: impl IntoIterator<Item = &'a OldRun>) -> String {
 }
 
 pub async fn prunes(one: &Journal, other: &Journal) -> Outcome {
+    end(begin(one, "a0").await, Verdict::Failed).await?;
     end(changing(one, "a1").await?, Verdict::Recovered).await?;
     drop(changing(one, "a2").await?);
     for run in ["a3", "a4"] {
         end(changing(one, run).await?, Verdict::Recovered).await?;
     }
-    for (run, verdict) in [("b1", Verdict::NeedsAttention), ("b2", Verdict::Failed), ("b3", Verdict::Refused)] {
+    for (run, verdict) in
+        [("b0", Verdict::Failed), ("b1", Verdict::NeedsAttention), ("b2", Verdict::Cancelled), ("b3", Verdict::Refused)]
+    {
         end(begin(one, run).await, verdict).await?;
     }
     let _running = begin(one, "b4").await;
@@ -95,14 +99,14 @@ pub async fn prunes(one: &Journal, other: &Journal) -> Outcome {
     assert!(other.plan_prune(&until(1), &[]).await?.delete.is_empty());
     let pruning = other.plan_prune(&until(i64::MAX), &[id("b3")]).await?;
     let kept = |why| names(pruning.keep.iter().filter(|(_, kept)| *kept == why).map(|(old, _)| old));
-    assert_eq!([Kept::Open, Kept::Readiness, Kept::Supersedes].map(kept), ["b4 b3 b1 a2", "d2 c4 c1", "a4"]);
-    assert_eq!(names(&pruning.delete), "d1 c3 c2 b2 a3 a1");
+    assert_eq!([Kept::Open, Kept::Readiness, Kept::Supersedes].map(kept), ["b4 b3 b1 b0 a2", "d2 c4 c1", "a4"]);
+    assert_eq!(names(&pruning.delete), "d1 c3 c2 b2 a3 a1 a0");
 
     // taken up since the plan
     drop(one.resume(&id("b2"), resumed()).await?);
-    assert_eq!(names(&other.prune(&pruning.delete, |_| {}).await?), "d1 c3 c2 a3 a1");
+    assert_eq!(names(&other.prune(&pruning.delete, |_| {}).await?), "d1 c3 c2 a3 a1 a0");
     let left = one.ids(99).await?;
-    assert_eq!(left, ["d2", "c4", "c1", "b4", "b3", "b2", "b1", "a4", "a2"].map(id));
+    assert_eq!(left, ["d2", "c4", "c1", "b4", "b3", "b2", "b1", "b0", "a4", "a2"].map(id));
     assert_eq!((one.list(&Filter::default()).await?.len(), one.drills().await?.len()), (left.len(), 1));
     assert_eq!(one.transcript(&id("c2")).await?, None);
     for run in left {

@@ -32,14 +32,26 @@ pub struct RunFilter {
     #[arg(long, value_name = "TIME", value_parser = time)]
     since: Option<Timestamp>,
     /// Only before this time.
-    #[arg(long, alias = "older-than", value_name = "TIME", value_parser = time)]
-    until: Option<Timestamp>,
+    #[arg(long, alias = "older-than", value_name = "TIME", value_parser = until)]
+    until: Option<Until>,
     /// Search runbook, inventory, user, reason and failure.
     #[arg(long, value_name = "TEXT")]
     search: Option<String>,
     /// Only runs older than this one.
     #[arg(long, value_name = "RUN")]
     pub before: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+struct Until {
+    at: Timestamp,
+    /// Whether it was written like `6m`, which people take for months.
+    is_minutes: bool,
+}
+
+fn until(text: &str) -> Result<Until, &'static str> {
+    let is_minutes = text.trim().strip_suffix(['m', 'M']).is_some_and(|number| number.trim().parse::<f64>().is_ok());
+    Ok(Until { at: time(text)?, is_minutes })
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, ValueEnum)]
@@ -54,6 +66,10 @@ impl RunFilter {
         *self != Self::default()
     }
 
+    pub fn is_until_minutes(&self) -> bool {
+        self.until.is_some_and(|until| until.is_minutes)
+    }
+
     pub fn has_until(&self) -> bool {
         self.until.is_some()
     }
@@ -66,7 +82,7 @@ impl RunFilter {
             ("status", (!self.status.is_empty()).then(|| self.status.join(","))),
             ("by", self.by.clone()),
             ("since", self.since.map(Timestamp::rfc3339)),
-            ("until", self.until.map(Timestamp::rfc3339)),
+            ("until", self.until.map(|until| until.at.rfc3339())),
             ("search", self.search.clone()),
         ];
         all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
@@ -80,7 +96,7 @@ impl RunFilter {
             states: self.status.clone(),
             who: self.by.clone(),
             since: self.since,
-            until: self.until,
+            until: self.until.map(|until| until.at),
             text: self.search.clone(),
             before: match &self.before {
                 Some(run) => Some(journal.find(run).await?),

@@ -13,22 +13,28 @@ use crate::cli::args::{Common, Output};
 use crate::cli::commands::serve;
 use crate::cli::runtime;
 use crate::cli::ui::print;
-use crate::journal::{Journal, Kept, OldRun, Pruning};
+use crate::journal::Journal;
+use crate::journal::prune::{Kept, OldRun, Pruning};
 use crate::project;
 use crate::report::escape;
 use crate::serve::retention::{self, Retention};
+use crate::serve::upkeep;
 
 /// The time between two lines of progress.
 const PROGRESS: Duration = Duration::from_secs(2);
 
 pub fn run(chosen: &RunFilter, dry: bool, common: &Common) -> Result<Exit, Exit> {
+    if chosen.is_until_minutes() {
+        print::error("`m` means minutes here; for months write `mo`, as in `--until 6mo`, and for minutes `min`");
+        return Err(Exit::Usage);
+    }
     let setting = if chosen.has_until() { None } else { Some(setting(common)?) };
     let (pruning, acts) = runtime::with_journal(common, async |location| {
         // a mistyped folder gets no new journal
         let mut journal = Journal::read_at(location)?;
         let (clock, filter) = (SystemClock::default(), chosen.resolve(&journal).await?);
         let filters = setting.map_or_else(|| vec![filter.clone()], |setting| setting.filters(&filter, clock.now()));
-        let mut pruning = retention::plan(&journal, &filters).await?;
+        let mut pruning = upkeep::plan(&journal, &filters).await?;
         let acts = setting.filter(|_| !chosen.is_set()).unwrap_or_default().old_acts(&journal, clock.now()).await?;
         if !dry {
             if location.store.is_none() {
@@ -117,6 +123,6 @@ fn words(why: Kept) -> &'static str {
         Kept::Open => "still open",
         Kept::Duties => "has open duties",
         Kept::Readiness => "needed for readiness and the board",
-        Kept::Supersedes => "changed the hosts of an earlier run that can still be resumed",
+        Kept::Supersedes => "supersedes an earlier run that can still be resumed",
     }
 }
