@@ -19,8 +19,8 @@ use crate::serve::problem::Problem;
 use crate::serve::team::NewVote;
 use crate::view::{ApprovalView, Mark, PendingApproval};
 
-/// The facts that say what a run is made of.
-const SUBJECT: [&str; 3] = ["inventory", "limit", "commit"];
+/// The facts that say what a run is made of, who wants it, and why.
+const SUBJECT: [&str; 5] = ["inventory", "limit", "commit", "run by", "reason"];
 
 pub(super) async fn list(visit: Visit) -> Result<Page, Page> {
     let waiting = waiting(&visit).await?;
@@ -115,7 +115,13 @@ fn question(gate: &ApprovalView, alone: bool) -> Markup {
             dl.pairs.facts id=[alone.then_some("subject")] {
                 @for (name, words) in subject {
                     dt { (text(name)) }
-                    dd { @if name == "inventory" { b { (text(words)) } } @else { code { (text(words)) } } }
+                    dd {
+                        @match name.as_str() {
+                            "inventory" => b { (text(words)) },
+                            "limit" | "commit" => code { (text(words)) },
+                            _ => (text(words)),
+                        }
+                    }
                 }
                 @if !gate.params.is_empty() {
                     dt { "params" }

@@ -74,7 +74,7 @@ impl Next {
                 }
             }
             // unless a server is about to take it over
-            @if !(status.served && status.listed.is_cut_off()) { (forms.duties(may)) (forms.ways(may)) }
+            @if !(status.served && status.listed.is_cut_off()) { (forms.ways(may)) (forms.duties(may)) }
         };
         Section::new("next", &body)
     }

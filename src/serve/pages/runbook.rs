@@ -53,13 +53,16 @@ pub(super) async fn review(visit: Visit) -> Result<Page, Page> {
     let body = html! {
         p.meta { (runbook_link(&view.runbook)) " " (risk(&view.risk)) }
         h1 { "Review the plan" }
-        p.meta { "Nothing has run yet. Confirmations and approvals are asked for when the run reaches them." }
+        p.meta {
+            "Nothing has run yet. Confirmations and approvals are asked for when the run reaches them. "
+            "Start it at " a href="#decide" { "the end of the plan" } "."
+        }
         div.card { (pairs(&facts)) }
         (plan(&view, None))
         (post(caller, "/runs", &html! {
             (hidden("plan", &view.plan))
             @for (name, value) in fields.all() { (hidden(name, value)) }
-            div.actions {
+            div.actions #decide {
                 button.primary { "Start the run" }
                 a.button href=(address(&runbook_path(&view.runbook), fields.all())) { "Change the params" }
             }

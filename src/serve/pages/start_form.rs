@@ -99,8 +99,10 @@ fn param(field: &ParamField, value: Option<&String>, hosts: &[KnownHost]) -> Mar
         }
         p.hint id=(input.hint) {
             @if let Some(description) = &field.description { (text(description)) br; }
-            "Expects " (text(&field.expects))
-            @if let Some(example) = &field.example { ", such as " code { (text(example)) } }
+            @if hosts.is_empty() {
+                "Expects " (text(&field.expects))
+                @if let Some(example) = &field.example { ", such as " code { (text(example)) } }
+            }
         }
     }
 }
