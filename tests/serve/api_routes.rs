@@ -47,7 +47,7 @@ fn scene() -> (Team, Server, Vec<Case>) {
     runbook(&team, "web/votes", &ASKS.replace("type:", "approvers: 1, type:"));
     // invalid, so its job ends without a lab
     team.write("runbooks/web/quick.drill.yaml", "drill: quick\n");
-    runbook(&team, "web/changes", "{ id: touch, hosts: web-1, run: 'true', undo: { run: 'true' } }");
+    runbook(&team, "web/changes", "{ id: touch, hosts: web-1, run: 'true', undo: [{ run: 'true' }] }");
     let probe = "{ timeout: 5m, command: 'while [ -d ~ ]; do sleep 1; done' }";
     runbook(&team, "web/slow", &format!("{{ id: look, hosts: web-1, gather: {{ up: {probe} }} }}"));
     // its duties stay open, whatever is tried
