@@ -124,7 +124,7 @@ impl Forms<'_> {
         html! {
             @if resume.is_some() || (may && *undo) {
                 section.card #next {
-                    h2 { "What next" }
+                    div.banner.quiet { h2 { "What next" } }
                     @if may {
                         @if !unknown.is_empty() { (self.outcomes()) }
                         @if let Some(how) = resume { (self.resume(*how)) }
