@@ -64,6 +64,10 @@ impl Address {
             Some(Ok(_)) => Duration::MAX,
             Some(Err(_)) => return Err(all.invalid("connect_timeout", "must be a number of seconds")),
         };
+        // sqlx would send both
+        if variables("PGOPTIONS").is_some_and(|set| set != all.get("options").unwrap_or_default() && !set.is_empty()) {
+            return Err(all.invalid("options", "cannot replace PGOPTIONS; set only one of them"));
+        }
         let hosts = hosts(&all)?;
         let application = all.get("application_name").or(all.get("fallback_application_name"));
         Ok(Self {
@@ -93,7 +97,7 @@ impl Address {
         )
     }
 
-    /// Read for each connection, so that a new password needs no restart.
+    /// From the password file.
     fn stored_password(&self, host: &Host) -> Option<String> {
         let file = self.passfile.as_ref()?;
         if std::fs::metadata(file).ok()?.permissions().mode() & 0o077 != 0 {
@@ -203,6 +207,12 @@ mod tests {
         ] {
             assert!(read(&format!("postgres://a/d?{query}")).contains(words), "{query}");
         }
+    }
+
+    #[test]
+    fn options_have_one_source() {
+        let read = |url: &str| Address::read(url, &|name| (name == "PGOPTIONS").then(|| "-c a=b".to_owned()));
+        assert!(read("postgres://h/d").is_ok() && read("postgres://h/d?options=").is_err());
     }
 
     #[test]

@@ -60,7 +60,12 @@ impl Connector {
         for &encryption in self.address.tls.tries {
             let route = Route { host, encryption };
             let error = match self.log_in(route).await {
-                Ok(connection) => return Ok((connection, route)),
+                Ok(connection) => {
+                    if let Some((_, sqlx::Error::Tls(why))) = failures.first() {
+                        tracing::warn!("the connection to {} is not encrypted: {why}", self.address.hosts[host]);
+                    }
+                    return Ok((connection, route));
+                }
                 Err(error) => error,
             };
             // pg_hba.conf may have another rule for the other kind of connection

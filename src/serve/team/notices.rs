@@ -16,6 +16,7 @@ use crate::journal::{Filter, Journal, Listed};
 use crate::notify::{Notifier, Run, Topic, Warning};
 use crate::report::escape;
 use crate::serve::app::App;
+use crate::serve::caller::area;
 use crate::serve::problem::Problem;
 
 const EVERY: Duration = Duration::from_secs(3);
@@ -122,7 +123,7 @@ async fn tell_of_settings(app: &App, logged: &mut Vec<Warning>) -> Result<(), Pr
 /// The names in the settings that match nothing that the server has now.
 async fn stale_names(app: &App) -> Result<Vec<Diagnostic>, Problem> {
     let settings = app.settings.current();
-    if settings.schedules.is_none() && settings.runbooks.is_none() {
+    if settings.schedules.is_none() && settings.runbooks.is_none() && settings.areas().next().is_none() {
         return Ok(Vec::new());
     }
     let (runbooks, inventories) = (app.folder.runbooks().await?, app.folder.inventories());
@@ -131,6 +132,10 @@ async fn stale_names(app: &App) -> Result<Vec<Diagnostic>, Problem> {
     for schedule in settings.schedules.iter().flat_map(|all| all.values()) {
         // `-i` replaces the inventories of the file
         schedule.validate_inventories(&inventories, &diags);
+    }
+    for gone in settings.areas().filter(|named| runbooks.iter().all(|entry| area(&entry.name) != named.value)) {
+        let message = format!("`roles` names the area `{}`, which has no runbook; a restart would fail", gone.value);
+        diags.error("unknown-name", gone.span, message);
     }
     Ok(diags.into_sorted())
 }
