@@ -18,6 +18,7 @@ use super::guards::{Guards, NOT_SHOWN};
 use super::halt::{Halt, Stop, StopKind};
 use super::memory::{Memory, last_units};
 use super::operator::{Expects, Operator, Question, Reply};
+use super::outputs;
 use super::place::Place;
 use super::preflight::Preflight;
 use super::progress::HostSet;
@@ -191,6 +192,10 @@ impl Gates<'_> {
         value: Option<Value>,
     ) -> Result<(), Halt> {
         let Some(value) = value else { return Ok(()) };
+        // among outputs only strings become secrets, but a number that is typed so is a PIN
+        if step.sensitive && matches!(value, Value::Int(_) | Value::Float(_)) {
+            outputs::mask(self.log.redactor(), &Value::secret(as_typed(&value)));
+        }
         let outcome = || {
             let outputs = [(ANSWER.to_owned(), value.clone())].into_iter().collect();
             ControllerOutcome { summary: format!("{ANSWER} = {text}"), outputs, ..ControllerOutcome::default() }
