@@ -29,7 +29,7 @@ use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::access;
+use super::access::is_local;
 use super::problem::Problem;
 use super::reload::LiveSettings;
 use crate::base::ids::RunId;
@@ -172,7 +172,7 @@ impl Jobs {
         let mut record = Record::new(Job::new(work, by));
         if lane == Lane::Runs {
             record.journal = Some(records.journal.identity().await?);
-            record.local = access::is_local(&self.worker.launcher.logins.current(), by);
+            record.local = is_local(&self.worker.launcher.logins.current(), by);
         }
         if let Some(run) = record.job.work.continues() {
             let run = records.journal.find(run).await?;
