@@ -53,6 +53,7 @@ pub const CODES: &[Code] = &[
     error("branches-differ", "the branches of a block end in different places, such as inside a quote"),
     error("case", "an id is not kebab-case, or a name is not snake_case"),
     warning("copy-is-old", "the built-in runbook has changed since it was copied"),
+    warning("cron-seconds", "a schedule has more than five fields, so the first is seconds"),
     error("cut-by-comment", "a `#` cuts a value short"),
     warning("destructive-unguarded", "a destructive runbook changes hosts without a confirmation"),
     error("done-and-outputs", "`outputs` and `done_when` are used together"),

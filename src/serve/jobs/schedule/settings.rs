@@ -42,6 +42,7 @@ impl ScheduleSettings {
             }
             _ => {}
         }
+        self.validate_fields(diags);
         if let Some(run) = &self.run {
             let error = Diagnostic::error("unknown-key", run.span, "a schedule cannot start a run");
             diags.push(error.help("only a person starts a run; schedule a `check` or a `drill`"));
@@ -59,6 +60,19 @@ impl ScheduleSettings {
             }
             _ => {}
         }
+    }
+
+    /// Seconds stay valid, since released versions took them. But `0 3 * * * *` looks daily, and is hourly.
+    fn validate_fields(&self, diags: &Diagnostics) {
+        let fields: Vec<&str> = self.cron.value.split_whitespace().collect();
+        let [second, minute, hour, _, _, _, ..] = fields[..] else { return };
+        let message = format!(
+            "`cron` has {} fields, so it means second `{second}`, minute `{minute}` and hour `{hour}`",
+            fields.len()
+        );
+        diags
+            .warning("cron-seconds", self.cron.span, message)
+            .help("write five fields: minute, hour, day, month and weekday; or an interval such as `'@every 30s'`");
     }
 
     pub fn validate_inventories(&self, known: &[&str], diags: &Diagnostics) {

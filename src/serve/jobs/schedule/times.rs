@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use croner::parser::{CronParser, FixedTimeRule, Seconds};
+use croner::parser::{CronParser, FixedTimeRule};
 use croner::{Cron, CronError};
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
@@ -45,13 +45,11 @@ impl Times {
                 Rule::Every(seconds.filter(|seconds| *seconds > 0).ok_or(InvalidTimes::Interval)?)
             }
             ["@every", ..] => return Err(InvalidTimes::Interval),
-            [_] | [_, _, _, _, _] => {
+            ref fields if !matches!(fields.len(), 1 | 5..=7) => return Err(InvalidTimes::Fields(fields.len())),
+            _ => {
                 // as in cron, `30 2,14 * * *` is due twice also on a day when the clocks change
-                let parser =
-                    CronParser::builder().seconds(Seconds::Disallowed).fixed_time_rule(FixedTimeRule::NoWildcard);
-                Rule::Cron(parser.build().parse(cron)?.into())
+                Rule::Cron(CronParser::builder().fixed_time_rule(FixedTimeRule::NoWildcard).build().parse(cron)?.into())
             }
-            ref fields => return Err(InvalidTimes::Fields(fields.len())),
         };
         Ok(Self { rule, zone, delay: 0 })
     }
@@ -115,8 +113,9 @@ mod tests {
     }
 
     #[test]
-    fn cron_has_five_fields() {
-        for cron in ["0 3 * * * *", "0 0 3 * * * *", "0 3 * *", "@daily now", "@every", "@every 0s", "@every 5"] {
+    fn reads_fields_and_intervals() {
+        assert_eq!(berlin("0 3 * * * *").next(at("01-01T00:04")), Some(at("01-01T01:03")));
+        for cron in ["0 0 0 3 * * * *", "0 3 * *", "@daily now", "@every", "@every 0s", "@every 5"] {
             assert!(Times::new(cron, TimeZone::UTC).is_err(), "{cron}");
         }
         assert_eq!(berlin("@every 90s").next(at("01-01T00:01:30")), Some(at("01-01T00:03")));
