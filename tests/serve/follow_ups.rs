@@ -65,7 +65,7 @@ fn a_failed_run_is_retried_skipped_and_undone() {
     let run = server.start_run("ruth", "web/edit");
     assert_eq!(state(&server, &run), "failed");
     let (runner, reader) = (shown(&server, "ruth", &run), shown(&server, "chris", &run));
-    for button in [">Retry<", ">Skip the step…<", ">Undo…<", ">Run again<"] {
+    for button in [">Retry<", r#"name="retry_failed""#, ">Skip the step…<", ">Undo…<", ">Run again<"] {
         assert!(runner.contains(button) && !reader.contains(button), "{button}: {runner}");
     }
     let resume = |body| server.post("ruth", &format!("/runs/{run}/resume"), &body);
@@ -73,7 +73,7 @@ fn a_failed_run_is_retried_skipped_and_undone() {
     resume(json!({ "marks": { "reload@web-1": "ok" } })).refused(409, "no unknown step");
 
     team.write("web-1/fixed", "");
-    assert_eq!(exit(&server, &press(&server, &run, "resume", "")), 1);
+    assert_eq!(exit(&server, &press(&server, &run, "resume", "retry_failed=on")), 1);
     assert_eq!(options(&server, &run)["skip"], json!([{ "step": "prove", "guard": true }]));
     assert_eq!(exit(&server, &press(&server, &run, "resume", "skip=prove&reason=--a+typo")), 0);
     assert!(shown(&server, "vera", &run).contains("skipped by ruth: --a typo"));

@@ -148,7 +148,11 @@ impl Forms<'_> {
             }
             Resumes::Continue => ("Retry", "Fix the cause first. The run continues at the step that stopped it."),
         };
-        self.post("resume", &html! { div.way { button.primary { (label) } p.meta { (effect) } } })
+        let fields = html! {
+            @if how == Resumes::Retry { (hidden("retry_failed", "on")) }
+            div.way { button.primary { (label) } p.meta { (effect) } }
+        };
+        self.post("resume", &fields)
     }
 
     fn skip(&self, failed: &[FailedStep]) -> Markup {

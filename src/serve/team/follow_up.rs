@@ -37,7 +37,7 @@ pub struct FollowUps {
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Resume")]
 pub struct NewResume {
-    /// Run failed steps again. By default yes, if the run would otherwise stop at them.
+    /// Run failed steps again. By default only with `skip` or `marks`, where the run would otherwise stop at them.
     pub retry_failed: Option<bool>,
     /// Failed steps to leave out, by their paths.
     #[serde(default)]
@@ -234,7 +234,8 @@ fn resumption(run: &Listed, options: &Options, new: NewResume) -> Result<Work, P
         .into_iter()
         .map(|(name, mark)| Ok((unknown_key(options, &name)?, mark)))
         .collect::<Result<_, Problem>>()?;
-    let by_default = options.resume == Some(Resumes::Retry) || marks.values().any(|mark| *mark == Mark::Failed);
+    let would_stop = options.resume == Some(Resumes::Retry) || marks.values().any(|mark| *mark == Mark::Failed);
+    let by_default = would_stop && !(skip.is_empty() && marks.is_empty());
     Ok(Work::Resume {
         runbook: run.runbook.clone(),
         run: run.run.to_string(),
