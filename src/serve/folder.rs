@@ -24,6 +24,8 @@ pub struct Folder {
     named: Mutex<Vec<PathBuf>>,
     /// The name that each list of sources has had: in this release and earlier ones, with and without the link.
     names: Mutex<HashMap<Vec<String>, String>>,
+    /// The names of the runbooks that the project has or had, and whether the journal knows each.
+    offered: Mutex<HashMap<String, bool>>,
     /// The working folder changes only while this is locked.
     shelf: Arc<tokio::sync::Mutex<Shelf>>,
 }
@@ -32,7 +34,7 @@ impl Folder {
     #[must_use]
     pub fn new(link: ReleaseLink, inventories: Inventories, named: Vec<PathBuf>) -> Self {
         let (inventories, named) = (Mutex::new(Arc::new(inventories)), Mutex::new(named));
-        Self { link, inventories, named, names: Mutex::default(), shelf: Arc::default() }
+        Self { link, inventories, named, names: Mutex::default(), offered: Mutex::default(), shelf: Arc::default() }
     }
 
     /// Offers other inventories and runbooks from now on.
@@ -51,11 +53,22 @@ impl Folder {
     pub async fn runbooks(&self) -> Result<Arc<[Entry]>, Problem> {
         let mut shelf = Arc::clone(&self.shelf).lock_owned().await;
         let (link, named) = (self.link.clone(), self.named.lock().clone());
-        blocking(move || {
+        let read = blocking(move || {
             link.enter();
             shelf.read(&named).into_iter().map(|entry| Entry { file: link.name(&entry.file), ..entry }).collect()
-        })
-        .await
+        });
+        let all: Arc<[Entry]> = read.await?;
+        let mut offered = self.offered.lock();
+        for entry in all.iter() {
+            offered.entry(entry.name.clone()).or_default();
+        }
+        Ok(all)
+    }
+
+    /// Whether the project has a runbook with such a name, or had one before its files changed.
+    pub async fn has_offered(&self, is_meant: impl Fn(&str) -> bool) -> Result<bool, Problem> {
+        self.runbooks().await?;
+        Ok(self.offered.lock().keys().any(|name| is_meant(name)))
     }
 
     /// The one runbook of a name.
@@ -98,8 +111,29 @@ impl Folder {
         all
     }
 
-    /// Stores the names that the sources have now, and learns those that the project has given them before.
+    /// Stores the names of the present inventories and runbooks, and learns the earlier ones.
     pub async fn remember(&self, journal: &Journal, project: &str) -> Result<(), JournalError> {
+        self.remember_inventories(journal, project).await?;
+        self.remember_runbooks(journal, project).await
+    }
+
+    async fn remember_runbooks(&self, journal: &Journal, project: &str) -> Result<(), JournalError> {
+        let offered = self.offered.lock().clone();
+        if !offered.is_empty() && offered.values().all(|is_stored| *is_stored) {
+            return Ok(());
+        }
+        let kind = format!("runbook name {project}");
+        let mut stored: HashMap<String, _> = journal.documents(&kind).await?.into_iter().collect();
+        for name in offered.into_keys() {
+            if stored.insert(name.clone(), json!(true)).is_none() {
+                journal.put(&kind, &name, &json!(true)).await?;
+            }
+        }
+        self.offered.lock().extend(stored.into_keys().map(|name| (name, true)));
+        Ok(())
+    }
+
+    async fn remember_inventories(&self, journal: &Journal, project: &str) -> Result<(), JournalError> {
         let resolve = |source: &String| self.link.resolve(Path::new(source)).display().to_string();
         let mut present: HashMap<Vec<String>, String> = HashMap::new();
         for (name, sources) in self.inventories().iter().rev() {

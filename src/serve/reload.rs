@@ -136,8 +136,8 @@ fn read(file: &Path, before: &Settings) -> Result<Settings, Refusal> {
     let settings = Settings::read(file, &mut sources, &diags);
     // an area whose last runbook has gone is no mistake of this edit, which may be one that locks somebody out
     let is_stale = |error: &Diagnostic| {
-        let mut areas = settings.iter().flat_map(Settings::areas);
-        areas.any(|area| error.span == Some(area.span) && before.areas().any(|known| known.value == area.value))
+        let area = settings.as_ref().and_then(|settings| settings.area_at(error));
+        area.is_some_and(|area| before.areas().any(|known| known.value == area))
     };
     let words = |error: Diagnostic| {
         let line =

@@ -101,8 +101,14 @@ impl Settings {
     }
 
     /// The areas that `roles` name.
-    pub(super) fn areas(&self) -> impl Iterator<Item = &Sp<String>> {
+    pub fn areas(&self) -> impl Iterator<Item = &Sp<String>> {
         self.roles.iter().flatten().flat_map(|rule| &rule.value.areas).flat_map(|areas| areas.value.iter())
+    }
+
+    /// The area of a role that an error is about.
+    #[must_use]
+    pub fn area_at(&self, error: &Diagnostic) -> Option<&str> {
+        self.areas().find(|area| error.span == Some(area.span)).map(|area| area.value.as_str())
     }
 
     /// What `runbooks` names.

@@ -134,7 +134,7 @@ async fn stale_names(app: &App) -> Result<Vec<Diagnostic>, Problem> {
         schedule.validate_inventories(&inventories, &diags);
     }
     for gone in settings.areas().filter(|named| runbooks.iter().all(|entry| area(&entry.name) != named.value)) {
-        let message = format!("`roles` names the area `{}`, which has no runbook; a restart would fail", gone.value);
+        let message = format!("`roles` names the area `{}`, which has no runbook", gone.value);
         diags.error("unknown-name", gone.span, message);
     }
     Ok(diags.into_sorted())

@@ -150,7 +150,7 @@ impl App {
 
     /// Refuses a run that this server could not have started. Others may share its journal.
     pub(in crate::serve) async fn offers(&self, run: &Listed) -> Result<(), Problem> {
-        let has_runbook = self.folder.runbooks().await?.iter().any(|entry| entry.name == run.runbook);
+        let has_runbook = self.folder.has_offered(|name| name == run.runbook).await?;
         if has_runbook && self.folder.inventory_name(&run.inventory).is_some() {
             return Ok(());
         }

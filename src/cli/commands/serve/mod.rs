@@ -25,6 +25,7 @@ use crate::cli::ui::{print, space};
 use crate::journal::{Journal, Location, Patience};
 use crate::project;
 use crate::serve::access::{Listener, Site};
+use crate::serve::caller::area;
 use crate::serve::channels::Channels;
 use crate::serve::folder::Folder;
 use crate::serve::reload::LiveSettings;
@@ -66,7 +67,8 @@ Exit codes:
 
 pub fn run(args: &ServeArgs, common: &Common) -> Result<Exit, Exit> {
     let file = args.config.clone().or_else(project::server_settings);
-    let settings = || file.as_deref().map_or_else(|| Ok(Settings::default()), |file| load(file, common));
+    // only the journal knows whether an area is misspelt, or has lost its runbooks
+    let settings = || file.as_deref().map_or_else(|| Ok(Settings::default()), |file| load_but(file, common, |_| true));
     if let Some(command) = &args.command {
         return logins::run(command, settings, common);
     }
@@ -95,7 +97,7 @@ async fn serve(args: &ServeArgs, common: &Common, settings: &Arc<Settings>, fold
     let stopping = on_signal().or_exit(Exit::Unreachable)?;
     let file = args.config.clone().or_else(project::server_settings).unwrap_or_else(|| "serve.yaml".into());
     let live = Arc::new(LiveSettings::new(file.clone(), Arc::clone(settings)));
-    let channels = Arc::new(Channels::new(Arc::clone(&live), folder.link.clone(), notify::context(file)));
+    let channels = Arc::new(Channels::new(Arc::clone(&live), folder.link.clone(), notify::context(file.clone())));
     reload_on_hangup(&live).or_exit(Exit::Unreachable)?;
     let location = Location { patience: Patience::Never, ..runtime::location(common)? };
     let journal = Journal::write_at(&location).or_exit(Exit::Unreachable)?;
@@ -103,6 +105,7 @@ async fn serve(args: &ServeArgs, common: &Common, settings: &Arc<Settings>, fold
     let project = folder::project(args.config.as_deref(), &args.inventory, &folder.link, &journal).await;
     let names = (project.or_exit(Exit::Unreachable)?, listener.site.url());
     let jobs = jobs::open(names, &live, &folder, &journal, &channels, &stopping, common).await?;
+    require_areas(&file, settings, &folder, common).await?;
 
     let app = Arc::new(App {
         journal,
@@ -163,9 +166,27 @@ fn site(args: &ServeArgs, settings: &Settings) -> Result<Site, Exit> {
     Site::new(settings, args.listen, &notify::context(file)).or_exit(Exit::Text)
 }
 
+/// Refuses a role for an area in which this project has never had a runbook.
+async fn require_areas(file: &Path, settings: &Settings, folder: &Folder, common: &Common) -> Result<(), Exit> {
+    let mut unknown = Vec::new();
+    for named in settings.areas() {
+        if !folder.has_offered(|runbook| area(runbook) == named.value).await.or_exit(Exit::Unreachable)? {
+            unknown.push(named.value.as_str());
+        }
+    }
+    if unknown.is_empty() { Ok(()) } else { load_but(file, common, |area| !unknown.contains(&area)).map(drop) }
+}
+
 pub(super) fn load(file: &Path, common: &Common) -> Result<Settings, Exit> {
+    load_but(file, common, |_| false)
+}
+
+/// Leaves out the errors about the areas that are `forgiven`.
+fn load_but(file: &Path, common: &Common, forgiven: impl Fn(&str) -> bool) -> Result<Settings, Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let settings = Settings::read(file, &mut sources, &diags);
-    let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
+    let mut found = diags.into_sorted();
+    found.retain(|one| !settings.as_ref().and_then(|settings| settings.area_at(one)).is_some_and(&forgiven));
+    let exit = print::findings_of_a_plan(&sources, &found, common);
     settings.filter(|_| exit == Exit::Ok).ok_or(Exit::Text)
 }
