@@ -5,10 +5,19 @@ use serde_json::Value;
 use super::Journal;
 use super::error::JournalError;
 
+/// By the identity of a journal that was migrated, that of the one that has its place.
+pub(super) const SUCCESSOR: &str = "migrated from";
+
 impl Journal {
     /// What tells this journal from a copy of it, such as a restored backup. A snapshot of a whole disk has the same.
     pub async fn identity(&self) -> Result<String, JournalError> {
         self.store.identity().await
+    }
+
+    /// Whether this is the journal with that identity, or was migrated from it.
+    pub async fn continues(&self, earlier: &str) -> Result<bool, JournalError> {
+        let own = self.identity().await?;
+        Ok(own == earlier || self.get(SUCCESSOR, earlier).await?.is_some_and(|successor| successor == own))
     }
 
     /// Stores a document, in place of any with the same kind and key. It is durable when this returns.

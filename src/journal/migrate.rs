@@ -3,6 +3,7 @@
 use futures_util::{StreamExt as _, stream};
 
 use super::Journal;
+use super::documents::SUCCESSOR;
 use super::error::JournalError;
 use super::files::AWAY;
 use super::folder::Folder;
@@ -47,6 +48,7 @@ impl Journal {
             }
             progress(migrated.copied + migrated.present + migrated.skipped.len(), all);
         }
+        to.swap(SUCCESSOR, &self.identity().await?, None, Some(&to.identity().await?.into())).await?;
         migrated.documents = self.copy_documents(to).await?;
         Ok(migrated)
     }

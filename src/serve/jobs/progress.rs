@@ -47,8 +47,10 @@ impl Progress {
     pub async fn read(journal: &Journal, record: &Record) -> Result<Self, JournalError> {
         match record.job.work.lane() {
             Lane::Runs => {
-                let now = journal.identity().await?;
-                let copied = record.journal.as_ref().is_some_and(|then| *then != now);
+                let copied = match &record.journal {
+                    Some(then) => !journal.continues(then).await?,
+                    None => false,
+                };
                 let own_result = record.job.work.has_own_result();
                 Ok(Self { copied, own_result, ..Self::of_run(journal, record).await? })
             }
