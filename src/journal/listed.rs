@@ -1,5 +1,7 @@
 //! A run as one small row, and the filters on such rows.
 
+use std::collections::BTreeSet;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +10,8 @@ use crate::base::digest::Digest;
 use crate::base::health::Diagnosed;
 use crate::base::ids::RunId;
 use crate::base::reason::{Code, stored_code};
-use crate::event::{Mode, RunState, Symptom, Verdict};
+use crate::base::secret::Redacted;
+use crate::event::{Mode, RunState, Symptom, UnitState, Verdict};
 
 /// A word that is none of [`Listed::STATES`].
 #[derive(Debug, thiserror::Error)]
@@ -17,6 +20,7 @@ pub struct UnknownState;
 
 /// A run in a list. Everything in it follows from the events of the run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[expect(clippy::struct_excessive_bools, reason = "they are keys of its JSON, each on its own")]
 pub struct Listed {
     /// Its ID.
     #[schemars(with = "String")]
@@ -33,6 +37,10 @@ pub struct Listed {
     pub partial: bool,
     /// The sources of its inventory.
     pub inventory: Vec<String>,
+    /// The digest of the params that were given; none in rows of earlier versions.
+    #[serde(default)]
+    #[schemars(with = "Option<String>")]
+    pub params_digest: Option<Digest>,
     /// Who started it.
     pub operator: String,
     /// What `--reason` said.
@@ -58,6 +66,9 @@ pub struct Listed {
     pub code: Option<Code>,
     /// Whether a user has had it undone, or begun to.
     pub undone: bool,
+    /// Whether it has certainly changed no host.
+    #[serde(default)]
+    pub untouched: bool,
     /// Its open duties.
     pub duties: Vec<OpenDuty>,
     /// The result of a check that has ended and was not cancelled.
@@ -171,6 +182,7 @@ impl Listed {
             host: duty.host.clone(),
             reason: duty.reason.to_string(),
         });
+        let params: BTreeSet<&str> = origin.iter().flat_map(|origin| &origin.params).map(Redacted::as_str).collect();
         Self {
             run: header.run.clone(),
             seq: state.last_seq(),
@@ -179,6 +191,7 @@ impl Listed {
             drill: header.drill,
             partial: header.from.is_some() || origin.is_some_and(|origin| origin.limit.is_some()),
             inventory: origin.iter().flat_map(|origin| &origin.inventory).map(ToString::to_string).collect(),
+            params_digest: Some(Digest::of_parts(params)),
             operator: header.operator.clone(),
             reason,
             opened: state.opened(),
@@ -189,6 +202,7 @@ impl Listed {
             failure: closed.filter(|closed| !closed.verdict.is_good()).map(|closed| first_line(closed.reason.as_str())),
             code: closed.and_then(|closed| closed.reason.code),
             undone: state.was_undone(),
+            untouched: !state.units().any(UnitState::may_have_had_an_effect),
             duties: duties.collect(),
             check: CheckResult::of(state),
         }
@@ -211,6 +225,19 @@ impl Listed {
     #[must_use]
     pub fn has_succeeded(&self) -> bool {
         self.kind() == "run" && !self.partial && self.verdict.is_some_and(Verdict::is_good)
+    }
+
+    /// Whether it was cancelled after a change.
+    #[must_use]
+    pub fn was_cancelled_halfway(&self) -> bool {
+        self.verdict == Some(Verdict::Cancelled) && !self.untouched
+    }
+
+    /// Whether it has done the work of an earlier run on the same inventory. With other params, that is not certain.
+    #[must_use]
+    pub fn makes_good(&self, earlier: &Self) -> bool {
+        let differs = self.params_digest.zip(earlier.params_digest).is_some_and(|(own, other)| own != other);
+        self.has_succeeded() && !self.undone && self.runbook == earlier.runbook && !differs
     }
 
     /// Its open duties, unless it ended before its first change: then it owes nothing.

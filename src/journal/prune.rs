@@ -41,7 +41,7 @@ pub struct OldRun {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Kept {
-    /// It is running, was interrupted, needs attention, has failed last, or belongs to an open job.
+    /// It is running, was interrupted, needs attention, has stopped halfway, or belongs to an open job.
     Open,
     Duties,
     /// Readiness rests on this check or drill.
@@ -59,20 +59,20 @@ pub struct Pruning {
 
 /// Checks and drills cannot be resumed, and the hosts of a drill are gone. `runs` are all runs on real hosts.
 fn why_kept(row: &Listed, runs: &[Listed]) -> Option<Kept> {
+    let is_half_done = row.verdict == Some(Verdict::Failed) || row.was_cancelled_halfway();
     match row.verdict {
         _ if row.state == Listed::RUNNING => Some(Kept::Open),
         _ if row.kind() != "run" => None,
         None | Some(Verdict::Detached | Verdict::NeedsAttention | Verdict::Bug) => Some(Kept::Open),
-        Some(Verdict::Failed) if !row.undone && later_success(row, runs).is_none() => Some(Kept::Open),
+        _ if is_half_done && !row.undone && later_success(row, runs).is_none() => Some(Kept::Open),
         Some(_) => (!row.duties.is_empty()).then_some(Kept::Duties),
     }
 }
 
-/// The last complete success of the same runbook on the same inventory, if it came later. `runs` are newest first.
+/// The last run that has made this one good. `runs` are newest first.
 fn later_success<'a>(of: &Listed, runs: &'a [Listed]) -> Option<&'a RunId> {
-    let later = runs.iter().take_while(|row| row.run > of.run);
-    let mut same = later.filter(|row| row.runbook == of.runbook && row.inventory == of.inventory);
-    same.find(|row| row.has_succeeded() && !row.undone).map(|row| &row.run)
+    let mut later = runs.iter().take_while(|row| row.run > of.run);
+    later.find(|row| row.inventory == of.inventory && row.makes_good(of)).map(|row| &row.run)
 }
 
 /// The least that [`Filter::last_answers`] may find among these checks, which are newest first.

@@ -41,16 +41,15 @@ impl App {
         let in_jobs: HashSet<String> = self.jobs.open().await?.into_iter().flat_map(|job| job.runs).collect();
         let runs = self.runs(caller, Filter { mode: Some(Mode::Run), drill: Some(false), ..Filter::default() }).await?;
         let dismissed: HashMap<String, Value> = self.journal.documents(DISMISSED).await?.into_iter().collect();
-        let (mut duties, mut attention, mut done) = (Vec::new(), Vec::new(), HashSet::new());
+        let (mut duties, mut attention, mut done) = (Vec::new(), Vec::new(), HashMap::<_, Vec<Listed>>::new());
         for run in runs {
             let inventory = self.folder.inventory_name(&run.inventory);
             let subject = (run.runbook.clone(), inventory.clone().map_or_else(|| run.inventory.clone(), |it| vec![it]));
-            let is_settled = done.contains(&subject)
+            let later = done.entry(subject).or_default();
+            let is_settled = (has_stopped(&run) && later.iter().any(|later| later.makes_good(&run)))
                 || (run.is_cut_off() && in_jobs.contains(run.run.as_str()))
                 || dismissed.get(run.run.as_str()) == Some(&ending(&run));
-            if run.verdict.is_some_and(Verdict::is_good) && !run.partial && !run.undone {
-                done.insert(subject);
-            }
+            later.extend(run.has_succeeded().then(|| run.clone()));
             let waits_for = if run.state == Listed::RUNNING { self.awaited(&run).await? } else { None };
             let one = BoardRun { run, inventory, waits_for };
             duties.extend(owes(&one.run).then(|| one.clone()));
@@ -93,7 +92,8 @@ fn owes(run: &Listed) -> bool {
 
 /// Whether it may have left hosts half changed.
 fn has_stopped(run: &Listed) -> bool {
-    let has_failed = matches!(run.verdict, Some(Verdict::Failed | Verdict::NeedsAttention | Verdict::Bug));
+    let has_failed = matches!(run.verdict, Some(Verdict::Failed | Verdict::NeedsAttention | Verdict::Bug))
+        || run.was_cancelled_halfway();
     run.is_cut_off() || (has_failed && run.kind() == "run" && ![Listed::RUNNING, "undone"].contains(&&*run.state))
 }
 
