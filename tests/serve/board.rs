@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use super::api::{ASKS, QUICK, answer_question, runbook};
 use super::pages::{page, send};
 use super::server::{Server, Team};
+use crate::support::postgres::Postgres;
 use crate::support::{diagnosis, until};
 
 /// A chat on loopback: the settings that notify it, and the texts that it gets.
@@ -69,12 +70,16 @@ fn alert_leads_to_the_filled_in_form() {
         let sent =
             [0, 1, 0, 1].map(|at| &servers[at]).map(|to| threads.spawn(move || to.post("ada", "/alerts", firing)));
         sent.into_iter()
-            .flat_map(|one| one.join().expect("sent").json()["jobs"].as_array().cloned())
+            .filter_map(|one| one.join().expect("sent").json()["jobs"].as_array().cloned())
             .flatten()
             .collect()
     });
     assert_eq!(jobs.len(), 1, "{jobs:?}");
-    assert_eq!(jobs[0]["work"]["runbooks"], json!(["web/force", "web/start"]));
+    assert_eq!(
+        jobs[0]["work"]["runbooks"],
+        json!(["db/health", "web/force", "web/start"]),
+        "an area without a survey too"
+    );
     let board = idle(server);
     assert_eq!(servers[1].post("chris", "/alerts", &firing).json()["jobs"], json!([]));
     assert_eq!(team.read("reads"), "read\n");
@@ -90,6 +95,8 @@ fn alert_leads_to_the_filled_in_form() {
     assert!(!page(server, "vera", "/").contains("param.stopped"), "she may not start it");
     let form = page(server, "ruth", path);
     assert!(form.contains(r#"value="web-2" checked>"#) && form.contains(r#"value="web-1">"#), "{form}");
+    let mixed = page(server, "ruth", &path.replace("web-2", "all,web-1"));
+    assert!(mixed.contains(r#"value="all,web-1""#), "the order stays: {mixed}");
     assert!(!page(server, "ruth", &path.replace("default", "prod")).contains("Show the plan"));
     let digest = |params: Value| {
         let plan = server.post("ruth", "/plans", &json!({ "runbook": "web/start", "params": params })).json();
@@ -115,6 +122,11 @@ fn board_lists_runs_until_they_are_settled() {
     let later = "{ id: fence, hosts: gone, reach: later, run: 'true', undo: none, why: harmless }";
     runbook(&team, "web/owes", &format!("{ASKS}, {QUICK}, {later}"));
     runbook(&team, "web/fails", "{ id: fail, hosts: web-1, run: test -e ~/mended, undo: none, why: harmless }");
+    team.write(
+        "runbooks/web/fails.yaml",
+        &(team.read("runbooks/web/fails.yaml") + "\nparams: { turn: { type: string, default: one } }\n"),
+    );
+    runbook(&team, "web/halfway", &format!("{QUICK}, {ASKS}"));
     let server = team.serve(&[]);
     check(&server, "db/health");
     assert!(page(&server, "vera", "/").contains("All clear"));
@@ -129,8 +141,18 @@ fn board_lists_runs_until_they_are_settled() {
     assert!(board["attention"][0]["run"]["run"] == first && board["attention"][1].is_null(), "{board}");
     assert_eq!(server.get("dora", "/board").json()["attention"], json!([]));
     team.write("web-1/mended", "");
+    team.ends(0, "run runbooks/web/fails.yaml -i inventory.yaml -p turn=two");
+    assert_eq!(idle(&server)["attention"][0]["run"]["run"], first, "other params may mean other hosts");
     server.start_run("ruth", "web/fails");
     assert_eq!(idle(&server)["attention"], json!([]), "a later run has succeeded");
+
+    let halfway = server.start_run("ruth", "web/halfway");
+    server.wait_for("/board", |board| board["attention"][0]["waits_for"] == "answer");
+    server.post("ruth", &format!("/runs/{halfway}/cancel"), &json!({ "now": false })).json();
+    assert_eq!(idle(&server)["attention"][0]["run"]["state"], "cancelled");
+    let pruned = team.ends(0, "runs web/halfway --prune --until 2999-01-01 --output json").out;
+    let pruned: Value = serde_json::from_str(&pruned).expect("JSON");
+    assert_eq!((&pruned["deleted"], &pruned["kept"][0]["why"]), (&json!([]), &json!("open")));
 
     let owes = server.start_run("ruth", "web/owes");
     server.wait_for("/board", |board| board["attention"][0]["waits_for"] == "answer");
@@ -138,6 +160,28 @@ fn board_lists_runs_until_they_are_settled() {
     assert_eq!(idle(&server)["duties"][0]["run"]["duties"][0]["host"], "gone");
     let shown = page(&server, "ruth", "/");
     assert!(shown.contains(&format!("/runs/{owes}#duties")) && !shown.contains("All clear"), "{shown}");
+}
+
+#[test]
+fn open_run_outlives_its_runbook_and_a_migration() {
+    let Some(database) = Postgres::start() else { return };
+    let team = Team::new("");
+    runbook(&team, "db/asks", &format!("{ASKS}, {QUICK}"));
+    let server = team.serve(&[]);
+    let run = server.start_run("ruth", "db/asks");
+    server.wait_for(&format!("/runs/{run}"), |run| run["question"].is_object());
+    drop(server);
+    until("the run has detached", || team.ends(0, "runs").out.contains("detached"));
+
+    // a role names this area
+    fs::remove_dir_all(team.path("runbooks/db")).expect("removed");
+    team.refloat(&["runs", "--migrate", "--store", &database.url()]).is(0, "");
+    let server = team.serve(&["--store", &database.url()]);
+    answer_question(&server, &run);
+    server.wait_for(&format!("/runs/{run}"), |run| run["summary"]["state"] == "done");
+
+    team.write("serve.yaml", &team.read("serve.yaml").replace("areas: [db]", "areas: [wbe]"));
+    team.refloat(&["serve", "--listen", "127.0.0.1:0", "--store", &database.url()]).is(3, "unknown area `wbe`");
 }
 
 #[test]

@@ -48,6 +48,8 @@ impl Fields {
     fn joined(sent: Vec<(String, String)>) -> Self {
         let (mut all, mut params) = (Vec::<(String, String)>::new(), HashMap::new());
         for (name, value) in sent {
+            // a browser sends every line break so
+            let value = value.replace("\r\n", "\n");
             let next = all.len();
             let at = if name.starts_with(PARAM_FIELD) { *params.entry(name.clone()).or_insert(next) } else { next };
             match all.get_mut(at) {

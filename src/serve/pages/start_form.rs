@@ -147,9 +147,12 @@ impl<'a> Input<'a> {
                     option value="" { (text(default)) }
                     @for one in choices.iter().copied().chain(other) { option value=(one) selected[one == value] { (text(one)) } }
                 }
-            } @else if field.r#type == "map" {
+            } @else if field.r#type == "map" || value.contains('\n') {
                 textarea name=(name) rows="4" placeholder=(text(default)) required[required]
-                    aria-describedby=(hint) autocapitalize="none" spellcheck="false" { (value) }
+                    aria-describedby=(hint) autocapitalize="none" spellcheck="false" {
+                    // a browser drops the first line break
+                    "\n" (value)
+                }
             } @else {
                 input name=(name) value=(value) placeholder=(text(default)) required[required]
                     aria-describedby=(hint) autocapitalize="none" spellcheck="false";
@@ -157,10 +160,10 @@ impl<'a> Input<'a> {
         }
     }
 
-    /// The chosen hosts come first, in their order. What is no host stays text.
+    /// The chosen hosts come first, in their order. From the first term that is no host on, all stays text.
     fn checkboxes(&self, hosts: &[&str]) -> Markup {
-        let terms = self.value.split(',').map(str::trim).filter(|term| !term.is_empty());
-        let (ticked, other): (Vec<&str>, Vec<&str>) = terms.partition(|term| hosts.contains(term));
+        let terms: Vec<&str> = self.value.split(',').map(str::trim).filter(|term| !term.is_empty()).collect();
+        let (ticked, other) = terms.split_at(terms.iter().take_while(|term| hosts.contains(term)).count());
         let all: IndexSet<&str> = ticked.iter().chain(hosts).copied().collect();
         html! {
             fieldset.hosts aria-describedby=(self.hint) {

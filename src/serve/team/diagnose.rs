@@ -179,9 +179,9 @@ fn may_check(caller: &Caller, entry: &Entry, inventory: &str) -> bool {
     caller.may(Role::Check, &Scope::on(&entry.name, inventory))
 }
 
-/// The runbooks with `diagnose` that a caller may check. Without any, the symptoms of the others have to tell.
+/// The runbooks with `diagnose` that a caller may check. In an area without any, the symptoms of the others have to tell.
 fn choose(caller: &Caller, entries: &[Entry], inventory: &str, wanted: Option<&str>) -> Result<Vec<String>, Problem> {
-    let mut allowed: Vec<&Entry> = in_area(entries, wanted).filter(|one| may_check(caller, one, inventory)).collect();
+    let allowed: Vec<&Entry> = in_area(entries, wanted).filter(|one| may_check(caller, one, inventory)).collect();
     if allowed.is_empty() {
         if let Some(first) = in_area(entries, wanted).next() {
             caller.require(Role::Check, &Scope::on(&first.name, inventory))?;
@@ -189,9 +189,9 @@ fn choose(caller: &Caller, entries: &[Entry], inventory: &str, wanted: Option<&s
         let place = wanted.map(|wanted| format!(" in the area `{}`", shorten(wanted, 100))).unwrap_or_default();
         return Err(Problem::not_found(format!("this server has no runbook{place}")));
     }
-    let preferences: [fn(&&Entry) -> bool; 2] = [|entry| entry.diagnoses, |entry| !entry.lacks_param];
-    if let Some(is_preferred) = preferences.into_iter().find(|is_preferred| allowed.iter().any(is_preferred)) {
-        allowed.retain(is_preferred);
-    }
-    Ok(allowed.into_iter().map(|entry| entry.name.clone()).collect())
+    let rank = |entry: &Entry| (entry.diagnoses, entry.diagnoses || !entry.lacks_param);
+    let is_best = |entry: &&&Entry| {
+        allowed.iter().all(|other| area(&other.name) != area(&entry.name) || rank(other) <= rank(entry))
+    };
+    Ok(allowed.iter().filter(is_best).map(|entry| entry.name.clone()).collect())
 }
