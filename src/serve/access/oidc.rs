@@ -51,6 +51,8 @@ pub enum OidcError {
     OtherPerson { url: String },
     #[error(transparent)]
     Name(#[from] NameError),
+    #[error("{name}; userinfo failed: {userinfo}")]
+    NameAndUserinfo { name: NameError, userinfo: Box<Self> },
 }
 
 /// One visit to the provider. All of it derives from a secret of the browser, so any controller can finish it, and
@@ -159,21 +161,31 @@ impl Provider {
         if let Some(url) =
             userinfo.filter(|_| claims.name(name_claim).is_err() || claims.groups(groups_claim).is_none())
         {
-            match self.ask::<Value>(url, Some(format!("Bearer {access_token}")), None).await {
+            match self.userinfo(url, access_token).await {
                 Ok(more) if more["sub"] == claims.0[0]["sub"] => claims.0.push(more),
                 Ok(_) => return Err(OidcError::OtherPerson { url: url.to_owned() }),
                 Err(error) => {
                     tracing::warn!("the login goes by the ID token alone, since userinfo failed: {error}");
-                    failure = Some(format!(", and userinfo failed: {error}"));
+                    failure = Some(error);
                 }
             }
         }
         let groups = claims.groups(groups_claim).unwrap_or_default();
+        let (name, failure) = match (claims.name(name_claim), failure) {
+            (Err(name), Some(error)) => return Err(OidcError::NameAndUserinfo { name, userinfo: error.into() }),
+            (name, failure) => (name?, failure.map(|error| format!(", and userinfo failed: {error}"))),
+        };
         Ok(Login {
-            name: claims.name(name_claim)?,
+            name,
             method: Method::Oidc { stamp: stamp(&self.settings), groups },
             came: Some(format!("{}{}", claims.about_groups(groups_claim), failure.unwrap_or_default())),
         })
+    }
+
+    /// A signed answer, or the page of a proxy, is none.
+    async fn userinfo(&self, url: &str, access_token: &str) -> Result<Value, OidcError> {
+        let answer: Value = self.ask(url, Some(format!("Bearer {access_token}")), None).await?;
+        if answer["sub"].is_null() { Err(OidcError::Malformed(endpoint(url)?)) } else { Ok(answer) }
     }
 
     /// The header `Authorization`, and the body.

@@ -113,6 +113,10 @@ fn wrong_tokens_and_people_are_refused() {
         claims[claim] = value;
         sso.log_in(&json!({ "claims": claims })).refused(status, words);
     }
+    // the name is only there, so the login fails, and says both causes
+    let signed = sso.log_in(&json!({ "claims": eve(), "userinfo": "a.signed.answer" }));
+    signed.refused(502, "no claim `email`");
+    signed.refused(502, "userinfo failed");
     let shaped = json!({ "email": "Eve@Example.com", "email_verified": true, "groups": ["/sre"] });
     let me = sso.log_in(&json!({ "claims": shaped })).json();
     assert_eq!((&me["name"], &me["groups"]), (&json!("Eve@Example.com"), &json!(["/sre", "sre"])));
