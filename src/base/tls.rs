@@ -117,8 +117,9 @@ impl ServerCertVerifier for Verifier {
     }
 }
 
-const AN_AUTHORITY: &str = "CaUsedAsEndEntity";
-const VERSION_1: &str = "UnsupportedCertVersion";
+/// What webpki calls a certificate with CA:TRUE, and one of version 1.
+pub const AN_AUTHORITY: &str = "CaUsedAsEndEntity";
+pub const VERSION_1: &str = "UnsupportedCertVersion";
 
 /// rustls passes these errors of webpki on without a type of its own.
 fn is_named(error: &CertificateError, name: &str) -> bool {

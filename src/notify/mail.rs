@@ -19,6 +19,7 @@ use super::source::{Context, Secret, Source, validate_secret};
 use crate::base::address::with_port;
 use crate::base::diag::Diagnostics;
 use crate::base::span::Span;
+use crate::base::tls;
 use crate::text::{OneOrMany, Sp};
 
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -62,6 +63,8 @@ struct Recipients {
     refused: Vec<String>,
     /// Whether one of those is refused only for now.
     is_deferred: bool,
+    /// Why the server does not take this text, from anybody.
+    rejected: Option<String>,
 }
 
 impl Mail {
@@ -138,10 +141,13 @@ impl Mail {
             let why = format!("{address}: no answer within {} s; check `port` and `tls`", TIMEOUT.as_secs());
             return Err(Failure::Unavailable(why));
         };
-        let (mut server, Recipients { reached, refused, is_deferred }) =
+        let (mut server, Recipients { reached, refused, is_deferred, rejected }) =
             ended.map_err(|error| failure(&error, &address, context))?;
-        // the mail is accepted, however this ends
+        // the server has decided, however this ends
         let _ = tokio::time::timeout(TIMEOUT, server.abort()).await;
+        if let Some(why) = rejected {
+            return Err(Failure::Message(format!("{address}: {}", context.redactor.redact(why))));
+        }
         let why = context.redactor.redact(format!("{address} refused {}", refused.join("; "))).to_string();
         match (refused.is_empty(), is_deferred) {
             (true, _) => Ok(()),
@@ -245,7 +251,10 @@ async fn transfer(
     }
     if !recipients.reached.is_empty() {
         server.command(commands::Data).await?;
-        server.message(&bytes).await?;
+        match server.message(&bytes).await {
+            Err(error) if error.is_permanent() => recipients.rejected = Some(error.to_string()),
+            sent => drop(sent?),
+        }
     }
     Ok(recipients)
 }
@@ -273,6 +282,12 @@ fn failure(error: &smtp::Error, address: &str, context: &Context) -> Failure {
         Some(550 | 553) => "; check `from` and `to`",
         None if text.contains("UnknownIssuer") || text.contains("BadSignature") => {
             "; name the file of its CA with `ca`"
+        }
+        None if text.contains(tls::AN_AUTHORITY) => {
+            "; its certificate is that of an authority: issue it again with CA:FALSE"
+        }
+        None if text.contains(tls::VERSION_1) => {
+            "; its certificate has X.509 version 1: issue it again with a subjectAltName"
         }
         None if text.contains("STARTTLS") || text.contains("corrupt message") => "; check `port` and `tls`",
         _ => "",

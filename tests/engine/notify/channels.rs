@@ -91,6 +91,16 @@ fn temporary_failures_are_retried_in_the_same_check() {
 }
 
 #[test]
+fn rejected_mail_holds_up_no_later_one() {
+    let Some(team) = blocked() else { return };
+    team.answer("mail", &[550; 2]);
+    has(&team.ends(1, "check -i i.yaml").err, &["550"]);
+    team.runbook("b", &needs("other", "web-1"));
+    team.ends(1, "check -i i.yaml");
+    has(&team.field("mail", "/Subject")[0], &["other"]);
+}
+
+#[test]
 fn one_recipient_holds_up_no_other() {
     let Some(team) = blocked() else { return };
     team.settings(&ALL.replace("b@example.org", "gone@example.org, nobody, full@example.org, b@example.org"));
