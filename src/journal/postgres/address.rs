@@ -9,6 +9,7 @@ use std::time::Duration;
 use sqlx::postgres::PgConnectOptions;
 
 use super::parameters::{Parameters, UrlError, Variables, encode};
+use super::schema;
 use super::tls::Tls;
 use crate::journal::error::JournalError;
 
@@ -67,6 +68,9 @@ impl Address {
         // sqlx would send both
         if variables("PGOPTIONS").is_some_and(|set| set != all.get("options").unwrap_or_default() && !set.is_empty()) {
             return Err(all.invalid("options", "cannot replace PGOPTIONS; set only one of them"));
+        }
+        if let Some(name) = all.get("options").and_then(schema::replaced_setting) {
+            return Err(all.replaced(name));
         }
         let hosts = hosts(&all)?;
         let application = all.get("application_name").or(all.get("fallback_application_name"));
@@ -206,6 +210,19 @@ mod tests {
             ("sslmode=on", "must be one of"),
         ] {
             assert!(read(&format!("postgres://a/d?{query}")).contains(words), "{query}");
+        }
+    }
+
+    #[test]
+    fn what_libpq_would_read_otherwise_is_refused() {
+        for (query, why) in [
+            ("options=-csearch_path%3Dteam", "sets `search_path`"),
+            ("options=--statement-timeout%3D1", "sets `statement_timeout`"),
+            ("sslmode=", "`sslmode` is empty"),
+            ("sslmode=disable&sslrootcert=system", "must be verify-full"),
+        ] {
+            let refused = Address::read(&format!("postgres://h/d?{query}"), &|_| None).err().map(|it| it.to_string());
+            assert!(refused.as_ref().is_some_and(|text| text.contains(why)), "{query}: {refused:?}");
         }
     }
 

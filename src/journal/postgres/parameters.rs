@@ -18,6 +18,8 @@ pub enum UrlError {
     Unsupported { name: String, accepted: &'static [&'static str] },
     #[error("{name} {problem}")]
     Invalid { name: String, problem: &'static str },
+    #[error("{name} sets `{setting}`, which refloat sets itself; leave it out")]
+    Replaced { name: String, setting: &'static str },
 }
 
 fn quoted(name: Option<&str>) -> String {
@@ -120,8 +122,17 @@ impl Parameters {
         self.0.get(name).map(|(value, _)| value.as_str()).filter(|value| !value.is_empty())
     }
 
+    /// Whether it is given, and has no value.
+    pub fn is_empty(&self, name: &str) -> bool {
+        self.0.get(name).is_some_and(|(value, _)| value.is_empty())
+    }
+
     pub fn invalid(&self, name: &str, problem: &'static str) -> UrlError {
         UrlError::Invalid { name: self.source(name), problem }
+    }
+
+    pub fn replaced(&self, setting: &'static str) -> UrlError {
+        UrlError::Replaced { name: self.source("options"), setting }
     }
 
     fn source(&self, name: &str) -> String {

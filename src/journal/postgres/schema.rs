@@ -17,6 +17,13 @@ const SETTINGS: &str = "
     SET idle_in_transaction_session_timeout = '15s';
     SELECT set_config('synchronous_commit', 'on', false) WHERE current_setting('synchronous_commit') = 'off'";
 
+/// The first setting in libpq's `options` that [`prepare`] would replace.
+pub fn replaced_setting(options: &str) -> Option<&'static str> {
+    let options = options.to_lowercase().replace('-', "_");
+    let mut own = SETTINGS.lines().filter_map(|line| line.trim().strip_prefix("SET ")?.split(' ').next());
+    own.find(|name| options.contains(&format!("{name}=")))
+}
+
 pub async fn prepare(connection: &mut PgConnection) -> sqlx::Result<()> {
     connection.execute(SETTINGS).await?;
     if version(connection).await? < FORMATS.len() || !has_table(connection, "packs").await? {

@@ -77,6 +77,13 @@ impl Tls {
             }
         };
         let checks_name = mode == "verify-full";
+        if all.is_empty("sslmode") {
+            return Err(all.invalid("sslmode", "is empty"));
+        }
+        // anybody can get a certificate from a public authority
+        if is_system && !checks_name {
+            return Err(all.invalid("sslmode", "must be verify-full with `sslrootcert=system`"));
+        }
         if mode == "disable" || !has_network {
             return Ok(Self { tries, authorities: None, checks_name, identity: None });
         }
@@ -94,8 +101,6 @@ impl Tls {
             }
             Some(own) => Some(own),
             None if checks_name => Some(system_authorities(variables)),
-            // anybody can get a certificate from a public authority
-            None if is_system => return Err(all.invalid("sslmode", "must be verify-full with `sslrootcert=system`")),
             None if mode == "verify-ca" => {
                 return Err(all.invalid("sslmode", "is verify-ca, which needs `sslrootcert`"));
             }
