@@ -103,6 +103,9 @@ pub fn run(args: &LabArgs, common: &Common) -> Exit {
         LabVerb::Up { kit, bare, .. } => load_kit(if *bare { "bare" } else { kit }, common),
         _ => Ok(Kit::default()),
     };
+    if matches!(args.verb, LabVerb::Run { .. }) && common.store.is_some() {
+        errln!("warning: the command does not inherit the store; to use it, begin with `env {}=URL`", env::STORE);
+    }
     kit.and_then(|kit| execute(args, kit).map_err(|error| failed(&error))).err().unwrap_or(Exit::Ok)
 }
 
