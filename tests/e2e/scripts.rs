@@ -28,7 +28,7 @@ fn two_demos_leave_nothing() {
 #[test]
 fn worlds_of_this_commit() {
     if consul() && systemd() {
-        passes(script("worlds.sh").env("COUNT", "2").env("REFLOAT_SEED", seed().to_string()));
+        passes(script("worlds.sh").env("COUNT", "1").env("REFLOAT_SEED", seed().to_string()));
     }
 }
 

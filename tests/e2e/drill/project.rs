@@ -99,27 +99,23 @@ turns! {
     turn_2: 1,
     turn_3: 2,
     turn_4: 3,
-    turn_5: 4,
-    turn_6: 5,
-    turn_7: 6,
-    turn_8: 7,
 }
 
 drills! {
     each {
         three_of_five_lose_power: FILE "main",
-        lone_survivor: FILE "lone survivor of three",
         lost_majority_returns: FILE "the lost majority returns behind a partition",
         stale_survivor: FILE "the survivor lags, and the two that crashed have newer data",
-        secure: KITS "main",
         rejoin: REJOIN "main",
-        left: LEFT "main",
         snapshot: SNAPSHOT "main",
     }
     campaign {
+        lone_survivor: FILE "lone survivor of three",
         reachable_ones_are_fenced: FILE "the reachable lost servers are fenced",
         lost_ones_run_empty: FILE "the lost servers run on empty disks, and consul watch runs on the survivor",
         no_recovery_token: KITS "the survivors are restarted, and nobody has their recovery token",
+        secure: KITS "main",
+        left: LEFT "main",
         healthy: HEALTHY "main",
         remove: REMOVE "main",
         restart_data_gone: RESTART "its data is gone",

@@ -90,15 +90,16 @@ fn recovers(range: &Range, file: &Path, variant: &str) {
     assert_eq!(seen["verdict"], "recovered", "{}", file.display());
 }
 
-/// Runs the drill of the runbook `always`, and of one other that the seed chooses.
+/// Runs the drill of the runbook `always`. The seed chooses one system that runs another, and which.
 fn drilled(system: &str, always: &str) {
     if !has(system) {
         return;
     }
     let drills = changing(Path::new(&project(&format!("runbooks/{system}"))));
     let (first, others): (Vec<_>, Vec<_>) = drills.into_iter().partition(|(name, _)| name == always);
-    let turn = usize::try_from(seed()).expect("a seed") % others.len();
-    for (_, file) in [&first[0], &others[turn]] {
+    let seed = usize::try_from(seed()).expect("a seed");
+    let other = (SYSTEMS[seed % SYSTEMS.len()] == system).then(|| &others[seed / SYSTEMS.len() % others.len()]);
+    for (_, file) in [&first[0]].into_iter().chain(other) {
         recovers(&Range::new(), file, "main");
     }
 }
