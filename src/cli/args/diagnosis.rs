@@ -82,7 +82,7 @@ impl Diagnoser<'_> {
                 Ok(None) => {}
                 Ok(Some(proposed)) => match self.plan(&recovery.file, &proposed.params) {
                     Ok(Made { plan, files, .. }) => {
-                        fits.push(Fit { survey, recovery: Rc::clone(recovery), proposed, plan, files })
+                        fits.push(Fit { survey, recovery: Rc::clone(recovery), proposed, plan, files });
                     }
                     Err(error) => warn(error.message),
                 },

@@ -47,7 +47,7 @@ pub async fn carry_out(
     (canceller, cancel): (Arc<Canceller>, Cancel),
 ) -> Outcome {
     let mut drill = RunningDrill { observer, lab, clock, canceller, cancel, outcome: Outcome::new(drill, case) };
-    let ended = drill.all(case, ready, setup).await;
+    let ended = Box::pin(drill.all(case, ready, setup)).await;
     let mut outcome = drill.outcome;
     if let Err(why) = ended {
         outcome.unmet.push(why);

@@ -199,7 +199,7 @@ fn all_known((what, key): (&str, &str), names: Option<&Sp<Names>>, all: &BTreeSe
     let is_wrong = |name: &&Sp<String>| !all.contains(name.value.as_str()) && !diags.has_errors_within(name.span);
     for name in names.value.iter().filter(is_wrong) {
         let help = nearest(&name.value, all.iter().copied()).map_or_else(
-            || format!("the server's {key}: {}", Vec::from_iter(all.iter().copied()).join(", ")),
+            || format!("the server's {key}: {}", all.iter().copied().collect::<Vec<_>>().join(", ")),
             |near| format!("did you mean `{near}`?"),
         );
         diags.error("unknown-name", name.span, format!("unknown {what} `{}`", name.value)).help(help);

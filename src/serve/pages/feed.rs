@@ -107,7 +107,7 @@ impl Feeds {
         let mut last = None;
         while self.keeps(&run) {
             let began = Instant::now();
-            let seen = off_thread(&app, look(Arc::clone(&app), run.clone(), last.take())).await;
+            let seen = off_thread(&app, Box::pin(look(Arc::clone(&app), run.clone(), last.take()))).await;
             last = seen.clone().ok();
             sender.send_replace(Some((began, seen)));
             sleep((began.elapsed() * 2).clamp(PAUSE, LONGEST_PAUSE)).await;

@@ -61,7 +61,7 @@ fn work(step: &PlanStep) -> Markup {
     for one in &step.hosts {
         alike.entry((&one.what, &one.user, &one.sends)).or_insert((one, Vec::new())).1.extend(one.host.clone());
     }
-    let commands = folded(&Vec::from_iter(alike.into_values()), 5, |some| {
+    let commands = folded(&alike.into_values().collect::<Vec<_>>(), 5, |some| {
         html! {
             @for (one, hosts) in some {
                 div.who.meta { (names(hosts, 6)) @if let Some(user) = &one.user { span { " as " (text(user)) } } }

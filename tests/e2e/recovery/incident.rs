@@ -27,7 +27,10 @@ fn two_people_go_from_the_alert_to_a_green_board() {
     lab.say("consul-1", "consul kv put shop/orders 4711");
 
     let [folder, lab_folder] = [folder.path(), lab.dir()].map(|path| path.to_str().expect("UTF-8"));
-    browser.run_behind(&lab.enter(), "incident.js", &[TestEnv::bin(), folder, lab_folder, &pooler.url()]);
+    // the manual's pictures show this path
+    let at_srv = ["unshare", "--mount", "sh", "-c", "mount --bind \"$0\" /srv && exec \"$@\"", folder];
+    let place = [lab.enter(), at_srv.map(str::to_owned).into()].concat();
+    browser.run_behind(&place, "incident.js", &[TestEnv::bin(), "/srv", lab_folder, &pooler.url()]);
 
     // Consul's own client agrees with the board
     assert_eq!(lab.say("consul-1", "consul kv get shop/orders"), "4711");

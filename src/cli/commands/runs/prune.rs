@@ -60,7 +60,7 @@ pub fn run(chosen: &RunFilter, dry: bool, common: &Common) -> Result<Exit, Exit>
         match Journal::shrink(&runtime::state(common)?) {
             Ok(true) => {}
             Ok(false) => {
-                errln!("New runs reuse the freed room. To shrink the file, prune while no other refloat runs.")
+                errln!("New runs reuse the freed room. To shrink the file, prune while no other refloat runs.");
             }
             Err(error) => errln!("warning: the file was not shrunk: {error}"),
         }
