@@ -11,7 +11,7 @@ git ls-files -z '*.sh' .ci/run ':!tests/fixtures/corpus/wrong' | xargs -0 shellc
 typed='benches/copy_file.py benches/outage.py' python=${CARGO_TARGET_DIR:-target}/lint
 [ -x "$python/bin/mypy" ] || { python3 -m venv "$python" && "$python/bin/pip" install --quiet ruff==0.17.8 mypy==2.5.0; }
 # shellcheck disable=SC2086 # several files
-"$python/bin/ruff" check --no-cache $typed
+"$python/bin/ruff" check --no-cache $typed tests/fixtures/served/make.py
 # shellcheck disable=SC2086
 "$python/bin/mypy" --strict --cache-dir "$python/cache" $typed
 js=${CARGO_TARGET_DIR:-target}/eslint
