@@ -113,6 +113,17 @@ fn alert_leads_to_the_filled_in_form() {
 }
 
 #[test]
+fn filled_in_form_keeps_line_breaks() {
+    let team = Team::new("");
+    let server = team.serve(&[]);
+    let form = page(&server, "ruth", "/runbooks/web/restart?inventory=default&param.word=one%0Atwo");
+    assert!(form.contains("\none\ntwo</textarea>"), "{form}");
+    let plan = server.post("ruth", "/plans", &json!({ "runbook": "web/restart", "params": { "word": "one\ntwo" } }));
+    let sent = send(&server, "ruth", "POST", "/plans", "runbook=web/restart&param.word=one%0D%0Atwo");
+    assert!(sent.body.contains(plan.json()["plan"].as_str().expect("a digest")), "{sent:?}");
+}
+
+#[test]
 fn board_lists_runs_until_they_are_settled() {
     let team = Team::new("");
     team.write(

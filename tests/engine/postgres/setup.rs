@@ -128,3 +128,12 @@ async fn what_an_earlier_version_has_stored_is_migrated_once_and_goes_on() {
     assert_eq!(shared.get("outbox", "mail").await.unwrap(), None, "what was sent does not come back");
     assert_eq!(shared.drills().await.unwrap(), [drill("earlier"), drill("later")]);
 }
+
+#[test]
+fn lab_run_says_that_it_drops_the_store() {
+    let said = |store: &str| {
+        let env = crate::support::TestEnv::new().isolated().with_var("REFLOAT_STORE", store);
+        env.refloat(&["lab", "--dir", "no-lab", "run", "--", "true"]).err
+    };
+    assert!(said("postgres:///team").contains("does not inherit the store") && !said("").contains("store"));
+}
