@@ -72,7 +72,7 @@ impl Gates<'_> {
                 return Ok(());
             }
         }
-        self.preflight.look_ahead(at).await?;
+        self.preflight.look_ahead(at, None).await?;
         if done.is_none() {
             self.guards.recheck_still(at, step).await?;
         }

@@ -109,20 +109,22 @@ pub(super) async fn connect(
             }
         })
         .collect();
-    let mut answered: Links = IndexMap::new();
+    let (mut answered, mut records) = (Links::new(), Vec::new());
     while let Some((addr, link)) = waiting.next().await {
         if let Ok(link) = &link {
             let log = log.clone();
             link.told(Box::new(move |host, notice| report(host, &notice, &log)));
         }
-        log.record(vec![event(&addr, &link, log)]).await?;
+        // awaited later, or no other host would get on meanwhile
+        records.push(log.record(vec![event(&addr, &link, log)]));
         log.activity().send_if_modified(|activity| activity.connecting.remove(&addr.name));
         answered.insert(addr.name, link.map(|link| recording(link, &hear)));
     }
+    for record in records {
+        record.await?;
+    }
     // in the order of the inventory, whoever answered first
-    let order = |name: &str| hosts.iter().position(|host| host.as_str() == name);
-    answered.sort_by(|a, _, b, _| order(a).cmp(&order(b)));
-    Ok(answered)
+    Ok(hosts.iter().filter_map(|host| answered.swap_remove_entry(host.as_str())).collect())
 }
 
 fn event(host: &HostAddr, link: &Result<Arc<dyn Link>, LinkError>, log: &RunLog) -> EventKind {

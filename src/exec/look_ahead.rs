@@ -12,7 +12,7 @@ use crate::action::transfer::Source;
 use crate::action::{ActionError, Ready};
 use crate::base::reason::{Code, Reason};
 use crate::plan::{self, Choice, PlacedStep};
-use crate::transport::LinkError;
+use crate::transport::{LinkError, Ticket};
 
 use super::halt::{Halt, Stop, StopKind};
 use super::place::Place;
@@ -65,8 +65,8 @@ fn unless<'a>(
 
 impl Preflight<'_> {
     /// Refuses the run before its first change if a later step cannot work. A second call checks only what has become
-    /// known since.
-    pub(super) async fn look_ahead(&self, at: &Place) -> Result<(), Halt> {
+    /// known since. `lock` is the ticket of a run that is about to lock its hosts.
+    pub(super) async fn look_ahead(&self, at: &Place, lock: Option<&Ticket>) -> Result<(), Halt> {
         if self.log.with_state(|state| changes(self.plan, state).next().is_some()) {
             return Ok(());
         }
@@ -75,7 +75,7 @@ impl Preflight<'_> {
         let mut scope = at.scope.ahead();
         let coming = plan::coming(&self.plan.runbook.steps, &mut scope, &|step| self.is_over(at, step));
         let new: Vec<bool> = coming.iter().map(|one| looked_at.insert(name(one))).collect();
-        let found = self.find_obstacles(&Place::start(scope), &coming, &new).await;
+        let found = self.find_obstacles(&Place::start(scope), &coming, &new, lock).await;
         *self.looked_at.lock() = Some(looked_at);
         let (against, notes) = found?;
         for note in notes {
@@ -96,10 +96,11 @@ impl Preflight<'_> {
         at: &Place,
         coming: &[PlacedStep<'_>],
         new: &[bool],
+        lock: Option<&Ticket>,
     ) -> Result<(Vec<Reason<String>>, IndexSet<String>), Halt> {
         let asked = || coming.iter().zip(new).enumerate().filter(|(_, (_, new))| **new).map(|(n, (one, _))| (n, one));
         let Said { lacks, notes, silent } =
-            self.check_requirements(plan::needs(self.plan, asked().map(|(_, one)| one))).await?;
+            self.check_requirements(plan::needs(self.plan, asked().map(|(_, one)| one)), lock).await?;
         let mut verdicts = self.predict(asked()).await?;
         let mut before: HashMap<&str, Vec<Change<'_>>> = HashMap::new();
         let mut found = Vec::new();
@@ -229,11 +230,13 @@ impl Preflight<'_> {
 
     /// Looks ahead before the first change. What one branch finds missing refuses the others as well.
     pub(super) async fn look_ahead_for_all(&self, at: &Place) -> Result<(), Halt> {
-        let Some(branch) = at.branches.first() else { return self.look_ahead(at).await };
+        // a run that may still be refused takes nothing over
+        let lock = Some(&self.hosts.ticket).filter(|ticket| ticket.over.is_none());
+        let Some(branch) = at.branches.first() else { return self.look_ahead(at, lock).await };
         if let Some(stop) = branch.fork.unready.get() {
             return Err(stop.clone().into());
         }
-        match self.look_ahead(at).await {
+        match self.look_ahead(at, lock).await {
             Err(Halt::Stop(stop)) => Err(branch.fork.unready.get_or_init(|| stop).clone().into()),
             other => other,
         }

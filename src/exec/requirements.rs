@@ -10,12 +10,13 @@ use crate::action::check::Missing;
 use crate::base::reason::{Code, Reason};
 use crate::inventory::HostName;
 use crate::plan::{Need, Needed};
-use crate::transport::{Command, HostReader, Link, LinkError, LogSource, log};
+use crate::transport::{Command, HostReader, Link, LinkError, LogSource, Ticket, log};
 
 use super::halt::Stop;
 use super::preflight::Preflight;
 
-const SCRIPT: &str = include_str!("requirements.sh");
+/// A function of the runner, in `transport/assets/ready.sh`.
+const SCRIPT: &str = r#"rf_ready "$@""#;
 
 /// A host's clock may be so far from this machine's before somebody is told.
 const SKEW: u64 = 30;
@@ -53,8 +54,9 @@ struct Unheard {
 }
 
 impl Preflight<'_> {
-    /// Asks all hosts that answer whether they have what is needed: once for each user.
-    pub(super) async fn check_requirements(&self, needs: Vec<Need>) -> Result<Said, Stop> {
+    /// Asks all hosts that answer whether they have what is needed: once for each user. With a ticket, the hosts that will
+    /// change are locked in the same round trip.
+    pub(super) async fn check_requirements(&self, needs: Vec<Need>, lock: Option<&Ticket>) -> Result<Said, Stop> {
         let mut wanted: IndexMap<(String, Option<String>), IndexMap<Needed, Vec<String>>> = IndexMap::new();
         for need in needs {
             let steps = wanted.entry((need.on, need.user)).or_default().entry(need.what).or_default();
@@ -65,11 +67,17 @@ impl Preflight<'_> {
         let links = &self.hosts.links;
         // the logs of containers are read there
         let controller = links.get(HostName::CONTROLLER).and_then(|link| link.as_ref().ok());
-        let clock = &self.clock;
+        let (clock, began) = (&self.clock, self.clock.now());
+        let locking = wanted.iter().filter_map(|((host, _), needs)| {
+            let (ticket, link) = (lock?, self.hosts.link(host)?);
+            let will_change = needs.contains_key(&Needed::Unlocked) && self.plan.inventory.host(host).is_some();
+            will_change.then_some(async move { link.lock_ahead(ticket, &question(None, needs)).await })
+        });
+        // never cancelled: a lock that is on its way could arrive after the last word of the run
+        join_all(locking).await;
         let asked = join_all(wanted.into_iter().filter_map(|((host, user), needs)| {
             let link = links.get(&host)?.as_ref().ok()?;
             Some(async move {
-                let began = clock.now();
                 let said = ask(&**link, user.clone(), &needs).await;
                 let (now, took) = (clock.now(), clock.now().since(began));
                 let session = if needs.contains_key(&Needed::Session) { no_session(&**link, user).await } else { None };
@@ -182,12 +190,7 @@ async fn no_session(link: &dyn Link, user: Option<String>) -> Option<String> {
     }
 }
 
-/// The host's time and a line for each need.
-async fn ask(
-    link: &dyn Link,
-    user: Option<String>,
-    needs: &IndexMap<Needed, Vec<String>>,
-) -> Result<(Option<i64>, Vec<String>), Unheard> {
+fn question(user: Option<String>, needs: &IndexMap<Needed, Vec<String>>) -> Command {
     let words = needs.keys().flat_map(|need| {
         let address = if let Needed::Address(address) = need { address.to_string() } else { String::new() };
         let (kind, value) = match need {
@@ -208,14 +211,22 @@ async fn ask(
         };
         [kind.to_owned(), value.to_owned()]
     });
-    let ask = Command {
+    Command {
         call: "ready",
         argv: Some(words.collect()),
         user,
         timeout: Duration::from_secs(20),
         ..Command::script(SCRIPT)
-    };
-    let answer = link.look().ask(&ask).await.map_err(|error| {
+    }
+}
+
+/// The host's time and a line for each need.
+async fn ask(
+    link: &dyn Link,
+    user: Option<String>,
+    needs: &IndexMap<Needed, Vec<String>>,
+) -> Result<(Option<i64>, Vec<String>), Unheard> {
+    let answer = link.look().ask(&question(user, needs)).await.map_err(|error| {
         let refused =
             matches!(error, LinkError::SudoRefused { .. } | LinkError::Password { .. } | LinkError::NotStarted { .. });
         Unheard { why: error.reason(), refused }

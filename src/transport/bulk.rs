@@ -76,7 +76,7 @@ impl Streaming {
             let more = async { while errors.rest().len() < 64 << 10 && errors.fill().await.unwrap_or(false) {} };
             let _ = timeout(Duration::from_millis(500), more).await;
             let stderr = String::from_utf8_lossy(errors.rest()).trim().to_owned();
-            return Err(NoGreeting { stderr, silent: begun.is_err(), mixed: false });
+            return Err(NoGreeting::ended(stderr, begun.is_err()));
         }
         let input = if stdin.is_empty() {
             Some(input)

@@ -51,8 +51,28 @@ pub(super) struct NoGreeting {
     pub stderr: String,
     /// Nothing came within the time.
     pub silent: bool,
-    /// It answered, and its standard error does not arrive as a stream of its own.
-    pub mixed: bool,
+    /// Why it cannot be used, however often it is tried.
+    pub unfit: Option<String>,
+}
+
+impl NoGreeting {
+    pub(super) fn unfit(reason: String) -> Self {
+        Self { stderr: String::new(), silent: false, unfit: Some(reason) }
+    }
+
+    /// It ended with these words, or stayed silent.
+    pub(super) fn ended(stderr: String, silent: bool) -> Self {
+        // cmd.exe and PowerShell
+        let is_windows = stderr.contains("'exec' is not recognized");
+        Self { stderr, silent, unfit: is_windows.then(|| not_linux("Windows")) }
+    }
+}
+
+/// Why a host of this system, as `uname -s` names it, cannot be used.
+pub(super) fn not_linux(system: &str) -> String {
+    let name: String = system.chars().filter(char::is_ascii_graphic).take(40).collect();
+    let name = if name == "Darwin" { "macOS (Darwin)" } else { &name };
+    format!("the host runs {name}, and refloat needs Linux; run its steps on a Linux host beside it, with `run_on`")
 }
 
 /// Why a login cannot be used whose streams are not apart: of what a command prints nobody could say which is which.
@@ -93,8 +113,8 @@ where
             Ok(answering) => return Ok(answering),
             Err(no) => no,
         };
-        if no.mixed {
-            return Err(LinkError::Unfit { reason: MIXED.to_owned() });
+        if let Some(reason) = no.unfit {
+            return Err(LinkError::Unfit { reason });
         }
         ended += 1;
         if no.silent || ended == SHELLS {

@@ -6,12 +6,13 @@
 //! - `run Q KEY BOOT DEADLINE TIMEOUT GRACE TELL LEN LENI LINES IDLE`: the same, then lines `W PATH` (scratch), `T TOKEN
 //!   PATH` (the lock that must be ours, also of all later requests), `F PATH` or `J UNIT` (logs whose cursors are wanted);
 //!   TELL asks for an `S` frame; BOOT is `=` for the one of the greeting
-//! - `lock Q TOKEN OVER LEN`: the owner; OVER is the run whose lock may be taken over, or `-`
+//! - `lock Q TOKEN OVER LEN`: the owner; OVER is the run whose lock may be taken over, or `-`; `+` is `-` for a
+//!   disk with room, and refused at once on others. Only a `lock` may have the next request behind it in the same write
 //! - `cancel Q KEY GRACE`, `fence Q KEY`, `state Q KEY`, `forget Q [TOKEN]`, `leave Q [TOKEN]`, `reap Q [TOKEN]`: the lock of TOKEN is freed
 //!
 //! Frames, on its standard output, each one write of at most 4,000 bytes that begins with the nonce `N`:
-//! - `N K …` the greeting · `N S Q LEN` + cursors · `N R Q REASON` refused, nothing has run · `N U Q L|B
-//!   ALIVE` it may have run
+//! - `N K …` the greeting, or `N O SYSTEM` where that is not Linux · `N S Q LEN` + cursors · `N R Q REASON`
+//!   refused, nothing has run · `N U Q L|B ALIVE` it may have run
 //! - `N X Q RC T0 T1 OUT ERR FLAGS INLINE` the end; with INLINE 1 the OUT + ERR bytes follow
 //! - `N F Q STATE` · `N C Q LEFT` cancelled · `N D Q` done
 //! - `N L Q taken|over|held RUN NUMBER RESTARTED LEN` + owner: the lock; NUMBER is what still runs, or since when

@@ -1,9 +1,48 @@
 //! What this process may use.
 
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use rustix::io::Errno;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// The open files that we want to be allowed: some ten for each of several hundred hosts.
+use super::LinkError;
+
+/// The open files that we want to be allowed: some ten for each of several thousand hosts.
 const FILES: u64 = 65_536;
+
+/// What a connection keeps open: three streams, both ends of ssh's log, and its process.
+const EACH: u64 = 6;
+
+/// What connections leave to the journal and to everything else.
+const SPARE: u64 = 64;
+
+static CONNECTIONS: AtomicU64 = AtomicU64::new(0);
+
+/// A connection's share of the open files.
+pub(super) struct Files(());
+
+impl Files {
+    /// Refuses a connection that would leave the journal without files.
+    pub(super) fn take() -> Result<Self, LinkError> {
+        let limit = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
+        let most = limit.saturating_sub(SPARE) / EACH;
+        let (before, files) = (CONNECTIONS.fetch_add(1, Ordering::SeqCst), Self(()));
+        if before < most {
+            return Ok(files);
+        }
+        let what = format!(
+            "this machine's limit of {limit} open files allows {most} connections; raise the hard limit (ulimit -Hn, \
+             or LimitNOFILE in a unit) to 10 for each host"
+        );
+        Err(LinkError::local(what, Errno::MFILE.into()))
+    }
+}
+
+impl Drop for Files {
+    fn drop(&mut self) {
+        CONNECTIONS.fetch_sub(1, Ordering::SeqCst);
+    }
+}
 
 /// Raises the soft limit of open files towards the hard one. A refusal is not an error: fewer hosts then fit.
 pub(super) fn raise() {

@@ -142,6 +142,12 @@ pub trait Link: HostReader {
     /// Asked again it says the same. A link that is healed takes one that could not be asked for before it claims.
     fn lock<'a>(&'a self, ticket: &'a Ticket) -> BoxFuture<'a, Result<Locked, LinkError>>;
 
+    /// Tries the lock and sends `ask` in one round trip. What comes of either is told when [`Link::lock`] and
+    /// [`HostReader::ask`] are called; they ask the host for what is missing. Takes no lock over.
+    fn lock_ahead<'a>(&'a self, _ticket: &'a Ticket, _ask: &'a Command) -> BoxFuture<'a, ()> {
+        Box::pin(async {})
+    }
+
     /// Says that an earlier link of this run may have taken the lock, with this token or one of an earlier session.
     fn holds(&self, token: &str);
 

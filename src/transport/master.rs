@@ -14,6 +14,7 @@ use tokio::time::timeout;
 use super::channel::{Channel, Opener};
 use super::control::ControlDir;
 use super::host_reader::Dialed;
+use super::limits::Files;
 use super::mux::{self, Forwarded};
 use super::ssh::Options;
 use super::ssh_errors::typed;
@@ -35,6 +36,7 @@ pub(super) struct Master {
     /// ssh opens our pipe by its path below `/proc`, so it must be there until then.
     _pipe: std::io::PipeWriter,
     _control: Arc<ControlDir>,
+    _files: Files,
 }
 
 impl Master {
@@ -46,7 +48,7 @@ impl Master {
         command: String,
     ) -> Result<(Self, Channel), LinkError> {
         tracing::debug!("connecting; to try it yourself: {}", typed("-v", host));
-        let socket = control.socket();
+        let (files, socket) = (Files::take()?, control.socket());
         let (reader, writer) = std::io::pipe().map_err(|e| LinkError::local("making a pipe", e))?;
         let log = SshLog::listen(reader)?;
         let mut ssh = process::piped(&options.ssh);
@@ -82,7 +84,12 @@ impl Master {
         let channel = Channel::of(&mut child)?;
         let session = Arc::new(openssh::Session::resume_mux(socket.clone().into_boxed_path(), None));
         let (child, alone) = (tokio::sync::Mutex::new(child), tokio::sync::Mutex::new(()));
-        Ok((Self { child, socket, log, session, alone, _pipe: writer, _control: control }, channel))
+        Ok((Self { child, socket, log, session, alone, _pipe: writer, _control: control, _files: files }, channel))
+    }
+
+    /// Whether the host has let it in by now.
+    pub(super) fn listens(&self) -> bool {
+        self.socket.exists()
     }
 
     /// Waits until the host has let it in, or ssh has ended.

@@ -292,6 +292,15 @@ impl Link for ReconnectingLink {
         Box::pin(self.do_lock(ticket))
     }
 
+    fn lock_ahead<'a>(&'a self, ticket: &'a Ticket, ask: &'a Command) -> BoxFuture<'a, ()> {
+        Box::pin(async move {
+            // a loss is for those requests to notice and heal
+            if let State::Up(link) = self.line.state() {
+                link.lock_ahead(ticket, ask).await;
+            }
+        })
+    }
+
     fn holds(&self, token: &str) {
         self.line.holds(token);
     }

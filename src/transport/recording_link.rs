@@ -134,6 +134,10 @@ impl Link for RecordingLink {
         self.link.lock(ticket)
     }
 
+    fn lock_ahead<'a>(&'a self, ticket: &'a Ticket, ask: &'a Command) -> BoxFuture<'a, ()> {
+        self.link.lock_ahead(ticket, ask)
+    }
+
     fn holds(&self, token: &str) {
         self.link.holds(token);
     }

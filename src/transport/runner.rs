@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
 use tokio::sync::{Semaphore, oneshot};
 use tokio::time::Instant;
 
@@ -51,6 +52,8 @@ pub(super) struct RunnerLink {
     root: String,
     /// The token with which this run has locked the host.
     token: OnceLock<String>,
+    /// It was locked ahead, and nobody has heard of it yet.
+    locked_ahead: AtomicBool,
     bulks: Arc<Semaphore>,
     /// Apart from those, so that copies that hold one of each cannot wait for each other.
     feeds: Arc<Semaphore>,
@@ -87,6 +90,7 @@ impl RunnerLink {
             path,
             root,
             token: OnceLock::new(),
+            locked_ahead: AtomicBool::new(false),
             bulks: Arc::new(Semaphore::new(BULKS)),
             feeds: Arc::new(Semaphore::new(BULKS)),
             workers: Mutex::new(BTreeSet::from([None])),
@@ -217,8 +221,24 @@ impl RunnerLink {
         Ok(None)
     }
 
+    async fn do_lock_ahead(&self, ticket: &Ticket, ask: &Command) -> Result<(), LinkError> {
+        self.open_for_requests()?;
+        let text = ask.text("")?;
+        let mut lease = self.pool.lease(&*self.opener, &None).await?;
+        let locked = lease.session.lock_ahead(ticket, &text, ask.timeout).await;
+        self.pool.put(&None, lease);
+        if locked? == Locked::Taken {
+            self.holds(&ticket.token);
+            self.locked_ahead.store(true, Ordering::SeqCst);
+        }
+        Ok(())
+    }
+
     async fn do_lock(&self, ticket: &Ticket) -> Result<Locked, LinkError> {
         self.open_for_requests()?;
+        if self.locked_ahead.swap(false, Ordering::SeqCst) {
+            return Ok(Locked::Taken);
+        }
         let mut lease = self.pool.lease(&*self.opener, &None).await?;
         let locked = lease.session.lock(ticket).await;
         self.pool.put(&None, lease);
@@ -434,6 +454,11 @@ impl Link for RunnerLink {
 
     fn lock<'a>(&'a self, ticket: &'a Ticket) -> BoxFuture<'a, Result<Locked, LinkError>> {
         trace::request(&self.name, ("lock", "host"), Box::pin(self.do_lock(ticket)), |_| "answered".to_owned())
+    }
+
+    fn lock_ahead<'a>(&'a self, ticket: &'a Ticket, ask: &'a Command) -> BoxFuture<'a, ()> {
+        let tried = Box::pin(self.do_lock_ahead(ticket, ask));
+        Box::pin(trace::request(&self.name, ("lock", "host"), tried, |()| "answered".to_owned()).map(drop))
     }
 
     fn holds(&self, token: &str) {

@@ -9,7 +9,7 @@ use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
-use super::channel::{Channel, NoGreeting};
+use super::channel::{Channel, MIXED, NoGreeting, not_linux};
 use super::frame::{self, Frame, Kept, Reader, WorkExit};
 use super::host_reader::Answer;
 use super::lock::{self, Locked, Ticket};
@@ -21,7 +21,8 @@ use crate::base::{crash, ids};
 /// The host side's text, as it is sent: each host reads it with every connection, so without indentation and comments.
 /// ` # ` stands in it only before one.
 static RUNNER: LazyLock<String> = LazyLock::new(|| {
-    let lines = include_str!("assets/runner.sh").lines().map(str::trim_start).filter(|line| !line.starts_with('#'));
+    let text = concat!(include_str!("assets/ready.sh"), include_str!("assets/runner.sh"));
+    let lines = text.lines().map(str::trim_start).filter(|line| !line.starts_with('#'));
     let code = lines.filter_map(|line| line.split(" # ").next().map(str::trim_end));
     code.filter(|line| !line.is_empty()).collect::<Vec<_>>().join("\n")
 });
@@ -76,6 +77,13 @@ pub(super) struct Order<'a> {
     pub sources: &'a [log::LogSource],
 }
 
+/// An `ask` that is sent, and whose answer is not read yet.
+struct Asked {
+    text: String,
+    token: String,
+    limit: Duration,
+}
+
 /// A living runner.
 pub(super) struct Session {
     input: Box<dyn AsyncWrite + Send + Unpin>,
@@ -88,6 +96,8 @@ pub(super) struct Session {
     pub(super) hello: Hello,
     /// The lock that the runner holds open already, and looks after by itself.
     fence: Option<String>,
+    /// What was sent behind a lock, for the next [`Session::ask`].
+    ahead: Option<Asked>,
     _guard: Box<dyn Send + Sync>,
 }
 
@@ -116,7 +126,10 @@ impl Session {
                 // what it says on standard error comes first
                 mixed |= line.ends_with(nonce.as_bytes());
                 if let Some(hello) = greeting(&line, &nonce) {
-                    return Some((hello, mixed));
+                    return Some(if mixed { Err(MIXED.to_owned()) } else { Ok(hello) });
+                }
+                if let Some((_, system)) = String::from_utf8_lossy(&line).split_once(&format!("{nonce} O ")) {
+                    return Some(Err(not_linux(system)));
                 }
             }
         };
@@ -126,31 +139,53 @@ impl Session {
             () = async { drained.await; std::future::pending::<()>().await } => unreachable!("pending"),
         };
         match hello {
-            Ok(Some((hello, mixed))) => {
+            Ok(Some(Ok(hello))) => {
                 let (mark, mut noise) = (format!("{nonce}\n"), Kept::new(0));
-                let apart =
-                    !mixed && matches!(timeout(APART, errors.until(mark.as_bytes(), &mut noise)).await, Ok(Ok(())));
-                if !apart {
-                    return Err(NoGreeting { stderr: String::new(), silent: false, mixed: true });
+                if !matches!(timeout(APART, errors.until(mark.as_bytes(), &mut noise)).await, Ok(Ok(()))) {
+                    return Err(NoGreeting::unfit(MIXED.to_owned()));
                 }
-                Ok(Self { input, output, errors, nonce, number: 0, in_step: true, hello, fence: None, _guard: guard })
+                let (fence, ahead) = (None, None);
+                Ok(Self { input, output, errors, nonce, number: 0, in_step: true, hello, fence, ahead, _guard: guard })
             }
+            Ok(Some(Err(reason))) => Err(NoGreeting::unfit(reason)),
             hello => {
                 let more = async { while errors.rest().len() < 64 << 10 && errors.fill().await.unwrap_or(false) {} };
                 let _ = timeout(Duration::from_millis(500), more).await;
                 // its own mark is no word of the host
                 let stderr = String::from_utf8_lossy(errors.rest()).replace(&nonce, "").trim().to_owned();
-                Err(NoGreeting { stderr, silent: hello.is_err(), mixed: false })
+                Err(NoGreeting::ended(stderr, hello.is_err()))
             }
         }
     }
 
     /// Runs a text that only looks.
     pub(super) async fn ask(&mut self, text: &str, stdin: &str, limit: Duration) -> Result<Answer, LinkError> {
-        let token = ids::nonce();
+        if let Some(asked) = self.ahead.take_if(|asked| asked.text == text && stdin.is_empty()) {
+            return self.answer(asked).await;
+        }
+        let (request, asked) = self.asking(text, stdin, limit).await?;
+        self.write(&request).await?;
+        self.answer(asked).await
+    }
+
+    /// The next request, as an `ask`.
+    async fn asking(&mut self, text: &str, stdin: &str, limit: Duration) -> Result<(String, Asked), LinkError> {
+        let (number, token) = (self.next().await?, ids::nonce());
+        let header = format!("ask {number} {token} {} {} {}", centis(limit), section(text), section(stdin));
+        Ok((request(number, &header, &[text, stdin], ""), Asked { text: text.to_owned(), token, limit }))
+    }
+
+    /// The number of the next request. An answer that nobody has wanted is read first.
+    async fn next(&mut self) -> Result<u64, LinkError> {
+        if let Some(asked) = self.ahead.take() {
+            self.answer(asked).await?;
+        }
         self.number += 1;
-        let header = format!("ask {} {token} {} {} {}", self.number, centis(limit), section(text), section(stdin));
-        self.send(&header, &[text, stdin], "").await?;
+        Ok(self.number)
+    }
+
+    async fn answer(&mut self, Asked { token, limit, .. }: Asked) -> Result<Answer, LinkError> {
+        self.in_step = false;
         let begin = format!("{} B {}\n", self.nonce, self.number);
         let end = format!("\n{} {token} E {}", self.nonce, self.number);
         let (mut out, mut err) = (Kept::new(ASK_CAP), Kept::new(ASK_CAP));
@@ -189,7 +224,7 @@ impl Session {
         order: Order<'_>,
         started: Option<oneshot::Sender<Started>>,
     ) -> Result<(WorkExit, Option<(Vec<u8>, Vec<u8>)>), LinkError> {
-        self.number += 1;
+        self.next().await?;
         let news = order.fence.filter(|fence| self.fence.as_ref() != Some(fence));
         let lines: Vec<&String> = news.iter().chain(&order.lines).collect();
         // its own boot need not be said to a runner: it reads byte by byte
@@ -254,12 +289,36 @@ impl Session {
 
     /// Takes the lock of the host, or says who has it.
     pub(super) async fn lock(&mut self, ticket: &Ticket) -> Result<Locked, LinkError> {
-        self.number += 1;
-        let owner = ticket.owner.replace(|c: char| c.is_control(), " ");
-        let over = ticket.over.as_deref().unwrap_or("-");
-        let header = format!("lock {} {} {over} {}", self.number, ticket.token, section(&owner));
-        self.send(&header, &[&owner], "").await?;
-        match timeout(SLACK, self.frame()).await.map_err(|_| silent())?? {
+        let request = self.locking(ticket, ticket.over.as_deref().unwrap_or("-")).await?;
+        self.write(&request).await?;
+        let frame = timeout(SLACK, self.frame()).await.map_err(|_| silent())??;
+        self.locked(ticket, frame).await
+    }
+
+    /// The same if the host's disk has room, and in the same write a text that [`Session::ask`] will be asked next.
+    pub(super) async fn lock_ahead(
+        &mut self,
+        ticket: &Ticket,
+        text: &str,
+        limit: Duration,
+    ) -> Result<Locked, LinkError> {
+        let (lock, number) = (self.locking(ticket, "+").await?, self.number);
+        let (ask, asked) = self.asking(text, "", limit).await?;
+        self.write(&(lock + &ask)).await?;
+        self.ahead = Some(asked);
+        // standard error belongs to the answer that follows
+        let line = timeout(SLACK, self.output.line()).await.map_err(|_| silent())??;
+        self.locked(ticket, frame::parse(&line, &self.nonce, number)?).await
+    }
+
+    /// The next request, as a `lock`.
+    async fn locking(&mut self, ticket: &Ticket, over: &str) -> Result<String, LinkError> {
+        let (number, owner) = (self.next().await?, ticket.owner.replace(|c: char| c.is_control(), " "));
+        Ok(request(number, &format!("lock {number} {} {over} {}", ticket.token, section(&owner)), &[&owner], ""))
+    }
+
+    async fn locked(&mut self, ticket: &Ticket, frame: Frame) -> Result<Locked, LinkError> {
+        match frame {
             Frame::Lock { mut locked, len } => {
                 let owner = self.output.exact(len).await?;
                 match &mut locked {
@@ -298,7 +357,7 @@ impl Session {
 
     /// A request without sections.
     pub(super) async fn plain(&mut self, op: &str, words: &str, limit: Duration) -> Result<Frame, LinkError> {
-        self.number += 1;
+        self.next().await?;
         self.send(format!("{op} {} {words}", self.number).trim_end(), &[], "").await?;
         let frame = timeout(limit.saturating_add(SLACK), self.frame()).await.map_err(|_| silent())??;
         self.in_step = true;
@@ -321,15 +380,10 @@ impl Session {
     }
 
     async fn send(&mut self, header: &str, sections: &[&str], lines: &str) -> Result<(), LinkError> {
-        let mut text = String::with_capacity(header.len() + sections.iter().map(|s| s.len() + 1).sum::<usize>() + 32);
-        text.push_str(header);
-        text.push('\n');
-        for part in sections.iter().filter(|part| !part.is_empty()) {
-            text.push_str(part);
-            text.push('\n');
-        }
-        text.push_str(lines);
-        let _ = writeln!(text, ". {}", self.number);
+        self.write(&request(self.number, header, sections, lines)).await
+    }
+
+    async fn write(&mut self, text: &str) -> Result<(), LinkError> {
         self.in_step = false;
         crash::point("before a request");
         let sent = async {
@@ -340,6 +394,20 @@ impl Session {
         crash::point("after a request");
         sent.map_err(|e| LinkError::lost(format!("writing to the host: {e}")))
     }
+}
+
+/// A request as it travels.
+fn request(number: u64, header: &str, sections: &[&str], lines: &str) -> String {
+    let mut text = String::with_capacity(header.len() + sections.iter().map(|s| s.len() + 1).sum::<usize>() + 32);
+    text.push_str(header);
+    text.push('\n');
+    for part in sections.iter().filter(|part| !part.is_empty()) {
+        text.push_str(part);
+        text.push('\n');
+    }
+    text.push_str(lines);
+    let _ = writeln!(text, ". {number}");
+    text
 }
 
 fn greeting(line: &[u8], nonce: &str) -> Option<Hello> {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use tokio::sync::Semaphore;
 
-use super::channel;
+use super::channel::{self, NoGreeting};
 use super::connections::Connections;
 use super::control::ControlDir;
 use super::master::Master;
@@ -124,11 +124,13 @@ impl SshTransport {
                 );
                 Ok(Arc::new(link))
             }
-            Err(missing) if missing.mixed => Err(no(LinkError::Unfit { reason: channel::MIXED.to_owned() })),
+            Err(NoGreeting { unfit: Some(reason), .. }) => Err(no(LinkError::Unfit { reason })),
             Err(missing) => {
+                // what ssh has said before it was let in are warnings
+                let is_in = master.listens();
                 let said = master.post_mortem().await;
                 let text = format!("{}\n{said}", missing.stderr);
-                if missing.silent && said.trim().is_empty() {
+                if missing.silent && (is_in || said.trim().is_empty()) {
                     let reason = "the host's shell did not answer".to_owned();
                     return Err((LinkError::Channel { reason }, Retry::No));
                 }

@@ -132,6 +132,10 @@ impl Said {
             return;
         }
         tracing::debug!(millis, "ssh said: {line}");
+        // from 10.1 on it warns so of each server without a post-quantum key exchange, which explains no failure
+        if line.starts_with("** ") {
+            return;
+        }
         if let Some((_, reason)) = line.split_once(": open failed: ") {
             self.count += 1;
             self.reasons.push_back(reason.to_owned());

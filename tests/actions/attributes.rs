@@ -130,9 +130,8 @@ fn a_move_to_another_file_system_keeps_attributes_or_is_refused() {
 
 #[test]
 fn what_the_home_cannot_keep_for_an_undo_is_not_changed() {
-    // ramfs holds no attributes; `df` would call it full
-    let host =
-        "mkdir -p ram; mount -t ramfs none ram; ln -s /bin/true ram/df; export HOME=$PWD/ram PATH=$PWD/ram:$PATH";
+    // ramfs holds no attributes, and counts no blocks
+    let host = "mkdir -p ram; mount -t ramfs none ram; export HOME=$PWD/ram";
     let Some(bench) = bench(host) else { return };
     refused(&bench, "file: { path: OUT/d/rich, content: new }");
     refused(&bench, "file: { path: OUT/d/rich, state: absent }");

@@ -46,6 +46,18 @@ fn the_second_controller_is_refused_and_after_a_takeover_the_first_can_start_not
 }
 
 #[test]
+fn a_run_that_is_not_ready_keeps_no_lock_and_takes_none_over() {
+    let env = LocalRun::with(WAITS);
+    env.write("other.yaml", "runbook: test/other\nrisk: reversible\nsteps:\n  - { id: one, hosts: a, run: no-such }\n");
+    env.refloat(&OTHER).is(4, "no program no-such");
+    assert!(!env.path(".refloat").exists());
+    let first = env.run();
+    env.refloat(&[&OTHER[..], &["--takeover", &env.id()]].concat()).is(4, "no program no-such");
+    env.touch("go");
+    first.end().is(0, "every step is done");
+}
+
+#[test]
 fn a_lock_ends_with_its_run_and_with_nothing_else() {
     let env = LocalRun::with("\n  - { id: one, hosts: a, run: touch OUT/started }\n");
     env.other();

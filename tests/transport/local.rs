@@ -352,8 +352,52 @@ async fn a_request_that_is_cut_anywhere_starts_nothing() {
         send(&request[..cut]);
         assert!(!effect.exists(), "cut at {cut} of {}", request.len());
     }
-    send(&request);
-    assert!(effect.exists(), "whole, it is done");
+    // a long text is read in blocks
+    let long = format!("{script}\n#{}\n\n", "x".repeat(5000));
+    let long = format!("run 1 key {boot} 0 500 1 1 {} 0 0 0\n{long}\n. 1\n", long.len() + 1);
+    for cut in [200, 2000].into_iter().chain(long.len() - 9..long.len() - 1) {
+        send(&long[..cut]);
+        assert!(!effect.exists(), "cut at {cut} of {}", long.len());
+    }
+    for whole in [request, long] {
+        send(&whole);
+        std::fs::remove_file(&effect).expect("whole, it is done");
+        std::fs::remove_dir_all(dir.path().join(".refloat")).expect("its claim");
+    }
+}
+
+#[tokio::test]
+async fn long_requests_arrive_whole_with_and_without_dd() {
+    for path in [None, Some("/nowhere".to_owned())] {
+        let mut host = host(Via::Local);
+        host.connect.path = path;
+        let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
+        let link = LocalTransport::new(options).connect(&host).await.expect("a link");
+        let text = format!("{}\n\n.\n", "é. \\\n".repeat(3000));
+        let ask = Ask { stdin: text.repeat(4).into(), ..Ask::script(format!("printf %s '{text}'; /bin/cat\n\n")) };
+        assert_eq!(link.ask(&ask).await.expect("an answer").stdout, text.repeat(5).as_bytes());
+        link.finish(Claims::Remove).await;
+    }
+}
+
+#[tokio::test]
+async fn what_is_sent_behind_a_lock_is_answered_once_or_passed_over() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
+    let ticket = Ticket { token: format!("{}.1", options.run), owner: "ops".to_owned(), over: None };
+    let shell = format!("env HOME={} /bin/sh", dir.path().display());
+    let link = LocalTransport::with_shell(options, &shell).connect(&host(Via::Local)).await.expect("a link");
+    let counted = Ask::script("echo >>~/asked; wc -l <~/asked; echo said >&2");
+    link.lock_ahead(&ticket, &counted).await;
+    assert!(dir.path().join(".refloat/lock").exists());
+    let answer = link.ask(&counted).await.expect("an answer");
+    assert_eq!((answer.stdout.as_slice(), answer.stderr.as_slice()), (&b"1\n"[..], &b"said\n"[..]));
+    link.lock_ahead(&ticket, &counted).await;
+    assert_eq!(link.ask(&Ask::script("echo other")).await.expect("an answer").stdout, b"other\n");
+    assert_eq!(link.lock(&ticket).await.expect("an answer"), Locked::Taken);
+    link.lock_ahead(&ticket, &counted).await;
+    assert!(link.finish(Claims::Remove).await);
+    assert!(!dir.path().join(".refloat").exists());
 }
 
 #[tokio::test]

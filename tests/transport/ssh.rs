@@ -264,6 +264,44 @@ async fn a_lost_link_is_never_an_exit_code() {
 }
 
 #[tokio::test]
+async fn a_host_that_is_not_linux_is_refused_by_name() {
+    if !tier("sshd", available()) {
+        return;
+    }
+    let sshd = Sshd::start("ForceCommand sh ~/login");
+    let (transport, _) = transport(&sshd);
+    let like = |system: &str| {
+        format!(
+            "mkdir -p ~/bin; printf '#!/bin/sh\\necho {system}\\n' >~/bin/uname; chmod +x ~/bin/uname; PATH=~/bin:$PATH
+            exec unshare -m sh -c \"mount -t tmpfs none /proc && $SSH_ORIGINAL_COMMAND\""
+        )
+    };
+    let cmd = "echo \"'exec' is not recognized as an internal or external command,\" >&2; exit 1".to_owned();
+    for (login, name) in [(like("FreeBSD"), "FreeBSD"), (like("Darwin"), "macOS (Darwin)"), (cmd, "Windows")] {
+        std::fs::write(sshd.path("home/login"), login).expect("a file");
+        let refused = transport.connect(&sshd.host()).await.err().expect("refused").to_string();
+        assert!(
+            refused.starts_with(&format!("login unusable: the host runs {name}, and refloat needs Linux")),
+            "{refused}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_warning_of_ssh_is_not_the_reason_for_a_silent_shell() {
+    if !tier("sshd", available()) {
+        return;
+    }
+    let sshd = Sshd::start("ForceCommand cat >/dev/null");
+    // ssh warns of this option, as newer ones do of a key exchange that is not post-quantum
+    sshd.client("RSAAuthentication yes", "client", "known");
+    let options = Options { connect_timeout: Duration::from_secs(3), ..Options::new(RunId::generate(), sshd.path("")) };
+    let transport = SshTransport::new(options).expect("a control folder");
+    let silent = transport.connect(&sshd.host()).await.err().expect("no link");
+    assert_eq!(silent.to_string(), "no channel: the host's shell did not answer");
+}
+
+#[tokio::test]
 async fn noise_before_the_handshake_is_discarded() {
     if !tier("sshd", available()) {
         return;

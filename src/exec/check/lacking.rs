@@ -34,7 +34,7 @@ impl Check<'_> {
         if needs.is_empty() {
             return Ok(());
         }
-        let Said { lacks, notes, .. } = self.run.preflight().check_requirements(needs).await?;
+        let Said { lacks, notes, .. } = self.run.preflight().check_requirements(needs, None).await?;
         for note in notes {
             self.run.note(None, note).await?;
         }

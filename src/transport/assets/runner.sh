@@ -3,6 +3,7 @@
 # (words are split on purpose; `A && B || C` with a B that may fail is meant; `-ef` is in every sh on Linux)
 # The runner: the host side of the engine, one long-lived POSIX sh for a (connection, user). Nothing is installed; this
 # text arrives on standard input. The protocol is described in src/transport/frame.rs.
+# ready.sh arrives with it.
 #
 # Three processes: the loop, which takes requests and is itself the supervisor of its step; the warden, which enforces
 # timeouts and outlives the loop; their parent, which waits. A trivial claimed step costs one fork and two execs.
@@ -23,6 +24,10 @@ rf_main() { # NONCE RUN SHELL PATH
   PATH=${4:-${PATH:-/usr/local/bin:/usr/bin:/bin}:/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin}
   export PATH
   _boot=none; { read -r _boot </proc/sys/kernel/random/boot_id; } 2>/dev/null
+  if [ "$_boot" = none ]; then # only a host without it is asked what it is
+    _x=$(uname -s 2>/dev/null) || _x=Linux
+    [ "$_x" = Linux ] || { echo "$_N O $_x"; exit 1; }
+  fi
   # a container shares its host's boot, but not its first process: by both a restart is known
   _x=; { IFS= read -r _x </proc/1/stat; } 2>/dev/null
   set -- ${_x##*) }; _boot=$_boot.${20:-0}; _b=${_boot%%-*}.${20:-0}
@@ -32,7 +37,7 @@ rf_main() { # NONCE RUN SHELL PATH
   for _x in dash bash busybox mksh zsh; do if [ "/proc/$$/exe" -ef "/bin/$_x" ]; then _exe=$_x; fi; done
   _h=${HOME:-/}
   case $_h in *"$_nl"*) _h=/;; esac # it stands in lines
-  rf_place
+  _cramped=; rf_place
   _r=$_root/$_run; _ready=; _I=; _K=; _W=; _T=; _seen=
   _setsid=; IFS=:
   for _x in $PATH; do if [ -z "$_setsid" ] && [ -x "$_x/setsid" ]; then _setsid=$_x/setsid; fi; done
@@ -90,16 +95,17 @@ rf_place() {
       _root=$_x/.refloat-$_uid; TMPDIR=$_x; return # a bash writes there what stands in a text
     fi
   done
+  _cramped=1
 }
 # whether a folder can be written and its disk has room, also for new files, as far as that is told
-rf_room() {
-  [ -w "$1" ] || return 1
-  _y=$(df -Pi -- "$1" 2>/dev/null); _z=$(df -Pk -- "$1" 2>/dev/null)
-  set -- ${_y##*"$_nl"}
-  case "${2-} ${4-}" in 0' '*|*' '|*[!0-9\ ]*) ;; *) [ "$4" -ge 16 ] || return 1;; esac # some file systems count none
-  set -- ${_z##*"$_nl"}
-  case ${4-} in ''|*[!0-9]*) return 0;; esac
-  [ "$4" -ge 256 ]
+rf_room() { [ -w "$1" ] && rf_space "$1" && [ "$_kib" -ge 256 ] && [ "$_nodes" -ge 16 ]; }
+# the free KiB and inodes of a folder's disk into _kib and _nodes; 99999 for many, and where none are counted
+rf_space() {
+  _kib=99999; _nodes=99999
+  _y=$(stat -f -c '%a %S %c %d %b' -- "$1" 2>/dev/null); set -- $_y
+  case $#$_y in 5*[!0-9\ ]*) return 0;; 5*) ;; *) return 0;; esac
+  [ "$5" = 0 ] || [ "${#1}" -gt 5 ] || _kib=$(($1*($2/512)/2))
+  [ "$3" = 0 ] || [ "${#4}" -gt 5 ] || _nodes=$4
 }
 # a disk may fill up while a run goes on, by what it does. Its next steps, and what undoes them, then have this room
 rf_reserve() { [ -s "$_root/reserve" ] || printf '%65536s' '' >|"$_root/reserve"; }
@@ -146,6 +152,11 @@ rf_pid() {
 rf_section() {
   _S=
   case $1 in ''|*[!0-9]*) return 1;; esac
+  # `read` takes a byte at a time, so dd is faster from here on. Where it gives nothing, `read` finds out why
+  while _i=${#_S}; [ "$(($1-_i))" -gt 1500 ]; do
+    _S=$_S$(dd bs="$(($1-_i))" count=1 8>&-; echo .); _S=${_S%.}
+    [ "${#_S}" -gt "$_i" ] || break
+  done
   while [ "${#_S}" -lt "$1" ]; do IFS= read -r _L || return 1; _S=$_S$_L$_nl; done
   [ "${#_S}" -eq "$1" ] && _S=${_S%"$_nl"}
 }
@@ -189,7 +200,7 @@ rf_ask() {
   echo "$_N B $_q" >&4
   echo "$_N B $_q"
   # whoever asks for long may be gone before: no request comes meanwhile, so what can be read is the end
-  _w=; [ "$_a1" -le 1500 ] || { ( IFS= read -r _x <&7 || echo gone ) >&8 & _w=$!; }
+  _w=; [ "$_a1" -le 2000 ] || { ( IFS= read -r _x <&7 || echo gone ) >&8 & _w=$!; }
   if [ -n "$_I" ]; then rf_put | ( rf_eval ); else ( rf_eval ) </dev/null; fi
   _rc=$?
   [ -z "$_w" ] || { kill -KILL "$_w"; wait "$_w"; }
@@ -459,16 +470,22 @@ rf_leave() {
   set +f
   set -- "$_r"/*.kept; set -f
   if [ ! -e "$1" ]; then rf_reap; return; fi
+  set +f; set -- "$_r"/*; set -f
   # a step has two or more records, and a run may have thousands of steps
-  find "$_r/." ! -name . -prune ! -name '*.kept' -exec rm -rf -- {} +
-  : >"$_r/over"
-  ! rf_mine || rm -f -- "$_root/lock"
+  if [ $# -gt 200 ]; then find "$_r/." ! -name . -prune ! -name '*.kept' -exec rm -rf -- {} +; set --; fi
+  for _f do shift; case $_f in *.kept|"$_r/over") ;; *) set -- "$@" "$_f";; esac; done
+  ! rf_mine || set -- "$@" "$_root/lock"
+  # a disk may have no inode for the mark until the records are gone
+  true >>"$_r/over"
+  [ $# = 0 ] || rm -rf -- "$@"
+  [ -e "$_r/over" ] || : >"$_r/over"
   _ready=
 }
 
 # --- the lock of the host: at most one run changes it. One line, written at once: TOKEN BOOT UPTIME OWNER .
 # TOKEN is RUN.SESSION, and what shows another one starts nothing. No clock frees it: it is freed, or taken over
 rf_lock() {
+  [ "$_a1$_cramped" != +1 ] || { echo "$_N R $_q nospool"; return; }
   rf_spool || { echo "$_N R $_q $_no"; return; }
   _f=$_root/lock; _n=0; rf_up; _c="$_key $_boot $_U $_S"
   _i=0
