@@ -3,6 +3,8 @@
 //! last host leaves every host as it was, and no reader ever sees half a file. What it holds is [`Content`].
 
 use std::borrow::Cow;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -233,6 +235,7 @@ impl Action for File {
             follow: if self.follow { "follow" } else { "" },
             identical: self.identical,
             edit_of: None,
+            in_place: Arc::default(),
             work: cx.login.work(cx.timeout),
             path,
         }))
@@ -262,6 +265,8 @@ pub(super) struct Target {
     identical: bool,
     /// If the content was made from the old one: the digest of that, and the difference.
     edit_of: Option<(Digest, String)>,
+    /// When it was staged last, the file was as it should be.
+    in_place: Arc<AtomicBool>,
     work: Work,
 }
 
@@ -269,29 +274,30 @@ pub(super) struct Target {
 /// the umask.
 const STAGE: &str = r#"
 writable "$dir"
-if same; then exit 0; fi
+if same; then echo same; exit 0; fi
 umask 077
 trap 'rc=$?; [ "$rc" = 0 ] || rm -f -- "$staged" "$staged.mode"; exit "$rc"' EXIT
-rm -f -- "$staged" "$staged.mode"
+for left in "$staged" "$staged.mode"; do [ ! -e "$left" ] && [ ! -L "$left" ] || rm -f -- "$left"; done
 : >"$staged"
-set -- $(stat -c '%u %g %a' -- "$staged"; [ ! -f "$path" ] || stat -c '%u %g %a' -- "$path")
+set -- "$staged"; [ ! -f "$path" ] || set -- "$staged" "$path"
+set -- $(LC_ALL=C stat -c '%u %g %a' -- "$@")
 [ "$3" = 600 ] || chmod 600 -- "$staged" 2>/dev/null || :
-cat >"$staged"
-[ "$(sum "$staged")" = "$digest" ] || { echo "the staged copy differs from what was sent; the disk may be full" >&2; exit 7; }
+LC_ALL=C cat >"$staged"
+holds "$staged" "$digest" || { echo "the staged copy differs from what was sent; the disk may be full" >&2; exit 7; }
 "#;
 
 /// What is there before anything is changed, in a folder that is there as a whole or not at all: with the file and its
 /// label, which a home may not take, or empty when there was none. Then the backup.
 const KEEP: &str = r#"
 keep() {
-  if [ ! -d "$refloat_kept" ]; then
-    rm -rf -- "$refloat_kept.new"
-    (umask 077; mkdir -- "$refloat_kept.new")
-    if [ -f "$path" ]; then
-      not_widened "$path" "$dir"
-      copy "$path" "$refloat_kept.new/was" -L
-      label "$path" >"$refloat_kept.new/label"
-    fi
+  if [ -d "$refloat_kept" ]; then :
+  elif [ ! -f "$path" ]; then (umask 077; exec mkdir -- "$refloat_kept")
+  else
+    [ ! -e "$refloat_kept.new" ] || rm -rf -- "$refloat_kept.new"
+    (umask 077; exec mkdir -- "$refloat_kept.new")
+    not_widened "$path" "$dir"
+    copy "$path" "$refloat_kept.new/was" -L
+    label "$path" >"$refloat_kept.new/label"
     mv -- "$refloat_kept.new" "$refloat_kept"
   fi
   back_up
@@ -302,10 +308,10 @@ keep() {
 /// cannot render, and prints the difference from its standard input, so that a resumed run has that too.
 const COMMIT: &str = r#"
 if same; then rm -f -- "$staged"; echo same; exit 0; fi
-[ "$(sum "$staged")" = "$digest" ] || { echo "the staged copy is missing or was modified" >&2; exit 7; }
+holds "$staged" "$digest" || { echo "the staged copy is missing or was modified" >&2; exit 7; }
 keep
 if [ -n "${9-}" ]; then
-  if [ ! -f "$path" ] || [ "$(sum "$path")" != "$9" ]; then
+  if [ ! -f "$path" ] || ! holds "$path" "$9"; then
     rm -rf -- "$refloat_kept" "$staged"
     echo "$path has changed since it was read, so it was not edited; run the step again" >&2; exit 14
   fi
@@ -314,7 +320,7 @@ fi
 new=; [ -e "$path" ] || new=1
 mv -f -- "$staged" "$path"
 [ -z "$new" ] || policy_label "$path"
-sync -- "$dir" 2>/dev/null || sync
+LC_ALL=C sync -- "$dir" 2>/dev/null || sync
 echo changed
 [ -z "${9-}" ] || cat
 "#;
@@ -369,13 +375,8 @@ room() {
   writable "$dir"
   givable || exit 12
   [ ! -f "$path" ] || keepable "$path"
-  [ -z "$digest" ] || holds_more "$dir"
-  free=$(df -Pk -- "$dir" 2>/dev/null | tail -n 1) || free=
-  set -- $free
-  case ${4-} in
-  ''|*[!0-9]*) ;;
-  *) [ "$4" -gt "$need" ] || { echo "no room in $dir: $4 KiB are free" >&2; exit 11; };;
-  esac
+  if [ -z "$digest" ]; then space "$dir"; else holds_more "$dir"; fi
+  [ "$free" -gt "$need" ] || { echo "no room in $dir: $free KiB are free" >&2; exit 11; }
 }
 need=$9
 if [ -z "$digest" ]; then if [ -e "$path" ]; then room; echo remove; else echo same; fi
@@ -410,6 +411,10 @@ pub(super) trait Staged: Sync {
 
 /// Puts the staged copy in place, or deletes the file.
 pub(super) async fn commit(file: &impl Staged, writer: &HostWriter<'_>, logs: Logs) -> Result<Done, ActionError> {
+    // who watches a log needs its position from the claim
+    if logs.noted.is_none() && file.target().in_place.load(Ordering::SeqCst) {
+        return Ok(Done::default());
+    }
     let work = |part| Work { part, cursors: logs.sources.clone(), ..file.target().commit(writer) };
     let mut sent = work("");
     let mut done = writer.run(&sent, logs.noted).await?;
@@ -436,7 +441,8 @@ impl Staged for Target {
             ..self.script(("file-stage", &format!("{STAGE}{SETTLE}")), &staged).ask(&self.work)
         };
         let work = Work { command, part, scratch: vec![staged], ..Work::default() };
-        super::succeed(writer.run(&work, None).await?, &work)?;
+        let done = super::succeed(writer.run(&work, None).await?, &work)?;
+        self.in_place.store(done.stdout == b"same\n", Ordering::SeqCst);
         Ok(())
     }
 }
@@ -456,6 +462,7 @@ impl Target {
             follow: if follow { "follow" } else { "" },
             identical: false,
             edit_of: Some((Digest::of(""), String::new())),
+            in_place: Arc::default(),
             // what the file holds besides may have passwords that nobody can mask
             work: Command { secret: true, ..cx.login.command(cx.timeout) }.into(),
         }

@@ -3,6 +3,7 @@
 use crate::transport::HostWriter;
 
 /// `writable FOLDER` is the end of a text whose user may not write there, `holds_more FOLDER` where there is no inode left.
+/// That and `space FOLDER` set `free`, in KiB: 99999 for much, and where it is not told.
 pub const WRITABLE: &str = r#"
 writable() {
   [ ! -w "$1" ] || return 0
@@ -16,12 +17,16 @@ writable() {
   esac
   echo "$why" >&2; exit 10
 }
+space() {
+  set -- $(LC_ALL=C stat -f -c '%a %S %c %d %b' -- "$1" 2>/dev/null)
+  free=99999 nodes=1
+  case $#$* in 5*[!0-9\ ]*) return 0;; 5*) ;; *) return 0;; esac
+  [ "$5" = 0 ] || [ "${#1}" -gt 5 ] || free=$(($1 * ($2 / 512) / 2))
+  [ "$3" = 0 ] || nodes=$4
+}
 holds_more() {
-  nodes=$(stat -f -c '%c %d' -- "$1" 2>/dev/null) || nodes=
-  case $nodes in
-  ''|'0 '*) ;; # it has no table of them
-  *' 0') echo "no room in $1: the file system has no free inodes" >&2; exit 11;;
-  esac
+  space "$1"
+  [ "$nodes" != 0 ] || { echo "no room in $1: the file system has no free inodes" >&2; exit 11; }
 }
 "#;
 
@@ -40,10 +45,12 @@ uid() { case $1 in *[!0-9]*) id -u -- "$1" 2>/dev/null || { echo "no such user: 
 gid() { case $1 in *[!0-9]*) awk -F: -v g="$1" '$1 == g { print $3; f = 1 } END { exit !f }' /etc/group || { echo "no such group: $1" >&2; return 12; };; *) echo "$1";; esac; }
 modeof() { printf %04d "$(stat -c %a -- "$1")"; }
 # whether owner, group and mode are what is wanted; empty: any
-owned() {
-  [ -z "$owner" ] || [ "$(stat -c %u -- "$1")" = "$(uid "$owner")" ] || return 1
-  [ -z "$group" ] || [ "$(stat -c %g -- "$1")" = "$(gid "$group")" ] || return 1
-  [ -z "$mode" ] || [ "$(modeof "$1")" = "$mode" ]
+owned() { [ -z "$owner$group$mode" ] || belongs $(stat -c '%u %g %a' -- "$1"); }
+belongs() {
+  [ $# = 3 ] || return 1
+  [ -z "$owner" ] || [ "$1" = "$(uid "$owner")" ] || return 1
+  [ -z "$group" ] || [ "$2" = "$(gid "$group")" ] || return 1
+  case $mode in ''|"$3"|0"$3"|00"$3"|000"$3") ;; *) return 1;; esac
 }
 # whether a file of one's own can be given to them
 givable() {

@@ -11,20 +11,25 @@ fi
 "#;
 
 /// What the scripts that read or write the file know. A symbolic link or a folder that others can write would let somebody
-/// else decide what is written where.
+/// else decide what is written where. `found` has a line with owner, group and mode for the folder, and one for the file
+/// if that exists. A program starts faster with `LC_ALL=C`.
 pub const COMMON: &str = r#"
-dir=$(dirname -- "$path")
+case $path in /?*/*[!/]) dir=${path%/*};; *) dir=$(dirname -- "$path");; esac
 [ -d "$dir" ] || { echo "$dir is not a folder" >&2; exit 3; }
+found=; [ ! -f "$path" ] || found=$path
+found=$(LC_ALL=C stat -c '%u %g %a' -- "$dir" ${found:+"$found"}) || :
 if [ "$follow" != follow ]; then
   [ ! -L "$path" ] || { echo "$path is a symbolic link; add follow: true to write through it" >&2; exit 4; }
-  case $(stat -c %a -- "$dir") in
+  case ${found%%[!0-9 ]*} in
   *[2367]) echo "others can write to $dir; add follow: true to allow it" >&2; exit 5;;
   esac
 fi
 [ ! -d "$path" ] || { echo "$path is a folder" >&2; exit 6; }
 sum() { s=$(sha256sum <"$1"); echo "${s%% *}"; }
+holds() { s=$(LC_ALL=C sha256sum <"$1") && [ "${s%% *}" = "$2" ]; }
 same() {
-  [ -f "$path" ] && [ "$(sum "$path")" = "$digest" ] && owned "$path"
+  case $found in *[!0-9\ ]*) ;; *) return 1;; esac
+  holds "$path" "$digest" && belongs ${found#*[!0-9 ]}
 }
 "#;
 
@@ -62,5 +67,5 @@ else
   rm -f -- "$staged.mode"
 fi
 [ $# = 3 ] || relabel "$(label "$path")" "$staged" "$path"
-sync -- "$staged" 2>/dev/null || sync
+LC_ALL=C sync -- "$staged" 2>/dev/null || sync
 "#;

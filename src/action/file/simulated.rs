@@ -82,6 +82,9 @@ fn compare(_: &Call<'_>, _: &mut Machine, place: &PathState) -> Answer {
 }
 
 fn stage(call: &Call<'_>, host: &mut Machine, place: &PathState) -> Answer {
+    if place.same {
+        return good("same\n");
+    }
     let mut item = place.now.clone().unwrap_or_else(|| call.own(Content::File(Vec::new())));
     item.kind = Content::File(call.stdin.to_vec());
     item.age = 0;
