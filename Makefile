@@ -52,7 +52,7 @@ controllers: ## kills three servers on one PostgreSQL 200 times, and counts the 
 	@sh tests/scripts/packages.sh test-all
 	cargo test --locked --test all -- --ignored --nocapture controllers::two_hundred_kills
 
-bench: ## beside an unguarded floor and its peers, on 100 real sshds; ROUNDS=N, ONLY=w2-50,...
+bench: ## beside an unguarded floor and its peers, on up to 1,000 real sshds; ROUNDS=N, ONLY=w2-50,..., WHO=refloat,pdsh,...
 	@sh tests/scripts/bench.sh
 
 picture: ## records a recovery in a lab for the README: docs/run.svg

@@ -5,9 +5,14 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::farm::{Farm, REFLOAT};
+use crate::fleet::{Fleet, Host};
+use crate::floor::FAN_OUT;
 use crate::quorum;
 use crate::table::FLOOR;
 use crate::workload::{CONTENT, FILE, Kind, Workload};
+
+/// Lets the commands of a peer share one connection to each host.
+const SHARED: &str = "-o ControlMaster=auto -o ControlPersist=10m";
 
 /// One of them.
 #[derive(Clone, Debug)]
@@ -20,6 +25,7 @@ pub struct Contender {
 enum Who {
     Floor,
     Refloat,
+    Pdsh,
     Pyinfra,
     AnsibleRaw,
     Ansible,
@@ -32,6 +38,7 @@ pub fn all(peers: &Path) -> Vec<Contender> {
     vec![
         of(Who::Floor, std::env::current_exe().expect("our own path")),
         of(Who::Refloat, REFLOAT.into()),
+        of(Who::Pdsh, "/usr/bin/pdsh".into()),
         of(Who::Pyinfra, peers.join("pyinfra")),
         of(Who::AnsibleRaw, peers.join("ansible-playbook")),
         of(Who::Ansible, peers.join("ansible-playbook")),
@@ -58,6 +65,7 @@ impl Contender {
         match self.who {
             Who::Floor => FLOOR,
             Who::Refloat => "refloat",
+            Who::Pdsh => "pdsh",
             Who::Pyinfra => "pyinfra",
             Who::AnsibleRaw => "ansible-raw",
             Who::Ansible => "ansible",
@@ -68,7 +76,7 @@ impl Contender {
         self.program.exists()
     }
 
-    /// Minutes a round: one is enough, and only on few hosts.
+    /// Minutes a round: one is enough.
     pub fn is_slow(&self) -> bool {
         matches!(self.who, Who::Ansible | Who::AnsibleRaw)
     }
@@ -78,18 +86,22 @@ impl Contender {
         match self.who {
             Who::Floor | Who::Refloat => true,
             Who::Pyinfra => !matches!(work.kind, Kind::Looks { .. } | Kind::Output { bytes: 10_000_000.. }),
-            Who::AnsibleRaw => work.hosts <= 10 && work.kind != Kind::Check,
-            Who::Ansible => work.hosts <= 10,
+            Who::Pdsh => matches!(work.kind, Kind::Steps { .. } | Kind::File | Kind::FileAgain),
+            Who::AnsibleRaw => work.hosts <= 10 && matches!(work.kind, Kind::Steps { .. }),
+            Who::Ansible => {
+                work.hosts <= 10
+                    || matches!(work.kind, Kind::Steps { straggler: false, .. } | Kind::File | Kind::FileAgain)
+            }
         }
     }
 
-    pub fn prepare(&self, farm: &Farm, work: &Workload) -> Prepared {
+    pub fn prepare(&self, fleet: &Fleet<'_>, work: &Workload) -> Prepared {
         let text = |path: &PathBuf| path.display().to_string();
-        let hosts = Farm::hosts(work.hosts);
+        let (farm, hosts) = (fleet.farm, fleet.names());
         match self.who {
             Who::Floor => {
                 let steps = write(farm, "steps.json", &serde_json::to_string(&work.texts()).expect("JSON"));
-                let mut args = vec!["floor".to_owned(), text(&farm.ssh_config()), text(&steps)];
+                let mut args = vec!["floor".to_owned(), text(&fleet.ssh_config()), text(&steps)];
                 args.extend(hosts);
                 self.prepared(args, Vec::new())
             }
@@ -101,24 +113,36 @@ impl Contender {
                     let played = write(farm, "played.yaml", &quorum::inventory(farm, &hosts));
                     ("check", quorum::RUNBOOK.to_owned(), played, quorum::params(&hosts))
                 } else {
-                    ("run", text(&write(farm, "bench.yaml", &runbook(work))), farm.inventory(), Vec::new())
+                    ("run", text(&write(farm, "bench.yaml", &runbook(work))), fleet.inventory(), Vec::new())
                 };
                 let args = [verb, &runbook, "-i", &text(&inventory), "--state", &text(&state)].map(str::to_owned);
-                self.prepared([&args[..], &params].concat(), Vec::new())
+                // as most logins have it
+                by_shell(r#"ulimit -Sn 1024; exec "$0" "$@""#, &self.program, [&args[..], &params].concat(), Vec::new())
+            }
+            Who::Pdsh => {
+                let mut ssh = format!("-F {}", text(&fleet.ssh_config()));
+                if work.steps() > 1 {
+                    let _ = write!(ssh, " {SHARED} -o ControlPath={}/%%C", text(&farm.work("")));
+                }
+                let each = format!(
+                    r#"for step; do "$0" -R ssh -S -t 60 -f {FAN_OUT} -w consul-[1-{}] "$step" || exit; done"#,
+                    work.hosts
+                );
+                by_shell(&each, &self.program, work.texts(), vec![("PDSH_SSH_ARGS_APPEND", ssh)])
             }
             Who::Pyinfra => {
-                let inventory = write(farm, "inventory.py", &pyinfra_inventory(farm, &hosts));
+                let inventory = write(farm, "inventory.py", &pyinfra_inventory(fleet));
                 let deploy = write(farm, "deploy.py", &pyinfra_deploy(work));
                 let how = if work.kind == Kind::Check { "--dry" } else { "-y" };
                 self.prepared(vec![how.to_owned(), text(&inventory), text(&deploy)], Vec::new())
             }
             Who::AnsibleRaw | Who::Ansible => {
-                let inventory = write(farm, "inventory.ini", &ansible_inventory(farm, &hosts));
+                let inventory = write(farm, "inventory.ini", &ansible_inventory(&hosts));
                 let module = if self.who == Who::Ansible { "ansible.builtin.shell" } else { "ansible.builtin.raw" };
                 let book = write(farm, "playbook.yaml", &playbook(work, module));
-                let ssh = format!("-F {} -o ControlMaster=auto -o ControlPersist=60s", text(&farm.ssh_config()));
+                let ssh = format!("-F {} {SHARED}", text(&fleet.ssh_config()));
                 let env = vec![
-                    ("ANSIBLE_FORKS", "50".to_owned()),
+                    ("ANSIBLE_FORKS", FAN_OUT.to_string()),
                     ("ANSIBLE_PIPELINING", "1".to_owned()),
                     ("ANSIBLE_SSH_ARGS", ssh),
                     ("ANSIBLE_SSH_CONTROL_PATH_DIR", text(&farm.work("cp"))),
@@ -136,6 +160,12 @@ impl Contender {
     fn prepared(&self, args: Vec<String>, env: Vec<(&'static str, String)>) -> Prepared {
         Prepared { program: self.program.clone(), args, env }
     }
+}
+
+/// A run in which a shell text starts the program, as `$0`.
+fn by_shell(text: &str, program: &Path, args: Vec<String>, env: Vec<(&'static str, String)>) -> Prepared {
+    let first = ["-c".to_owned(), text.to_owned(), program.display().to_string()];
+    Prepared { program: "/bin/sh".into(), args: first.into_iter().chain(args).collect(), env }
 }
 
 fn write(farm: &Farm, name: &str, text: &str) -> PathBuf {
@@ -186,15 +216,13 @@ fn quoted(text: &str) -> String {
     serde_json::to_string(text).expect("JSON")
 }
 
-fn pyinfra_inventory(farm: &Farm, hosts: &[String]) -> String {
-    let entries = hosts.iter().map(|host| {
-        format!(
-            "    ({host:?}, {{\"ssh_hostname\": {:?}, \"ssh_user\": \"ops\", \"ssh_key\": {:?}, \"ssh_known_hosts_file\": {:?}, \
-             \"ssh_strict_host_key_checking\": \"yes\"}}),\n",
-            farm.address(host),
-            farm.key().display().to_string(),
-            farm.known_hosts().display().to_string()
-        )
+fn pyinfra_inventory(fleet: &Fleet<'_>) -> String {
+    let entries = fleet.hosts.iter().map(|Host { name, address, .. }| {
+        let data = serde_json::json!({
+            "ssh_hostname": address.ip(), "ssh_port": address.port(), "ssh_user": "ops", "ssh_key": fleet.farm.key(),
+            "ssh_known_hosts_file": fleet.known_hosts(), "ssh_strict_host_key_checking": "yes",
+        });
+        format!("    ({name:?}, {data}),\n")
     });
     format!("hosts = [\n{}]\n", entries.collect::<String>())
 }
@@ -218,11 +246,8 @@ fn pyinfra_deploy(work: &Workload) -> String {
     text
 }
 
-fn ansible_inventory(farm: &Farm, hosts: &[String]) -> String {
-    let lines = hosts.iter().map(|host| {
-        format!("{host} ansible_host={} ansible_python_interpreter=/usr/bin/python3\n", farm.address(host))
-    });
-    format!("[all]\n{}", lines.collect::<String>())
+fn ansible_inventory(hosts: &[String]) -> String {
+    format!("[all]\n{}\n[all:vars]\nansible_python_interpreter=/usr/bin/python3\n", hosts.join("\n"))
 }
 
 fn playbook(work: &Workload, module: &str) -> String {
@@ -230,7 +255,13 @@ fn playbook(work: &Workload, module: &str) -> String {
         return quorum::playbook(&Farm::hosts(work.hosts));
     }
     let mut text = String::from("- hosts: all\n  gather_facts: false\n  tasks:\n");
-    for step in work.texts() {
+    let mut steps = work.texts();
+    if matches!(work.kind, Kind::File | Kind::FileAgain) {
+        let copy = serde_json::json!({ "dest": FILE, "content": CONTENT, "mode": "0640" });
+        let _ = writeln!(text, "    - ansible.builtin.copy: {copy}");
+        steps = vec![format!("sha256sum {FILE}")];
+    }
+    for step in steps {
         let _ = writeln!(text, "    - {module}: {}", quoted(&step));
     }
     text

@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use crate::floor;
-use crate::workload::{FILE, STEPS, Workload};
+/// The most machines of a farm. Beyond them, each has several sshds.
+pub const MACHINES: usize = 100;
 
 /// The program that is measured, as cargo built it.
 pub const REFLOAT: &str = env!("CARGO_BIN_EXE_refloat");
@@ -49,7 +49,10 @@ impl Farm {
         let farm = Self { dir: std::path::absolute(dir).expect("a path"), owned: true };
         std::fs::create_dir_all(farm.dir.join("work")).expect("a folder");
         let mut command = Command::new(REFLOAT);
-        command.args(["lab", "up", &hosts.to_string(), "--bare", "--dir"]).arg(farm.lab()).stdout(Stdio::null());
+        command
+            .args(["lab", "up", &hosts.min(MACHINES).to_string(), "--bare", "--dir"])
+            .arg(farm.lab())
+            .stdout(Stdio::null());
         assert!(command.status().expect("refloat").success(), "there is no farm");
         farm
     }
@@ -85,8 +88,9 @@ impl Farm {
         self.work(&format!("{contender}.log"))
     }
 
-    pub fn inventory(&self) -> PathBuf {
-        self.lab().join("inventory.yaml")
+    /// The root folder of a machine.
+    pub fn disk(&self, machine: &str) -> PathBuf {
+        self.lab().join("disk").join(machine)
     }
 
     pub fn ssh_config(&self) -> PathBuf {
@@ -111,17 +115,6 @@ impl Farm {
         let text = std::fs::read_to_string(self.ssh_config()).expect("the lab's ssh_config");
         let line = text.lines().find_map(|line| line.strip_prefix(&format!("Host {host} ")));
         line.expect("a host of the lab").to_owned()
-    }
-
-    /// Whether the work was done on every host, exactly; takes its traces away.
-    pub fn verify(&self, work: &Workload, contender: &str) {
-        let text = format!("cat {STEPS} 2>/dev/null; echo --; cat {FILE} 2>/dev/null; rm -f {STEPS} {FILE}");
-        let expected = format!("{}--\n{}", work.written(), work.file());
-        let hosts = Self::hosts(work.hosts);
-        for (host, said) in hosts.iter().zip(floor::ask(&self.ssh_config(), &hosts, &text)) {
-            let log = self.log(contender);
-            assert_eq!(said, expected, "{contender} did not do {} on {host}; see {}", work.name, log.display());
-        }
     }
 }
 

@@ -1,12 +1,17 @@
 //! The floor: one OpenSSH connection for each host, one channel for each command, all hosts of a step at once, a barrier
 //! after each step. Nothing is claimed, journalled, rendered or looked at; output is read and thrown away.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
 use futures_util::future::join_all;
+use futures_util::{StreamExt as _, stream};
 use openssh::{KnownHosts, Session, SessionBuilder, Stdio};
 use tokio::io::AsyncReadExt as _;
+
+/// How many hosts the floor connects to at a time, and pdsh and Ansible work on.
+pub const FAN_OUT: usize = 50;
 
 #[derive(Args)]
 pub struct FloorArgs {
@@ -51,12 +56,12 @@ fn runtime() -> tokio::runtime::Runtime {
 }
 
 async fn connect(config: &Path, control: &Path, hosts: &[String]) -> Vec<Session> {
-    join_all(hosts.iter().map(|host| async move {
+    let sessions = stream::iter(hosts).enumerate().map(|(n, host)| async move {
         let mut builder = SessionBuilder::default();
         builder.known_hosts_check(KnownHosts::Strict).config_file(config).control_directory(control);
-        builder.connect_mux(host).await.unwrap_or_else(|error| panic!("{host}: {error:?}"))
-    }))
-    .await
+        (n, builder.connect_mux(host).await.unwrap_or_else(|error| panic!("{host}: {error:?}")))
+    });
+    sessions.buffer_unordered(FAN_OUT).collect::<BTreeMap<_, _>>().await.into_values().collect()
 }
 
 async fn drained(session: &Session, text: &str) {

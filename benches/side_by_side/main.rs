@@ -2,13 +2,15 @@
 //!
 //! The floor is what a program must at least do that opens a channel of one OpenSSH connection for every command, with
 //! nothing written down and nothing guarded ([`floor`]). Contenders run in turns within one call, every run cold, and what
-//! they did is looked up on the hosts afterwards ([`farm`]). A wall time by itself says little on a busy machine: read the
+//! they did is looked up on the hosts afterwards ([`fleet`]). A wall time by itself says little on a busy machine: read the
 //! ratio to the floor of the same round.
 //!
 //! `cargo bench --bench side_by_side -- --help`, or `make bench` for all of it.
 
 mod contender;
+mod delay;
 mod farm;
+mod fleet;
 mod floor;
 mod measure;
 mod quorum;
@@ -18,9 +20,11 @@ mod workload;
 use std::path::PathBuf;
 
 use clap::{Parser, Subcommand};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use contender::Contender;
 use farm::Farm;
+use fleet::Fleet;
 use measure::Figures;
 use table::Row;
 use workload::{Kind, Workload};
@@ -31,7 +35,10 @@ struct Args {
     /// Which workloads; all of them when none is named.
     #[arg(long, value_delimiter = ',')]
     only: Vec<String>,
-    /// Rounds of each workload. The slow peers have one.
+    /// Which contenders besides the floor; all of them when none is named.
+    #[arg(long, value_delimiter = ',')]
+    who: Vec<String>,
+    /// Rounds of each workload. Ansible has one, and so have a thousand hosts.
     #[arg(long, default_value_t = 5)]
     rounds: usize,
     /// A folder with the programs of the peers, such as a virtual environment's `bin`; what is not there is left out.
@@ -82,7 +89,11 @@ fn outside(args: &Args) {
 
 fn inside(args: &Args) {
     let farm = Farm::of(&args.dir);
-    let contenders = contender::all(&args.peers);
+    let limit = getrlimit(Resource::Nofile);
+    setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit }).expect("more open files");
+    let mut contenders = contender::all(&args.peers);
+    contenders
+        .retain(|c| args.who.is_empty() || c.name() == table::FLOOR || args.who.iter().any(|who| who == c.name()));
     let missing: Vec<&str> = contenders.iter().filter(|c| !c.is_here()).map(Contender::name).collect();
     if !missing.is_empty() {
         println!("not here, so not measured: {}\n", missing.join(", "));
@@ -93,7 +104,8 @@ fn inside(args: &Args) {
         if work.kind == Kind::Check {
             quorum::play(&farm, &Farm::hosts(work.hosts));
         }
-        let rows = measured(&farm, &contenders, &work, args.rounds);
+        let rounds = if work.hosts > farm::MACHINES { 1 } else { args.rounds };
+        let rows = measured(&Fleet::new(&farm, &work), &contenders, &work, rounds);
         println!("{}", table::text(&rows));
         results.push(table::json(&work, &rows));
     }
@@ -104,7 +116,7 @@ fn inside(args: &Args) {
 }
 
 /// All rounds of a workload: in each every contender once, another one first each time.
-fn measured(farm: &Farm, contenders: &[Contender], work: &Workload, rounds: usize) -> Vec<Row> {
+fn measured(fleet: &Fleet<'_>, contenders: &[Contender], work: &Workload, rounds: usize) -> Vec<Row> {
     let mut rows: Vec<Row> = contenders
         .iter()
         .filter(|contender| contender.is_here() && contender.takes(work))
@@ -117,7 +129,7 @@ fn measured(farm: &Farm, contenders: &[Contender], work: &Workload, rounds: usiz
             if taking[at].is_slow() && round > 0 {
                 continue;
             }
-            let figures = once(farm, taking[at], work);
+            let figures = once(fleet, taking[at], work);
             rows[at].add(round, figures);
         }
     }
@@ -125,14 +137,9 @@ fn measured(farm: &Farm, contenders: &[Contender], work: &Workload, rounds: usiz
 }
 
 /// One cold run, checked on the hosts.
-fn once(farm: &Farm, contender: &Contender, work: &Workload) -> Figures {
-    if work.kind == Kind::FileAgain {
-        // the same once before, so that there is nothing to change
-        let before = Workload { kind: Kind::File, ..work.clone() };
-        measure::run(contender.prepare(farm, &before).command(), &farm.log(contender.name()));
-    }
-    let prepared = contender.prepare(farm, work);
-    let figures = measure::run(prepared.command(), &farm.log(contender.name()));
-    farm.verify(work, contender.name());
+fn once(fleet: &Fleet<'_>, contender: &Contender, work: &Workload) -> Figures {
+    fleet.reset(work);
+    let figures = measure::run(contender.prepare(fleet, work).command(), &fleet.farm.log(contender.name()));
+    fleet.verify(work, contender.name());
     figures
 }

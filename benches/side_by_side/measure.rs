@@ -17,6 +17,8 @@ pub struct Figures {
     pub wall: Duration,
     /// Of this side.
     pub cpu: Duration,
+    /// Of the whole machine, less this side: on an idle one, that of the hosts.
+    pub rest: Duration,
     /// In KiB.
     pub peak: u64,
     /// Processes forked on the whole machine, the hosts' and anybody else's too.
@@ -28,7 +30,7 @@ pub fn run(mut command: Command, log: &Path) -> Figures {
     rustix::process::set_child_subreaper(Some(rustix::process::getpid())).expect("adopting orphans");
     let out = File::create(log).expect("a log");
     command.stdin(std::process::Stdio::null()).stderr(out.try_clone().expect("a file")).stdout(out);
-    let (forks, cpu, began) = (forked(), children_cpu(), Instant::now());
+    let (forks, cpu, all, began) = (forked(), children_cpu(), machine_cpu(), Instant::now());
     let mut child = command.spawn().unwrap_or_else(|error| panic!("{command:?}: {error}"));
     let mut peak = 0;
     let status = loop {
@@ -43,7 +45,8 @@ pub fn run(mut command: Command, log: &Path) -> Figures {
     let tail =
         || std::fs::read_to_string(log).unwrap_or_default().lines().rev().take(20).collect::<Vec<_>>().join("\n");
     assert!(status.success(), "{command:?}: {status}; the end of what it said, the last line first:\n{}", tail());
-    Figures { wall, cpu: children_cpu().saturating_sub(cpu), peak, forks: forked() - forks }
+    let (cpu, all) = (children_cpu().saturating_sub(cpu), machine_cpu().saturating_sub(all));
+    Figures { wall, cpu, rest: all.saturating_sub(cpu), peak, forks: forked() - forks }
 }
 
 /// Ends what was left behind, so that its times count and the next run is cold.
@@ -71,6 +74,13 @@ fn children_cpu() -> Duration {
     let words: Vec<&str> = stat.rsplit(") ").next().expect("fields").split(' ').collect();
     let ticks = |n: usize| words[n].parse::<u64>().expect("a number");
     Duration::from_millis((ticks(13) + ticks(14)) * 10)
+}
+
+/// Processor time of the whole machine: user, nice, system and interrupts.
+fn machine_cpu() -> Duration {
+    let stat = std::fs::read_to_string("/proc/stat").expect("/proc");
+    let words: Vec<&str> = stat.split_whitespace().take(8).collect();
+    Duration::from_millis([1, 2, 3, 6, 7].iter().map(|n| words[*n].parse::<u64>().expect("a number") * 10).sum())
 }
 
 fn forked() -> u64 {

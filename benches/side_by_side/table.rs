@@ -40,6 +40,10 @@ impl Row {
         self.rounds.values().map(|figures| figures.cpu.as_secs_f64()).collect()
     }
 
+    fn rests(&self) -> Vec<f64> {
+        self.rounds.values().map(|figures| figures.rest.as_secs_f64()).collect()
+    }
+
     fn peaks(&self) -> Vec<f64> {
         self.rounds.values().map(|figures| mib(figures.peak)).collect()
     }
@@ -67,7 +71,7 @@ fn span(values: &[f64]) -> (f64, f64) {
 /// A Markdown table.
 pub fn text(rows: &[Row]) -> String {
     let mut text = String::from(
-        "| | rounds | wall s | x floor | from - to | cpu s | own peak MiB | forks |\n|---|---|---|---|---|---|---|---|\n",
+        "| | rounds | wall s | x floor | from - to | cpu s | hosts' cpu s | own peak MiB | forks |\n|---|---|---|---|---|---|---|---|---|\n",
     );
     let Some(floor) = rows.iter().find(|row| row.name == FLOOR) else { return text };
     for row in rows {
@@ -75,12 +79,13 @@ pub fn text(rows: &[Row]) -> String {
         let (low, high) = span(&ratios);
         let _ = writeln!(
             text,
-            "| {} | {} | {:.2} | {:.2} | {low:.2} - {high:.2} | {:.2} | {:.0} | {:.0} |",
+            "| {} | {} | {:.2} | {:.2} | {low:.2} - {high:.2} | {:.2} | {:.2} | {:.0} | {:.0} |",
             row.name,
             row.rounds.len(),
             median(&row.walls()),
             median(&ratios),
             median(&row.cpus()),
+            median(&row.rests()),
             median(&row.peaks()),
             median(&row.forks()),
         );
@@ -100,6 +105,7 @@ pub fn json(work: &Workload, rows: &[Row]) -> serde_json::Value {
                 "wall_seconds": row.walls(),
                 "ratios": ratios,
                 "cpu_seconds": row.cpus(),
+                "hosts_cpu_seconds": row.rests(),
                 "peak_mib": row.peaks(),
                 "forks": row.forks(),
                 "median": { "wall_seconds": median(&row.walls()), "ratio": median(&ratios) },

@@ -1,5 +1,7 @@
 //! What is measured, and how it is told that it was done.
 
+use std::time::Duration;
+
 /// One workload.
 #[derive(Clone, Debug)]
 pub struct Workload {
@@ -11,6 +13,8 @@ pub struct Workload {
     pub hosts: usize,
     /// What is done.
     pub kind: Kind,
+    /// To each host; none: that of loopback.
+    pub round_trip: Option<Duration>,
 }
 
 /// What is done on every host.
@@ -38,24 +42,28 @@ const ALL: &[Workload] = &[
     steps("w2-10", "20 steps with barriers", 10, 20),
     steps("w2-50", "20 steps with barriers", 50, 20),
     steps("w2-100", "20 steps with barriers", 100, 20),
-    Workload { name: "looks-50", title: "20 read-only steps", hosts: 50, kind: Kind::Looks { steps: 20 } },
-    Workload { name: "looks-100", title: "20 read-only steps", hosts: 100, kind: Kind::Looks { steps: 20 } },
-    Workload { name: "w3a-50", title: "a file put there and verified", hosts: 50, kind: Kind::File },
-    Workload { name: "w3b-50", title: "the same again, no change", hosts: 50, kind: Kind::FileAgain },
-    Workload { name: "w4-20", title: "5 MB of output each", hosts: 20, kind: Kind::Output { bytes: 5_000_000 } },
-    Workload { name: "w4-20-50mb", title: "50 MB of output each", hosts: 20, kind: Kind::Output { bytes: 50_000_000 } },
-    Workload {
-        name: "w5-50",
-        title: "one host takes 3 s in the first of 6 steps",
-        hosts: 50,
-        kind: Kind::Steps { steps: 6, straggler: true },
-    },
-    Workload { name: "check-10", title: "a dry run of quorum-loss; floor: connecting", hosts: 10, kind: Kind::Check },
-    Workload { name: "check-50", title: "a dry run of quorum-loss; floor: connecting", hosts: 50, kind: Kind::Check },
+    near("looks-50", "20 read-only steps", 50, Kind::Looks { steps: 20 }),
+    near("looks-100", "20 read-only steps", 100, Kind::Looks { steps: 20 }),
+    near("w3a-50", "a file put there and verified", 50, Kind::File),
+    near("w3b-50", "the same again, no change", 50, Kind::FileAgain),
+    Workload { round_trip: FAR, ..steps("w1-far", "one cold command, 100 ms round trip", 10, 1) },
+    Workload { round_trip: FAR, ..steps("w2-far", "20 steps with barriers, 100 ms round trip", 10, 20) },
+    near("w4-20", "5 MB of output each", 20, Kind::Output { bytes: 5_000_000 }),
+    near("w4-20-50mb", "50 MB of output each", 20, Kind::Output { bytes: 50_000_000 }),
+    near("w5-50", "one host takes 3 s in the first of 6 steps", 50, Kind::Steps { steps: 6, straggler: true }),
+    near("check-10", "a dry run of quorum-loss; floor: connecting", 10, Kind::Check),
+    near("check-50", "a dry run of quorum-loss; floor: connecting", 50, Kind::Check),
+    steps("w1-1000", "one cold command", 1000, 1),
 ];
 
+const FAR: Option<Duration> = Some(Duration::from_millis(100));
+
+const fn near(name: &'static str, title: &'static str, hosts: usize, kind: Kind) -> Workload {
+    Workload { name, title, hosts, kind, round_trip: None }
+}
+
 const fn steps(name: &'static str, title: &'static str, hosts: usize, steps: usize) -> Workload {
-    Workload { name, title, hosts, kind: Kind::Steps { steps, straggler: false } }
+    near(name, title, hosts, Kind::Steps { steps, straggler: false })
 }
 
 /// The workloads of these names; all when none is named.

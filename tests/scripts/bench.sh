@@ -1,8 +1,8 @@
 #!/bin/sh
 # `make bench`: refloat, an unguarded floor and its peers side by side on a farm of real sshds. The peers are installed
 # into target/peers; where that fails the others are measured without them, and the table says so. What takes part is in
-# benches/side_by_side. ROUNDS is 5 if it is not given; ONLY names workloads, or is `copy`; PROFILE=release measures the build
-# of `cargo install` in place of `dist`.
+# benches/side_by_side. ROUNDS is 5 if it is not given; ONLY names workloads, or is `copy`; WHO names contenders;
+# PROFILE=release measures the build of `cargo install` in place of `dist`.
 set -eu
 profile=${PROFILE:-dist}
 cd "$(dirname "$0")/../.."
@@ -26,7 +26,7 @@ cargo bench --profile "$profile" --locked --bench side_by_side --no-run
 [ -n "${ONLY-}" ] || python3 benches/report.py "${CARGO_TARGET_DIR:-target}/$profile/refloat"
 [ -n "${ONLY-}" ] || python3 benches/outage.py "${CARGO_TARGET_DIR:-target}/$profile/refloat" --rounds "${ROUNDS:-5}"
 [ -n "${ONLY-}" ] || copy
-cargo bench --profile "$profile" --locked --bench side_by_side -- --rounds "${ROUNDS:-5}" ${ONLY:+--only "$ONLY"}
+cargo bench --profile "$profile" --locked --bench side_by_side -- --rounds "${ROUNDS:-5}" ${ONLY:+--only "$ONLY"} ${WHO:+--who "$WHO"}
 python3 benches/history.py "${CARGO_TARGET_DIR:-target}/$profile/refloat"
 python3 -B benches/serve.py "${CARGO_TARGET_DIR:-target}/$profile/refloat"
 exec sh benches/instructions.sh "${CARGO_TARGET_DIR:-target}/$profile/refloat"

@@ -66,6 +66,7 @@ case $what in
 esac
 if [ "$what" = bench ]; then
     needs valgrind valgrind
+    needs pdsh pdsh
     needs curl curl
 fi
 if [ "$what" = outages ]; then
