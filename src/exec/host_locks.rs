@@ -2,6 +2,7 @@
 //! something of the run may still happen there.
 
 use std::fmt::Write as _;
+use std::sync::atomic::Ordering;
 
 use futures_util::future::join_all;
 
@@ -53,6 +54,7 @@ impl HostLocks<'_> {
     }
 
     async fn lock_all(&self, at: &Place, step: &str) -> Result<(), Halt> {
+        self.hosts.asked_to_lock.store(true, Ordering::SeqCst);
         self.preflight.look_ahead_for_all(at).await?;
         let mut ticket = self.hosts.ticket.clone();
         let mut held = self.lock_with(&ticket).await?;
@@ -116,10 +118,9 @@ impl HostLocks<'_> {
             link.holds(&self.hosts.ticket.token);
         }
         let told = join_all(open.iter().map(|link| link.finish(claims))).await;
-        let missed = open
-            .iter()
-            .zip(told)
-            .filter(|(link, told)| self.hosts.locked.initialized() && !told && self.is_lockable(link.host()));
+        let missed = open.iter().zip(told).filter(|(link, told)| {
+            self.hosts.asked_to_lock.load(Ordering::SeqCst) && !told && self.is_lockable(link.host())
+        });
         let missed: Vec<&str> = missed.map(|(link, _)| link.host()).collect();
         if missed.is_empty() || claims == Claims::Keep {
             return Ok(());
@@ -127,7 +128,7 @@ impl HostLocks<'_> {
         let run = self.log.run();
         let hosts = missed.join(", ");
         let text = format!(
-            "{hosts}: unreachable at the end of the run, so it stays locked; the next run there needs --takeover {run}"
+            "{hosts}: unreachable at the end of the run, so it may still be locked; the next run there then needs --takeover {run}"
         );
         self.log.note(None, text).await
     }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
@@ -34,6 +35,8 @@ pub(super) struct Hosts {
     pub(super) ticket: Ticket,
     /// Whether they are.
     pub(super) locked: OnceCell<()>,
+    /// Whether some of them may be.
+    pub(super) asked_to_lock: AtomicBool,
     /// A permit for each of the [`READERS`].
     pub(super) readers: Semaphore,
     /// Their ports that were silent.

@@ -73,7 +73,8 @@ impl Preflight<'_> {
             let will_change = needs.contains_key(&Needed::Unlocked) && self.plan.inventory.host(host).is_some();
             will_change.then_some(async move { link.lock_ahead(ticket, &question(None, needs)).await })
         });
-        // never cancelled: a lock that is on its way could arrive after the last word of the run
+        // never cancelled on its way: the lock could arrive after the last word of the run
+        self.cancel.unless_stopped(async {}).await?;
         join_all(locking).await;
         let asked = join_all(wanted.into_iter().filter_map(|((host, user), needs)| {
             let link = links.get(&host)?.as_ref().ok()?;

@@ -98,6 +98,7 @@ impl Run {
             transport,
             ticket,
             locked: tokio::sync::OnceCell::new(),
+            asked_to_lock: std::sync::atomic::AtomicBool::new(false),
             readers: tokio::sync::Semaphore::new(hosts::READERS),
             silences: Silences::default(),
         };

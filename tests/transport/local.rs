@@ -367,8 +367,13 @@ async fn a_request_that_is_cut_anywhere_starts_nothing() {
 }
 
 #[tokio::test]
-async fn long_requests_arrive_whole_with_and_without_dd() {
-    for path in [None, Some("/nowhere".to_owned())] {
+async fn long_requests_arrive_whole_with_any_dd() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let greedy = "#!/bin/sh\n[ $1 = --version ] && echo 'dd (uutils coreutils) 0.0.17' || /bin/head -n 1";
+    std::fs::write(dir.path().join("dd"), greedy).expect("a file");
+    std::fs::set_permissions(dir.path().join("dd"), std::os::unix::fs::PermissionsExt::from_mode(0o755))
+        .expect("a mode");
+    for path in [None, Some("/nowhere".to_owned()), Some(dir.path().display().to_string())] {
         let mut host = host(Via::Local);
         host.connect.path = path;
         let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));

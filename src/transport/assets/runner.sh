@@ -38,7 +38,7 @@ rf_main() { # NONCE RUN SHELL PATH
   _h=${HOME:-/}
   case $_h in *"$_nl"*) _h=/;; esac # it stands in lines
   _cramped=; rf_place
-  _r=$_root/$_run; _ready=; _I=; _K=; _W=; _T=; _seen=
+  _r=$_root/$_run; _ready=; _I=; _K=; _W=; _T=; _seen=; _dd=
   _setsid=; IFS=:
   for _x in $PATH; do if [ -z "$_setsid" ] && [ -x "$_x/setsid" ]; then _setsid=$_x/setsid; fi; done
   unset IFS
@@ -153,12 +153,17 @@ rf_section() {
   _S=
   case $1 in ''|*[!0-9]*) return 1;; esac
   # `read` takes a byte at a time, so dd is faster from here on. Where it gives nothing, `read` finds out why
-  while _i=${#_S}; [ "$(($1-_i))" -gt 1500 ]; do
+  while _i=${#_S}; [ "$(($1-_i))" -gt 1500 ] && rf_exact; do
     _S=$_S$(dd bs="$(($1-_i))" count=1 8>&-; echo .); _S=${_S%.}
     [ "${#_S}" -gt "$_i" ] || break
   done
   while [ "${#_S}" -lt "$1" ]; do IFS= read -r _L || return 1; _S=$_S$_L$_nl; done
   [ "${#_S}" -eq "$1" ] && _S=${_S%"$_nl"}
+}
+# whether dd takes just what it is asked for, and hands all of it on. Some versions of uutils do neither
+rf_exact() {
+  [ -n "$_dd" ] || case $(dd --version 2>&1 </dev/null) in "dd (coreutils) "*|BusyBox*) _dd=1;; *) _dd=0;; esac
+  [ "$_dd" = 1 ]
 }
 # scratch paths, log sources and the lock, one a line: "W /path", "F /path", "J unit", "T token /path"
 rf_lines() {
