@@ -88,9 +88,10 @@ impl Farm {
         self.work(&format!("{contender}.log"))
     }
 
-    /// The root folder of a machine.
+    /// The root folder of a machine, which is mounted only inside the lab.
     pub fn disk(&self, machine: &str) -> PathBuf {
-        self.lab().join("disk").join(machine)
+        let outer = std::fs::read_to_string(self.lab().join("outer.pid")).expect("the lab's process");
+        format!("/proc/{}/root{}/disk/{machine}", outer.trim(), self.lab().display()).into()
     }
 
     pub fn ssh_config(&self) -> PathBuf {
