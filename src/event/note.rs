@@ -22,6 +22,8 @@ pub enum Note {
     LogTail { host: String, lines: Redacted },
     /// The run took over the hosts of another.
     TakenOver { run: String },
+    /// These hosts were silent when the run took its locks, so they have no records until it reaches them.
+    NotLocked { hosts: Vec<String> },
     /// Why an undo changed nothing, or a duty stays open. Only a server's process notes it; a terminal shows it.
     Setback,
     /// The drill around the run found something that it did not expect.

@@ -146,6 +146,12 @@ impl RunState {
         &self.no_return
     }
 
+    /// Whether a host was silent when the run took its locks.
+    #[must_use]
+    pub fn missed_lock(&self, host: &str) -> bool {
+        self.not_locked.contains(host)
+    }
+
     /// Whether it has taken over hosts of another run.
     #[must_use]
     pub fn has_taken_over(&self, run: &RunId) -> bool {

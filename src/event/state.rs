@@ -78,6 +78,8 @@ pub struct RunState {
     pub(super) undone: bool,
     /// The runs whose hosts it has taken over.
     pub(super) over: IndexSet<String>,
+    /// The hosts that were silent when it took its locks.
+    pub(super) not_locked: IndexSet<String>,
     /// How it ended, once it has recovered.
     pub(super) recovery: Option<Box<Recovery>>,
     /// How many units it had when it last ended, other than by detaching.
@@ -116,6 +118,7 @@ impl RunState {
             ended: None,
             undone: false,
             over: IndexSet::new(),
+            not_locked: IndexSet::new(),
             recovery: None,
             settled: 0,
         })
@@ -283,8 +286,10 @@ impl RunState {
                 self.no_return.insert((step.clone(), host.clone()), Some(seen.clone()));
             }
             EventKind::Noted { step, by, text, note } => {
-                if let Some(Note::TakenOver { run }) = note {
-                    self.over.insert(run.clone());
+                match note {
+                    Some(Note::TakenOver { run }) => self.over.extend([run.clone()]),
+                    Some(Note::NotLocked { hosts }) => self.not_locked.extend(hosts.iter().cloned()),
+                    _ => {}
                 }
                 if let Some(step) = step {
                     self.known(step)?;

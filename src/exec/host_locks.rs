@@ -77,7 +77,7 @@ impl HostLocks<'_> {
         let hosts: Vec<&String> = self.hosts.links.keys().filter(|name| self.is_lockable(name)).collect();
         let links: Vec<&dyn Link> = hosts.iter().filter_map(|name| self.hosts.links[*name].as_deref().ok()).collect();
         let answers = join_all(links.iter().map(|link| link.lock(ticket))).await;
-        let (mut over, mut reached, mut held) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut over, mut reached, mut held, mut silent) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
         for (link, answer) in links.into_iter().zip(answers) {
             let host = link.host();
             match answer {
@@ -85,10 +85,17 @@ impl HostLocks<'_> {
                 Ok(Locked::Over { running: 0, .. }) => over.push(host.to_owned()),
                 Ok(Locked::Over { running, .. }) => over.push(format!("{host} ({running} of its steps still run)")),
                 Ok(Locked::Held(holder)) => held.push((host, holder)),
-                Err(LinkError::Lost { .. } | LinkError::Unreachable { .. }) => continue,
+                Err(LinkError::Lost { .. } | LinkError::Unreachable { .. }) => {
+                    silent.push(host.to_owned());
+                    continue;
+                }
                 Err(error) => return Err(Stop::of(StopKind::Failed, error.reason().prefixed(host)).on([host]).into()),
             }
             reached.push(host);
+        }
+        if !silent.is_empty() {
+            let text = format!("{}: no answer; will be locked before its first change", silent.join(", "));
+            self.log.write([Note::NotLocked { hosts: silent }.in_step(None, self.log.redactor().redact(text))]).await?;
         }
         if let (Some(run), false) = (&ticket.over, over.is_empty()) {
             let mut text = format!("taken over from run {run}: {}", over.join(", "));

@@ -56,6 +56,16 @@ impl Preflight<'_> {
                 hosts.entry(on).or_default().push(unit);
             }
         }
+        let has_acted = |host: &str| {
+            let mut there = state.units().filter(|unit| unit.start.unit.on.as_deref() == Some(host));
+            there.any(|unit| {
+                let is_done =
+                    unit.end.as_ref().is_some_and(|end| matches!(end.outcome, Outcome::Ok | Outcome::Changed));
+                is_done && effect(unit).is_some_and(|it| it != Effect::Reads)
+            })
+        };
+        // who has missed the lock may never have had records
+        hosts.retain(|host, _| !state.missed_lock(host) || has_acted(host));
         let run = self.log.run();
         let ask = Command { call: "claimed", argv: Some(vec![run.to_string()]), ..Command::script(RECORDS) };
         let asked: Vec<_> = hosts.keys().filter_map(|host| self.hosts.link(host)).map(|link| link.ask(&ask)).collect();

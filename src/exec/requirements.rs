@@ -75,7 +75,8 @@ impl Preflight<'_> {
         });
         // never cancelled on its way: the lock could arrive after the last word of the run
         self.cancel.unless_stopped(async {}).await?;
-        join_all(locking).await;
+        // what fails here is asked again
+        drop(join_all(locking).await);
         let asked = join_all(wanted.into_iter().filter_map(|((host, user), needs)| {
             let link = links.get(&host)?.as_ref().ok()?;
             Some(async move {

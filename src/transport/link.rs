@@ -144,8 +144,8 @@ pub trait Link: HostReader {
 
     /// Tries the lock and sends `ask` in one round trip. What comes of either is told when [`Link::lock`] and
     /// [`HostReader::ask`] are called; they ask the host for what is missing. Takes no lock over.
-    fn lock_ahead<'a>(&'a self, _ticket: &'a Ticket, _ask: &'a Command) -> BoxFuture<'a, ()> {
-        Box::pin(async {})
+    fn lock_ahead<'a>(&'a self, _ticket: &'a Ticket, _ask: &'a Command) -> BoxFuture<'a, Result<(), LinkError>> {
+        Box::pin(async { Ok(()) })
     }
 
     /// Says that an earlier link of this run may have taken the lock, with this token or one of an earlier session.

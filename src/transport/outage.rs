@@ -43,6 +43,8 @@ pub(super) struct Outage {
     last: Option<LinkError>,
     /// Nobody tries again: what was said will be said again.
     pub hopeless: bool,
+    /// For how long nobody was to try, because sshd had closed a login. Only the first two such pauses count.
+    pub paused: Duration,
 }
 
 impl fmt::Display for Outage {
@@ -122,7 +124,14 @@ impl HostConnection {
             let new = matches!(state, State::Up(up) if Arc::ptr_eq(up, link));
             if new {
                 tracing::debug!(host = self.host.name, %why, "connection lost");
-                let outage = Outage { since: Instant::now(), why, tries: 0, last: None, hopeless: false };
+                let outage = Outage {
+                    since: Instant::now(),
+                    why,
+                    tries: 0,
+                    last: None,
+                    hopeless: false,
+                    paused: Duration::ZERO,
+                };
                 *state = State::Down(outage);
             }
             new
@@ -214,6 +223,9 @@ impl HostConnection {
             self.state.send_modify(|state| {
                 if let State::Down(outage) = state {
                     outage.tries += 1;
+                    if is_failed_login(&error) && !matches!(error, LinkError::Auth { .. }) {
+                        outage.paused = (outage.paused + AFTER_FAILED_LOGIN).min(AFTER_FAILED_LOGIN * 2);
+                    }
                     outage.last = Some(error);
                     outage.hopeless = hopeless;
                 }
@@ -231,8 +243,14 @@ mod tests {
 
     #[test]
     fn an_outage_says_since_when_and_what_was_tried() {
-        let mut outage =
-            Outage { since: Instant::now(), why: "reset".to_owned(), tries: 0, last: None, hopeless: false };
+        let mut outage = Outage {
+            since: Instant::now(),
+            why: "reset".to_owned(),
+            tries: 0,
+            last: None,
+            hopeless: false,
+            paused: Duration::ZERO,
+        };
         assert_eq!(outage.to_string(), "reset (0s ago); not reconnected yet");
         outage.last = Some(LinkError::Unreachable { reason: "refused".to_owned() });
         outage.tries = 3;

@@ -292,12 +292,14 @@ impl Link for ReconnectingLink {
         Box::pin(self.do_lock(ticket))
     }
 
-    fn lock_ahead<'a>(&'a self, ticket: &'a Ticket, ask: &'a Command) -> BoxFuture<'a, ()> {
+    fn lock_ahead<'a>(&'a self, ticket: &'a Ticket, ask: &'a Command) -> BoxFuture<'a, Result<(), LinkError>> {
         Box::pin(async move {
-            // a loss is for those requests to notice and heal
-            if let State::Up(link) = self.line.state() {
-                link.lock_ahead(ticket, ask).await;
+            let State::Up(link) = self.line.state() else { return Ok(()) };
+            let tried = link.lock_ahead(ticket, ask).await;
+            if let Err(LinkError::Lost { reason }) = &tried {
+                self.lost(&link, reason.clone());
             }
+            tried
         })
     }
 

@@ -134,7 +134,7 @@ impl Link for RecordingLink {
         self.link.lock(ticket)
     }
 
-    fn lock_ahead<'a>(&'a self, ticket: &'a Ticket, ask: &'a Command) -> BoxFuture<'a, ()> {
+    fn lock_ahead<'a>(&'a self, ticket: &'a Ticket, ask: &'a Command) -> BoxFuture<'a, Result<(), LinkError>> {
         self.link.lock_ahead(ticket, ask)
     }
 

@@ -5,7 +5,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use futures_util::FutureExt as _;
 use tokio::sync::{Semaphore, oneshot};
 use tokio::time::Instant;
 
@@ -456,9 +455,9 @@ impl Link for RunnerLink {
         trace::request(&self.name, ("lock", "host"), Box::pin(self.do_lock(ticket)), |_| "answered".to_owned())
     }
 
-    fn lock_ahead<'a>(&'a self, ticket: &'a Ticket, ask: &'a Command) -> BoxFuture<'a, ()> {
+    fn lock_ahead<'a>(&'a self, ticket: &'a Ticket, ask: &'a Command) -> BoxFuture<'a, Result<(), LinkError>> {
         let tried = Box::pin(self.do_lock_ahead(ticket, ask));
-        Box::pin(trace::request(&self.name, ("lock", "host"), tried, |()| "answered".to_owned()).map(drop))
+        trace::request(&self.name, ("lock", "host"), tried, |()| "answered".to_owned())
     }
 
     fn holds(&self, token: &str) {

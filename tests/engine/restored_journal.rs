@@ -6,6 +6,7 @@ use std::process::Command;
 use rustix::process::Signal;
 
 use crate::support::local_run::LocalRun;
+use crate::support::until;
 
 const STEPS: &str = "
   - id: one
@@ -34,4 +35,28 @@ fn resume_stops_where_the_hosts_have_seen_the_end() {
     }
     env.refloat(&["resume", "--mark", "one@a=ok", "--skip", "two"]).is(0, "");
     assert_eq!(fs::read_to_string(env.path("out/ran")).expect("a file"), "one\ntwo\n");
+}
+
+#[test]
+fn a_host_that_missed_the_lock_has_not_seen_the_end() {
+    let env = LocalRun::with(
+        "
+  - { id: look, hosts: b, gather: { cut: { command: 'if mv OUT/up OUT/down; then kill -9 $(cat OUT/runner); fi' } } }
+  - { id: one, hosts: a, run: echo one >>OUT/ran }
+",
+    );
+    let out = env.path("out").display().to_string();
+    // `b` ends all processes of the connection to `a`
+    env.write("enter", &format!("[ -e {out}/up ] || exit 1; echo -$$ >{out}/runner; exec \"$@\""));
+    let a = format!("{{ connect: {{ via: exec, command: [ sh, {} ] }} }}", env.path("enter").display());
+    let b = format!("{{ connect: {{ via: exec, command: [ env, HOME={out} ] }} }}");
+    env.write("inventory.yaml", &format!("inventory: two\nhosts:\n  a: {a}\n  b: {b}\n"));
+    env.touch("up");
+    let going = env.spawn("run", &mut env.command(&["run", "book.yaml", "-i", "inventory.yaml"]));
+    until("the step starts", || fs::read_to_string(env.path("run.out")).is_ok_and(|said| said.contains("a  starts")));
+    going.signal(Signal::KILL);
+    assert!(going.end().out.contains("a: no answer; will be locked before its first change"));
+    env.touch("up");
+    env.refloat(&["resume"]).is(0, "every step is done");
+    assert_eq!(fs::read_to_string(env.path("out/ran")).expect("a file"), "one\n");
 }

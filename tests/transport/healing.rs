@@ -151,6 +151,27 @@ async fn a_shell_that_ends_before_its_first_word_is_neither_a_refusal_nor_a_fail
 }
 
 #[tokio::test]
+async fn a_look_outlives_the_pause_after_a_closed_login() {
+    if !tier("sshd", available()) {
+        return;
+    }
+    let sshd = Sshd::start("");
+    let (ssh, closing) = (sshd.path("ssh"), sshd.path("closing"));
+    let closes = "echo 'Connection closed by 127.0.0.1 port 22' >&2; exit 255";
+    let script = format!("#!/bin/sh\nif rm {} 2>/dev/null; then {closes}; fi\nexec ssh \"$@\"\n", closing.display());
+    std::fs::write(&ssh, script).expect("a file");
+    std::fs::set_permissions(&ssh, std::os::unix::fs::PermissionsExt::from_mode(0o755)).expect("a mode");
+    let options = Options { ssh, ..Options::new(RunId::generate(), sshd.dir.path().to_owned()) };
+    let transport = Reconnecting::new(Arc::new(SshTransport::new(options).expect("a control folder")));
+    let link = transport.connect(&sshd.host()).await.expect("a link");
+    std::fs::write(&closing, "").expect("a file");
+    kill_master(&sshd);
+    assert_eq!(link.ask(&Ask::script("echo seen")).await.expect("an answer").stdout, b"seen\n");
+    assert!(!closing.exists());
+    link.finish(Claims::Remove).await;
+}
+
+#[tokio::test]
 async fn a_look_outlives_several_links() {
     if !tier("sshd", available()) {
         return;

@@ -393,14 +393,14 @@ async fn what_is_sent_behind_a_lock_is_answered_once_or_passed_over() {
     let shell = format!("env HOME={} /bin/sh", dir.path().display());
     let link = LocalTransport::with_shell(options, &shell).connect(&host(Via::Local)).await.expect("a link");
     let counted = Ask::script("echo >>~/asked; wc -l <~/asked; echo said >&2");
-    link.lock_ahead(&ticket, &counted).await;
+    link.lock_ahead(&ticket, &counted).await.expect("an answer");
     assert!(dir.path().join(".refloat/lock").exists());
     let answer = link.ask(&counted).await.expect("an answer");
     assert_eq!((answer.stdout.as_slice(), answer.stderr.as_slice()), (&b"1\n"[..], &b"said\n"[..]));
-    link.lock_ahead(&ticket, &counted).await;
+    link.lock_ahead(&ticket, &counted).await.expect("an answer");
     assert_eq!(link.ask(&Ask::script("echo other")).await.expect("an answer").stdout, b"other\n");
     assert_eq!(link.lock(&ticket).await.expect("an answer"), Locked::Taken);
-    link.lock_ahead(&ticket, &counted).await;
+    link.lock_ahead(&ticket, &counted).await.expect("an answer");
     assert!(link.finish(Claims::Remove).await);
     assert!(!dir.path().join(".refloat").exists());
 }

@@ -11,7 +11,7 @@ use super::super::outage::State;
 use super::ReconnectingLink;
 use crate::base::ids::UnitKey;
 
-/// For what only looks, from the beginning of the outage; later it waits a moment only.
+/// For what only looks, from the beginning of the outage and without its pauses; later it waits a moment only.
 const LOOK: Duration = Duration::from_secs(10);
 const MOMENT: Duration = Duration::from_secs(1);
 
@@ -36,8 +36,15 @@ impl ReconnectingLink {
         match until {
             Until::At(end) => sleep_until(end).await,
             Until::Look => {
-                let State::Down(outage) = self.line.state() else { return };
-                sleep_until((outage.since + LOOK).max(Instant::now() + MOMENT)).await;
+                let mut end = Instant::now() + MOMENT;
+                loop {
+                    sleep_until(end).await;
+                    let State::Down(outage) = self.line.state() else { return };
+                    end = outage.since + LOOK + outage.paused;
+                    if end <= Instant::now() {
+                        return;
+                    }
+                }
             }
             Until::Work(end, key) => {
                 let mut hurried = self.hurried.subscribe();
