@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 use super::error::words;
 use super::knocks::{AFTER_FAILED_LOGIN, AFTER_NO_LOGIN};
-use super::ssh_errors::{Retry, is_failed_login};
+use super::ssh_errors::{Retry, is_failed_login, was_cut_off};
 use super::{HostAddr, Link, LinkError, Transport, retry};
 use crate::base::sync::Mutex;
 use crate::base::task;
@@ -43,8 +43,13 @@ pub(super) struct Outage {
     last: Option<LinkError>,
     /// Nobody tries again: what was said will be said again.
     pub hopeless: bool,
-    /// For how long nobody was to try, because sshd had closed a login. Only the first two such pauses count.
-    pub paused: Duration,
+}
+
+impl Outage {
+    /// Whether nothing says yet that the host is gone: there was no attempt, or the last one was cut off.
+    pub(super) fn may_pass(&self) -> bool {
+        self.last.as_ref().is_none_or(was_cut_off)
+    }
 }
 
 impl fmt::Display for Outage {
@@ -124,14 +129,7 @@ impl HostConnection {
             let new = matches!(state, State::Up(up) if Arc::ptr_eq(up, link));
             if new {
                 tracing::debug!(host = self.host.name, %why, "connection lost");
-                let outage = Outage {
-                    since: Instant::now(),
-                    why,
-                    tries: 0,
-                    last: None,
-                    hopeless: false,
-                    paused: Duration::ZERO,
-                };
+                let outage = Outage { since: Instant::now(), why, tries: 0, last: None, hopeless: false };
                 *state = State::Down(outage);
             }
             new
@@ -223,9 +221,6 @@ impl HostConnection {
             self.state.send_modify(|state| {
                 if let State::Down(outage) = state {
                     outage.tries += 1;
-                    if is_failed_login(&error) && !matches!(error, LinkError::Auth { .. }) {
-                        outage.paused = (outage.paused + AFTER_FAILED_LOGIN).min(AFTER_FAILED_LOGIN * 2);
-                    }
                     outage.last = Some(error);
                     outage.hopeless = hopeless;
                 }
@@ -243,14 +238,8 @@ mod tests {
 
     #[test]
     fn an_outage_says_since_when_and_what_was_tried() {
-        let mut outage = Outage {
-            since: Instant::now(),
-            why: "reset".to_owned(),
-            tries: 0,
-            last: None,
-            hopeless: false,
-            paused: Duration::ZERO,
-        };
+        let mut outage =
+            Outage { since: Instant::now(), why: "reset".to_owned(), tries: 0, last: None, hopeless: false };
         assert_eq!(outage.to_string(), "reset (0s ago); not reconnected yet");
         outage.last = Some(LinkError::Unreachable { reason: "refused".to_owned() });
         outage.tries = 3;

@@ -69,6 +69,11 @@ pub(super) fn is_failed_login(error: &LinkError) -> bool {
     }
 }
 
+/// Whether a connection was made, and ended before the login.
+pub(super) fn was_cut_off(error: &LinkError) -> bool {
+    matches!(error, LinkError::Unreachable { reason } if CLOSED.iter().any(|words| reason.contains(words)))
+}
+
 /// What to do about a failure to connect by ssh.
 #[must_use]
 pub fn help(error: &LinkError, host: &HostAddr) -> Option<String> {

@@ -7,13 +7,16 @@ use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::super::error::words;
 use super::super::link::Notice;
-use super::super::outage::State;
+use super::super::outage::{Outage, State};
 use super::ReconnectingLink;
 use crate::base::ids::UnitKey;
 
-/// For what only looks, from the beginning of the outage and without its pauses; later it waits a moment only.
+/// For what only looks, from the beginning of the outage; later it waits a moment only.
 const LOOK: Duration = Duration::from_secs(10);
 const MOMENT: Duration = Duration::from_secs(1);
+
+/// The same while the host answers and cuts logins off: the pauses between attempts alone take longer than [`LOOK`].
+const CUT_OFF: Duration = Duration::from_secs(40);
 
 /// After a person has asked for the end of the work, and at the end of the run.
 pub(super) const HURRY: Duration = Duration::from_secs(5);
@@ -36,15 +39,11 @@ impl ReconnectingLink {
         match until {
             Until::At(end) => sleep_until(end).await,
             Until::Look => {
-                let mut end = Instant::now() + MOMENT;
-                loop {
-                    sleep_until(end).await;
-                    let State::Down(outage) = self.line.state() else { return };
-                    end = outage.since + LOOK + outage.paused;
-                    if end <= Instant::now() {
-                        return;
-                    }
-                }
+                let State::Down(Outage { since, .. }) = self.line.state() else { return };
+                sleep_until((since + LOOK).max(Instant::now() + MOMENT)).await;
+                let mut states = self.line.watch();
+                let is_gone = states.wait_for(|state| matches!(state, State::Down(outage) if !outage.may_pass()));
+                let _ = timeout_at(since + CUT_OFF, is_gone).await;
             }
             Until::Work(end, key) => {
                 let mut hurried = self.hurried.subscribe();
