@@ -1,12 +1,14 @@
 //! How the login of a host becomes another user: the `become` keys of an inventory.
 
 use std::fmt;
+use std::sync::Arc;
 
 use schemars::JsonSchema;
 use secrecy::{ExposeSecret as _, SecretString};
 use serde::{Deserialize, Serialize};
 
 use super::process::SecretVariable;
+use super::secret::SecretError;
 
 /// The `become` settings of one host.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -95,9 +97,21 @@ pub enum Password {
 /// A password that is written in an inventory. It is never serialised or printed.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Literal {
-    /// None in a stored plan, and where the inventory has it in a form that refloat cannot read, such as a vault.
+    /// None in a stored plan, and where the inventory has it encrypted, or in a form that refloat cannot read.
     #[serde(skip)]
     text: Option<SecretString>,
+    #[serde(skip)]
+    pub later: Option<Later>,
+}
+
+/// Decrypts a password. It is called only when a host wants one.
+#[derive(Clone)]
+pub struct Later(pub Arc<dyn Fn() -> Result<String, SecretError> + Send + Sync>);
+
+impl fmt::Debug for Later {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Later")
+    }
 }
 
 impl Literal {
@@ -106,17 +120,24 @@ impl Literal {
     pub fn exposed(&self) -> Option<&str> {
         self.text.as_ref().map(SecretString::expose_secret)
     }
+
+    /// The password, decrypted if need be: an encrypted file may override the one that is written.
+    pub fn read(&self) -> Result<String, SecretError> {
+        let decrypted = self.later.as_ref().map_or(Err(SecretError::Withheld), |Later(decrypt)| decrypt());
+        decrypted.or_else(|error| self.exposed().map(str::to_owned).ok_or(error))
+    }
 }
 
 impl From<&str> for Literal {
     fn from(text: &str) -> Self {
-        Self { text: Some(text.into()) }
+        Self { text: Some(text.into()), later: None }
     }
 }
 
 impl PartialEq for Literal {
     fn eq(&self, other: &Self) -> bool {
-        self.exposed() == other.exposed()
+        let later = |one: &Self| one.later.as_ref().map(|Later(decrypt)| Arc::as_ptr(decrypt).cast::<()>());
+        self.exposed() == other.exposed() && later(self) == later(other)
     }
 }
 

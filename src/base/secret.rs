@@ -41,7 +41,7 @@ pub enum SecretError {
     /// It is no text, or the thread that read it has died.
     #[error(transparent)]
     Io(#[from] io::Error),
-    #[error("it is encrypted in the inventory, or was not stored with the run")]
+    #[error("it has no value in the inventory, or was not stored with the run")]
     Withheld,
     /// A "drill" or a "test" does not use the user's secrets.
     #[error("set it below `params:` in the {0}")]

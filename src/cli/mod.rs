@@ -42,7 +42,7 @@ pub fn main() -> ExitCode {
     let log_format = if let Some(Verb::Serve(args)) = &cli.verb { args.log_format } else { Output::Text };
     logging::init(cli.common.verbose, log_format);
     env::crash_points();
-    let Some(verb) = &cli.verb else {
+    let Some(verb) = &mut cli.verb else {
         // a script that lost its arguments must not take this for success
         print::tell(&welcome::text());
         return ExitCode::from(Exit::Usage.code());
@@ -50,7 +50,7 @@ pub fn main() -> ExitCode {
     let server = remote::server(&matches, &cli.common);
     let (Ok(exit) | Err(exit)) = server.and_then(|server| match server {
         Some(url) => remote::run(url, verb, &cli.common),
-        None => verb.run(&cli.common),
+        None => verb.find_inventory(&cli.common).and_then(|()| verb.run(&cli.common)),
     });
     ExitCode::from(if exit == Exit::Ok && print::lost() { Exit::Failed } else { exit }.code())
 }

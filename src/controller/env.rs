@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use crate::base::ids::RunId;
+use crate::inventory::Environment;
 use crate::transport::local::LocalTransport;
 use crate::transport::ssh::Options;
 use crate::transport::{Connect, HostAddr, Link, LinkError, Transport as _, Via};
@@ -25,6 +26,12 @@ pub fn vars() -> impl Iterator<Item = (String, String)> {
 #[must_use]
 pub fn home() -> Option<PathBuf> {
     std::env::home_dir().filter(|home| home.is_absolute())
+}
+
+/// What an inventory needs to know of this process.
+#[must_use]
+pub fn environment() -> Environment {
+    Environment { home: home(), var }
 }
 
 pub const SERVED_FOR: &str = "REFLOAT_SERVED_FOR";

@@ -7,9 +7,11 @@ pub mod program;
 pub mod project;
 pub mod secrets;
 pub mod trust;
+pub mod vault;
 
 mod env;
 
 pub use env::{
-    SERVED_FOR, cache, home, local_link, name, operator, path, served_for, ssh_options, user_state, var, vars,
+    SERVED_FOR, cache, environment, home, local_link, name, operator, path, served_for, ssh_options, user_state, var,
+    vars,
 };

@@ -109,7 +109,7 @@ pub fn ssh_configs(arguments: &[PathBuf]) -> BTreeMap<PathBuf, SshConfig> {
 /// When each dynamic source last answered, by its path.
 #[must_use]
 pub fn answered(arguments: &[PathBuf]) -> BTreeMap<PathBuf, Result<Timestamp>> {
-    let files = Inventory::sources(arguments);
+    let files = Inventory::sources(arguments, &controller::environment());
     let all = files.iter().enumerate().filter_map(|(at, file)| {
         let dynamic = Dynamic::of(file, &files[..at]).ok()??;
         Some((file.clone(), dynamic.cached().map(|cached| cached.at)))

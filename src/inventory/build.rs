@@ -7,18 +7,20 @@ mod resolve;
 use std::cell::RefCell;
 use std::collections::HashSet;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use super::ansible::Imported;
+use super::ansible::scope::Scope;
 use super::connect;
 use super::file::{File, HostEntry, SimpleHost};
 use super::layers::Words;
 use super::model::{HostName, is_name};
 use super::range::Range;
+use super::var::Layer;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::Span;
-use crate::text::{Sp, Tree, is_snake};
+use crate::text::{Node, Sp, Tree, is_snake};
 
 /// One file and the folder that its relative paths begin at.
 pub(super) struct Part {
@@ -33,7 +35,10 @@ struct Draft {
     ansible_name: Option<String>,
     span: Span,
     number: Option<u64>,
+    /// Without its vars.
     entry: HostEntry,
+    /// Those that all hosts of its range share, then those with its number.
+    vars: Vec<Arc<Layer>>,
     connect: IndexMap<String, Words>,
 }
 
@@ -43,7 +48,7 @@ struct GroupDraft {
     span: Span,
     hosts: Vec<Sp<String>>,
     children: Vec<Sp<String>>,
-    vars: IndexMap<String, Tree>,
+    vars: Arc<Layer>,
     connect: IndexMap<String, Words>,
     /// The groups that hold this one, directly or not.
     ancestors: HashSet<String>,
@@ -55,12 +60,12 @@ struct GroupDraft {
 pub(super) struct Builder<'a> {
     diags: &'a Diagnostics,
     names: Vec<Sp<String>>,
-    vars: IndexMap<String, Tree>,
+    vars: Arc<Layer>,
     connect: IndexMap<String, Words>,
     hosts: IndexMap<HostName, Draft>,
     groups: IndexMap<String, GroupDraft>,
-    /// What Ansible's files say of each host; empty if there are none.
-    imported: Vec<Imported>,
+    /// What Ansible's files say, if there are any.
+    ansible: Option<Arc<Scope>>,
     conflicts: RefCell<HashSet<[Span; 2]>>,
 }
 
@@ -69,11 +74,11 @@ impl<'a> Builder<'a> {
         Self {
             diags,
             names: Vec::new(),
-            vars: IndexMap::new(),
+            vars: Arc::default(),
             connect: IndexMap::new(),
             hosts: IndexMap::new(),
             groups: IndexMap::new(),
-            imported: Vec::new(),
+            ansible: None,
             conflicts: RefCell::default(),
         }
     }
@@ -131,7 +136,10 @@ impl<'a> Builder<'a> {
                 return;
             }
         };
-        let entry = HostEntry { vars: self.snake(entry.vars.clone()).into_iter().collect(), ..entry.clone() };
+        let mut entry = entry.clone();
+        let vars = self.snake(std::mem::take(&mut entry.vars));
+        let shared: Arc<Layer> = Arc::new(vars.into_iter().map(|(name, tree)| (name.value, Arc::new(tree))).collect());
+        let with_number: Vec<_> = shared.iter().filter(|(_, tree)| numbered(tree, 0) != ***tree).collect();
         for (host, number) in names {
             if !self.may_be_called(&host, name.span) {
                 return;
@@ -144,8 +152,11 @@ impl<'a> Builder<'a> {
                 );
                 continue;
             }
-            let draft =
-                Draft { ansible_name: None, span: name.span, number, entry: entry.clone(), connect: connect.clone() };
+            let own =
+                |n| with_number.iter().map(|(name, tree)| ((*name).clone(), Arc::new(numbered(tree, n)))).collect();
+            let vars = std::iter::once(Arc::clone(&shared)).chain(number.map(own).map(Arc::new)).collect();
+            let (entry, connect) = (entry.clone(), connect.clone());
+            let draft = Draft { ansible_name: None, span: name.span, number, entry, vars, connect };
             self.hosts.insert(HostName::new(host), draft);
         }
     }
@@ -187,14 +198,14 @@ impl<'a> Builder<'a> {
 }
 
 /// What several files say of the inventory or of one group must not contradict.
-fn put_vars(into: &mut IndexMap<String, Tree>, vars: IndexMap<Sp<String>, Tree>, diags: &Diagnostics) {
+fn put_vars(into: &mut Arc<Layer>, vars: IndexMap<Sp<String>, Tree>, diags: &Diagnostics) {
     for (name, value) in vars {
         if let Some(before) = into.get(&name.value) {
             diags
                 .error("duplicate-key", name.span, format!("duplicate key `{}`", name.value))
                 .and(before.span, "first here");
         } else {
-            into.insert(name.value, value);
+            Arc::make_mut(into).insert(name.value, Arc::new(value));
         }
     }
 }
@@ -209,6 +220,17 @@ fn put_settings(into: &mut IndexMap<String, Words>, settings: IndexMap<String, W
             into.insert(name, words);
         }
     }
+}
+
+/// `{{n}}` in a host's own vars; every other expression is the runbook's.
+fn numbered(tree: &Tree, n: u64) -> Tree {
+    let node = match &tree.value {
+        Node::Str(text) => Node::Str(text.replace("{{n}}", &n.to_string()).replace("{{ n }}", &n.to_string())),
+        Node::List(items) => Node::List(items.iter().map(|item| numbered(item, n)).collect()),
+        Node::Map(entries) => Node::Map(entries.iter().map(|(key, value)| (key.clone(), numbered(value, n))).collect()),
+        other => other.clone(),
+    };
+    Tree::new(node, tree.span)
 }
 
 #[cfg(test)]

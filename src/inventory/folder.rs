@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::base::diag::Diagnostic;
+use crate::base::diag::{Diagnostic, Severity};
 
 /// The files below a folder, in the order of their names. `wanted` is asked of files and of folders.
 pub(super) fn walk(folder: &Path, wanted: &dyn Fn(&Path) -> bool) -> io::Result<Vec<PathBuf>> {
@@ -32,4 +32,9 @@ fn below(folder: &Path, wanted: &dyn Fn(&Path) -> bool, above: &[PathBuf]) -> io
 
 pub(super) fn unreadable(path: &Path, error: &dyn std::fmt::Display) -> Diagnostic {
     Diagnostic::placeless("inventory-unreadable", format!("cannot read the inventory {}: {error}", path.display()))
+}
+
+pub(super) fn skipped(file: &Path, why: &str) -> Diagnostic {
+    let message = format!("{} is skipped: {why}", file.display());
+    Diagnostic { severity: Severity::Warning, ..Diagnostic::placeless("inventory-ignored", message) }
 }

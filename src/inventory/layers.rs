@@ -2,6 +2,7 @@
 //! holds the other must not disagree.
 
 use std::collections::HashSet;
+use std::sync::Arc;
 
 use indexmap::IndexMap;
 
@@ -16,11 +17,11 @@ pub(super) struct Layer<'a, T> {
 }
 
 /// What the groups give for each setting, unless they disagree; conflicts of what `settled` names do not matter.
-pub(super) fn merge<T: Setting>(
-    layers: &[Layer<'_, T>],
+pub(super) fn merge<'a, T: Setting>(
+    layers: &[Layer<'a, T>],
     settled: impl Fn(&str) -> bool,
     mut conflict: impl FnMut(&str, [Span; 2], [&str; 2]),
-) -> IndexMap<String, T> {
+) -> IndexMap<&'a String, &'a T> {
     let mut merged = IndexMap::new();
     for key in layers.iter().flat_map(|layer| layer.settings.keys()) {
         if merged.contains_key(key) {
@@ -37,13 +38,13 @@ pub(super) fn merge<T: Setting>(
         {
             conflict(key, [value.place(), other.settings[key].place()], [first.name, other.name]);
         }
-        merged.insert(key.clone(), value.clone());
+        merged.insert(key, value);
     }
     merged
 }
 
 /// A value that layers give.
-pub(super) trait Setting: Clone {
+pub(super) trait Setting {
     fn place(&self) -> Span;
     /// Whether it is the same value, wherever it stands.
     fn same(&self, other: &Self) -> bool;
@@ -64,6 +65,16 @@ impl Setting for Tree {
             }
             (a, b) => a == b,
         }
+    }
+}
+
+impl<T: Setting> Setting for Arc<T> {
+    fn place(&self) -> Span {
+        T::place(self)
+    }
+
+    fn same(&self, other: &Self) -> bool {
+        T::same(self, other)
     }
 }
 

@@ -4,13 +4,14 @@ use std::path::{Path, PathBuf};
 
 use indexmap::{IndexMap, IndexSet};
 
+use super::ansible::project::Project;
 use super::ansible::{self, Data, var_files};
 use super::build::{Builder, Part};
 use super::file::{File, SimpleHost};
-use super::folder::unreadable;
+use super::folder::{skipped, unreadable};
 use super::format::Format;
 use super::model::Inventory;
-use super::reader::{Files, Reader};
+use super::reader::{Environment, Files, Reader};
 use super::ssh_config::SshConfig;
 use super::{passwords, source_files};
 use crate::base::diag::{Diagnostic, Diagnostics};
@@ -32,23 +33,24 @@ impl Inventory {
         diags: &Diagnostics,
     ) -> Option<Self> {
         let mut loader = Loader::new(diags);
-        loader.home = reader.home();
+        let env = reader.environment();
+        loader.home.clone_from(&env.home);
         let mut earlier = Vec::new();
         for given in paths.iter().map(AsRef::as_ref) {
-            let files = source_files::of(given, paths, diags);
-            let mut skipped = 0;
+            let files = source_files::of(given, paths, &env, diags);
+            let mut passed_over = 0;
             for file in &files {
                 let text = reader.read(file, &earlier);
                 earlier.push(file.clone());
                 match text.map(|text| (Format::of(&text), text)) {
-                    Ok((Format::Empty, _)) if file != given => skipped += 1,
+                    Ok((Format::Empty, _)) if file != given => passed_over += 1,
                     Ok((Format::Unknown, _)) if file != given => {
-                        diags.push(source_files::skipped(file, "it is not an inventory"));
-                        skipped += 1;
+                        diags.push(skipped(file, "it is not an inventory"));
+                        passed_over += 1;
                     }
                     Ok((Format::SshConfig, _)) if file != given => {
-                        diags.push(source_files::skipped(file, "an ssh_config lists hosts only if -i names it"));
-                        skipped += 1;
+                        diags.push(skipped(file, "an ssh_config lists hosts only if -i names it"));
+                        passed_over += 1;
                     }
                     Ok((format, text)) => {
                         loader.add(file, format, &text, sources);
@@ -57,28 +59,48 @@ impl Inventory {
                     Err(error) => diags.push(unreadable(file, &error)),
                 }
             }
-            if skipped > 0 && skipped == files.len() {
+            if passed_over > 0 && passed_over == files.len() {
                 diags.push(unreadable(given, &"no file in the folder is an inventory"));
             }
         }
-        let folders: Vec<_> = paths.iter().filter_map(|path| source_files::vars_folder(path.as_ref())).collect();
-        loader.finish(&folders, sources)
+        loader.finish(paths, reader, sources)
     }
 
     /// The sources that paths stand for, in the order in which they are read.
-    pub fn sources<P: AsRef<Path>>(paths: &[P]) -> Vec<PathBuf> {
+    pub fn sources<P: AsRef<Path>>(paths: &[P], env: &Environment) -> Vec<PathBuf> {
         let known = Diagnostics::new();
-        paths.iter().flat_map(|path| source_files::of(path.as_ref(), paths, &known)).collect()
+        paths.iter().flat_map(|path| source_files::of(path.as_ref(), paths, env, &known)).collect()
     }
 
-    /// The files that paths stand for, those in `group_vars` and `host_vars` too.
-    pub fn files<P: AsRef<Path>>(paths: &[P]) -> Vec<PathBuf> {
-        let mut files = Self::sources(paths);
-        if files.iter().any(|file| source_files::format(file) != Some(Format::Own)) {
-            let folders = paths.iter().filter_map(|path| source_files::vars_folder(path.as_ref()));
-            files.extend(folders.flat_map(|folder| var_files::all_in(&folder)));
+    /// The files that paths stand for, with `ansible.cfg` and those in `group_vars` and `host_vars`.
+    pub fn files<P: AsRef<Path>>(paths: &[P], env: &Environment) -> Vec<PathBuf> {
+        let mut files = Self::sources(paths, env);
+        let is_own = |file: &PathBuf| matches!(source_files::format(file), Some(Format::Own | Format::SshConfig));
+        if files.iter().any(|file| file.exists() && !is_own(file)) {
+            let Project { config, vars_folders, .. } = Project::of(paths, env);
+            files.extend(vars_folders.iter().flat_map(|folder| var_files::all_in(folder)).chain(config.file));
         }
         files
+    }
+
+    /// The sources that Ansible would read here without `-i`. As in Ansible, a missing one is skipped if there are others.
+    pub fn configured(env: &Environment, sources: &mut Sources, diags: &Diagnostics) -> Vec<PathBuf> {
+        let config = Project::find(&[] as &[&Path], env, sources, diags).config;
+        passwords::mask(config.source.as_slice(), sources);
+        let (there, missing): (Vec<_>, Vec<_>) = config.inventory.into_iter().partition(|path| path.exists());
+        if there.is_empty() {
+            return missing;
+        }
+        for path in missing {
+            diags.push(skipped(&path, "Ansible's settings name it as an inventory, but it does not exist"));
+        }
+        there
+    }
+
+    /// Whether a file is `refloat.yaml` with the settings of a project, and no inventory of that name.
+    #[must_use]
+    pub fn is_settings(file: &Path) -> bool {
+        source_files::is_settings(file)
     }
 
     /// Whether a text is an inventory in one of Ansible's formats.
@@ -172,20 +194,18 @@ impl<'a> Loader<'a> {
         Ok(())
     }
 
-    fn finish(self, folders: &[PathBuf], sources: &mut Sources) -> Option<Inventory> {
+    fn finish(self, paths: &[impl AsRef<Path>], reader: &dyn Reader, sources: &mut Sources) -> Option<Inventory> {
         let Self { mut builder, first, ansible, names, mut to_mask, diags, .. } = self;
         let inventory = if names.is_empty() {
             first.map(|first| builder.finish(first))
         } else {
             builder.adopt(&ansible);
             builder.close_groups();
-            to_mask.extend(builder.import(&ansible, folders, sources));
+            let project = Project::find(paths, &reader.environment(), sources, diags);
+            to_mask.extend(project.config.source);
+            to_mask.extend(builder.import(ansible, project, reader.decrypt(), sources));
             let name = builder.name().unwrap_or_else(|| Vec::from_iter(names).join("+"));
-            let inventory = builder.finish_named(&name);
-            for warning in ansible::project::unread(&inventory, folders) {
-                diags.push(warning);
-            }
-            Some(inventory)
+            Some(builder.finish_named(&name))
         };
         passwords::mask(&to_mask, sources);
         inventory

@@ -10,9 +10,10 @@ use indexmap::{IndexMap, IndexSet};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::vars::Vars;
 use crate::base::privilege::Privilege;
 use crate::base::span::Span;
-use crate::text::{Sp, Tree};
+use crate::text::Sp;
 
 /// The name of a host of the inventory, or `controller`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
@@ -164,38 +165,12 @@ pub struct Host {
     pub details: Details,
 }
 
-impl Host {
-    /// All of its vars as they are written, those without a usable value too.
-    #[must_use]
-    pub fn written(&self) -> IndexMap<&str, &Tree> {
-        let mut all = self.details.merged();
-        for (name, tree) in &self.vars {
-            // from a file in refloat's format
-            if all.get(name.as_str()).is_none_or(|written| written.span != tree.span) {
-                all.insert(name, tree);
-            }
-        }
-        all
-    }
-}
-
-/// Values by the name of their var.
-pub type Vars = IndexMap<String, Tree>;
-
 /// What the files say of a host besides its values. A plan stores none of it.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Details {
     /// The address and the keys of `connect` that are set, for people.
     pub settings: IndexMap<String, Sp<String>>,
-    /// The vars of Ansible's files before references are resolved, from the weakest layer to the strongest.
-    pub written: Vec<Arc<Vars>>,
-    /// Why vars have no value: Ansible Vault, or Jinja.
-    pub unresolved: IndexMap<String, Sp<String>>,
-    /// Encrypted files, which may set any var.
-    pub encrypted: Vec<Span>,
-    /// The vars that contain one of Ansible's passwords.
-    pub passwords: IndexSet<String>,
-    /// The vars that may contain another secret.
+    /// The vars that runbooks declare as secrets.
     pub hidden: IndexSet<String>,
     /// Why refloat cannot connect to it.
     pub unusable: Vec<Sp<String>>,
@@ -203,13 +178,6 @@ pub struct Details {
     pub ignored: Vec<Sp<String>>,
     /// The first name of the same machine. Ansible allows several.
     pub same_as: Option<HostName>,
-}
-
-impl Details {
-    /// The strongest value of each var in `written`.
-    pub(super) fn merged(&self) -> IndexMap<&str, &Tree> {
-        self.written.iter().flat_map(|vars| vars.iter()).map(|(name, tree)| (name.as_str(), tree)).collect()
-    }
 }
 
 impl ConnectSettings {
@@ -277,6 +245,10 @@ impl Inventory {
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
+    }
+
+    pub fn hosts_mut(&mut self) -> impl Iterator<Item = &mut Host> {
+        self.hosts.values_mut()
     }
 
     /// All hosts in the order of the text.

@@ -71,7 +71,7 @@ impl Passwords {
 }
 
 /// How secret a value is.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Secrecy {
     None,
     /// By its name.

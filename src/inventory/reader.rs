@@ -3,6 +3,7 @@
 use std::io::Result;
 use std::path::{Path, PathBuf};
 
+use super::vault::{Decrypt, VaultError};
 use crate::text;
 
 /// Gives the text of each source, which may mean running a program.
@@ -10,8 +11,23 @@ pub trait Reader {
     /// The text of a source. `earlier` are the sources before it.
     fn read(&self, source: &Path, earlier: &[PathBuf]) -> Result<String>;
 
+    fn environment(&self) -> Environment {
+        Environment { home: None, var: |_| None }
+    }
+
+    /// It is called only later, for a value that is needed.
+    fn decrypt(&self) -> Decrypt {
+        |_, _, _| Err(VaultError::NoPassword)
+    }
+}
+
+/// What decides which files count besides the sources.
+#[derive(Clone, Debug)]
+pub struct Environment {
     /// The user's home folder.
-    fn home(&self) -> Option<PathBuf>;
+    pub home: Option<PathBuf>,
+    /// Reads a variable that is set and not empty.
+    pub var: fn(&str) -> Option<String>,
 }
 
 /// Reads files, and runs nothing.
@@ -20,9 +36,5 @@ pub struct Files;
 impl Reader for Files {
     fn read(&self, source: &Path, _: &[PathBuf]) -> Result<String> {
         text::read(source)
-    }
-
-    fn home(&self) -> Option<PathBuf> {
-        None
     }
 }

@@ -3,9 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use super::ansible::ini;
-use super::folder::{unreadable, walk};
+use super::ansible::project::Project;
+use super::folder::{skipped, unreadable, walk};
 use super::format::Format;
-use crate::base::diag::{Diagnostic, Diagnostics, Severity};
+use super::reader::Environment;
+use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::text;
 
 /// What Ansible skips in a folder, and Kubespray's `*.creds`, whose secrets would pass for hosts.
@@ -14,12 +16,13 @@ const SKIPPED_ENDINGS: [&str; 13] =
     ["~", ".bak", ".cfg", ".creds", ".md", ".orig", ".pyc", ".pyo", ".retry", ".rpm", ".rst", ".swp", ".txt"];
 
 /// The file itself, or the sources in a folder in the order of their names. `given` are all arguments.
-pub(super) fn of(path: &Path, given: &[impl AsRef<Path>], diags: &Diagnostics) -> Vec<PathBuf> {
+pub(super) fn of(path: &Path, given: &[impl AsRef<Path>], env: &Environment, diags: &Diagnostics) -> Vec<PathBuf> {
     if !path.is_dir() {
         return vec![path.to_path_buf()];
     }
-    let (yaml, others): (Vec<_>, Vec<_>) = (walk(path, &Path::is_file).unwrap_or_default().into_iter())
-        .partition(|file| file.extension().is_some_and(|extension| extension == "yaml"));
+    let (yaml, others): (Vec<_>, Vec<_>) =
+        (walk(path, &|file| file.is_file() && !is_settings(file)).unwrap_or_default().into_iter())
+            .partition(|file| file.extension().is_some_and(|extension| extension == "yaml"));
     if is_own_inventory(&yaml) {
         let is_ansible = |file: &&PathBuf| is_source(file) && format(file).is_some_and(Format::is_ansible);
         for file in others.iter().filter(is_ansible).filter(|file| given.iter().all(|other| other.as_ref() != *file)) {
@@ -28,7 +31,10 @@ pub(super) fn of(path: &Path, given: &[impl AsRef<Path>], diags: &Diagnostics) -
         }
         return yaml;
     }
-    match walk(path, &is_source) {
+    let config = Project::of(given, env).config;
+    let wanted = walk(path, &|path| is_source(path) && !config.ignores(path));
+    // who names a folder means some of its files
+    match wanted.and_then(|files| if files.is_empty() { walk(path, &is_source) } else { Ok(files) }) {
         Ok(files) if !files.is_empty() => return files,
         Ok(_) => diags.push(none_in(path)),
         Err(error) => diags.push(unreadable(path, &error)),
@@ -36,9 +42,12 @@ pub(super) fn of(path: &Path, given: &[impl AsRef<Path>], diags: &Diagnostics) -
     Vec::new()
 }
 
-/// The folder in which `group_vars` and `host_vars` of a source are. A list of hosts has none.
-pub(super) fn vars_folder(path: &Path) -> Option<PathBuf> {
-    if path.is_dir() { Some(path) } else { path.parent().filter(|_| path.exists()) }.map(Path::to_path_buf)
+/// Whether a file is `refloat.yaml` with nothing but settings. Its `inventory` is a path, not the name of one.
+pub(super) fn is_settings(file: &Path) -> bool {
+    let keys = ["hosts:", "groups:", "vars:", "connect:", "source:", "all:", "runbook:", "steps:", "test:", "drill:"];
+    let has_key = |text: &str, keys: &[&str]| text.lines().any(|line| keys.iter().any(|key| line.starts_with(key)));
+    file.ends_with("refloat.yaml")
+        && text::read(file).is_ok_and(|text| has_key(&text, &["inventory:", "notify:"]) && !has_key(&text, &keys))
 }
 
 pub(super) fn format(file: &Path) -> Option<Format> {
@@ -61,15 +70,11 @@ fn is_source(path: &Path) -> bool {
     !(name.starts_with('.')
         || SKIPPED_NAMES.contains(&&*name)
         || SKIPPED_ENDINGS.iter().any(|ending| name.ends_with(ending))
+        || is_settings(path)
         || is_configuration())
 }
 
 pub(super) fn none_in(folder: &Path) -> Diagnostic {
     let message = format!("there is no *.yaml in the folder {}", folder.display());
     Diagnostic::placeless("inventory-unreadable", message).help("it has no inventory of another format either")
-}
-
-pub(super) fn skipped(file: &Path, why: &str) -> Diagnostic {
-    let message = format!("{} is skipped: {why}", file.display());
-    Diagnostic { severity: Severity::Warning, ..Diagnostic::placeless("inventory-ignored", message) }
 }

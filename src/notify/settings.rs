@@ -1,4 +1,4 @@
-//! `refloat.yaml`: the channels, and which messages each gets.
+//! `refloat.yaml`: the inventory, the channels, and which messages each gets.
 
 use std::fmt;
 
@@ -22,6 +22,9 @@ const SERVICES: [&str; 5] = ["mail", "slack", "teams", "pagerduty", "webhook"];
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct Config {
+    /// The inventory of commands without `-i`: a file, folder, program or list of hosts, or several.
+    #[serde(default)]
+    pub inventory: OneOrMany<String>,
     /// Who is notified when the result of a check changes, or a run ends.
     pub notify: Option<Settings>,
 }

@@ -9,12 +9,12 @@ use crate::base::span::Sources;
 use crate::inventory::{HostName, Inventory};
 use crate::runbook::{Runbook, Templates};
 
-use super::{Given, Limit, Plan, Stored, external_values, hosts, params, unsupported};
+use super::{Given, Limit, Plan, Stored, external_values, hosts, params, unsupported, vault};
 
 /// Resolves params and targets and fixes everything. `None` when a mistake was recorded.
 pub fn build(
     runbook: Runbook,
-    inventory: Inventory,
+    mut inventory: Inventory,
     templates: &Templates,
     given: &Given<'_>,
     sources: &mut Sources,
@@ -32,11 +32,15 @@ pub fn build(
     let found = hosts::found(&runbook, &inventory, &resolved.targets, &limit);
     found.refusals(&limit).for_each(|refusal| diags.push(refusal));
     let touched: Vec<HostName> = found.touched.iter().cloned().collect();
-    runbook.books().for_each(|book| params::check_vars(book, &inventory, &touched, diags));
     let mut findings = unsupported::connections(touched.iter().filter_map(|name| inventory.host(name)));
     for book in runbook.books() {
-        let hosts = found.touched.union(&found.read).filter_map(|name| inventory.host(name));
         let is_given = |name: &str| vars.contains_key(&(book.name.value.clone(), name.to_owned()));
+        let is_used = |name: &HostName| found.touched.contains(name) || found.read.contains(name);
+        for host in inventory.hosts_mut().filter(|host| is_used(&host.name)) {
+            findings.extend(vault::decrypt(book, host, is_given));
+        }
+        params::check_vars(book, &inventory, &touched, diags);
+        let hosts = found.touched.union(&found.read).filter_map(|name| inventory.host(name));
         findings.extend(unsupported::vars(book, hosts, is_given));
     }
     for finding in unsupported::once_for_each_place(findings) {

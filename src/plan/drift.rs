@@ -6,11 +6,12 @@ use indexmap::IndexMap;
 use similar::{Algorithm, ChangeTag, capture_diff_slices};
 
 use super::params::Static;
-use super::stored::{StoredHost, included};
+use super::stored::included;
+use super::stored_hosts::{StoredHost, Values};
 use super::{Plan, Stored};
 use crate::base::digest::Digest;
 use crate::base::span::Sources;
-use crate::inventory::Inventory;
+use crate::inventory::{InVault, Inventory};
 use crate::runbook::{Runbook, Templates};
 
 /// At most so many lines are told of one text.
@@ -37,7 +38,10 @@ pub struct Drift {
 #[must_use]
 pub fn drift(plan: &Plan, now: Now<'_>, sources: &Sources) -> Vec<Drift> {
     let then = plan.kept();
-    let (before, after) = (stored(&then), current(plan, &then, now, sources));
+    let hosts = now.inventory.map(|inventory| changed_hosts(plan, &then, inventory)).unwrap_or_default();
+    let (old, new): (Texts, Texts) =
+        hosts.into_iter().map(|(what, old, new)| ((what.clone(), old), (what, new))).unzip();
+    let (before, after) = (stored(&then, old), current(plan, &then, now, new, sources));
     let both = before.iter().filter_map(|(what, old)| {
         let new = after.get(what)?;
         (old != new).then(|| Drift { what: what.clone(), lines: shown(old, new) })
@@ -49,19 +53,19 @@ pub fn drift(plan: &Plan, now: Now<'_>, sources: &Sources) -> Vec<Drift> {
 /// The texts of a plan, each under what it is.
 type Texts = IndexMap<String, String>;
 
-fn stored(then: &Stored) -> Texts {
+fn stored(then: &Stored, hosts: Texts) -> Texts {
     let mut texts = Texts::from([(runbook(&then.runbook), then.text.clone())]);
     texts.extend(then.parts.iter().map(|(name, text)| (runbook(name), text.clone())));
     texts.extend(then.included.values().flatten().map(|(name, text)| (part(name), text.clone())));
     texts.extend(then.templates.iter().map(|(name, text)| (template(name), text.clone())));
     texts.extend(then.files.iter().map(|(name, file)| (self::file(name), content(&file.bytes().unwrap_or_default()))));
-    texts.extend(told(then).map(|(name, stored)| (host(name), flattened(stored))));
+    texts.extend(hosts);
     texts.extend(then.targets.iter().map(|(name, hosts)| (target(name), hosts.join("\n"))));
     texts
 }
 
 /// The same of the files. What they do not say any more is not named, since the text that named it shows that.
-fn current(plan: &Plan, then: &Stored, now: Now<'_>, sources: &Sources) -> Texts {
+fn current(plan: &Plan, then: &Stored, now: Now<'_>, hosts: Texts, sources: &Sources) -> Texts {
     let mut texts = Texts::from([(runbook(&then.runbook), now.text.to_owned())]);
     if let Some((book, templates)) = now.runbook {
         let parts = book.parts().map(|(_, uses, part)| (&uses.runbook.value, part));
@@ -74,10 +78,7 @@ fn current(plan: &Plan, then: &Stored, now: Now<'_>, sources: &Sources) -> Texts
         texts.extend(templates.files.iter().map(|(name, bytes)| (file(name), content(bytes))));
     }
     if let Some(inventory) = now.inventory {
-        texts.extend(told(then).map(|(name, _)| {
-            let found = inventory.host(name).map(|host| flattened(&StoredHost::new(host, &plan.runbook)));
-            (host(name), found.unwrap_or_default())
-        }));
+        texts.extend(hosts);
         let mut targets = plan.targets.clone();
         for (name, of) in &plan.runbook.targets {
             let found = of.selector.resolve(&Static { inventory, targets: &targets }).unwrap_or_default();
@@ -89,9 +90,22 @@ fn current(plan: &Plan, then: &Stored, now: Now<'_>, sources: &Sources) -> Texts
     texts
 }
 
-/// The hosts of which something is stored.
-fn told(then: &Stored) -> impl Iterator<Item = (&String, &StoredHost)> {
-    then.hosts.iter().filter(|(_, stored)| !stored.only_named)
+/// The hosts of which the inventory says something else now, each with its text then and now.
+fn changed_hosts(plan: &Plan, then: &Stored, inventory: &Inventory) -> Vec<(String, String, String)> {
+    let mut values = Values::default();
+    let changed = then.hosts.iter().filter(|(_, stored)| !stored.only_named).filter_map(|(name, stored)| {
+        let old = stored.with(&then.shared).comparable();
+        let new = inventory.host(name).map(|host| {
+            let mut new = StoredHost::new(host, &plan.runbook, &mut values);
+            // nothing is decrypted only to be compared
+            let encrypted = old.secrets().filter(|name| host.vars.vault(name) != InVault::No);
+            new.vars.extend(encrypted.map(|name| (name.clone(), old.vars[name].clone())));
+            new.comparable()
+        });
+        (new.as_ref() != Some(&old))
+            .then(|| (host(name), flattened(&old), new.as_ref().map(flattened).unwrap_or_default()))
+    });
+    changed.collect()
 }
 
 fn runbook(name: &str) -> String {

@@ -27,8 +27,10 @@ mod run_scope;
 mod secrets;
 mod start_from;
 mod stored;
+mod stored_hosts;
 mod target_resolver;
 pub mod unsupported;
+mod vault;
 mod view;
 
 pub use at_gate::AtGate;

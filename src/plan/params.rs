@@ -1,12 +1,14 @@
 //! The values of params: from the command line, else the environment, else the default.
 
+use std::sync::Arc;
+
 use indexmap::IndexMap;
 
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::nearest::nearest;
 use crate::base::span::{Sources, Span};
 use crate::inventory::{HostName, Inventory, Name, Names, Selector};
-use crate::runbook::{Param, Runbook, VarValue};
+use crate::runbook::{Param, Runbook, Var, VarValue};
 use crate::template::Value;
 use crate::text::{Node, Tree};
 
@@ -236,15 +238,19 @@ impl Names for Static<'_> {
 
 /// Checks the inventory's values of declared vars, for the hosts that a plan may touch.
 pub(super) fn check_vars(runbook: &Runbook, inventory: &Inventory, hosts: &[HostName], diags: &Diagnostics) {
-    for host in hosts.iter().filter_map(|name| inventory.host(name)) {
+    for (name, Var { limits, .. }) in &runbook.vars {
+        let found = hosts.iter().filter_map(|host| inventory.host(host)?.vars.get(name));
+        let mut last = None;
         // the message would quote a password
-        let is_open = |name: &str| !host.details.passwords.contains(name);
-        for (name, tree) in host.vars.iter().filter(|(name, _)| is_open(name) && runbook.vars.contains_key(*name)) {
+        for tree in found.filter(|var| !var.is_secret()).filter_map(|var| var.value.ok()) {
+            // as a rule, the next host shares it
+            if last.replace(Arc::clone(&tree)).is_some_and(|last| Arc::ptr_eq(&last, &tree)) {
+                continue;
+            }
             // one with expressions has its type when it is read
-            let limits = &runbook.vars[name].limits;
-            match VarValue::new(tree) {
-                VarValue::Value(_) => drop(limits.typed_or_say(&limits.converted(tree), diags)),
-                VarValue::Data(_) => limits.refuse_secrets(&Value::as_written(tree), diags),
+            match VarValue::new(&tree) {
+                VarValue::Value(_) => drop(limits.typed_or_say(&limits.converted(&tree), diags)),
+                VarValue::Data(_) => limits.refuse_secrets(&Value::as_written(&tree), diags),
             }
         }
     }

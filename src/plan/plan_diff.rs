@@ -100,9 +100,10 @@ impl Effects {
         let reached = reached.map(|(name, mut host)| {
             // these count where something reads them
             host.vars.clear();
+            host.shared.clear();
             host.groups.clear();
             host.connect.drill = false;
-            (format!("how {name} is reached"), flattened(&host))
+            (format!("how {name} is reached"), flattened(&host.comparable()))
         });
         Self { reached: reached.collect(), done }
     }

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::stored::VERSION;
+use super::stored::VERSIONS;
 use super::{Plan, Stored};
 use crate::base::digest::Digest;
 use crate::event::Origin;
@@ -106,7 +106,7 @@ impl PlanFile {
         let written: serde_json::Value = serde_json::from_slice(bytes).map_err(|_| PlanFileError::Other)?;
         let form = written.get(TITLE).and_then(serde_json::Value::as_u64).ok_or(PlanFileError::Other)?;
         let stored = written.pointer("/stored/version").and_then(serde_json::Value::as_u64);
-        if form != FORM || stored.is_some_and(|stored| stored != u64::from(VERSION)) {
+        if form != FORM || stored.is_some_and(|stored| !VERSIONS.map(u64::from).contains(&stored)) {
             let version = written.get("version").and_then(serde_json::Value::as_str).unwrap_or("of another version");
             return Err(PlanFileError::Form { version: version.to_owned() });
         }

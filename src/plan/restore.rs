@@ -9,14 +9,15 @@ use indexmap::IndexMap;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::digest::Digest;
 use crate::base::span::{SourceId, Sources, Span};
-use crate::inventory::{Details, Host, HostName, Inventory, Selector};
+use crate::inventory::{Details, Host, HostName, Inventory, Selector, Vars};
 use crate::runbook::{self, Runbook};
 use crate::template::Value;
 use crate::text::{Node, Sp, Tree};
 
 use super::external_values::{external_value, of_vars};
 use super::params::listed;
-use super::stored::{StoredHost, VERSION};
+use super::stored::VERSIONS;
+use super::stored_hosts::StoredHost;
 use super::{Given, Plan, Stored};
 
 /// Reads a stored plan back. Secrets are not kept, so they are given again. `None` when a mistake was recorded.
@@ -35,8 +36,8 @@ pub fn restore(
             return None;
         }
     };
-    if stored.version != VERSION {
-        let message = format!("the stored plan has format {}, this version reads {VERSION}", stored.version);
+    if !VERSIONS.contains(&stored.version) {
+        let message = format!("the stored plan has format {}, which this version cannot read", stored.version);
         diags.push(Diagnostic::placeless("stored-plan", message).help(OTHER_VERSION));
         return None;
     }
@@ -55,6 +56,7 @@ pub fn restore(
     };
     runbook::link(&mut runbook, &mut find, &mut parts, sources, diags);
     let at = Span::new(source, 0..0);
+    let shared: Vec<Arc<Tree>> = stored.shared.iter().map(|kept| Arc::new(tree(kept, at))).collect();
     let hosts = stored.hosts.iter().map(|(name, host)| Host {
         name: HostName::from(name.as_str()),
         span: at,
@@ -63,7 +65,7 @@ pub fn restore(
         port: host.port,
         connect: host.connect.clone(),
         groups: host.groups.clone(),
-        vars: vars(&runbook, name, host, given, at, diags),
+        vars: vars(&runbook, name, (host, &shared), given, at, diags),
         details: Details::default(),
     });
     let inventory = Inventory::of_hosts(&stored.inventory, hosts.collect(), &stored.empty);
@@ -184,12 +186,18 @@ fn params(
 fn vars(
     runbook: &Runbook,
     host: &str,
-    stored: &StoredHost,
+    (stored, shared): (&StoredHost, &[Arc<Tree>]),
     given: &Given<'_>,
     at: Span,
     diags: &Diagnostics,
-) -> IndexMap<String, Tree> {
-    let mut vars = IndexMap::new();
+) -> Vars {
+    let mut vars = BTreeMap::new();
+    for (name, position) in &stored.shared {
+        match shared.get(*position) {
+            Some(value) => drop(vars.insert(name.clone(), Arc::clone(value))),
+            None => diags.push(Diagnostic::placeless("stored-plan", format!("the stored var `{name}` is damaged"))),
+        }
+    }
     for (name, kept) in &stored.vars {
         let value = if kept.is_null() || runbook.var_is_secret(name) != Some(true) {
             tree(kept, at)
@@ -203,9 +211,9 @@ fn vars(
             };
             Tree::new(Node::Str(text.clone()), at)
         };
-        vars.insert(name.clone(), value);
+        vars.insert(name.clone(), Arc::new(value));
     }
-    vars
+    vars.into_iter().collect()
 }
 
 /// A stored value as the inventory had it. Numbers keep their kind.
@@ -299,10 +307,10 @@ groups: { servers: { hosts: "b-*" }, all_of_them: { children: servers } }
             assert_eq!((&back.address, &back.groups, &back.connect), (&kept.address, &kept.groups, &kept.connect));
             let values = |host: &Host| -> std::collections::BTreeMap<String, Value> {
                 let declared = host.vars.iter().filter(|(name, _)| plan.runbook.vars.contains_key(*name));
-                declared.map(|(name, tree)| (name.clone(), Value::as_written(tree))).collect()
+                declared.map(|(name, var)| (name.to_owned(), Value::as_written(&var.written))).collect()
             };
             assert_eq!(values(back), values(kept));
-            assert!(!back.vars.contains_key("password"));
+            assert!(back.vars.get("password").is_none());
         }
         // the order of the inventory, not of the names; hosts that the plan does not touch are not kept
         let names: Vec<String> = back.inventory.hosts().map(|host| host.name.to_string()).collect();

@@ -30,6 +30,7 @@ impl Plan {
             for secret in &secrets {
                 redactor.learn_parts_of(secret);
             }
+            self.inventory.hosts().flat_map(|host| host.vars.pieces()).for_each(|piece| redactor.learn_part(piece));
         }
         self.redactors.lock().unwrap_or_else(PoisonError::into_inner).push(redactor.clone());
     }

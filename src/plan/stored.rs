@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::digest::{Digest, hex};
 use crate::base::span::Sources;
-use crate::inventory::{ConnectSettings, Host, Inventory};
+use crate::inventory::Inventory;
 use crate::runbook::Runbook;
 use crate::template::Value;
 
@@ -18,9 +18,10 @@ use super::external_values::VarName;
 use super::hosts::Found;
 use super::limit::Limit;
 use super::params::Resolved;
+use super::stored_hosts::{StoredHost, Values};
 
-/// The form of this struct; grows when a field changes its meaning.
-pub(super) const VERSION: u32 = 2;
+/// The forms of this struct. A plan has the later one only if it has `shared`, which earlier versions would overlook.
+pub(super) const VERSIONS: [u32; 2] = [2, 3];
 
 /// A plan as it is kept. Secrets are there as references only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,6 +57,9 @@ pub struct Stored {
     /// What the inventory says of the hosts that the plan may touch or read, in its order; and that there are those which
     /// selectors name.
     pub hosts: IndexMap<String, StoredHost>,
+    /// Values of vars that many hosts have.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub shared: Vec<Arc<serde_json::Value>>,
     /// Groups without hosts that selectors name.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub empty: Vec<String>,
@@ -91,48 +95,6 @@ impl StoredFile {
     }
 }
 
-/// A host as the inventory had it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct StoredHost {
-    pub address: String,
-    pub user: Option<String>,
-    pub port: Option<u16>,
-    pub connect: ConnectSettings,
-    pub groups: Vec<String>,
-    /// Its values of the vars that the runbook declares.
-    pub vars: BTreeMap<String, serde_json::Value>,
-    /// Selectors name it, so that its groups count; nobody touches it or reads anything of it.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub only_named: bool,
-}
-
-impl StoredHost {
-    pub(super) fn new(host: &Host, runbook: &Runbook) -> Self {
-        // what no runbook here declares cannot be read, and whether it is a secret nobody says
-        let vars = host.vars.iter().filter_map(|(name, tree)| {
-            let secret = runbook.var_is_secret(name)? || host.details.passwords.contains(name);
-            let kept = Value::as_written(tree).to_json();
-            let kept = if secret && !kept.is_null() { serde_json::json!({ "secret": name }) } else { kept };
-            Some((name.clone(), kept))
-        });
-        Self {
-            address: host.address.clone(),
-            user: host.user.clone(),
-            port: host.port,
-            connect: host.connect.clone(),
-            groups: host.groups.clone(),
-            vars: vars.collect(),
-            only_named: false,
-        }
-    }
-
-    fn only_named(host: &Host) -> Self {
-        let (address, groups) = (host.name.to_string(), host.groups.clone());
-        let connect = ConnectSettings::default();
-        Self { address, user: None, port: None, connect, groups, vars: BTreeMap::new(), only_named: true }
-    }
-}
-
 /// What params of parts have by themselves, by the path of the step and the param.
 type PartParams = IndexMap<String, IndexMap<String, Value>>;
 type Texts = IndexMap<String, Arc<str>>;
@@ -149,9 +111,10 @@ impl Stored {
         sources: &Sources,
     ) -> Self {
         let part_text = |book: &Arc<Runbook>| sources.get(book.name.span.source).text.to_string();
+        let mut values = Values::default();
         let hosts = inventory.hosts().filter_map(|host| {
             let kept = if found.touched.contains(&host.name) || found.read.contains(&host.name) {
-                StoredHost::new(host, runbook)
+                StoredHost::new(host, runbook, &mut values)
             } else if found.named.contains(&host.name) {
                 StoredHost::only_named(host)
             } else {
@@ -159,12 +122,14 @@ impl Stored {
             };
             Some((host.name.to_string(), kept))
         });
+        let mut hosts: IndexMap<String, StoredHost> = hosts.collect();
+        let shared = values.share(hosts.values_mut());
         let mut of_environment: BTreeMap<String, BTreeMap<String, serde_json::Value>> = BTreeMap::new();
         for ((book, name), value) in vars.iter().filter(|(_, value)| !matches!(value, Value::Secret(_))) {
             of_environment.entry(book.clone()).or_default().insert(name.clone(), value.to_json());
         }
         Self {
-            version: VERSION,
+            version: VERSIONS[usize::from(!shared.is_empty())],
             vars: of_environment,
             runbook: runbook.name.value.clone(),
             text: text.to_owned(),
@@ -181,7 +146,8 @@ impl Stored {
                 .collect(),
             limit: limit.clone(),
             inventory: inventory.name().to_owned(),
-            hosts: hosts.collect(),
+            hosts,
+            shared,
             empty: found.empty.iter().cloned().collect(),
         }
     }

@@ -2,8 +2,9 @@
 
 use std::collections::{HashMap, HashSet};
 
+use super::vault;
 use crate::base::diag::Diagnostic;
-use crate::inventory::Host;
+use crate::inventory::{Host, InVault};
 use crate::runbook::{Runbook, ValueType, Var};
 use crate::text::{Node, Scalar, Tree};
 
@@ -35,40 +36,50 @@ pub fn vars<'a>(
     is_given: impl Fn(&str) -> bool,
 ) -> Vec<Diagnostic> {
     let of_host = |host| book.vars.values().map(move |var| (host, var));
-    let found = hosts
-        .flat_map(of_host)
-        .filter(|(host, var): &(&Host, _)| host.vars.contains_key(&*var.name) || !is_given(&var.name));
-    once_for_each_place(found.filter_map(|(host, declared)| var(host, declared)))
+    // what is still to be decrypted is not judged
+    let open = |(host, var): &(&Host, &Var)| vault::need(host, var, is_given(&var.name)).is_none();
+    let found = hosts.flat_map(of_host).filter(open).filter_map(|(host, one)| var(host, one, is_given(&one.name)));
+    once_for_each_place(found)
 }
 
-fn var(host: &Host, var: &Var) -> Option<Diagnostic> {
-    let (name, details) = (&var.name.value, &host.details);
+fn var(host: &Host, var: &Var, is_given: bool) -> Option<Diagnostic> {
+    const AS_SECRET: &str = "declare it with `type: secret`";
+    let (name, is_secret) = (&var.name.value, var.limits.kind.value == ValueType::Secret);
     let cannot = |span, why: &str| {
         Diagnostic::error(UNSUPPORTED, span, format!("cannot use `{name}` of `{}`: {why}", host.name))
     };
-    if let Some(value) = host.vars.get(name) {
-        if matches!(var.limits.kind.value, ValueType::Int | ValueType::Float | ValueType::Size) && is_octal(value) {
-            return Some(
-                cannot(value.span, "Ansible reads it as an octal number").help("write it without a leading zero"),
-            );
-        }
-        let is_exposed = details.passwords.contains(name) && var.limits.kind.value != ValueType::Secret;
-        return is_exposed.then(|| cannot(value.span, "it contains a password").help("declare it with `type: secret`"));
-    }
-    let help = match &var.env {
+    let supply = || match &var.env {
         Some(variable) => format!("export its value as {}", variable.as_str()),
         None => format!("add a second inventory (-i FILE) with `vars: {{ {name}: VALUE }}`"),
     };
-    if let Some(why) = details.unresolved.get(name) {
-        let written = details.written.iter().rev().find_map(|vars| vars.get(name))?.span;
-        let error = cannot(written, why).help(help);
-        return Some(if written == why.span { error } else { error.and(why.span, "because of this") });
+    let Some(found) = host.vars.get(name) else {
+        let (InVault::Maybe(file), false) = (host.vars.vault(name), is_given) else { return None };
+        let message = format!("cannot tell whether this encrypted file sets vars of the runbook, such as `{name}`");
+        let help = format!("if it does, {AS_SECRET}, or {}", supply());
+        return Some(Diagnostic::warning("inventory-ignored", file, message).help(help));
+    };
+    let (written, is_encrypted) = (found.written.span, found.vault == InVault::Yes);
+    match &found.value {
+        Ok(value) if found.is_secret() => {
+            let why = if is_encrypted { "it is encrypted with Ansible Vault" } else { "it contains a password" };
+            (!is_secret).then(|| cannot(value.span, why).help(AS_SECRET))
+        }
+        Ok(value) => {
+            let is_number = matches!(var.limits.kind.value, ValueType::Int | ValueType::Float | ValueType::Size);
+            let help = "write it without a leading zero";
+            (is_number && is_octal(value)).then(|| cannot(value.span, "Ansible reads it as an octal number").help(help))
+        }
+        Err(_) if is_given => None,
+        Err(why) => {
+            let help = match found.vault {
+                InVault::No => supply(),
+                InVault::Yes if !is_secret => format!("{AS_SECRET}, or {}", supply()),
+                _ => format!("check the Vault password, or {}", supply()),
+            };
+            let error = cannot(written, why).help(help);
+            Some(if written == why.span { error } else { error.and(why.span, "because of this") })
+        }
     }
-    let message = format!("cannot tell whether this encrypted file sets vars of the runbook, such as `{name}`");
-    Some(
-        Diagnostic::warning("inventory-ignored", *details.encrypted.last()?, message)
-            .help(format!("if it does, {help}")),
-    )
 }
 
 /// Whether a number such as `010` has another value in Ansible than here.

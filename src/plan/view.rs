@@ -77,8 +77,8 @@ impl<'a> View<'a> {
             path: format!("vars.{name} of host {host} ({why})"),
             known: Vec::new(),
         };
-        let written = self.scope.plan().inventory.host(host).and_then(|h| h.vars.get(name));
-        let written = written.map(|tree| VarValue::new(&var.limits.converted(tree)));
+        let written = self.scope.plan().inventory.host(host).and_then(|h| h.vars.value(name));
+        let written = written.map(|tree| VarValue::new(&var.limits.converted(&tree)));
         let elsewhere = || self.scope.plan().vars.get(&(runbook.name.value.clone(), name.to_owned())).cloned();
         let readers = || std::iter::successors(self.reader, |reader| reader.around);
         let said = written.or_else(|| elsewhere().map(VarValue::Value));

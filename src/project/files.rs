@@ -54,6 +54,9 @@ impl FileKind {
         if name.ends_with(PART) {
             return Self::Part;
         }
+        if Inventory::is_settings(path) {
+            return Self::Config;
+        }
         let text = text::read(path).unwrap_or_default();
         // a test has an inventory too
         let keys = [

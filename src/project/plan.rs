@@ -73,7 +73,7 @@ pub fn plan_for(
     let loaded = runbook(inputs.runbook, inventory.as_ref(), sources, diags);
     let (Some(loaded), Some(inventory), false) = (loaded, inventory, diags.has_errors()) else { return None };
     let mut files = loaded.files;
-    files.extend(Inventory::files(inputs.inventory));
+    files.extend(Inventory::files(inputs.inventory, &inputs.read.environment()));
     files.extend(inventory.hosts().filter_map(|host| host.connect.ssh_config.clone()));
     let known = |name: &str| !inputs.shared || loaded.runbook.params.contains_key(name);
     let params: Vec<_> = inputs.params.iter().filter(|(name, _)| known(name)).cloned().collect();

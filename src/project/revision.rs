@@ -6,7 +6,7 @@ use super::runbook::{complete, parse, read};
 use crate::base::diag::Diagnostics;
 use crate::base::digest::Digest;
 use crate::base::span::Sources;
-use crate::inventory::Inventory;
+use crate::inventory::{Environment, Inventory};
 use crate::text::built_in;
 
 /// Of a larger file, such as the program of an inventory, only the size counts.
@@ -40,6 +40,6 @@ pub fn revision(files: &[PathBuf]) -> Digest {
 
 /// The same for the sources of an inventory, with their vars.
 #[must_use]
-pub fn inventory_revision(sources: &[String]) -> Digest {
-    revision(&Inventory::files(sources))
+pub fn inventory_revision(sources: &[String], env: &Environment) -> Digest {
+    revision(&Inventory::files(sources, env))
 }

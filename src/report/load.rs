@@ -125,6 +125,8 @@ struct Inputs {
     targets: IndexMap<String, Vec<String>>,
     inventory: String,
     hosts: IndexMap<String, Host>,
+    #[serde(default)]
+    shared: Vec<Value>,
 }
 
 #[derive(Deserialize)]
@@ -134,6 +136,9 @@ struct Host {
     port: Option<u16>,
     groups: Vec<String>,
     vars: IndexMap<String, Value>,
+    /// Positions in the plan's `shared`.
+    #[serde(default)]
+    shared: IndexMap<String, usize>,
     #[serde(default)]
     only_named: bool,
 }
@@ -143,11 +148,18 @@ impl Inputs {
         view.facts.push(Named::new("inventory", self.inventory));
         view.params = values(&self.params);
         view.params.extend(self.targets.iter().map(|(name, hosts)| Named::new(name, listed(hosts))));
+        // a shared value is written out for the first host that has it
+        let mut first: Vec<Option<String>> = vec![None; self.shared.len()];
         for (name, host) in self.hosts.into_iter().filter(|(_, host)| !host.only_named) {
             let user = host.user.map(|user| user + "@").unwrap_or_default();
             let port = host.port.map(|port| format!(" port {port}")).unwrap_or_default();
             let address = format!("{user}{}{port}", host.address);
-            view.inventory.push(InventoryHost { name, address, groups: host.groups, vars: values(&host.vars) });
+            let mut vars = values(&host.vars);
+            for (var, at) in host.shared.iter().filter(|(_, at)| **at < self.shared.len()) {
+                vars.push(Named::new(var, first[*at].clone().unwrap_or_else(|| shown(&self.shared[*at]))));
+                first[*at].get_or_insert_with(|| format!("(as {var} of {name})"));
+            }
+            view.inventory.push(InventoryHost { name, address, groups: host.groups, vars });
         }
     }
 }

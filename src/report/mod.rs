@@ -81,7 +81,7 @@ pub use why::{NoUnit, why, why_json, why_text};
 pub(crate) use events::verdict_mark;
 pub(crate) use readiness_text::ago;
 pub(crate) use runbook::{paragraphs, sections as runbook_sections};
-pub(crate) use style::{took, wrap};
+pub(crate) use style::{cut, took, wrap};
 
 /// The reporter that fits standard output: JSON lines when asked for, a live display on a terminal, else plain lines.
 /// `supports_cursor`: the terminal can move its cursor. Colours follow `NO_COLOR`, `CLICOLOR_FORCE` and the terminal.

@@ -9,6 +9,7 @@ use super::folder::{Entry, Folder, blocking};
 use super::problem::Problem;
 use crate::base::digest::Digest;
 use crate::base::health::Health;
+use crate::controller;
 use crate::journal::Journal;
 use crate::project;
 use crate::report::readiness::{self, Revision};
@@ -30,9 +31,9 @@ pub async fn load(journal: &Journal, folder: &Folder, now: Timestamp) -> Result<
     let known = readiness::load(journal, now, readiness::MAX_AGE).await?.runbooks;
     let known: HashMap<_, _> = known.iter().map(|row| ((&row.runbook, &row.inventory), row)).collect();
     let checked = readiness::revisions(journal).await?;
-    let all = Arc::clone(&inventories);
+    let (all, env) = (Arc::clone(&inventories), controller::environment());
     let revisions: Vec<Digest> =
-        blocking(move || all.values().map(|sources| project::inventory_revision(sources)).collect()).await?;
+        blocking(move || all.values().map(|sources| project::inventory_revision(sources, &env)).collect()).await?;
     let recorded: Vec<_> = inventories.keys().map(|name| folder.recorded_as(name)).collect();
     let mut all = Vec::new();
     for entry in entries.iter() {

@@ -1,4 +1,5 @@
 //! Inventories from Ansible's files and from other sources.
 
 mod ansible;
+mod large;
 mod sources;

@@ -7,11 +7,10 @@ use super::{Common, Output};
 use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
 use crate::base::span::Sources;
-use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::print;
+use crate::cli::ui::{print, vault};
 use crate::controller;
 use crate::discovery::{self, Refresh};
-use crate::inventory::{Inventory, Reader};
+use crate::inventory::{Decrypt, Environment, Inventory, Reader};
 use crate::project;
 use crate::report::escape;
 use crate::text::{self, built_in};
@@ -23,8 +22,12 @@ impl Reader for Refresh {
         discovery::read(path, earlier, *self, |line| errln!("{line}"))
     }
 
-    fn home(&self) -> Option<PathBuf> {
-        controller::home()
+    fn environment(&self) -> Environment {
+        controller::environment()
+    }
+
+    fn decrypt(&self) -> Decrypt {
+        vault::decrypt
     }
 }
 
@@ -44,14 +47,6 @@ pub fn fresh(paths: &[PathBuf], common: &Common) -> Result<(Inventory, Sources),
     let inventory = inventory(paths, Refresh::Now, &mut sources, &diags);
     let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
     Ok((inventory.filter(|_| exit == Exit::Ok).ok_or(Exit::Text)?, sources))
-}
-
-/// Refuses to go on without an inventory, unless the runbooks need no host but the controller.
-pub fn require_inventory(inventory: &[PathBuf], runbooks: &[impl AsRef<Path>]) -> Result<(), Exit> {
-    let needy = || runbooks.iter().map(AsRef::as_ref).find(|file| project::needs_inventory(file));
-    let Some(file) = inventory.is_empty().then(needy).flatten() else { return Ok(()) };
-    let name = escape(&project::runbook_name(&find(file, ".yaml")));
-    Err(format!("no inventory, and {name} needs hosts; name one with --inventory <FILE>")).or_exit(Exit::Usage)
 }
 
 /// Prints which file a runbook is read from, if a user might expect another one.

@@ -1,5 +1,8 @@
 //! The arguments that several verbs share, and the inventories and plans that they name.
 
+mod host_secrets;
+
+pub mod default_inventory;
 pub mod diagnosis;
 pub mod load;
 pub mod params;

@@ -6,15 +6,14 @@ use std::sync::Arc;
 
 use super::planned::{self, Planned};
 use super::stored;
-use super::{Common, Output, Subject, load};
+use super::{Common, Output, Subject};
 use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
-use crate::base::secret::{Redacted, Redactor};
+use crate::base::secret::Redactor;
 use crate::base::span::Sources;
 use crate::cli::runtime::OrExit as _;
 use crate::cli::ui::{drift, print};
 use crate::controller;
-use crate::discovery::Refresh;
 use crate::plan::{self, Plan, PlanFile};
 use crate::project::{self, Inputs};
 use crate::report::escape;
@@ -73,11 +72,8 @@ pub fn take(file: &Path, params: &[(String, String)], common: &Common) -> Result
     let bytes = std::fs::read(file).map_err(|error| wrong(&error))?;
     let saved = PlanFile::read(&bytes).map_err(|error| wrong(&error))?;
     let missing = drift::missing(&saved.origin);
-    let mut given = params.to_vec();
-    if missing.is_none() {
-        given.extend(secrets_of_hosts(&saved, params));
-    }
-    let plan = stored::restore(&saved.stored.bytes(), saved.plan, &given, common)?;
+    let origin = Some(&saved.origin).filter(|_| missing.is_none());
+    let plan = stored::restore(&saved.stored.bytes(), saved.plan, origin, params, common)?;
     if let Some((name, _)) = params.iter().find(|(name, _)| !is_secret(&plan, name)) {
         print::error(format!(
             "-p {name}: only secrets can be set for a saved plan; for another value, make a new plan: {}",
@@ -168,22 +164,4 @@ fn is_secret(plan: &Plan, name: &str) -> bool {
         Some((host, var)) => plan.inventory.host(host).is_some() && plan.runbook.var_is_secret(var) == Some(true),
         None => plan.runbook.params.get(name).is_some_and(|param| param.limits.kind.value == ValueType::Secret),
     }
-}
-
-/// The secret vars of hosts, which are in the inventory and not in the plan.
-fn secrets_of_hosts(saved: &PlanFile, given: &[(String, String)]) -> Vec<(String, String)> {
-    let paths: Vec<&str> = saved.origin.inventory.iter().map(Redacted::as_str).collect();
-    // its findings are reported when the plan is compared with its files
-    let Some(inventory) = load::inventory(&paths, Refresh::Now, &mut Sources::default(), &Diagnostics::new()) else {
-        return Vec::new();
-    };
-    let hosts = saved.stored.hosts.iter().filter_map(|(name, stored)| Some((inventory.host(name)?, stored)));
-    let secrets = hosts.flat_map(|(host, stored)| {
-        let wanted = stored.vars.iter().filter(|(name, kept)| **kept == serde_json::json!({ "secret": name }));
-        wanted.filter_map(|(name, _)| {
-            let text = host.vars.get(name)?.value.text()?;
-            Some((format!("{}/{name}", host.name), text.to_owned()))
-        })
-    });
-    secrets.filter(|(name, _)| !given.iter().any(|(other, _)| other == name)).collect()
 }

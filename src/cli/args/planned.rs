@@ -48,7 +48,6 @@ pub fn inputs(subject: &Subject) -> Inputs<'_> {
 impl Planned {
     /// Makes the plan, and prints all findings.
     pub fn new(subject: &Subject, inputs: Inputs<'_>, common: &Common) -> Result<Self, Exit> {
-        load::require_inventory(inputs.inventory, &[inputs.runbook])?;
         Self::with_findings(subject, inputs, common, &mut Sources::default(), &Diagnostics::new())
     }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::Common;
+use super::host_secrets::HostSecrets;
 use crate::base::diag::Diagnostics;
 use crate::base::digest::Digest;
 use crate::base::exit::Exit;
@@ -10,17 +11,30 @@ use crate::base::secret::Redacted;
 use crate::base::span::Sources;
 use crate::cli::ui::print;
 use crate::controller::{self, secrets};
-use crate::event::RunState;
-use crate::plan::{self, Given, Plan};
+use crate::event::{Origin, RunState};
+use crate::plan::{self, Given, Plan, Stored};
 use crate::report::escape;
 
-/// Restores a stored plan, and prints the findings.
-pub fn restore(stored: &[u8], digest: Digest, params: &[(String, String)], common: &Common) -> Result<Arc<Plan>, Exit> {
+/// Restores a stored plan, and prints the findings. The secrets of hosts that `params` lack come from the inventory of
+/// the origin.
+pub fn restore(
+    stored: &[u8],
+    digest: Digest,
+    origin: Option<&Origin>,
+    params: &[(String, String)],
+    common: &Common,
+) -> Result<Arc<Plan>, Exit> {
+    let (mut of_hosts, mut params) = (HostSecrets::new(origin), params.to_vec());
+    if let Ok(stored) = serde_json::from_slice::<Stored>(stored) {
+        of_hosts.add_to(&mut params, &stored);
+    }
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let given = Given { params, written: None, limit: None, env: &controller::var, secrets: &secrets::read };
+    let given = Given { params: &params, written: None, limit: None, env: &controller::var, secrets: &secrets::read };
     let plan = plan::restore(stored, digest, &given, &mut sources, &diags);
     print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
-    plan.map(Arc::new).ok_or(Exit::Text)
+    let mut plan = plan.ok_or(Exit::Text)?;
+    of_hosts.give_to(&mut plan.inventory);
+    Ok(Arc::new(plan))
 }
 
 /// Restores the plan of a run. Refuses a `-p` with another value than the run has, since it would not count.
@@ -30,7 +44,7 @@ pub fn restore_run(
     params: &[(String, String)],
     common: &Common,
 ) -> Result<Arc<Plan>, Exit> {
-    let plan = restore(stored, run.header().plan, params, common)?;
+    let plan = restore(stored, run.header().plan, run.header().origin.as_ref(), params, common)?;
     let first = run.header().origin.iter().flat_map(|origin| &origin.params).map(Redacted::as_str);
     let first: Vec<&str> = first.collect();
     for (name, text) in params.iter().filter(|(name, text)| !first.contains(&format!("{name}={text}").as_str())) {

@@ -40,8 +40,8 @@ pub struct DiagnoseArgs {
     #[arg(value_name = "AREA")]
     area: Option<String>,
     /// Inventory file, folder, program or list of hosts; repeatable.
-    #[arg(short, long, value_name = "FILE", required = true)]
-    inventory: Vec<PathBuf>,
+    #[arg(short, long, value_name = "FILE")]
+    pub inventory: Vec<PathBuf>,
     #[command(flatten)]
     param: Params,
     #[command(flatten)]

@@ -188,7 +188,8 @@ fn inventory(paths: &[PathBuf]) -> Finding {
         };
         written.map(|written| now.since(written)).map_err(|error| format!("{}: {error}", path.display()))
     };
-    let ages: Result<Vec<Duration>, String> = Inventory::files(paths).iter().map(age).collect();
+    let ages: Result<Vec<Duration>, String> =
+        Inventory::files(paths, &controller::environment()).iter().map(age).collect();
     let found = ages.and_then(|ages| {
         let days = |age: Duration| age.as_secs() / 86_400;
         match ages.into_iter().min() {

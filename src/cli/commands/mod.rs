@@ -33,7 +33,7 @@ mod why;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 
-use super::args::{Common, PlanArgs};
+use super::args::{Common, PlanArgs, Subject, default_inventory};
 use super::ui::help_text;
 use crate::base::exit::Exit;
 
@@ -116,6 +116,31 @@ pub enum Verb {
 }
 
 impl Verb {
+    /// Fills in a missing `-i`. A server finds its inventories itself, since it follows its settings.
+    pub fn find_inventory(&mut self, common: &Common) -> Result<(), Exit> {
+        match self {
+            Self::Hosts(hosts::HostsArgs { inventory, .. })
+            | Self::Diagnose(diagnose::DiagnoseArgs { inventory, .. })
+            | Self::Bundle(bundle::BundleArgs { inventory, .. }) => default_inventory::require(inventory, common),
+            Self::Plan(PlanArgs { subject: Subject { inventory, runbook, .. }, .. })
+            | Self::Run(run::RunArgs { inventory, runbook: Some(runbook), .. }) => {
+                default_inventory::require_for(inventory, &[runbook], common)
+            }
+            Self::Check(args) if args.inventory.is_empty() && args.plan.is_none() => {
+                let runbooks = args.files();
+                default_inventory::require_for(&mut args.inventory, &runbooks, common)
+            }
+            // these work without one, so `ansible.cfg` alone does not make them fail
+            Self::Show(show::ShowArgs { inventory, .. }) | Self::Validate(validate::ValidateArgs { inventory, .. })
+                if inventory.is_empty() =>
+            {
+                *inventory = default_inventory::of_settings();
+                Ok(())
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Runs the verb. An `Err` is an exit code too, of which the reason was printed.
     pub fn run(&self, common: &Common) -> Result<Exit, Exit> {
         match self {

@@ -21,6 +21,7 @@ use crate::notify::{Config, Context, Delivery, Message, Notifier, Run, Status};
 use crate::project::{self, FileKind};
 use crate::report::escape;
 use crate::serve::folder;
+use crate::text::OneOrMany;
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::NOTIFY)]
@@ -65,7 +66,7 @@ pub fn read(file: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<C
     if FileKind::of(file) == FileKind::Server {
         let settings = crate::serve::settings::Settings::read(file, sources, diags)?;
         settings.validate_names(&folder::entries(&settings.runbook_paths()), diags);
-        return Some(Config { notify: settings.notify });
+        return Some(Config { inventory: OneOrMany::default(), notify: settings.notify });
     }
     Config::parse(project::read(file, sources, diags)?, sources, diags)
 }

@@ -54,7 +54,7 @@ The guards of a duty are asked again first. At a terminal, a destructive run ask
 from before the duty no longer holds, a person must confirm. Afterwards the run's proof is repeated; while it fails, the \
 run needs attention, and this command repeats it.
 
-Secrets are not stored. Those that the runbook reads from a variable, file or command are read again; pass the others \
+Secrets are not stored. Those from a variable, a file, a command or the inventory are read again; pass the others \
 with `-p`.
 
 Exit codes:
@@ -348,7 +348,7 @@ Examples:
 A run keeps its original plan: later edits to its files do not count. Completed steps do not run again. An interrupted \
 undo is resumed as an undo.
 
-Secrets are not stored. Those that the runbook reads from a variable, file or command are read again; pass the others \
+Secrets are not stored. Those from a variable, a file, a command or the inventory are read again; pass the others \
 with `-p`.
 
 To resume a run on another machine, see `refloat runs --export`.
@@ -366,7 +366,7 @@ Examples:
 `--confirm` takes the answer and the first 8 or more digits of the plan's digest, which `refloat plan` prints.
 
 A saved plan is refused if its files would now do something else; refloat shows the difference. If the files are not on \
-this machine, the plan runs as saved. Secrets are not saved: those that the runbook reads from a variable, file or command \
+this machine, the plan runs as saved. Secrets are not saved: those from a variable, a file, a command or the inventory \
 are read again. Pass the others with `-p`, those of a host as `HOST/NAME=VALUE`.
 
 Before `--takeover`, make sure that the other run has to end. OWNER is its ID, from the refusal message.
@@ -390,6 +390,9 @@ Examples:
   refloat hosts web -i inventory.yaml --ping
   refloat hosts web-1 -i hosts.ini    # each value with its origin
   refloat hosts -i hosts.ini --convert > inventory.yaml
+
+Without -i, the inventory is that of refloat.yaml, else that of ansible.cfg. At a terminal the table is cut to fit; a pipe \
+gets all of it.
 
 Exit codes:
   · 0    shown; with --ping, all hosts are reachable

@@ -18,5 +18,6 @@ pub mod plan_text;
 pub mod signals;
 pub mod space;
 pub mod usual_time;
+pub mod vault;
 pub mod verb_groups;
 pub mod welcome;

@@ -79,7 +79,11 @@ impl Provider for Controller {
         let source = source.clone();
         Box::pin(async move {
             // a password manager may ask at the terminal
-            let may_ask = matches!(source, Password::Command(_)) && hidden_input::is_possible();
+            let starts_program = match &source {
+                Password::Literal(literal) => literal.later.is_some(),
+                other => matches!(other, Password::Command(_)),
+            };
+            let may_ask = starts_program && hidden_input::is_possible();
             let _screen = if may_ask { Some(live_output::pause().await) } else { None };
             tokio::task::spawn_blocking(|| read(source)).await.map_err(std::io::Error::from)?
         })
@@ -130,7 +134,7 @@ fn read(source: Password) -> Result<SecretString, SecretError> {
         }
         Password::File(path) => secrets::read(&SecretFrom::File(path))?.unwrap_or_default(),
         Password::Command(words) => secrets::read(&SecretFrom::Command(words))?.unwrap_or_default(),
-        Password::Literal(literal) => literal.exposed().ok_or(SecretError::Withheld)?.to_owned(),
+        Password::Literal(literal) => literal.read()?,
     };
     checked(text.trim_end_matches(['\r', '\n']).into())
 }

@@ -1,15 +1,20 @@
 //! From the `ansible_*` vars of a host to its address and the keys of `connect`.
 
-use indexmap::{IndexMap, IndexSet};
+use std::sync::Arc;
 
-use super::jinja::Resolved;
+use indexmap::IndexMap;
+
+use super::scope::HostScope;
 use crate::base::diag::Diagnostics;
-use crate::base::privilege::{Method, is_user};
+use crate::base::privilege::{Later, Method, is_user};
+use crate::base::secret::SecretError;
 use crate::base::span::Span;
 use crate::inventory::connect::check_user;
 use crate::inventory::layers::Words;
 use crate::inventory::model::is_address;
-use crate::text::{Node, Sp, yaml11};
+use crate::inventory::var::{InVault, Var};
+use crate::inventory::vault::Need;
+use crate::text::{Node, Sp, Tree, yaml11};
 
 /// Vars that change how Ansible connects and have no effect here, without `ansible_`.
 const IGNORED: [(&[&str], &str); 4] = [
@@ -29,11 +34,14 @@ pub struct Connection {
     /// Why a key has no value although the host needs one.
     pub unusable: IndexMap<&'static str, Sp<String>>,
     pub ignored: Vec<Sp<String>>,
+    /// Decrypts the password for `become`, if Ansible Vault may have it.
+    pub password: Option<Later>,
 }
 
 impl Connection {
-    pub(super) fn new(host: &str, vars: &IndexMap<&str, Resolved>, passwords: &IndexSet<String>) -> Self {
-        let mut reader = Reader { vars, passwords, found: Self::default() };
+    pub fn new(vars: &HostScope) -> Self {
+        let host = &vars.host;
+        let mut reader = Reader { vars, found: Self::default() };
         let kind = reader.text("via", &["connection"]);
         match kind.as_ref().map(|kind| (plugin(kind), kind.span)) {
             None => reader.ssh(),
@@ -50,8 +58,8 @@ impl Connection {
         reader.checked("shell", &["shell_executable"], is_address);
         reader.privilege();
         for (names, why) in IGNORED {
-            if let Some((name, value)) = reader.first(names) {
-                reader.found.ignored.push(Sp::new(format!("`{name}` is ignored: {why}"), place(value)));
+            if let Some((name, var)) = reader.first(names) {
+                reader.found.ignored.push(Sp::new(format!("`{name}` is ignored: {why}"), place(&var)));
             }
         }
         reader.found
@@ -63,19 +71,18 @@ fn plugin(name: &str) -> &str {
     name.rsplit('.').next().unwrap_or(name)
 }
 
-fn place(value: &Resolved) -> Span {
-    value.as_ref().map_or_else(|why| why.span, |tree| tree.span)
+fn place(var: &Var) -> Span {
+    var.value.as_ref().map_or_else(|why| why.span, |tree| tree.span)
 }
 
 /// In its methods, `key` is the setting that is being read, and `names` are the spellings of one var without `ansible_`,
 /// first the one that wins in Ansible.
 struct Reader<'a> {
-    vars: &'a IndexMap<&'a str, Resolved>,
-    passwords: &'a IndexSet<String>,
+    vars: &'a HostScope,
     found: Connection,
 }
 
-impl<'a> Reader<'a> {
+impl Reader<'_> {
     fn ssh(&mut self) {
         self.checked("port", &["ssh_port", "port"], |port| port.parse::<u16>().is_ok_and(|port| port > 0));
         self.checked("user", &["ssh_user", "user"], |user| {
@@ -84,7 +91,7 @@ impl<'a> Reader<'a> {
             !diags.has_errors()
         });
         if let Some(file) = self.text("identity", &["ssh_private_key_file", "private_key_file"]) {
-            self.put("identity", [absolute(&file)], file.span);
+            self.put("identity", [self.absolute(&file)], file.span);
         }
         let key = "ssh_options";
         let mut options = self.words(key, "ssh_args");
@@ -101,8 +108,9 @@ impl<'a> Reader<'a> {
             options.drain(at - usize::from(has_flag)..=at);
         }
         // as `ssh_config`, the file is found from any folder, and its owner is checked
-        if let Some(at) = options.windows(2).rposition(|pair| pair[0].value == "-F" && pair[1].value != "none") {
-            self.put("ssh_config", [absolute(&options[at + 1])], options[at].span);
+        let is_file = |pair: &[Sp<String>]| pair[0].value == "-F" && !["none", "/dev/null"].contains(&pair[1].as_str());
+        if let Some(at) = options.windows(2).rposition(is_file) {
+            self.put("ssh_config", [self.absolute(&options[at + 1])], options[at].span);
             options.drain(at..at + 2);
         }
         if let Some(last) = options.last() {
@@ -133,8 +141,8 @@ impl<'a> Reader<'a> {
         self.put("via", ["exec"], span);
         self.put("command", command, span);
         let logins = ["kubectl_token", "kubectl_api_key", "kubectl_password", "kubectl_client_key", "kubectl_key_file"];
-        if let Some((name, value)) = self.first(&logins) {
-            self.refuse("command", format!("`{name}` is not supported; put the login into a kubeconfig"), place(value));
+        if let Some((name, var)) = self.first(&logins) {
+            self.refuse("command", format!("`{name}` is not supported; put the login into a kubeconfig"), place(&var));
         }
     }
 
@@ -154,25 +162,50 @@ impl<'a> Reader<'a> {
         }
         self.checked("become_user", &[&format!("{method}_user"), "become_user"], is_user);
         let names = [&format!("{method}_pass"), "become_pass", "become_password", &format!("{method}_password")];
-        if let Some((_, value)) = self.first(&names) {
-            // one that cannot be read is asked for
-            let password = value.as_ref().ok().and_then(|tree| tree.text());
-            self.put("become_password", std::iter::once("literal").chain(password), place(value));
+        self.password(&names);
+    }
+
+    /// One that cannot be read is asked for.
+    fn password(&mut self, names: &[&str]) {
+        let found = self.first(names).map(|(_, var)| var);
+        if let Some(var) = &found {
+            let text = var.value.as_deref().ok().and_then(password);
+            self.put("become_password", std::iter::once("literal".to_owned()).chain(text), place(var));
+        }
+        if found.map_or_else(|| self.vars.encrypted_files().next().is_some(), |var| var.vault != InVault::No) {
+            let (vars, names) = (self.vars.clone(), names.iter().map(|name| format!("ansible_{name}")));
+            let names: Vec<String> = names.collect();
+            self.found.password = Some(Later(Arc::new(move || {
+                for name in &names {
+                    let (var, _) = vars.decrypted(name, Need::Wanted).map_err(std::io::Error::other)?;
+                    if let Some(text) = var.and_then(|var| password(var.value.as_deref().ok()?)) {
+                        return Ok(text);
+                    }
+                }
+                Err(SecretError::Unset("ansible_become_password".to_owned()))
+            })));
         }
     }
 
-    fn first(&self, names: &[&str]) -> Option<(&'a str, &'a Resolved)> {
-        let is_empty = |tree: &Sp<Node>| tree.value == Node::Null || tree.text() == Some("");
-        let mut set = names.iter().filter_map(|name| self.vars.get_key_value(format!("ansible_{name}").as_str()));
-        set.find(|(_, value)| !value.as_ref().is_ok_and(is_empty)).map(|(name, value)| (*name, value))
+    /// Any spelling in the inventory wins over `ansible.cfg`.
+    fn first(&self, names: &[&str]) -> Option<(String, Var)> {
+        let HostScope { scope, host } = self.vars;
+        let is_empty = |tree: &Tree| tree.value == Node::Null || tree.text() == Some("");
+        let names = || names.iter().map(|name| format!("ansible_{name}"));
+        let written = names().filter_map(|name| self.vars.var(&name).map(|var| (name, var)));
+        let configured = names().filter_map(|name| scope.configured(host, &name).map(|tree| (name, Var::plain(tree))));
+        let written: Vec<_> = written.collect();
+        // an empty value in the inventory turns a setting off
+        let all = if written.is_empty() { configured.collect() } else { written };
+        all.into_iter().find(|(_, var)| !var.value.as_deref().is_ok_and(is_empty))
     }
 
     fn valid(&mut self, key: &'static str, names: &[&str], is_valid: impl Fn(&str) -> bool) -> Option<Sp<String>> {
-        let (name, value) = self.first(names)?;
-        let why = match value.as_ref().map(|tree| tree.text()) {
-            _ if matches!(key, "ssh_options" | "command") && self.passwords.contains(name) => "it contains a password",
+        let (name, var) = self.first(names)?;
+        let why = match var.value.as_ref().map(|tree| tree.text()) {
+            Ok(_) if matches!(key, "ssh_options" | "command") && var.is_secret() => "it contains a password",
             Ok(Some(text)) if is_valid(text) && !text.contains("{{") => {
-                return Some(Sp::new(text.into(), place(value)));
+                return Some(Sp::new(text.into(), place(&var)));
             }
             Ok(Some(text)) if text.contains(" #") || text.contains("\t#") || text.contains(" ;") => {
                 "the comment after it is part of the value, as in Ansible; move the comment to a line of its own"
@@ -180,7 +213,7 @@ impl<'a> Reader<'a> {
             Ok(_) => "the value is invalid",
             Err(why) => why,
         };
-        self.refuse(key, format!("`{name}`: {why}"), place(value));
+        self.refuse(key, format!("`{name}`: {why}"), place(&var));
         None
     }
 
@@ -213,6 +246,13 @@ impl<'a> Reader<'a> {
         }
     }
 
+    /// Ansible reads a relative path from the working folder, which for Ansible is the project's.
+    fn absolute(&self, path: &str) -> String {
+        let in_project = Some(self.vars.scope.project.root.join(path)).filter(|file| file.exists());
+        let whole = std::path::absolute(in_project.unwrap_or_else(|| path.into()));
+        whole.ok().filter(|_| !path.starts_with('~')).map_or_else(|| path.to_owned(), |path| path.display().to_string())
+    }
+
     fn put(&mut self, key: &str, words: impl IntoIterator<Item: Into<String>>, span: Span) {
         self.found.settings.insert(key.to_owned(), Words(Sp::new(words.into_iter().map(Into::into).collect(), span)));
     }
@@ -226,8 +266,7 @@ fn discards_host_keys(option: &str) -> bool {
     option.trim_start_matches("-o").replace([' ', '='], "").eq_ignore_ascii_case("UserKnownHostsFile/dev/null")
 }
 
-/// Ansible reads a relative path from the working folder.
-fn absolute(path: &str) -> String {
-    let whole = std::path::absolute(path).ok().filter(|_| !path.starts_with('~'));
-    whole.map_or_else(|| path.to_owned(), |path| path.display().to_string())
+/// A value as a password: its braces are no expression.
+fn password(value: &Tree) -> Option<String> {
+    value.text().filter(|text| !text.is_empty()).map(|text| text.replace("\\{{", "{{"))
 }

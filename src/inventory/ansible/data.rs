@@ -8,7 +8,7 @@ use indexmap::{IndexMap, IndexSet};
 use super::pattern;
 use crate::base::diag::Diagnostic;
 use crate::base::span::Span;
-use crate::inventory::model::Vars;
+use crate::inventory::var::Layer;
 use crate::text::{Node, Sp, Tree};
 
 /// The group of all hosts.
@@ -28,7 +28,7 @@ pub struct Host {
     pub span: Span,
     /// The folder of the first source that lists it.
     pub folder: PathBuf,
-    pub vars: Arc<Vars>,
+    pub vars: Arc<Layer>,
 }
 
 #[derive(Default)]
@@ -36,7 +36,7 @@ pub struct Group {
     pub span: Span,
     pub hosts: IndexSet<String>,
     pub children: IndexMap<String, Span>,
-    pub vars: Arc<Vars>,
+    pub vars: Arc<Layer>,
     pub priority: Option<i64>,
 }
 
@@ -59,7 +59,7 @@ impl Data {
     pub(super) fn add_host(&mut self, group: &Sp<String>, name: &Sp<String>, port: Option<u64>) {
         self.group(group).hosts.insert(name.value.clone());
         self.hosts.entry(name.value.clone()).or_insert_with(|| {
-            let port = port.map(|port| ("ansible_port".to_owned(), Tree::new(port.into(), name.span)));
+            let port = port.map(|port| ("ansible_port".to_owned(), Arc::new(Tree::new(port.into(), name.span))));
             Host { span: name.span, folder: self.folder.clone(), vars: Arc::new(port.into_iter().collect()) }
         });
     }
@@ -93,7 +93,7 @@ impl Data {
                 (None, Some(host)) => &mut host.vars,
                 (None, None) => break,
             };
-            Arc::make_mut(vars).insert(name.value.clone(), value.clone());
+            Arc::make_mut(vars).insert(name.value.clone(), Arc::new(value.clone()));
         }
         Ok(())
     }

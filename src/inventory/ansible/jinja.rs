@@ -1,42 +1,90 @@
 //! The part of Jinja that refers to other vars: `{{ a }}`, `{{ a.b[0] }}`, `{{ hostvars[groups['db'][0]].ip }}`, and a few
 //! filters. Anything else gives no value, only the reason and the place.
 
-use std::collections::HashMap;
+use std::sync::Arc;
 
-use super::data::{ALL, Data, UNGROUPED};
+use super::data::{ALL, UNGROUPED};
+use super::scope::{Scope, Written, is_map};
 use crate::base::span::Span;
-use crate::inventory::model::Details;
-use crate::inventory::passwords::{Passwords, Secrecy};
+use crate::inventory::passwords::Secrecy;
+use crate::inventory::var::{InVault, Var};
+use crate::inventory::vault::{Need, VaultError};
 use crate::text::yaml11::{UNSAFE, VAULT};
 use crate::text::{self, MAX_BYTES, MAX_DEPTH, Node, Scalar, Sp, Tree};
 
-/// What references can name.
-pub(super) struct Scope<'a> {
-    pub(super) data: &'a Data,
-    /// The vars and the groups of each host.
-    pub(super) hosts: HashMap<&'a str, (Details, &'a [String])>,
-    pub(super) passwords: &'a Passwords,
+/// What a written value comes to for a host.
+pub(super) struct Resolved {
+    pub(super) var: Var,
+    /// The vars that it was made of. `None`: it depends on more than those, such as the name of the host.
+    pub(super) reads: Option<Vec<(String, Written)>>,
+    /// The decrypted texts that were inserted.
+    pub(super) pieces: Vec<String>,
 }
 
-/// The value of a var, or why it has none.
-pub(super) type Resolved = Result<Tree, Sp<String>>;
-
-impl Scope<'_> {
-    /// The value of a host's var, and the most secret thing that went into it.
-    pub(super) fn resolve(&self, host: &str, name: &str, tree: &Tree) -> (Resolved, Secrecy) {
-        let mut resolver = Resolver { scope: self, depth: 0, size: 0, secrecy: self.passwords.of_name(name) };
-        let value = resolver.tree(host, tree).map_err(|error| match error {
-            Error::Undefined(name) => name.map(|name| format!("`{name}` is not set in the inventory")),
-            Error::Unsupported(why) => why,
-        });
-        (value, resolver.secrecy)
+impl Resolved {
+    /// As the value of a var, whose name and layer may make it a secret.
+    pub(super) fn named(&self, scope: &Scope, name: &str, written: &Written) -> Var {
+        let mut var = self.var.clone();
+        var.secrecy = var.secrecy.max(scope.passwords.of_name(name));
+        var.vault = var.vault.max(in_vault(written));
+        if written.is_decrypted {
+            // the reason may quote it
+            var.value = var.value.map_err(|why| why.map(|_| NOT_EVALUATED.to_owned()));
+        }
+        var
     }
+}
+
+const NOT_EVALUATED: &str = "refloat does not evaluate this Jinja";
+
+/// Without a need, nothing is decrypted, and nothing fails.
+pub(super) fn resolve(scope: &Scope, host: &str, tree: &Arc<Tree>, need: Option<Need>) -> Result<Resolved, VaultError> {
+    let mut resolver = Resolver {
+        scope,
+        need,
+        depth: 0,
+        size: 0,
+        secrecy: Secrecy::None,
+        vault: InVault::No,
+        reads: Some(Vec::new()),
+        decrypted: 0,
+        pieces: Vec::new(),
+    };
+    let value = match resolver.tree(host, tree) {
+        Ok(mut value) => escape(&mut value).map(|()| if value == **tree { Arc::clone(tree) } else { Arc::new(value) }),
+        Err(Error::Vault(error)) => return Err(error),
+        // the reason may quote what was decrypted
+        Err(_) if resolver.decrypted > 0 => Err(Sp::new(NOT_EVALUATED.to_owned(), tree.span)),
+        Err(Error::Undefined(name)) => Err(name.map(|name| format!("`{name}` is not set in the inventory"))),
+        Err(Error::Unsupported(why)) => Err(why),
+    };
+    let Resolver { secrecy, vault, reads, pieces, .. } = resolver;
+    Ok(Resolved { var: Var { written: Arc::clone(tree), value, vault, secrecy }, reads, pieces })
+}
+
+fn in_vault(written: &Written) -> InVault {
+    if written.is_decrypted { InVault::Yes } else { written.closed.map_or(InVault::No, InVault::Maybe) }
+}
+
+/// Braces that are left are text, and must not become an expression of refloat.
+fn escape(tree: &mut Tree) -> Result<(), Sp<String>> {
+    match &mut tree.value {
+        Node::Str(text) if text.contains("\\{{") || text.contains("{{{{") => {
+            return Err(Sp::new("refloat cannot keep these braces as text".to_owned(), tree.span));
+        }
+        Node::Str(text) if text.contains("{{") => *text = text.replace("{{", "\\{{"),
+        Node::List(items) => items.iter_mut().try_for_each(escape)?,
+        Node::Map(entries) => entries.iter_mut().try_for_each(|(_, value)| escape(value))?,
+        _ => {}
+    }
+    Ok(())
 }
 
 enum Error {
     /// A name that `default` can replace.
     Undefined(Sp<String>),
     Unsupported(Sp<String>),
+    Vault(VaultError),
 }
 
 fn unsupported(why: impl Into<String>, span: Span) -> Error {
@@ -44,7 +92,7 @@ fn unsupported(why: impl Into<String>, span: Span) -> Error {
 }
 
 fn not_evaluated(span: Span) -> Error {
-    unsupported("refloat does not evaluate this Jinja", span)
+    unsupported(NOT_EVALUATED, span)
 }
 
 enum Expr {
@@ -108,11 +156,17 @@ impl<'a> Parser<'a> {
 }
 
 struct Resolver<'a> {
-    scope: &'a Scope<'a>,
+    scope: &'a Scope,
+    need: Option<Need>,
     depth: usize,
     /// Bytes that were read for this var.
     size: usize,
     secrecy: Secrecy,
+    vault: InVault,
+    reads: Option<Vec<(String, Written)>>,
+    /// How many decrypted values were read.
+    decrypted: usize,
+    pieces: Vec<String>,
 }
 
 impl Resolver<'_> {
@@ -125,7 +179,7 @@ impl Resolver<'_> {
         self.depth += 1;
         let node = match (&tree.value, tree.get(UNSAFE)) {
             (_, Some(text)) => Ok(text.value.clone()),
-            _ if tree.get(VAULT).is_some() => Err(unsupported("it is encrypted with Ansible Vault", tree.span)),
+            _ if let Some(encrypted) = tree.get(VAULT) => self.decrypt(encrypted.text().unwrap_or_default(), tree.span),
             (Node::Str(text), _) => self.template(host, text, tree.span),
             (Node::List(items), _) => {
                 items.iter().map(|item| self.tree(host, item)).collect::<Result<_, _>>().map(Node::List)
@@ -140,6 +194,13 @@ impl Resolver<'_> {
         Ok(Tree::new(node?, tree.span))
     }
 
+    fn decrypt(&mut self, text: &str, span: Span) -> Result<Node, Error> {
+        self.vault = InVault::Yes;
+        let need = self.need.ok_or_else(|| unsupported("it is encrypted with Ansible Vault", span))?;
+        self.decrypted += 1;
+        self.scope.decrypt(text, need).map(Node::Str).map_err(Error::Vault)
+    }
+
     fn template(&mut self, host: &str, text: &str, span: Span) -> Result<Node, Error> {
         if text.contains("{%") || text.contains("{#") {
             return Err(not_evaluated(span));
@@ -148,12 +209,15 @@ impl Resolver<'_> {
         while let Some((before, after)) = rest.split_once("{{") {
             let mut parser = Parser { rest: after, words: 16 };
             let expr = parser.expr().filter(|_| parser.eat("}}")).ok_or_else(|| not_evaluated(span))?;
+            let decrypted = self.decrypted;
             let value = self.eval(host, &expr, span)?;
             // a reference that stands alone keeps its type
             if after.len() + 2 == text.len() && parser.rest.is_empty() {
                 return Ok(value);
             }
-            filled.extend([before, &printed(&value, span)?]);
+            let inserted = printed(&value, span)?;
+            filled.extend([before, &inserted]);
+            self.pieces.extend((self.decrypted > decrypted).then_some(inserted));
             rest = parser.rest;
         }
         Ok(Node::Str(filled + rest))
@@ -176,14 +240,18 @@ impl Resolver<'_> {
                 ("int", value, None) => {
                     printed(&value?, span)?.parse::<i128>().map(Node::from).map_err(|_| not_evaluated(span))
                 }
+                (_, Err(error @ Error::Vault(_)), _) => Err(error),
                 _ => Err(not_evaluated(span)),
             },
         }
     }
 
     fn path(&mut self, host: &str, name: &str, keys: &[String], span: Span) -> Result<Node, Error> {
-        let Scope { data, hosts, passwords } = self.scope;
-        let (details, groups) = &hosts[host];
+        let Scope { data, hosts, .. } = self.scope;
+        let (_, groups) = &hosts[host];
+        if name == "hostvars" || name == "group_names" || name.starts_with("inventory_") {
+            self.reads = None;
+        }
         let list =
             |names: Vec<&str>| Node::List(names.iter().map(|n| Tree::new(Node::Str((*n).into()), span)).collect());
         let is_listed = |group: &str| data.groups.contains_key(group) && ![ALL, UNGROUPED].contains(&group);
@@ -205,17 +273,7 @@ impl Resolver<'_> {
                 (Node::Str(data.hosts[host].folder.display().to_string()), keys)
             }
             ("hostvars" | "groups" | "vars" | "inventory_file" | "playbook_dir", _) => return Err(not_evaluated(span)),
-            _ => match details.written.iter().rev().find_map(|vars| vars.get(name)) {
-                Some(tree) => {
-                    self.secrecy = keys
-                        .iter()
-                        .map(|key| passwords.of_name(key))
-                        .fold(self.secrecy.max(passwords.of_name(name)), Ord::max);
-                    (self.tree(host, tree)?.value, keys)
-                }
-                None if name == "ansible_host" => (Node::Str(host.to_owned()), keys),
-                None => return Err(missing(name, details, span)),
-            },
+            _ => self.var(host, name, keys, span)?,
         };
         for key in keys {
             let inner = match value {
@@ -227,16 +285,53 @@ impl Resolver<'_> {
         }
         Ok(value)
     }
-}
 
-/// A var that Ansible may know is not undefined: its `default` would be a guess.
-fn missing(name: &str, details: &Details, span: Span) -> Error {
-    if name.starts_with("ansible_") && !matches!(name, "ansible_port" | "ansible_user") {
-        unsupported(format!("`{name}` is not set in the inventory, and refloat does not gather Ansible's facts"), span)
-    } else if let Some(file) = details.encrypted.last() {
-        unsupported(format!("`{name}` may be in a file that is encrypted with Ansible Vault"), *file)
-    } else {
-        Error::Undefined(Sp::new(name.to_owned(), span))
+    /// The value of a var, or of the part that the first keys choose, and the keys that are left.
+    fn var<'k>(
+        &mut self,
+        host: &str,
+        name: &str,
+        mut keys: &'k [String],
+        span: Span,
+    ) -> Result<(Node, &'k [String]), Error> {
+        let scope = self.scope;
+        let written = scope.written(host, name, self.need).map_err(Error::Vault)?;
+        let (tree, closed) = (written.tree.clone(), written.closed);
+        self.vault = self.vault.max(in_vault(&written));
+        self.decrypted += usize::from(written.is_decrypted);
+        if let Some(reads) = self.reads.as_mut().filter(|reads| reads.iter().all(|(read, _)| read != name)) {
+            reads.push((name.to_owned(), written));
+        }
+        let Some(tree) = tree else { return Ok((self.unset(host, name, closed, span)?, keys)) };
+        let names = keys.iter().map(String::as_str).chain([name]);
+        self.secrecy = names.map(|name| scope.passwords.of_name(name)).fold(self.secrecy, Ord::max);
+        // another entry of a map may be encrypted
+        let mut part = &*tree;
+        while let Some(inner) = keys.first().filter(|_| is_map(part)).and_then(|key| part.get(key)) {
+            (part, keys) = (inner, &keys[1..]);
+        }
+        Ok((self.tree(host, part)?.value, keys))
+    }
+
+    /// A var that no layer sets. One that Ansible may know is not undefined: its `default` would be a guess.
+    fn unset(&mut self, host: &str, name: &str, closed: Option<Span>, span: Span) -> Result<Node, Error> {
+        if name.starts_with("ansible_") {
+            self.reads = None;
+        }
+        match (name, closed) {
+            ("ansible_host", _) => Ok(Node::Str(host.to_owned())),
+            ("ansible_port" | "ansible_user", _) if let Some(tree) = self.scope.configured(host, name) => {
+                Ok(tree.value.clone())
+            }
+            _ if name.starts_with("ansible_") && !matches!(name, "ansible_port" | "ansible_user") => {
+                let why = format!("`{name}` is not set in the inventory, and refloat does not gather Ansible's facts");
+                Err(unsupported(why, span))
+            }
+            (_, Some(file)) => {
+                Err(unsupported(format!("`{name}` may be in a file that is encrypted with Ansible Vault"), file))
+            }
+            (_, None) => Err(Error::Undefined(Sp::new(name.to_owned(), span))),
+        }
     }
 }
 

@@ -1,68 +1,138 @@
-//! Warns of what Ansible reads from the working folder. refloat does not, so that `-i` means the same in any folder.
+//! What Ansible reads besides its sources: `ansible.cfg`, and `group_vars` and `host_vars` beside the playbook.
+//!
+//! Ansible is started in its project. refloat may be started elsewhere, so it looks above the inventory too.
 
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
-use crate::base::diag::Diagnostic;
-use crate::inventory::model::{Inventory, Via};
-use crate::inventory::source_files::skipped;
-use crate::text::{self, yaml11};
+use regex::Regex;
 
-/// Keys of `ansible.cfg`, each with its key in `connect` and the var that replaces it.
-const SETTINGS: [(&str, &str, &str); 8] = [
-    ("remote_user", "user", "ansible_user"),
-    ("remote_port", "port", "ansible_port"),
-    ("private_key_file", "identity", "ansible_ssh_private_key_file"),
-    ("ssh_args", "ssh_options", "ansible_ssh_args"),
-    ("ssh_common_args", "ssh_options", "ansible_ssh_common_args"),
-    ("become", "become", "ansible_become"),
-    ("become_user", "become_user", "ansible_become_user"),
-    ("become_method", "become_method", "ansible_become_method"),
-];
+use super::config::{self, Config};
+use super::var_files::KINDS;
+use crate::base::diag::Diagnostics;
+use crate::base::span::Sources;
+use crate::inventory::folder::{skipped, walk};
+use crate::inventory::reader::Environment;
+use crate::inventory::vault::Vault;
+use crate::text;
 
-/// `folders` are those whose vars were read.
-pub fn unread(inventory: &Inventory, folders: &[PathBuf]) -> Vec<Diagnostic> {
-    let vars = ["group_vars", "host_vars"].into_iter().filter_map(|name| unread_vars(Path::new(name), folders));
-    vars.chain(unread_settings(inventory)).collect()
+const FILE: &str = "ansible.cfg";
+/// The working folder, as the start of relative paths.
+const HERE: &str = "";
+
+pub struct Project {
+    /// The folder in which Ansible would be started.
+    pub(super) root: PathBuf,
+    pub config: Config,
+    /// The folders with `group_vars` and `host_vars`, from the weakest to the strongest.
+    pub vars_folders: Vec<PathBuf>,
 }
 
-fn unread_vars(vars: &Path, folders: &[PathBuf]) -> Option<Diagnostic> {
-    let real = vars.canonicalize().ok()?;
-    let is_read = folders.iter().any(|folder| folder.join(vars).canonicalize().is_ok_and(|read| read == real));
-    (!is_read).then(|| {
-        skipped(vars, "it is in the working folder, not beside the inventory")
-            .help("to read it, run `echo '[all]' >vars.ini` and add `-i vars.ini` after the inventory")
-    })
-}
-
-fn unread_settings(inventory: &Inventory) -> Option<Diagnostic> {
-    let file = Path::new("ansible.cfg");
-    let text = text::read(file).ok()?;
-    let entries = text.lines().filter_map(|line| line.split_once(['=', ':']));
-    let set = entries.filter(|(key, value)| matters(key.trim(), value.trim()));
-    let is_missing = |setting: &str| {
-        inventory
-            .hosts()
-            .filter(|host| host.connect.via == Via::Ssh)
-            .any(|host| !host.details.settings.contains_key(setting) && host.connect.ssh_config.is_none())
-    };
-    let (keys, vars): (Vec<&str>, Vec<&str>) = set
-        .filter_map(|(key, _)| {
-            SETTINGS.into_iter().find(|(name, setting, _)| *name == key.trim() && is_missing(setting))
-        })
-        .map(|(key, _, var)| (key, var))
-        .unzip();
-    (!keys.is_empty()).then(|| {
-        skipped(file, &format!("refloat does not use its {}", keys.join(", ")))
-            .help(format!("set {} in the inventory", vars.join(", ")))
-    })
-}
-
-/// Whether a value is more than a default or the tuning of ssh.
-fn matters(key: &str, value: &str) -> bool {
-    match (key, value) {
-        ("ssh_args" | "ssh_common_args", _) => ["-F", "-J", "Proxy"].iter().any(|word| value.contains(word)),
-        ("become", _) => yaml11::boolean(value) != Some(false),
-        ("remote_port", "22") | ("become_user", "root") | ("become_method", "sudo") | (_, "") => false,
-        _ => true,
+impl Project {
+    /// The project of these arguments of `-i`.
+    pub fn find(given: &[impl AsRef<Path>], env: &Environment, sources: &mut Sources, diags: &Diagnostics) -> Self {
+        let mut vars_folders: Vec<PathBuf> = given.iter().filter_map(|path| folder_of(path.as_ref())).collect();
+        let root = root(&vars_folders);
+        let named = (env.var)("ANSIBLE_CONFIG").map(|named| config::path(&named, Path::new(HERE), env));
+        let named = named.map(|path| if path.is_dir() { path.join(FILE) } else { path });
+        let own = Some(root.join(FILE)).filter(|_| !is_open_to_all(&root));
+        let users = env.home.as_ref().map(|home| home.join(".ansible.cfg"));
+        let files = [named.clone(), own, users, Some("/etc/ansible/ansible.cfg".into())];
+        let config = Config::read(&files.into_iter().flatten().collect::<Vec<_>>(), env, sources, diags);
+        if is_open_to_all(Path::new(HERE)) && Path::new(FILE).exists() && (named.is_none() || config.file != named) {
+            diags.push(skipped(Path::new(FILE), "all users can write its folder").help("run: chmod o-w ."));
+        }
+        if let Some(folder) = config.playbook_dir.clone().or_else(|| playbook_folder(&root, &vars_folders, diags)) {
+            vars_folders.retain(|other| !is_same(other, &folder));
+            vars_folders.push(folder);
+        }
+        Self { root, config, vars_folders }
     }
+
+    /// The same without findings.
+    pub fn of(given: &[impl AsRef<Path>], env: &Environment) -> Self {
+        Self::find(given, env, &mut Sources::default(), &Diagnostics::new())
+    }
+
+    pub(super) fn vault(&self) -> Vault {
+        let whole = |path: &PathBuf| std::path::absolute(openable(path)).unwrap_or_else(|_| path.clone());
+        Vault {
+            folder: whole(&self.root),
+            config: self.config.file.as_ref().map(whole),
+            password_file: self.config.vault_password_file.as_ref().map(whole),
+            has_identities: self.config.has_vault_identities,
+        }
+    }
+}
+
+/// The folder in which `group_vars` and `host_vars` of a source are. A list of hosts has none.
+fn folder_of(source: &Path) -> Option<PathBuf> {
+    if source.is_dir() { Some(source) } else { source.parent().filter(|_| source.exists()) }.map(Path::to_path_buf)
+}
+
+/// The working folder or the nearest one above a source that has `ansible.cfg`, else one that has vars for playbooks.
+fn root(folders: &[PathBuf]) -> PathBuf {
+    let here = PathBuf::from(HERE);
+    let all = std::iter::once(here.clone()).chain(folders.iter().flat_map(|folder| above(folder)));
+    let all: Vec<PathBuf> = all.filter(|folder| !is_open_to_all(folder)).collect();
+    let has_playbooks = |folder: &Path| *folder == here || folder.join("playbooks").is_dir() || has_playbook(folder);
+    let with_config = all.iter().find(|folder| folder.join(FILE).is_file());
+    let found = with_config.or_else(|| all.iter().find(|folder| has_vars(folder) && has_playbooks(folder)));
+    found.unwrap_or(&here).clone()
+}
+
+/// A folder and those above it, up to the top of its repository. Below the working folder, people read a relative path.
+fn above(folder: &Path) -> Vec<PathBuf> {
+    let [real, here] = [folder, Path::new(HERE)].map(|path| openable(path).canonicalize().unwrap_or_default());
+    let top = real.ancestors().position(|folder| folder.join(".git").exists());
+    let all = real.ancestors().take(top.map_or(usize::MAX, |top| top + 1));
+    all.map(|folder| folder.strip_prefix(&here).unwrap_or(folder).to_owned()).collect()
+}
+
+/// The folder whose vars a playbook would get. The vars of other such folders are named as skipped.
+fn playbook_folder(root: &Path, read: &[PathBuf], diags: &Diagnostics) -> Option<PathBuf> {
+    let below = root.join("playbooks");
+    let mut all = vec![PathBuf::from(HERE), root.to_owned(), below.clone()];
+    all.retain(|folder| has_vars(folder));
+    let is_new = |folder: &&PathBuf| !read.iter().any(|other| has_same_vars(other, folder));
+    let usable = all.iter().filter(|folder| !is_open_to_all(folder) && (**folder != below || !has_playbook(root)));
+    let chosen = usable.clone().find(is_new).or_else(|| usable.clone().next());
+    for other in all.iter().filter(is_new).filter(|other| !chosen.is_some_and(|one| has_same_vars(one, other))) {
+        let why = if is_open_to_all(other) { "all users can write its folder" } else { "it is for other playbooks" };
+        let help = format!("to read it, set ANSIBLE_PLAYBOOK_DIR={}", openable(other).display());
+        for vars in KINDS.map(|kind| other.join(kind)).iter().filter(|vars| vars.is_dir()) {
+            diags.push(skipped(vars, why).help(help.clone()));
+        }
+    }
+    chosen.cloned()
+}
+
+fn has_vars(folder: &Path) -> bool {
+    KINDS.iter().any(|kind| folder.join(kind).is_dir())
+}
+
+/// Whether all vars in `other` are those of `one`: projects link them.
+fn has_same_vars(one: &Path, other: &Path) -> bool {
+    KINDS.iter().all(|kind| !other.join(kind).is_dir() || is_same(&one.join(kind), &other.join(kind)))
+}
+
+fn has_playbook(folder: &Path) -> bool {
+    static PLAY: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"(?m)^[- ] +(hosts|[a-z.]*import_playbook):").expect("a valid pattern"));
+    let is_yaml = |file: &Path| file.is_file() && file.extension().is_some_and(|end| end == "yml" || end == "yaml");
+    let mut texts = walk(openable(folder), &is_yaml).into_iter().flatten().filter_map(|file| text::read(&file).ok());
+    texts.any(|text| text.lines().any(|line| line.starts_with("- ")) && PLAY.is_match(&text))
+}
+
+fn is_open_to_all(folder: &Path) -> bool {
+    openable(folder).metadata().is_ok_and(|meta| meta.permissions().mode() & 0o002 != 0)
+}
+
+fn is_same(one: &Path, other: &Path) -> bool {
+    matches!([one, other].map(|path| openable(path).canonicalize()), [Ok(one), Ok(other)] if one == other)
+}
+
+fn openable(path: &Path) -> &Path {
+    if path == Path::new(HERE) { Path::new(".") } else { path }
 }

@@ -1,17 +1,19 @@
-//! The folders `group_vars` and `host_vars` beside a source.
+//! The folders `group_vars` and `host_vars` beside a source or a playbook.
 
 use std::collections::HashMap;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use super::data::entries;
-use crate::base::diag::Diagnostics;
+use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::{SourceId, Sources, Span};
 use crate::inventory::folder::{unreadable, walk};
-use crate::inventory::model::Vars;
-use crate::text::{self, yaml11};
+use crate::inventory::var::Layer;
+use crate::inventory::vault::VaultError;
+use crate::text::{self, Node, Tree, yaml11};
 
+pub(super) const KINDS: [&str; 2] = ["group_vars", "host_vars"];
 const EXTENSIONS: [&str; 3] = ["yml", "yaml", "json"];
 
 /// The files beside one source, by the name of their group or host.
@@ -20,11 +22,65 @@ pub struct VarFiles {
     pub hosts: HashMap<String, Vec<VarFile>>,
 }
 
+impl VarFiles {
+    pub fn all(&self) -> impl Iterator<Item = &VarFile> {
+        self.groups.values().chain(self.hosts.values()).flatten()
+    }
+}
+
 pub struct VarFile {
     pub source: SourceId,
-    pub vars: Arc<Vars>,
-    /// Its first line, if the whole file is encrypted.
-    pub encrypted: Option<Span>,
+    pub(super) content: Content,
+}
+
+#[derive(Clone)]
+pub(super) enum Content {
+    Plain(Arc<Layer>),
+    Encrypted(Arc<EncryptedFile>),
+}
+
+impl Content {
+    pub(super) fn plain(&self) -> Option<&Arc<Layer>> {
+        if let Self::Plain(layer) = self { Some(layer) } else { None }
+    }
+}
+
+pub(super) struct EncryptedFile {
+    /// Its first line. It is the place of all that is in it, so that no message can quote a clear text.
+    pub(super) header: Span,
+    text: String,
+    vars: OnceLock<Arc<Layer>>,
+}
+
+impl EncryptedFile {
+    /// Its vars. It is decrypted the first time.
+    pub(super) fn open(
+        &self,
+        decrypt: impl FnOnce(&str) -> Result<String, VaultError>,
+    ) -> Result<&Arc<Layer>, VaultError> {
+        if let Some(vars) = self.vars.get() {
+            return Ok(vars);
+        }
+        let text = text::from_bytes(decrypt(&self.text)?.as_bytes()).map_err(|_| VaultError::NotVars)?;
+        let mut tree = yaml11::parse(self.header.source, &text).map_err(|_| VaultError::NotVars)?;
+        move_to(self.header, &mut tree);
+        let vars = layer(&tree).map_err(|_| VaultError::NotVars)?;
+        Ok(self.vars.get_or_init(|| Arc::new(vars)))
+    }
+}
+
+fn move_to(span: Span, tree: &mut Tree) {
+    tree.span = span;
+    match &mut tree.value {
+        Node::List(items) => items.iter_mut().for_each(|item| move_to(span, item)),
+        Node::Map(entries) => {
+            for (key, value) in entries {
+                key.span = span;
+                move_to(span, value);
+            }
+        }
+        _ => {}
+    }
 }
 
 /// The first line of a file that Ansible Vault has encrypted.
@@ -35,7 +91,7 @@ pub fn vault_header(text: &str) -> Option<&str> {
 /// Every file of vars in a folder of sources, whichever hosts and groups there are.
 pub fn all_in(folder: &Path) -> Vec<PathBuf> {
     let visible = |path: &Path| !is_hidden(path);
-    ["group_vars", "host_vars"].iter().flat_map(|kind| walk(&folder.join(kind), &visible).unwrap_or_default()).collect()
+    KINDS.iter().flat_map(|kind| walk(&folder.join(kind), &visible).unwrap_or_default()).collect()
 }
 
 /// Reads the files of these groups or hosts.
@@ -79,11 +135,15 @@ fn file(path: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<VarFi
     let name = path.display().to_string();
     if let Some(header) = vault_header(&text) {
         let source = sources.add(name, header);
-        return Some(VarFile { source, vars: Arc::default(), encrypted: Some(Span::new(source, 0..header.len())) });
+        let file = EncryptedFile { header: Span::new(source, 0..header.len()), text, vars: OnceLock::new() };
+        return Some(VarFile { source, content: Content::Encrypted(Arc::new(file)) });
     }
     let source = sources.add(name, text.as_str());
-    let vars = yaml11::read(source, &text, diags)
-        .and_then(|tree| Ok(entries(&tree)?.iter().map(|(name, value)| (name.value.clone(), value.clone())).collect()));
-    let vars: Vars = vars.map_err(|error| diags.push(error)).unwrap_or_default();
-    Some(VarFile { source, vars: Arc::new(vars), encrypted: None })
+    let vars = yaml11::read(source, &text, diags).and_then(|tree| layer(&tree));
+    let vars = vars.map_err(|error| diags.push(error)).unwrap_or_default();
+    Some(VarFile { source, content: Content::Plain(Arc::new(vars)) })
+}
+
+fn layer(tree: &Tree) -> Result<Layer, Diagnostic> {
+    Ok(entries(tree)?.iter().map(|(name, value)| (name.value.clone(), Arc::new(value.clone()))).collect())
 }

@@ -1,13 +1,16 @@
 //! Adds the hosts and groups of Ansible's files to those of refloat's own, so that each can name the other's.
 
 use std::collections::{HashMap, HashSet};
-use std::path::PathBuf;
+use std::sync::Arc;
 
 use super::{Builder, Draft, GroupDraft};
 use crate::base::span::{SourceId, Sources};
+use crate::inventory::ansible::project::Project;
+use crate::inventory::ansible::scope::{Member, Scope};
 use crate::inventory::ansible::var_files::{self, VarFiles};
-use crate::inventory::ansible::{self, ALL, Data, Member, UNGROUPED};
+use crate::inventory::ansible::{ALL, Data, UNGROUPED};
 use crate::inventory::model::HostName;
+use crate::inventory::vault::Decrypt;
 use crate::text::Sp;
 
 /// The name here of an Ansible host called `controller`: under its own, its steps would run on this machine.
@@ -45,33 +48,33 @@ impl Builder<'_> {
         }
     }
 
-    /// Gives each host its vars and settings, once the groups are closed. Returns the files of vars that were read.
+    /// Gives each host its layers of vars, once the groups are closed. Returns the files of vars that were read.
     pub(in crate::inventory) fn import(
         &mut self,
-        data: &Data,
-        folders: &[PathBuf],
+        data: Data,
+        project: Project,
+        decrypt: Decrypt,
         sources: &mut Sources,
     ) -> Vec<SourceId> {
         let members = self.hosts.iter().map(|(name, draft)| Member {
-            name: draft.ansible_name.as_deref().unwrap_or(name),
+            name: draft.ansible_name.as_deref().unwrap_or(name).to_owned(),
             groups: self.groups_of(name).map(str::to_owned).collect(),
         });
         let members: Vec<_> = members.collect();
         let in_use = self.groups.iter().filter(|(_, group)| !group.members.is_empty());
         let groups = in_use.map(|(name, _)| name.as_str()).chain([ALL]);
-        let files = folders.iter().map(|folder| VarFiles {
+        let files = project.vars_folders.iter().map(|folder| VarFiles {
             groups: var_files::read(&folder.join("group_vars"), groups.clone(), sources, self.diags),
             hosts: var_files::read(
                 &folder.join("host_vars"),
-                members.iter().map(|host| host.name),
+                members.iter().map(|host| host.name.as_str()),
                 sources,
                 self.diags,
             ),
         });
         let files: Vec<_> = files.collect();
-        self.imported = ansible::import(data, &files, &members, &self.depths());
-        let read = files.iter().flat_map(|files| files.groups.values().chain(files.hosts.values()));
-        read.flatten().map(|file| file.source).collect()
+        self.ansible = Some(Arc::new(Scope::new((data, &files), members, &self.depths(), project, decrypt)));
+        files.iter().flat_map(VarFiles::all).map(|file| file.source).collect()
     }
 
     /// The length of the longest chain of parents of each group.

@@ -1,17 +1,21 @@
 //! Hosts with their layers merged, and the inventory made of them.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 
 use indexmap::IndexMap;
 
 use super::{Builder, Draft, GroupDraft};
 use crate::base::diag::Diagnostic;
+use crate::base::privilege::{Literal, Password};
 use crate::base::span::Span;
-use crate::inventory::ansible::Imported;
+use crate::inventory::ansible::connection::Connection;
+use crate::inventory::ansible::scope::HostScope;
 use crate::inventory::connect;
 use crate::inventory::layers::{self, Layer, Setting, Words};
-use crate::inventory::model::{ConnectSettings, Group, Host, HostName, Inventory, Via, is_address, is_name};
-use crate::text::{Node, Sp, Tree};
+use crate::inventory::model::{ConnectSettings, Details, Group, Host, HostName, Inventory, Via, is_address, is_name};
+use crate::inventory::vars::Vars;
+use crate::text::Sp;
 
 impl Builder<'_> {
     /// The name that refloat's own files give.
@@ -32,10 +36,8 @@ impl Builder<'_> {
         self.finish_named(&name)
     }
 
-    pub(in crate::inventory) fn finish_named(mut self, name: &str) -> Inventory {
-        let mut imported = std::mem::take(&mut self.imported).into_iter();
-        let host =
-            |(name, draft): (&HostName, _)| (name.clone(), self.host(name, draft, imported.next().unwrap_or_default()));
+    pub(in crate::inventory) fn finish_named(self, name: &str) -> Inventory {
+        let host = |(name, draft): (&HostName, _)| (name.clone(), self.host(name, draft));
         let mut hosts: IndexMap<HostName, Host> = self.hosts.iter().map(host).collect();
         self.check_addresses(&hosts);
         find_aliases(&mut hosts);
@@ -50,18 +52,19 @@ impl Builder<'_> {
         }
     }
 
-    fn host(&self, name: &HostName, draft: &Draft, imported: Imported) -> Host {
-        let Imported { vars, mut connection, mut details } = imported;
+    fn host(&self, name: &HostName, draft: &Draft) -> Host {
         let groups: Vec<&str> = self.groups_of(name).collect();
-        let own =
-            draft.entry.vars.iter().map(|(key, value)| (key.value.clone(), numbered(value.clone(), draft.number)));
-        let mut vars = draft.base(&self.vars, vars);
-        let own = self.over_groups(name, &groups, |group| &group.vars, own.collect());
-        details.passwords.retain(|name| !own.contains_key(name));
-        vars.extend(own);
-        details.unresolved.retain(|name, _| !vars.contains_key(name));
-
-        let own = self.over_groups(name, &groups, |group| &group.connect, draft.connect.clone());
+        let vars = self.vars(name, draft, &groups);
+        let mut connection = vars.ansible.as_ref().map(Connection::new).unwrap_or_default();
+        if let Some(scope) = &self.ansible {
+            // `ansible.cfg` is weaker than any file of the inventory
+            let is_weak = |words: &Words| scope.project.config.is_origin(words.place());
+            connection.settings.retain(|key, words| !(is_weak(words) && self.connect.contains_key(key)));
+        }
+        let layers = self.layers(&groups, |group| &group.connect);
+        let own = self.merged(name, &layers, |key| draft.connect.contains_key(key));
+        let own = own.into_iter().chain(&draft.connect).map(|(key, words)| (key.clone(), words.clone()));
+        let own: IndexMap<String, Words> = own.collect();
         let beside = self.shorthands(draft);
         if own.contains_key("via") {
             connection.settings.shift_remove("command");
@@ -70,9 +73,8 @@ impl Builder<'_> {
         let is_set = |key: &str| {
             own.contains_key(key) || beside.contains_key(key) || key != "via" && self.connect.contains_key(key)
         };
-        details.unusable =
-            connection.unusable.into_iter().filter(|(key, _)| !is_set(key)).map(|(_, why)| why).collect();
-        details.ignored = connection.ignored;
+        let unusable = connection.unusable.into_iter().filter(|(key, _)| !is_set(key)).map(|(_, why)| why).collect();
+        let mut details = Details { unusable, ignored: connection.ignored, ..Details::default() };
         let mut settings = draft.base(&self.connect, connection.settings);
         settings.extend(own);
         self.check_settings(&settings);
@@ -84,12 +86,25 @@ impl Builder<'_> {
 
         let address = self.address(name, draft, beside.get("address").or(settings.get("address")));
         let fill = |text: &Sp<String>| self.fill(text, draft, name, &address);
-        let connect =
+        let mut connect =
             if details.unusable.is_empty() { connect::typed(&settings, fill) } else { ConnectSettings::unusable(name) };
+        if let (Some(later), true) = (connection.password, details.unusable.is_empty())
+            && let Password::Literal(literal) =
+                connect.privilege.password.get_or_insert_with(|| Password::Literal(Literal::default()))
+        {
+            literal.later = Some(later);
+        }
         let (user, port) = (draft.entry.user.as_ref().map(fill), draft.entry.port.map(|port| port.value));
         details.settings = settings.iter().chain(&beside).map(|(key, words)| shown(key, words, fill)).collect();
         if let Some(shown) = details.settings.get_mut("address") {
             shown.value.clone_from(&address);
+        }
+        if let (Some(Password::Literal(literal)), Some(shown)) =
+            (&connect.privilege.password, details.settings.get_mut("become_password"))
+            && literal.later.is_some()
+            && literal.exposed().is_none()
+        {
+            "(decrypted or asked for)".clone_into(&mut shown.value);
         }
         Host {
             name: name.clone(),
@@ -104,21 +119,47 @@ impl Builder<'_> {
         }
     }
 
-    /// The values of a host over those of its groups.
-    fn over_groups<T: Setting>(
+    /// The layers of a host. The top of refloat's own files is weaker than Ansible's files for the hosts that those list.
+    fn vars(&self, name: &HostName, draft: &Draft, groups: &[&str]) -> Vars {
+        let of_groups = self.layers(groups, |group| &*group.vars);
+        if of_groups.len() > 1 {
+            // only to find conflicts
+            self.merged(name, &of_groups, |key| draft.vars.iter().any(|layer| layer.contains_key(key)));
+        }
+        // a group has more ancestors than any of its parents
+        let mut of_groups: Vec<&GroupDraft> = of_groups.iter().map(|layer| &self.groups[layer.name]).collect();
+        of_groups.sort_by_key(|group| group.ancestors.len());
+        let top = Some(&self.vars);
+        let (defaults, top) = if draft.ansible_name.is_some() { (top, None) } else { (None, top) };
+        let layers = top.into_iter().chain(of_groups.iter().map(|group| &group.vars)).chain(&draft.vars);
+        let host = draft.ansible_name.as_deref().unwrap_or(name);
+        Vars {
+            defaults: defaults.cloned(),
+            ansible: self.ansible.as_ref().map(|scope| HostScope { scope: Arc::clone(scope), host: host.to_owned() }),
+            layers: layers.filter(|layer| !layer.is_empty()).cloned().collect(),
+            ..Vars::default()
+        }
+    }
+
+    /// Those of these groups that have values.
+    fn layers<'s, T>(
+        &'s self,
+        groups: &[&'s str],
+        values: impl Fn(&GroupDraft) -> &IndexMap<String, T>,
+    ) -> Vec<Layer<'s, T>> {
+        let drafts = groups.iter().map(|name| (*name, &self.groups[*name]));
+        let layers = drafts.map(|(name, draft)| Layer { ancestors: &draft.ancestors, name, settings: values(draft) });
+        layers.filter(|layer| !layer.settings.is_empty()).collect()
+    }
+
+    /// The values that groups give a host. Conflicts are reported, unless the host has the value itself.
+    fn merged<'s, T: Setting>(
         &self,
         host: &HostName,
-        groups: &[&str],
-        values: impl Fn(&GroupDraft) -> &IndexMap<String, T>,
-        own: IndexMap<String, T>,
-    ) -> IndexMap<String, T> {
-        let drafts = groups.iter().map(|name| (*name, &self.groups[*name]));
-        let layers: Vec<_> =
-            drafts.map(|(name, draft)| Layer { ancestors: &draft.ancestors, name, settings: values(draft) }).collect();
-        let mut all =
-            layers::merge(&layers, |key| own.contains_key(key), |key, at, by| self.conflict(host, key, at, by));
-        all.extend(own);
-        all
+        layers: &[Layer<'s, T>],
+        is_own: impl Fn(&str) -> bool,
+    ) -> IndexMap<&'s String, &'s T> {
+        layers::merge(layers, is_own, |key, at, by| self.conflict(host, key, at, by))
     }
 
     /// The settings that a host has beside its `connect`.
@@ -269,15 +310,4 @@ fn find_aliases(hosts: &mut IndexMap<HostName, Host>) {
         let first = seen.entry(Machine::of(host)).or_insert_with(|| host.name.clone());
         host.details.same_as = (*first != host.name).then(|| first.clone());
     }
-}
-
-/// `{{n}}` in a host's own vars; every other expression is the runbook's.
-fn numbered(tree: Tree, number: Option<u64>) -> Tree {
-    let Some(n) = number else { return tree };
-    tree.map(|node| match node {
-        Node::Str(text) => Node::Str(text.replace("{{n}}", &n.to_string()).replace("{{ n }}", &n.to_string())),
-        Node::List(items) => Node::List(items.into_iter().map(|item| numbered(item, number)).collect()),
-        Node::Map(entries) => Node::Map(entries.into_iter().map(|(k, v)| (k, numbered(v, number))).collect()),
-        other => other,
-    })
 }

@@ -51,8 +51,8 @@ fn wrong(text: &str, expected: &[&str]) -> Inventory {
     inventory
 }
 
-fn var<'a>(host: &'a Host, name: &str) -> &'a Node {
-    &host.vars[name].value
+fn var(host: &Host, name: &str) -> Node {
+    host.vars.value(name).expect("a value").value.clone()
 }
 
 #[test]
@@ -67,9 +67,9 @@ fn the_inventory_of_the_language_loads() {
     assert_eq!(consul.groups, ["consul_servers", "lab"]);
     assert_eq!(consul.connect.service_manager.as_deref(), Some("runit"));
     assert_eq!(consul.connect.path.as_deref(), Some("/usr/sbin:/sbin"));
-    assert_eq!(var(consul, "consul_log"), &Node::Str("/var/log/consul/current".into()));
+    assert_eq!(var(consul, "consul_log"), Node::Str("/var/log/consul/current".into()));
     let other = inventory.host("consul-1").unwrap();
-    assert_eq!(var(other, "consul_log"), &Node::Str("journal:consul.service".into()));
+    assert_eq!(var(other, "consul_log"), Node::Str("journal:consul.service".into()));
     assert_eq!(other.connect, ConnectSettings::default());
     assert_eq!(inventory.host("web-07").unwrap().address, "web-07");
     assert_eq!(inventory.group("web").unwrap().hosts.len(), 40);
@@ -88,13 +88,13 @@ fn layers_override_from_the_inventory_to_the_host() {
     let host = inventory.host("h-2").unwrap();
     assert_eq!(
         [var(host, "a"), var(host, "b"), var(host, "c")],
-        [&Node::from(0_i64), &Node::from(1_i64), &Node::from(2_i64)]
+        [Node::from(0_i64), Node::from(1_i64), Node::from(2_i64)]
     );
-    assert_eq!(var(host, "d"), &Node::Str("h2 {{host.name}}".into()));
+    assert_eq!(var(host, "d"), Node::Str("h2 {{host.name}}".into()));
     assert_eq!((host.user.as_deref(), host.port), (Some("child"), Some(4)));
     assert_eq!(host.groups, ["child", "parent"]);
     let other = inventory.host("other").unwrap();
-    assert_eq!((var(other, "c"), other.user.as_deref(), other.port), (&Node::from(1_i64), Some("parent"), Some(1)));
+    assert_eq!((var(other, "c"), other.user.as_deref(), other.port), (Node::from(1_i64), Some("parent"), Some(1)));
     assert_eq!(inventory.group("parent").unwrap().hosts.len(), 3);
 }
 
@@ -220,7 +220,7 @@ fn files_add_to_each_other() {
     ]);
     assert_eq!(found, Vec::<String>::new());
     assert_eq!(inventory.group("g").unwrap().hosts, [HostName::from("a"), HostName::from("b")]);
-    assert_eq!(var(inventory.host("b").unwrap(), "v"), &Node::from(1_i64));
+    assert_eq!(var(inventory.host("b").unwrap(), "v"), Node::from(1_i64));
     let (_, found) = load(&[
         "hosts: { a: }\ngroups: { g: { vars: { v: 1 } } }\n",
         "hosts: { a: }\ngroups: { g: { vars: { v: 1 } } }\n",

@@ -160,7 +160,8 @@ impl LabFields {
                 diags.error("lab", host.span, message).help("remove it, or use one in 10.66.0.0/24");
                 return None;
             };
-            let vars = host.vars.iter().map(|(name, tree)| (name.clone(), Value::as_written(tree).to_json())).collect();
+            let vars = host.vars.iter().map(|(name, var)| (name.to_owned(), Value::as_written(&var.written).to_json()));
+            let vars = vars.collect();
             all.push(HostSpec { name: host.name.to_string(), address, groups: host.groups.clone(), vars });
         }
         let class = if self.systemd { Class::Systemd } else { Class::Runit };

@@ -74,7 +74,9 @@ impl Recorded<'_> {
 
     fn inventory(&self) -> Value {
         let host = |host: &crate::inventory::Host| {
-            let vars = host.vars.iter().map(|(name, tree)| (name.clone(), template::Value::as_written(tree).to_json()));
+            let vars = host.vars.iter().filter_map(|(name, var)| {
+                Some((name.to_owned(), template::Value::as_written(&*var.value.ok()?).to_json()))
+            });
             let vars: Map<String, Value> = vars.collect();
             (host.name.to_string(), json!({ "address": host.address, "groups": host.groups, "vars": vars }))
         };

@@ -16,12 +16,16 @@ impl Check<'_> {
         let declared = &self.known.runbook().vars;
         let mut seen = HashSet::new();
         for host in inventory.hosts() {
-            let said = host.vars.iter().filter(|(name, _)| declared.contains_key(*name));
-            let said: IndexMap<&str, _> = said.map(|(name, tree)| (name.as_str(), VarValue::new(tree))).collect();
+            let trees = declared.keys().filter_map(|name| Some((name.as_str(), host.vars.value(name)?)));
+            let trees: IndexMap<&str, _> = trees.collect();
+            if trees.values().all(|tree| seen.contains(&tree.span)) {
+                continue;
+            }
+            let said: IndexMap<&str, _> = trees.iter().map(|(name, tree)| (*name, VarValue::new(tree))).collect();
             let written = |name: &str| said.get(name).or(Some(&declared.get(name)?.default.as_ref()?.value));
-            for (name, value) in said.iter().filter(|(_, value)| matches!(value, VarValue::Data(_))) {
-                let at = host.vars[*name].span;
-                if !seen.insert(at) {
+            for (name, value) in &said {
+                let at = trees[name].span;
+                if !seen.insert(at) || !matches!(value, VarValue::Data(_)) {
                     continue;
                 }
                 value.texts(&mut |text| self.texts.check(text, &self.known, &NameScope::host()));

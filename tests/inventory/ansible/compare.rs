@@ -1,13 +1,11 @@
 //! `refloat hosts` against `ansible-inventory --list`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 use std::process::Command;
 
 use serde_json::{Value, json};
 
-use super::{Tree, generate};
-use crate::support::tier;
+use super::{Tree, generate, has_ansible};
 
 /// The groups and the vars of each host.
 type Hosts = BTreeMap<String, (BTreeSet<String>, Value)>;
@@ -27,8 +25,7 @@ fn generated_trees_are_read_as_ansible_reads_them() {
 }
 
 fn compare(texts: &[&str]) {
-    let installed = Path::new("/usr/bin/ansible-inventory").exists();
-    if !tier("ansible", installed.then_some(()).ok_or_else(|| "ansible-core is not installed".to_owned())) {
+    if !has_ansible() {
         return;
     }
     let trees: Vec<Tree> = texts.iter().map(|text| Tree::new(text)).collect();

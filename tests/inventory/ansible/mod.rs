@@ -2,13 +2,17 @@
 
 mod compare;
 mod generate;
+mod project;
+mod vault;
 mod verbs;
 
 use std::ops::Deref;
+use std::path::Path;
+use std::process::Command;
 
 use serde_json::Value;
 
-use crate::support::{Capture as _, TestEnv};
+use crate::support::{Capture as _, TestEnv, tier};
 
 /// Files in a temporary folder.
 struct Tree(TestEnv);
@@ -42,4 +46,27 @@ impl Tree {
         let output = self.line(&format!("hosts {words} --output json")).capture();
         serde_json::from_str(&output.out).unwrap_or_else(|_| panic!("{words}: {output:?}"))
     }
+}
+
+fn has_ansible() -> bool {
+    let installed = Path::new("/usr/bin/ansible-inventory").exists();
+    tier("ansible", installed.then_some(()).ok_or_else(|| "ansible-core is not installed".to_owned()))
+}
+
+#[track_caller]
+fn has(text: &str, parts: &[&str]) {
+    let words = text.split_whitespace().filter(|word| !["│", "|"].contains(word)).collect::<Vec<_>>().join(" ");
+    assert!(parts.iter().all(|part| words.contains(part)) && !text.contains("hunter2"), "{parts:?} in\n{text}");
+}
+
+fn runbook(tree: &Tree, hosts: &str, vars: &str, run: &str) {
+    let steps = format!("steps:\n  - id: a\n    hosts: {hosts}\n    run: {run}\n    undo: none\n    why: a test\n");
+    tree.write("runbooks/t/r.yaml", &format!("runbook: t/r\nrisk: reversible\nvars: {{ {vars} }}\n{steps}"));
+}
+
+#[track_caller]
+fn has_no_password(tree: &Tree, paths: &[&str]) {
+    let found =
+        Command::new("grep").args(["-r", "hunter2"]).args(paths).current_dir(tree.root()).output().expect("grep");
+    assert_eq!(found.status.code(), Some(1), "{found:?}");
 }

@@ -49,7 +49,7 @@ def meaning(cli, host):
 def ask():
     with open(".sources") as names:
         sources = [f"--inventory={source(name)}" for name in names.read().split()]
-    cli = InventoryCLI(["ansible-inventory", "--list", "--output", ".list", *sources])
+    cli = InventoryCLI(["ansible-inventory", "--list", "--playbook-dir=.", "--output", ".list", *sources])
     try:
         cli.run()
     except SystemExit:

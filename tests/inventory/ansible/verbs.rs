@@ -6,7 +6,7 @@ use std::process::Command;
 
 use serde_json::json;
 
-use super::Tree;
+use super::{Tree, has, has_no_password, runbook};
 use crate::support::{Capture as _, TestEnv};
 
 const TEAM: &str = r#"
@@ -36,24 +36,6 @@ ansible_su_pass: *shared
 octal: 010
 circle: "{{ circle }}"
 "#;
-
-#[track_caller]
-fn has(text: &str, parts: &[&str]) {
-    let words = text.split_whitespace().filter(|word| !["│", "|"].contains(word)).collect::<Vec<_>>().join(" ");
-    assert!(parts.iter().all(|part| words.contains(part)) && !text.contains("hunter2"), "{parts:?} in\n{text}");
-}
-
-fn runbook(tree: &Tree, hosts: &str, vars: &str, run: &str) {
-    let steps = format!("steps:\n  - id: a\n    hosts: {hosts}\n    run: {run}\n    undo: none\n    why: a test\n");
-    tree.write("runbooks/t/r.yaml", &format!("runbook: t/r\nrisk: reversible\nvars: {{ {vars} }}\n{steps}"));
-}
-
-#[track_caller]
-fn has_no_password(tree: &Tree, paths: &[&str]) {
-    let found =
-        Command::new("grep").args(["-r", "hunter2"]).args(paths).current_dir(tree.root()).output().expect("grep");
-    assert_eq!(found.status.code(), Some(1), "{found:?}");
-}
 
 #[test]
 fn a_pinned_plan_runs_and_resumes_with_typed_values_and_stores_no_password() {
@@ -242,22 +224,6 @@ fn what_multiplies_is_refused() {
     has(&tree.run(3, "hosts -i hosts"), &["aliases that repeat"]);
     doubled("vN: '{{ vM }}{{ vM }}'\n");
     has(&tree.hosts("-i hosts")[0]["unresolved"]["v39"].to_string(), &["too large"]);
-}
-
-#[test]
-fn what_only_ansible_reads_in_the_working_folder_is_named() {
-    let tree = Tree::new(
-        "@@ prod/hosts\n[web]\na\n@@ group_vars/all.yml\nansible_user: ops\n\
-         @@ ansible.cfg\n[defaults]\nremote_user = ops\n#remote_port = 2\n[ssh_connection]\nssh_args = -C\n",
-    );
-    runbook(&tree, "web", "", "echo");
-    for verb in ["hosts", "plan runbooks/t/r.yaml"] {
-        let said = tree.run(0, &format!("{verb} -i prod"));
-        has(&said, &["group_vars is skipped", "ansible.cfg is skipped", "set ansible_user in the inventory"]);
-    }
-    tree.write("vars.ini", "[all]\n");
-    let said = tree.run(0, "hosts -i prod -i vars.ini");
-    assert!(said.contains("ops") && !said.contains("skipped"), "{said}");
 }
 
 #[test]

@@ -49,10 +49,6 @@ fn inventory(text: &str) {
         fn read(&self, _: &Path, _: &[PathBuf]) -> std::io::Result<String> {
             text::from_bytes(self.0.as_bytes()).map_err(std::io::Error::other)
         }
-
-        fn home(&self) -> Option<PathBuf> {
-            None
-        }
     }
     // it would read files of this machine
     if text.to_lowercase().contains("include") {

@@ -366,6 +366,17 @@ fn a_password_in_an_ansible_inventory_is_used_and_not_stored() {
     has(&fleet.refloat(&format!("undo {} --yes", fleet.last_run()), REFUSED), "was not stored with the run");
     let search = format!("tar xf bundle.tgz; grep -rla {CANARY} .");
     assert_eq!(printed(Command::new("sh").args(["-ec", &search]).current_dir(fleet.folder()), 0), "./hosts.ini\n");
+
+    // one in Ansible Vault is decrypted, also for an undo
+    fleet.write("hosts.ini", format!("[nodes]\nnode-1 {login}\n"));
+    fleet.write("password", "open-sesame\n");
+    fleet.write("ansible.cfg", "[defaults]\ninventory = hosts.ini\nvault_password_file = password\n");
+    std::fs::create_dir(fleet.folder().join("group_vars")).unwrap();
+    fleet.write("group_vars/all", include_str!("../../fixtures/vault/vars"));
+    fleet.root(1, "echo old >/etc/motd");
+    assert!(!fleet.refloat("run book.yaml -vv", 0).contains(CANARY));
+    fleet.refloat(&format!("undo {} --yes", fleet.last_run()), 0);
+    assert_eq!(fleet.output(1, "cat /etc/motd"), "old");
 }
 
 #[test]

@@ -90,30 +90,24 @@ impl PortableInventory {
 
     fn vars(&mut self, host: &Host, is_secret: &impl Fn(&str) -> Option<bool>) -> Map<String, Json> {
         let mut kept = Map::new();
-        for (name, tree) in &host.vars {
-            let value = Value::as_written(tree);
-            match is_secret(name).map(|secret| secret || host.details.passwords.contains(name)) {
-                Some(false) => drop(kept.insert(name.clone(), value.to_json())),
-                Some(true) => {
-                    self.secrets.entry(name.clone()).or_default().push(host.name.to_string());
-                    self.values.extend(value.to_text());
-                }
-                None if self.unread.contains(name) => {}
-                None => self.unread.push(name.clone()),
-            }
-        }
-        for name in host.details.unresolved.keys() {
-            match is_secret(name) {
-                Some(true) => self.secrets.entry(name.clone()).or_default().push(host.name.to_string()),
+        for (name, var) in host.vars.iter() {
+            let value = var.value.as_deref().map(Value::as_written);
+            match (is_secret(name).map(|secret| secret || value.is_ok() && var.is_secret()), value) {
+                (Some(false), Ok(value)) => drop(kept.insert(name.to_owned(), value.to_json())),
                 // an unknown name stops a runbook that would otherwise use its default
-                Some(false) => {
-                    kept.insert(name.clone(), json!("{{not_converted}}"));
+                (Some(false), Err(_)) => {
+                    kept.insert(name.to_owned(), json!("{{not_converted}}"));
                     self.note("Replace each {{not_converted}} in the inventory that a runbook needs: it was Jinja or encrypted.");
                 }
-                None => {}
+                (Some(true), value) => {
+                    self.secrets.entry(name.to_owned()).or_default().push(host.name.to_string());
+                    self.values.extend(value.ok().and_then(|value| value.to_text()));
+                }
+                (None, Ok(_)) if !self.unread.iter().any(|unread| unread == name) => self.unread.push(name.to_owned()),
+                (None, _) => {}
             }
         }
-        if !host.details.encrypted.is_empty() {
+        if host.vars.encrypted_files().next().is_some() {
             self.note("The vars in files that are encrypted with Ansible Vault are left out.");
         }
         kept
@@ -224,8 +218,8 @@ groups: { all_db: { children: db }, db: { hosts: "db-*", vars: { slots: [ 1, "2"
             };
             assert_eq!(way(after), way(before), "{}", written.text);
             let vars = |host: &Host| -> IndexMap<String, Json> {
-                let kept = host.vars.iter().filter(|(name, _)| !["token", "rack"].contains(&name.as_str()));
-                kept.map(|(name, tree)| (name.clone(), Value::as_written(tree).to_json())).collect()
+                let kept = host.vars.iter().filter(|(name, _)| !["token", "rack"].contains(name));
+                kept.map(|(name, var)| (name.to_owned(), Value::as_written(&var.written).to_json())).collect()
             };
             assert_eq!(vars(after), vars(before), "{}", written.text);
         }

@@ -50,7 +50,7 @@ pub struct BundleArgs {
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
     /// The inventory: a file, a folder or a program; repeatable.
-    #[arg(short, long, value_name = "FILE", required = true)]
+    #[arg(short, long, value_name = "FILE")]
     pub inventory: Vec<PathBuf>,
     /// The refloat to put into the archive, such as a static build. Default: this one.
     #[arg(long, value_name = "FILE")]
@@ -131,7 +131,11 @@ impl Bundle {
         // a source that is down has given an older answer
         let answered = discovery::answered(&args.inventory).into_values().flatten();
         let at = answered.min().unwrap_or_else(|| SystemClock::default().now());
-        let secret = [Inventory::files(&args.inventory), project::password_files(&inventory), vec![args.file.clone()]];
+        let secret = [
+            Inventory::files(&args.inventory, &controller::environment()),
+            project::password_files(&inventory),
+            vec![args.file.clone()],
+        ];
         let project = ProjectFiles::read(&secret.concat())?;
         let ssh = Ssh::of(&inventory).or_exit(Exit::Unreachable)?;
         let is_secret = |name: &str| project.runbooks.iter().filter_map(|book| book.var_is_secret(name)).max();

@@ -31,7 +31,7 @@ use crate::base::ids::RunId;
 use crate::base::reason::{Code, Reason};
 use crate::base::span::Sources;
 use crate::cli::args::planned::{self, Planned};
-use crate::cli::args::{Common, Output, Params, Subject, load, plan_file};
+use crate::cli::args::{Common, Output, Params, Subject, plan_file};
 use crate::cli::runtime::{self, OrExit as _, Stop};
 use crate::cli::ui::execute::{self, Answers};
 use crate::cli::ui::passwords::PasswordArgs;
@@ -83,6 +83,13 @@ pub struct CheckArgs {
     pub exports: Exports,
 }
 
+impl CheckArgs {
+    /// The files of the runbooks. What is wrong with their names is told when they are planned.
+    pub fn files(&self) -> Vec<PathBuf> {
+        files::runbooks(&self.runbooks, &self.param, &Diagnostics::new())
+    }
+}
+
 /// What is shown beside the results.
 #[derive(Args, Debug)]
 pub struct Shown {
@@ -119,7 +126,6 @@ fn make_plans(args: &CheckArgs, common: &Common, table: &mut Table) -> Result<Pl
     if diags.has_errors() {
         return Err(print::findings(&Sources::default(), &diags.into_sorted(), common));
     }
-    load::require_inventory(&args.inventory, &files)?;
     table.take_revisions(&files);
     let shared = files.len() > 1;
     let inventory = LazyCell::new(|| {

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::reason::Code;
 use crate::cli::ui::print;
+use crate::controller;
 use crate::discovery;
 use crate::journal::{Journal, JournalError};
 use crate::plan::Plan;
@@ -30,7 +31,7 @@ impl Table {
 
     /// Takes the revisions of runbooks before they are planned, so that an edit during the check counts as a later one.
     pub fn take_revisions(&mut self, runbooks: &[PathBuf]) {
-        let inventory = project::inventory_revision(&self.inventory);
+        let inventory = project::inventory_revision(&self.inventory, &controller::environment());
         for file in runbooks.iter().map(|runbook| project::find(runbook, ".yaml")) {
             let runbook = project::revision(&project::used_files(&file));
             self.revisions.insert(file, Revision { runbook, inventory });

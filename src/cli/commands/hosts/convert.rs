@@ -15,19 +15,19 @@ pub fn text(inventory: &Inventory, sources: &Sources) -> String {
     let (mut secrets, mut notes) = (HashSet::new(), BTreeSet::new());
     for host in inventory.hosts() {
         notes.extend(values::notes(host).map(|(why, span)| (span, why.to_owned())));
-        for (name, tree) in host.written() {
-            let value = Value::from_tree(host.vars.get(name).unwrap_or(tree)).to_json();
-            let why = if values::is_hidden(host, name) || values::without_secrets(value.clone()) != value {
+        for (name, var) in host.vars.iter() {
+            let value = Value::from_tree(var.value.as_ref().unwrap_or(&var.written)).to_json();
+            let why = if values::is_hidden(host, name, &var) || values::without_secrets(value.clone()) != value {
                 secrets.insert(name);
                 "it may be a secret"
-            } else if let Some(why) = host.details.unresolved.get(name) {
+            } else if let Err(why) = &var.value {
                 why
             } else if is_snake(name) {
                 continue;
             } else {
                 "the name is not snake_case"
             };
-            notes.insert((tree.span, format!("`{name}`: {why}")));
+            notes.insert((var.written.span, format!("`{name}`: {why}")));
         }
     }
     let is_secret = |name: &str| (is_snake(name) && !name.starts_with("ansible_")).then(|| secrets.contains(name));

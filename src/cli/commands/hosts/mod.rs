@@ -1,6 +1,7 @@
 //! `refloat hosts`: the hosts of an inventory as resolved, and with `--ping` whether they can be reached.
 
 mod convert;
+mod table;
 mod values;
 
 use std::path::PathBuf;
@@ -10,6 +11,7 @@ use futures_util::future::join_all;
 use indexmap::IndexSet;
 use serde_json::json;
 
+use self::table::{Last, table};
 use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
@@ -21,7 +23,7 @@ use crate::discovery::Refresh;
 use crate::exec;
 use crate::inventory::{Host, HostName, Inventory, Selector, Via};
 use crate::project;
-use crate::report::escape;
+use crate::report::{escape, inert};
 use crate::text::Sp;
 use crate::transport::Transport as _;
 use crate::transport::route::Routes;
@@ -33,7 +35,7 @@ pub struct HostsArgs {
     #[arg(value_name = "SELECTOR")]
     pub selector: Option<String>,
     /// Inventory file, folder, program or list of hosts; repeatable.
-    #[arg(short, long, value_name = "FILE", required = true)]
+    #[arg(short, long, value_name = "FILE")]
     pub inventory: Vec<PathBuf>,
     /// Connect to the hosts, without changing anything.
     #[arg(long)]
@@ -82,7 +84,7 @@ pub fn run(args: &HostsArgs, common: &Common) -> Result<Exit, Exit> {
         runtime::block_on(ping(&mut rows))?;
     }
     match common.output {
-        Output::Json => print::json(&rows.iter().map(|row| document(row, &sources)).collect()),
+        Output::Json => print_json(&rows, &sources),
         Output::Text => out!("{}{}{}", text(&rows), failures(&rows), details(args, &rows, &sources)),
     }
     Ok(if rows.iter().any(|row| matches!(row.pinged, Some(Err(_)))) { Exit::Unreachable } else { Exit::Ok })
@@ -155,8 +157,8 @@ fn text(rows: &[Row<'_>]) -> String {
         let groups = if groups.is_empty() { "-".to_owned() } else { groups };
         [row.host.name.to_string(), row.host.address.clone(), groups, user, way, row.source.clone(), answers]
     }));
-    let columns = if pinged { 7 } else { 6 };
-    table(&cells.iter().map(|row| row[..columns].to_vec()).collect::<Vec<_>>())
+    let (columns, last) = if pinged { (7, Last::Folded) } else { (6, Last::Cut) };
+    table(&cells.iter().map(|row| row[..columns].to_vec()).collect::<Vec<_>>(), print::look().width, last)
 }
 
 /// Below the table: the rest of each reason, and what to do.
@@ -181,19 +183,21 @@ fn details(args: &HostsArgs, rows: &[Row<'_>], sources: &Sources) -> String {
             vec![std::iter::once(vec!["not supported".to_owned(), "reason".to_owned()]).chain(lines).collect()]
         }
     };
-    tables.iter().filter(|rows| rows.len() > 1).flat_map(|rows| ["\n".to_owned(), table(rows)]).collect()
+    tables
+        .iter()
+        .filter(|rows| rows.len() > 1)
+        .flat_map(|rows| ["\n".to_owned(), table(rows, print::look().width, Last::Folded)])
+        .collect()
 }
 
-fn table(rows: &[Vec<String>]) -> String {
-    let cells: Vec<Vec<String>> = rows.iter().map(|row| row.iter().map(|cell| escape(cell)).collect()).collect();
-    let width = |at: usize| cells.iter().map(|row| row[at].chars().count()).max().unwrap_or_default();
-    let widths: Vec<usize> = (0..cells[0].len()).map(width).collect();
-    let line = |row: &Vec<String>| {
-        let padded =
-            row.iter().zip(&widths).map(|(cell, width)| cell.clone() + &" ".repeat(width - cell.chars().count()));
-        padded.collect::<Vec<_>>().join("  ").trim_end().to_owned() + "\n"
-    };
-    cells.iter().map(line).collect()
+/// Prints one host at a time: together they may repeat the same vars thousands of times.
+fn print_json(rows: &[Row<'_>], sources: &Sources) {
+    out!("[");
+    for (at, row) in rows.iter().enumerate() {
+        let text = inert(&format!("{:#}", document(row, sources)));
+        out!("{}\n  {}", if at == 0 { "" } else { "," }, text.replace('\n', "\n  "));
+    }
+    outln!("{}]", if rows.is_empty() { "" } else { "\n" });
 }
 
 fn document(row: &Row<'_>, sources: &Sources) -> serde_json::Value {

@@ -6,35 +6,40 @@ use regex::Regex;
 use serde_json::{Map, Value as Json, json};
 
 use crate::base::span::{Sources, Span};
-use crate::inventory::{Host, looks_secret};
+use crate::inventory::{Host, InVault, Var, looks_secret};
 use crate::template::Value;
 use crate::text::Tree;
 
 const HIDDEN: &str = "(hidden)";
 
-/// `FILE:LINE`.
+/// `FILE:LINE`, or `$VARIABLE`.
 pub fn origin(span: Span, sources: &Sources) -> String {
     if span.is_nowhere() {
         return String::new();
     }
     let source = sources.get(span.source);
+    if source.name.starts_with("$ANSIBLE_") {
+        return source.name.to_string();
+    }
     format!("{}:{}", source.name, source.line(span.start as usize) + 1)
 }
 
 /// Whether `refloat hosts` keeps the value of a var to itself.
-pub fn is_hidden(host: &Host, name: &str) -> bool {
-    host.details.passwords.contains(name) || host.details.hidden.contains(name) || looks_secret(name)
+pub fn is_hidden(host: &Host, name: &str, var: &Var) -> bool {
+    var.may_be_secret() || host.details.hidden.contains(name) || looks_secret(name)
 }
 
 /// The keys that the JSON of a host has for its values.
 pub fn document(host: &Host, sources: &Sources) -> Map<String, Json> {
     let [mut vars, mut origins, mut resolved, mut unresolved] = std::array::from_fn(|_| Map::new());
-    for (name, tree) in host.written() {
-        let written = shown(host, name, tree);
-        let value = host.vars.get(name).map(|tree| shown(host, name, tree)).filter(|value| *value != written);
+    for (name, var) in host.vars.iter() {
+        let is_hidden = is_hidden(host, name, &var);
+        let written = shown(&var.written, is_hidden);
+        let value = var.value.as_ref().ok().filter(|value| **value != var.written);
+        let value = value.map(|value| shown(value, is_hidden)).filter(|value| *value != written);
         resolved.extend(value.map(|value| (name.to_owned(), value)));
-        unresolved.extend(host.details.unresolved.get(name).map(|why| (name.to_owned(), json!(why.value))));
-        origins.insert(name.to_owned(), origin(tree.span, sources).into());
+        unresolved.extend(var.value.as_ref().err().map(|why| (name.to_owned(), json!(why.value))));
+        origins.insert(name.to_owned(), origin(var.written.span, sources).into());
         vars.insert(name.to_owned(), written);
     }
     let settings = host.details.settings.iter();
@@ -56,13 +61,14 @@ pub fn document(host: &Host, sources: &Sources) -> Map<String, Json> {
 pub fn tables(host: &Host, sources: &Sources) -> [Vec<Vec<String>>; 3] {
     let settings =
         host.details.settings.iter().map(|(key, set)| vec![key.clone(), origin(set.span, sources), set.value.clone()]);
-    let vars = host.written().into_iter().map(|(name, tree)| {
-        let value = match (host.details.unresolved.get(name), host.vars.get(name).unwrap_or(tree)) {
-            (Some(why), _) => format!("(no value: {})", why.value),
-            _ if is_hidden(host, name) => HIDDEN.to_owned(),
-            (None, tree) => tree.text().map_or_else(|| shown(host, name, tree).to_string(), without_url_passwords),
+    let vars = host.vars.iter().map(|(name, var)| {
+        let value = match &var.value {
+            Err(_) if var.vault == InVault::Yes => "(in Ansible Vault)".to_owned(),
+            Err(why) => format!("(no value: {})", why.value),
+            Ok(_) if is_hidden(host, name, &var) => HIDDEN.to_owned(),
+            Ok(tree) => tree.text().map_or_else(|| shown(tree, false).to_string(), without_url_passwords),
         };
-        vec![name.to_owned(), origin(tree.span, sources), value]
+        vec![name.to_owned(), origin(var.written.span, sources), value]
     });
     let notes = notes(host).map(|(reason, span)| vec![origin(span, sources), reason.to_owned()]);
     let heading = |words: &[&str]| std::iter::once(words.iter().map(ToString::to_string).collect());
@@ -76,12 +82,15 @@ pub fn tables(host: &Host, sources: &Sources) -> [Vec<Vec<String>>; 3] {
 /// What refloat cannot use of a host, apart from single vars.
 pub fn notes(host: &Host) -> impl Iterator<Item = (&str, Span)> {
     let details = &host.details;
-    let files = details.encrypted.iter().map(|file| ("the file is encrypted with Ansible Vault", *file));
+    let files = host
+        .vars
+        .encrypted_files()
+        .map(|file| ("the file is encrypted with Ansible Vault, so its vars are not listed", file));
     details.unusable.iter().chain(&details.ignored).map(|why| (why.as_str(), why.span)).chain(files)
 }
 
-fn shown(host: &Host, name: &str, tree: &Tree) -> Json {
-    if is_hidden(host, name) { HIDDEN.into() } else { without_secrets(Value::from_tree(tree).to_json()) }
+fn shown(tree: &Tree, is_hidden: bool) -> Json {
+    if is_hidden { HIDDEN.into() } else { without_secrets(Value::from_tree(tree).to_json()) }
 }
 
 /// Hides the entries of maps whose keys suggest a secret, and passwords in URLs.

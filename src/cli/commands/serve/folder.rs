@@ -6,9 +6,13 @@ use std::sync::Arc;
 use serde_json::json;
 use tokio::sync::watch;
 
+use crate::base::diag::Diagnostics;
 use crate::base::digest::Digest;
+use crate::base::span::Sources;
+use crate::cli::args::default_inventory;
 use crate::controller;
 use crate::discovery;
+use crate::inventory::Inventory;
 use crate::journal::{Journal, JournalError};
 use crate::project;
 use crate::serve::folder::{Folder, Inventories};
@@ -44,7 +48,10 @@ fn written(given: &[PathBuf], settings: &Settings) -> Result<Vec<(String, Vec<Pa
         }
         _ => {
             let usual = USUAL_INVENTORIES.into_iter().map(PathBuf::from).find(|path| path.exists());
-            single(vec![usual.ok_or(NoInventory::Unnamed)?])
+            let of_ansible =
+                Inventory::configured(&controller::environment(), &mut Sources::default(), &Diagnostics::new());
+            let all = [default_inventory::of_settings(), Vec::from_iter(usual), of_ansible];
+            single(all.into_iter().find(|sources| !sources.is_empty()).ok_or(NoInventory::Unnamed)?)
         }
     })
 }

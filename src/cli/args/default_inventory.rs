@@ -1,0 +1,65 @@
+//! The inventory without `-i`: that of `refloat.yaml`, else that of `ansible.cfg`.
+
+use std::path::{Path, PathBuf};
+
+use super::Common;
+use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::exit::Exit;
+use crate::base::span::Sources;
+use crate::cli::runtime::OrExit as _;
+use crate::cli::ui::print;
+use crate::controller;
+use crate::inventory::Inventory;
+use crate::notify::Config;
+use crate::project;
+use crate::report::escape;
+
+const HOW: &str = "name one with --inventory <FILE>, or with `inventory: FILE` in refloat.yaml";
+
+/// What `refloat.yaml` names. Its mistakes are told by whoever reads the rest of it.
+pub fn of_settings() -> Vec<PathBuf> {
+    named(&mut Sources::default(), &Diagnostics::new())
+}
+
+fn named(sources: &mut Sources, diags: &Diagnostics) -> Vec<PathBuf> {
+    let config =
+        project::config().and_then(|file| Config::parse(project::read(&file, sources, diags)?, sources, diags));
+    config.into_iter().flat_map(|config| config.inventory.0).map(PathBuf::from).collect()
+}
+
+/// Prints what stands in the way. Ansible's inventory does not stand in for a key that may only be misspelt.
+fn find(common: &Common) -> Result<Vec<PathBuf>, Exit> {
+    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let named = named(&mut sources, &diags);
+    if !named.is_empty() {
+        return Ok(named);
+    }
+    let of_ansible = Diagnostics::new();
+    let configured = Inventory::configured(&controller::environment(), &mut sources, &of_ansible);
+    // the findings of `ansible.cfg` come again when its inventory is read
+    let is_new = |finding: &Diagnostic| configured.is_empty() || finding.span.is_none();
+    let findings: Vec<_> =
+        diags.into_sorted().into_iter().chain(of_ansible.into_sorted().into_iter().filter(is_new)).collect();
+    let exit = print::findings_of_a_plan(&sources, &findings, common);
+    if exit == Exit::Ok { Ok(configured) } else { Err(exit) }
+}
+
+/// For a verb that cannot do without an inventory.
+pub fn require(given: &mut Vec<PathBuf>, common: &Common) -> Result<(), Exit> {
+    fill(given, &format!("no inventory; {HOW}"), common)
+}
+
+/// For runbooks. Those that need no host but the controller get no inventory.
+pub fn require_for(given: &mut Vec<PathBuf>, runbooks: &[impl AsRef<Path>], common: &Common) -> Result<(), Exit> {
+    let needy = || runbooks.iter().map(AsRef::as_ref).find(|file| project::needs_inventory(file));
+    let Some(file) = given.is_empty().then(needy).flatten() else { return Ok(()) };
+    let name = escape(&project::runbook_name(&project::find(file, ".yaml")));
+    fill(given, &format!("no inventory, and {name} needs hosts; {HOW}"), common)
+}
+
+fn fill(given: &mut Vec<PathBuf>, missing: &str, common: &Common) -> Result<(), Exit> {
+    if given.is_empty() {
+        *given = find(common)?;
+    }
+    if given.is_empty() { Err(missing).or_exit(Exit::Usage) } else { Ok(()) }
+}

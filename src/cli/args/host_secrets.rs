@@ -1,0 +1,75 @@
+//! The secrets of hosts that a stored plan lacks. They are read again from its inventory.
+
+use std::sync::{Arc, LazyLock};
+
+use super::load;
+use crate::base::diag::Diagnostics;
+use crate::base::privilege::{Later, Password};
+use crate::base::secret::SecretError;
+use crate::base::span::Sources;
+use crate::cli::ui::print;
+use crate::discovery::Refresh;
+use crate::event::Origin;
+use crate::inventory::{InVault, Inventory, Need, Vars};
+use crate::plan::Stored;
+
+type Load = Box<dyn FnOnce() -> Option<Inventory> + Send>;
+
+pub struct HostSecrets {
+    /// As it is now. It is loaded only if something is missing.
+    inventory: Arc<LazyLock<Option<Inventory>, Load>>,
+    /// The hosts whose vars were read.
+    read: Vec<(String, Vars)>,
+}
+
+impl HostSecrets {
+    pub fn new(origin: Option<&Origin>) -> Self {
+        let paths: Vec<String> = origin.iter().flat_map(|origin| &origin.inventory).map(ToString::to_string).collect();
+        // its findings are told when the plan is compared with its files
+        let load = move || load::inventory(&paths, Refresh::Now, &mut Sources::default(), &Diagnostics::new());
+        Self { inventory: Arc::new(LazyLock::new(Box::new(load))), read: Vec::new() }
+    }
+
+    /// Adds the secret vars that are not given yet, as `HOST/NAME`. Prints why one cannot be decrypted.
+    pub fn add_to(&mut self, params: &mut Vec<(String, String)>, stored: &Stored) {
+        let given: Vec<String> = params.iter().map(|(name, _)| name.clone()).collect();
+        let mut failure = None;
+        for (host, kept) in &stored.hosts {
+            let missing: Vec<_> = kept.secrets().filter(|name| !given.contains(&format!("{host}/{name}"))).collect();
+            let now = if missing.is_empty() { None } else { (**self.inventory).as_ref() };
+            let Some(mut vars) = now.and_then(|now| Some(now.host(host)?.vars.clone())) else { continue };
+            for name in missing {
+                if vars.vault(name) != InVault::No {
+                    let need = if vars.value(name).is_some() { Need::Wanted } else { Need::Required };
+                    failure = failure.or(vars.decrypt(name, need).err().filter(|_| need == Need::Required));
+                }
+                let text = vars.value(name).and_then(|tree| tree.text().map(str::to_owned));
+                params.extend(text.map(|text| (format!("{host}/{name}"), text)));
+            }
+            self.read.push((host.clone(), vars));
+        }
+        if let Some(why) = failure {
+            print::error(format!("cannot read a secret from Ansible Vault: {why}"));
+        }
+    }
+
+    /// Lets the hosts of the restored plan decrypt their passwords for `become`, and know the pieces of their secrets.
+    pub fn give_to(self, restored: &mut Inventory) {
+        let mut read = self.read.iter().peekable();
+        for host in restored.hosts_mut() {
+            // both are in the order of the stored plan
+            if let Some((_, vars)) = read.next_if(|(name, _)| host.name == name.as_str()) {
+                host.vars.learn_pieces(vars);
+            }
+            let Some(Password::Literal(literal)) = &mut host.connect.privilege.password else { continue };
+            let (inventory, name) = (Arc::clone(&self.inventory), host.name.clone());
+            literal.later = Some(Later(Arc::new(move || {
+                let now = (**inventory).as_ref().and_then(|now| now.host(&name)?.connect.privilege.password.as_ref());
+                match now {
+                    Some(Password::Literal(now)) if now.later.is_some() => now.read(),
+                    _ => Err(SecretError::Withheld),
+                }
+            })));
+        }
+    }
+}

@@ -1,0 +1,40 @@
+//! Decrypts each text of Ansible Vault once, and asks at the terminal for a password that is set nowhere.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+
+use secrecy::{ExposeSecret as _, SecretString};
+
+use super::hidden_input;
+use crate::base::digest::Digest;
+use crate::cli::runtime;
+use crate::controller::vault;
+use crate::inventory::{Need, Vault, VaultError};
+
+/// What this process has learned. All runbooks of one call share it.
+struct Known {
+    texts: BTreeMap<Digest, Result<SecretString, VaultError>>,
+    was_asked: bool,
+    typed: Option<SecretString>,
+}
+
+static KNOWN: Mutex<Known> = Mutex::new(Known { texts: BTreeMap::new(), was_asked: false, typed: None });
+
+pub fn decrypt(project: &Vault, text: &str, need: Need) -> Result<String, VaultError> {
+    let Known { texts, was_asked, typed } = &mut *KNOWN.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+    vault::require_program()?;
+    if project.password_file.is_none() && !project.has_identities {
+        if need == Need::Required && !*was_asked && hidden_input::is_possible() {
+            (*was_asked, *typed) = (true, ask());
+        }
+        typed.as_ref().ok_or(VaultError::NoPassword)?;
+    }
+    let decrypt = || vault::decrypt(project, text, typed.as_ref()).map(SecretString::from);
+    texts.entry(Digest::of(text)).or_insert_with(decrypt).clone().map(|text| text.expose_secret().to_owned())
+}
+
+/// Asks on a thread of its own, since this one may be inside an async runtime.
+fn ask() -> Option<SecretString> {
+    let asking = std::thread::spawn(|| runtime::block_on(hidden_input::line("Ansible Vault password: ")));
+    asking.join().ok()?.ok()?.filter(|text| !text.expose_secret().is_empty())
+}

@@ -1,0 +1,183 @@
+//! The layers of all hosts in Ansible's order of precedence. A var is looked up in them, and resolved, when it is read.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use super::data::{ALL, Data};
+use super::jinja::{self, Resolved};
+use super::project::Project;
+use super::var_files::{Content, VarFiles};
+use crate::base::span::Span;
+use crate::inventory::passwords::Passwords;
+use crate::inventory::var::{Layer, Var};
+use crate::inventory::vault::{Decrypt, Need, VaultError};
+use crate::text::yaml11::{UNSAFE, VAULT};
+use crate::text::{Node, Tree};
+
+/// A host with all of its groups, those of refloat's own files too.
+pub struct Member {
+    pub name: String,
+    pub groups: Vec<String>,
+}
+
+/// What references can name.
+pub struct Scope {
+    pub(super) data: Data,
+    /// The layers, the weakest first, and the groups of each host.
+    pub(super) hosts: HashMap<String, (Vec<Content>, Vec<String>)>,
+    pub(super) passwords: Passwords,
+    pub project: Project,
+    decrypt: Decrypt,
+    /// The last result for each written value. Hosts for which its references are the same share it.
+    resolved: Mutex<HashMap<Span, Arc<Resolved>>>,
+}
+
+/// What the layers of a host say of a name.
+#[derive(Default)]
+pub(super) struct Written {
+    pub(super) tree: Option<Arc<Tree>>,
+    /// An encrypted file that is stronger, and was not opened.
+    pub(super) closed: Option<Span>,
+    pub(super) is_decrypted: bool,
+}
+
+impl Written {
+    fn is_same(&self, other: &Self) -> bool {
+        self.closed == other.closed && self.tree.as_ref().map(Arc::as_ptr) == other.tree.as_ref().map(Arc::as_ptr)
+    }
+}
+
+impl Scope {
+    /// `depths` has the length of the longest chain of parents of each group.
+    pub fn new(
+        (data, files): (Data, &[VarFiles]),
+        members: Vec<Member>,
+        depths: &HashMap<&str, usize>,
+        project: Project,
+        decrypt: Decrypt,
+    ) -> Self {
+        let in_files = files.iter().flat_map(VarFiles::all).filter_map(|file| file.content.plain());
+        let inline = data.groups.values().map(|group| &group.vars).chain(data.hosts.values().map(|host| &host.vars));
+        let vars = inline.chain(in_files).flat_map(|layer| layer.iter()).map(|(name, tree)| (name, &**tree));
+        let passwords = Passwords::among(vars);
+        let host = |host: Member| (host.name.clone(), (layers(&data, files, &host, depths), host.groups));
+        let hosts = members.into_iter().map(host).collect();
+        Self { data, hosts, passwords, project, decrypt, resolved: Mutex::default() }
+    }
+
+    /// Looks a name up. Without a need, encrypted files stay closed.
+    pub(super) fn written(&self, host: &str, name: &str, need: Option<Need>) -> Result<Written, VaultError> {
+        let mut found = Written::default();
+        for content in self.hosts[host].0.iter().rev() {
+            let layer = match (content, need) {
+                (Content::Plain(layer), _) => layer,
+                (Content::Encrypted(file), Some(need)) => file.open(|text| self.decrypt(text, need))?,
+                (Content::Encrypted(file), None) => {
+                    found.closed = found.closed.or(Some(file.header));
+                    continue;
+                }
+            };
+            let Some(tree) = layer.get(name) else { continue };
+            found.is_decrypted |= content.plain().is_none();
+            found.tree = Some(found.tree.map_or_else(|| Arc::clone(tree), |strong| Arc::new(merged(tree, &strong))));
+            if !(self.project.config.merges && is_map(tree)) {
+                break;
+            }
+        }
+        Ok(found)
+    }
+
+    /// A setting of `ansible.cfg`, by the name of its var. It is only for hosts that Ansible's sources list.
+    pub(super) fn configured(&self, host: &str, name: &str) -> Option<&Arc<Tree>> {
+        self.project.config.connection.get(name).filter(|_| self.data.hosts.contains_key(host))
+    }
+
+    pub(super) fn decrypt(&self, text: &str, need: Need) -> Result<String, VaultError> {
+        (self.decrypt)(&self.project.vault(), text, need)
+    }
+}
+
+/// From the weakest to the strongest: groups in the sources, `group_vars/all`, other `group_vars`, the host in the
+/// sources, `host_vars`.
+fn layers(data: &Data, files: &[VarFiles], host: &Member, depths: &HashMap<&str, usize>) -> Vec<Content> {
+    let mut groups: Vec<&str> = host.groups.iter().map(String::as_str).collect();
+    groups.sort_by_key(|name| (depths[name], data.groups.get(*name).and_then(|g| g.priority).unwrap_or(1), *name));
+    let of_all = files.iter().filter_map(|files| files.groups.get(ALL));
+    let of_others = files.iter().flat_map(|files| groups.iter().filter_map(|name| files.groups.get(*name)));
+    let of_host = files.iter().filter_map(|files| files.hosts.get(&host.name));
+    let inline = |vars: &Arc<Layer>| Content::Plain(Arc::clone(vars));
+    ([ALL].iter().chain(&groups).filter_map(|name| Some(inline(&data.groups.get(*name)?.vars))))
+        .chain(of_all.chain(of_others).flatten().map(|file| file.content.clone()))
+        .chain(data.hosts.get(&host.name).map(|host| inline(&host.vars)))
+        .chain(of_host.flatten().map(|file| file.content.clone()))
+        .filter(|content| content.plain().is_none_or(|layer| !layer.is_empty()))
+        .collect()
+}
+
+/// An encrypted or unsafe text only looks like one.
+pub(super) fn is_map(tree: &Tree) -> bool {
+    matches!(tree.value, Node::Map(_)) && tree.get(VAULT).or(tree.get(UNSAFE)).is_none()
+}
+
+/// Two values under `hash_behaviour = merge`.
+fn merged(weak: &Tree, strong: &Tree) -> Tree {
+    if !(is_map(weak) && is_map(strong)) {
+        return strong.clone();
+    }
+    let of_weak = (weak.entries().iter())
+        .map(|(key, value)| (key.clone(), strong.get(key).map_or_else(|| value.clone(), |over| merged(value, over))));
+    let new = strong.entries().iter().filter(|(key, _)| weak.get(key).is_none()).cloned();
+    Tree::new(Node::Map(of_weak.chain(new).collect()), strong.span)
+}
+
+/// The scope in the eyes of one host.
+#[derive(Clone)]
+pub struct HostScope {
+    pub scope: Arc<Scope>,
+    /// Its name in Ansible's files.
+    pub host: String,
+}
+
+impl HostScope {
+    /// A var, as far as it is known without decrypting.
+    pub fn var(&self, name: &str) -> Option<Var> {
+        let Self { scope, host } = self;
+        let written = scope.written(host, name, None).ok()?;
+        let tree = written.tree.as_ref()?;
+        let all = || scope.resolved.lock().unwrap_or_else(PoisonError::into_inner);
+        let holds =
+            |(name, then): &(String, Written)| scope.written(host, name, None).is_ok_and(|now| now.is_same(then));
+        let fits = |last: &Arc<Resolved>| {
+            Arc::ptr_eq(&last.var.written, tree) && last.reads.as_ref().is_some_and(|reads| reads.iter().all(holds))
+        };
+        let last = all().get(&tree.span).cloned();
+        let resolved = if let Some(last) = last.filter(fits) {
+            last
+        } else {
+            let resolved = Arc::new(jinja::resolve(scope, host, tree, None).ok()?);
+            all().insert(tree.span, Arc::clone(&resolved));
+            resolved
+        };
+        Some(resolved.named(scope, name, &written))
+    }
+
+    /// A var with all that is encrypted of it, and the decrypted texts that were inserted into it.
+    pub fn decrypted(&self, name: &str, need: Need) -> Result<(Option<Var>, Vec<String>), VaultError> {
+        let Self { scope, host } = self;
+        let written = scope.written(host, name, Some(need))?;
+        let Some(tree) = &written.tree else { return Ok((None, Vec::new())) };
+        let resolved = jinja::resolve(scope, host, tree, Some(need))?;
+        Ok((Some(resolved.named(scope, name, &written)), resolved.pieces))
+    }
+
+    pub fn plain_layers(&self) -> impl Iterator<Item = &Arc<Layer>> {
+        self.scope.hosts[&self.host].0.iter().filter_map(Content::plain)
+    }
+
+    pub fn encrypted_files(&self) -> impl Iterator<Item = Span> {
+        self.scope.hosts[&self.host].0.iter().filter_map(|content| match content {
+            Content::Encrypted(file) => Some(file.header),
+            Content::Plain(_) => None,
+        })
+    }
+}

@@ -1,0 +1,52 @@
+//! One var of a host, and the layers that it is looked up in.
+
+use std::sync::Arc;
+
+use indexmap::IndexMap;
+
+use super::passwords::Secrecy;
+use crate::base::span::Span;
+use crate::text::{Sp, Tree};
+
+/// The vars that one group, host or file sets. All hosts that get them share it.
+pub(super) type Layer = IndexMap<String, Arc<Tree>>;
+
+#[derive(Clone, Debug)]
+pub struct Var {
+    /// Before references are resolved.
+    pub written: Arc<Tree>,
+    /// Its value, or why it has none: Ansible Vault, or Jinja.
+    pub value: Result<Arc<Tree>, Sp<String>>,
+    pub vault: InVault,
+    pub(super) secrecy: Secrecy,
+}
+
+/// What Ansible Vault has to do with a value.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum InVault {
+    #[default]
+    No,
+    /// This encrypted file may change it.
+    Maybe(Span),
+    /// It is made of something encrypted.
+    Yes,
+}
+
+impl Var {
+    /// A value that is what is written.
+    pub(super) fn plain(tree: &Arc<Tree>) -> Self {
+        Self { written: Arc::clone(tree), value: Ok(Arc::clone(tree)), vault: InVault::No, secrecy: Secrecy::None }
+    }
+
+    /// Whether it contains one of Ansible's passwords, or something encrypted.
+    #[must_use]
+    pub fn is_secret(&self) -> bool {
+        self.secrecy == Secrecy::Password || self.vault == InVault::Yes
+    }
+
+    /// Whether what is written may be a secret: a password, or a var whose name suggests one.
+    #[must_use]
+    pub fn may_be_secret(&self) -> bool {
+        self.secrecy != Secrecy::None
+    }
+}

@@ -1,0 +1,136 @@
+//! The vars of a host. It holds no values, only the layers that it shares with other hosts, and looks a var up when it is
+//! read. So memory grows with the files, and not with hosts times vars.
+
+use std::fmt;
+use std::sync::Arc;
+
+use indexmap::{IndexMap, IndexSet};
+
+use super::ansible::scope::HostScope;
+use super::var::{InVault, Layer, Var};
+use super::vault::{Need, VaultError};
+use crate::base::span::Span;
+use crate::text::{Node, Sp, Tree};
+
+#[derive(Clone, Default)]
+pub struct Vars {
+    /// Layers in refloat's format that only fill in what Ansible's files lack.
+    pub(super) defaults: Option<Arc<Layer>>,
+    pub(super) ansible: Option<HostScope>,
+    /// The other layers in refloat's format, from the weakest to the strongest.
+    pub(super) layers: Vec<Arc<Layer>>,
+    /// What [`Self::decrypt`] has found. `None`: no encrypted file sets it.
+    pub(super) decrypted: IndexMap<String, Option<Var>>,
+    pub(super) pieces: Vec<String>,
+}
+
+impl Vars {
+    /// A var, with or without a value. It decrypts nothing.
+    #[must_use]
+    pub fn get(&self, name: &str) -> Option<Var> {
+        if let Some(var) = self.decrypted.get(name) {
+            return var.clone();
+        }
+        if let Some(tree) = self.layers.iter().rev().find_map(|layer| layer.get(name)) {
+            return Some(Var::plain(tree));
+        }
+        let default = self.defaults.as_ref().and_then(|layer| layer.get(name)).map(Var::plain);
+        match (self.ansible.as_ref().and_then(|scope| scope.var(name)), default) {
+            (Some(Var { value: Err(_), secrecy, .. }), Some(default)) => Some(Var { secrecy, ..default }),
+            (var, default) => var.or(default),
+        }
+    }
+
+    /// The value of a var, if it has one.
+    #[must_use]
+    pub fn value(&self, name: &str) -> Option<Arc<Tree>> {
+        self.get(name)?.value.ok()
+    }
+
+    /// All vars, those of weaker layers first.
+    pub fn iter(&self) -> impl Iterator<Item = (&str, Var)> {
+        let ansible = self.ansible.iter().flat_map(HostScope::plain_layers);
+        let layers = ansible.chain(&self.defaults).chain(&self.layers);
+        let names: IndexSet<&String> = layers.flat_map(|layer| layer.keys()).chain(self.decrypted.keys()).collect();
+        names.into_iter().filter_map(|name| Some((name.as_str(), self.get(name)?)))
+    }
+
+    /// The first lines of the encrypted files, which may set any var.
+    pub fn encrypted_files(&self) -> impl Iterator<Item = Span> {
+        self.ansible.iter().flat_map(HostScope::encrypted_files)
+    }
+
+    /// What is left to decrypt for a var, which need not be known.
+    #[must_use]
+    pub fn vault(&self, name: &str) -> InVault {
+        match self.ansible {
+            Some(_) if !self.decrypted.contains_key(name) => match self.get(name) {
+                Some(var) => var.vault,
+                None => self.encrypted_files().last().map_or(InVault::No, InVault::Maybe),
+            },
+            _ => InVault::No,
+        }
+    }
+
+    /// Decrypts what a var is made of. If that fails for a required one, the failure is why it has no value.
+    pub fn decrypt(&mut self, name: &str, need: Need) -> Result<(), VaultError> {
+        let Some(scope) = &self.ansible else { return Ok(()) };
+        let var = match scope.decrypted(name, need) {
+            Ok((var, pieces)) => {
+                self.pieces.extend(pieces);
+                var
+            }
+            Err(error) => {
+                if need == Need::Required {
+                    self.decrypted.insert(name.to_owned(), self.undecrypted(name, &error));
+                }
+                return Err(error);
+            }
+        };
+        self.decrypted.insert(name.to_owned(), var);
+        Ok(())
+    }
+
+    fn undecrypted(&self, name: &str, error: &VaultError) -> Option<Var> {
+        let var = self.get(name).or_else(|| {
+            let file = self.encrypted_files().last()?;
+            let why = Sp::new("it may be in this file, which is encrypted with Ansible Vault".to_owned(), file);
+            Some(Var {
+                value: Err(why),
+                vault: InVault::Maybe(file),
+                ..Var::plain(&Arc::new(Tree::new(Node::Null, file)))
+            })
+        })?;
+        Some(Var { value: var.value.map_err(|why| why.map(|why| format!("{why}, and {error}"))), ..var })
+    }
+
+    /// The decrypted texts that were inserted into longer values. They are secrets by themselves.
+    #[must_use]
+    pub fn pieces(&self) -> &[String] {
+        &self.pieces
+    }
+
+    /// Takes over the pieces of the same host in another inventory.
+    pub fn learn_pieces(&mut self, other: &Self) {
+        self.pieces.extend_from_slice(&other.pieces);
+    }
+}
+
+impl FromIterator<(String, Arc<Tree>)> for Vars {
+    fn from_iter<I: IntoIterator<Item = (String, Arc<Tree>)>>(vars: I) -> Self {
+        Self { layers: vec![Arc::new(vars.into_iter().collect())], ..Self::default() }
+    }
+}
+
+impl PartialEq for Vars {
+    fn eq(&self, other: &Self) -> bool {
+        self.iter().map(|(name, var)| (name, var.value)).eq(other.iter().map(|(name, var)| (name, var.value)))
+    }
+}
+
+/// Only the names, since a value may be a secret.
+impl fmt::Debug for Vars {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.iter().map(|(name, _)| name)).finish()
+    }
+}

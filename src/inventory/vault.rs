@@ -1,0 +1,38 @@
+//! What decrypting Ansible Vault needs from the caller. refloat has no cipher of its own.
+
+use std::path::PathBuf;
+
+/// Gives the clear text of an encrypted value or file.
+pub type Decrypt = fn(&Vault, &str, Need) -> Result<String, VaultError>;
+
+/// Where `ansible-vault` finds the passwords of a project.
+#[derive(Clone, Debug, Default)]
+pub struct Vault {
+    /// The folder in which Ansible would be started.
+    pub folder: PathBuf,
+    pub config: Option<PathBuf>,
+    pub password_file: Option<PathBuf>,
+    /// Whether `vault_identity_list` is set.
+    pub has_identities: bool,
+}
+
+/// How much a value is needed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Need {
+    /// The work can go on without it, so nobody is asked for a password.
+    Wanted,
+    Required,
+}
+
+/// Why there is no clear text. It never holds any of it.
+#[derive(Clone, Debug, thiserror::Error)]
+pub enum VaultError {
+    #[error("no Vault password is set: name its file in ANSIBLE_VAULT_PASSWORD_FILE")]
+    NoPassword,
+    #[error("ansible-vault is not installed: install ansible-core")]
+    NotInstalled,
+    #[error("ansible-vault cannot decrypt it: {0}")]
+    Failed(String),
+    #[error("the decrypted file is not a YAML map: correct it with `ansible-vault edit`")]
+    NotVars,
+}

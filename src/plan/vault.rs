@@ -1,0 +1,34 @@
+//! Which values of Ansible Vault a runbook needs. Only those are decrypted.
+
+use crate::base::diag::Diagnostic;
+use crate::inventory::{Host, InVault, Need};
+use crate::runbook::{Runbook, ValueType, Var};
+
+/// Decrypts what the vars of a runbook need on a host. Returns warnings of what it can do without. `is_given`: the var has a
+/// value from the environment.
+pub(super) fn decrypt(book: &Runbook, host: &mut Host, is_given: impl Fn(&str) -> bool) -> Vec<Diagnostic> {
+    let mut warnings = Vec::new();
+    for (name, var) in &book.vars {
+        let Some(need) = need(host, var, is_given(name)) else { continue };
+        if let (Err(why), InVault::Maybe(file)) = (host.vars.decrypt(name, need), host.vars.vault(name)) {
+            let message = format!("cannot tell whether this encrypted file sets the secret `{name}`");
+            warnings.push(Diagnostic::warning("inventory-ignored", file, message).help(why.to_string()));
+        }
+    }
+    warnings
+}
+
+/// How much a var needs what is still encrypted. Only a secret can have a value from there.
+pub(super) fn need(host: &Host, var: &Var, is_given: bool) -> Option<Need> {
+    let vault = Some(host.vars.vault(&var.name)).filter(|vault| *vault != InVault::No)?;
+    let is_secret = var.limits.kind.value == ValueType::Secret;
+    match host.vars.get(&var.name).map(|found| found.value.is_ok()) {
+        // an encrypted file may override it
+        Some(true) => is_secret.then_some(Need::Wanted),
+        _ if is_given => None,
+        // if no encrypted file has what it refers to, its `default` counts
+        Some(false) => (is_secret || vault != InVault::Yes).then_some(Need::Required),
+        None if var.default.is_some() || var.limits.optional => is_secret.then_some(Need::Wanted),
+        None => is_secret.then_some(Need::Required),
+    }
+}

@@ -1,0 +1,101 @@
+//! Values of Ansible Vault, with the real `ansible-vault`. The one host is this machine.
+
+use super::{Tree, has, has_ansible, has_no_password, runbook};
+use crate::support::terminal::Terminal;
+
+const VALUE: &str = include_str!("../../fixtures/vault/value");
+const VARS: &str = include_str!("../../fixtures/vault/vars");
+
+/// The program that prints the password writes a line into `asked`.
+fn project() -> Option<Tree> {
+    let tree = Tree::new(&format!(
+        "@@ ansible.cfg\n[defaults]\ninventory = hosts\nvault_password_file = password.sh\n\
+         @@ password.sh\n#!/bin/sh\necho >>asked\necho open-sesame\n\
+         @@ hosts\nhere ansible_connection=local\n\
+         @@ group_vars/all/vault.yml\n{VARS}\n\
+         @@ group_vars/all/vars.yml\nlogin: 'app:{{{{ vault_db }}}}'\nport: '{{{{ other | default(80) }}}}'\n\
+         @@ host_vars/here\nplain: a\ninline: !vault |\n  {}\n",
+        VALUE.replace('\n', "\n  ")
+    ));
+    tree.chmod("password.sh", 0o700);
+    has_ansible().then_some(tree)
+}
+
+fn asked(tree: &Tree) -> usize {
+    tree.read("asked").len()
+}
+
+#[test]
+fn a_saved_plan_runs_resumes_and_is_undone_with_secrets_that_are_kept_nowhere() {
+    let Some(tree) = project() else { return };
+    let (out, go) = (tree.path("out").display().to_string(), tree.path("go").display().to_string());
+    let text = r#"
+runbook: t/r
+risk: reversible
+vars: { login: { type: secret }, token: { type: secret }, absent: { type: secret, optional: true } }
+steps:
+  - id: a
+    hosts: here
+    env: { A: "{{vars.login}}", B: "{{vars.token}}" }
+    run: echo "$A $B" >OUT; echo "piece ${A#app:}"; test -e GO
+    undo: [ { run: 'echo "undone $B" >OUT' } ]
+"#;
+    tree.write("r.yaml", &text.replace("OUT", &out).replace("GO", &go));
+    has(&tree.run(0, "plan r.yaml --out plan.json"), &["t/r"]);
+    has(&tree.run(1, "run --plan plan.json"), &["piece [secret]"]);
+    tree.write("go", "");
+    tree.write("out", "");
+    assert!(!tree.run(0, "resume --retry-failed").contains("have changed"));
+    assert_eq!(tree.read("out"), "app:hunter2-file hunter2-token\n");
+    has(&tree.run(0, "undo @1 --yes"), &[]);
+    assert_eq!(tree.read("out"), "undone hunter2-token\n");
+    assert_eq!(asked(&tree), 4, "once for each command");
+    has(&tree.run(0, "report @1 --output json"), &["piece [secret]"]);
+    has_no_password(&tree, &["state", "plan.json"]);
+}
+
+#[test]
+fn nothing_is_decrypted_that_no_runbook_needs() {
+    let Some(tree) = project() else { return };
+    runbook(&tree, "here", "plain: { type: string }, other: { type: int, default: 1 }", "id");
+    for verb in ["hosts", "hosts here", "hosts --convert", "plan t/r", "check", "run t/r"] {
+        has(&tree.run(0, verb), &[]);
+    }
+    runbook(&tree, "here", "inline: { type: secret }", "id");
+    assert!(!tree.run(0, "validate -i hosts").contains("Vault"));
+    runbook(&tree, "here", "inline: { type: string }", "id");
+    has(&tree.run(3, "plan t/r"), &["host_vars/here:2:", "declare it with `type: secret`"]);
+    assert_eq!(asked(&tree), 0);
+}
+
+#[test]
+fn a_default_counts_if_no_encrypted_file_has_the_var_and_only_a_secret_gets_one_that_is_there() {
+    let Some(tree) = project() else { return };
+    runbook(&tree, "here", "port: { type: int }", "echo {{vars.port}}");
+    has(&tree.run(0, "plan t/r"), &["echo 80"]);
+    runbook(&tree, "here", "login: { type: string }", "id");
+    has(&tree.run(3, "plan t/r"), &["`login` of `here`: it is encrypted", "declare it with `type: secret`"]);
+}
+
+#[test]
+fn a_password_that_is_wrong_or_missing_is_named_and_can_be_typed() {
+    let Some(tree) = project() else { return };
+    runbook(&tree, "here", "inline: { type: secret }", "id");
+    tree.write("password.sh", "#!/bin/sh\necho wrong\n");
+    has(
+        &tree.run(3, "plan t/r"),
+        &["host_vars/here:2:", "cannot decrypt it: Decryption failed", "check the Vault password"],
+    );
+    tree.chmod("password.sh", 0o777);
+    has(&tree.run(3, "plan t/r"), &["password.sh is writable by all users"]);
+    tree.write("ansible.cfg", "[defaults]\ninventory = hosts\n");
+    has(&tree.run(3, "plan t/r"), &["ANSIBLE_VAULT_PASSWORD_FILE"]);
+    let mut terminal = Terminal::start(&mut tree.line("check t/r"));
+    terminal.shows("Ansible Vault password: ");
+    terminal.types("open-sesame");
+    let (code, screen) = terminal.end();
+    assert!(code == Some(0) && !screen.contains("sesame"), "{screen}");
+    // it can do without this one
+    runbook(&tree, "here", "token: { type: secret, optional: true }", "id");
+    has(&tree.run(0, "plan t/r"), &["cannot tell whether this encrypted file sets the secret `token`"]);
+}
