@@ -3,7 +3,7 @@
 # PATH gets the newer version of etcd and of Vault; OLDER_PROGRAMS has the folders of the older ones.
 # Needs root, and micromamba for those of conda-forge.
 #
-# Usage: eval "$(sh programs.sh)"
+# Usage: eval "$(sh programs.sh)", or `sh programs.sh NAME` for the one that a world needs
 set -eu
 PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
 # lab hosts see /usr only
@@ -40,25 +40,43 @@ crate() { # FOLDER CRATE ARGUMENT...
     CARGO_PROFILE_DEV_DEBUG=0 cargo install -q --debug --locked --root "$folder" "$@"
 }
 
-{
-    mkdir -p $programs /var/empty
-    conda kubernetes kube-apiserver kubernetes-server kubernetes-client
-    debian etcd-3.4 etcd bookworm etcd-server etcd-client
-    debian etcd-3.5 etcd trixie etcd-server etcd-client
-    conda nomad nomad nomad=1.11
-    conda vault-1.21 vault vault=1.21
-    conda vault-2.0 vault vault=2.0
-    # an sshd that bans
-    conda openssh sshd 'openssh>=10.1'
-    # the programs of uutils that copy and change files
-    uutils='cp mv ln stat chmod chown'
-    crate uutils coreutils@0.12.0 --bin coreutils --no-default-features --features "$uutils"
-    for name in $uutils; do ln -sf coreutils "$programs/uutils/bin/$name"; done
-    # from before and after `sudo -n` stopped counting as a failed login
-    for version in 0.2.8 0.2.15; do
-        crate sudo-rs-$version sudo-rs@$version --bin sudo
-    done
-} >&2
+uutils() { # FOLDER PROGRAM...
+    kind=$1
+    shift
+    crate "$kind" coreutils@0.12.0 --bin coreutils --no-default-features --features "$*"
+    for name; do ln -sf coreutils "$programs/$kind/bin/$name"; done
+}
+
+obtain() { # NAME
+    case $1 in
+        kubernetes) conda kubernetes kube-apiserver kubernetes-server kubernetes-client ;;
+        etcd-3.4) debian "$1" etcd bookworm etcd-server etcd-client ;;
+        etcd-3.5) debian "$1" etcd trixie etcd-server etcd-client ;;
+        nomad) conda nomad nomad nomad=1.11 ;;
+        vault-*) conda "$1" vault "vault=${1#vault-}" ;;
+        # an sshd that bans
+        openssh) conda openssh sshd 'openssh>=10.1' ;;
+        # the programs that copy and change files
+        uutils) uutils "$1" cp mv ln stat chmod chown ;;
+        # all that refloat and its runbooks start on a host
+        uutils-host)
+            uutils "$1" base64 basename cat chgrp chmod chown cksum cp cut date dd df dirname du env head id install ln ls \
+                mkdir mktemp mv od readlink realpath rm rmdir seq sha256sum sleep sort stat sync tail tee timeout touch tr \
+                uname uniq wc
+            ;;
+        sudo-rs-*) crate "$1" "sudo-rs@${1#sudo-rs-}" --bin sudo ;;
+    esac >&2
+}
+
+mkdir -p $programs /var/empty
+if [ $# != 0 ]; then
+    obtain "$1"
+    exit
+fi
+# sudo-rs from before and after `sudo -n` stopped counting as a failed login
+for each in kubernetes etcd-3.4 etcd-3.5 nomad vault-1.21 vault-2.0 openssh uutils sudo-rs-0.2.8 sudo-rs-0.2.15; do
+    obtain $each
+done
 
 cat <<END
 export PATH="$programs/etcd-3.5/bin:$programs/nomad/bin:$programs/vault-2.0/bin:$programs/kubernetes/bin:\$PATH"

@@ -246,12 +246,16 @@ if [ -n "${ONLY-}" ]; then
 elif [ -n "${COUNT-}" ]; then
     seed=${REFLOAT_SEED:-1}
     worlds=$(all_worlds | while read -r world; do
+        [ -z "$(of_world "$world" slow)" ] || continue
         echo "$(echo "$seed $world" | sha256sum | cut -c 1-8) $world"
     done | sort | head -n "$COUNT" | cut -d ' ' -f 2)
     echo "The worlds of seed $seed; the same ones by hand: make worlds ONLY=$(echo "$worlds" | paste -sd ,)"
 else
     worlds=$(all_worlds)
 fi
+for world in $worlds; do
+    for program in $(of_world "$world" program); do sh tests/scripts/programs.sh "$program"; done
+done
 total=$(echo "$worlds" | wc -l)
 ended=0
 echo "$worlds" | xargs -P "${JOBS:-4}" -n 1 sh "$0" one || ended=1

@@ -12,7 +12,9 @@ NUMBER=$(hostname | tr -dc 0-9)
 # where it stands how Consul is started
 START_FILE=/etc/sv/consul/run
 [ ! -d /run/systemd/system ] || START_FILE=/etc/systemd/system/consul.service
-export NUMBER START_FILE
+# has a folder for the `# program:` of a world
+PROGRAMS=/usr/local/lib/refloat-tests
+export NUMBER START_FILE PROGRAMS
 
 consul_config() { # LINE...: wins over what the lab has written
     printf '%s\n' "$@" >>/etc/consul.d/90-world.hcl
