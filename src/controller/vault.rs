@@ -25,7 +25,8 @@ pub fn decrypt(vault: &Vault, text: &str, typed: Option<&SecretString>) -> Resul
 fn run(vault: &Vault, text: &str, typed: Option<&SecretString>) -> Result<String, Box<dyn Error>> {
     // these decide which programs Ansible runs for a password
     let is_program = |file: &&PathBuf| file.metadata().is_ok_and(|meta| meta.permissions().mode() & 0o111 != 0);
-    let files: Vec<PathBuf> = vault.password_file.iter().filter(is_program).chain(&vault.config).cloned().collect();
+    let programs = vault.password_file.iter().chain(&vault.identities).filter(is_program);
+    let files: Vec<PathBuf> = programs.chain(&vault.config).cloned().collect();
     trust::check(&files, "refloat does not run ansible-vault with it")?;
     let folder = tempfile::tempdir()?;
     let file = folder.path().join("value");

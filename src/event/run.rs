@@ -63,6 +63,9 @@ pub struct Opened {
 pub struct Origin {
     pub runbook: Redacted,
     pub inventory: Vec<Redacted>,
+    /// The folders whose `group_vars` and `host_vars` it has read. They depend on the working folder.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub vars: Vec<Redacted>,
     /// What was given for params, as `name=value`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub params: Vec<Redacted>,

@@ -75,12 +75,21 @@ impl Inventory {
     /// The files that paths stand for, with `ansible.cfg` and those in `group_vars` and `host_vars`.
     pub fn files<P: AsRef<Path>>(paths: &[P], env: &Environment) -> Vec<PathBuf> {
         let mut files = Self::sources(paths, env);
-        let is_own = |file: &PathBuf| matches!(source_files::format(file), Some(Format::Own | Format::SshConfig));
-        if files.iter().any(|file| file.exists() && !is_own(file)) {
-            let Project { config, vars_folders, .. } = Project::of(paths, env);
+        if let Some(Project { config, vars_folders, .. }) = Self::project(paths, env) {
             files.extend(vars_folders.iter().flat_map(|folder| var_files::all_in(folder)).chain(config.file));
         }
         files
+    }
+
+    /// The folders whose `group_vars` and `host_vars` count for these paths, without links.
+    pub fn vars_folders<P: AsRef<Path>>(paths: &[P], env: &Environment) -> Vec<PathBuf> {
+        Self::project(paths, env).map(|project| project.folders_with_vars()).unwrap_or_default()
+    }
+
+    /// None if no source is Ansible's.
+    fn project<P: AsRef<Path>>(paths: &[P], env: &Environment) -> Option<Project> {
+        let is_own = |file: &PathBuf| matches!(source_files::format(file), Some(Format::Own | Format::SshConfig));
+        Self::sources(paths, env).iter().any(|file| file.exists() && !is_own(file)).then(|| Project::of(paths, env))
     }
 
     /// The sources that Ansible would read here without `-i`. As in Ansible, a missing one is skipped if there are others.

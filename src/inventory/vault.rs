@@ -12,8 +12,8 @@ pub struct Vault {
     pub folder: PathBuf,
     pub config: Option<PathBuf>,
     pub password_file: Option<PathBuf>,
-    /// Whether `vault_identity_list` is set.
-    pub has_identities: bool,
+    /// The files of `vault_identity_list`.
+    pub identities: Vec<PathBuf>,
 }
 
 /// How much a value is needed.

@@ -1,21 +1,30 @@
 //! Which values of Ansible Vault a runbook needs. Only those are decrypted.
 
 use crate::base::diag::Diagnostic;
-use crate::inventory::{Host, InVault, Need};
+use crate::inventory::{Host, InVault, Need, VaultError};
 use crate::runbook::{Runbook, ValueType, Var};
 
-/// Decrypts what the vars of a runbook need on a host. Returns warnings of what it can do without. `is_given`: the var has a
+/// Decrypts what the vars of a runbook need on a host. Returns findings on files that stay encrypted. `is_given`: the var has a
 /// value from the environment.
 pub(super) fn decrypt(book: &Runbook, host: &mut Host, is_given: impl Fn(&str) -> bool) -> Vec<Diagnostic> {
-    let mut warnings = Vec::new();
+    let mut findings = Vec::new();
     for (name, var) in &book.vars {
         let Some(need) = need(host, var, is_given(name)) else { continue };
         if let (Err(why), InVault::Maybe(file)) = (host.vars.decrypt(name, need), host.vars.vault(name)) {
             let message = format!("cannot tell whether this encrypted file sets the secret `{name}`");
-            warnings.push(Diagnostic::warning("inventory-ignored", file, message).help(why.to_string()));
+            // with a wrong password Ansible stops, too
+            let finding = match why {
+                VaultError::NoPassword | VaultError::NotInstalled => {
+                    Diagnostic::warning("inventory-ignored", file, message)
+                }
+                VaultError::Failed(_) | VaultError::NotVars => {
+                    Diagnostic::error("inventory-unsupported", file, message)
+                }
+            };
+            findings.push(finding.help(why.to_string()));
         }
     }
-    warnings
+    findings
 }
 
 /// How much a var needs what is still encrypted. Only a secret can have a value from there.

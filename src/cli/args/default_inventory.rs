@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::Common;
+use super::{Common, Output};
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::exit::Exit;
 use crate::base::span::Sources;
@@ -60,6 +60,10 @@ pub fn require_for(given: &mut Vec<PathBuf>, runbooks: &[impl AsRef<Path>], comm
 fn fill(given: &mut Vec<PathBuf>, missing: &str, common: &Common) -> Result<(), Exit> {
     if given.is_empty() {
         *given = find(common)?;
+        if !given.is_empty() && common.output != Output::Json {
+            let names: Vec<String> = given.iter().map(|path| escape(&path.to_string_lossy())).collect();
+            errln!("Using the inventory {}.", names.join(", "));
+        }
     }
     if given.is_empty() { Err(missing).or_exit(Exit::Usage) } else { Ok(()) }
 }

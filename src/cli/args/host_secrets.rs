@@ -1,5 +1,6 @@
 //! The secrets of hosts that a stored plan lacks. They are read again from its inventory.
 
+use std::path::PathBuf;
 use std::sync::{Arc, LazyLock};
 
 use super::load;
@@ -8,10 +9,12 @@ use crate::base::privilege::{Later, Password};
 use crate::base::secret::SecretError;
 use crate::base::span::Sources;
 use crate::cli::ui::print;
+use crate::controller;
 use crate::discovery::Refresh;
 use crate::event::Origin;
 use crate::inventory::{InVault, Inventory, Need, Vars};
 use crate::plan::Stored;
+use crate::report::escape;
 
 type Load = Box<dyn FnOnce() -> Option<Inventory> + Send>;
 
@@ -26,7 +29,18 @@ impl HostSecrets {
     pub fn new(origin: Option<&Origin>) -> Self {
         let paths: Vec<String> = origin.iter().flat_map(|origin| &origin.inventory).map(ToString::to_string).collect();
         // its findings are told when the plan is compared with its files
-        let load = move || load::inventory(&paths, Refresh::Now, &mut Sources::default(), &Diagnostics::new());
+        let then: Vec<PathBuf> = origin.iter().flat_map(|origin| &origin.vars).map(|it| it.as_str().into()).collect();
+        let load = move || {
+            if Inventory::vars_folders(&paths, &controller::environment()) != then {
+                let place = then.last().map_or_else(|| "no folder".to_owned(), |it| escape(&it.to_string_lossy()));
+                print::error(format!(
+                    "the secrets of hosts are not read again: the plan has its vars from {place}, and here others count; \
+                     start refloat in the folder where the plan was made"
+                ));
+                return None;
+            }
+            load::inventory(&paths, Refresh::Now, &mut Sources::default(), &Diagnostics::new())
+        };
         Self { inventory: Arc::new(LazyLock::new(Box::new(load))), read: Vec::new() }
     }
 
@@ -39,9 +53,12 @@ impl HostSecrets {
             let now = if missing.is_empty() { None } else { (**self.inventory).as_ref() };
             let Some(mut vars) = now.and_then(|now| Some(now.host(host)?.vars.clone())) else { continue };
             for name in missing {
-                if vars.vault(name) != InVault::No {
-                    let need = if vars.value(name).is_some() { Need::Wanted } else { Need::Required };
-                    failure = failure.or(vars.decrypt(name, need).err().filter(|_| need == Need::Required));
+                // a value in the clear is no stand-in: the run may have had another
+                if vars.vault(name) != InVault::No
+                    && let Err(why) = vars.decrypt(name, Need::Required)
+                {
+                    failure.get_or_insert(why);
+                    continue;
                 }
                 let text = vars.value(name).and_then(|tree| tree.text().map(str::to_owned));
                 params.extend(text.map(|text| (format!("{host}/{name}"), text)));

@@ -13,6 +13,7 @@ use crate::cli::ui::print;
 use crate::controller::{self, secrets, trust};
 use crate::discovery::{self, Refresh};
 use crate::event::Origin;
+use crate::inventory::Inventory;
 use crate::plan::Plan;
 use crate::project::{self, Inputs};
 use crate::runbook::Risk;
@@ -79,7 +80,11 @@ impl Planned {
         }
         let sources: Vec<PathBuf> = self.origin.inventory.iter().map(|path| path.as_str().into()).collect();
         let included = discovery::ssh_configs(&sources).into_values().flat_map(|config| config.included);
-        trust::check(&self.files.iter().cloned().chain(included).collect::<Vec<_>>(), trust::DESTRUCTIVE)
+        let settings = project::config().filter(|_| !super::default_inventory::of_settings().is_empty());
+        trust::check(
+            &self.files.iter().cloned().chain(included).chain(settings).collect::<Vec<_>>(),
+            trust::DESTRUCTIVE,
+        )
     }
 }
 
@@ -97,9 +102,11 @@ pub fn origin(subject: &Subject, plan: &Arc<Plan>) -> Origin {
     let inventory =
         subject.inventory.iter().map(|path| redactor.redact(discovery::locate(path).to_string_lossy())).collect();
     let params = subject.param.iter().map(|(name, value)| redactor.redact(format!("{name}={value}"))).collect();
+    let vars = Inventory::vars_folders(&subject.inventory, &controller::environment());
     Origin {
         runbook: whole(&project::find(&subject.runbook, ".yaml")),
         inventory,
+        vars: vars.iter().map(|folder| whole(folder)).collect(),
         params,
         limit: subject.limit.clone(),
     }

@@ -23,11 +23,15 @@ static KNOWN: Mutex<Known> = Mutex::new(Known { texts: BTreeMap::new(), was_aske
 pub fn decrypt(project: &Vault, text: &str, need: Need) -> Result<String, VaultError> {
     let Known { texts, was_asked, typed } = &mut *KNOWN.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
     vault::require_program()?;
-    if project.password_file.is_none() && !project.has_identities {
+    if project.password_file.is_none() && project.identities.is_empty() {
         if need == Need::Required && !*was_asked && hidden_input::is_possible() {
             (*was_asked, *typed) = (true, ask());
         }
         typed.as_ref().ok_or(VaultError::NoPassword)?;
+    }
+    // a project names the file, and not everybody has it
+    if need == Need::Wanted && project.password_file.as_ref().is_some_and(|file| !file.exists()) {
+        return Err(VaultError::NoPassword);
     }
     let decrypt = || vault::decrypt(project, text, typed.as_ref()).map(SecretString::from);
     texts.entry(Digest::of(text)).or_insert_with(decrypt).clone().map(|text| text.expose_secret().to_owned())

@@ -43,7 +43,7 @@ pub struct Config {
     /// Whether a map is merged with that of a weaker layer.
     pub(super) merges: bool,
     pub(super) vault_password_file: Option<PathBuf>,
-    pub(super) has_vault_identities: bool,
+    pub(super) vault_identities: Vec<PathBuf>,
     ignored_endings: Vec<String>,
     ignored_names: Vec<Regex>,
 }
@@ -53,7 +53,12 @@ impl Config {
     pub(super) fn read(files: &[PathBuf], env: &Environment, sources: &mut Sources, diags: &Diagnostics) -> Self {
         let file = files.iter().find(|file| file.is_file() && std::fs::File::open(file).is_ok());
         let text = file.and_then(|file| {
-            let text = text::read(file).map_err(|error| diags.push(unreadable(file, &error))).ok()?;
+            // Ansible takes any byte, such as Latin-1 in a comment
+            let lossy = |error: std::io::Error| -> std::io::Result<String> {
+                let bytes = std::fs::read(file).ok().filter(|bytes| !bytes.contains(&0)).ok_or(error)?;
+                Ok(String::from_utf8_lossy(&bytes).replace("\r\n", "\n"))
+            };
+            let text = text::read(file).or_else(lossy).map_err(|error| diags.push(unreadable(file, &error))).ok()?;
             Some((sources.add(file.display().to_string(), text.as_str()), text))
         });
         let cfg = text.as_ref().map(|(source, text)| Cfg::parse(*source, text, diags)).unwrap_or_default();
@@ -69,6 +74,8 @@ impl Config {
             ("INVENTORY_IGNORE_REGEX", "inventory", "ignore_patterns"),
             ("INVENTORY_IGNORE_REGEX", "defaults", "inventory_ignore_patterns"),
         ];
+        let identities = settings.list(&[("VAULT_IDENTITY_LIST", "defaults", "vault_identity_list")]);
+        let file_of = |id: &String| path(id.split_once('@').map_or(id, |(_, file)| file), Path::new(""), env);
         Self {
             file: file.cloned(),
             source: text.map(|(source, _)| source),
@@ -77,7 +84,7 @@ impl Config {
             connection: settings.connection(diags),
             merges: settings.list(&[("HASH_BEHAVIOUR", "defaults", "hash_behaviour")]) == ["merge"],
             vault_password_file: settings.path(("VAULT_PASSWORD_FILE", "defaults", "vault_password_file")),
-            has_vault_identities: settings.get(("VAULT_IDENTITY_LIST", "defaults", "vault_identity_list")).is_some(),
+            vault_identities: identities.iter().map(file_of).collect(),
             ignored_endings: settings.list(&endings),
             ignored_names: settings.list(&names).iter().filter_map(|name| Regex::new(name).ok()).collect(),
         }

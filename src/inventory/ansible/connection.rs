@@ -147,7 +147,8 @@ impl Reader<'_> {
     }
 
     fn privilege(&mut self) {
-        if let Some(on) = self.flag("become", &["become", "sudo", "su"]) {
+        let on = self.flag("become", &["become", "sudo", "su"]);
+        if let Some(on) = &on {
             self.put("become", [on.to_string()], on.span);
         }
         let su = self.flag("become", &["su"]).filter(|on| on.value).map(|on| on.map(|_| "su".to_owned()));
@@ -155,6 +156,8 @@ impl Reader<'_> {
         let method = written.as_ref().map_or("sudo", |name| plugin(name));
         match (&written, Method::parse(method)) {
             (Some(name), Some(_)) => self.put("become_method", [method], name.span),
+            // a default that nothing turns on
+            (Some(name), None) if self.vars.scope.is_configured(name.span) && !on.is_some_and(|on| on.value) => {}
             (Some(name), None) => {
                 self.refuse("become_method", format!("the become method `{method}` is not supported"), name.span);
             }

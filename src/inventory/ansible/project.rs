@@ -2,7 +2,7 @@
 //!
 //! Ansible is started in its project. refloat may be started elsewhere, so it looks above the inventory too.
 
-use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
@@ -33,7 +33,7 @@ impl Project {
     /// The project of these arguments of `-i`.
     pub fn find(given: &[impl AsRef<Path>], env: &Environment, sources: &mut Sources, diags: &Diagnostics) -> Self {
         let mut vars_folders: Vec<PathBuf> = given.iter().filter_map(|path| folder_of(path.as_ref())).collect();
-        let root = root(&vars_folders);
+        let root = root(&vars_folders, diags);
         let named = (env.var)("ANSIBLE_CONFIG").map(|named| config::path(&named, Path::new(HERE), env));
         let named = named.map(|path| if path.is_dir() { path.join(FILE) } else { path });
         let own = Some(root.join(FILE)).filter(|_| !is_open_to_all(&root));
@@ -55,13 +55,18 @@ impl Project {
         Self::find(given, env, &mut Sources::default(), &Diagnostics::new())
     }
 
+    pub fn folders_with_vars(&self) -> Vec<PathBuf> {
+        let folders = self.vars_folders.iter().filter(|folder| has_vars(folder));
+        folders.filter_map(|folder| openable(folder).canonicalize().ok()).collect()
+    }
+
     pub(super) fn vault(&self) -> Vault {
         let whole = |path: &PathBuf| std::path::absolute(openable(path)).unwrap_or_else(|_| path.clone());
         Vault {
             folder: whole(&self.root),
             config: self.config.file.as_ref().map(whole),
             password_file: self.config.vault_password_file.as_ref().map(whole),
-            has_identities: self.config.has_vault_identities,
+            identities: self.config.vault_identities.iter().map(|file| whole(&self.root.join(file))).collect(),
         }
     }
 }
@@ -72,10 +77,17 @@ fn folder_of(source: &Path) -> Option<PathBuf> {
 }
 
 /// The working folder or the nearest one above a source that has `ansible.cfg`, else one that has vars for playbooks.
-fn root(folders: &[PathBuf]) -> PathBuf {
+fn root(folders: &[PathBuf], diags: &Diagnostics) -> PathBuf {
     let here = PathBuf::from(HERE);
     let all = std::iter::once(here.clone()).chain(folders.iter().flat_map(|folder| above(folder)));
-    let all: Vec<PathBuf> = all.filter(|folder| !is_open_to_all(folder)).collect();
+    let mut all: Vec<PathBuf> = all.filter(|folder| !is_open_to_all(folder)).collect();
+    // Ansible would not find this file, so nobody has decided to trust it
+    let first = all.iter().position(|folder| folder.join(FILE).is_file());
+    if let Some(n) = first.filter(|n| all[*n] != here && !is_trusted(&all[*n].join(FILE), folders)) {
+        let help = "to read it all the same, name it in ANSIBLE_CONFIG";
+        diags.push(skipped(&all[n].join(FILE), "another user can write it").help(help));
+        all.truncate(n);
+    }
     let has_playbooks = |folder: &Path| *folder == here || folder.join("playbooks").is_dir() || has_playbook(folder);
     let with_config = all.iter().find(|folder| folder.join(FILE).is_file());
     let found = with_config.or_else(|| all.iter().find(|folder| has_vars(folder) && has_playbooks(folder)));
@@ -127,6 +139,14 @@ fn has_playbook(folder: &Path) -> bool {
 
 fn is_open_to_all(folder: &Path) -> bool {
     openable(folder).metadata().is_ok_and(|meta| meta.permissions().mode() & 0o002 != 0)
+}
+
+/// Whether only root, this user or the owner of a source can write a file.
+fn is_trusted(file: &Path, sources: &[PathBuf]) -> bool {
+    let owner = |path: &Path| openable(path).metadata().ok().map(|meta| meta.uid());
+    let mut owners =
+        sources.iter().map(|folder| owner(folder)).chain([Some(0), Some(rustix::process::getuid().as_raw())]);
+    !is_open_to_all(file) && owners.any(|known| known == owner(file))
 }
 
 fn is_same(one: &Path, other: &Path) -> bool {

@@ -92,6 +92,10 @@ impl Scope {
         self.project.config.connection.get(name).filter(|_| self.data.hosts.contains_key(host))
     }
 
+    pub(super) fn is_configured(&self, span: Span) -> bool {
+        self.project.config.is_origin(span)
+    }
+
     pub(super) fn decrypt(&self, text: &str, need: Need) -> Result<String, VaultError> {
         (self.decrypt)(&self.project.vault(), text, need)
     }

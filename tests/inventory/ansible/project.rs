@@ -177,3 +177,27 @@ fn the_table_fits_a_terminal_and_a_pipe_gets_all_of_it() {
     has(&screen, &["db-1.example.org db-1.example.org group_0, ", "… - ssh hosts:2"]);
     has(&tree.run(0, "hosts -i hosts"), &["group_28, group_29"]);
 }
+
+#[test]
+fn a_file_that_ansible_accepts_stops_nothing() {
+    let tree = Tree::new("@@ hosts\nhere ansible_connection=local\n");
+    let text = b"# caf\xe9\n[defaults]\ninventory = hosts\n[privilege_escalation]\nbecome_method = pbrun\n";
+    std::fs::write(tree.path("ansible.cfg"), text).expect("a file");
+    super::runbook(&tree, "here", "", "id");
+    has(&tree.run(0, "plan t/r"), &["Using the inventory hosts."]);
+}
+
+#[test]
+fn settings_that_others_can_write_decide_nothing() {
+    let tree = Tree::new(
+        "@@ p/ansible.cfg\n[defaults]\nremote_user = theirs\n@@ p/hosts\nweb\n@@ refloat.yaml\ninventory: p/hosts\n",
+    );
+    has(&tree.run(0, "hosts"), &["theirs"]);
+    tree.chmod("p/ansible.cfg", 0o666);
+    let said = tree.run(0, "hosts");
+    has(&said, &["ansible.cfg is skipped: another user can write it"]);
+    assert!(!said.contains("theirs"), "{said}");
+    tree.write("r.yaml", "runbook: t/r\nrisk: destructive\nsteps:\n  - { id: a, hosts: web, run: id }\n");
+    tree.chmod("refloat.yaml", 0o666);
+    has(&tree.run(4, "run r.yaml --yes"), &["refloat.yaml is writable by all users"]);
+}

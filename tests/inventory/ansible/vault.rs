@@ -1,6 +1,7 @@
 //! Values of Ansible Vault, with the real `ansible-vault`. The one host is this machine.
 
 use super::{Tree, has, has_ansible, has_no_password, runbook};
+use crate::support::Capture as _;
 use crate::support::terminal::Terminal;
 
 const VALUE: &str = include_str!("../../fixtures/vault/value");
@@ -98,4 +99,25 @@ fn a_password_that_is_wrong_or_missing_is_named_and_can_be_typed() {
     // it can do without this one
     runbook(&tree, "here", "token: { type: secret, optional: true }", "id");
     has(&tree.run(0, "plan t/r"), &["cannot tell whether this encrypted file sets the secret `token`"]);
+}
+
+#[test]
+fn no_other_value_stands_in_for_an_encrypted_one() {
+    let Some(tree) = project() else { return };
+    tree.write("group_vars/all/a.yml", "token: placeholder\n");
+    tree.write("inventory/hosts", "here ansible_connection=local\n");
+    tree.write("other/ansible.cfg", "[defaults]\n");
+    tree.write("other/group_vars/all.yml", "token: of-another-project\n");
+    runbook(&tree, "here", "token: { type: secret }", "exit 1");
+    tree.run(1, "run t/r -i inventory/hosts");
+    std::os::unix::fs::symlink("../state", tree.path("other/state")).expect("a link");
+    let elsewhere = tree.line("resume --retry-failed").current_dir(tree.path("other")).capture();
+    elsewhere.is(3, "start refloat in the folder where the plan was made");
+    tree.write("password.sh", "#!/bin/sh\necho wrong\n");
+    has(&tree.run(3, "plan t/r"), &["cannot tell whether this encrypted file sets the secret `token`"]);
+    tree.write("ansible.cfg", "[defaults]\ninventory = hosts\n");
+    has(&tree.run(3, "resume --retry-failed"), &["no Vault password is set"]);
+    tree.write("ansible.cfg", "[defaults]\ninventory = hosts\nvault_identity_list = prod@password.sh\n");
+    tree.chmod("password.sh", 0o777);
+    has(&tree.run(3, "plan t/r"), &["password.sh is writable by all users"]);
 }
