@@ -442,7 +442,8 @@ impl Staged for Target {
         };
         let work = Work { command, part, scratch: vec![staged], ..Work::default() };
         let done = super::succeed(writer.run(&work, None).await?, &work)?;
-        self.in_place.store(done.stdout == b"same\n", Ordering::SeqCst);
+        // the record of an edit is that of its commit
+        self.in_place.store(done.stdout == b"same\n" && self.edit_of.is_none(), Ordering::SeqCst);
         Ok(())
     }
 }

@@ -217,6 +217,10 @@ impl Seen {
                     _ => {}
                 }
             }
+            "file-stage" if verb == "same" && told["stdin"].is_string() => {
+                self.staged.insert(arg(0).to_owned(), told["stdin"].clone());
+                self.was("files", arg(0), owned(json!({ "content": told["stdin"] }), [arg(3), arg(4), arg(5)]));
+            }
             "file-stage" => drop(self.staged.insert(arg(0).to_owned(), told["stdin"].clone())),
             // of an edited file, a run keeps only the lines that went
             "file-commit" if !arg(8).is_empty() => {

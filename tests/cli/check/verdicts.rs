@@ -405,7 +405,7 @@ fn before_the_first_step_a_host_is_asked_once() {
     assert_eq!(said.code, Some(0), "{said:?}");
     let asks: Vec<&str> = said.out.lines().filter(|line| line.starts_with("    asks ")).collect();
     assert_eq!(asks.len(), 3, "what is needed, the probe, the file: {asks:#?}");
-    assert!(asks[0].starts_with("    asks a: # shellcheck shell=sh"), "{asks:#?}");
+    assert!(asks[0].starts_with("    asks a: rf_ready"), "{asks:#?}");
     assert!(said.out.contains("program sort"), "{}", said.out);
     assert_eq!(asks[1], "    asks a: true", "{asks:#?}");
     // and what a run would send
