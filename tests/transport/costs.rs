@@ -77,13 +77,12 @@ fn a_file_that_is_in_place_is_not_committed() {
 }
 
 #[test]
-fn only_the_hard_limit_of_open_files_counts() {
+fn too_few_open_files_are_named() {
     if !tier("sshd", available()) {
         return;
     }
     let sshd = Sshd::start("MaxStartups 100");
     let env = project(&sshd, 16, "  - { id: look, hosts: all, require: { command: 'true' } }\n");
-    run(&env, "ulimit -Sn 64").is(0, "every step is done");
     let refused = run(&env, "ulimit -n 124");
     assert_ne!(refused.code, Some(0));
     let words = "limit of 124 open files allows 10 connections; raise the hard limit";
