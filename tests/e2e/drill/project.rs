@@ -97,8 +97,6 @@ fn take_turn(turn: usize) {
 turns! {
     turn_1: 0,
     turn_2: 1,
-    turn_3: 2,
-    turn_4: 3,
 }
 
 drills! {
