@@ -2,7 +2,7 @@
 //! ([`LinkError::NotStarted`] and all that fails while connecting) may be tried again; [`LinkError::Lost`] may have
 //! happened, and only the host can tell; after [`LinkError::Unknown`] not even the host can.
 
-use std::sync::Arc;
+use std::fmt::Display;
 use std::time::Duration;
 
 use crate::base::privilege::Method;
@@ -62,17 +62,13 @@ pub enum LinkError {
         reason: String,
     },
     /// Something on this machine.
-    #[error("{what}")]
-    Local {
-        what: String,
-        #[source]
-        source: Arc<std::io::Error>,
-    },
+    #[error("{reason}")]
+    Local { reason: String },
 }
 
 impl LinkError {
-    pub(super) fn local(what: impl Into<String>, source: std::io::Error) -> Self {
-        Self::Local { what: what.into(), source: Arc::new(source) }
+    pub(super) fn local(what: impl Display, cause: impl Display) -> Self {
+        Self::Local { reason: format!("cannot {what}: {cause}") }
     }
 
     pub(super) fn lost(reason: impl Into<String>) -> Self {

@@ -1,8 +1,8 @@
 //! What this process may use.
 
+use std::sync::Once;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use rustix::io::Errno;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use super::LinkError;
@@ -10,7 +10,7 @@ use super::LinkError;
 /// The open files that we want to be allowed: some ten for each of several thousand hosts.
 const FILES: u64 = 65_536;
 
-/// What a connection keeps open: three streams, both ends of ssh's log, and its process.
+/// What a connection keeps open at most: three streams, both ends of ssh's log, and its process.
 const EACH: u64 = 6;
 
 /// What connections leave to the journal and to everything else.
@@ -22,19 +22,21 @@ static CONNECTIONS: AtomicU64 = AtomicU64::new(0);
 pub(super) struct Files(());
 
 impl Files {
-    /// Refuses a connection that would leave the journal without files.
+    /// Refuses a connection that would leave the journal without files. The first one raises the limit.
     pub(super) fn take() -> Result<Self, LinkError> {
+        static RAISED: Once = Once::new();
+        RAISED.call_once(raise);
         let limit = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
         let most = limit.saturating_sub(SPARE) / EACH;
         let (before, files) = (CONNECTIONS.fetch_add(1, Ordering::SeqCst), Self(()));
         if before < most {
             return Ok(files);
         }
-        let what = format!(
+        let reason = format!(
             "this machine's limit of {limit} open files allows {most} connections; raise the hard limit (ulimit -Hn, \
              or LimitNOFILE in a unit) to 10 for each host"
         );
-        Err(LinkError::local(what, Errno::MFILE.into()))
+        Err(LinkError::Local { reason })
     }
 }
 
@@ -45,7 +47,7 @@ impl Drop for Files {
 }
 
 /// Raises the soft limit of open files towards the hard one. A refusal is not an error: fewer hosts then fit.
-pub(super) fn raise() {
+fn raise() {
     let limit = getrlimit(Resource::Nofile);
     let wanted = limit.maximum.unwrap_or(u64::MAX).min(FILES);
     if limit.current.is_some_and(|current| current < wanted) {

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use super::channel::{self, Channel, Opener};
 use super::host_reader::Dialed;
+use super::limits::Files;
 use super::runner::RunnerLink;
 use super::session::{RunnerOptions, Session};
 use super::shells::Access;
@@ -70,13 +71,14 @@ struct Children {
 impl Opener for Children {
     fn open(&self, command: String) -> BoxFuture<'_, Result<Channel, LinkError>> {
         Box::pin(async move {
+            let files = Files::take()?;
             let words = self.enter.iter().map(String::as_str).chain(["/bin/sh", "-c", &command]).collect::<Vec<_>>();
             let mut child = process::piped(words[0]);
             // Not killed on drop: it ends at the end of its input, after it has recorded what its step came to.
             child.args(&words[1..]).process_group(0).kill_on_drop(false).stderr(Stdio::piped());
-            let mut child = child.spawn().map_err(|e| LinkError::local("starting its shell", e))?;
+            let mut child = child.spawn().map_err(|e| LinkError::local(format!("start {}", words[0]), e))?;
             let channel = Channel::of(&mut child)?;
-            Ok(Channel { guard: Box::new(child), ..channel })
+            Ok(Channel { guard: Box::new((child, files)), ..channel })
         })
     }
 

@@ -49,7 +49,7 @@ impl Master {
     ) -> Result<(Self, Channel), LinkError> {
         tracing::debug!("connecting; to try it yourself: {}", typed("-v", host));
         let (files, socket) = (Files::take()?, control.socket());
-        let (reader, writer) = std::io::pipe().map_err(|e| LinkError::local("making a pipe", e))?;
+        let (reader, writer) = std::io::pipe().map_err(|e| LinkError::local("make a pipe", e))?;
         let log = SshLog::listen(reader)?;
         let mut ssh = process::piped(&options.ssh);
         if options.no_shell {
@@ -80,7 +80,7 @@ impl Master {
         ssh.args(host.ssh_options());
         // A group of its own: the terminal's Ctrl-C is ours to handle.
         ssh.arg("--").arg(&host.address).arg(command).stderr(Stdio::piped()).process_group(0);
-        let mut child = ssh.spawn().map_err(|e| LinkError::local("starting ssh", e))?;
+        let mut child = ssh.spawn().map_err(|e| LinkError::local("start ssh", e))?;
         let channel = Channel::of(&mut child)?;
         let session = Arc::new(openssh::Session::resume_mux(socket.clone().into_boxed_path(), None));
         let (child, alone) = (tokio::sync::Mutex::new(child), tokio::sync::Mutex::new(()));

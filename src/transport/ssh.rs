@@ -17,7 +17,7 @@ use super::runner::RunnerLink;
 use super::session::{RunnerOptions, Session};
 use super::shells::Access;
 use super::ssh_errors::{Retry, interpret};
-use super::{HostAddr, Link, LinkError, Transport, limits, retry};
+use super::{HostAddr, Link, LinkError, Transport, retry};
 use crate::base::BoxFuture;
 use crate::base::ids::RunId;
 
@@ -80,11 +80,10 @@ pub struct SshTransport {
 }
 
 impl SshTransport {
-    /// A transport. Raises the soft limit of open files, and removes what dead owners left in the control folder.
+    /// A transport. Removes what dead owners left in the control folder.
     pub fn new(options: Options) -> Result<Self, LinkError> {
-        limits::raise();
         let control = ControlDir::create(&options.control_dir, &options.ssh)
-            .map_err(|e| LinkError::local(format!("making a folder in {}", options.control_dir.display()), e))?;
+            .map_err(|e| LinkError::local(format!("make a folder in {}", options.control_dir.display()), e))?;
         let places = Semaphore::new(options.parallel.max(1));
         let spare = Semaphore::new(options.parallel.saturating_sub(STARTUPS));
         Ok(Self { options, control: Arc::new(control), places, spare })

@@ -60,7 +60,7 @@ struct Said {
 impl SshLog {
     /// Reads the pipe line by line until its last writer is gone.
     pub(super) fn listen(reader: PipeReader) -> Result<Arc<Self>, LinkError> {
-        let pipe = Receiver::from_owned_fd(reader.into()).map_err(|e| LinkError::local("reading ssh's log", e))?;
+        let pipe = Receiver::from_owned_fd(reader.into()).map_err(|e| LinkError::local("read ssh's log", e))?;
         let log = Arc::new(Self { pipe, said: Mutex::default(), news: Notify::new() });
         let listener = Arc::clone(&log);
         let listening = async move {

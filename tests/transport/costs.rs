@@ -76,6 +76,34 @@ fn a_file_that_is_in_place_is_not_committed() {
     assert_eq!(fs::read_to_string(sshd.path("home/app.conf")).expect("the file"), "new");
 }
 
+/// So many hosts that a command enters, as pods are.
+fn entered(hosts: usize, program: &str) -> TestEnv {
+    let env = TestEnv::in_repository().with_home().with_state();
+    let mut inventory = "inventory: costs\nhosts:\n".to_owned();
+    for n in 0..hosts {
+        writeln!(inventory, "  pod-{n}: {{ connect: {{ via: exec, command: [{program}, POD={n}] }} }}")
+            .expect("a string");
+    }
+    env.write("inventory.yaml", &inventory);
+    let steps = "steps: [ { id: look, hosts: all, require: { command: 'true' } } ]";
+    env.write("book.yaml", &format!("runbook: test/costs\nrisk: reversible\n{steps}\n"));
+    env
+}
+
+#[test]
+fn pods_share_the_limit_of_open_files() {
+    let env = entered(30, "env");
+    run(&env, "ulimit -Sn 100").is(0, "every step is done");
+    let refused = run(&env, "ulimit -n 124");
+    assert!(refused.code != Some(0) && refused.out.contains("limit of 124 open files allows"), "{refused:?}");
+}
+
+#[test]
+fn a_missing_program_is_named() {
+    let refused = run(&entered(1, "no-kubectl"), ":");
+    assert!(refused.out.contains("cannot start no-kubectl: No such file"), "{refused:?}");
+}
+
 #[test]
 fn too_few_open_files_are_named() {
     if !tier("sshd", available()) {
