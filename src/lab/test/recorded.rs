@@ -164,7 +164,8 @@ impl Recorded<'_> {
             let unit = serde_json::from_value(told["unit"].clone()).ok().and_then(|key| self.state.unit(&key));
             world.tell(host, told, unit, after.as_ref());
             let Some(unit) = unit.map(|unit| &unit.start.unit) else { continue };
-            let aside = told["part"].as_str().is_some_and(|part| part.contains("stage"));
+            // a file that is in place has no commit
+            let aside = told["part"].as_str().is_some_and(|part| part.contains("stage")) && told["stdout"] != "same\n";
             if unit.phase == Phase::Apply && !aside && has_worked(told) {
                 after = Some(self.name(&unit.step));
             }

@@ -72,6 +72,22 @@ fn what_was_undone_later_is_no_part_of_the_test() {
 }
 
 #[test]
+fn what_changed_after_an_unchanged_file_is_replayed_in_order() {
+    let book = r#"
+runbook: test/recorded
+risk: reversible
+params: { place: { type: path } }
+steps:
+  - { id: sure, confirm: { message: "Really?", type: "now" } }
+  - { id: before, hosts: a-1, require: { command: &count "cd {{params.place}}; echo >>n; wc -l <n", parse: int, that: eq result.value 1 } }
+  - { id: conf, hosts: a-1, file: { path: "{{params.place}}/conf", content: "old\n" } }
+  - { id: later, hosts: a-1, require: { command: *count, parse: int, that: eq result.value 2 } }
+"#;
+    let (env, run) = ends(0, book);
+    assert!(env.ends(0, &format!("test --from {run}")).out.contains("behaves as in run"));
+}
+
+#[test]
 fn an_edit_that_matters_is_reported_and_one_that_does_not_is_not() {
     let (env, run) = ran();
     let again = format!("test --from {run}");
