@@ -11,7 +11,7 @@ use futures_util::future::join_all;
 use indexmap::IndexSet;
 use serde_json::json;
 
-use self::table::{Last, table};
+use self::table::{Column, table};
 use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
@@ -44,6 +44,8 @@ pub struct HostsArgs {
     #[arg(long, conflicts_with_all = ["selector", "ping"])]
     pub convert: bool,
 }
+
+const SECOND_INVENTORY: &str = "set its `connect` in a second inventory (-i FILE)";
 
 /// A host, and the result of `--ping`.
 struct Row<'a> {
@@ -85,6 +87,7 @@ pub fn run(args: &HostsArgs, common: &Common) -> Result<Exit, Exit> {
     }
     match common.output {
         Output::Json => print_json(&rows, &sources),
+        Output::Text if rows.is_empty() && args.selector.is_none() => outln!("The inventory has no hosts."),
         Output::Text => out!("{}{}{}", text(&rows), failures(&rows), details(args, &rows, &sources)),
     }
     Ok(if rows.iter().any(|row| matches!(row.pinged, Some(Err(_)))) { Exit::Unreachable } else { Exit::Ok })
@@ -143,7 +146,7 @@ fn text(rows: &[Row<'_>]) -> String {
     if rows.is_empty() {
         return "No matching hosts.\n".to_owned();
     }
-    let pinged = rows.iter().any(|row| row.pinged.is_some());
+    let (pinged, width) = (rows.iter().any(|row| row.pinged.is_some()), print::look().width);
     let mut cells = vec![["host", "address", "groups", "user", "via", "from", "answers"].map(str::to_owned)];
     cells.extend(rows.iter().map(|row| {
         let (user, way) = connection(row.host);
@@ -155,17 +158,25 @@ fn text(rows: &[Row<'_>]) -> String {
         let groups = row.host.groups.join(", ");
         let user = user.unwrap_or_else(|| "-".to_owned());
         let groups = if groups.is_empty() { "-".to_owned() } else { groups };
-        [row.host.name.to_string(), row.host.address.clone(), groups, user, way, row.source.clone(), answers]
+        // at a terminal, a long name takes its room only once
+        let address =
+            if row.host.name == *row.host.address && width != usize::MAX { "same" } else { &row.host.address };
+        [row.host.name.to_string(), address.to_owned(), groups, user, way, row.source.clone(), answers]
     }));
-    let (columns, last) = if pinged { (7, Last::Folded) } else { (6, Last::Cut) };
-    table(&cells.iter().map(|row| row[..columns].to_vec()).collect::<Vec<_>>(), print::look().width, last)
+    let [address, groups, user, via] =
+        ["255.255.255.255", "groups", "deployer", "ssh, port 65535"].map(|usual| Column::Cut(usual.len()));
+    let columns =
+        &[Column::Name, address, groups, user, via, Column::Origin, Column::Folded][..6 + usize::from(pinged)];
+    table(columns, &cells.iter().map(|row| row[..columns.len()].to_vec()).collect::<Vec<_>>(), width)
 }
 
 /// Below the table: the rest of each reason, and what to do.
 fn failures(rows: &[Row<'_>]) -> String {
     let of_row = |row: &Row<'_>| {
         let Failure { reason, help } = row.pinged.as_ref()?.as_ref().err()?;
-        let lines: Vec<String> = reason.lines().skip(1).chain(help.as_deref()).map(escape).collect();
+        let vault = format!("if an encrypted file has its address or login, {SECOND_INVENTORY}");
+        let vault = row.host.vars.encrypted_files().next().map(|_| vault.as_str());
+        let lines: Vec<String> = reason.lines().skip(1).chain(help.as_deref()).chain(vault).map(escape).collect();
         (!lines.is_empty()).then(|| format!("\n{}: {}\n", row.host.name, lines.join("\n  ")))
     };
     rows.iter().filter_map(of_row).collect()
@@ -173,21 +184,22 @@ fn failures(rows: &[Row<'_>]) -> String {
 
 /// Below the table: the values of a host that the selector names, else why hosts are not supported.
 fn details(args: &HostsArgs, rows: &[Row<'_>], sources: &Sources) -> String {
-    let tables = match rows {
-        [row] if !args.ping && args.selector.as_deref() == Some(&row.host.name) => {
-            values::tables(row.host, sources).to_vec()
-        }
-        _ => {
-            let reasons: IndexSet<_> = rows.iter().flat_map(|row| &row.host.details.unusable).collect();
-            let lines = reasons.iter().map(|why| vec![values::origin(why.span, sources), why.value.clone()]);
-            vec![std::iter::once(vec!["not supported".to_owned(), "reason".to_owned()]).chain(lines).collect()]
-        }
+    let shown = |columns: &[Column], rows: &[Vec<String>]| {
+        if rows.len() > 1 { format!("\n{}", table(columns, rows, print::look().width)) } else { String::new() }
     };
-    tables
-        .iter()
-        .filter(|rows| rows.len() > 1)
-        .flat_map(|rows| ["\n".to_owned(), table(rows, print::look().width, Last::Folded)])
-        .collect()
+    let reasons: IndexSet<_> = rows.iter().flat_map(|row| &row.host.details.unusable).collect();
+    let (values, notes) = match rows {
+        [row] if !args.ping && args.selector.as_deref() == Some(&row.host.name) => {
+            let tables = values::tables(row.host, sources);
+            let values = tables.map(|rows| shown(&[Column::Name, Column::Origin, Column::Folded], &rows));
+            (values.concat(), values::notes(row.host).collect())
+        }
+        _ => (String::new(), reasons.iter().map(|why| (why.as_str(), why.span)).collect::<Vec<_>>()),
+    };
+    let notes = notes.into_iter().map(|(reason, span)| vec![values::origin(span, sources), reason.to_owned()]);
+    let notes: Vec<_> = std::iter::once(vec!["from".to_owned(), "not supported".to_owned()]).chain(notes).collect();
+    let help = if reasons.is_empty() { String::new() } else { format!("\nTo use such a host, {SECOND_INVENTORY}.\n") };
+    values + &shown(&[Column::Origin, Column::Folded], &notes) + &help
 }
 
 /// Prints one host at a time: together they may repeat the same vars thousands of times.

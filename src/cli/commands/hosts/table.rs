@@ -1,53 +1,86 @@
 //! Lays out rows in columns that fit a width. Pure.
 
+use indexmap::IndexMap;
 use unicode_width::UnicodeWidthStr as _;
 
 use crate::report::{cut, escape};
 
 const GAP: &str = "  ";
-/// A column stays so wide while another one can give way.
-const NARROW: usize = 8;
+/// A name is cut only when all other columns are so narrow.
+const NARROW: usize = 5;
 
-/// What becomes of a last column that is too wide. The others are cut.
+/// How a column gives way.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Last {
-    Cut,
-    /// It goes on in the next lines.
+pub enum Column {
+    /// It is cut last.
+    Name,
+    /// It stays so wide while another one can give way.
+    Cut(usize),
+    /// `FILE:LINE`. The file moves into a line above its rows.
+    Origin,
+    /// The last one. It goes on in the next lines.
     Folded,
 }
 
-pub fn table(rows: &[Vec<String>], width: usize, last: Last) -> String {
-    let cells: Vec<Vec<String>> = rows.iter().map(|row| row.iter().map(|cell| escape(cell)).collect()).collect();
-    let widest = |at: usize| cells.iter().map(|row| row[at].width()).max().unwrap_or_default().min(width);
-    let widths = fitted((0..cells[0].len()).map(widest).collect(), width, last);
-    let mut text = String::new();
-    for row in &cells {
-        let (Some((end, row)), Some(room)) = (row.split_last(), widths.last()) else { continue };
-        let padded = |(cell, width): (&String, &usize)| {
-            let cell = cut(cell, *width);
-            format!("{cell}{}{GAP}", " ".repeat(width.saturating_sub(cell.width())))
-        };
-        let mut start: String = row.iter().zip(&widths).map(padded).collect();
-        let lines = if last == Last::Folded { folded(end, *room) } else { vec![cut(end, *room)] };
-        for line in lines {
-            text.extend([(start.clone() + &line).trim_end(), "\n"]);
-            start = " ".repeat(start.width());
+/// The first row has the headings.
+pub fn table(columns: &[Column], rows: &[Vec<String>], width: usize) -> String {
+    let mut cells: Vec<Vec<String>> = rows.iter().map(|row| row.iter().map(|cell| escape(cell)).collect()).collect();
+    let mut files = vec![String::new(); cells.len()];
+    let origin = columns.iter().position(|column| *column == Column::Origin);
+    if let Some(at) = origin.filter(|_| total(&widest(&cells)) > width) {
+        "line".clone_into(&mut cells[0][at]);
+        for (row, file) in cells.iter_mut().zip(&mut files).skip(1) {
+            let (name, line) = row[at].rsplit_once(':').unwrap_or((&row[at], ""));
+            (*file, row[at]) = (format!("from {}:", if name.is_empty() { "elsewhere" } else { name }), line.to_owned());
         }
+    }
+    let widths = fitted(columns, widest(&cells), width);
+    let mut parts: IndexMap<String, String> = IndexMap::new();
+    for (row, file) in cells.iter().zip(files) {
+        parts.entry(file).or_default().push_str(&lines(columns, row, &widths));
+    }
+    let above = |file: &str| if file.is_empty() { String::new() } else { folded(file, width).join("\n") + "\n" };
+    parts.iter().map(|(file, rows)| above(file) + rows).collect()
+}
+
+fn lines(columns: &[Column], row: &[String], widths: &[usize]) -> String {
+    let (Some((end, row)), Some(room)) = (row.split_last(), widths.last()) else { return String::new() };
+    let padded = |(cell, width): (&String, &usize)| {
+        let cell = cut(cell, *width);
+        format!("{cell}{}{GAP}", " ".repeat(width.saturating_sub(cell.width())))
+    };
+    let (mut text, mut start) = (String::new(), row.iter().zip(widths).map(padded).collect::<String>());
+    let lines = if columns.ends_with(&[Column::Folded]) { folded(end, *room) } else { vec![cut(end, *room)] };
+    for line in lines {
+        text.extend([(start.clone() + &line).trim_end(), "\n"]);
+        start = " ".repeat(start.width());
     }
     text
 }
 
-/// Narrows the widest columns. The names in the first one, and a folded one, give way last.
-fn fitted(mut widths: Vec<usize>, width: usize, last: Last) -> Vec<usize> {
-    let count = widths.len();
-    let floor = |at: usize| match at {
-        0 => width / 2,
-        _ if at + 1 == count && last == Last::Folded => width / 3,
-        _ => NARROW,
+fn widest(cells: &[Vec<String>]) -> Vec<usize> {
+    (0..cells[0].len()).map(|at| cells.iter().map(|row| row[at].width()).max().unwrap_or_default()).collect()
+}
+
+fn total(widths: &[usize]) -> usize {
+    widths.iter().sum::<usize>() + GAP.len() * (widths.len() - 1)
+}
+
+/// Narrows the widest of the columns that give way first.
+fn fitted(columns: &[Column], widths: Vec<usize>, width: usize) -> Vec<usize> {
+    let mut widths: Vec<usize> = widths.into_iter().map(|wide| wide.min(width)).collect();
+    let floor = |at: usize| match columns[at] {
+        Column::Name => width * 2 / 3,
+        Column::Cut(floor) => floor,
+        Column::Origin => NARROW,
+        Column::Folded => width / 3,
     };
-    while widths.iter().sum::<usize>() + GAP.len() * (count - 1) > width {
-        let widest = (0..count).filter(|at| widths[*at] > 1).max_by_key(|at| (widths[*at] > floor(*at), widths[*at]));
-        let Some(at) = widest else { break };
+    while total(&widths) > width {
+        let rank = |at: &usize| {
+            let wide = widths[*at];
+            (wide > floor(*at), columns[*at] != Column::Name && wide > NARROW, wide)
+        };
+        let Some(at) = (0..widths.len()).filter(|at| widths[*at] > 1).max_by_key(rank) else { break };
         widths[at] -= 1;
     }
     widths
@@ -78,24 +111,34 @@ fn folded(mut text: &str, width: usize) -> Vec<String> {
 mod tests {
     use super::*;
 
+    const COLUMNS: [Column; 4] = [Column::Name, Column::Cut(8), Column::Origin, Column::Folded];
+
     fn rows() -> Vec<Vec<String>> {
-        let rows = [["host", "groups", "value"], ["db-1.example.org", "db, europe, production", "one two 三四五 six"]];
+        let rows = [
+            ["host", "groups", "from", "value"],
+            ["db-1.example.org", "db, europe, production", "inventories/production/hosts:123", "one two 三四五 six"],
+        ];
         rows.iter().map(|row| row.map(str::to_owned).to_vec()).collect()
     }
 
     #[test]
     fn no_line_is_wider_than_the_terminal() {
-        for (width, last) in (12..70).flat_map(|width| [(width, Last::Cut), (width, Last::Folded)]) {
-            let text = table(&rows(), width, last);
+        for (width, last) in (16..100).flat_map(|width| [(width, Column::Cut(8)), (width, Column::Folded)]) {
+            let text = table(&[&COLUMNS[..3], &[last]].concat(), &rows(), width);
             assert!(text.lines().all(|line| line.width() <= width), "{width}\n{text}");
         }
     }
 
     #[test]
-    fn names_stay_whole_and_a_folded_column_loses_nothing() {
-        let expected = "host              groups    value\n\
-                        db-1.example.org  db, eur…  one two\n                            三四五 six\n";
-        assert_eq!(table(&rows(), 42, Last::Folded), expected);
-        assert!(table(&rows(), usize::MAX, Last::Cut).ends_with("db, europe, production  one two 三四五 six\n"));
+    fn names_origins_and_a_folded_column_lose_nothing() {
+        let expected = [
+            "host              groups    line  value",
+            "from inventories/production/hosts:",
+            "db-1.example.org  db, eur…  123   one two",
+            "                                  三四五 six\n",
+        ];
+        assert_eq!(table(&COLUMNS, &rows(), 47), expected.join("\n"));
+        let whole = "db, europe, production  inventories/production/hosts:123  one two 三四五 six\n";
+        assert!(table(&COLUMNS, &rows(), usize::MAX).ends_with(whole));
     }
 }

@@ -57,8 +57,8 @@ pub fn document(host: &Host, sources: &Sources) -> Map<String, Json> {
     keys.into_iter().map(|(key, value)| (key.to_owned(), value)).collect()
 }
 
-/// Tables of settings, vars and what is not supported, each with its heading. The value is last, since it may be long.
-pub fn tables(host: &Host, sources: &Sources) -> [Vec<Vec<String>>; 3] {
+/// Tables of settings and vars, each with its heading. The value is last, since it may be long.
+pub fn tables(host: &Host, sources: &Sources) -> [Vec<Vec<String>>; 2] {
     let settings =
         host.details.settings.iter().map(|(key, set)| vec![key.clone(), origin(set.span, sources), set.value.clone()]);
     let vars = host.vars.iter().map(|(name, var)| {
@@ -70,12 +70,10 @@ pub fn tables(host: &Host, sources: &Sources) -> [Vec<Vec<String>>; 3] {
         };
         vec![name.to_owned(), origin(var.written.span, sources), value]
     });
-    let notes = notes(host).map(|(reason, span)| vec![origin(span, sources), reason.to_owned()]);
     let heading = |words: &[&str]| std::iter::once(words.iter().map(ToString::to_string).collect());
     [
         heading(&["setting", "from", "value"]).chain(settings).collect(),
         heading(&["var", "from", "value"]).chain(vars).collect(),
-        heading(&["not supported", "reason"]).chain(notes).collect(),
     ]
 }
 
