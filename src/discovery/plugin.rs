@@ -9,6 +9,7 @@ use super::error::{Result, SourceError};
 use super::notice::Tell;
 use crate::base::process;
 use crate::controller::{self, program};
+use crate::inventory::Inventory;
 use crate::report::escape;
 
 /// Variables that choose the account or region that one configuration lists.
@@ -32,9 +33,13 @@ pub fn list(config: &Path, inputs: &[PathBuf], timeout: Duration, tell: Tell) ->
         return Err(SourceError::NoAnsible);
     }
     let mut command = process::blocking(PROGRAM);
-    for source in inputs.iter().map(PathBuf::as_path).chain([config]) {
+    let sources: Vec<&Path> = inputs.iter().map(PathBuf::as_path).chain([config]).collect();
+    for source in &sources {
         command.arg("-i").arg(source);
     }
+    // Ansible does not look for it above the inventory
+    let settings = Inventory::ansible_config(&sources, &controller::environment());
+    command.envs(settings.map(|file| ("ANSIBLE_CONFIG", file)));
     // `--export` leaves the vars of groups with their groups, so that `group_vars` can override them
     command.args(["--list", "--export"]).envs([
         // without it, a plugin that fails gives exit code 0 and the hosts that it has found so far

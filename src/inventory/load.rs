@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use indexmap::{IndexMap, IndexSet};
 
+use super::ansible::config::comment_in;
 use super::ansible::project::Project;
 use super::ansible::{self, Data, var_files};
 use super::build::{Builder, Part};
@@ -97,13 +98,20 @@ impl Inventory {
         let config = Project::find(&[] as &[&Path], env, sources, diags).config;
         passwords::mask(config.source.as_slice(), sources);
         let (there, missing): (Vec<_>, Vec<_>) = config.inventory.into_iter().partition(|path| path.exists());
-        if there.is_empty() {
-            return missing;
+        for path in &missing {
+            let finding = if there.is_empty() {
+                Diagnostic { span: Some(path.span), ..unreadable(path, &"it does not exist") }
+            } else {
+                skipped(path, "Ansible's settings name it as an inventory, but it does not exist")
+            };
+            diags.push(comment_in(&path.to_string_lossy()).into_iter().fold(finding, Diagnostic::help));
         }
-        for path in missing {
-            diags.push(skipped(&path, "Ansible's settings name it as an inventory, but it does not exist"));
-        }
-        there
+        if there.is_empty() { missing } else { there }.into_iter().map(|path| path.value).collect()
+    }
+
+    /// The `ansible.cfg` that counts for these paths.
+    pub fn ansible_config<P: AsRef<Path>>(paths: &[P], env: &Environment) -> Option<PathBuf> {
+        Project::of(paths, env).config.file
     }
 
     /// Whether a file is `refloat.yaml` with the settings of a project, and no inventory of that name.

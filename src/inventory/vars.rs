@@ -72,6 +72,12 @@ impl Vars {
         }
     }
 
+    /// The value of a var in an encrypted file that was opened for another one, if it overrides what is in the clear.
+    #[must_use]
+    pub fn overridden(&self, name: &str) -> Option<&Arc<Tree>> {
+        self.ansible.as_ref().filter(|_| matches!(self.vault(name), InVault::Maybe(_)))?.opened(name)
+    }
+
     /// Decrypts what a var is made of. If that fails for a required one, the failure is why it has no value.
     pub fn decrypt(&mut self, name: &str, need: Need) -> Result<(), VaultError> {
         let Some(scope) = &self.ansible else { return Ok(()) };

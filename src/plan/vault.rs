@@ -24,7 +24,29 @@ pub(super) fn decrypt(book: &Runbook, host: &mut Host, is_given: impl Fn(&str) -
             findings.push(finding.help(why.to_string()));
         }
     }
+    // with its file open, a var in the clear is known to be the wrong one
+    for name in book.vars.keys().filter(|name| !is_given(name)) {
+        if host.vars.overridden(name).is_some() {
+            // a failure shows as the reason why it has no value
+            let _ = host.vars.decrypt(name, Need::Required);
+        }
+    }
+    findings.extend(other_login(host));
     findings
+}
+
+/// A warning if an opened file has another address, port or user than the host. They cannot be kept secret.
+fn other_login(host: &Host) -> Option<Diagnostic> {
+    let port = host.port.unwrap_or(22).to_string();
+    let used = [("host", Some(&host.address)), ("port", Some(&port)), ("user", host.user.as_ref())];
+    let spellings =
+        used.iter().flat_map(|(key, used)| ["ansible_", "ansible_ssh_"].map(|start| (start.to_owned() + key, used)));
+    spellings.into_iter().find_map(|(name, used)| {
+        let value = host.vars.overridden(&name).filter(|value| value.text() != used.map(String::as_str))?;
+        let message = format!("this encrypted file sets `{name}` of `{}`, which refloat does not use", host.name);
+        let help = "set the host's `connect` in a second inventory in refloat's format";
+        Some(Diagnostic::warning("inventory-ignored", value.span, message).help(help))
+    })
 }
 
 /// How much a var needs what is still encrypted. Only a secret can have a value from there.

@@ -14,7 +14,7 @@ use crate::notify::Config;
 use crate::project;
 use crate::report::escape;
 
-const HOW: &str = "name one with --inventory <FILE>, or with `inventory: FILE` in refloat.yaml";
+const HOW: &str = "name one with --inventory <FILE>, or as `inventory` in refloat.yaml or ansible.cfg";
 
 /// What `refloat.yaml` names. Its mistakes are told by whoever reads the rest of it.
 pub fn of_settings() -> Vec<PathBuf> {
@@ -37,7 +37,7 @@ fn find(common: &Common) -> Result<Vec<PathBuf>, Exit> {
     let of_ansible = Diagnostics::new();
     let configured = Inventory::configured(&controller::environment(), &mut sources, &of_ansible);
     // the findings of `ansible.cfg` come again when its inventory is read
-    let is_new = |finding: &Diagnostic| configured.is_empty() || finding.span.is_none();
+    let is_new = |finding: &Diagnostic| configured.iter().all(|path| !path.exists()) || finding.span.is_none();
     let findings: Vec<_> =
         diags.into_sorted().into_iter().chain(of_ansible.into_sorted().into_iter().filter(is_new)).collect();
     let exit = print::findings_of_a_plan(&sources, &findings, common);
@@ -65,5 +65,23 @@ fn fill(given: &mut Vec<PathBuf>, missing: &str, common: &Common) -> Result<(), 
             errln!("Using the inventory {}.", names.join(", "));
         }
     }
-    if given.is_empty() { Err(missing).or_exit(Exit::Usage) } else { Ok(()) }
+    if given.is_empty() { Err(format!("{missing}{}", nearby())).or_exit(Exit::Usage) } else { Ok(()) }
+}
+
+/// A hint at what may be the inventory, or the project that names one.
+fn nearby() -> String {
+    const SHOWN: usize = 4;
+    let entries = |folder: &str| {
+        let names = Path::new(".").join(folder).read_dir().into_iter().flatten().flatten();
+        names.map(|entry| Path::new(folder).join(entry.file_name())).collect::<Vec<_>>()
+    };
+    let is_usual = |path: &PathBuf| path.file_stem().is_some_and(|stem| stem == "hosts" || stem == "inventory");
+    let mut found: Vec<PathBuf> = entries("").into_iter().filter(is_usual).chain(entries("inventories")).collect();
+    found.sort();
+    let found: Vec<String> = found.iter().take(SHOWN).map(|path| escape(&path.to_string_lossy())).collect();
+    match ["ansible", ".."].iter().find(|folder| Path::new(folder).join("ansible.cfg").is_file()) {
+        _ if !found.is_empty() => format!("; try -i {}", found.join(" or -i ")),
+        Some(folder) => format!("; try in the folder `{folder}`, which has ansible.cfg"),
+        None => String::new(),
+    }
 }

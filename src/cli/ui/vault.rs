@@ -11,6 +11,9 @@ use crate::cli::runtime;
 use crate::controller::vault;
 use crate::inventory::{Need, Vault, VaultError};
 
+/// So many calls of `ansible-vault` take too little time to tell of.
+const FEW: usize = 4;
+
 /// What this process has learned. All runbooks of one call share it.
 struct Known {
     texts: BTreeMap<Digest, Result<SecretString, VaultError>>,
@@ -33,8 +36,12 @@ pub fn decrypt(project: &Vault, text: &str, need: Need) -> Result<String, VaultE
     if need == Need::Wanted && project.password_file.as_ref().is_some_and(|file| !file.exists()) {
         return Err(VaultError::NoPassword);
     }
+    let digest = Digest::of(text);
+    if texts.len() == FEW && !texts.contains_key(&digest) {
+        errln!("Decrypting with ansible-vault, one file or value at a time…");
+    }
     let decrypt = || vault::decrypt(project, text, typed.as_ref()).map(SecretString::from);
-    texts.entry(Digest::of(text)).or_insert_with(decrypt).clone().map(|text| text.expose_secret().to_owned())
+    texts.entry(digest).or_insert_with(decrypt).clone().map(|text| text.expose_secret().to_owned())
 }
 
 /// Asks on a thread of its own, since this one may be inside an async runtime.

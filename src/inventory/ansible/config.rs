@@ -19,7 +19,7 @@ type Setting = (&'static str, &'static str, &'static str);
 const BECOME: &str = "privilege_escalation";
 
 /// The settings of connections, each with the var that overrides it, without `ansible_`.
-const CONNECTION: [(Setting, &str); 10] = [
+const CONNECTION: [(Setting, &str); 13] = [
     (("TRANSPORT", "defaults", "transport"), "connection"),
     (("REMOTE_USER", "defaults", "remote_user"), "user"),
     (("REMOTE_PORT", "defaults", "remote_port"), "port"),
@@ -30,13 +30,16 @@ const CONNECTION: [(Setting, &str); 10] = [
     (("BECOME", BECOME, "become"), "become"),
     (("BECOME_USER", BECOME, "become_user"), "become_user"),
     (("BECOME_METHOD", BECOME, "become_method"), "become_method"),
+    (("SUDO_USER", "sudo_become_plugin", "user"), "sudo_user"),
+    (("SU_USER", "su_become_plugin", "user"), "su_user"),
+    (("DOAS_USER", "doas_become_plugin", "user"), "doas_user"),
 ];
 
 #[derive(Default)]
 pub struct Config {
     pub file: Option<PathBuf>,
     pub source: Option<SourceId>,
-    pub inventory: Vec<PathBuf>,
+    pub inventory: Vec<Sp<PathBuf>>,
     pub(super) playbook_dir: Option<PathBuf>,
     /// As vars, which are weaker than all of the inventory's.
     pub(super) connection: Layer,
@@ -65,7 +68,8 @@ impl Config {
         let folder = file.and_then(|file| file.parent()).unwrap_or(Path::new(""));
         let mut settings = Settings { cfg, folder, env, sources };
         let inventory = settings.get(("INVENTORY", "defaults", "inventory"));
-        let inventory = inventory.iter().flat_map(|(list, folder)| items(list).map(|item| path(item, folder, env)));
+        let inventory = (inventory.iter())
+            .flat_map(|(list, folder)| items(list).map(|item| Sp::new(path(item, folder, env), list.span)));
         let endings = [
             ("INVENTORY_IGNORE", "inventory", "ignore_extensions"),
             ("INVENTORY_IGNORE", "defaults", "inventory_ignore_extensions"),
@@ -147,6 +151,14 @@ impl<'a> Settings<'a> {
         }
         vars
     }
+}
+
+/// What is wrong with a value that ends in a comment.
+pub fn comment_in(value: &str) -> Option<&'static str> {
+    [" #", "\t#", " ;"]
+        .iter()
+        .any(|start| value.contains(start))
+        .then_some("the comment after it is part of the value, as in Ansible; move the comment to a line of its own")
 }
 
 fn items(list: &str) -> impl Iterator<Item = &str> {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
+use super::config::comment_in;
 use super::scope::HostScope;
 use crate::base::diag::Diagnostics;
 use crate::base::privilege::{Later, Method, is_user};
@@ -91,6 +92,8 @@ impl Reader<'_> {
             !diags.has_errors()
         });
         if let Some(file) = self.text("identity", &["ssh_private_key_file", "private_key_file"]) {
+            let comment = comment_in(&file).map(|why| Sp::new(format!("the key file: {why}"), file.span));
+            self.found.ignored.extend(comment);
             self.put("identity", [self.absolute(&file)], file.span);
         }
         let key = "ssh_options";
@@ -210,10 +213,7 @@ impl Reader<'_> {
             Ok(Some(text)) if is_valid(text) && !text.contains("{{") => {
                 return Some(Sp::new(text.into(), place(&var)));
             }
-            Ok(Some(text)) if text.contains(" #") || text.contains("\t#") || text.contains(" ;") => {
-                "the comment after it is part of the value, as in Ansible; move the comment to a line of its own"
-            }
-            Ok(_) => "the value is invalid",
+            Ok(text) => text.and_then(comment_in).unwrap_or("the value is invalid"),
             Err(why) => why,
         };
         self.refuse(key, format!("`{name}`: {why}"), place(&var));

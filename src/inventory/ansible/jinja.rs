@@ -1,5 +1,5 @@
-//! The part of Jinja that refers to other vars: `{{ a }}`, `{{ a.b[0] }}`, `{{ hostvars[groups['db'][0]].ip }}`, and a few
-//! filters. Anything else gives no value, only the reason and the place.
+//! The part of Jinja that refers to other vars: `{{ a }}`, `{{ a.b[0] }}`, `{{ hostvars[groups['db'][0]].ip }}`, `~`, and a
+//! few filters. Anything else gives no value, only the reason and the place.
 
 use std::sync::Arc;
 
@@ -36,6 +36,9 @@ impl Resolved {
 }
 
 const NOT_EVALUATED: &str = "refloat does not evaluate this Jinja";
+
+/// The environment variables that `lookup` may read. Any other may be a secret, which would be shown and stored.
+const LOGIN: [&str; 3] = ["USER", "LOGNAME", "HOME"];
 
 /// Without a need, nothing is decrypted, and nothing fails.
 pub(super) fn resolve(scope: &Scope, host: &str, tree: &Arc<Tree>, need: Option<Need>) -> Result<Resolved, VaultError> {
@@ -100,6 +103,10 @@ enum Expr {
     /// A var, and keys in it.
     Path(String, Vec<Self>),
     Filter(Box<Self>, String, Option<Box<Self>>),
+    /// `a ~ b`
+    Joined(Box<Self>, Box<Self>),
+    /// `lookup('env', 'USER')`
+    Env(String),
 }
 
 struct Parser<'a> {
@@ -127,18 +134,29 @@ impl<'a> Parser<'a> {
             let argument = if self.eat("(") { Some(self.expr().filter(|_| self.eat(")"))?.into()) } else { None };
             expr = Expr::Filter(expr.into(), name, argument);
         }
-        Some(expr)
+        if self.eat("~") { Some(Expr::Joined(expr.into(), self.expr()?.into())) } else { Some(expr) }
+    }
+
+    /// The arguments of `lookup`.
+    fn lookup(&mut self) -> Option<Expr> {
+        let mut text = |end| match self.operand()? {
+            Expr::Constant(Node::Str(text)) if self.eat(end) => Some(text),
+            _ => None,
+        };
+        let (plugin, name) = (text(",")?, text(")")?);
+        (matches!(&*plugin, "env" | "ansible.builtin.env") && LOGIN.contains(&&*name)).then_some(Expr::Env(name))
     }
 
     fn operand(&mut self) -> Option<Expr> {
         if let Some(quote) = ["'", "\""].into_iter().find(|quote| self.eat(quote)) {
             let (text, rest) = self.rest.split_once(quote).filter(|(text, _)| !text.contains('\\'))?;
-            self.rest = rest;
+            (self.rest, self.words) = (rest, self.words.checked_sub(1)?);
             return Some(Expr::Constant(Node::Str(text.to_owned())));
         }
         let name = match self.word()? {
             "true" | "True" => return Some(Expr::Constant(true.into())),
             "false" | "False" => return Some(Expr::Constant(false.into())),
+            "lookup" if self.eat("(") => return self.lookup(),
             word if word.as_bytes()[0].is_ascii_digit() => return Some(Expr::Constant(text::whole(word)?.into())),
             word => word.to_owned(),
         };
@@ -180,6 +198,9 @@ impl Resolver<'_> {
         let node = match (&tree.value, tree.get(UNSAFE)) {
             (_, Some(text)) => Ok(text.value.clone()),
             _ if let Some(encrypted) = tree.get(VAULT) => self.decrypt(encrypted.text().unwrap_or_default(), tree.span),
+            (Node::Str(text), _) if text.starts_with("ENC[AES256_GCM,") => {
+                Err(unsupported("it is encrypted with SOPS, which refloat does not run", tree.span))
+            }
             (Node::Str(text), _) => self.template(host, text, tree.span),
             (Node::List(items), _) => {
                 items.iter().map(|item| self.tree(host, item)).collect::<Result<_, _>>().map(Node::List)
@@ -207,25 +228,34 @@ impl Resolver<'_> {
         }
         let (mut filled, mut rest) = (String::new(), text);
         while let Some((before, after)) = rest.split_once("{{") {
-            let mut parser = Parser { rest: after, words: 16 };
+            let mut parser = Parser { rest: after, words: 32 };
             let expr = parser.expr().filter(|_| parser.eat("}}")).ok_or_else(|| not_evaluated(span))?;
-            let decrypted = self.decrypted;
-            let value = self.eval(host, &expr, span)?;
             // a reference that stands alone keeps its type
             if after.len() + 2 == text.len() && parser.rest.is_empty() {
-                return Ok(value);
+                return self.eval(host, &expr, span);
             }
-            let inserted = printed(&value, span)?;
-            filled.extend([before, &inserted]);
-            self.pieces.extend((self.decrypted > decrypted).then_some(inserted));
+            filled.extend([before, &self.insert(host, &expr, span)?]);
             rest = parser.rest;
         }
         Ok(Node::Str(filled + rest))
     }
 
+    /// A part of a longer text.
+    fn insert(&mut self, host: &str, expr: &Expr, span: Span) -> Result<String, Error> {
+        let decrypted = self.decrypted;
+        let text = printed(&self.eval(host, expr, span)?, span)?;
+        self.pieces.extend((self.decrypted > decrypted).then(|| text.clone()));
+        Ok(text)
+    }
+
     fn eval(&mut self, host: &str, expr: &Expr, span: Span) -> Result<Node, Error> {
         match expr {
             Expr::Constant(node) => Ok(node.clone()),
+            Expr::Env(name) => Ok(Node::Str((self.scope.project.env.var)(name).unwrap_or_default())),
+            Expr::Joined(left, right) => {
+                let (left, right) = (self.insert(host, left, span)?, self.insert(host, right, span)?);
+                Ok(Node::Str(left + &right))
+            }
             Expr::Path(name, keys) => {
                 let keys = keys.iter().map(|key| printed(&self.eval(host, key, span)?, span));
                 let keys = keys.collect::<Result<Vec<_>, _>>()?;
@@ -272,7 +302,9 @@ impl Resolver<'_> {
             ("inventory_dir", _) if data.hosts.contains_key(host) => {
                 (Node::Str(data.hosts[host].folder.display().to_string()), keys)
             }
-            ("hostvars" | "groups" | "vars" | "inventory_file" | "playbook_dir", _) => return Err(not_evaluated(span)),
+            ("hostvars" | "groups" | "vars" | "inventory_file" | "playbook_dir" | "omit", _) => {
+                return Err(not_evaluated(span));
+            }
             _ => self.var(host, name, keys, span)?,
         };
         for key in keys {

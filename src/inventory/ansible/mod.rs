@@ -5,7 +5,7 @@
 //! What refloat cannot use is kept with the host, and reported when a runbook needs it.
 
 mod cfg;
-mod config;
+pub(super) mod config;
 pub(super) mod connection;
 mod data;
 pub(super) mod ini;

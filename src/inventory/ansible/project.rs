@@ -27,6 +27,7 @@ pub struct Project {
     pub config: Config,
     /// The folders with `group_vars` and `host_vars`, from the weakest to the strongest.
     pub vars_folders: Vec<PathBuf>,
+    pub(super) env: Environment,
 }
 
 impl Project {
@@ -47,7 +48,7 @@ impl Project {
             vars_folders.retain(|other| !is_same(other, &folder));
             vars_folders.push(folder);
         }
-        Self { root, config, vars_folders }
+        Self { root, config, vars_folders, env: env.clone() }
     }
 
     /// The same without findings.
@@ -109,8 +110,11 @@ fn playbook_folder(root: &Path, read: &[PathBuf], diags: &Diagnostics) -> Option
     all.retain(|folder| has_vars(folder));
     let is_new = |folder: &&PathBuf| !read.iter().any(|other| has_same_vars(other, folder));
     let usable = all.iter().filter(|folder| !is_open_to_all(folder) && (**folder != below || !has_playbook(root)));
-    let chosen = usable.clone().find(is_new).or_else(|| usable.clone().next());
-    for other in all.iter().filter(is_new).filter(|other| !chosen.is_some_and(|one| has_same_vars(one, other))) {
+    let here = usable.clone().find(|folder| *folder == Path::new(HERE) && has_playbook(folder));
+    let chosen = here.or_else(|| usable.clone().find(is_new)).or_else(|| usable.clone().next());
+    let beside_others = other_playbook_folders(root, read);
+    let others = all.iter().chain(beside_others.iter().filter(|other| !all.contains(other)));
+    for other in others.filter(is_new).filter(|other| !chosen.is_some_and(|one| has_same_vars(one, other))) {
         let why = if is_open_to_all(other) { "all users can write its folder" } else { "it is for other playbooks" };
         let help = format!("to read it, set ANSIBLE_PLAYBOOK_DIR={}", openable(other).display());
         for vars in KINDS.map(|kind| other.join(kind)).iter().filter(|vars| vars.is_dir()) {
@@ -118,6 +122,16 @@ fn playbook_folder(root: &Path, read: &[PathBuf], diags: &Diagnostics) -> Option
         }
     }
     chosen.cloned()
+}
+
+/// The folders in a project that have vars and playbooks, unless its playbooks are at its top or beside the inventory.
+fn other_playbook_folders(root: &Path, read: &[PathBuf]) -> Vec<PathBuf> {
+    let entries = openable(root).read_dir().into_iter().flatten().flatten();
+    let folders = entries.map(|entry| root.join(entry.file_name()));
+    let mut all: Vec<PathBuf> = folders.filter(|folder| has_vars(folder) && has_playbook(folder)).collect();
+    all.sort();
+    let is_settled = || has_playbook(root) || read.iter().any(|folder| has_playbook(folder));
+    if all.is_empty() || is_settled() { Vec::new() } else { all }
 }
 
 fn has_vars(folder: &Path) -> bool {

@@ -174,6 +174,15 @@ impl HostScope {
         Ok((Some(resolved.named(scope, name, &written)), resolved.pieces))
     }
 
+    /// What a file that is decrypted already sets a var to, unless a stronger layer sets it too.
+    pub fn opened(&self, name: &str) -> Option<&Arc<Tree>> {
+        let found = self.scope.hosts[&self.host].0.iter().rev().find_map(|content| match content {
+            Content::Plain(layer) => layer.contains_key(name).then_some(None),
+            Content::Encrypted(file) => file.opened()?.get(name).map(Some),
+        });
+        found.flatten()
+    }
+
     pub fn plain_layers(&self) -> impl Iterator<Item = &Arc<Layer>> {
         self.scope.hosts[&self.host].0.iter().filter_map(Content::plain)
     }

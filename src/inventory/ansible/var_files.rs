@@ -53,6 +53,11 @@ pub(super) struct EncryptedFile {
 }
 
 impl EncryptedFile {
+    /// Its vars, if it was decrypted.
+    pub(super) fn opened(&self) -> Option<&Arc<Layer>> {
+        self.vars.get()
+    }
+
     /// Its vars. It is decrypted the first time.
     pub(super) fn open(
         &self,
@@ -107,7 +112,10 @@ pub fn read<'a>(
     }
     for name in names.filter(|name| !name.is_empty() && !name.contains('/') && !name.starts_with('.')) {
         let paths = files_of(folder, name).map_err(|error| diags.push(unreadable(folder, &error))).unwrap_or_default();
-        all.insert(name.to_owned(), paths.iter().filter_map(|path| file(path, sources, diags)).collect());
+        // the names in a file of SOPS are in the clear, so no weaker value stands in for one of them
+        let of_sops = EXTENSIONS.map(|extension| folder.join(format!("{name}.sops.{extension}")));
+        let paths = paths.iter().chain(of_sops.iter().filter(|path| path.is_file()));
+        all.insert(name.to_owned(), paths.filter_map(|path| file(path, sources, diags)).collect());
     }
     all
 }

@@ -129,6 +129,69 @@ fn vars_in_the_folder_of_playbooks_count_unless_other_playbooks_lack_them() {
 }
 
 #[test]
+fn the_playbooks_of_the_working_folder_decide_whose_vars_count() {
+    let files =
+        "@@ ansible.cfg\n[defaults]\n@@ group_vars/all\nv: top\n@@ team/hosts\na\n@@ team/group_vars/all\nv: team\n";
+    let tree = in_team(files);
+    assert_eq!(tree.hosts("-i hosts")[0]["vars"]["v"], "top");
+    tree.write("team/site.yml", "- hosts: all\n");
+    assert_eq!(tree.hosts("-i hosts")[0]["vars"]["v"], "team");
+    has(&tree.run(0, "hosts -i hosts"), &["group_vars is skipped"]);
+}
+
+#[test]
+fn vars_beside_playbooks_in_another_folder_are_named() {
+    let tree = Tree::new("@@ hosts\na\n@@ plays/group_vars/all\nv: 1\n");
+    assert!(!tree.run(0, "hosts -i hosts").contains("skipped"));
+    tree.write("plays/site.yml", "- hosts: all\n");
+    has(&tree.run(0, "hosts -i hosts"), &["plays/group_vars is skipped", "ANSIBLE_PLAYBOOK_DIR=plays"]);
+}
+
+#[test]
+fn the_section_of_a_become_method_names_its_user() {
+    let tree = Tree::new("@@ hosts\na\nb ansible_become_method=su\n@@ ansible.cfg\n[sudo_become_plugin]\nuser = pg\n");
+    let hosts = tree.hosts("-i hosts");
+    assert_eq!([0, 1].map(|at| &hosts[at]["connect"]["become_user"]["value"]), [&json!("pg"), &Value::Null]);
+}
+
+#[test]
+fn a_login_can_be_made_of_the_users_own() {
+    let tree = Tree::new(
+        r#"@@ hosts
+a
+@@ group_vars/all
+ansible_user: "{{ lookup('env', 'USER') }}"
+ansible_host: "{{ inventory_hostname | upper ~ '.' ~ zone | default('example') }}"
+other: "{{ lookup('env', 'PASS') }}"
+"#,
+    );
+    let host = &listed(&tree, "-i hosts ", &[("USER", "ann"), ("PASS", "hunter2")])[0];
+    assert_eq!([&host["user"], &host["address"]], ["ann", "A.example"]);
+    assert_eq!(host["unresolved"]["other"], "refloat does not evaluate this Jinja");
+}
+
+#[test]
+fn the_ciphertext_of_sops_is_no_value() {
+    for file in ["all.sops.yaml", "all/b.sops.yaml"] {
+        let tree = Tree::new("@@ hosts\nhere ansible_connection=local\n@@ group_vars/all/a.yml\nkey: weaker\n");
+        tree.write(&format!("group_vars/{file}"), "key: ENC[AES256_GCM,data:AA==,iv:AA==,tag:AA==,type:str]\n");
+        runbook(&tree, "here", "key: { type: secret }", "id");
+        has(&tree.run(3, "plan t/r -i hosts"), &["it is encrypted with SOPS"]);
+    }
+}
+
+#[test]
+fn a_missing_inventory_comes_with_a_hint() {
+    let tree = Tree::new("@@ ansible/ansible.cfg\n[defaults]\n");
+    has(&tree.run(2, "hosts"), &["try in the folder `ansible`"]);
+    tree.write("inventories/prod/hosts", "[db]\n");
+    has(&tree.run(2, "hosts"), &["try -i inventories/prod"]);
+    has(&tree.run(0, "hosts -i inventories/prod"), &["The inventory has no hosts."]);
+    tree.write("ansible.cfg", "[defaults]\ninventory = inventories/prod # ours\n");
+    has(&tree.run(3, "hosts"), &["ansible.cfg:2:", "move the comment to a line of its own"]);
+}
+
+#[test]
 fn files_in_refloats_format_owe_nothing_to_the_configuration() {
     let tree = Tree::new(
         "@@ ansible.cfg\n[defaults]\nremote_user = deploy\n@@ hosts\na\n@@ own.yaml\ninventory: x\nhosts: { b: }\n\
@@ -145,7 +208,7 @@ fn the_settings_of_refloat_name_the_inventory_before_those_of_ansible() {
     runbook(&tree, "web", "", "id");
     has(&tree.run(2, "hosts"), &["no inventory", "refloat.yaml"]);
     tree.write("ansible.cfg", "[defaults]\ninventory = gone.py\n");
-    has(&tree.run(3, "plan t/r"), &["cannot read the inventory gone.py"]);
+    has(&tree.run(3, "plan t/r"), &["cannot read the inventory gone.py", "ansible.cfg:2:"]);
     tree.write("here.yaml", "runbook: t/here\nrisk: read-only\nsteps: [{ id: a, note: hello }]\n");
     tree.run(0, "plan here.yaml");
     tree.write("ansible.cfg", "[defaults]\ninventory = two\n");
@@ -174,7 +237,7 @@ fn the_table_fits_a_terminal_and_a_pipe_gets_all_of_it() {
     // a terminal that tells no size has 80 columns
     let (code, screen) = crate::support::terminal::Terminal::start(&mut tree.line("hosts -i hosts")).end();
     assert!(code == Some(0) && screen.lines().all(|line| line.chars().count() <= 80), "{screen}");
-    has(&screen, &["db-1.example.org db-1.example.org group_0, ", "… - ssh hosts:2"]);
+    has(&screen, &["from hosts: db-1.example.org same group_0, ", "… - ssh 2"]);
     has(&tree.run(0, "hosts -i hosts"), &["group_28, group_29"]);
 }
 

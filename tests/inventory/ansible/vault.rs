@@ -56,6 +56,26 @@ steps:
 }
 
 #[test]
+fn a_duty_decrypts_again() {
+    let Some(tree) = project() else { return };
+    let (out, up) = (tree.path("out").display().to_string(), tree.path("up").display().to_string());
+    let enter = format!("[sh, -c, 'test -e {up} && exec \"$@\"', away]");
+    tree.write("more.yaml", &format!("hosts: {{ away: {{ connect: {{ via: exec, command: {enter} }} }} }}\n"));
+    let text = r#"
+runbook: t/r
+risk: reversible
+vars: { token: { type: secret } }
+steps: [ { id: a, hosts: away, reach: later, env: { T: "{{vars.token}}" }, run: echo "$T" >OUT, undo: none, why: a mark } ]
+"#;
+    tree.write("r.yaml", &text.replace("OUT", &out));
+    tree.run(0, "run r.yaml -i hosts -i more.yaml");
+    tree.write("up", "");
+    has(&tree.run(0, "duty @1"), &["away/a: done"]);
+    assert_eq!(tree.read("out"), "hunter2-token\n");
+    has_no_password(&tree, &["state"]);
+}
+
+#[test]
 fn nothing_is_decrypted_that_no_runbook_needs() {
     let Some(tree) = project() else { return };
     runbook(&tree, "here", "plain: { type: string }, other: { type: int, default: 1 }", "id");
@@ -79,6 +99,19 @@ fn a_default_counts_if_no_encrypted_file_has_the_var_and_only_a_secret_gets_one_
 }
 
 #[test]
+fn an_opened_file_shows_which_clear_values_are_wrong() {
+    let Some(tree) = project() else { return };
+    tree.write("group_vars/all/z.yml", "size: 2\nansible_user: other\n");
+    let encrypted = tree.program("/usr/bin/ansible-vault", &["encrypt", "group_vars/all/z.yml"]).capture();
+    assert_eq!(encrypted.code, Some(0), "{encrypted:?}");
+    tree.write("group_vars/all/a.yml", "size: 1\n");
+    runbook(&tree, "here", "token: { type: secret }", "id");
+    has(&tree.run(0, "plan t/r"), &["z.yml:1:", "sets `ansible_user` of `here`, which refloat does not use"]);
+    runbook(&tree, "here", "size: { type: int }, token: { type: secret }", "id");
+    has(&tree.run(3, "plan t/r"), &["cannot use `size` of `here`: it is encrypted"]);
+}
+
+#[test]
 fn a_password_that_is_wrong_or_missing_is_named_and_can_be_typed() {
     let Some(tree) = project() else { return };
     runbook(&tree, "here", "inline: { type: secret }", "id");
@@ -87,6 +120,8 @@ fn a_password_that_is_wrong_or_missing_is_named_and_can_be_typed() {
         &tree.run(3, "plan t/r"),
         &["host_vars/here:2:", "cannot decrypt it: Decryption failed", "check the Vault password"],
     );
+    tree.write("password.sh", "#!/bin/sh\necho gpg: no secret key >&2; exit 2\n");
+    has(&tree.run(3, "plan t/r"), &["returned non-zero (2): gpg: no secret key"]);
     tree.chmod("password.sh", 0o777);
     has(&tree.run(3, "plan t/r"), &["password.sh is writable by all users"]);
     tree.write("ansible.cfg", "[defaults]\ninventory = hosts\n");

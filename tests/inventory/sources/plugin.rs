@@ -81,6 +81,15 @@ fn a_folder_has_constructed_groups_and_vars_with_a_vault() {
 }
 
 #[test]
+fn a_plugin_gets_the_settings_above_it() {
+    let Some(site) = site() else { return };
+    site.write("team/ansible.cfg", "[defaults]\ninventory_plugins = plugins\n");
+    site.write("team/plugins/shelf.py", &PLUGIN.replace("'rack'", "'shelf'"));
+    site.write("team/cloud/1.yml", "plugin: shelf\n");
+    assert_eq!(site.hosts("team/cloud/1.yml", &["address"]), ["a.invalid", "b.invalid"]);
+}
+
+#[test]
 fn a_plugin_works_with_every_verb() {
     let Some(site) = site() else { return };
     site.works_with_every_verb(CONFIG, CONFIG, || site.write("api", "a"));
