@@ -37,6 +37,14 @@ fn two_thousand_hosts_of_ansible_share_a_thousand_vars_and_users() {
 }
 
 #[test]
+fn converting_keeps_them_shared() {
+    let env = TestEnv::with_runbook(RUNBOOK);
+    env.write("hosts", "[web]\nweb-[1:300]\n[web:vars]\nbase=/home\n");
+    env.write("group_vars/all", &vars("", "{{ base }}"));
+    assert_eq!(limited(&env, "hosts -i hosts --convert").matches("/home/u999").count(), 1);
+}
+
+#[test]
 fn two_thousand_hosts_of_our_own_format_share_them_too() {
     let env = TestEnv::with_runbook(RUNBOOK);
     let groups = format!("groups:\n  web:\n    hosts: web-*\n    vars:\n{}", vars("      ", "/home"));

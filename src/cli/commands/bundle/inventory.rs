@@ -1,15 +1,18 @@
 //! An inventory as one file without secrets: every host with the settings that its groups and files give it.
 
 use std::cmp::Reverse;
+use std::collections::HashMap;
+use std::rc::Rc;
+use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
-use serde_json::{Map, Value as Json, json};
+use serde_json::{Value as Json, json};
 
 use crate::base::privilege::{Method, Password, Privilege};
 use crate::inventory::{ConnectSettings, Host, HostName, Inventory, Via, is_name};
 use crate::report::escape;
 use crate::template::Value;
-use crate::text::yaml;
+use crate::text::{Tree, yaml};
 
 /// An inventory to be written, and what was left out of it.
 #[derive(Debug, Default)]
@@ -20,7 +23,7 @@ pub struct PortableInventory {
     /// The values of those secrets.
     pub values: Vec<String>,
     /// Vars that no runbook reads: nobody knows whether they are secrets.
-    pub unread: Vec<String>,
+    pub unread: IndexSet<String>,
     /// What refloat's format cannot express of an Ansible inventory; also at the top of the text.
     pub notes: IndexSet<String>,
 }
@@ -38,7 +41,9 @@ impl PortableInventory {
         for host in odd {
             this.note(&format!("The host {} is left out: its name is invalid here.", host.name));
         }
-        let mut vars: Maps<'_> = hosts.iter().map(|host| (&host.name, this.vars(host, &is_secret))).collect();
+        let mut last = HashMap::new();
+        let mut vars: Maps<'_> =
+            hosts.iter().map(|host| (&host.name, this.vars(host, &is_secret, &mut last))).collect();
         let mut connect: Maps<'_> =
             hosts.iter().map(|host| (&host.name, this.connect(host, ssh_config(host)))).collect();
         let all: Vec<&HostName> = vars.keys().copied().collect();
@@ -48,19 +53,19 @@ impl PortableInventory {
         for group in odd {
             this.note(&format!("The group {} is left out: its name is invalid here, or that of a host.", *group.name));
         }
-        let mut groups: Map<_, _> = largest_first.iter().map(|group| (group.name.value.clone(), Json::Null)).collect();
+        let mut groups: Values<'_> = largest_first.iter().map(|group| (group.name.as_str(), Rc::default())).collect();
         largest_first.sort_by_key(|group| Reverse(group.hosts.len()));
         for group in largest_first {
             let members: Vec<&HostName> = group.hosts.iter().filter(|host| is_allowed(host)).collect();
             let [connect, vars] =
                 [&mut connect, &mut vars].map(|maps| (members.len() > 1).then(|| shared(maps, &members)).and_then(map));
-            groups[&*group.name] =
-                given([("hosts", Some(json!(members))), ("connect", connect), ("vars", vars)]).into();
+            let entry = given([("hosts", Some(json!(members))), ("connect", connect), ("vars", vars)]);
+            groups[group.name.as_str()] = Rc::new(object(entry));
         }
         let hosts = hosts.iter().zip(vars.into_values()).zip(connect.into_values()).map(|((host, vars), connect)| {
             let address = (host.address != *host.name).then(|| json!(host.address));
             let entry = [("address", address), ("connect", map(connect)), ("vars", map(vars))];
-            (host.name.to_string(), given(entry).into())
+            (host.name.as_str(), Rc::new(object(given(entry))))
         });
         let whole = [
             ("inventory", Some(json!(inventory.name()))),
@@ -70,7 +75,7 @@ impl PortableInventory {
             ("groups", map(groups)),
         ];
         let comments = this.notes.iter().map(|note| format!("# {note}\n"));
-        this.text = comments.chain([yaml::block(&given(whole).into(), 0)]).collect();
+        this.text = comments.chain([yaml::block(&object(given(whole)), 0)]).collect();
         this
     }
 
@@ -79,7 +84,7 @@ impl PortableInventory {
     }
 
     /// A host that cannot be used stays in its groups, since a quorum counts it.
-    fn connect(&mut self, host: &Host, ssh_config: Option<String>) -> Map<String, Json> {
+    fn connect(&mut self, host: &Host, ssh_config: Option<String>) -> Values<'static> {
         let alias = host.details.same_as.as_ref().map(|first| format!("it is the same machine as {first}"));
         let Some(why) = alias.or_else(|| Some(host.details.unusable.first()?.value.clone())) else {
             return settings(host, ssh_config);
@@ -88,23 +93,34 @@ impl PortableInventory {
         settings(&Host { connect: ConnectSettings::unusable(&host.name), ..host.clone() }, None)
     }
 
-    fn vars(&mut self, host: &Host, is_secret: &impl Fn(&str) -> Option<bool>) -> Map<String, Json> {
-        let mut kept = Map::new();
+    /// `last` has the last value of each var, which the next host has as a rule.
+    fn vars<'a>(
+        &mut self,
+        host: &'a Host,
+        is_secret: &impl Fn(&str) -> Option<bool>,
+        last: &mut HashMap<&'a str, (Arc<Tree>, Rc<Json>)>,
+    ) -> Values<'a> {
+        let mut kept = Values::new();
         for (name, var) in host.vars.iter() {
-            let value = var.value.as_deref().map(Value::as_written);
-            match (is_secret(name).map(|secret| secret || value.is_ok() && var.is_secret()), value) {
-                (Some(false), Ok(value)) => drop(kept.insert(name.to_owned(), value.to_json())),
+            match (is_secret(name).map(|secret| secret || var.value.is_ok() && var.is_secret()), var.value) {
+                (Some(false), Ok(tree)) => {
+                    if !last.get(name).is_some_and(|(known, _)| Arc::ptr_eq(known, &tree)) {
+                        let json = Rc::new(Value::as_written(&tree).to_json());
+                        last.insert(name, (tree, json));
+                    }
+                    kept.insert(name, Rc::clone(&last[name].1));
+                }
                 // an unknown name stops a runbook that would otherwise use its default
                 (Some(false), Err(_)) => {
-                    kept.insert(name.to_owned(), json!("{{not_converted}}"));
+                    kept.insert(name, Rc::new(json!("{{not_converted}}")));
                     self.note("Replace each {{not_converted}} in the inventory that a runbook needs: it was Jinja or encrypted.");
                 }
                 (Some(true), value) => {
                     self.secrets.entry(name.to_owned()).or_default().push(host.name.to_string());
-                    self.values.extend(value.ok().and_then(|value| value.to_text()));
+                    self.values.extend(value.ok().and_then(|tree| Value::as_written(&tree).to_text()));
                 }
-                (None, Ok(_)) if !self.unread.iter().any(|unread| unread == name) => self.unread.push(name.to_owned()),
-                (None, _) => {}
+                (None, Ok(_)) => drop(self.unread.insert(name.to_owned())),
+                (None, Err(_)) => {}
             }
         }
         if host.vars.encrypted_files().next().is_some() {
@@ -115,7 +131,7 @@ impl PortableInventory {
 }
 
 /// How a host is reached.
-fn settings(host: &Host, ssh_config: Option<String>) -> Map<String, Json> {
+fn settings(host: &Host, ssh_config: Option<String>) -> Values<'static> {
     let connect = &host.connect;
     let Privilege { by_default, user, method, password } = &connect.privilege;
     // as one string, which is split into the same words again
@@ -141,13 +157,17 @@ fn settings(host: &Host, ssh_config: Option<String>) -> Map<String, Json> {
 }
 
 /// The entries that have a value.
-fn given<const N: usize>(entries: [(&str, Option<Json>); N]) -> Map<String, Json> {
-    entries.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()
+fn given<const N: usize>(entries: [(&str, Option<Json>); N]) -> Values<'_> {
+    entries.into_iter().filter_map(|(name, value)| Some((name, Rc::new(value?)))).collect()
+}
+
+fn object(values: Values<'_>) -> Json {
+    values.into_iter().map(|(name, value)| (name, Rc::unwrap_or_clone(value))).collect()
 }
 
 /// A map that says something.
-fn map(map: Map<String, Json>) -> Option<Json> {
-    (!map.is_empty()).then(|| map.into())
+fn map(values: Values<'_>) -> Option<Json> {
+    (!values.is_empty()).then(|| object(values))
 }
 
 /// Whether refloat's format allows this name for a host or a group.
@@ -155,11 +175,14 @@ fn is_allowed(name: &str) -> bool {
     is_name(name) && !["all", HostName::CONTROLLER].contains(&name)
 }
 
+/// Values by name. Hosts share equal ones.
+type Values<'a> = IndexMap<&'a str, Rc<Json>>;
+
 /// The vars or the settings of each host.
-type Maps<'a> = IndexMap<&'a HostName, Map<String, Json>>;
+type Maps<'a> = IndexMap<&'a HostName, Values<'a>>;
 
 /// Takes out of the maps of these hosts what is the same in all of them.
-fn shared<'a>(maps: &mut Maps<'a>, hosts: &[&'a HostName]) -> Map<String, Json> {
+fn shared<'a>(maps: &mut Maps<'a>, hosts: &[&'a HostName]) -> Values<'a> {
     let mut shared = hosts.first().map(|host| maps[host].clone()).unwrap_or_default();
     shared.retain(|name, value| hosts.iter().all(|host| maps[host].get(name) == Some(value)));
     for host in hosts {
@@ -204,10 +227,8 @@ groups: { all_db: { children: db }, db: { hosts: "db-*", vars: { slots: [ 1, "2"
         let before = load(WRITTEN);
         let written = portable(&before);
         assert_eq!(written.secrets["token"], ["db-1", "db-2", "pod"]);
-        assert_eq!(
-            (&*written.values, &*written.unread),
-            (&["s3cret"; 3].map(str::to_owned)[..], &["rack".to_owned()][..])
-        );
+        assert_eq!(written.values, ["s3cret"; 3]);
+        assert_eq!(Vec::from_iter(&written.unread), ["rack"]);
         assert!(!written.text.contains("s3cret") && !written.text.contains("rack"), "{}", written.text);
         let after = load(&written.text);
         assert_eq!(after.name(), "production");

@@ -228,7 +228,10 @@ impl Bundle {
             outln!("{note}");
         }
         if !self.portable.unread.is_empty() {
-            outln!("Vars that no runbook declares are left out: {}.", self.portable.unread.join(", "));
+            outln!(
+                "Vars that no runbook declares are left out: {}.",
+                self.portable.unread.iter().map(String::as_str).collect::<Vec<_>>().join(", ")
+            );
         }
         if !self.left_out.is_empty() {
             let files: Vec<String> = self.left_out.iter().map(|file| escape(&file.display().to_string())).collect();

@@ -1,6 +1,7 @@
 //! `refloat hosts --convert`: any inventory as one file in refloat's format.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
 
 use super::values;
 use crate::base::span::Sources;
@@ -8,16 +9,22 @@ use crate::cli::commands::bundle::inventory::PortableInventory;
 use crate::inventory::Inventory;
 use crate::report::escape;
 use crate::template::Value;
-use crate::text::is_snake;
+use crate::text::{Tree, is_snake};
 
 /// The text of the file. Comments at its top say what could not be converted.
 pub fn text(inventory: &Inventory, sources: &Sources) -> String {
-    let (mut secrets, mut notes) = (HashSet::new(), BTreeSet::new());
+    let (mut secrets, mut notes, mut last) = (HashSet::new(), BTreeSet::new(), HashMap::new());
     for host in inventory.hosts() {
         notes.extend(values::notes(host).map(|(why, span)| (span, why.to_owned())));
         for (name, var) in host.vars.iter() {
-            let value = Value::from_tree(var.value.as_ref().unwrap_or(&var.written)).to_json();
-            let why = if values::is_hidden(host, name, &var) || values::without_secrets(value.clone()) != value {
+            let (tree, is_hidden) = (var.value.as_ref().unwrap_or(&var.written), values::is_hidden(host, name, &var));
+            let is_last = |(last, was_hidden): (Arc<Tree>, bool)| Arc::ptr_eq(&last, tree) && was_hidden == is_hidden;
+            // most values are those of the host before
+            if var.value.is_ok() && last.insert(name, (Arc::clone(tree), is_hidden)).is_some_and(is_last) {
+                continue;
+            }
+            let value = Value::from_tree(tree).to_json();
+            let why = if is_hidden || values::without_secrets(value.clone()) != value {
                 secrets.insert(name);
                 "it may be a secret"
             } else if let Err(why) = &var.value {
