@@ -10,26 +10,29 @@ use super::LinkError;
 /// The open files that we want to be allowed: some ten for each of several thousand hosts.
 const FILES: u64 = 65_536;
 
-/// What a connection keeps open at most: three streams, both ends of ssh's log, and its process.
-const EACH: u64 = 6;
+/// What a child keeps open here: three streams, and its process.
+pub(super) const OF_CHILD: u64 = 4;
+
+/// An ssh also has both ends of its log.
+pub(super) const OF_SSH: u64 = OF_CHILD + 2;
 
 /// What connections leave to the journal and to everything else.
 const SPARE: u64 = 64;
 
-static CONNECTIONS: AtomicU64 = AtomicU64::new(0);
+static TAKEN: AtomicU64 = AtomicU64::new(0);
 
 /// A connection's share of the open files.
-pub(super) struct Files(());
+pub(super) struct Files(u64);
 
 impl Files {
     /// Refuses a connection that would leave the journal without files. The first one raises the limit.
-    pub(super) fn take() -> Result<Self, LinkError> {
+    pub(super) fn take(each: u64) -> Result<Self, LinkError> {
         static RAISED: Once = Once::new();
         RAISED.call_once(raise);
         let limit = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
-        let most = limit.saturating_sub(SPARE) / EACH;
-        let (before, files) = (CONNECTIONS.fetch_add(1, Ordering::SeqCst), Self(()));
-        if before < most {
+        let most = limit.saturating_sub(SPARE) / each;
+        let (before, files) = (TAKEN.fetch_add(each, Ordering::SeqCst), Self(each));
+        if before / each < most {
             return Ok(files);
         }
         let reason = format!(
@@ -42,7 +45,7 @@ impl Files {
 
 impl Drop for Files {
     fn drop(&mut self) {
-        CONNECTIONS.fetch_sub(1, Ordering::SeqCst);
+        TAKEN.fetch_sub(self.0, Ordering::SeqCst);
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::channel::{self, Channel, Opener};
 use super::host_reader::Dialed;
-use super::limits::Files;
+use super::limits::{Files, OF_CHILD};
 use super::runner::RunnerLink;
 use super::session::{RunnerOptions, Session};
 use super::shells::Access;
@@ -71,7 +71,7 @@ struct Children {
 impl Opener for Children {
     fn open(&self, command: String) -> BoxFuture<'_, Result<Channel, LinkError>> {
         Box::pin(async move {
-            let files = Files::take()?;
+            let files = Files::take(OF_CHILD)?;
             let words = self.enter.iter().map(String::as_str).chain(["/bin/sh", "-c", &command]).collect::<Vec<_>>();
             let mut child = process::piped(words[0]);
             // Not killed on drop: it ends at the end of its input, after it has recorded what its step came to.

@@ -14,7 +14,7 @@ use tokio::time::timeout;
 use super::channel::{Channel, Opener};
 use super::control::ControlDir;
 use super::host_reader::Dialed;
-use super::limits::Files;
+use super::limits::{Files, OF_SSH};
 use super::mux::{self, Forwarded};
 use super::ssh::Options;
 use super::ssh_errors::typed;
@@ -48,7 +48,7 @@ impl Master {
         command: String,
     ) -> Result<(Self, Channel), LinkError> {
         tracing::debug!("connecting; to try it yourself: {}", typed("-v", host));
-        let (files, socket) = (Files::take()?, control.socket());
+        let (files, socket) = (Files::take(OF_SSH)?, control.socket());
         let (reader, writer) = std::io::pipe().map_err(|e| LinkError::local("make a pipe", e))?;
         let log = SshLog::listen(reader)?;
         let mut ssh = process::piped(&options.ssh);

@@ -95,7 +95,7 @@ fn pods_share_the_limit_of_open_files() {
     let env = entered(30, "env");
     run(&env, "ulimit -Sn 100").is(0, "every step is done");
     let refused = run(&env, "ulimit -n 124");
-    assert!(refused.code != Some(0) && refused.out.contains("limit of 124 open files allows"), "{refused:?}");
+    assert!(refused.code != Some(0) && refused.out.contains("limit of 124 open files allows 15"), "{refused:?}");
 }
 
 #[test]
