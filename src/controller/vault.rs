@@ -59,16 +59,13 @@ fn run(vault: &Vault, text: &str, typed: Option<&SecretString>) -> Result<String
 
 /// Ansible's last error, on one line, without the temporary file.
 fn cause(stderr: &str, file: &Path) -> String {
-    let marks = ["[ERROR]:", "ERROR!"];
-    let error = marks.iter().find_map(|mark| Some(stderr.rsplit_once(mark)?.1));
+    let error = ["[ERROR]:", "ERROR!"].iter().find_map(|mark| Some(stderr.rsplit_once(mark)?.1));
     let first = error.unwrap_or(stderr).split("\n\n").next().unwrap_or_default();
-    let mut line = first.split_whitespace().collect::<Vec<_>>().join(" ");
-    // a script that fails to give the password has said why before Ansible says anything
-    let of_script = stderr
-        .lines()
-        .take_while(|line| !line.starts_with("[WARNING]") && !marks.iter().any(|mark| line.starts_with(mark)));
-    if let Some(why) = of_script.last().filter(|_| line.contains("returned non-zero")) {
-        line = format!("{}: {why}", line.trim_end_matches([':', '.']).trim_end_matches(": None"));
-    }
+    let line = first.split_whitespace().collect::<Vec<_>>().join(" ");
+    // what a password script prints may contain the password
+    let line = match line.split_once(" returned non-zero") {
+        Some((script, _)) => format!("{script} failed; run it yourself to see why"),
+        None => line,
+    };
     ["on", "for"].iter().fold(line, |line, word| line.replace(&format!(" {word} {}", file.display()), ""))
 }

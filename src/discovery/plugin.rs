@@ -1,9 +1,12 @@
 //! The configuration of an Ansible inventory plugin, which the installed `ansible-inventory` carries out.
 
+use std::io;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::time::Duration;
 
 use serde_json::{Map, Value as Json};
+use tempfile::NamedTempFile;
 
 use super::error::{Result, SourceError};
 use super::notice::Tell;
@@ -37,9 +40,7 @@ pub fn list(config: &Path, inputs: &[PathBuf], timeout: Duration, tell: Tell) ->
     for source in &sources {
         command.arg("-i").arg(source);
     }
-    // Ansible does not look for it above the inventory
-    let settings = Inventory::ansible_config(&sources, &controller::environment());
-    command.envs(settings.map(|file| ("ANSIBLE_CONFIG", file)));
+    let _password = with_settings_above(&mut command, &sources)?;
     // `--export` leaves the vars of groups with their groups, so that `group_vars` can override them
     command.args(["--list", "--export"]).envs([
         // without it, a plugin that fails gives exit code 0 and the hosts that it has found so far
@@ -67,6 +68,20 @@ pub fn list(config: &Path, inputs: &[PathBuf], timeout: Duration, tell: Tell) ->
         tell(&format!("warning: {PROGRAM}: {}", escape(&message)));
     }
     Ok(format!("{:#}\n", Json::from(list)))
+}
+
+/// Names an `ansible.cfg` above the inventory, where Ansible does not look. Its Vault password may be missing, or a program
+/// that nobody has asked to run, so the file that is returned stands in for it.
+fn with_settings_above(command: &mut Command, sources: &[&Path]) -> io::Result<Option<NamedTempFile>> {
+    let config = |sources: &[&Path]| Inventory::ansible_config(sources, &controller::environment());
+    let Some(above) = config(sources).filter(|above| Some(above) != config(&[]).as_ref()) else { return Ok(None) };
+    let password = NamedTempFile::new()?;
+    std::fs::write(&password, "none")?;
+    command.env("ANSIBLE_CONFIG", above).env("ANSIBLE_ASK_VAULT_PASS", "false");
+    for variable in ["ANSIBLE_VAULT_PASSWORD_FILE", "ANSIBLE_VAULT_IDENTITY_LIST"] {
+        command.env(variable, controller::var(variable).map_or_else(|| password.path().into(), PathBuf::from));
+    }
+    Ok(Some(password))
 }
 
 /// Ansible's warnings and errors, each on one line.

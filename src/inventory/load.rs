@@ -120,6 +120,12 @@ impl Inventory {
         source_files::is_settings(file)
     }
 
+    /// Whether a file or folder is read as part of a folder of sources.
+    #[must_use]
+    pub fn is_source(path: &Path) -> bool {
+        source_files::is_source(path)
+    }
+
     /// Whether a text is an inventory in one of Ansible's formats.
     #[must_use]
     pub fn is_ansible(text: &str) -> bool {

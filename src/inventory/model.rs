@@ -176,6 +176,8 @@ pub struct Details {
     pub unusable: Vec<Sp<String>>,
     /// Settings that have no effect.
     pub ignored: Vec<Sp<String>>,
+    /// Ansible's vars for its address, port and user, unless a file in refloat's format decides.
+    pub login_vars: Vec<&'static str>,
     /// The first name of the same machine. Ansible allows several.
     pub same_as: Option<HostName>,
 }

@@ -61,7 +61,7 @@ fn is_own_inventory(files: &[PathBuf]) -> bool {
         && texts.iter().all(|text| matches!(Format::of(text), Format::Own | Format::Empty))
 }
 
-fn is_source(path: &Path) -> bool {
+pub(super) fn is_source(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let is_configuration = || {
         path.extension().is_some_and(|extension| extension == "ini")

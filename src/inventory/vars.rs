@@ -72,10 +72,15 @@ impl Vars {
         }
     }
 
-    /// The value of a var in an encrypted file that was opened for another one, if it overrides what is in the clear.
+    /// A var with the encrypted files that were opened for others, if they change its value.
     #[must_use]
-    pub fn overridden(&self, name: &str) -> Option<&Arc<Tree>> {
-        self.ansible.as_ref().filter(|_| matches!(self.vault(name), InVault::Maybe(_)))?.opened(name)
+    pub fn overridden(&self, name: &str) -> Option<Var> {
+        let scope = self.ansible.as_ref().filter(|_| matches!(self.vault(name), InVault::Maybe(_)))?;
+        let var = scope.decrypted(name, Need::IfOpen).ok()?.0.filter(|var| var.vault == InVault::Yes)?;
+        let is_same = self.value(name).zip(var.value.as_ref().ok()).is_some_and(|(clear, value)| {
+            clear == *value || clear.text().is_some_and(|text| value.text() == Some(text))
+        });
+        (!is_same).then_some(var)
     }
 
     /// Decrypts what a var is made of. If that fails for a required one, the failure is why it has no value.

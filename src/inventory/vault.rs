@@ -19,6 +19,8 @@ pub struct Vault {
 /// How much a value is needed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Need {
+    /// Only files that are decrypted already count.
+    IfOpen,
     /// The work can go on without it, so nobody is asked for a password.
     Wanted,
     Required,

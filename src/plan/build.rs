@@ -39,6 +39,9 @@ pub fn build(
         for host in inventory.hosts_mut().filter(|host| is_used(&host.name)) {
             findings.extend(vault::decrypt(book, host, is_given));
         }
+        for host in inventory.hosts_mut().filter(|host| is_used(&host.name)) {
+            findings.extend(vault::correct(book, host, is_given));
+        }
         params::check_vars(book, &inventory, &touched, diags);
         let hosts = found.touched.union(&found.read).filter_map(|name| inventory.host(name));
         findings.extend(unsupported::vars(book, hosts, is_given));

@@ -1,7 +1,7 @@
 //! Which values of Ansible Vault a runbook needs. Only those are decrypted.
 
 use crate::base::diag::Diagnostic;
-use crate::inventory::{Host, InVault, Need, VaultError};
+use crate::inventory::{Host, InVault, Need, VaultError, Via};
 use crate::runbook::{Runbook, ValueType, Var};
 
 /// Decrypts what the vars of a runbook need on a host. Returns findings on files that stay encrypted. `is_given`: the var has a
@@ -24,28 +24,23 @@ pub(super) fn decrypt(book: &Runbook, host: &mut Host, is_given: impl Fn(&str) -
             findings.push(finding.help(why.to_string()));
         }
     }
-    // with its file open, a var in the clear is known to be the wrong one
+    findings
+}
+
+/// Replaces the clear values that the opened files show to be wrong. It comes after [`decrypt`] for all hosts, which share
+/// files. Returns a warning if they have another address, port or user: those cannot be kept secret.
+pub(super) fn correct(book: &Runbook, host: &mut Host, is_given: impl Fn(&str) -> bool) -> Option<Diagnostic> {
     for name in book.vars.keys().filter(|name| !is_given(name)) {
         if host.vars.overridden(name).is_some() {
             // a failure shows as the reason why it has no value
             let _ = host.vars.decrypt(name, Need::Required);
         }
     }
-    findings.extend(other_login(host));
-    findings
-}
-
-/// A warning if an opened file has another address, port or user than the host. They cannot be kept secret.
-fn other_login(host: &Host) -> Option<Diagnostic> {
-    let port = host.port.unwrap_or(22).to_string();
-    let used = [("host", Some(&host.address)), ("port", Some(&port)), ("user", host.user.as_ref())];
-    let spellings =
-        used.iter().flat_map(|(key, used)| ["ansible_", "ansible_ssh_"].map(|start| (start.to_owned() + key, used)));
-    spellings.into_iter().find_map(|(name, used)| {
-        let value = host.vars.overridden(&name).filter(|value| value.text() != used.map(String::as_str))?;
-        let message = format!("this encrypted file sets `{name}` of `{}`, which refloat does not use", host.name);
+    host.details.login_vars.iter().filter(|_| host.connect.via == Via::Ssh).find_map(|name| {
+        let place = host.vars.overridden(name)?.written.span;
+        let message = format!("an encrypted file changes `{name}` of `{}`, which refloat does not follow", host.name);
         let help = "set the host's `connect` in a second inventory in refloat's format";
-        Some(Diagnostic::warning("inventory-ignored", value.span, message).help(help))
+        Some(Diagnostic::warning("inventory-ignored", place, message).help(help))
     })
 }
 

@@ -77,6 +77,7 @@ fn nearby() -> String {
     };
     let is_usual = |path: &PathBuf| path.file_stem().is_some_and(|stem| stem == "hosts" || stem == "inventory");
     let mut found: Vec<PathBuf> = entries("").into_iter().filter(is_usual).chain(entries("inventories")).collect();
+    found.retain(|path| Inventory::is_source(path));
     found.sort();
     let found: Vec<String> = found.iter().take(SHOWN).map(|path| escape(&path.to_string_lossy())).collect();
     match ["ansible", ".."].iter().find(|folder| Path::new(folder).join("ansible.cfg").is_file()) {

@@ -28,6 +28,13 @@ const IGNORED: [(&[&str], &str); 4] = [
     ),
 ];
 
+/// The settings that say where and as whom ssh logs in, with their vars.
+pub const LOGIN_VARS: [(&str, [&str; 2]); 3] = [
+    ("address", ["ansible_ssh_host", "ansible_host"]),
+    ("port", ["ansible_ssh_port", "ansible_port"]),
+    ("user", ["ansible_ssh_user", "ansible_user"]),
+];
+
 #[derive(Default)]
 pub struct Connection {
     /// The keys of `connect`, and `address`.

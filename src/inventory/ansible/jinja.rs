@@ -36,6 +36,7 @@ impl Resolved {
 }
 
 const NOT_EVALUATED: &str = "refloat does not evaluate this Jinja";
+const TOO_LARGE: &str = "it refers to itself, or is too large";
 
 /// The environment variables that `lookup` may read. Any other may be a secret, which would be shown and stored.
 const LOGIN: [&str; 3] = ["USER", "LOGNAME", "HOME"];
@@ -46,6 +47,7 @@ pub(super) fn resolve(scope: &Scope, host: &str, tree: &Arc<Tree>, need: Option<
         scope,
         need,
         depth: 0,
+        nested: 0,
         size: 0,
         secrecy: Secrecy::None,
         vault: InVault::No,
@@ -177,6 +179,8 @@ struct Resolver<'a> {
     scope: &'a Scope,
     need: Option<Need>,
     depth: usize,
+    /// How many expressions are being evaluated, one inside the other.
+    nested: usize,
     /// Bytes that were read for this var.
     size: usize,
     secrecy: Secrecy,
@@ -192,7 +196,7 @@ impl Resolver<'_> {
         self.secrecy = self.secrecy.max(self.scope.passwords.at(tree.span));
         self.size += 16 + tree.get(UNSAFE).unwrap_or(tree).text().map_or(0, str::len);
         if self.depth > MAX_DEPTH || self.size > MAX_BYTES {
-            return Err(unsupported("it refers to itself, or is too large", tree.span));
+            return Err(unsupported(TOO_LARGE, tree.span));
         }
         self.depth += 1;
         let node = match (&tree.value, tree.get(UNSAFE)) {
@@ -217,7 +221,8 @@ impl Resolver<'_> {
 
     fn decrypt(&mut self, text: &str, span: Span) -> Result<Node, Error> {
         self.vault = InVault::Yes;
-        let need = self.need.ok_or_else(|| unsupported("it is encrypted with Ansible Vault", span))?;
+        let need = self.need.filter(|need| *need != Need::IfOpen);
+        let need = need.ok_or_else(|| unsupported("it is encrypted with Ansible Vault", span))?;
         self.decrypted += 1;
         self.scope.decrypt(text, need).map(Node::Str).map_err(Error::Vault)
     }
@@ -249,6 +254,16 @@ impl Resolver<'_> {
     }
 
     fn eval(&mut self, host: &str, expr: &Expr, span: Span) -> Result<Node, Error> {
+        if self.nested > 2 * MAX_DEPTH {
+            return Err(unsupported(TOO_LARGE, span));
+        }
+        self.nested += 1;
+        let value = self.value(host, expr, span);
+        self.nested -= 1;
+        value
+    }
+
+    fn value(&mut self, host: &str, expr: &Expr, span: Span) -> Result<Node, Error> {
         match expr {
             Expr::Constant(node) => Ok(node.clone()),
             Expr::Env(name) => Ok(Node::Str((self.scope.project.env.var)(name).unwrap_or_default())),

@@ -71,8 +71,11 @@ impl Scope {
         for content in self.hosts[host].0.iter().rev() {
             let layer = match (content, need) {
                 (Content::Plain(layer), _) => layer,
-                (Content::Encrypted(file), Some(need)) => file.open(|text| self.decrypt(text, need))?,
-                (Content::Encrypted(file), None) => {
+                (Content::Encrypted(file), Some(Need::IfOpen)) if let Some(layer) = file.opened() => layer,
+                (Content::Encrypted(file), Some(need @ (Need::Wanted | Need::Required))) => {
+                    file.open(|text| self.decrypt(text, need))?
+                }
+                (Content::Encrypted(file), _) => {
                     found.closed = found.closed.or(Some(file.header));
                     continue;
                 }
@@ -172,15 +175,6 @@ impl HostScope {
         let Some(tree) = &written.tree else { return Ok((None, Vec::new())) };
         let resolved = jinja::resolve(scope, host, tree, Some(need))?;
         Ok((Some(resolved.named(scope, name, &written)), resolved.pieces))
-    }
-
-    /// What a file that is decrypted already sets a var to, unless a stronger layer sets it too.
-    pub fn opened(&self, name: &str) -> Option<&Arc<Tree>> {
-        let found = self.scope.hosts[&self.host].0.iter().rev().find_map(|content| match content {
-            Content::Plain(layer) => layer.contains_key(name).then_some(None),
-            Content::Encrypted(file) => file.opened()?.get(name).map(Some),
-        });
-        found.flatten()
     }
 
     pub fn plain_layers(&self) -> impl Iterator<Item = &Arc<Layer>> {

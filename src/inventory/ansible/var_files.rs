@@ -148,7 +148,9 @@ fn file(path: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<VarFi
     }
     let source = sources.add(name, text.as_str());
     let vars = yaml11::read(source, &text, diags).and_then(|tree| layer(&tree));
-    let vars = vars.map_err(|error| diags.push(error)).unwrap_or_default();
+    let mut vars = vars.map_err(|error| diags.push(error)).unwrap_or_default();
+    // what SOPS notes for itself
+    vars.retain(|name, value| name != "sops" || value.get("mac").is_none());
     Some(VarFile { source, content: Content::Plain(Arc::new(vars)) })
 }
 

@@ -9,7 +9,7 @@ use super::{Builder, Draft, GroupDraft};
 use crate::base::diag::Diagnostic;
 use crate::base::privilege::{Literal, Password};
 use crate::base::span::Span;
-use crate::inventory::ansible::connection::Connection;
+use crate::inventory::ansible::connection::{Connection, LOGIN_VARS};
 use crate::inventory::ansible::scope::HostScope;
 use crate::inventory::connect;
 use crate::inventory::layers::{self, Layer, Setting, Words};
@@ -74,7 +74,8 @@ impl Builder<'_> {
             own.contains_key(key) || beside.contains_key(key) || key != "via" && self.connect.contains_key(key)
         };
         let unusable = connection.unusable.into_iter().filter(|(key, _)| !is_set(key)).map(|(_, why)| why).collect();
-        let mut details = Details { unusable, ignored: connection.ignored, ..Details::default() };
+        let login_vars = LOGIN_VARS.into_iter().filter(|(key, _)| !is_set(key)).flat_map(|(_, vars)| vars).collect();
+        let mut details = Details { unusable, ignored: connection.ignored, login_vars, ..Details::default() };
         let mut settings = draft.base(&self.connect, connection.settings);
         settings.extend(own);
         self.check_settings(&settings);

@@ -171,6 +171,12 @@ other: "{{ lookup('env', 'PASS') }}"
 }
 
 #[test]
+fn a_long_circle_of_joined_texts_has_no_value() {
+    let tree = Tree::new(&format!("@@ hosts\nh\n@@ group_vars/all\na: \"{{{{ {}a }}}}\"\n", "'x' ~ ".repeat(30)));
+    assert_eq!(tree.hosts("-i hosts")[0]["unresolved"]["a"], "it refers to itself, or is too large");
+}
+
+#[test]
 fn the_ciphertext_of_sops_is_no_value() {
     for file in ["all.sops.yaml", "all/b.sops.yaml"] {
         let tree = Tree::new("@@ hosts\nhere ansible_connection=local\n@@ group_vars/all/a.yml\nkey: weaker\n");
@@ -185,6 +191,7 @@ fn a_missing_inventory_comes_with_a_hint() {
     let tree = Tree::new("@@ ansible/ansible.cfg\n[defaults]\n");
     has(&tree.run(2, "hosts"), &["try in the folder `ansible`"]);
     tree.write("inventories/prod/hosts", "[db]\n");
+    tree.write("inventories/README.md", "");
     has(&tree.run(2, "hosts"), &["try -i inventories/prod"]);
     has(&tree.run(0, "hosts -i inventories/prod"), &["The inventory has no hosts."]);
     tree.write("ansible.cfg", "[defaults]\ninventory = inventories/prod # ours\n");

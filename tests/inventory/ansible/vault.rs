@@ -101,14 +101,20 @@ fn a_default_counts_if_no_encrypted_file_has_the_var_and_only_a_secret_gets_one_
 #[test]
 fn an_opened_file_shows_which_clear_values_are_wrong() {
     let Some(tree) = project() else { return };
-    tree.write("group_vars/all/z.yml", "size: 2\nansible_user: other\n");
+    tree.write("group_vars/all/z.yml", "{ size: 2, same: 5, ansible_user: other }\n");
     let encrypted = tree.program("/usr/bin/ansible-vault", &["encrypt", "group_vars/all/z.yml"]).capture();
     assert_eq!(encrypted.code, Some(0), "{encrypted:?}");
-    tree.write("group_vars/all/a.yml", "size: 1\n");
-    runbook(&tree, "here", "token: { type: secret }", "id");
-    has(&tree.run(0, "plan t/r"), &["z.yml:1:", "sets `ansible_user` of `here`, which refloat does not use"]);
-    runbook(&tree, "here", "size: { type: int }, token: { type: secret }", "id");
-    has(&tree.run(3, "plan t/r"), &["cannot use `size` of `here`: it is encrypted"]);
+    tree.write("group_vars/all/a.yml", "{ size: 1, same: 5, derived: '{{ size }}' }\n");
+    // only the second host needs a file
+    tree.write("hosts", "a token=its-own\nb size=3\n");
+    runbook(&tree, "all", "same: { type: int }, token: { type: secret }", "id");
+    has(&tree.run(0, "plan t/r"), &["z.yml:1:", "changes `ansible_user` of `a`, which refloat does not follow"]);
+    tree.write("own.yaml", "connect: { user: third }\n");
+    assert!(!tree.run(0, "plan t/r -i hosts -i own.yaml").contains("ansible_user"));
+    for var in ["size", "derived"] {
+        runbook(&tree, "all", &format!("{var}: {{ type: int }}, token: {{ type: secret }}"), "id");
+        has(&tree.run(3, "plan t/r"), &[&format!("cannot use `{var}` of `a`: it is encrypted")]);
+    }
 }
 
 #[test]
@@ -120,8 +126,8 @@ fn a_password_that_is_wrong_or_missing_is_named_and_can_be_typed() {
         &tree.run(3, "plan t/r"),
         &["host_vars/here:2:", "cannot decrypt it: Decryption failed", "check the Vault password"],
     );
-    tree.write("password.sh", "#!/bin/sh\necho gpg: no secret key >&2; exit 2\n");
-    has(&tree.run(3, "plan t/r"), &["returned non-zero (2): gpg: no secret key"]);
+    tree.write("password.sh", "#!/bin/sh\necho hunter2 >&2; exit 2\n");
+    has(&tree.run(3, "plan t/r"), &["password.sh failed; run it yourself"]);
     tree.chmod("password.sh", 0o777);
     has(&tree.run(3, "plan t/r"), &["password.sh is writable by all users"]);
     tree.write("ansible.cfg", "[defaults]\ninventory = hosts\n");

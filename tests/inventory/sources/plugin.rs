@@ -83,7 +83,7 @@ fn a_folder_has_constructed_groups_and_vars_with_a_vault() {
 #[test]
 fn a_plugin_gets_the_settings_above_it() {
     let Some(site) = site() else { return };
-    site.write("team/ansible.cfg", "[defaults]\ninventory_plugins = plugins\n");
+    site.write("team/ansible.cfg", "[defaults]\ninventory_plugins = plugins\nvault_password_file = not-here\n");
     site.write("team/plugins/shelf.py", &PLUGIN.replace("'rack'", "'shelf'"));
     site.write("team/cloud/1.yml", "plugin: shelf\n");
     assert_eq!(site.hosts("team/cloud/1.yml", &["address"]), ["a.invalid", "b.invalid"]);
