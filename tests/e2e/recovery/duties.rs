@@ -135,17 +135,7 @@ fn a_dead_consul_server_is_fenced_when_it_comes_back() {
     }
     let lab = TestLab::up(Spec::built_in("consul", 3));
     let env = Controller::at(&lab);
-    lab.say("consul-1", "consul kv put demo/old 'from before'");
-    for dead in ["consul-2", "consul-3"] {
-        fault(&lab, &format!("power-off {dead}"));
-    }
-    until("nobody leads", || api(&lab, "consul-1", "/v1/status/leader") == "");
-    let (runbook, inventory) = (project("runbooks/consul/quorum-loss.yaml"), env.inventory());
-    let subject = [&runbook, "-i", &inventory, "-p", "lost=consul-[2:3]", "-p", "canary_key=demo/old"];
-    let confirm = format!("dc1@{}", &env.plan(&subject)[..12]);
-    let ran = env.run(&[&subject[..], &["--confirm", &confirm]].concat());
-    assert_eq!(ran.said.code, Some(0), "{}\n{}", ran.said.out, ran.said.err);
-    let run = ran.report["run"].as_str().unwrap();
+    let run = &recovered_on_one(&lab, &env);
     assert_eq!(owed(&env), ["consul-2/fence", "consul-3/fence"]);
 
     // one comes back while the survivor cannot be asked: it may have the only copy, and is left alone
@@ -200,6 +190,46 @@ fn a_dead_consul_server_is_fenced_when_it_comes_back() {
         "Success! Data written to: demo/new\nfrom before"
     );
     env.nothing_is_left(&["consul-1", "consul-2", "consul-3"]);
+}
+
+#[test]
+fn a_consul_server_that_joins_as_it_is_stopped_leaves_raft() {
+    if !consul() {
+        return;
+    }
+    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let env = Controller::at(&lab);
+    let run = recovered_on_one(&lab, &env);
+    lab.say("consul-1", "consul operator autopilot set-config -server-stabilization-time=1h");
+    let peers = || api(&lab, "consul-1", "/v1/operator/raft/configuration")["Servers"].as_array().map(Vec::len);
+
+    // it runs, and finds the survivor only when runit is about to stop it
+    lab.say("consul-1", "sudo -n ip route add blackhole 10.66.0.13");
+    fault(&lab, "power-on consul-3");
+    until("it runs again", || lab.try_say("consul-3", "consul info").0 == Some(0));
+    lab.say("consul-3", "sudo -n ip route add blackhole 10.66.0.11");
+    lab.say("consul-1", "sudo -n ip route del blackhole 10.66.0.13");
+    let hook = "#!/bin/sh\nip route del blackhole 10.66.0.11 && consul join 10.66.0.11\nexit 1";
+    lab.say("consul-3", &format!("echo '{hook}' | sudo -n install -D /dev/stdin /etc/service/consul/control/t"));
+    assert_eq!(peers(), Some(1));
+
+    is(&env.refloat(&["duty", &run, "consul-3"]), 0, "consul-3/fence: done");
+    assert_eq!(peers(), Some(1));
+}
+
+/// Two of three servers are lost, and the first one is recovered. Returns the run.
+fn recovered_on_one(lab: &TestLab, env: &Controller<'_>) -> String {
+    lab.say("consul-1", "consul kv put demo/old 'from before'");
+    for dead in ["consul-2", "consul-3"] {
+        fault(lab, &format!("power-off {dead}"));
+    }
+    until("nobody leads", || api(lab, "consul-1", "/v1/status/leader") == "");
+    let (runbook, inventory) = (project("runbooks/consul/quorum-loss.yaml"), env.inventory());
+    let subject = [&runbook, "-i", &inventory, "-p", "lost=consul-[2:3]", "-p", "canary_key=demo/old"];
+    let confirm = format!("dc1@{}", &env.plan(&subject)[..12]);
+    let ran = env.run(&[&subject[..], &["--confirm", &confirm]].concat());
+    assert_eq!(ran.said.code, Some(0), "{}\n{}", ran.said.out, ran.said.err);
+    ran.report["run"].as_str().unwrap().to_owned()
 }
 
 /// Whether each server is healthy, as the autopilot has it.
