@@ -1,12 +1,10 @@
 //! The configuration of an Ansible inventory plugin, which the installed `ansible-inventory` carries out.
 
-use std::io;
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::Duration;
 
 use serde_json::{Map, Value as Json};
-use tempfile::NamedTempFile;
 
 use super::error::{Result, SourceError};
 use super::notice::Tell;
@@ -40,7 +38,9 @@ pub fn list(config: &Path, inputs: &[PathBuf], timeout: Duration, tell: Tell) ->
     for source in &sources {
         command.arg("-i").arg(source);
     }
-    let _password = with_settings_above(&mut command, &sources)?;
+    let no_password = tempfile::NamedTempFile::new()?;
+    std::fs::write(&no_password, "none")?;
+    command.envs(settings_above(&sources, no_password.path()));
     // `--export` leaves the vars of groups with their groups, so that `group_vars` can override them
     command.args(["--list", "--export"]).envs([
         // without it, a plugin that fails gives exit code 0 and the hosts that it has found so far
@@ -70,18 +70,14 @@ pub fn list(config: &Path, inputs: &[PathBuf], timeout: Duration, tell: Tell) ->
     Ok(format!("{:#}\n", Json::from(list)))
 }
 
-/// Names an `ansible.cfg` above the inventory, where Ansible does not look. Its Vault password may be missing, or a program
-/// that nobody has asked to run, so the file that is returned stands in for it.
-fn with_settings_above(command: &mut Command, sources: &[&Path]) -> io::Result<Option<NamedTempFile>> {
+/// The variables that name an `ansible.cfg` above the inventory, where Ansible does not look. Its Vault password may be
+/// missing, or a program that nobody has asked to run, so `no_password` stands in for it.
+fn settings_above(sources: &[&Path], no_password: &Path) -> Vec<(&'static str, OsString)> {
     let config = |sources: &[&Path]| Inventory::ansible_config(sources, &controller::environment());
-    let Some(above) = config(sources).filter(|above| Some(above) != config(&[]).as_ref()) else { return Ok(None) };
-    let password = NamedTempFile::new()?;
-    std::fs::write(&password, "none")?;
-    command.env("ANSIBLE_CONFIG", above).env("ANSIBLE_ASK_VAULT_PASS", "false");
-    for variable in ["ANSIBLE_VAULT_PASSWORD_FILE", "ANSIBLE_VAULT_IDENTITY_LIST"] {
-        command.env(variable, controller::var(variable).map_or_else(|| password.path().into(), PathBuf::from));
-    }
-    Ok(Some(password))
+    let Some(above) = config(sources).filter(|above| Some(above) != config(&[]).as_ref()) else { return Vec::new() };
+    let unset = ["ANSIBLE_VAULT_PASSWORD_FILE", "ANSIBLE_VAULT_IDENTITY_LIST"].into_iter();
+    let passwords = unset.filter(|name| controller::var(name).is_none()).map(|name| (name, no_password.into()));
+    passwords.chain([("ANSIBLE_CONFIG", above.into()), ("ANSIBLE_ASK_VAULT_PASS", "false".into())]).collect()
 }
 
 /// Ansible's warnings and errors, each on one line.
