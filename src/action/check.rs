@@ -81,7 +81,6 @@ pub enum Missing<'a> {
 
 impl Makes {
     /// Why the action that makes this is blocked. Space and users are lacking for all actions alike.
-    #[must_use]
     pub fn blocked(&self, missing: Missing<'_>, why: String) -> Reason<String> {
         match missing {
             Missing::Room => Reason::new(Code::NoSpace, why),
@@ -91,33 +90,28 @@ impl Makes {
     }
 
     /// What decides what is at a path, and changes nothing but these.
-    #[must_use]
     pub fn paths<'a>(thing: &str, paths: impl IntoIterator<Item = &'a str>) -> Self {
         let reach = Affects::Paths(paths.into_iter().map(str::to_owned).collect());
         Self { thing: Some(normal(thing)), reach, ..Self::default() }
     }
 
     /// The same through links of somebody else: nobody knows here which paths these are.
-    #[must_use]
     pub fn through_links(self, follow: bool) -> Self {
         if follow { Self { reach: Affects::AnyPath, ..self } } else { self }
     }
 
     /// The same where whole folders come to these paths.
-    #[must_use]
     pub fn with_what_is_below(self) -> Self {
         Self { below: true, ..self }
     }
 
     /// What decides the state of a service. What one that is started does is anybody's guess, but it makes no users.
-    #[must_use]
     pub fn service(name: &str, starts: bool) -> Self {
         let brings = if starts { MayCreate::Files(Vec::new()) } else { MayCreate::Nothing };
         Self { thing: Some(format!("service {name}")), brings, ..Self::default() }
     }
 
     /// Whether what this makes may decide what is found of `other` afterwards.
-    #[must_use]
     pub fn may_decide(&self, other: &Self) -> bool {
         match (&self.reach, &other.reach) {
             (Affects::Paths(own), Affects::Paths(others)) => {
@@ -130,7 +124,6 @@ impl Makes {
     }
 
     /// Whether what was missing may be there afterwards.
-    #[must_use]
     pub fn may_provide(&self, missing: Missing<'_>) -> bool {
         match (&self.reach, missing) {
             // it is asked for by its path, of the changes on its host
@@ -156,7 +149,6 @@ impl Makes {
     }
 
     /// Whether it names one of these paths, or one around or below it.
-    #[must_use]
     pub fn names(&self, paths: &[String]) -> bool {
         let ((Affects::Paths(own), _) | (Affects::Anything, MayCreate::Paths(own) | MayCreate::Files(own))) =
             (&self.reach, &self.brings)
@@ -167,7 +159,6 @@ impl Makes {
     }
 
     /// Whether what stands in the way of what makes `other` may be gone afterwards.
-    #[must_use]
     pub fn may_mend(&self, missing: Missing<'_>, other: &Self) -> bool {
         let there = || match (&self.brings, &other.reach) {
             (MayCreate::Paths(_), Affects::Paths(others)) => self.names(others),
@@ -177,7 +168,6 @@ impl Makes {
     }
 
     /// Whether what this makes may decide what is observed afterwards.
-    #[must_use]
     pub fn may_show(&self, observes: Observes) -> bool {
         match observes {
             Observes::Nothing => false,

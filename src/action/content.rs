@@ -140,7 +140,6 @@ impl Content {
 }
 
 impl Validate {
-    #[must_use]
     pub fn word(self) -> &'static str {
         match self {
             Self::Json => "JSON",
@@ -149,7 +148,6 @@ impl Validate {
     }
 
     /// What values in a text are quoted for that must be this.
-    #[must_use]
     pub fn context(self) -> Context {
         match self {
             Self::Json => Context::Json,

@@ -13,20 +13,17 @@ pub struct Description {
 }
 
 impl Description {
-    #[must_use]
     pub fn new(what: impl Into<String>) -> Self {
         Self { what: what.into(), text: None }
     }
 
     /// A sentence, and a text below it.
-    #[must_use]
     pub fn with(what: impl Into<String>, text: &str) -> Self {
         Self { what: what.into(), text: Some(text.trim_end().to_owned()) }
     }
 }
 
 /// A text as it is written, marked as such; in one line, in which the ends of its lines can be seen.
-#[must_use]
 pub fn written(text: &dyn AnyText) -> String {
     let lines = text.source().value.trim().lines().map(str::trim);
     format!("`{}`", lines.collect::<Vec<_>>().join(" ⏎ "))

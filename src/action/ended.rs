@@ -87,7 +87,6 @@ impl ActionError {
     }
 
     /// The error as a reason. An exit code is what was found.
-    #[must_use]
     pub fn reason(&self) -> Reason<String> {
         let reason = |code| Reason::new(code, self.to_string());
         match self {
@@ -98,7 +97,6 @@ impl ActionError {
         }
     }
 
-    #[must_use]
     pub fn printed(self) -> Printed {
         match self {
             Self::Failed { printed, .. } | Self::TimedOut { printed, .. } | Self::Cancelled { printed, .. } => *printed,

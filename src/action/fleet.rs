@@ -23,14 +23,12 @@ pub struct Placement {
 
 impl Placement {
     /// On the host itself.
-    #[must_use]
     pub fn at(host: impl Into<String>) -> Self {
         let host = host.into();
         Self { subject: host.clone(), executor: host }
     }
 
     /// Whether it happens on another host than the one it is about.
-    #[must_use]
     pub fn is_elsewhere(&self) -> bool {
         self.subject != self.executor
     }

@@ -28,7 +28,6 @@ pub struct Login {
 
 impl Login {
     /// A command in these surroundings, still without text.
-    #[must_use]
     pub fn command(&self, timeout: Duration) -> Command {
         Command {
             user: self.user.clone(),
@@ -41,7 +40,6 @@ impl Login {
     }
 
     /// Work in these surroundings, still without text.
-    #[must_use]
     pub fn work(&self, timeout: Duration) -> Work {
         self.command(timeout).into()
     }
@@ -69,19 +67,16 @@ pub struct Script {
 }
 
 impl Script {
-    #[must_use]
     pub fn new(call: &'static str, text: impl Into<String>, args: &[&str]) -> Self {
         Self { call, text: text.into(), args: args.iter().map(|arg| (*arg).to_owned()).collect() }
     }
 
     /// As a question in the surroundings of another command.
-    #[must_use]
     pub fn ask(self, like: &Command) -> Command {
         Command { call: self.call, script: self.text, argv: Some(self.args), ..like.clone() }
     }
 
     /// As work in the surroundings of other work.
-    #[must_use]
     pub fn work(self, like: &Work) -> Work {
         Work { command: self.ask(like), ..like.clone() }
     }

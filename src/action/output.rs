@@ -12,37 +12,31 @@ pub struct Output<'a> {
 }
 
 impl<'a> Output<'a> {
-    #[must_use]
     pub fn new(bytes: &'a [u8]) -> Self {
         Self { text: String::from_utf8_lossy(bytes) }
     }
 
     /// To search, parse or show; it has U+FFFD for what is not UTF-8.
-    #[must_use]
     pub fn text(&self) -> &str {
         &self.text
     }
 
     /// Whether all of it is UTF-8.
-    #[must_use]
     pub fn is_text(&self) -> bool {
         matches!(self.text, Cow::Borrowed(_))
     }
 
     /// All of it.
-    #[must_use]
     pub fn value(&self) -> Value {
         self.exact(Value::str(self.text()))
     }
 
     /// A value that was made of [`Output::text`], with those parts unknown in which bytes were replaced.
-    #[must_use]
     pub fn exact(&self, value: Value) -> Value {
         if self.is_text() { value } else { Self::unless_replaced(value) }
     }
 
     /// The same where the bytes are gone, so that every U+FFFD counts as replaced.
-    #[must_use]
     pub fn unless_replaced(value: Value) -> Value {
         const WHY: &str =
             "it has bytes that are not UTF-8; convert text with `iconv`, and pass other data through `base64`";

@@ -19,7 +19,6 @@ pub fn keys() -> impl Iterator<Item = &'static str> {
 }
 
 /// Whether a key is an action's that works on a host.
-#[must_use]
 pub fn is_on_hosts(key: &str) -> bool {
     ACTIONS.iter().any(|entry| entry.key == key && matches!(entry.decode, Decode::Action(_)))
 }

@@ -34,7 +34,6 @@ pub enum Source {
 }
 
 impl Source {
-    #[must_use]
     pub fn name(&self) -> Option<&Sp<String>> {
         if let Self::File(name) = self { Some(name) } else { None }
     }
@@ -51,13 +50,11 @@ impl Source {
     }
 
     /// What a message calls it.
-    #[must_use]
     pub fn words(&self) -> String {
         self.name().map_or_else(|| "the script".to_owned(), |name| format!("`{}`", name.value))
     }
 
     /// Its file, or the program of its first line.
-    #[must_use]
     pub fn label(&self) -> &str {
         match self {
             Self::File(name) => name,
@@ -87,7 +84,6 @@ const NAMED: &str = "# refloat: ";
 
 /// A command as one would type it: its text or its words, of a script that names its file that name. By this simulated
 /// hosts know it.
-#[must_use]
 pub fn typed<'a>(script: &str, words: impl IntoIterator<Item = &'a str>) -> String {
     let first = script.lines().next().and_then(|line| line.strip_prefix(NAMED));
     let words = words.into_iter().map(|word| shlex::try_quote(word).unwrap_or_default());
@@ -126,7 +122,6 @@ impl ScriptFile {
     }
 
     /// The program that a host needs for it, besides `sh`.
-    #[must_use]
     pub fn program(&self) -> Option<&str> {
         let interpreter = self.interpreter.as_ref().and(Shebang::of(&self.text));
         interpreter.map(|shebang| shebang.program().0).or(self.shell.as_deref())
@@ -187,13 +182,11 @@ pub struct Shebang<'a>(pub &'a str);
 
 impl<'a> Shebang<'a> {
     /// That of a script, if it has one.
-    #[must_use]
     pub fn of(script: &'a str) -> Option<Self> {
         script.trim_start().lines().next()?.strip_prefix("#!").map(|line| Self(line.trim()))
     }
 
     /// Its program, and the words after that.
-    #[must_use]
     pub fn program(self) -> (&'a str, Vec<&'a str>) {
         let mut words = self.0.split_whitespace();
         let first = words.next().unwrap_or_default();
@@ -206,7 +199,6 @@ impl<'a> Shebang<'a> {
     }
 
     /// The words that start its program, if that is no POSIX shell.
-    #[must_use]
     pub fn interpreter(self) -> Option<Vec<&'a str>> {
         let program = self.program().0;
         let mut words: Vec<&str> = self.0.split_whitespace().collect();
@@ -221,7 +213,6 @@ impl<'a> Shebang<'a> {
     }
 
     /// If it names a shell: that shell, unless it is the one that all steps have, and the letters of its flags.
-    #[must_use]
     pub fn shell(self) -> Option<(Option<&'a str>, &'a str)> {
         let (program, words) = self.program();
         let flags = match words[..] {
@@ -235,7 +226,6 @@ impl<'a> Shebang<'a> {
     }
 
     /// The shell that a script asks for, if it is not the one that all steps have.
-    #[must_use]
     pub fn shell_of(script: &'a str) -> Option<&'a str> {
         Self::of(script)?.shell()?.0
     }

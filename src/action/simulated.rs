@@ -100,19 +100,16 @@ pub fn cat(call: &Call<'_>, host: &mut Machine) -> Answer {
 
 impl Call<'_> {
     /// An argument; empty where there is none.
-    #[must_use]
     pub fn arg(&self, n: usize) -> &str {
         self.args.get(n).copied().unwrap_or_default()
     }
 
     /// The owner, group and mode in the arguments, from this one on.
-    #[must_use]
     pub fn access(&self, at: usize) -> [&str; 3] {
         [self.arg(at), self.arg(at + 1), self.arg(at + 2)]
     }
 
     /// A new item, owned by the user of the call.
-    #[must_use]
     pub fn own(&self, kind: Content) -> Item {
         Item { owner: self.user.to_owned(), group: self.user.to_owned(), age: 0, ..Item::new(kind) }
     }
@@ -125,7 +122,6 @@ impl Call<'_> {
     }
 
     /// The first record of the units.
-    #[must_use]
     pub fn record(&self, host: &Machine) -> Option<Kept> {
         self.kept.iter().find_map(|unit| host.kept.get(unit).cloned())
     }
@@ -147,7 +143,6 @@ impl Machine {
     }
 
     /// The processes with a name: as described, else that of the service.
-    #[must_use]
     pub fn pids(&self, name: &str) -> Vec<u32> {
         let service = self.services.get_index_of(name);
         let running = service.is_some_and(|n| self.services[n].running);
@@ -157,7 +152,6 @@ impl Machine {
     }
 
     /// How many percent are free on the disk that holds a path: the nearest one that is described.
-    #[must_use]
     pub fn free(&self, path: &str) -> u8 {
         let described = Path::new(path).ancestors().find_map(|folder| self.disks.get(folder.to_str()?));
         described.copied().unwrap_or(90).min(100)

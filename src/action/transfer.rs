@@ -33,13 +33,11 @@ pub enum SourceUser {
 
 impl Transfer {
     /// The host that has the file, if it is another one than those of the step.
-    #[must_use]
     pub fn selector(&self) -> Option<&Selector> {
         if let SourceHost::Named(selector) = &self.host { Some(selector) } else { None }
     }
 
     /// Both paths, and whether each is on the controller, in a step with these `hosts` and `run_on`.
-    #[must_use]
     pub fn paths(&self, hosts: Option<&Selector>, run_on: Option<&Selector>) -> [(&Text<Plain>, bool); 2] {
         let receiver = run_on.or(hosts);
         let source = match &self.host {

@@ -27,7 +27,6 @@ pub fn visible(rendered: Rendered) -> Result<String, EvalError> {
 }
 
 /// A value that was rendered well and cannot be used for what it is meant for.
-#[must_use]
 pub fn invalid(reason: impl Display) -> EvalError {
     EvalError::new(0..0, EvalErrorKind::Convert { reason: reason.to_string() })
 }
@@ -43,7 +42,6 @@ pub fn absolute<'a>(paths: impl IntoIterator<Item = &'a Text<Plain>>, diags: &Di
 }
 
 /// Whether a text begins with something else than `/` or a value.
-#[must_use]
 pub fn is_relative(path: &Text<Plain>) -> bool {
     let open = path.insertions().first().is_some_and(|value| value.start == 0);
     !open && !path.source().value.starts_with('/') && path.problems().is_empty()
@@ -81,7 +79,6 @@ pub fn shell_name(name: String) -> Result<String, EvalError> {
 }
 
 /// An exit code in words: a shell reports a signal as 128 and its number.
-#[must_use]
 pub fn exit_words(code: i32) -> String {
     match code {
         126 => "126 (found, but cannot be executed)".to_owned(),

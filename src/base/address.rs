@@ -1,7 +1,6 @@
 //! An address and a port in one word.
 
 /// `host:port`; an IPv6 address goes into brackets, so that its last group is not taken for the port.
-#[must_use]
 pub fn with_port(address: &str, port: impl std::fmt::Display) -> String {
     let bare = address.contains(':') && !address.starts_with('[');
     if bare { format!("[{address}]:{port}") } else { format!("{address}:{port}") }

@@ -11,26 +11,22 @@ pub struct Timestamp(pub i64);
 
 impl Timestamp {
     /// RFC 3339 with milliseconds, `2026-11-22T14:08:47.835Z`.
-    #[must_use]
     pub fn rfc3339(self) -> String {
         jiff::Timestamp::from_millisecond(self.0).map_or_else(|_| self.0.to_string(), |t| format!("{t:.3}"))
     }
 
     /// In whole seconds since the Unix epoch.
-    #[must_use]
     pub fn seconds(self) -> i64 {
         self.0.div_euclid(1_000)
     }
 
     /// How long after `earlier` this is; zero when it is not.
-    #[must_use]
     pub fn since(self, earlier: Self) -> Duration {
         Duration::from_millis(u64::try_from(self.0 - earlier.0).unwrap_or(0))
     }
 }
 
 /// A duration in milliseconds, for the log.
-#[must_use]
 pub fn millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }

@@ -14,7 +14,6 @@ pub struct Code {
     pub meaning: &'static str,
 }
 
-#[must_use]
 pub fn find(name: &str) -> Option<&'static Code> {
     CODES.binary_search_by(|code| code.name.cmp(name)).ok().map(|at| &CODES[at])
 }

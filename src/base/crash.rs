@@ -36,7 +36,6 @@ pub fn point(what: &'static str) {
 }
 
 /// How many points were passed since [`arm`].
-#[must_use]
 pub fn passed() -> u64 {
     PASSED.load(Ordering::SeqCst)
 }

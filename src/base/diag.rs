@@ -20,7 +20,6 @@ pub enum Severity {
 
 impl Severity {
     /// The word for people and programs.
-    #[must_use]
     pub fn word(self) -> &'static str {
         match self {
             Self::Error => "error",
@@ -49,14 +48,12 @@ pub struct Diagnostic {
 
 impl Diagnostic {
     /// The finding as a reason, about its code and its file.
-    #[must_use]
     pub fn reason(&self, sources: &Sources) -> Reason<String> {
         let file =
             self.span.filter(|span| !span.is_nowhere()).map(|span| format!(" in {}", sources.get(span.source).name));
         Reason::new(Code::Invalid, &self.message).about(format!("{}{}", self.code, file.unwrap_or_default()))
     }
 
-    #[must_use]
     pub fn error(code: &'static str, span: Span, message: impl Into<String>) -> Self {
         Self {
             code,
@@ -69,38 +66,32 @@ impl Diagnostic {
         }
     }
 
-    #[must_use]
     pub fn warning(code: &'static str, span: Span, message: impl Into<String>) -> Self {
         Self { severity: Severity::Warning, ..Self::error(code, span, message) }
     }
 
-    #[must_use]
     pub fn placeless(code: &'static str, message: impl Into<String>) -> Self {
         Self { span: None, ..Self::error(code, Span::default(), message) }
     }
 
     /// What stands under the caret.
-    #[must_use]
     pub fn label(mut self, label: impl Into<String>) -> Self {
         self.label = label.into();
         self
     }
 
-    #[must_use]
     pub fn and(mut self, span: Span, label: impl Into<String>) -> Self {
         self.others.push((span, label.into()));
         self
     }
 
     /// The help line: what to write instead.
-    #[must_use]
     pub fn help(mut self, help: impl Into<String>) -> Self {
         self.help = Some(help.into());
         self
     }
 
     /// What to do, when there is something to say.
-    #[must_use]
     pub fn maybe_help(mut self, help: Option<impl Into<String>>) -> Self {
         self.help = help.map(Into::into).or(self.help);
         self
@@ -110,7 +101,6 @@ impl Diagnostic {
 /// A [`Diagnostic`] that is recorded when it is dropped.
 pub struct Draft<'a>(&'a Diagnostics, Option<Diagnostic>);
 
-#[expect(clippy::return_self_not_must_use, reason = "dropping it records it")]
 impl Draft<'_> {
     pub fn label(self, label: impl Into<String>) -> Self {
         self.map(|it| it.label(label))
@@ -180,7 +170,6 @@ impl Settled {
 }
 
 impl Diagnostics {
-    #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
@@ -255,13 +244,11 @@ impl Diagnostics {
         place.is_nowhere() || self.settled.borrow().contains(place)
     }
 
-    #[must_use]
     pub fn has_errors(&self) -> bool {
         self.all.borrow().iter().any(|d| d.severity == Severity::Error)
     }
 
     /// Whether an error was recorded inside `span`: then a missing part of it is a consequence, not a second mistake.
-    #[must_use]
     pub fn has_errors_within(&self, span: Span) -> bool {
         let (first, last) = (Span { end: span.start, ..span }, Span { start: span.end, ..span });
         // those that begin inside of it: the first of them that ends there too decides
@@ -269,7 +256,6 @@ impl Diagnostics {
     }
 
     /// All findings, in the order of the texts.
-    #[must_use]
     pub fn into_sorted(self) -> Vec<Diagnostic> {
         let mut all: Vec<Diagnostic> = self.all.into_inner().into_iter().collect();
         all.sort_by_key(|d| (d.span.is_none(), d.span.unwrap_or_default(), d.code));
@@ -277,7 +263,6 @@ impl Diagnostics {
     }
 
     /// A copy of the findings so far, in the order of the texts.
-    #[must_use]
     pub fn sorted(&self) -> Vec<Diagnostic> {
         Self { all: self.all.clone(), ..Self::default() }.into_sorted()
     }

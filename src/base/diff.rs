@@ -12,7 +12,6 @@ const AROUND: usize = 3;
 const SHOWN: usize = 400;
 
 /// The lines that go and come between two texts; empty: none.
-#[must_use]
 pub fn diff(before: &str, after: &str) -> String {
     // each line with its end, so that a last one without is another one
     let [old, new] = [before, after].map(|text| text.split_inclusive('\n').collect::<Vec<_>>());

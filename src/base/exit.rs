@@ -26,7 +26,6 @@ pub enum Exit {
 }
 
 impl Exit {
-    #[must_use]
     pub const fn code(self) -> u8 {
         match self {
             Self::Ok => 0,

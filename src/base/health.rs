@@ -23,7 +23,6 @@ impl Health {
     pub const ALL: [Self; 4] = [Self::Healthy, Self::Degraded, Self::Outage, Self::Unknown];
 
     /// The word that surveys write.
-    #[must_use]
     pub fn word(self) -> &'static str {
         match self {
             Self::Healthy => "healthy",

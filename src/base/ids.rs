@@ -12,13 +12,11 @@ use super::digest::Digest;
 pub struct RunId(String);
 
 impl RunId {
-    #[must_use]
     pub fn generate() -> Self {
         Self::after(None)
     }
 
     /// A new id that sorts behind `last`, the newest one there is, also when the clock was set back since.
-    #[must_use]
     pub fn after(last: Option<&Self>) -> Self {
         let new = ulid::Ulid::generate();
         let last = last.and_then(|last| ulid::Ulid::from_string(&last.0).ok());
@@ -27,13 +25,11 @@ impl RunId {
     }
 
     /// An id from outside, for example from the command line.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let ok = (1..=64).contains(&text.len()) && text.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit());
         ok.then(|| Self(text.to_owned()))
     }
 
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -46,13 +42,11 @@ impl fmt::Display for RunId {
 }
 
 /// A random text of 40 hexadecimal digits (160 bits), which nobody else can know.
-#[must_use]
 pub fn nonce() -> String {
     format!("{:020x}{:020x}", ulid::Ulid::generate().random(), ulid::Ulid::generate().random())
 }
 
 /// A random share, from 0 to 1.
-#[must_use]
 pub fn random() -> f64 {
     // 32 of the random bits
     let bits = u32::try_from(ulid::Ulid::generate().random() & u128::from(u32::MAX)).unwrap_or_default();

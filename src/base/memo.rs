@@ -12,7 +12,6 @@ pub struct Memo<K, V> {
 
 impl<K: Eq + Hash, V> Memo<K, V> {
     /// With more than `most` entries it starts again, so that a server does not grow.
-    #[must_use]
     pub fn new(most: usize) -> Self {
         Self { entries: Mutex::default(), most }
     }

@@ -6,7 +6,6 @@ use strsim::osa_distance;
 const COMPARED: usize = 200;
 
 /// The known name that is nearest to `wrong`, if one is near enough to be meant.
-#[must_use]
 pub fn nearest<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let (length, letters) = shape(wrong);
     // cheap to see: too many letters more or less, or other ones
@@ -26,7 +25,6 @@ pub fn nearest<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Opt
 }
 
 /// The same for machines, which are often numbered: another number is no slip, it is another machine.
-#[must_use]
 pub fn nearest_host<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let numbers = |name: &str| name.chars().filter(char::is_ascii_digit).collect::<String>();
     let number = numbers(wrong);
@@ -44,7 +42,6 @@ fn slips(length: usize) -> usize {
 }
 
 /// The help line that names the [`nearest`].
-#[must_use]
 pub fn suggest<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Option<String> {
     nearest(wrong, known).map(|near| format!("did you mean `{near}`?"))
 }

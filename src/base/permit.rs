@@ -14,13 +14,11 @@ pub struct Permit {
 
 impl Permit {
     /// For the journal, after the commit that holds the unit's start.
-    #[must_use]
     pub fn grant(key: UnitKey) -> Self {
         Self { key }
     }
 
     /// The unit's key, under which the host claims it.
-    #[must_use]
     pub fn key(&self) -> &UnitKey {
         &self.key
     }

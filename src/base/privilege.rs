@@ -24,20 +24,17 @@ pub struct Privilege {
 }
 
 impl Privilege {
-    #[must_use]
     pub fn is_default(&self) -> bool {
         *self == Self::default()
     }
 
     /// The user of steps without `sudo`; none: the login.
-    #[must_use]
     pub fn default_user(&self) -> Option<&str> {
         self.by_default.then(|| self.user.as_deref().unwrap_or("root"))
     }
 }
 
 /// Whether this can be the name of a user, or a user's number.
-#[must_use]
 pub fn is_user(name: &str) -> bool {
     let first = name.bytes().next().is_some_and(|b| b.is_ascii_alphanumeric() || b == b'_');
     first && name.bytes().all(|b| b.is_ascii_alphanumeric() || b"_.@+-".contains(&b))
@@ -59,7 +56,6 @@ pub enum Method {
 
 impl Method {
     /// The name of the program.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Sudo => "sudo",
@@ -68,7 +64,6 @@ impl Method {
         }
     }
 
-    #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
         [Self::Sudo, Self::Doas, Self::Su].into_iter().find(|method| method.name() == name)
     }
@@ -116,7 +111,6 @@ impl fmt::Debug for Later {
 
 impl Literal {
     /// The password itself.
-    #[must_use]
     pub fn exposed(&self) -> Option<&str> {
         self.text.as_ref().map(SecretString::expose_secret)
     }

@@ -17,7 +17,6 @@ static WITHHELD: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 pub struct SecretVariable(String);
 
 impl SecretVariable {
-    #[must_use]
     pub fn name(&self) -> &str {
         &self.0
     }
@@ -47,7 +46,6 @@ pub enum ProgramError {
 pub const THIS_PROGRAM: &str = "/proc/self/exe";
 
 /// A program to be started with pipes, that dies with us: for what we talk to while it runs.
-#[must_use]
 pub fn piped(program: impl AsRef<OsStr>) -> tokio::process::Command {
     let mut command = tokio::process::Command::from(blocking(program));
     command.stdin(Stdio::piped()).kill_on_drop(true);
@@ -55,7 +53,6 @@ pub fn piped(program: impl AsRef<OsStr>) -> tokio::process::Command {
 }
 
 /// A program to be run to its end by blocking code (the lab, `doctor`), without input.
-#[must_use]
 pub fn blocking(program: impl AsRef<OsStr>) -> std::process::Command {
     let mut command = std::process::Command::new(program);
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -66,7 +63,6 @@ pub fn blocking(program: impl AsRef<OsStr>) -> std::process::Command {
 }
 
 /// Where a program is, looked up as a shell would; `None` when it is not installed.
-#[must_use]
 pub fn find(program: &str, path: &OsStr) -> Option<std::path::PathBuf> {
     use std::os::unix::fs::PermissionsExt as _;
     std::env::split_paths(path)

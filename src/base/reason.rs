@@ -170,43 +170,36 @@ impl<T> Reason<T> {
 }
 
 impl Reason<String> {
-    #[must_use]
     pub fn new(code: Code, text: impl Into<String>) -> Self {
         Self { text: text.into(), code: Some(code), ..Self::default() }
     }
 
-    #[must_use]
     pub fn about(self, subject: impl Into<String>) -> Self {
         Self { subject: Some(subject.into()), ..self }
     }
 
     /// Puts words before the sentence.
-    #[must_use]
     pub fn prefixed(self, prefix: impl fmt::Display) -> Self {
         Self { text: format!("{prefix}: {}", self.text), ..self }
     }
 
     /// The first reason, with the sentences of all.
-    #[must_use]
     pub fn join(all: impl IntoIterator<Item = Self>) -> Option<Self> {
         all.into_iter().reduce(|first, next| Self { text: format!("{}; {}", first.text, next.text), ..first })
     }
 
     /// The reason without secrets.
-    #[must_use]
     pub fn redact(&self, redactor: &Redactor) -> Reason {
         self.map(|text| redactor.redact(text.as_str()))
     }
 }
 
 impl Reason {
-    #[must_use]
     pub fn as_str(&self) -> &str {
         self.text.as_str()
     }
 
     /// A copy to build on.
-    #[must_use]
     pub fn draft(&self) -> Reason<String> {
         self.map(ToString::to_string)
     }
@@ -220,7 +213,6 @@ impl<T: fmt::Display> fmt::Display for Reason<T> {
 
 impl Redactor {
     /// A reason without details.
-    #[must_use]
     pub fn reason(&self, code: Code, text: impl Into<String>) -> Reason {
         Reason::new(code, text).redact(self)
     }

@@ -53,7 +53,6 @@ impl OneTimeKey {
         Ok(Self { address: STANDARD.encode(private.compute_public_key()?), private })
     }
 
-    #[must_use]
     pub fn address(&self) -> &str {
         &self.address
     }

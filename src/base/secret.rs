@@ -62,13 +62,11 @@ pub enum SecretError {
 pub struct Redacted(String);
 
 impl Redacted {
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
     /// A text of our own source code, which cannot hold a secret.
-    #[must_use]
     pub fn fixed(text: &'static str) -> Self {
         Self(text.to_owned())
     }
@@ -86,13 +84,11 @@ impl fmt::Display for Redacted {
 pub struct RedactedJson(Arc<serde_json::Value>);
 
 impl RedactedJson {
-    #[must_use]
     pub fn as_value(&self) -> &serde_json::Value {
         &self.0
     }
 
     /// Whether there is nothing in it: null, or an empty map.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_null() || self.0.as_object().is_some_and(serde_json::Map::is_empty)
     }
@@ -135,7 +131,6 @@ impl fmt::Debug for Redactor {
 
 impl Redactor {
     /// Knows what any redactor of this process has learned. For the log, whose lines may belong to any run.
-    #[must_use]
     pub fn of_process() -> &'static Self {
         static ALL: LazyLock<Redactor> = LazyLock::new(Redactor::default);
         &ALL
@@ -178,7 +173,6 @@ impl Redactor {
     }
 
     /// The text without the secrets.
-    #[must_use]
     pub fn redact(&self, text: impl Into<String>) -> Redacted {
         let mut text = text.into();
         let Some(finder) = self.finder() else { return Redacted(text) };
@@ -195,14 +189,12 @@ impl Redactor {
     }
 
     /// The value with all of its texts, keys included, without the secrets, and numbers that are one.
-    #[must_use]
     pub fn redact_json(&self, value: serde_json::Value) -> RedactedJson {
         self.redact_json_and_say(value).0
     }
 
     /// The same, and the JSON pointers of the values in which something was hidden: a text that looks like the mask by itself
     /// is none of them.
-    #[must_use]
     pub fn redact_json_and_say(&self, value: Json) -> (RedactedJson, Vec<String>) {
         let mut hidden = Vec::new();
         let value = self.redact_value(value, "", &mut hidden);
@@ -245,7 +237,6 @@ impl Redactor {
 
     /// The bytes without the secrets, for output that need not be text. A whole output is handed over at once, so that
     /// no secret lies across two pieces.
-    #[must_use]
     pub fn redact_bytes(&self, bytes: &[u8]) -> Vec<u8> {
         let (mut out, mut from) = (Vec::with_capacity(bytes.len()), 0);
         for range in self.finder().map(|finder| finder.find(bytes)).unwrap_or_default() {
@@ -258,7 +249,6 @@ impl Redactor {
     }
 
     /// Whether a line has a stretch from anywhere in a secret. For lines that are read without what surrounds them.
-    #[must_use]
     pub fn finds_piece_in(&self, line: &str) -> bool {
         let line = line.trim().trim_end_matches('=').as_bytes();
         let length = (line.len() / 2).clamp(PIECE, 2 * PART);
@@ -272,7 +262,6 @@ impl Redactor {
     }
 
     /// Whether it knows no secret.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.read().unwrap_or_else(PoisonError::into_inner).forms.is_empty()
     }

@@ -23,24 +23,20 @@ impl Span {
     /// The place of what is in no text: a required value that is missing, whose absence was reported already.
     pub const NOWHERE: Self = Self { source: SourceId(u32::MAX), start: 0, end: 0 };
 
-    #[must_use]
     pub fn is_nowhere(self) -> bool {
         self == Self::NOWHERE
     }
 
     /// A span over `range` of `source`. Texts are a few MiB at most (see `text::limits`), so `u32` is enough.
-    #[must_use]
     pub fn new(source: SourceId, range: Range<usize>) -> Self {
         Self { source, start: clamp(range.start), end: clamp(range.end) }
     }
 
     /// The bytes, as a range to index the text with.
-    #[must_use]
     pub fn range(self) -> Range<usize> {
         self.start as usize..self.end as usize
     }
 
-    #[must_use]
     pub fn contains(self, other: Self) -> bool {
         self.source == other.source && self.start <= other.start && other.end <= self.end
     }
@@ -68,13 +64,11 @@ impl Source {
     }
 
     /// The line of a byte, from zero on.
-    #[must_use]
     pub fn line(&self, at: usize) -> usize {
         self.lines.partition_point(|start| *start <= at).saturating_sub(1)
     }
 
     /// The first byte of a line; behind the last line it is the end of the text.
-    #[must_use]
     pub fn line_start(&self, line: usize) -> usize {
         self.lines.get(line).copied().unwrap_or(self.text.len())
     }
@@ -107,19 +101,16 @@ impl Sources {
     ///
     /// # Panics
     /// When the id is another collection's: a bug.
-    #[must_use]
     pub fn get(&self, id: SourceId) -> &Source {
         &self.0[id.0 as usize]
     }
 
     /// The text under a span.
-    #[must_use]
     pub fn slice(&self, span: Span) -> &str {
         self.get(span.source).text.get(span.range()).unwrap_or_default()
     }
 
     /// One-based line and column (in characters) of the start of a span.
-    #[must_use]
     pub fn position(&self, span: Span) -> (usize, usize) {
         let source = self.get(span.source);
         let at = source.text.floor_char_boundary((span.start as usize).min(source.text.len()));

@@ -6,7 +6,6 @@ use std::sync::{MutexGuard, PoisonError};
 pub struct Mutex<T>(std::sync::Mutex<T>);
 
 impl<T> Mutex<T> {
-    #[must_use]
     pub fn new(value: T) -> Self {
         Self(std::sync::Mutex::new(value))
     }

@@ -127,7 +127,6 @@ fn is_named(error: &CertificateError, name: &str) -> bool {
 }
 
 /// What to do about a server's certificate of a form that OpenSSL accepts and rustls does not.
-#[must_use]
 pub fn wrong_form(error: &CertificateError) -> Option<&'static str> {
     match error {
         _ if is_named(error, VERSION_1) => Some(

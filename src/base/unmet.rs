@@ -3,13 +3,11 @@
 
 const FOUND: &str = ", found ";
 
-#[must_use]
 pub fn unmet(expected: &str, found: &str) -> String {
     format!("expected {expected}{FOUND}{found}")
 }
 
 /// A reason without what was found, also where it is in brackets behind a message.
-#[must_use]
 pub fn lasting(reason: &str) -> String {
     let Some((expected, _)) = reason.split_once(FOUND) else { return reason.to_owned() };
     let is_open = expected.matches('(').count() > expected.matches(')').count();

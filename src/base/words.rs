@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 /// A text cut to what fits beside other things in one line.
-#[must_use]
 pub fn clip(text: &str) -> String {
     const WIDTH: usize = 160;
     let lines = text.split('\n').map(|line| said(line.trim())).filter(|line| !line.is_empty());
@@ -11,26 +10,22 @@ pub fn clip(text: &str) -> String {
 }
 
 /// At most `width` characters; a longer line ends with `…`.
-#[must_use]
 pub fn shorten(line: &str, width: usize) -> String {
     if line.chars().count() <= width { line.to_owned() } else { line.chars().take(width - 1).chain(['…']).collect() }
 }
 
 /// Whether a line of advice names a command of refloat, which only somebody at a terminal can follow.
-#[must_use]
 pub fn needs_terminal(advice: &str) -> bool {
     let verbs = ["resume", "undo", "duty", "report", "attach", "check"];
     advice.contains("--takeover") || verbs.iter().any(|verb| advice.contains(&format!("refloat {verb}")))
 }
 
 /// `1 host`, `2 hosts`.
-#[must_use]
 pub fn count(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
 /// The end of a path after its last `/`: the name of a file, or the ID of a step.
-#[must_use]
 pub fn last_segment(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }
@@ -49,7 +44,6 @@ fn said(line: &str) -> &str {
 }
 
 /// A size in words: `12 bytes`, `1.5 GiB`.
-#[must_use]
 pub fn bytes(size: u64) -> String {
     let units = [("TiB", 40), ("GiB", 30), ("MiB", 20), ("KiB", 10)];
     let Some((unit, shift)) = units.into_iter().find(|(_, shift)| size >> shift > 0) else {
@@ -60,7 +54,6 @@ pub fn bytes(size: u64) -> String {
 }
 
 /// A duration in words: `10s`, `1.5s`, `2m`, `12h`.
-#[must_use]
 pub fn seconds(duration: Duration) -> String {
     let millis = duration.as_millis();
     if millis.is_multiple_of(3_600_000) && millis > 0 {
@@ -71,7 +64,6 @@ pub fn seconds(duration: Duration) -> String {
 }
 
 /// A duration whose largest unit is the minute: `720m`.
-#[must_use]
 pub fn without_hours(duration: Duration) -> String {
     let millis = duration.as_millis();
     if millis.is_multiple_of(60_000) && millis > 0 {

@@ -20,7 +20,6 @@ pub use ui::limits::limits;
 use ui::{logging, print, verb_groups, welcome};
 
 /// Runs the command line of this process.
-#[must_use]
 pub fn main() -> ExitCode {
     job::follow_server();
     let parsed = verb_groups::grouped(Cli::command())

@@ -11,7 +11,6 @@ use crate::transport::ssh::Options;
 use crate::transport::{Connect, HostAddr, Link, LinkError, Transport as _, Via};
 
 /// A variable that is set and not empty.
-#[must_use]
 pub fn var(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
@@ -23,13 +22,11 @@ pub fn vars() -> impl Iterator<Item = (String, String)> {
 }
 
 /// The user's home: `HOME`, else the one of the user database, as ssh has it. A systemd unit may set no `HOME`.
-#[must_use]
 pub fn home() -> Option<PathBuf> {
     std::env::home_dir().filter(|home| home.is_absolute())
 }
 
 /// What an inventory needs to know of this process.
-#[must_use]
 pub fn environment() -> Environment {
     Environment { home: home(), var }
 }
@@ -37,13 +34,11 @@ pub fn environment() -> Environment {
 pub const SERVED_FOR: &str = "REFLOAT_SERVED_FOR";
 
 /// The state folder of the user.
-#[must_use]
 pub fn user_state() -> Option<PathBuf> {
     user_folder("XDG_STATE_HOME", ".local/state")
 }
 
 /// Where things go that can be had again: refloat in `XDG_CACHE_HOME`, else in `~/.cache`.
-#[must_use]
 pub fn cache() -> Option<PathBuf> {
     user_folder("XDG_CACHE_HOME", ".cache")
 }
@@ -68,13 +63,11 @@ fn control() -> PathBuf {
 }
 
 /// The person for whom a server has started this process.
-#[must_use]
 pub fn served_for() -> Option<String> {
     var(SERVED_FOR)
 }
 
 /// The user who runs refloat.
-#[must_use]
 pub fn operator() -> String {
     served_for()
         // under sudo, the user who called it
@@ -85,19 +78,16 @@ pub fn operator() -> String {
 }
 
 /// The name of this machine.
-#[must_use]
 pub fn name() -> String {
     rustix::system::uname().nodename().to_string_lossy().into_owned()
 }
 
 /// The folders in which programs are looked up.
-#[must_use]
 pub fn path() -> OsString {
     std::env::var_os("PATH").unwrap_or_default()
 }
 
 /// The settings for the connections of a run.
-#[must_use]
 pub fn ssh_options(run: RunId) -> Options {
     Options { no_shell: var("SHELL").is_some_and(|shell| is_no_shell(&shell)), ..Options::new(run, control()) }
 }

@@ -20,7 +20,6 @@ pub struct Checkout {
 
 /// The checkout that holds the first of these files. None without git, outside of a repository, or if git ignores that
 /// file. Blocking.
-#[must_use]
 pub fn checkout(files: &[PathBuf]) -> Option<Checkout> {
     let files: Vec<PathBuf> = files.iter().filter_map(|file| file.canonicalize().ok()).collect();
     let first = files.first()?;

@@ -28,7 +28,6 @@ pub enum NotApprover {
 }
 
 /// The user IDs behind this process: its own, and the one that logged in.
-#[must_use]
 pub fn own_uids() -> Vec<u32> {
     let uid = rustix::process::geteuid().as_raw();
     std::iter::once(uid).chain(login_uid("self").filter(|login| *login != uid)).collect()

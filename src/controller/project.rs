@@ -6,7 +6,6 @@ use crate::text::built_in;
 
 /// The folder around the `runbooks` that a runbook lies in, else the folder of its file. A repository that is itself called
 /// `runbooks` is the project. A built-in runbook has none.
-#[must_use]
 pub fn folder_of(runbook: &str) -> Option<PathBuf> {
     let file = std::path::absolute(runbook).ok().filter(|_| !built_in::is_below(Path::new(runbook)))?;
     let own = file.parent()?;
@@ -20,7 +19,6 @@ pub fn folder_of(runbook: &str) -> Option<PathBuf> {
 }
 
 /// A project's folder on this machine. Where it is missing, as on another controller, the working folder stands for it.
-#[must_use]
 pub fn here(folder: PathBuf) -> Option<String> {
     let folder = if folder.is_dir() { folder } else { std::env::current_dir().ok()? };
     folder.into_os_string().into_string().ok()

@@ -83,13 +83,11 @@ pub fn read(path: &Path, earlier: &[PathBuf], refresh: Refresh, tell: Tell) -> R
 }
 
 /// Whether an argument of `-i` is a list of hosts.
-#[must_use]
 pub fn is_host_list(argument: &Path) -> bool {
     host_list::of(argument).is_some()
 }
 
 /// An argument of `-i` in a form that means the same in any folder. A name is looked up as that of a runbook is.
-#[must_use]
 pub fn locate(argument: &Path) -> PathBuf {
     let found = project::find(argument, "");
     if is_host_list(argument) || built_in::is_below(&found) {
@@ -100,14 +98,12 @@ pub fn locate(argument: &Path) -> PathBuf {
 }
 
 /// The sources that are an `ssh_config`, by their absolute paths.
-#[must_use]
 pub fn ssh_configs(arguments: &[PathBuf]) -> BTreeMap<PathBuf, SshConfig> {
     let files = arguments.iter().filter(|file| text::read(file).is_ok_and(|text| SshConfig::is(&text)));
     files.filter_map(|file| Some((locate(file), SshConfig::read(file, controller::home().as_deref()).ok()?))).collect()
 }
 
 /// When each dynamic source last answered, by its path.
-#[must_use]
 pub fn answered(arguments: &[PathBuf]) -> BTreeMap<PathBuf, Result<Timestamp>> {
     let files = Inventory::sources(arguments, &controller::environment());
     let all = files.iter().enumerate().filter_map(|(at, file)| {

@@ -21,7 +21,6 @@ pub struct Vote {
 
 impl Vote {
     /// `approved by ada (uid 1001)`.
-    #[must_use]
     pub fn words(&self) -> String {
         let uid = self.uid.map(|uid| format!(" (uid {uid})")).unwrap_or_default();
         format!("{} by {}{uid}", if self.approved { "approved" } else { "refused" }, self.by)

@@ -29,7 +29,6 @@ pub enum Symptom {
 }
 
 impl Symptom {
-    #[must_use]
     pub fn word(self) -> &'static str {
         match self {
             Self::Present => "present",
@@ -63,7 +62,6 @@ pub struct Change {
 }
 
 impl Change {
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
@@ -90,7 +88,6 @@ impl BlockedStep {
 impl RunState {
     /// What has changed since an earlier dry run; without one, since all was well. Causes are compared by code and
     /// subject, so another value that was found is no change.
-    #[must_use]
     pub fn change_since(&self, before: Option<&Self>) -> Change {
         let places = |state: &Self| -> Vec<BlockedStep> {
             let all = state.obstacles().into_iter().map(|obstacle| BlockedStep {
@@ -111,13 +108,11 @@ impl RunState {
         Change { blocked, recovered, symptom }
     }
 
-    #[must_use]
     pub fn forecasts(&self) -> &[Foreseen] {
         &self.forecasts
     }
 
     /// Whether a run could start now; `None`: the dry run goes on, or ended before it had looked at everything.
-    #[must_use]
     pub fn ready(&self) -> Option<bool> {
         let (_, closed) = self.closed()?;
         let looked = matches!(closed.verdict, Verdict::Ready | Verdict::NotReady | Verdict::Refused);
@@ -125,14 +120,12 @@ impl RunState {
     }
 
     /// What the survey of the runbook found before this check.
-    #[must_use]
     pub fn diagnosis(&self) -> Option<Diagnosed> {
         self.header.diagnosis.as_ref().map(|found| found.map(ToString::to_string))
     }
 
     /// Whether the outage is there; `None`: the runbook has no `symptom`. Unless the system is healthy, its survey decides
     /// which runbook the outage is for: with rehearsed params, a symptom may hold by chance.
-    #[must_use]
     pub fn symptom(&self) -> Option<Symptom> {
         let own = self.own_symptom();
         let Some(found) = &self.header.diagnosis else { return own };
@@ -165,7 +158,6 @@ impl RunState {
     }
 
     /// Everything that would stop a run, each host and reason once.
-    #[must_use]
     pub fn obstacles(&self) -> Vec<Obstacle<'_>> {
         let (mut all, mut known) = (Vec::new(), HashSet::new());
         for foreseen in &self.forecasts {
@@ -179,7 +171,6 @@ impl RunState {
     }
 
     /// Why a host could not be reached.
-    #[must_use]
     pub fn unreachable(&self, host: &str) -> Option<&Reason> {
         match self.hosts().get(host)? {
             HostStatus::Unreachable(why) => Some(why),
@@ -188,7 +179,6 @@ impl RunState {
     }
 
     /// The unreachable hosts that an obstacle follows from, each with its own reason.
-    #[must_use]
     pub fn behind<'a>(&'a self, obstacle: &Obstacle<'a>) -> Vec<(&'a str, &'a Reason)> {
         let reason = obstacle.reason;
         let hosts = reason.unreachable.iter().map(String::as_str).chain(legacy::named_hosts(reason));

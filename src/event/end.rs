@@ -9,13 +9,11 @@ use super::unit::Phase;
 
 impl RunState {
     /// From its start to its end, without duties that were finished later. None if it has not ended.
-    #[must_use]
     pub fn duration(&self) -> Option<Duration> {
         self.closed().map(|(at, _)| self.ended.unwrap_or(at).since(self.opened))
     }
 
     /// The words for its end. A good end is a recovery only if there was something to recover from.
-    #[must_use]
     pub fn end_words(&self, verdict: Verdict) -> &'static str {
         let header = self.header();
         let applied = |unit: &&UnitState| unit.start.unit.phase == Phase::Apply;

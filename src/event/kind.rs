@@ -221,7 +221,6 @@ pub enum EventKind {
 impl EventKind {
     /// Whether somebody may rely on it as soon as it is written down: hosts are about to hear of it, or a person was told.
     /// What only says what was seen is safe on the disk with the next of these, before anything else begins.
-    #[must_use]
     pub fn is_relied_on(&self) -> bool {
         match self {
             Self::RunOpened(_)
@@ -255,14 +254,12 @@ impl EventKind {
     }
 
     /// The step, the origin and the text of what a step shows.
-    #[must_use]
     pub fn shown(&self) -> Option<(&str, &Shown, &Redacted)> {
         let Self::Noted { step: Some(step), text, note: Some(Note::Shown(shown)), .. } = self else { return None };
         Some((step, shown, text))
     }
 
     /// The bytes beside the journal that this event names.
-    #[must_use]
     pub fn blob(&self) -> Option<&BlobRef> {
         match self {
             Self::RunOpened(opened) => Some(&opened.stored),

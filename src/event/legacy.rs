@@ -41,7 +41,6 @@ pub fn upgrade(event: &mut EventKind) {
 }
 
 /// Whether an earlier version, which may share the store, takes a person's note for a request to cancel.
-#[must_use]
 pub fn reads_as_cancel(text: &str) -> bool {
     text.starts_with("another process asked to cancel")
 }
@@ -86,7 +85,6 @@ pub(super) fn named_hosts(reason: &Reason) -> impl Iterator<Item = &str> {
 }
 
 /// The cause of an alert as releases without codes stored it: the sentence without what was found, and without numbers.
-#[must_use]
 pub fn gist(sentence: &str) -> String {
     let lasting = lasting(sentence);
     let words = lasting.split_whitespace().map(|word| {
@@ -97,7 +95,6 @@ pub fn gist(sentence: &str) -> String {
 }
 
 /// The ID under which an earlier version stored the votes on a gate: it has the gate's wording in it.
-#[must_use]
 pub fn approval_id(
     run: &str,
     step: &str,

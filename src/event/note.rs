@@ -64,13 +64,11 @@ impl Note {
     pub const CANCEL_TEXT: &str = "another process asked to cancel";
 
     /// The event of a note that the run makes, in a step or outside.
-    #[must_use]
     pub fn in_step(self, step: Option<&str>, text: Redacted) -> EventKind {
         EventKind::Noted { step: step.map(str::to_owned), by: None, text, note: Some(self) }
     }
 
     /// The event of a note that a person or another process makes.
-    #[must_use]
     pub fn by(self, by: &str, text: Redacted) -> EventKind {
         EventKind::Noted { step: None, by: Some(by.to_owned()), text, note: Some(self) }
     }

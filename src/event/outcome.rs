@@ -45,7 +45,6 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    #[must_use]
     pub fn name(&self) -> &'static str {
         match self {
             Self::Ok => "ok",
@@ -60,7 +59,6 @@ impl Outcome {
     }
 
     /// The sentence, for the outcomes that have one.
-    #[must_use]
     pub fn reason(&self) -> Option<&Redacted> {
         match self {
             Self::Skipped { reason } | Self::Cancelled { reason } => Some(reason),
@@ -69,7 +67,6 @@ impl Outcome {
     }
 
     /// Why it failed, or is unknown.
-    #[must_use]
     pub fn failure(&self) -> Option<&Reason> {
         match self {
             Self::Ok | Self::Changed | Self::Skipped { .. } | Self::Cancelled { .. } => None,
@@ -81,7 +78,6 @@ impl Outcome {
     }
 
     /// Whether the run may go on over it without asking anybody.
-    #[must_use]
     pub fn is_good(&self) -> bool {
         match self {
             Self::Ok | Self::Changed | Self::Skipped { .. } => true,
@@ -94,7 +90,6 @@ impl Outcome {
     }
 
     /// Whether the host may be other than before: what an undo covers.
-    #[must_use]
     pub fn may_have_had_an_effect(&self) -> bool {
         match self {
             Self::Changed
@@ -162,7 +157,6 @@ pub enum StepOutcome {
 }
 
 impl StepOutcome {
-    #[must_use]
     pub fn name(&self) -> &'static str {
         match self {
             Self::Ok => "ok",
@@ -176,7 +170,6 @@ impl StepOutcome {
     }
 
     /// The reason, for the outcomes that have one.
-    #[must_use]
     pub fn reason(&self) -> Option<&Redacted> {
         match self {
             Self::Ok | Self::Changed => None,
@@ -186,7 +179,6 @@ impl StepOutcome {
     }
 
     /// Whether the run may go on over it without asking anybody.
-    #[must_use]
     pub fn is_good(&self) -> bool {
         match self {
             Self::Ok | Self::Changed | Self::Skipped { .. } => true,

@@ -15,35 +15,29 @@ use crate::base::secret::{Redacted, RedactedJson};
 
 impl RunState {
     /// What was known when the run began.
-    #[must_use]
     pub fn header(&self) -> &Opened {
         &self.header
     }
 
-    #[must_use]
     pub fn opened(&self) -> Timestamp {
         self.opened
     }
 
     /// The number of the last event.
-    #[must_use]
     pub fn last_seq(&self) -> u64 {
         self.last_seq
     }
 
-    #[must_use]
     pub fn last_at(&self) -> Timestamp {
         self.last_at
     }
 
     /// The processes that took the run over, in order.
-    #[must_use]
     pub fn sessions(&self) -> &[(Timestamp, Resumed)] {
         &self.sessions
     }
 
     /// Whether the last of them came for the duties.
-    #[must_use]
     pub fn is_in_duty(&self) -> bool {
         self.sessions.last().is_some_and(|(_, session)| session.verb == Resumed::DUTY)
     }
@@ -53,7 +47,6 @@ impl RunState {
         self.steps.values()
     }
 
-    #[must_use]
     pub fn step(&self, step: &str, phase: Phase) -> Option<&StepState> {
         self.steps.get(&(step.to_owned(), phase))
     }
@@ -63,7 +56,6 @@ impl RunState {
         self.units.values()
     }
 
-    #[must_use]
     pub fn unit(&self, key: &UnitKey) -> Option<&UnitState> {
         self.units.get(key)
     }
@@ -73,37 +65,31 @@ impl RunState {
         self.open.iter().map(|&place| &self.units[place])
     }
 
-    #[must_use]
     pub fn hosts(&self) -> &IndexMap<String, HostStatus> {
         &self.hosts
     }
 
     /// The targets that were picked: their hosts and why.
-    #[must_use]
     pub fn targets(&self) -> &IndexMap<String, (Vec<String>, Redacted)> {
         &self.targets
     }
 
     /// The questions, answered and open.
-    #[must_use]
     pub fn questions(&self) -> &[Question] {
         &self.questions
     }
 
     /// The number of the last question. One that is asked again after a resume may differ, so it has a new number.
-    #[must_use]
     pub fn asked(&self) -> usize {
         self.asked
     }
 
     /// The votes of approvers, in order.
-    #[must_use]
     pub fn votes(&self) -> &[(Timestamp, Vote)] {
         &self.votes
     }
 
     /// The duties, open and closed.
-    #[must_use]
     pub fn duties(&self) -> &[Duty] {
         &self.duties
     }
@@ -113,20 +99,17 @@ impl RunState {
     }
 
     /// The hosts that failed and were left behind, in order, without those that were retried since.
-    #[must_use]
     pub fn left(&self) -> &[Left] {
         &self.left
     }
 
     /// What watched logs said, in order.
-    #[must_use]
     pub fn matched(&self) -> &[Matched] {
         &self.matched
     }
 
     /// Where a log stood for the watch of a step, in a pass, on a host. It was noted when the step of its `since` began,
     /// which may be outside or inside of a loop around the watch.
-    #[must_use]
     pub fn noted_log(&self, step: &str, pass: &[u32], host: &str) -> Option<&RedactedJson> {
         let near = |other: &[u32]| other.starts_with(pass) || pass.starts_with(other);
         let here = || self.noted.iter().rfind(|((of, at, on), _)| of == step && on == host && near(at));
@@ -134,44 +117,37 @@ impl RunState {
     }
 
     /// The last attempt of a unit. `first` is the unit in any of its attempts.
-    #[must_use]
     pub fn last_attempt(&self, first: &Unit) -> Option<&UnitState> {
         let attempts = (1..).map(|attempt| Unit { attempt, ..first.clone() });
         attempts.map_while(|unit| self.unit(&unit.key())).last()
     }
 
     /// The steps and hosts that are past a point of no return, with what guards found there.
-    #[must_use]
     pub fn no_return(&self) -> &IndexMap<(String, String), Option<Redacted>> {
         &self.no_return
     }
 
     /// Whether a host was silent when the run took its locks.
-    #[must_use]
     pub fn missed_lock(&self, host: &str) -> bool {
         self.not_locked.contains(host)
     }
 
     /// Whether it has taken over hosts of another run.
-    #[must_use]
     pub fn has_taken_over(&self, run: &RunId) -> bool {
         self.over.contains(run.as_str())
     }
 
     /// How the run ended, and when. None: it goes on, or was cut off.
-    #[must_use]
     pub fn closed(&self) -> Option<(Timestamp, &Closed)> {
         self.closed.as_ref().map(|(at, closed)| (*at, closed))
     }
 
     /// The good end that the run has had, unless it was undone since.
-    #[must_use]
     pub fn recovery(&self) -> Option<&Recovery> {
         self.recovery.as_deref()
     }
 
     /// The same, if a duty has changed a host and the run's proof has not held since.
-    #[must_use]
     pub fn unproved(&self) -> Option<&Recovery> {
         self.recovery().filter(|recovery| !recovery.is_proved)
     }

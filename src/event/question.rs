@@ -23,14 +23,12 @@ pub struct Question {
 
 impl Question {
     /// Whether its answer counts for a question that is due now.
-    #[must_use]
     pub fn is_same(&self, due: &Self) -> bool {
         self.step == due.step
             && if self.key.is_some() { self.key == due.key } else { legacy::same_question(&self.message, &due.message) }
     }
 
     /// Who accepted it, and in which words.
-    #[must_use]
     pub fn accepted(&self) -> Option<(&str, &str)> {
         let (by, answer, text) = self.answer.as_ref()?;
         (*answer == Answer::Accepted).then_some((by.as_str(), text.as_str()))

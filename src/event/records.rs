@@ -73,7 +73,6 @@ pub struct DutyEnd {
 
 impl Duty {
     /// Where it is, in a word: `open`, `done`, or `closed` by a person.
-    #[must_use]
     pub fn state(&self) -> &'static str {
         match &self.end {
             None => "open",
@@ -83,13 +82,11 @@ impl Duty {
     }
 
     /// As people name it: `consul-3/fence`.
-    #[must_use]
     pub fn name(&self) -> String {
         format!("{}/{}", self.host, self.step)
     }
 
     /// Whether this step is (a part of) what is owed to this host.
-    #[must_use]
     pub fn covers(&self, step: &str, host: &str) -> bool {
         let below = step.strip_prefix(self.step.as_str());
         self.host == host && below.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))

@@ -85,7 +85,6 @@ pub struct Commit {
 
 impl Commit {
     /// `ID on main`, and what is not as it was committed.
-    #[must_use]
     pub fn words(&self) -> String {
         let branch = self.branch.as_ref().map(|branch| format!(" on {branch}")).unwrap_or_default();
         let changed: Vec<&str> = self.changed.iter().map(Redacted::as_str).collect();
@@ -165,7 +164,6 @@ pub enum Mode {
 }
 
 impl Mode {
-    #[must_use]
     pub fn word(self) -> &'static str {
         match self {
             Self::Run => "run",
@@ -202,7 +200,6 @@ pub enum Verdict {
 
 impl Verdict {
     /// The exit code that goes with it.
-    #[must_use]
     pub fn exit(self) -> Exit {
         match self {
             Self::Recovered | Self::Ready => Exit::Ok,
@@ -217,12 +214,10 @@ impl Verdict {
     }
 
     /// Whether everything is as it should be.
-    #[must_use]
     pub fn is_good(self) -> bool {
         self.exit() == Exit::Ok
     }
 
-    #[must_use]
     pub fn words(self) -> &'static str {
         match self {
             Self::Recovered => "recovered",
@@ -239,7 +234,6 @@ impl Verdict {
     }
 
     /// Whether units without an outcome may be left behind.
-    #[must_use]
     pub fn leaves_units_open(self) -> bool {
         matches!(self, Self::NeedsAttention | Self::Detached | Self::Bug)
     }

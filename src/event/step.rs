@@ -71,7 +71,6 @@ pub struct Opening {
 }
 
 impl StepState {
-    #[must_use]
     pub fn is_about(&self, host: &str) -> bool {
         self.host_set.contains(host)
     }
@@ -81,13 +80,11 @@ impl StepState {
         self.by_pass.get(pass).into_iter().flatten().filter_map(|&at| self.openings.get(at))
     }
 
-    #[must_use]
     pub fn opening(&self, pass: &[u32], hosts: &[String]) -> Option<&Opening> {
         self.openings_in(pass).find(|opening| opening.hosts == hosts)
     }
 
     /// The units for an item (none: of no `for_each`), in order.
-    #[must_use]
     pub fn units_for(&self, item: Option<u32>) -> &[UnitKey] {
         self.by_item.get(&item).map_or(&[], Vec::as_slice)
     }
@@ -123,18 +120,15 @@ pub enum Stage {
 }
 
 impl Stage {
-    #[must_use]
     pub fn is_open(&self) -> bool {
         matches!(self, Self::Open)
     }
 
-    #[must_use]
     pub fn is_closed(&self) -> bool {
         matches!(self, Self::Closed { .. })
     }
 
     /// Why the step was skipped, if it was.
-    #[must_use]
     pub fn skipped(&self) -> Option<(SkipReason, &Redacted)> {
         let Self::Closed { outcome: StepOutcome::Skipped { code, reason }, .. } = self else { return None };
         Some((*code, reason))
@@ -187,13 +181,11 @@ pub struct UnitEnd {
 
 impl UnitState {
     /// Whether the host may be other than before.
-    #[must_use]
     pub fn may_have_had_an_effect(&self) -> bool {
         self.end.as_ref().is_none_or(|end| !end.untouched && end.outcome.may_have_had_an_effect())
     }
 
     /// Whether it is not known what became of it: started and not ended, or ended `unknown`.
-    #[must_use]
     pub fn is_unresolved(&self) -> bool {
         self.end.as_ref().is_none_or(|end| matches!(end.outcome, Outcome::Unknown { .. }))
     }

@@ -9,7 +9,6 @@ use crate::base::ids::UnitKey;
 
 impl RunState {
     /// Whether what a unit did was put back: its undo began after it, and ended well, all of it.
-    #[must_use]
     pub fn is_undone(&self, unit: &Unit) -> bool {
         let ended =
             self.undos(unit).last().is_some_and(|undo| undo.end.as_ref().is_some_and(|end| end.outcome.is_good()));
@@ -21,7 +20,6 @@ impl RunState {
     }
 
     /// Whether its undo has begun and did not come to its end.
-    #[must_use]
     pub fn is_half_undone(&self, unit: &Unit) -> bool {
         !self.is_undone(unit) && self.undos(unit).next().is_some()
     }
@@ -50,7 +48,6 @@ impl RunState {
     }
 
     /// Whether a unit in its last attempt ended well, and began after all of these.
-    #[must_use]
     pub fn is_done_since(&self, first: &Unit, before: &[UnitKey]) -> bool {
         let Some(unit) = self.last_attempt(first) else { return false };
         let place = self.units.get_index_of(&unit.start.key);
@@ -59,13 +56,11 @@ impl RunState {
     }
 
     /// Whether a person has had the run undone, all of it or a part, and nothing of it was begun anew since.
-    #[must_use]
     pub fn was_undone(&self) -> bool {
         self.undone
     }
 
     /// Whether the last process wanted to undo the run, and has undone nothing: the run stands as it ended before.
-    #[must_use]
     pub fn undo_was_refused(&self) -> bool {
         !self.undone && self.sessions.last().is_some_and(|(_, resumed)| resumed.verb == Resumed::UNDO)
     }

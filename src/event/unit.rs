@@ -19,7 +19,6 @@ pub enum Phase {
 
 impl Phase {
     /// The name in the journal and in a unit's key.
-    #[must_use]
     pub fn name(self) -> &'static str {
         match self {
             Self::Apply => "apply",
@@ -56,7 +55,6 @@ pub struct Unit {
 
 impl Unit {
     /// As people name it: `recover/fence@web-3`, with `:HOST` if it runs on another host.
-    #[must_use]
     pub fn name(&self) -> String {
         match &self.on {
             Some(on) if on != self.host() => format!("{}@{}:{on}", self.step, self.host()),
@@ -65,13 +63,11 @@ impl Unit {
     }
 
     /// What it does, or puts back, in the first attempt.
-    #[must_use]
     pub fn done(&self) -> Self {
         Self { phase: Phase::Apply, attempt: 1, entry: None, ..self.clone() }
     }
 
     /// The key under which a host claims this unit: the digest of its identity. Absent and empty parts differ.
-    #[must_use]
     pub fn key(&self) -> UnitKey {
         let item = self.item.map_or_else(String::new, |item| item.to_string());
         let about = present(self.about.as_deref());
@@ -83,13 +79,11 @@ impl Unit {
     }
 
     /// The host that people connect this unit with: whom it is about, else where it runs, else the controller.
-    #[must_use]
     pub fn host(&self) -> &str {
         self.about.as_deref().or(self.on.as_deref()).unwrap_or("controller")
     }
 
     /// The same unit, tried before this one.
-    #[must_use]
     pub fn previous_attempt(&self) -> Option<Self> {
         (self.attempt > 1).then(|| Self { attempt: self.attempt - 1, ..self.clone() })
     }
@@ -115,7 +109,6 @@ pub struct UnitStart {
 
 impl UnitStart {
     /// A start, with the key that follows from the unit.
-    #[must_use]
     pub fn new(unit: Unit, body: Digest, summary: Redacted) -> Self {
         Self { key: unit.key(), unit, body, summary, reads: RedactedJson::default(), asks: BTreeMap::new() }
     }

@@ -28,14 +28,12 @@ pub struct Canceller(watch::Sender<CancelLevel>);
 pub struct Cancel(watch::Receiver<CancelLevel>);
 
 impl Cancel {
-    #[must_use]
     pub fn pair() -> (Canceller, Self) {
         let (sender, receiver) = watch::channel(CancelLevel::Go);
         (Canceller(sender), Self(receiver))
     }
 
     /// How far the run is to be ended, now.
-    #[must_use]
     pub fn level(&self) -> CancelLevel {
         *self.0.borrow()
     }
@@ -71,7 +69,6 @@ impl Cancel {
 
 impl Canceller {
     /// Asks for one grade more, and says what was asked before and what is now.
-    #[must_use]
     pub fn more(&self) -> (CancelLevel, CancelLevel) {
         self.ask(|before| match before {
             CancelLevel::Go => CancelLevel::NoNewWork,
@@ -81,7 +78,6 @@ impl Canceller {
     }
 
     /// Asks for at least this much, and says what was asked before and what is now.
-    #[must_use]
     pub fn at_least(&self, level: CancelLevel) -> (CancelLevel, CancelLevel) {
         self.ask(|before| before.max(level))
     }

@@ -45,7 +45,6 @@ pub enum Served {
 }
 
 impl Served {
-    #[must_use]
     pub fn words(&self) -> String {
         match self {
             Self::Done => "done".to_owned(),

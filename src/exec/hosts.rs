@@ -178,7 +178,6 @@ fn noted(host: &str, notice: &Notice, log: &RunLog) -> EventKind {
 }
 
 /// How the transport is told of a host. The controller is this machine, whether or not the inventory names it.
-#[must_use]
 pub fn address(name: &HostName, host: Option<&Host>) -> HostAddr {
     let Some(host) = host else {
         return HostAddr {

@@ -52,7 +52,6 @@ impl Question {
     }
 
     /// Whether it is a sensitive `ask` of this runbook.
-    #[must_use]
     pub fn is_sensitive(&self, book: &Runbook) -> bool {
         self.kind == QuestionKind::Gate && book.sensitive_asks().any(|step| step.path == self.step)
     }
@@ -90,7 +89,6 @@ impl Expects {
     pub const STOP: &str = "stop";
 
     /// What to type, or what fits, in words.
-    #[must_use]
     pub fn words(&self) -> String {
         match self {
             Self::Consent(text) => text.clone(),
@@ -103,7 +101,6 @@ impl Expects {
     }
 
     /// The answers to choose from, as they are typed; none unless it has a closed list.
-    #[must_use]
     pub fn choices(&self) -> Vec<String> {
         let Self::Answer { limits, .. } = self else { return Vec::new() };
         limits.values.iter().flatten().map(as_typed).collect()
@@ -142,7 +139,6 @@ impl Expects {
     }
 
     /// How a gate that stays shut is called.
-    #[must_use]
     pub fn refused(&self) -> &'static str {
         match self {
             Self::Consent(_) | Self::Way { .. } => "not confirmed",

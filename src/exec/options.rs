@@ -65,7 +65,6 @@ pub struct UnknownStep {
 
 impl Options {
     /// Without its plan, a run has nothing to skip or undo.
-    #[must_use]
     pub fn of(plan: Option<&Plan>, state: &RunState) -> Self {
         let duties = !state.was_undone() && (state.open_duties().next().is_some() || state.unproved().is_some());
         let mut options = Self { duties, ..Self::default() };
@@ -100,7 +99,6 @@ impl Options {
     }
 
     /// From when on other runs can have removed the backups that an undo needs. None if they cannot.
-    #[must_use]
     pub fn backups_since(&self) -> Option<Timestamp> {
         self.backups.values().min().copied()
     }

@@ -19,7 +19,6 @@ pub enum Error {
 
 impl Error {
     /// Whether the network or the other end failed, so that another attempt may succeed.
-    #[must_use]
     pub fn is_temporary(&self) -> bool {
         let Self::Failed { cause, .. } = self else { return false };
         match cause {

@@ -37,7 +37,6 @@ pub struct Exchange {
 type Response = (u16, Vec<(String, String)>, Vec<u8>);
 
 impl Exchange {
-    #[must_use]
     pub fn new(url: String, (status, headers, bytes): Response, there: Option<String>) -> Self {
         Self { url, status, headers, body: String::from_utf8_lossy(&bytes).into_owned(), bytes, there }
     }

@@ -64,7 +64,6 @@ pub(super) fn percent_decoded(text: &str) -> String {
 }
 
 /// Whether a request can be sent to a URL.
-#[must_use]
 pub fn is_url(url: &str) -> bool {
     Target::parse(url).is_some()
 }

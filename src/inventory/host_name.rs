@@ -2,7 +2,6 @@
 
 /// The name itself if it is valid. Otherwise `-` replaces each other character, and `host-` precedes what is reserved or
 /// starts with neither a letter nor a digit.
-#[must_use]
 pub fn host_name(foreign: &str) -> String {
     let name = foreign.replace(|c: char| !c.is_ascii_alphanumeric() && !"-_.".contains(c), "-");
     if super::model::is_name(&name) && !matches!(name.as_str(), "all" | "controller") {

@@ -115,19 +115,16 @@ impl Inventory {
     }
 
     /// Whether a file is `refloat.yaml` with the settings of a project, and no inventory of that name.
-    #[must_use]
     pub fn is_settings(file: &Path) -> bool {
         source_files::is_settings(file)
     }
 
     /// Whether a file or folder is read as part of a folder of sources.
-    #[must_use]
     pub fn is_source(path: &Path) -> bool {
         source_files::is_source(path)
     }
 
     /// Whether a text is an inventory in one of Ansible's formats.
-    #[must_use]
     pub fn is_ansible(text: &str) -> bool {
         Format::of(text).is_ansible()
     }

@@ -29,17 +29,14 @@ impl HostName {
     }
 
     /// This machine.
-    #[must_use]
     pub fn controller() -> Self {
         Self::new(Self::CONTROLLER)
     }
 
-    #[must_use]
     pub fn is_controller(&self) -> bool {
         &*self.0 == Self::CONTROLLER
     }
 
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -90,7 +87,6 @@ impl PartialEq<&str> for HostName {
 }
 
 /// Whether hosts and groups can be called so: names go into selectors, folders and command lines.
-#[must_use]
 pub fn is_name(name: &str) -> bool {
     name.starts_with(|c: char| c.is_ascii_alphanumeric())
         && name.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_' | b'.'))
@@ -184,7 +180,6 @@ pub struct Details {
 
 impl ConnectSettings {
     /// The settings of a host that refloat cannot connect to: every attempt fails, and none reaches another machine.
-    #[must_use]
     pub fn unusable(host: &str) -> Self {
         Self { via: Via::Exec, command: vec!["false".to_owned(), host.to_owned()], ..Self::default() }
     }
@@ -209,7 +204,6 @@ pub struct Inventory {
 impl Inventory {
     /// An inventory of hosts that were resolved before: groups follow from what each host says of itself, without their
     /// nesting. `empty`: groups of which no host says anything.
-    #[must_use]
     pub fn of_hosts(name: &str, hosts: Vec<Host>, empty: &[String]) -> Self {
         let none = |name: &String| Group { name: Sp::new(name.clone(), Span::NOWHERE), hosts: Vec::new() };
         let mut groups: IndexMap<String, Group> = empty.iter().map(|name| (name.clone(), none(name))).collect();
@@ -244,7 +238,6 @@ impl Inventory {
     }
 
     /// Its name: `production`.
-    #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -254,23 +247,19 @@ impl Inventory {
     }
 
     /// All hosts in the order of the text.
-    #[must_use]
     pub fn hosts(&self) -> impl ExactSizeIterator<Item = &Host> {
         self.hosts.values()
     }
 
-    #[must_use]
     pub fn host(&self, name: &str) -> Option<&Host> {
         self.hosts.get(name)
     }
 
     /// All groups in the order of the text.
-    #[must_use]
     pub fn groups(&self) -> impl ExactSizeIterator<Item = &Group> {
         self.groups.values()
     }
 
-    #[must_use]
     pub fn group(&self, name: &str) -> Option<&Group> {
         self.groups.get(name)
     }

@@ -15,7 +15,6 @@ fn is_password(name: &str) -> bool {
 }
 
 /// Whether the name of a var suggests a secret. Only a runbook can say for sure.
-#[must_use]
 pub fn looks_secret(name: &str) -> bool {
     static ENDING: LazyLock<Regex> = LazyLock::new(|| {
         let keys = "(private|secret|access|api|gossip|encrypt|encryption|raw|unseal)[_-]?key(_base)?|secret_id|(consul|nomad)_encrypt";

@@ -9,7 +9,6 @@ use super::file::File;
 use super::selector::Selector;
 use crate::text::schema;
 
-#[must_use]
 pub fn schema() -> Value {
     schema::whole(schema::fields::<File>)
 }

@@ -45,7 +45,6 @@ struct Line {
 
 impl SshConfig {
     /// Whether a text is an `ssh_config`: keywords with arguments, among them `Host` or `Include`.
-    #[must_use]
     pub fn is(text: &str) -> bool {
         let lines = || text.lines().filter_map(split);
         let is_setting = |(keyword, rest): (&str, &str)| keyword.chars().all(char::is_alphanumeric) && !rest.is_empty();
@@ -163,7 +162,6 @@ impl SshConfig {
     }
 
     /// One file that means the same to ssh, without `Include`.
-    #[must_use]
     pub fn flattened(&self) -> String {
         let mut text = String::new();
         for block in self.blocks.iter().filter(|block| !block.settings.is_empty()) {

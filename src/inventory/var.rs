@@ -39,13 +39,11 @@ impl Var {
     }
 
     /// Whether it contains one of Ansible's passwords, or something encrypted.
-    #[must_use]
     pub fn is_secret(&self) -> bool {
         self.secrecy == Secrecy::Password || self.vault == InVault::Yes
     }
 
     /// Whether what is written may be a secret: a password, or a var whose name suggests one.
-    #[must_use]
     pub fn may_be_secret(&self) -> bool {
         self.secrecy != Secrecy::None
     }

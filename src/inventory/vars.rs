@@ -26,7 +26,6 @@ pub struct Vars {
 
 impl Vars {
     /// A var, with or without a value. It decrypts nothing.
-    #[must_use]
     pub fn get(&self, name: &str) -> Option<Var> {
         if let Some(var) = self.decrypted.get(name) {
             return var.clone();
@@ -42,7 +41,6 @@ impl Vars {
     }
 
     /// The value of a var, if it has one.
-    #[must_use]
     pub fn value(&self, name: &str) -> Option<Arc<Tree>> {
         self.get(name)?.value.ok()
     }
@@ -61,7 +59,6 @@ impl Vars {
     }
 
     /// What is left to decrypt for a var, which need not be known.
-    #[must_use]
     pub fn vault(&self, name: &str) -> InVault {
         match self.ansible {
             Some(_) if !self.decrypted.contains_key(name) => match self.get(name) {
@@ -73,7 +70,6 @@ impl Vars {
     }
 
     /// A var with the encrypted files that were opened for others, if they change its value.
-    #[must_use]
     pub fn overridden(&self, name: &str) -> Option<Var> {
         let scope = self.ansible.as_ref().filter(|_| matches!(self.vault(name), InVault::Maybe(_)))?;
         let var = scope.decrypted(name, Need::IfOpen).ok()?.0.filter(|var| var.vault == InVault::Yes)?;
@@ -116,7 +112,6 @@ impl Vars {
     }
 
     /// The decrypted texts that were inserted into longer values. They are secrets by themselves.
-    #[must_use]
     pub fn pieces(&self) -> &[String] {
         &self.pieces
     }

@@ -27,19 +27,16 @@ pub enum RunStatus {
 }
 
 impl RunSummary {
-    #[must_use]
     pub fn run(&self) -> &RunId {
         &self.state.header().run
     }
 
-    #[must_use]
     pub fn listed(&self) -> Listed {
         let row = Listed::of(&self.state);
         if self.status == RunStatus::Alive { Listed { state: Listed::RUNNING.to_owned(), ..row } } else { row }
     }
 
     /// Whether it can be resumed, or has open duties.
-    #[must_use]
     pub fn can_continue(&self) -> bool {
         let verdict = self.state.closed().map(|(_, closed)| closed.verdict);
         let done = matches!(verdict, Some(Verdict::Recovered | Verdict::Ready | Verdict::NotReady));
@@ -85,7 +82,6 @@ impl History {
     }
 
     /// Whether a head that was kept elsewhere is part of this history.
-    #[must_use]
     pub fn has_head(&self, head: &Digest) -> bool {
         self.heads.contains(head)
     }

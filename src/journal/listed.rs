@@ -88,7 +88,6 @@ pub struct OpenDuty {
 
 impl OpenDuty {
     /// As people name it: `consul-3/fence`.
-    #[must_use]
     pub fn name(&self) -> String {
         format!("{}/{}", self.host, self.step)
     }
@@ -173,7 +172,6 @@ impl Listed {
     }
 
     /// The row of a run that no process executes.
-    #[must_use]
     pub fn of(state: &RunState) -> Self {
         let (header, closed) = (state.header(), state.closed().map(|(_, closed)| closed));
         let (origin, reason) = (header.origin.as_ref(), header.reason.as_ref().map(ToString::to_string));
@@ -209,56 +207,47 @@ impl Listed {
     }
 
     /// Whether it is a run on real hosts whose process left before its end.
-    #[must_use]
     pub fn is_cut_off(&self) -> bool {
         self.kind() == "run" && self.state != Self::RUNNING && matches!(self.verdict, None | Some(Verdict::Detached))
     }
 
     /// Whether it is a run on real hosts that stopped before its work was done, and not because somebody said no.
-    #[must_use]
     pub fn has_failed(&self) -> bool {
         let is_bad = |verdict: Verdict| !verdict.is_good() && !matches!(verdict, Verdict::Refused | Verdict::Cancelled);
         self.kind() == "run" && self.state != Self::RUNNING && self.verdict.is_none_or(is_bad)
     }
 
     /// Whether it is a run on real hosts that has done all its work, with nothing left out.
-    #[must_use]
     pub fn has_succeeded(&self) -> bool {
         self.kind() == "run" && !self.partial && self.verdict.is_some_and(Verdict::is_good)
     }
 
     /// Whether it was cancelled after a change.
-    #[must_use]
     pub fn was_cancelled_halfway(&self) -> bool {
         self.verdict == Some(Verdict::Cancelled) && !self.untouched
     }
 
     /// Whether it has done the work of an earlier run on the same inventory. With other params, that is not certain.
-    #[must_use]
     pub fn makes_good(&self, earlier: &Self) -> bool {
         let differs = self.params_digest.zip(earlier.params_digest).is_some_and(|(own, other)| own != other);
         self.has_succeeded() && !self.undone && self.runbook == earlier.runbook && !differs
     }
 
     /// Its open duties, unless it ended before its first change: then it owes nothing.
-    #[must_use]
     pub fn owed(&self) -> &[OpenDuty] {
         if matches!(self.verdict, Some(Verdict::Refused | Verdict::Unreachable)) { &[] } else { &self.duties }
     }
 
     /// When it ended, without duties that were finished later; else the time of its last event.
-    #[must_use]
     pub fn ended(&self) -> Timestamp {
         self.millis.map_or(self.updated, |millis| Timestamp(self.opened.0.saturating_add_unsigned(millis)))
     }
 
-    #[must_use]
     pub fn kind(&self) -> &'static str {
         if self.drill { "drill" } else { self.mode.word() }
     }
 
     /// The answer of a complete check of all hosts, to compare it with others: readiness and symptom.
-    #[must_use]
     pub fn answer(&self) -> Option<String> {
         let check = self.check.as_ref().filter(|_| !self.partial)?;
         Some(format!("{} {}", check.blocked.is_none(), check.symptom.map_or("", Symptom::word)))
@@ -270,7 +259,6 @@ impl Listed {
     }
 
     /// What [`Filter::text`] searches, in lower case.
-    #[must_use]
     pub fn searched(&self) -> String {
         let blocked = self.check.iter().flat_map(|check| &check.blocked);
         let texts = [&self.runbook, &self.operator].into_iter().chain(&self.inventory);
@@ -308,12 +296,10 @@ pub struct Filter {
 
 impl Filter {
     /// The runs on real hosts: no checks, and no drills.
-    #[must_use]
     pub fn real_runs() -> Self {
         Self { mode: Some(Mode::Run), drill: Some(false), ..Self::default() }
     }
 
-    #[must_use]
     pub fn matches(&self, run: &Listed) -> bool {
         self.runbook.as_ref().is_none_or(|name| *name == run.runbook)
             && self.run.as_ref().is_none_or(|id| *id == run.run)

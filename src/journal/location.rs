@@ -16,7 +16,6 @@ pub struct Location {
 
 impl Location {
     /// The journal in a state folder.
-    #[must_use]
     pub fn local(folder: &Path) -> Self {
         Self { folder: folder.to_owned(), store: None, patience: Patience::Never }
     }

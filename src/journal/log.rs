@@ -99,19 +99,16 @@ impl RunLog {
         }))
     }
 
-    #[must_use]
     pub fn run(&self) -> &RunId {
         &self.0.run
     }
 
     /// What a live display shows besides the events. It has receivers only while there is one.
-    #[must_use]
     pub fn activity(&self) -> &watch::Sender<Activity> {
         &self.0.activity
     }
 
     /// The redactor that makes the texts of this run's events.
-    #[must_use]
     pub fn redactor(&self) -> &Redactor {
         &self.0.redactor
     }
@@ -222,7 +219,6 @@ impl RunLog {
     }
 
     /// Until this is dropped, what hosts say is a secret.
-    #[must_use]
     pub fn conceal(&self) -> Concealed {
         self.0.concealed.fetch_add(1, Ordering::AcqRel);
         Concealed(self.clone())
@@ -234,20 +230,17 @@ impl RunLog {
         ask(&self.0.front.lock().state)
     }
 
-    #[must_use]
     pub fn state(&self) -> RunState {
         self.with_state(Clone::clone)
     }
 
     /// The end of the chain.
-    #[must_use]
     pub fn head(&self) -> Head {
         self.0.front.lock().head
     }
 
     /// Every event of the run from number `from` on, those that are to come included. A follower that lags reads from
     /// the store: it loses nothing, and holds nobody up.
-    #[must_use]
     pub fn subscribe(&self, from: u64) -> Follower {
         Follower::live(Arc::clone(&self.0.store), self.0.run.clone(), from, self.0.committed.subscribe())
     }

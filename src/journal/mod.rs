@@ -149,7 +149,6 @@ impl Journal {
     }
 
     /// The same journal for another run, with the secrets of that one.
-    #[must_use]
     pub fn with(&self, redactor: Redactor) -> Self {
         Self { redactor, ..self.clone() }
     }
@@ -253,25 +252,21 @@ impl Journal {
 }
 
 impl Journal {
-    #[must_use]
     pub fn path(&self) -> &Path {
         &self.location.folder
     }
 
-    #[must_use]
     pub fn location(&self) -> &Location {
         &self.location
     }
 
     /// Whether a process executes the run.
-    #[must_use]
     pub fn alive(&self, run: &RunId) -> Pending<bool> {
         let owners = self.locks.owners(vec![run.clone()]);
         Box::pin(async move { Ok(!owners.await?.is_empty()) })
     }
 
     /// Who executes the run, in words.
-    #[must_use]
     pub fn owner(&self, run: &RunId) -> String {
         let owner = wait(self.locks.owners(vec![run.clone()])).ok().and_then(|mut owners| owners.remove(run));
         owner.filter(|owner| !owner.is_empty()).unwrap_or_else(|| "unknown process".to_owned())
@@ -296,7 +291,6 @@ impl Journal {
     }
 
     /// Follows a run that any process executes, from event `from` on, until that process lets go of it.
-    #[must_use]
     pub fn follow(&self, run: &RunId, from: u64) -> Follower {
         let (journal, watched) = (self.clone(), run.clone());
         Follower::poll(Arc::clone(&self.store), run.clone(), from, move || journal.alive(&watched))

@@ -30,13 +30,11 @@ pub struct Head {
 
 impl Head {
     /// The head before the first event: it ties the chain to its run.
-    #[must_use]
     pub fn start(run: &RunId) -> Self {
         Self { seq: 0, digest: Digest::of_parts(["refloat run", run.as_str()]) }
     }
 
     /// The head after one more event.
-    #[must_use]
     pub fn next(self, json: &str) -> Self {
         Self { seq: self.seq + 1, digest: Digest::of_parts([self.digest.to_string().as_str(), json]) }
     }

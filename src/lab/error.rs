@@ -179,7 +179,6 @@ fn sentence(missing: &[Missing]) -> String {
 }
 
 /// The Debian packages that bring the programs that are missing, each once.
-#[must_use]
 pub fn packages(missing: &[Missing]) -> Vec<String> {
     let mut packages = Vec::new();
     for one in missing {
@@ -193,7 +192,6 @@ pub fn packages(missing: &[Missing]) -> Vec<String> {
 }
 
 /// What is missing.
-#[must_use]
 pub fn words(missing: &[Missing]) -> String {
     let word = |one: &Missing| match one {
         Missing::Program { program, .. } => program.clone(),

@@ -168,7 +168,6 @@ impl Fault {
     pub const TIMEOUT: Duration = Duration::from_mins(2);
 
     /// Runs a bash command on a host as root, with the default time limit.
-    #[must_use]
     pub fn run(host: &str, command: &str) -> Self {
         Self::Run { host: host.to_owned(), command: command.to_owned(), timeout: Self::TIMEOUT }
     }

@@ -57,7 +57,6 @@ pub fn folder(for_job: bool, program: &Path) -> io::Result<(Guard, TempDir)> {
 }
 
 /// Makes the watchdog of a folder wait until the result is dropped.
-#[must_use]
 pub fn hold(folder: &Path) -> Option<File> {
     File::open(folder).ok().filter(|lock| lock.try_lock_shared().is_ok())
 }

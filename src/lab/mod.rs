@@ -88,7 +88,6 @@ impl Lab {
 
     /// Whether this is the folder of a running lab with a network that this process has not joined. It is asked for each
     /// host of a run, so it does not read the record.
-    #[must_use]
     pub fn is_elsewhere(dir: &Path) -> bool {
         let network = |pid: &str| std::fs::read_link(format!("/proc/{pid}/ns/net")).ok();
         let outer = std::fs::read_to_string(dir.join("outer.pid")).ok();
@@ -122,7 +121,6 @@ impl Lab {
     }
 
     /// The prefix that runs a command inside the lab's network; empty for loopback.
-    #[must_use]
     pub fn enter(&self) -> Vec<String> {
         self.nsenter(&["--net"])
     }
@@ -154,31 +152,26 @@ impl Lab {
     }
 
     /// The lab's folder.
-    #[must_use]
     pub fn dir(&self) -> &Path {
         &self.dir
     }
 
     /// The inventory that the lab wrote.
-    #[must_use]
     pub fn inventory_path(&self) -> PathBuf {
         self.dir.join("inventory.yaml")
     }
 
     /// The file for ssh's `-F`.
-    #[must_use]
     pub fn ssh_config_path(&self) -> PathBuf {
         self.dir.join("ssh_config")
     }
 
     /// Its hosts, with their addresses for connections. After [`Fault::NewAddress`], open the lab again.
-    #[must_use]
     pub fn hosts(&self) -> &[Endpoint] {
         &self.record.places
     }
 
     /// How its hosts are isolated.
-    #[must_use]
     pub fn mode(&self) -> Isolation {
         self.record.mode
     }
@@ -189,7 +182,6 @@ impl Lab {
     }
 
     /// The process whose death ends the lab.
-    #[must_use]
     pub fn outer_pid(&self) -> Option<u32> {
         self.record.outer(&self.dir)
     }
@@ -213,7 +205,6 @@ impl Lab {
     }
 
     /// The content of a file on a host, read as root; `None` if it does not exist.
-    #[must_use]
     pub fn file(&self, host: &str, path: &str) -> Option<String> {
         let output = self.exec(host, &["sudo", "-n", "cat", "--", path]).ok()?;
         output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())

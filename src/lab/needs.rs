@@ -25,7 +25,6 @@ const NAMESPACES: &[(&str, &str)] = &[
 const RUNIT: &[(&str, &str)] = &[("runsvdir", "runit"), ("sv", "runit"), ("svlogd", "runit")];
 
 /// What is missing for a lab of this mode and class; empty when it can be made.
-#[must_use]
 pub fn needs(path: &OsStr, mode: Isolation, class: Class) -> Vec<Missing> {
     let mut wanted = COMMON.to_vec();
     if class == Class::Runit {
@@ -69,7 +68,6 @@ fn programs(path: &OsStr, wanted: &[(&str, &str)]) -> Vec<Missing> {
 }
 
 /// The best mode that this machine allows this user. A root without rights may still make what every user may.
-#[must_use]
 pub fn best_mode() -> Isolation {
     let modes: &[Isolation] = if is_root() { &[Isolation::Root, Isolation::User] } else { &[Isolation::User] };
     modes.iter().copied().find(|&mode| namespaces(mode).is_ok()).unwrap_or(Isolation::Loopback)
@@ -103,7 +101,6 @@ fn namespaces(mode: Isolation) -> Result<(), String> {
 }
 
 /// Whether this process is root.
-#[must_use]
 pub fn is_root() -> bool {
     rustix::process::geteuid().is_root()
 }

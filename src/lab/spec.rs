@@ -56,7 +56,6 @@ pub enum Isolation {
 
 impl Isolation {
     /// The limits of a lab of this mode, for the operator.
-    #[must_use]
     pub fn lost(self) -> &'static [&'static str] {
         match self {
             Self::Root => &[],
@@ -92,13 +91,11 @@ const ROW: usize = 200;
 
 impl Spec {
     /// The lab of `refloat lab up N --kit NAME`: the hosts of the kit's groups, from 10.66.0.11 on.
-    #[must_use]
     pub fn of(kit: Kit, n: u16) -> Self {
         Self::with_hosts(kit.hosts(n), kit)
     }
 
     /// The same for a built-in kit.
-    #[must_use]
     pub fn built_in(kit: &str, n: u16) -> Self {
         Self::of(Kit::built_in(kit), n)
     }
@@ -113,7 +110,6 @@ impl Spec {
     }
 
     /// `n` hosts `prefix-1..n` in one group, with the kit `bare`.
-    #[must_use]
     pub fn numbered(prefix: &str, n: u16, group: &str) -> Self {
         Self::with_hosts((1..=n).map(|i| (format!("{prefix}-{i}"), group.to_owned())).collect(), Kit::built_in("bare"))
     }
@@ -137,7 +133,6 @@ impl Spec {
     }
 
     /// The operator's address in the lab's network.
-    #[must_use]
     pub fn gateway(&self) -> Ipv4Addr {
         let [a, b, ..] = self.hosts.first().map_or([10, 66, 0, 0], |h| h.address.octets());
         Ipv4Addr::new(a, b, 0, 1)

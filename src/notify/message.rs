@@ -31,7 +31,6 @@ pub struct Message {
 
 impl Message {
     /// A message about no host and no runbook.
-    #[must_use]
     pub fn new(key: String, topics: Vec<Topic>, status: Status, subject: String, text: String, at: Timestamp) -> Self {
         let (hosts, runbooks, reached) = (Vec::new(), Vec::new(), Vec::new());
         Self { key, topics, status, code: None, subject, text, at, hosts, runbooks, reached }

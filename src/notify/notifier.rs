@@ -48,18 +48,15 @@ impl Notifier {
     pub const MISTAKES: &str = "channels";
 
     /// Leaves out the channels with a mistake. None if no channel is left.
-    #[must_use]
     pub fn new(settings: Settings, context: Context) -> Option<Self> {
         let (channels, invalid) = settings.channels();
         (!channels.is_empty()).then_some(Self { settings, channels, invalid, context })
     }
 
-    #[must_use]
     pub fn hand_over(&self) -> Handover {
         Handover { file: self.context.file.clone(), settings: self.settings.to_line() }
     }
 
-    #[must_use]
     pub fn take_over(handover: &Handover, context: Context) -> Option<Self> {
         Self::new(Settings::from_line(&handover.settings)?, context)
     }
@@ -115,7 +112,6 @@ impl Notifier {
     }
 
     /// A warning for each channel with a mistake, for the others to hear.
-    #[must_use]
     pub fn mistakes(&self) -> Vec<Warning> {
         let Context { file, controller, .. } = &self.context;
         let warning = |name: &String| Warning {

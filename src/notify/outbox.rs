@@ -43,7 +43,6 @@ pub struct Outbox<'a, T> {
 }
 
 impl<'a, T: Queued> Outbox<'a, T> {
-    #[must_use]
     pub fn new(journal: &'a Journal, channel: Digest) -> Self {
         Self { journal, key: channel.to_string(), holds: PhantomData }
     }

@@ -39,7 +39,6 @@ impl Config {
         Some(config)
     }
 
-    #[must_use]
     pub fn schema() -> serde_json::Value {
         schema::whole(schema::fields::<Self>)
     }

@@ -6,7 +6,6 @@ use crate::journal::Location;
 use crate::report::space::{Level, Shortage};
 
 /// The group of the warning, and the warning if there is a shortage. Each level is told once.
-#[must_use]
 pub fn space_warnings(shortage: Option<&Shortage>, location: &Location, controller: &str) -> (String, Vec<Warning>) {
     let journal = if location.store.is_some() { "in PostgreSQL".to_owned() } else { format!("on {controller}") };
     let warning = |Shortage { level, what }: &Shortage| {

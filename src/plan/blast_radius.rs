@@ -27,7 +27,6 @@ pub fn blast_radius<'a>(steps: &'a [Step], targets: &mut dyn TargetResolver<'a>)
 
 impl RunScope {
     /// How far the steps reach that come after one of them; in a loop, all that go round with it.
-    #[must_use]
     pub fn blast_after(&self, path: &str) -> BlastRadius {
         let runbook = &self.plan().runbook;
         let loops = |step: &&Step| step.flow.rolling.is_some() || step.flow.has_items();

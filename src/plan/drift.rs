@@ -35,7 +35,6 @@ pub struct Drift {
 }
 
 /// What is another text now than what is stored.
-#[must_use]
 pub fn drift(plan: &Plan, now: Now<'_>, sources: &Sources) -> Vec<Drift> {
     let then = plan.kept();
     let hosts = now.inventory.map(|inventory| changed_hosts(plan, &then, inventory)).unwrap_or_default();

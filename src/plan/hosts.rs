@@ -19,7 +19,6 @@ use super::params::Static;
 use super::part::default_hosts;
 
 /// The hosts, in the order of the inventory; the controller first when it is one of them.
-#[must_use]
 pub fn touched(plan: &Plan) -> Vec<HostName> {
     in_order(&plan.inventory, &found(&plan.runbook, &plan.inventory, &plan.targets, &plan.limit).touched)
 }
@@ -38,7 +37,6 @@ pub(super) fn found(
 }
 
 /// Whether a runbook speaks of hosts other than the controller.
-#[must_use]
 pub fn needs_inventory(runbook: &Runbook) -> bool {
     let (none, limit) = (Inventory::default(), Limit::default());
     let mut walk = Walk::new(&none, IndexMap::new(), Some(&limit));
@@ -52,7 +50,6 @@ pub fn needs_inventory(runbook: &Runbook) -> bool {
 
 /// The hosts that guards and probes of these steps ask, without those that the steps are about. `targets` are then also
 /// those that were picked before.
-#[must_use]
 pub fn asked_by<'a>(
     steps: impl IntoIterator<Item = &'a Step>,
     inventory: &Inventory,

@@ -19,7 +19,6 @@ pub struct NoItems {
 
 impl Items {
     /// The first round of a step with `repeat`, for these hosts.
-    #[must_use]
     pub fn first_round(step: &Step, hosts: &[String]) -> Self {
         let places = if step.hosts.is_none() { &[String::new()] } else { hosts };
         let of = places.iter().map(|place| (place.clone(), Value::Null)).collect();
@@ -27,7 +26,6 @@ impl Items {
     }
 
     /// The round after this one, for those of its hosts that go on.
-    #[must_use]
     pub fn next_round(&self, going_on: impl IntoIterator<Item = String>) -> Self {
         let going_on: HashSet<String> = going_on.into_iter().collect();
         let mut next = Self { index: self.index + 1, ..self.clone() };

@@ -37,13 +37,11 @@ impl Limit {
     }
 
     /// Whether there is no limit.
-    #[must_use]
     pub const fn is_none(&self) -> bool {
         self.0.is_none()
     }
 
     /// Whether steps may be about a host. Those on the controller always run.
-    #[must_use]
     pub fn admits(&self, host: &str) -> bool {
         host == HostName::CONTROLLER || self.0.as_ref().is_none_or(|hosts| hosts.contains(host))
     }

@@ -94,7 +94,6 @@ pub struct Choice {
 }
 
 /// Everything that is needed, in the order of the steps.
-#[must_use]
 pub fn needs<'a>(plan: &Plan, coming: impl Iterator<Item = &'a PlacedStep<'a>>) -> Vec<Need> {
     let mut all: Vec<Need> = coming.flat_map(each).collect();
     all.extend(unlocked(&all));
@@ -136,7 +135,6 @@ fn unlocked(all: &[Need]) -> Vec<Need> {
 }
 
 /// The steps as `world` knows them, from the first one on; `left_out` are not carried out.
-#[must_use]
 pub fn coming<'a>(steps: &'a [Step], scope: &mut RunScope, left_out: &dyn Fn(&Step) -> bool) -> Vec<PlacedStep<'a>> {
     let mut walk = Walk { scope, left_out, renders: true, guessed: HashMap::new(), all: Vec::new() };
     walk.steps(steps, &Around { certain: true, unless: Vec::new() });
@@ -144,7 +142,6 @@ pub fn coming<'a>(steps: &'a [Step], scope: &mut RunScope, left_out: &dyn Fn(&St
 }
 
 /// The steps that run as another user than the login, and again for each such user of their `undo`.
-#[must_use]
 pub fn as_other_users<'a>(
     steps: &'a [Step],
     scope: &mut RunScope,
@@ -164,7 +161,6 @@ pub fn as_other_users<'a>(
 }
 
 /// What a step that is carried out next needs for these hosts, and the items that are done now.
-#[must_use]
 pub fn needs_now(step: &Step, hosts: &[String], scope: &mut RunScope) -> Vec<Need> {
     let mut walk = Walk { scope, left_out: &|_| false, renders: false, guessed: HashMap::new(), all: Vec::new() };
     let around = Around { certain: true, unless: Vec::new() };

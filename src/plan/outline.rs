@@ -6,7 +6,6 @@ use super::model::Plan;
 use crate::view::{HostState, HostView, PlanHost, PlanStep, PlanView, StepView, is_group};
 
 /// The view of a plan with this preview.
-#[must_use]
 pub fn outline(plan: &Plan, preview: Vec<StepView>) -> PlanView {
     let counted = plan.runbook.all_steps().into_iter().filter(|step| !is_group(step.body.key()));
     let counted: HashMap<_, _> =

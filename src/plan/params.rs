@@ -146,7 +146,6 @@ fn missing(param: &Param, given: &Given<'_>) -> Diagnostic {
 }
 
 /// Hosts as they are typed, with commas: a file of params and the API hand over a list as JSON.
-#[must_use]
 pub fn listed(text: &str) -> String {
     serde_json::from_str::<Vec<String>>(text).map_or_else(|_| text.to_owned(), |names| names.join(","))
 }

@@ -51,7 +51,6 @@ pub(super) struct Part {
 
 impl RunScope {
     /// Before any run, with every part begun as far as it can be.
-    #[must_use]
     pub fn offline_parts(plan: &Arc<Plan>) -> Self {
         let mut scope = Self::offline(Arc::clone(plan));
         for (step, uses, _) in plan.runbook.parts() {
@@ -65,13 +64,11 @@ impl RunScope {
     }
 
     /// The runbook whose names are read: that of the part that was entered, or of the run.
-    #[must_use]
     pub fn book(&self) -> &Runbook {
         self.book.as_deref().unwrap_or(&self.plan().runbook)
     }
 
     /// The targets that are known now, those of the part that was entered.
-    #[must_use]
     pub fn known_targets(&self) -> IndexMap<String, Vec<HostName>> {
         let picks = self.book().picks().map(|(_, pick)| pick);
         let picked = picks.filter_map(|pick| Some((pick.name.value.clone(), self.target(&pick.name.value)?.ok()?)));
@@ -79,7 +76,6 @@ impl RunScope {
     }
 
     /// The place in a part, by the path of the step that uses it; "" is the run's own runbook.
-    #[must_use]
     pub fn inside(&self, part: &str) -> Self {
         let mut inside = self.same();
         inside.enter(part);
@@ -87,7 +83,6 @@ impl RunScope {
     }
 
     /// The place in the part that a step belongs to, by its path.
-    #[must_use]
     pub fn around(&self, path: &str) -> Self {
         self.inside(&self.part_of(path))
     }
@@ -109,7 +104,6 @@ impl RunScope {
     }
 
     /// A name, as it is told apart from the same name of another part.
-    #[must_use]
     pub fn qualified(&self, name: &str) -> String {
         if self.part.is_empty() { name.to_owned() } else { format!("{}/{name}", self.part) }
     }
@@ -240,19 +234,16 @@ impl RunScope {
         self.given.as_ref().map_or(&self.plan().params, |part| &part.params)
     }
 
-    #[must_use]
     pub fn static_targets(&self) -> &IndexMap<String, Vec<HostName>> {
         self.given.as_ref().map_or(&self.plan().targets, |part| &part.targets)
     }
 
     /// A template file, by the name that the author wrote.
-    #[must_use]
     pub fn template(&self, name: &str) -> Option<Arc<str>> {
         self.plan().templates.get(&self.beside(name)).cloned()
     }
 
     /// A file that is sent as it is, likewise.
-    #[must_use]
     pub fn file(&self, name: &str) -> Option<Arc<[u8]>> {
         self.plan().files.get(&self.beside(name)).cloned()
     }

@@ -29,7 +29,6 @@ const NOT_OF_A_STEP: [&str; 7] = ["id", "title", "why", "hosts", "run_on", "step
 const OF_A_BOOK: [&str; 5] = ["risk", "lock", "defaults", "on_failure", "outputs"];
 
 /// What would be done otherwise by `now` than by `then`.
-#[must_use]
 pub fn differences(then: &Arc<Plan>, now: &Arc<Plan>) -> Vec<Drift> {
     let redactor = then.redactor();
     now.register_secrets(&redactor);

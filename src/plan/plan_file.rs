@@ -58,7 +58,6 @@ pub enum PlanFileError {
 
 impl PlanFile {
     /// A plan for a file. Secrets that were given are left out.
-    #[must_use]
     pub fn new(
         plan: &Plan,
         origin: Origin,
@@ -88,7 +87,6 @@ impl PlanFile {
     ///
     /// # Panics
     /// Never: texts, numbers and maps of them are JSON.
-    #[must_use]
     pub fn bytes(&self) -> Vec<u8> {
         let mut bytes = serde_json::to_vec_pretty(self).expect("texts, numbers and maps of them are JSON");
         bytes.push(b'\n');
@@ -96,7 +94,6 @@ impl PlanFile {
     }
 
     /// Whether a file is a plan of refloat, of whatever form and in whatever state.
-    #[must_use]
     pub fn is_one(bytes: &[u8]) -> bool {
         !matches!(Self::read(bytes), Err(PlanFileError::Other))
     }

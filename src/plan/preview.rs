@@ -20,14 +20,12 @@ use super::target_resolver::enter_part;
 use super::{Items, Plan, RunScope, View};
 
 /// The steps of a plan, in order.
-#[must_use]
 pub fn preview(plan: &Arc<Plan>) -> Vec<StepView> {
     let redactor = plan.redactor();
     all_steps(RunScope::offline(Arc::clone(plan)), None, &redactor)
 }
 
 /// The same with all that a run knows at a gate, and with whole commands. Steps that are over have no hosts.
-#[must_use]
 pub fn preview_at(gate: &AtGate<'_>, scope: &RunScope, redactor: &Redactor) -> Vec<StepView> {
     all_steps(scope.ahead(), Some(gate), redactor)
 }

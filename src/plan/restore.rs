@@ -110,7 +110,6 @@ pub fn restore(
 }
 
 /// The same to be looked at: what stands for a secret in it is no secret.
-#[must_use]
 pub fn restore_shown(bytes: &[u8], digest: Digest) -> Option<Plan> {
     const INSTEAD: &str = "a secret";
     let stored: Stored = serde_json::from_slice(bytes).ok()?;
@@ -126,7 +125,6 @@ pub fn restore_shown(bytes: &[u8], digest: Digest) -> Option<Plan> {
 }
 
 /// Whether `-p NAME=TEXT` agrees with a restored plan: it gives a secret again, or the value that the plan has.
-#[must_use]
 pub fn keeps_param(plan: &Plan, name: &str, text: &str) -> bool {
     if let Some((_, var)) = name.split_once('/') {
         return plan.runbook.var_is_secret(var) == Some(true);

@@ -145,7 +145,6 @@ impl Clone for RunScope {
 
 impl RunScope {
     /// At the start of a run.
-    #[must_use]
     pub fn new(plan: Arc<Plan>, run: RunFacts) -> Self {
         let parts = plan.runbook.parts().map(|(step, _, book)| (step.path.clone(), pickers(book)));
         let pickers = std::iter::once((String::new(), pickers(&plan.runbook))).chain(parts).collect();
@@ -163,7 +162,6 @@ impl RunScope {
     }
 
     /// The same place, with the same knowledge.
-    #[must_use]
     pub fn same(&self) -> Self {
         Self {
             plan: Arc::clone(&self.plan),
@@ -179,7 +177,6 @@ impl RunScope {
     }
 
     /// The place of these items; `None`: outside of a `for_each`.
-    #[must_use]
     pub fn of_items(&self, items: Option<Items>) -> Self {
         Self { items, ..self.same() }
     }
@@ -212,7 +209,6 @@ impl RunScope {
     }
 
     /// Before any run: what steps would find is unknown.
-    #[must_use]
     pub fn offline(plan: Arc<Plan>) -> Self {
         let run =
             RunFacts { id: "RUN".to_owned(), started_at: "START".to_owned(), mode: "plan", ..RunFacts::default() };
@@ -220,17 +216,14 @@ impl RunScope {
     }
 
     /// The same before the next step: what steps would find that have found nothing yet is unknown.
-    #[must_use]
     pub fn ahead(&self) -> Self {
         Self { offline: true, items: None, part: String::new(), book: None, given: None, ..self.clone() }
     }
 
-    #[must_use]
     pub fn plan(&self) -> &Arc<Plan> {
         &self.plan
     }
 
-    #[must_use]
     pub fn run(&self) -> &RunFacts {
         &self.run
     }
@@ -254,13 +247,11 @@ impl RunScope {
     }
 
     /// The items that are done now.
-    #[must_use]
     pub fn items(&self) -> Option<&Items> {
         self.items.as_ref()
     }
 
     /// The place of the items that are done now.
-    #[must_use]
     pub fn index(&self) -> Option<u32> {
         self.items.as_ref().map(|items| items.index)
     }
@@ -311,7 +302,6 @@ impl RunScope {
     }
 
     /// Whether it got none.
-    #[must_use]
     pub fn is_unanswered(&self, step: &str, host: &str, name: &str) -> bool {
         let key = (host.to_owned(), name.to_owned());
         self.results(&self.lock(), step, Some(host)).is_some_and(|results| results.unanswered.contains(&key))

@@ -12,7 +12,6 @@ use crate::template::{Base, Scope as _, Value};
 use super::{Plan, RunScope, View};
 
 impl Plan {
-    #[must_use]
     pub fn redactor(self: &Arc<Self>) -> Redactor {
         let redactor = Redactor::default();
         self.register_secrets(&redactor);
@@ -35,7 +34,6 @@ impl Plan {
         self.redactors.lock().unwrap_or_else(PoisonError::into_inner).push(redactor.clone());
     }
 
-    #[must_use]
     pub fn secrets(self: &Arc<Self>) -> Vec<Arc<SecretString>> {
         let mut secrets: Vec<Arc<SecretString>> = Vec::new();
         let mut learn = |value: &Value| {

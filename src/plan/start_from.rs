@@ -160,7 +160,6 @@ impl<'a> Walk<'a> {
 }
 
 /// The steps of the same runbook that read an output of this one and cannot do without it, by their paths.
-#[must_use]
 pub fn readers(scope: &RunScope, step: &Step) -> Vec<String> {
     let holds = |other: &Step| other.path == step.path || other.encloses(&step.path);
     let reads = |other: &&Step| {

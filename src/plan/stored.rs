@@ -83,7 +83,6 @@ impl StoredFile {
     }
 
     /// The bytes again. `None`: they are not what was stored.
-    #[must_use]
     pub fn bytes(&self) -> Option<Vec<u8>> {
         match self {
             Self::Text(text) => Some(text.clone().into_bytes()),
@@ -154,7 +153,6 @@ impl Stored {
 
     /// The plan's name: the digest of everything but the folders in which files for ssh lie, which differ from one
     /// machine to another.
-    #[must_use]
     pub fn name(&self) -> Digest {
         let mut same = self.clone();
         let settings = same.hosts.values_mut().map(|host| &mut host.connect);
@@ -168,7 +166,6 @@ impl Stored {
     ///
     /// # Panics
     /// Never: texts, numbers and maps of them are JSON.
-    #[must_use]
     pub fn bytes(&self) -> Vec<u8> {
         serde_json::to_vec_pretty(self).expect("texts, numbers and maps of them are JSON")
     }

@@ -76,7 +76,6 @@ type Targets = IndexMap<String, Vec<HostName>>;
 
 impl<'a> InventoryTargets<'a> {
     /// `given`: the params of hosts that somebody gave.
-    #[must_use]
     pub fn new(book: &'a Runbook, inventory: Option<&'a Inventory>, given: &IndexMap<String, Selector>) -> Self {
         let mut this = Self { inventory, book, targets: Targets::new(), parts: Vec::new(), given: Vec::new() };
         this.targets = this.begin(book, &|name| given.get(name).cloned(), None);
@@ -153,7 +152,6 @@ pub struct RunTargets {
 
 impl RunTargets {
     /// As a run sees it.
-    #[must_use]
     pub fn new(scope: &RunScope) -> Self {
         let mut scope = scope.clone();
         scope.enter("");

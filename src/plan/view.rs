@@ -26,7 +26,6 @@ struct Reader<'a> {
 }
 
 impl<'a> View<'a> {
-    #[must_use]
     pub fn new(scope: &'a RunScope, host: Option<&'a str>, result: Option<Value>) -> Self {
         Self { scope, host, result, reader: None }
     }

@@ -18,7 +18,6 @@ pub struct Listed {
 
 impl Listed {
     /// Reads a file, without its findings.
-    #[must_use]
     pub fn read(file: PathBuf) -> Self {
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
         let source = super::runbook::read(&file, &mut sources, &diags);
@@ -27,13 +26,11 @@ impl Listed {
         Self { file, book }
     }
 
-    #[must_use]
     pub fn is_built_in(&self) -> bool {
         built_in::is_below(&self.file)
     }
 
     /// Whether a check needs a param that neither `given` nor `rehearse` sets.
-    #[must_use]
     pub fn lacks_param(&self, given: &[(String, String)]) -> bool {
         let Some(book) = &self.book else { return false };
         let set = given.iter().map(|(name, _)| name).chain(book.rehearse.keys().map(|name| &name.value));
@@ -44,7 +41,6 @@ impl Listed {
     }
 
     /// Its name, or its file if it cannot be listed.
-    #[must_use]
     pub fn name(&self) -> String {
         self.book.as_ref().map_or_else(|| self.file.display().to_string(), |book| book.name.value.clone())
     }
@@ -59,13 +55,11 @@ pub fn built_in_files() -> impl Iterator<Item = PathBuf> {
 }
 
 /// Those of the folder `runbooks`, and the built-in ones whose names are free, by name.
-#[must_use]
 pub fn catalog() -> Vec<Listed> {
     catalog_of(|_| true)
 }
 
 /// The same for an area.
-#[must_use]
 pub fn area(area: &str) -> Vec<Listed> {
     catalog_of(|name| is_in_area(name, area))
 }
@@ -82,13 +76,11 @@ fn catalog_of(such: impl Fn(&str) -> bool) -> Vec<Listed> {
 }
 
 /// Whether a runbook has this name, or is in this area.
-#[must_use]
 pub fn is_in_area(name: &str, area: &str) -> bool {
     name.strip_prefix(area.trim_end_matches('/')).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
 /// The vars that the runbooks of the folder `runbooks` declare as secrets.
-#[must_use]
 pub fn secret_vars() -> Vec<String> {
     let files = files_of(FileKind::Runbook, &[], &Diagnostics::new());
     let mut names = Vec::new();
@@ -102,7 +94,6 @@ pub fn secret_vars() -> Vec<String> {
 pub const COPY_OF: &str = "# Copy of the built-in runbook ";
 
 /// The digest of a built-in runbook with the parts that it includes.
-#[must_use]
 pub fn built_in_digest(name: &str) -> Option<Digest> {
     let files = super::runbook::own_files(&built_in_runbook(name));
     let parts = files[1..].iter().filter(|file| FileKind::of(file) == FileKind::Part);

@@ -42,7 +42,6 @@ pub enum FileKind {
 
 impl FileKind {
     /// Tells by the name of a file, else by its keys.
-    #[must_use]
     pub fn of(path: &Path) -> Self {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         if name.ends_with(".test.yaml") {
@@ -93,13 +92,11 @@ impl FileKind {
 }
 
 /// The settings in the working folder. A runbook or an inventory may have their name.
-#[must_use]
 pub fn config() -> Option<PathBuf> {
     Some(PathBuf::from(CONFIG)).filter(|file| file.exists() && FileKind::of(file) == FileKind::Config)
 }
 
 /// The settings of the server in the working folder.
-#[must_use]
 pub fn server_settings() -> Option<PathBuf> {
     Some(PathBuf::from(SERVER)).filter(|file| file.exists())
 }
@@ -159,7 +156,6 @@ fn walk(folder: &Path, files: &mut Vec<PathBuf>) {
 }
 
 /// Finds a runbook, test or drill by its file, or by its name in the folder `runbooks` and among the built-in ones.
-#[must_use]
 pub fn find(path: &Path, ending: &str) -> PathBuf {
     let whole = |folder: &Path| {
         let mut named = folder.join("runbooks").join(path).into_os_string();
@@ -173,7 +169,6 @@ pub fn find(path: &Path, ending: &str) -> PathBuf {
 }
 
 /// The file of a built-in runbook, there or not.
-#[must_use]
 pub fn built_in_runbook(name: &str) -> PathBuf {
     Path::new(built_in::ROOT).join("runbooks").join(format!("{name}.yaml"))
 }
@@ -211,13 +206,11 @@ pub(super) fn find_part(from: &Path, name: &Sp<String>, diags: &Diagnostics) -> 
 }
 
 /// The file of a built-in kit, there or not.
-#[must_use]
 pub fn built_in_kit(name: &str) -> PathBuf {
     Path::new(built_in::ROOT).join("runbooks/kits").join(name).join(KIT)
 }
 
 /// Finds the kit that another file names: by name as a runbook is found, or by the path of its folder or file.
-#[must_use]
 pub fn find_kit(from: &Path, name: &str) -> Option<PathBuf> {
     if !name.contains(['/', '.']) {
         return nearest(from, |folder| kit_folders(folder).map(|kits| kits.join(name).join(KIT)).to_vec());
@@ -227,7 +220,6 @@ pub fn find_kit(from: &Path, name: &str) -> Option<PathBuf> {
 }
 
 /// The kits that a file can name, with their files.
-#[must_use]
 pub fn kits(from: &Path) -> IndexMap<String, PathBuf> {
     let above = from.ancestors().skip(1).filter(|_| !built_in::is_below(from)).chain([Path::new("")]);
     let own = above.flat_map(kit_folders).flat_map(std::fs::read_dir).flatten().flatten().map(|entry| entry.path());
@@ -256,7 +248,6 @@ pub(super) fn nearest(from: &Path, files_in: impl Fn(&Path) -> Vec<PathBuf>) -> 
 }
 
 /// The name in a file that need not be valid YAML, or else the path.
-#[must_use]
 pub fn runbook_name(file: &Path) -> String {
     let content = text::read(&find(file, ".yaml")).unwrap_or_default();
     let name = content.lines().find_map(|line| line.strip_prefix("runbook:")?.split_whitespace().next());

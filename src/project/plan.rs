@@ -57,7 +57,6 @@ pub fn plan(inputs: Inputs<'_>, sources: &mut Sources, diags: &Diagnostics) -> O
 }
 
 /// Whether a runbook speaks of hosts other than the controller. What is wrong with it is told when it is planned.
-#[must_use]
 pub fn needs_inventory(file: &Path) -> bool {
     let loaded = runbook(file, None, &mut Sources::default(), &Diagnostics::new());
     loaded.is_some_and(|loaded| plan::needs_inventory(&loaded.runbook))

@@ -13,7 +13,6 @@ use crate::text::built_in;
 const LARGEST: u64 = 4 << 20;
 
 /// The files of a runbook and of all that it uses. A built-in runbook does not change, so it stands alone.
-#[must_use]
 pub fn used_files(runbook: &Path) -> Vec<PathBuf> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let mut files = vec![runbook.to_owned()];
@@ -25,7 +24,6 @@ pub fn used_files(runbook: &Path) -> Vec<PathBuf> {
 }
 
 /// A digest of the names and contents of files. It is the same for a copy in another folder.
-#[must_use]
 pub fn revision(files: &[PathBuf]) -> Digest {
     let one = |file: &PathBuf| {
         let content = match std::fs::metadata(file) {
@@ -39,7 +37,6 @@ pub fn revision(files: &[PathBuf]) -> Digest {
 }
 
 /// The same for the sources of an inventory, with their vars.
-#[must_use]
 pub fn inventory_revision(sources: &[String], env: &Environment) -> Digest {
     revision(&Inventory::files(sources, env))
 }

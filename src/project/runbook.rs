@@ -90,7 +90,6 @@ pub fn complete(
 }
 
 /// The files of a runbook: itself, what it includes and its templates, without the runbooks that it uses.
-#[must_use]
 pub fn own_files(path: &Path) -> Vec<PathBuf> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let mut files = vec![path.to_owned()];

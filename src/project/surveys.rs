@@ -25,7 +25,6 @@ pub struct Recovery {
 
 impl Recovery {
     /// What `refloat run` takes for it: its name, if that leads to its file.
-    #[must_use]
     pub fn argument(&self) -> String {
         let name = &self.book.name.value;
         let whole = |file: &Path| file.canonicalize().or_else(|_| std::path::absolute(file)).ok();
@@ -44,7 +43,6 @@ pub struct Survey {
 
 impl Survey {
     /// What the inventory lacks for it. Nothing, if a param names its hosts.
-    #[must_use]
     pub fn unmet(&self, inventory: &Inventory, params: &[(String, String)]) -> Option<String> {
         let book = self.listed.book.as_ref()?;
         let mut given = params.iter().filter_map(|(name, _)| book.params.get(name));
@@ -55,14 +53,12 @@ impl Survey {
     }
 
     /// Whether the survey or one of its recoveries has this param.
-    #[must_use]
     pub fn has_param(&self, name: &str) -> bool {
         let recoveries = self.proposals.iter().map(|(recovery, _)| &recovery.book);
         self.listed.book.iter().chain(recoveries).any(|book| book.params.contains_key(name))
     }
 
     /// The findings in its outputs. With a `failure`, or without a valid state, the state is unknown.
-    #[must_use]
     pub fn findings(&self, outputs: &Value, failure: Option<&str>) -> Findings {
         let output = |name: &str| entries(outputs).find(|(key, _)| *key == name).map(|(_, value)| value);
         let unknown = |why: &str| (Health::Unknown, format!("The survey {} failed: {why}", self.name));
@@ -108,7 +104,6 @@ fn cell(value: &Value) -> Json {
 }
 
 /// The surveys that these runbooks name, each once, and warnings about the runbooks that cannot take part.
-#[must_use]
 pub fn surveys(runbooks: Vec<Listed>) -> (Vec<Survey>, Vec<String>) {
     let (mut all, mut warnings) = (IndexMap::<(String, Option<String>), Survey>::new(), Vec::new());
     for Listed { file, book } in runbooks {

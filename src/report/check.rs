@@ -214,7 +214,6 @@ fn places(all: &[HostView]) -> String {
 }
 
 /// A dry run for programs.
-#[must_use]
 pub fn check_json(state: &RunState) -> serde_json::Value {
     let header = state.header();
     let closed = state.closed().map(|(_, closed)| closed);

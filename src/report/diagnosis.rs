@@ -39,7 +39,6 @@ const LAYOUTS: [Layout; 5] = [
 ];
 
 /// The diagnosis in the first layout that fits the screen. If none does, nothing is gained by cutting.
-#[must_use]
 pub fn diagnosis_text(view: &DiagnosisView, look: Look) -> String {
     let all = LAYOUTS.map(|layout| screen(view, layout, look));
     let fitting = all.iter().find(|lines| lines.len() + PROMPT <= look.height);
@@ -54,7 +53,6 @@ pub(super) fn diagnosed_lines(found: &Diagnosed, look: Look) -> Vec<String> {
 }
 
 /// The same as a text of its own.
-#[must_use]
 pub fn diagnosed_text(found: &Diagnosed, look: Look) -> String {
     diagnosed_lines(found, look).join("\n") + "\n"
 }
@@ -178,7 +176,6 @@ fn table(hosts: &[Row], layout: Layout, look: Look) -> Vec<String> {
 }
 
 /// The names of the columns, and a few rows that stand for all hosts.
-#[must_use]
 pub fn diagnosis_cells(hosts: &[Row]) -> Vec<Vec<String>> {
     let has_value = |key: &&str| hosts.iter().any(|row| row.get(*key).is_some_and(|value| !text(value).is_empty()));
     let keys: IndexSet<&str> = hosts.iter().flat_map(Map::keys).map(String::as_str).filter(has_value).collect();

@@ -14,7 +14,6 @@ use crate::base::span::{SourceId, Sources, Span};
 use self::text::{Excerpt, Label, harmless, sentence};
 
 /// All findings as text, one after another, and a line that counts them. `width` is that of the terminal.
-#[must_use]
 pub fn render(sources: &Sources, diagnostics: &[Diagnostic], width: usize, color: bool) -> String {
     let styles = if color { ThemeStyles::ansi() } else { ThemeStyles::none() };
     let theme = GraphicalTheme { characters: ThemeCharacters::unicode(), styles };
@@ -43,7 +42,6 @@ pub fn render(sources: &Sources, diagnostics: &[Diagnostic], width: usize, color
 }
 
 /// "3 errors, 1 warning in quorum-loss.yaml".
-#[must_use]
 pub fn summary(sources: &Sources, diagnostics: &[Diagnostic]) -> String {
     let of = |severity| diagnostics.iter().filter(|d| d.severity == severity).count();
     let counts = [(of(Severity::Error), "error"), (of(Severity::Warning), "warning")];
@@ -65,7 +63,6 @@ pub fn summary(sources: &Sources, diagnostics: &[Diagnostic]) -> String {
 
 /// All findings as one document: `{ errors, warnings, diagnostics: [ { code, severity, message, … } ] }`. Lines and
 /// columns are one-based, columns in characters.
-#[must_use]
 pub fn json(sources: &Sources, diagnostics: &[Diagnostic]) -> Value {
     let of = |severity| diagnostics.iter().filter(|d| d.severity == severity).count();
     let items: Vec<Value> = diagnostics

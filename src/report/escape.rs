@@ -5,7 +5,6 @@ use std::fmt::Write as _;
 
 /// The text in one line, with everything that steers a terminal or reorders text made visible: C0 and C1 controls, ESC,
 /// bidirectional and invisible characters, line and paragraph separators.
-#[must_use]
 pub fn escape(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for c in text.chars() {
@@ -24,13 +23,11 @@ pub fn escape(text: &str) -> String {
 }
 
 /// The text line by line, each escaped; tabs become spaces, and a final newline gives no empty line.
-#[must_use]
 pub fn escape_lines(text: &str) -> Vec<String> {
     text.lines().map(|line| escape(&line.replace('\t', "    "))).collect()
 }
 
 /// Text from outside as markdown that means only itself.
-#[must_use]
 pub fn in_markdown(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for c in escape(text).chars() {
@@ -49,7 +46,6 @@ pub fn in_markdown(text: &str) -> String {
 }
 
 /// The same JSON with everything that steers a terminal as `\u` escapes. Such characters occur in strings only.
-#[must_use]
 pub fn inert(json: &str) -> String {
     let mut safe = String::with_capacity(json.len());
     for c in json.chars() {

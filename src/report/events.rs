@@ -218,7 +218,6 @@ pub(super) fn awaited(missing: usize, from: &str, except: &[String]) -> String {
 }
 
 /// How a run ended, in words: a good end is a recovery only when there was something to recover from, and it was done.
-#[must_use]
 pub fn end_words(state: &RunState, verdict: Verdict) -> &'static str {
     state.end_words(verdict)
 }

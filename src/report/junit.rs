@@ -10,7 +10,6 @@ use super::run_view::status;
 use crate::view::{HostState, Mark, ResultView, RunKind, RunView};
 
 /// The checks of several runbooks.
-#[must_use]
 pub fn junit(books: &[CheckedBook<'_>]) -> String {
     let suites = books.iter().map(|book| match book.state {
         Ok(state) => {
@@ -23,7 +22,6 @@ pub fn junit(books: &[CheckedBook<'_>]) -> String {
 }
 
 /// One run, check or drill.
-#[must_use]
 pub fn run_junit(view: &RunView) -> String {
     document(view.kind, &suite(&view.runbook, view.recovery_millis.or(view.millis), &cases(view)))
 }

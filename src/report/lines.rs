@@ -37,13 +37,11 @@ impl<W: Write + Send> Plain<W> {
     }
 
     /// Fits the summary on the screen of a terminal.
-    #[must_use]
     pub fn on(self, terminal: Option<Look>) -> Self {
         Self { terminal, ..self }
     }
 
     /// Says now and then how far long work is.
-    #[must_use]
     pub fn with_progress(self, activity: watch::Receiver<Activity>) -> Self {
         Self { progress: Some((ProgressLines::default(), activity)), ..self }
     }

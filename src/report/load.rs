@@ -52,7 +52,6 @@ impl Recorded {
     }
 
     /// What the events alone say.
-    #[must_use]
     pub fn report(&self) -> Report<'_> {
         Report { events: &self.events, state: &self.state, status: self.status, head: Some(self.head) }
     }

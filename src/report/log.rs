@@ -42,7 +42,6 @@ pub struct LogEntry {
 
 impl LogEntry {
     /// The output of a step that still runs, if it is wanted.
-    #[must_use]
     pub fn live(output: LiveOutput, filter: &LogFilter) -> Option<Self> {
         let LiveOutput { step, host, stream, text } = output;
         let line = escape(&format!("--- {step} on {host}: {stream}; it still runs, and these are its last lines"));
@@ -64,7 +63,6 @@ impl LogEntry {
 
 impl Report<'_> {
     /// The parts of its log, in order.
-    #[must_use]
     pub fn log(&self, filter: &LogFilter) -> Vec<LogEntry> {
         let mut entries = Vec::new();
         for event in self.events {
@@ -110,7 +108,6 @@ impl Report<'_> {
     }
 
     /// The files that its steps have fetched, each with its place in the journal.
-    #[must_use]
     pub fn downloads(&self) -> Vec<(DownloadView, BlobRef)> {
         let files = self.events.iter().filter_map(|event| {
             let EventKind::UnitOutput { key, blob, .. } = &event.kind else { return None };

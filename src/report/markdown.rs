@@ -11,7 +11,6 @@ use crate::view::{HostState, Mark, Named, ResultView, RunView, ShownView, StepRu
 const MOST: usize = 20;
 
 /// The draft of a postmortem. Text from outside can neither become markup nor leave its cell.
-#[must_use]
 pub fn markdown(view: &RunView) -> String {
     let named = |all: &[Named]| list(all.iter().map(|Named { name, words }| format!("{name}: {words}")));
     let exit = view.exit.map(|exit| format!(" (exit {exit})")).unwrap_or_default();

@@ -103,7 +103,6 @@ impl Gauges {
     }
 
     /// The exposition format of Prometheus.
-    #[must_use]
     pub fn text(&self) -> String {
         let mut out = String::new();
         for ((name, help), series) in &self.0 {
@@ -119,7 +118,6 @@ impl Gauges {
 /// The results of one `refloat check`, in the exposition format of Prometheus. `runs` are newest first.
 ///
 /// A collector merges the files of all checks, and only the paths of an inventory are sure to tell it from others.
-#[must_use]
 pub fn prometheus(books: &[CheckedBook<'_>], rows: &[ReadinessRow], runs: Option<&[Listed]>) -> String {
     let sources = rows.first().map(|row| row.inventory.as_slice()).unwrap_or_default();
     let (inventory, mut gauges) = (sources.join(","), Gauges::default());

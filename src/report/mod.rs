@@ -85,7 +85,6 @@ pub(crate) use style::{cut, took, wrap};
 
 /// The reporter that fits standard output: JSON lines when asked for, a live display on a terminal, else plain lines.
 /// `supports_cursor`: the terminal can move its cursor. Colours follow `NO_COLOR`, `CLICOLOR_FORCE` and the terminal.
-#[must_use]
 pub fn for_stdout(
     json: bool,
     supports_cursor: bool,

@@ -14,7 +14,6 @@ const READS: [&str; 4] = ["pick", "set", "gather", "note"];
 const GUARDS: [&str; 3] = ["symptom", "require", "wait"];
 
 /// The whole text if it fits. Otherwise the purpose, the changes, the params and a line for each step.
-#[must_use]
 pub fn runbook_overview(view: &RunbookView) -> String {
     let whole = runbook_text(view);
     if whole.lines().map(rows).sum::<usize>() <= ROWS {

@@ -11,7 +11,6 @@ use crate::event::{Activity, HostStatus, Phase, PlannedStep, RunState, Stage, St
 use crate::view::{HostGroup, HostLine, Mark, Progress, RunningStep, is_group};
 
 /// How far a run is at `now`.
-#[must_use]
 pub fn progress(state: &RunState, activity: &Activity, now: Timestamp) -> Progress {
     let planned: Vec<&PlannedStep> = state.header().outline.iter().filter(|step| !is_group(&step.action)).collect();
     let started = |step: &PlannedStep| state.step(&step.step, Phase::Apply);

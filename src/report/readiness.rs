@@ -120,7 +120,6 @@ pub async fn applied(journal: &Journal, inventory: &[String], met: &[&str]) -> R
 }
 
 /// The row of one check, without what came before it.
-#[must_use]
 pub fn of_check(run: &Listed) -> ReadinessRow {
     let (state, reason) = match &run.check {
         Some(check) if check.blocked.is_none() => (Readiness::Ready, None),
@@ -139,7 +138,6 @@ pub fn of_check(run: &Listed) -> ReadinessRow {
 }
 
 /// The row of a runbook whose check did not start.
-#[must_use]
 pub fn without_check(
     runbook: &str,
     inventory: &[String],

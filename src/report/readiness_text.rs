@@ -10,7 +10,6 @@ use super::style::{BOLD, DIM, Look, cut, took};
 use crate::view::{LastDrill, Mark, Readiness, ReadinessRow, ReadinessView, diagnoses};
 
 /// One table for each inventory.
-#[must_use]
 pub fn readiness_text(view: &ReadinessView, look: Look) -> String {
     let inventories = view.runbooks.chunk_by(|one, other| one.inventory == other.inventory);
     inventories.map(|rows| inventory(rows, view.at, look).join("\n") + "\n").collect::<Vec<_>>().join("\n")

@@ -39,7 +39,6 @@ pub async fn load(
 }
 
 /// The chart of one runbook: a bar for the median of each month.
-#[must_use]
 pub fn chart(times: &RecoveryTimes, look: Look) -> String {
     let mut rows = vec![["month", "from", "median", "slowest", ""].map(str::to_owned)];
     let medians = times.months.iter().flat_map(|month| [month.runs, month.drills]).flatten();

@@ -34,14 +34,12 @@ pub struct Report<'a> {
 }
 
 /// The text of a run that nobody executes any more.
-#[must_use]
 pub fn timeline(events: &[Event], state: &RunState) -> String {
     Report { events, state, status: status(state), head: None }.text()
 }
 
 impl<'a> Report<'a> {
     /// What people see of it, as far as its events say. [`super::load_view`] adds output, params and inventory.
-    #[must_use]
     pub fn view(&self) -> RunView {
         self.view_and_outputs().0
     }
@@ -147,7 +145,6 @@ impl<'a> Report<'a> {
     }
 
     /// As text.
-    #[must_use]
     pub fn text(&self) -> String {
         let (view, _) = self.flat_view();
         let mut out = String::new();
@@ -193,7 +190,6 @@ impl<'a> Report<'a> {
     }
 
     /// As one JSON document.
-    #[must_use]
     pub fn json(&self) -> Value {
         let (header, hosts) = (self.state.header(), hosts(self.state));
         let closed = self.state.closed().map(|(_, closed)| closed);

@@ -13,13 +13,11 @@ use crate::journal::Listed;
 const SHORT_ID: usize = 10;
 
 /// `@1` for the first of `newest`, and so on.
-#[must_use]
 pub fn number(run: &RunId, newest: &[RunId]) -> Option<String> {
     newest.binary_search_by(|other| run.cmp(other)).ok().map(|at| format!("@{}", at + 1))
 }
 
 /// One line for each run. For a terminal of this `width`, IDs are short and a narrow one does not show the operator.
-#[must_use]
 pub fn lines(runs: &[Listed], newest: &[RunId], width: Option<usize>) -> Vec<String> {
     let cells = |run: &Listed| {
         let duties = match run.duties.len() {
@@ -44,7 +42,6 @@ pub fn lines(runs: &[Listed], newest: &[RunId], width: Option<usize>) -> Vec<Str
 }
 
 /// A run for programs.
-#[must_use]
 pub fn json(run: &Listed) -> Value {
     // these words never change
     let status = match run.verdict {

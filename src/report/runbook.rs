@@ -60,7 +60,6 @@ pub(super) fn runbook_head(view: &RunbookView) -> String {
 }
 
 /// All of it, for a terminal.
-#[must_use]
 pub fn runbook_text(view: &RunbookView) -> String {
     let mut out = runbook_head(view);
     for (title, lines) in sections(view) {
@@ -128,7 +127,6 @@ fn wrapped(out: &mut String, words: &str, first: &str, rest: &str) {
 }
 
 /// For programs.
-#[must_use]
 pub fn runbook_json(view: &RunbookView) -> Value {
     let mut document = json!(view);
     let steps = view.steps.iter().map(|step| only(step, &["number", "step", "title", "why", "lines"]));
@@ -137,7 +135,6 @@ pub fn runbook_json(view: &RunbookView) -> Value {
 }
 
 /// As Markdown, in which the text of the author is escaped.
-#[must_use]
 pub fn runbook_markdown(view: &RunbookView) -> String {
     let mut out = String::new();
     let title = view.title.as_deref().unwrap_or(&view.runbook);

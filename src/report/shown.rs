@@ -43,7 +43,6 @@ fn grouped<'a>(all: impl Iterator<Item = (&'a str, &'a Shown, &'a Redacted)>) ->
 }
 
 /// The lines of a text that is shown: they steer no terminal, and tabs are blanks.
-#[must_use]
 pub fn shown_lines(text: &str) -> Vec<String> {
     lines(text).flat_map(|line| if line.is_empty() { vec![line] } else { escape_lines(&line) }).collect()
 }

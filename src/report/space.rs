@@ -35,13 +35,11 @@ impl Shortage {
                               what can go: refloat runs --prune --until 30d --dry-run";
 
     /// What is wrong, and what to do.
-    #[must_use]
     pub fn sentences(&self) -> String {
         format!("Low on space: {}. {}", self.what, Self::ADVICE)
     }
 
     /// A level that was reached `before` lasts until there is a tenth more room, so that a warning does not flap.
-    #[must_use]
     pub fn of(space: Space, thresholds: Thresholds, location: &Location, before: Option<Level>) -> Option<Self> {
         let margin = |level, limit: u64| if before >= Some(level) { limit / 10 } else { 0 };
         if let Some(disk) = space.disk {
@@ -63,7 +61,6 @@ impl Shortage {
 }
 
 /// Such as `1.5 GiB`.
-#[must_use]
 pub fn bytes(bytes: u64) -> String {
     let units = [("TiB", 1 << 40), ("GiB", GIB), ("MiB", 1 << 20)];
     let (name, unit) = units.into_iter().find(|(_, unit)| bytes >= *unit).unwrap_or(("KiB", 1 << 10));

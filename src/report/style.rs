@@ -23,7 +23,6 @@ impl Look {
     pub const PLAIN: Self = Self { colour: false, width: 120, height: 40 };
 
     /// The terminal behind standard output.
-    #[must_use]
     pub fn of_stdout() -> Self {
         let out = std::io::stdout();
         let colour = anstream::AutoStream::choice(&out) != anstream::ColorChoice::Never;

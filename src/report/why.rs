@@ -27,14 +27,12 @@ const DEEPEST: usize = 4;
 const DECIDE: [&str; 5] = ["symptom", "require", "confirm", "ask", "manual"];
 
 /// A chain as a document.
-#[must_use]
 pub fn why_json(chain: &Because) -> Value {
     let because: Vec<_> = chain.because.iter().map(why_json).collect();
     serde_json::json!({ "at": chain.at.map(Timestamp::rfc3339), "what": chain.what, "because": because })
 }
 
 /// A chain as text, what it rests on below it. Text from outside steers no terminal.
-#[must_use]
 pub fn why_text(chain: &Because) -> String {
     let mut out = String::new();
     lines(chain, "", &mut out);

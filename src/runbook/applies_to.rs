@@ -23,7 +23,6 @@ pub struct AppliesTo {
 
 impl AppliesTo {
     /// What the inventory lacks, if anything.
-    #[must_use]
     pub fn unmet(&self, inventory: &Inventory) -> Option<String> {
         let group = &self.group;
         let named = || Some(inventory.look_up(group).pop()?.hosts);

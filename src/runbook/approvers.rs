@@ -71,13 +71,11 @@ impl Approvers {
         Some(Self { at_least, users, groups })
     }
 
-    #[must_use]
     pub fn is_anyone(&self) -> bool {
         self.users.is_empty() && self.groups.is_empty()
     }
 
     /// Who may approve: `ada, bob, group sre`.
-    #[must_use]
     pub fn who(&self) -> String {
         if self.is_anyone() {
             return "anyone with a personal login".to_owned();
@@ -87,7 +85,6 @@ impl Approvers {
     }
 
     /// The whole rule: `2 other people must approve (group sre)`.
-    #[must_use]
     pub fn words(&self) -> String {
         let people = if self.at_least == 1 { "person" } else { "people" };
         let who = if self.is_anyone() { String::new() } else { format!(" ({})", self.who()) };

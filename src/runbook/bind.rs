@@ -13,7 +13,6 @@ use crate::template::Value;
 impl Runbook {
     /// The same runbook with the settings that these params give. `parts`: the params of parts that no `use` sets, by the
     /// path of its step. A param that is in neither has its default. A value that does not fit is reported.
-    #[must_use]
     pub fn with_params(
         self,
         params: &Values,
@@ -38,7 +37,6 @@ impl Runbook {
     }
 
     /// The params that decide a setting, here or in a part. They must be known when the plan is made.
-    #[must_use]
     pub fn setting_params(&self) -> IndexSet<&str> {
         let mut names: IndexSet<&str> = self.settings.iter().flat_map(Setting::params).collect();
         for step in self.own_steps() {

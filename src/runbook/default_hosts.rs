@@ -14,7 +14,6 @@ pub(super) fn goes_over_hosts(step: &Tree) -> bool {
 
 impl Step {
     /// Whether it does something on its hosts, or asks them.
-    #[must_use]
     pub fn touches_hosts(&self) -> bool {
         let itself = match &self.body {
             Body::Action(_) | Body::Gather(_) => true,

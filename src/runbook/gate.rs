@@ -67,7 +67,6 @@ impl Found {
     }
 
     /// Whether the values are found in the run.
-    #[must_use]
     pub fn has_values(&self) -> bool {
         self.values.is_some()
     }
@@ -115,7 +114,6 @@ fn written(data: &Data) -> String {
 
 impl Wants {
     /// Which answers an `ask` accepts, and its default, in the author's words.
-    #[must_use]
     pub fn as_written(&self) -> Option<(String, Option<String>)> {
         let Self::Answer { limits, default, found } = self else { return None };
         let values = found.values.as_ref().map(|values| format!("one of {}", written(values)));
@@ -179,7 +177,6 @@ impl Gate {
     /// The keys under which an author writes one.
     pub(super) const KEYS: &[&str] = &["confirm", "ask", "manual"];
 
-    #[must_use]
     pub fn key(&self) -> &'static str {
         match self.wants {
             Wants::Consent(_) => "confirm",
@@ -210,7 +207,6 @@ impl Gate {
     }
 
     /// What is expected of the user, followed by what is expected of others.
-    #[must_use]
     pub fn and_approvers(&self, expected: &str) -> String {
         let others = self.approvers.as_ref().map(|approvers| format!("; then {}", approvers.words()));
         format!("{expected}{}", others.unwrap_or_default())

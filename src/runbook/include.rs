@@ -56,7 +56,6 @@ struct Part {
 }
 
 /// The schema of a part.
-#[must_use]
 pub fn part_schema() -> serde_json::Value {
     super::settings::allow_in(text::schema::whole(text::schema::fields::<Part>))
 }

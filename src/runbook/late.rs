@@ -7,19 +7,16 @@ use crate::action::guard::Guard;
 
 impl Step {
     /// Whether it is an action that may change a host.
-    #[must_use]
     pub fn changes_hosts(&self) -> bool {
         matches!(&self.body, Body::Action(action) if action.effect() != Effect::Reads)
     }
 
     /// Whether it is left as a duty, with all its steps, for those of its hosts that are unreachable.
-    #[must_use]
     pub fn is_late(&self) -> bool {
         self.reach == Reach::Later && self.hosts.is_some()
     }
 
     /// Whether the step with this path is inside of it, at any depth.
-    #[must_use]
     pub fn encloses(&self, path: &str) -> bool {
         path.strip_prefix(&self.path).is_some_and(|rest| rest.starts_with('/'))
     }
@@ -27,13 +24,11 @@ impl Step {
 
 impl Runbook {
     /// The groups and parts around a step, from the outside in.
-    #[must_use]
     pub fn around(&self, step: &Step) -> Vec<&Step> {
         self.all_steps().into_iter().filter(|other| other.encloses(&step.path)).collect()
     }
 
     /// The first change of a late step, unless something looks at the hosts or asks a person before it.
-    #[must_use]
     pub fn unguarded_change<'a>(&self, late: &'a Step) -> Option<&'a Step> {
         let mut gathered = false;
         for step in late.and_inside() {

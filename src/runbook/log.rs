@@ -59,7 +59,6 @@ impl LogName {
     }
 
     /// As an author writes it.
-    #[must_use]
     pub fn written(source: &LogSource) -> String {
         match source {
             LogSource::File(path) => path.clone(),

@@ -62,7 +62,6 @@ pub struct Runbook {
 
 impl Runbook {
     /// The params of a dry run that is given these: `rehearse` has the others.
-    #[must_use]
     pub fn rehearsed(&self, given: &IndexMap<Sp<String>, Tree>) -> IndexMap<Sp<String>, Tree> {
         let free = |name: &Sp<String>| !given.keys().any(|known| known.value == name.value);
         let rehearsed = self.rehearse.iter().filter(|(name, _)| free(name));
@@ -105,7 +104,6 @@ pub enum Risk {
 
 impl Risk {
     /// The word that authors write.
-    #[must_use]
     pub fn word(self) -> &'static str {
         match self {
             Self::ReadOnly => "read-only",
@@ -211,13 +209,11 @@ pub struct Flow {
 
 impl Flow {
     /// Whether the step runs once for each item, or for each round.
-    #[must_use]
     pub fn has_items(&self) -> bool {
         self.for_each.is_some() || self.repeat.is_some()
     }
 
     /// The guards of `repeat`.
-    #[must_use]
     pub fn until(&self) -> &[Guard] {
         self.repeat.as_ref().map_or(&[], |repeat| &repeat.until)
     }
@@ -249,13 +245,11 @@ impl Default for Undo {
 
 impl Undo {
     /// By what its action knows and nothing else.
-    #[must_use]
     pub fn is_auto(&self) -> bool {
         matches!(self, Self::List(entries) if matches!(entries[..], [UndoEntry::Auto]))
     }
 
     /// Whether what its action knows is a part of it.
-    #[must_use]
     pub fn has_auto(&self) -> bool {
         matches!(self, Self::List(entries) if entries.iter().any(|entry| matches!(entry, UndoEntry::Auto)))
     }
@@ -321,7 +315,6 @@ pub struct Argument {
 }
 
 impl Use {
-    #[must_use]
     pub fn steps(&self) -> &[Step] {
         self.book.as_ref().map_or(&[], |book| &book.steps)
     }
@@ -338,7 +331,6 @@ pub enum Judge {
 
 impl Body {
     /// The key under which an author writes it.
-    #[must_use]
     pub fn key(&self) -> &'static str {
         match self {
             Self::Action(action) => action.key(),
@@ -358,13 +350,11 @@ impl Body {
 
 impl Step {
     /// Whether it is a gate with `approvers`, or contains one.
-    #[must_use]
     pub fn needs_approval(&self) -> bool {
         self.and_inside().iter().any(|step| matches!(&step.body, Body::Gate(gate) if gate.approvers.is_some()))
     }
 
     /// The steps inside of it: of a group, or of the runbook that it uses.
-    #[must_use]
     pub fn members(&self) -> &[Self] {
         match &self.body {
             Body::Group(members) => members,
@@ -380,7 +370,6 @@ impl Step {
     }
 
     /// What to call it on a screen.
-    #[must_use]
     pub fn heading(&self) -> &str {
         self.title.as_deref().unwrap_or(&self.id.value)
     }

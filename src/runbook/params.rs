@@ -89,7 +89,6 @@ impl ValueType {
     ];
 
     /// The word that authors write.
-    #[must_use]
     pub fn word(self) -> &'static str {
         match self {
             Self::String => "string",
@@ -109,7 +108,6 @@ impl ValueType {
     }
 
     /// Whether it is a target rather than a value.
-    #[must_use]
     pub fn is_target(self) -> bool {
         matches!(self, Self::Host | Self::Hosts)
     }
@@ -171,7 +169,6 @@ pub enum VarValue {
 
 impl VarValue {
     /// What is written.
-    #[must_use]
     pub fn new(tree: &Tree) -> Self {
         if has_braces(tree) { Self::Data(Data::as_written(tree)) } else { Self::Value(Value::as_written(tree)) }
     }
@@ -369,7 +366,6 @@ impl Param {
     }
 
     /// Whether something besides its default and whoever runs it may give a value.
-    #[must_use]
     pub fn is_given_elsewhere(&self) -> bool {
         self.env.is_some() || self.from.is_some()
     }
@@ -429,7 +425,6 @@ impl Var {
 
 impl Limits {
     /// A value of an inventory in the form of this type: there, `yes` and `1` are booleans too.
-    #[must_use]
     pub fn converted(&self, tree: &Tree) -> Tree {
         let boolean = tree.text().filter(|_| self.kind.value == ValueType::Bool).and_then(text::yaml11::boolean);
         boolean.map_or_else(|| tree.clone(), |value| Tree::new(value.into(), tree.span))
@@ -550,7 +545,6 @@ impl Limits {
     }
 
     /// What fits, in words.
-    #[must_use]
     pub fn in_words(&self) -> String {
         match &self.values {
             None => self.wanted().to_owned(),
@@ -635,7 +629,6 @@ fn document(text: &str) -> Option<Value> {
 }
 
 /// A value as a user types it.
-#[must_use]
 pub fn as_typed(value: &Value) -> String {
     let is_word = |item: &Value| item.to_text().is_some_and(|text| !text.contains(','));
     match value {

@@ -98,7 +98,6 @@ struct Rehearse {
 }
 
 /// The schema of a runbook.
-#[must_use]
 pub fn schema() -> serde_json::Value {
     settings::allow_in(text::schema::whole(text::schema::fields::<Fields>))
 }
@@ -265,7 +264,6 @@ fn other_kind(tree: &Tree) -> Option<Diagnostic> {
 impl Runbook {
     /// The same runbook with other steps, which may change hosts, and without its locks and outputs: what a drill does
     /// before and after it.
-    #[must_use]
     pub fn with_steps(self, name: Sp<String>, steps: &[Tree], diags: &Diagnostics) -> Self {
         let mut broken = Broken::default();
         let steps = step::decode_all(steps, &Outer::default(), diags, &mut broken);

@@ -35,7 +35,6 @@ pub enum Ranking {
 }
 
 impl Ranking {
-    #[must_use]
     pub fn expressions(&self) -> &[Expr] {
         match self {
             Self::Highest(list) | Self::Lowest(list) => list,

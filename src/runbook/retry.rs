@@ -28,7 +28,6 @@ pub struct Retry {
 
 impl Retry {
     /// The pause after an attempt (from 1) that failed. `random` is from 0 to 1.
-    #[must_use]
     pub fn pause(&self, attempt: u32, random: f64) -> Duration {
         let exponent = i32::try_from(attempt.saturating_sub(1)).unwrap_or(i32::MAX);
         let long =

@@ -34,7 +34,6 @@ pub(super) struct RollingFields {
 impl Rolling {
     /// The sizes of the batches of `all` hosts: those that are written, in their order, the last one again and again. A
     /// share is of all hosts, rounded down, and a batch has at least one.
-    #[must_use]
     pub fn sizes(&self, all: usize) -> Vec<usize> {
         let mut sizes = Vec::new();
         let mut left = all;

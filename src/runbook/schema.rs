@@ -23,7 +23,6 @@ pub struct About {
 }
 
 /// All that a step can do, by its keys.
-#[must_use]
 pub fn all() -> Vec<About> {
     let leaves = registry::entries().map(|entry| About {
         key: entry.key,

@@ -60,13 +60,11 @@ pub struct Setting {
 }
 
 impl Setting {
-    #[must_use]
     pub fn span(&self) -> Span {
         self.text.source().span
     }
 
     /// The params that it reads.
-    #[must_use]
     pub fn params(&self) -> IndexSet<&str> {
         params_in(&self.text).flatten().collect()
     }

@@ -91,7 +91,6 @@ impl Sudo {
 
 impl Surroundings {
     /// With what the outer ones say where these say nothing.
-    #[must_use]
     pub fn within(mut self, outer: &Self) -> Self {
         let mut env = outer.env.clone();
         env.append(&mut self.env);
@@ -105,7 +104,6 @@ impl Surroundings {
         }
     }
 
-    #[must_use]
     pub fn timeout(&self) -> Duration {
         self.timeout.unwrap_or(DEFAULT_TIMEOUT)
     }

@@ -11,13 +11,11 @@ use crate::template::{Plain, Text};
 
 impl Step {
     /// The file that its action reads and writes elsewhere, if it does.
-    #[must_use]
     pub fn transfer(&self) -> Option<&Transfer> {
         if let Body::Action(action) = &self.body { action.transfer() } else { None }
     }
 
     /// The host that has this file, if the step names one.
-    #[must_use]
     pub fn source_host(&self) -> Option<&Selector> {
         self.transfer()?.selector()
     }
@@ -29,7 +27,6 @@ impl Step {
     }
 
     /// Itself and all steps inside of it, in the order in which they run.
-    #[must_use]
     pub fn and_inside(&self) -> Vec<&Self> {
         let mut all = Vec::new();
         self.walk(true, &mut all);
@@ -43,13 +40,11 @@ impl Step {
         members.iter().chain(&self.flow.always).for_each(|step| step.walk(parts, all));
     }
 
-    #[must_use]
     pub fn picks(&self) -> &[Pick] {
         if let Body::Pick(picks) = &self.body { picks } else { &[] }
     }
 
     /// The probes that it asks by itself, those of its guards too.
-    #[must_use]
     pub fn probes(&self) -> Vec<&Probe> {
         let bodies = std::iter::once(&self.body).chain(&self.besides);
         let (mut probes, mut guards): (Vec<&Probe>, Vec<&Guard>) = (Vec::new(), Vec::new());
@@ -69,13 +64,11 @@ impl Step {
 
 impl Runbook {
     /// All steps, groups before their members and those of parts with them, in the order in which they run.
-    #[must_use]
     pub fn all_steps(&self) -> Vec<&Step> {
         self.walk(true)
     }
 
     /// The steps of this runbook itself: not those of the runbooks that it uses, which have names of their own.
-    #[must_use]
     pub fn own_steps(&self) -> Vec<&Step> {
         self.walk(false)
     }
@@ -109,7 +102,6 @@ impl Runbook {
     }
 
     /// The own step of an id.
-    #[must_use]
     pub fn step(&self, id: &str) -> Option<&Step> {
         self.own_steps().into_iter().find(|step| step.id.value == id)
     }
@@ -128,7 +120,6 @@ impl Runbook {
     }
 
     /// Whether a var of this name is a secret, here or in a part. `None`: nobody declares it.
-    #[must_use]
     pub fn var_is_secret(&self, name: &str) -> Option<bool> {
         self.books()
             .filter_map(|book| book.vars.get(name))

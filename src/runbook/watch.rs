@@ -155,7 +155,6 @@ impl Watch {
     }
 
     /// The named groups of the lines that are expected.
-    #[must_use]
     pub fn groups(&self) -> Vec<String> {
         let regex = |entry: &Entry| match &entry.pattern {
             Pattern::Matches(text) => regex::Regex::new(&text.source().value).ok(),

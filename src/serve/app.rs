@@ -26,7 +26,6 @@ pub struct App {
 }
 
 impl App {
-    #[must_use]
     pub fn shortage(&self) -> Option<Shortage> {
         self.shortage.lock().clone()
     }

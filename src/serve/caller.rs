@@ -23,7 +23,6 @@ pub enum Role {
 impl Role {
     pub const ALL: [Self; 4] = [Self::View, Self::Check, Self::Approve, Self::Run];
 
-    #[must_use]
     pub fn word(self) -> &'static str {
         match self {
             Self::View => "view",
@@ -49,7 +48,6 @@ pub struct Grant {
 }
 
 impl Grant {
-    #[must_use]
     pub fn everywhere(role: Role) -> Self {
         Self { role, area: None, inventory: None }
     }
@@ -80,25 +78,21 @@ enum Hosts {
 
 impl Scope {
     /// On one of the server's inventories.
-    #[must_use]
     pub fn on(runbook: &str, inventory: &str) -> Self {
         Self { runbook: runbook.to_owned(), hosts: Hosts::Inventory(inventory.to_owned()) }
     }
 
     /// For what concerns no real host, such as a runbook's text or its drill. A role on any inventory will do.
-    #[must_use]
     pub fn anywhere(runbook: &str) -> Self {
         Self { runbook: runbook.to_owned(), hosts: Hosts::Any }
     }
 
     /// On hosts that the server has no name for. Only a role on all inventories will do.
-    #[must_use]
     pub fn elsewhere(runbook: &str) -> Self {
         Self { runbook: runbook.to_owned(), hosts: Hosts::Other }
     }
 
     /// The server's name for the hosts.
-    #[must_use]
     pub fn inventory(&self) -> Option<&str> {
         if let Hosts::Inventory(name) = &self.hosts { Some(name) } else { None }
     }
@@ -118,7 +112,6 @@ pub struct Caller {
 
 impl Caller {
     /// The server itself, where it only reads.
-    #[must_use]
     pub fn reader() -> Self {
         Self {
             name: String::new(),
@@ -128,13 +121,11 @@ impl Caller {
         }
     }
 
-    #[must_use]
     pub fn may(&self, role: Role, scope: &Scope) -> bool {
         self.grants.iter().any(|grant| grant.covers(scope) && grant.role.includes(role))
     }
 
     /// Whether they may add notes: any role but `view` does.
-    #[must_use]
     pub fn may_note(&self, scope: &Scope) -> bool {
         self.may(Role::Check, scope) || self.may(Role::Approve, scope)
     }
@@ -157,7 +148,6 @@ impl Caller {
 }
 
 /// The part of a runbook's name before the slash.
-#[must_use]
 pub fn area(runbook: &str) -> &str {
     runbook.split('/').next().unwrap_or_default()
 }

@@ -25,14 +25,12 @@ pub struct Channels {
 }
 
 impl Channels {
-    #[must_use]
     pub fn new(settings: Arc<LiveSettings>, link: ReleaseLink, context: Context) -> Self {
         let context = Context { file: whole(&link, &context.file), ..context };
         Self { settings, link, context, shared: Mutex::default(), held: Mutex::default() }
     }
 
     /// None if there are no channels.
-    #[must_use]
     pub fn current(&self) -> Option<Notifier> {
         if let Some(own) = &self.settings.current().notify {
             return Notifier::new(own.clone(), self.context.clone());

@@ -52,14 +52,12 @@ impl Entry {
     }
 
     /// The drill beside it, if there is one.
-    #[must_use]
     pub fn drill_file(&self) -> Option<PathBuf> {
         Some(self.file.with_extension("drill.yaml")).filter(|file| crate::text::is_file(file))
     }
 }
 
 /// The named runbooks by name, without their revisions and errors.
-#[must_use]
 pub fn entries(named: &[PathBuf]) -> Vec<Entry> {
     by_name(files(named).iter().map(|file| Entry::of(file)).collect())
 }

@@ -31,7 +31,6 @@ pub struct Folder {
 }
 
 impl Folder {
-    #[must_use]
     pub fn new(link: ReleaseLink, inventories: Inventories, named: Vec<PathBuf>) -> Self {
         let (inventories, named) = (Mutex::new(Arc::new(inventories)), Mutex::new(named));
         Self { link, inventories, named, names: Mutex::default(), offered: Mutex::default(), shelf: Arc::default() }
@@ -76,7 +75,6 @@ impl Folder {
         named(&self.runbooks().await?, name).cloned()
     }
 
-    #[must_use]
     pub fn inventories(&self) -> Arc<Inventories> {
         Arc::clone(&self.inventories.lock())
     }
@@ -95,7 +93,6 @@ impl Folder {
     }
 
     /// The name of the inventory that has these sources, or had them.
-    #[must_use]
     pub fn inventory_name(&self, sources: &[String]) -> Option<String> {
         let all = self.inventories();
         let present = all.iter().find(|(_, own)| *own == sources).map(|(name, _)| name.clone());
@@ -103,7 +100,6 @@ impl Folder {
     }
 
     /// All lists of sources that stand for an inventory in the journal, the present one first.
-    #[must_use]
     pub fn recorded_as(&self, name: &str) -> Vec<Vec<String>> {
         let mut all = Vec::from_iter(self.inventories().get(name).cloned());
         let known: Vec<Vec<String>> = self.names.lock().keys().filter(|one| !all.contains(one)).cloned().collect();

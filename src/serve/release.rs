@@ -17,7 +17,6 @@ pub struct ReleaseLink(Option<PathBuf>);
 
 impl ReleaseLink {
     /// The link to the folder `real`: `entered` if it is one, else `current` beside the release or beside its parent.
-    #[must_use]
     pub fn to(real: &Path, entered: Option<PathBuf>) -> Self {
         let is_link_here = |path: &PathBuf| path.is_absolute() && path != real && leads_to(path, real);
         let usual = |release: &Path| {
@@ -29,7 +28,6 @@ impl ReleaseLink {
         Self(link.map(|link| link.components().collect()))
     }
 
-    #[must_use]
     pub fn path(&self) -> Option<&Path> {
         self.0.as_deref()
     }
@@ -42,7 +40,6 @@ impl ReleaseLink {
     }
 
     /// A file of the working folder, by a path that holds for every release.
-    #[must_use]
     pub fn name(&self, file: &Path) -> PathBuf {
         match &self.0 {
             Some(link) if !built_in::is_below(file) => link.join(file).components().collect(),
@@ -51,7 +48,6 @@ impl ReleaseLink {
     }
 
     /// The reverse: the path that a command in the present release records for a file.
-    #[must_use]
     pub fn resolve(&self, file: &Path) -> PathBuf {
         let resolved = |link: &PathBuf| Some(link.canonicalize().ok()?.join(file.strip_prefix(link).ok()?));
         self.0.as_ref().and_then(resolved).unwrap_or_else(|| file.to_owned())

@@ -47,31 +47,26 @@ pub struct LiveSettings {
 
 impl LiveSettings {
     /// The file need not exist yet.
-    #[must_use]
     pub fn new(file: PathBuf, settings: Arc<Settings>) -> Self {
         let current = watch::Sender::new(Arc::clone(&settings));
         Self { file, at_start: settings, current, refused: Mutex::default(), asked: Notify::new() }
     }
 
     /// The last valid settings.
-    #[must_use]
     pub fn current(&self) -> Arc<Settings> {
         Arc::clone(&self.current.borrow())
     }
 
-    #[must_use]
     pub fn subscribe(&self) -> watch::Receiver<Arc<Settings>> {
         self.current.subscribe()
     }
 
     /// Whether the file, as it is now, was accepted.
-    #[must_use]
     pub fn is_valid(&self) -> bool {
         self.refused.lock().is_none()
     }
 
     /// How the server differs from its file. Everybody who is logged in reads this, so it quotes no value.
-    #[must_use]
     pub fn notice(&self) -> Option<String> {
         let file = self.file.file_name().unwrap_or_default().display();
         if !self.is_valid() {

@@ -55,13 +55,11 @@ impl Retention {
     }
 
     /// None if everything is kept.
-    #[must_use]
     pub fn shortest(&self) -> Option<Duration> {
         [self.checks, self.drills(), self.runs(), self.acts()].into_iter().flatten().min().map(Duration::from)
     }
 
     /// A filter for the old runs of each kind, within `chosen`.
-    #[must_use]
     pub fn filters(&self, chosen: &Filter, now: Timestamp) -> Vec<Filter> {
         let kinds =
             [(self.runs(), Mode::Run, false), (self.drills(), Mode::Run, true), (self.checks, Mode::Check, false)];

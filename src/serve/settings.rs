@@ -106,18 +106,15 @@ impl Settings {
     }
 
     /// The area of a role that an error is about.
-    #[must_use]
     pub fn area_at(&self, error: &Diagnostic) -> Option<&str> {
         self.areas().find(|area| error.span == Some(area.span)).map(|area| area.value.as_str())
     }
 
     /// What `runbooks` names.
-    #[must_use]
     pub fn runbook_paths(&self) -> Vec<PathBuf> {
         self.runbooks.iter().flatten().map(|named| PathBuf::from(&named.value)).collect()
     }
 
-    #[must_use]
     pub fn schema() -> serde_json::Value {
         schema::whole(schema::fields::<Self>)
     }

@@ -10,7 +10,6 @@ use super::text::Text;
 
 /// What is wrong with a command given as a list of words: values that another interpreter would parse. Each problem
 /// comes with the index of its word, and its place is bytes of that word.
-#[must_use]
 pub fn check_words(words: &[&Text<Plain>]) -> Vec<(usize, Problem)> {
     let mut owners: Vec<(usize, Range<usize>)> = Vec::new();
     let command: Vec<Word> = words
@@ -38,7 +37,6 @@ pub fn check_words(words: &[&Text<Plain>]) -> Vec<(usize, Problem)> {
 }
 
 /// What is wrong with what a command reads: values in the program of an interpreter that takes it from there.
-#[must_use]
 pub fn check_stdin(words: &[String], stdin: &Text<Plain>) -> Vec<Problem> {
     let words: Vec<Word> = words.iter().map(|text| Word { text: text.clone(), ..Word::default() }).collect();
     let Some(finding) = interpreter::reads_program(&words) else { return Vec::new() };

@@ -27,13 +27,11 @@ pub struct Compiled {
 
 impl Compiled {
     /// Compiles a text; what is wrong with it is in [`Compiled::problems`].
-    #[must_use]
     pub fn new(source: &str, context: Context) -> Self {
         Self::of(source, context, lower(source, false))
     }
 
     /// Compiles a template file, which is Handlebars: its expressions have the prefix form.
-    #[must_use]
     pub fn of_file(source: &str, context: Context) -> Self {
         Self::of(source, context, lower(source, true))
     }
@@ -47,35 +45,29 @@ impl Compiled {
         Self { source: source.to_owned(), context, nodes, problems, references }
     }
 
-    #[must_use]
     pub fn source(&self) -> &str {
         &self.source
     }
 
     /// What its values are escaped for.
-    #[must_use]
     pub fn context(&self) -> Context {
         self.context
     }
 
-    #[must_use]
     pub fn problems(&self) -> &[Problem] {
         &self.problems
     }
 
-    #[must_use]
     pub fn references(&self) -> &[Reference] {
         &self.references
     }
 
     /// The places in the source where a value is inserted or a block opens.
-    #[must_use]
     pub fn insertions(&self) -> Vec<Range<usize>> {
         self.insertions_without(&[])
     }
 
     /// The same, less the values that one of these functions has made fit for their place.
-    #[must_use]
     pub fn insertions_without(&self, functions: &[&str]) -> Vec<Range<usize>> {
         let place = |node: &Node| match node {
             Node::Text { .. } => None,
@@ -155,7 +147,6 @@ fn unbraced(source: &str) -> Option<String> {
 }
 
 /// An expression as it should be written, where that can be told: one mistake at a time would take two rounds.
-#[must_use]
 pub fn respelled(source: &str) -> String {
     let meant = grammar::read(source, 0..source.len()).err().and_then(|refusal| refusal.meant);
     meant.map_or_else(|| source.to_owned(), |term| term.spelled(source))

@@ -25,19 +25,16 @@ pub enum Data {
 
 impl Data {
     /// A document: its numbers are numbers.
-    #[must_use]
     pub fn from_tree(tree: &Tree) -> Self {
         Self::read(tree, Value::from_tree)
     }
 
     /// Values that may be wanted as texts ([`Value::as_written`]).
-    #[must_use]
     pub fn as_written(tree: &Tree) -> Self {
         Self::read(tree, Value::as_written)
     }
 
     /// The same where nothing says of which type they are to be: `True` is a boolean.
-    #[must_use]
     pub fn untyped(tree: &Tree) -> Self {
         Self::read(tree, |tree| match &tree.value {
             Node::Literal(literal) if matches!(literal.scalar(), Scalar::Bool(_)) => literal.scalar().into(),

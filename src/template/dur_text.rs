@@ -30,7 +30,6 @@ impl DurText {
     }
 
     /// The duration, if it is no template.
-    #[must_use]
     pub fn literal(&self) -> Option<&Dur> {
         self.literal.as_ref()
     }

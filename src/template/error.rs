@@ -18,19 +18,16 @@ pub struct EvalError {
 }
 
 impl EvalError {
-    #[must_use]
     pub fn new(range: Range<usize>, kind: EvalErrorKind) -> Self {
         Self { range, kind: Box::new(kind) }
     }
 
     /// A value that is needed is not known.
-    #[must_use]
     pub fn unknown(range: Range<usize>, gap: &UnknownReason) -> Self {
         Self::new(range, EvalErrorKind::Unknown(gap.clone()))
     }
 
     /// Why a value is not known, when that is the error.
-    #[must_use]
     pub fn gap(&self) -> Option<&UnknownReason> {
         match &*self.kind {
             EvalErrorKind::Unknown(gap) => Some(gap),
@@ -39,7 +36,6 @@ impl EvalError {
     }
 
     /// The step before which the value cannot be known.
-    #[must_use]
     pub fn waits_for(&self) -> Option<&Arc<str>> {
         self.gap()?.step()
     }

@@ -29,14 +29,12 @@ pub struct Expr {
 
 impl Expr {
     /// Compiles an expression; what is wrong with it is in [`Expr::problems`].
-    #[must_use]
     pub fn new(source: Sp<String>) -> Self {
         let compiled = COMPILED.get(source.value.clone(), || CompiledExpr::new(&source.value));
         Self { source, compiled, items: None }
     }
 
     /// A list that is written in YAML: its strings are texts, which may insert values.
-    #[must_use]
     pub fn of_list(list: &Tree) -> Self {
         let (items, mut references) = (Data::untyped(list), Vec::new());
         items.texts(&mut |text| references.extend_from_slice(text.references()));
@@ -48,19 +46,16 @@ impl Expr {
     }
 
     /// The items of a list that is written in YAML. Each has its own place and problems.
-    #[must_use]
     pub fn items(&self) -> Option<&Data> {
         self.items.as_deref()
     }
 
     /// As it is written.
-    #[must_use]
     pub fn source(&self) -> &Sp<String> {
         &self.source
     }
 
     /// As it is written, on one line.
-    #[must_use]
     pub fn words(&self) -> String {
         self.source.trim().lines().map(str::trim).collect::<Vec<_>>().join(" ")
     }
@@ -70,29 +65,24 @@ impl Expr {
     }
 
     /// Where it is false: what was expected, and what was found.
-    #[must_use]
     pub fn against(&self, scope: &dyn Scope) -> Finding {
         self.look(scope).map(|look| look.against()).unwrap_or_default()
     }
 
     /// Where it is true: the values that make it so.
-    #[must_use]
     pub fn values(&self, scope: &dyn Scope) -> String {
         self.look(scope).map(|look| look.values()).unwrap_or_default()
     }
 
     /// What people call its value: `leader` for `outputs.see.leader`.
-    #[must_use]
     pub fn name(&self, scope: &dyn Scope) -> String {
         self.look(scope).map(|look| look.called()).unwrap_or_default()
     }
 
-    #[must_use]
     pub fn problems(&self) -> &[Problem] {
         &self.compiled.problems
     }
 
-    #[must_use]
     pub fn references(&self) -> &[Reference] {
         &self.compiled.references
     }

@@ -29,7 +29,6 @@ pub struct Placeholder<'a> {
 
 impl Placeholder<'_> {
     /// Its name as a param: `<Pod name>` is `pod_name`. `value` if it has no Latin letters.
-    #[must_use]
     pub fn name(&self) -> String {
         let mut spaced = String::new();
         for c in self.words.chars() {
@@ -53,7 +52,6 @@ pub struct Placeholders {
 }
 
 impl Placeholders {
-    #[must_use]
     pub fn of(whole: &str) -> Self {
         let name = |rest: &str| {
             let name = rest.chars().take(LONGEST).take_while(|c| is_inside(*c) && *c != ' ');
@@ -63,13 +61,11 @@ impl Placeholders {
     }
 
     /// Those of a command or other code, in order.
-    #[must_use]
     pub fn in_code<'a>(&self, text: &'a str) -> Vec<Placeholder<'a>> {
         self.find(text, &[("<", ">")])
     }
 
     /// Those of Markdown, where brackets may be escaped.
-    #[must_use]
     pub fn in_markdown<'a>(&self, text: &'a str) -> Vec<Placeholder<'a>> {
         self.find(text, &[("<", ">"), ("\\<", "\\>"), ("\\<", ">"), ("&lt;", "&gt;"), ("&lt;", ">")])
     }
@@ -97,7 +93,6 @@ impl Placeholders {
 }
 
 /// Placeholders in order, without those that begin inside an earlier one.
-#[must_use]
 pub fn apart(mut all: Vec<Placeholder<'_>>) -> Vec<Placeholder<'_>> {
     all.sort_by_key(|found| found.range.start);
     all.dedup_by(|later, earlier| later.range.start < earlier.range.end);

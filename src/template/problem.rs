@@ -23,7 +23,6 @@ pub struct Problem {
 }
 
 impl Problem {
-    #[must_use]
     pub fn error(code: &'static str, range: Range<usize>, message: impl Into<String>) -> Self {
         Self {
             code,
@@ -36,38 +35,32 @@ impl Problem {
         }
     }
 
-    #[must_use]
     pub fn warning(code: &'static str, range: Range<usize>, message: impl Into<String>) -> Self {
         Self { severity: Severity::Warning, ..Self::error(code, range, message) }
     }
 
     /// What stands under the caret.
-    #[must_use]
     pub fn label(mut self, label: impl Into<String>) -> Self {
         self.label = label.into();
         self
     }
 
-    #[must_use]
     pub fn and(mut self, range: Range<usize>, label: impl Into<String>) -> Self {
         self.others.push((range, label.into()));
         self
     }
 
-    #[must_use]
     pub fn help(mut self, help: impl Into<String>) -> Self {
         self.help = Some(help.into());
         self
     }
 
     /// Whether the text cannot be used.
-    #[must_use]
     pub fn is_error(&self) -> bool {
         self.severity == Severity::Error
     }
 
     /// The finding with places in the file; `locate` maps bytes of the value to it.
-    #[must_use]
     pub fn locate(&self, locate: impl Fn(Range<usize>) -> Span) -> Diagnostic {
         let mut diagnostic = Diagnostic::error(self.code, locate(self.range.clone()), &self.message)
             .label(&self.label)

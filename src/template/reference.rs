@@ -38,7 +38,6 @@ impl Reference {
     }
 
     /// An expression that reads the same from anywhere; of a field of hosts, that of all of them.
-    #[must_use]
     pub fn expression(&self) -> Option<String> {
         let keys = |path: &[String]| path.iter().map(|segment| key(segment)).collect::<String>();
         let rooted = |path: &[String]| path.split_first().map(|(root, rest)| format!("{root}{}", keys(rest)));
@@ -50,7 +49,6 @@ impl Reference {
     }
 
     /// The path as it is written, `outputs.see.node_id`.
-    #[must_use]
     pub fn dotted(&self) -> String {
         self.path.join(".")
     }

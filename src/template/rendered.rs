@@ -24,14 +24,12 @@ pub struct Rendered {
 
 impl Rendered {
     /// The same for people: why something could not be asked is what they read there.
-    #[must_use]
     pub fn told(self) -> Self {
         let unknown = self.unknown.into_iter().filter(|hole| hole.gap.reason().is_none()).collect();
         Self { unknown, ..self }
     }
 
     /// The same with its holes as ordinary text, for a dry run that shows it.
-    #[must_use]
     pub fn shown(self) -> Self {
         Self { unknown: Vec::new(), ..self }
     }

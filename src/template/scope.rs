@@ -25,7 +25,6 @@ pub struct Read {
 
 impl Read {
     /// A value that `used` segments of the path lead to.
-    #[must_use]
     pub fn new(value: impl Into<Value>, used: usize) -> Self {
         Self { value: value.into(), used }
     }

@@ -40,7 +40,6 @@ pub struct Text<C = Plain> {
 
 impl<C: InContext> Text<C> {
     /// Compiles a text; what is wrong with it is in [`Text::problems`].
-    #[must_use]
     pub fn new(source: Sp<String>) -> Self {
         let compile = || Compiled::new(&source.value, C::CONTEXT);
         let compiled = source.value.contains("{{").then(|| COMPILED.get((source.value.clone(), C::CONTEXT), compile));
@@ -48,35 +47,29 @@ impl<C: InContext> Text<C> {
     }
 
     /// As it is written.
-    #[must_use]
     pub fn source(&self) -> &Sp<String> {
         &self.source
     }
 
-    #[must_use]
     pub fn problems(&self) -> &[Problem] {
         self.compiled.as_ref().map_or(&[], |c| c.problems())
     }
 
-    #[must_use]
     pub fn references(&self) -> &[Reference] {
         self.compiled.as_ref().map_or(&[], |c| c.references())
     }
 
     /// Whether nothing is inserted.
-    #[must_use]
     pub fn is_literal(&self) -> bool {
         self.compiled.is_none()
     }
 
     /// The places in the source where a value is inserted.
-    #[must_use]
     pub fn insertions(&self) -> Vec<Range<usize>> {
         self.insertions_without(&[])
     }
 
     /// The same, less the values that one of these functions has made fit for their place.
-    #[must_use]
     pub fn insertions_without(&self, functions: &[&str]) -> Vec<Range<usize>> {
         self.compiled.as_ref().map(|c| c.insertions_without(functions)).unwrap_or_default()
     }

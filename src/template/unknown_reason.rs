@@ -20,7 +20,6 @@ pub enum UnknownReason {
 
 impl UnknownReason {
     /// The step that tells, when there is one.
-    #[must_use]
     pub fn step(&self) -> Option<&Arc<str>> {
         match self {
             Self::Until(step) => Some(step),
@@ -29,7 +28,6 @@ impl UnknownReason {
     }
 
     /// Why it is not known, when no step will tell.
-    #[must_use]
     pub fn reason(&self) -> Option<&Arc<str>> {
         match self {
             Self::Until(_) => None,

@@ -39,7 +39,6 @@ pub enum Value {
 
 impl Value {
     /// For messages: "a string", "a list", ….
-    #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
             Self::Null => "null",
@@ -57,65 +56,53 @@ impl Value {
         }
     }
 
-    #[must_use]
     pub fn str(text: impl Into<Arc<str>>) -> Self {
         Self::Str(text.into())
     }
 
-    #[must_use]
     pub fn host(name: impl Into<Arc<str>>) -> Self {
         Self::Host(name.into())
     }
 
     /// Something that is not known before a step has run.
-    #[must_use]
     pub fn unknown(step: impl Into<Arc<str>>) -> Self {
         Self::Unknown(UnknownReason::Until(step.into()))
     }
 
     /// Something that could not be asked.
-    #[must_use]
     pub fn unasked(reason: impl Into<Arc<str>>) -> Self {
         Self::Unknown(UnknownReason::Unasked(reason.into()))
     }
 
-    #[must_use]
     pub fn secret(text: impl Into<String>) -> Self {
         Self::Secret(Arc::new(SecretString::from(text.into())))
     }
 
-    #[must_use]
     pub fn map<K: Into<String>>(entries: impl IntoIterator<Item = (K, Self)>) -> Self {
         Self::Map(Arc::new(entries.into_iter().map(|(k, v)| (k.into(), v)).collect()))
     }
 
-    #[must_use]
     pub fn is_null(&self) -> bool {
         matches!(self, Self::Null)
     }
 
-    #[must_use]
     pub fn as_bool(&self) -> Option<bool> {
         if let Self::Bool(b) = self { Some(*b) } else { None }
     }
 
-    #[must_use]
     pub fn as_str(&self) -> Option<&str> {
         if let Self::Str(s) = self { Some(s) } else { None }
     }
 
-    #[must_use]
     pub fn as_int(&self) -> Option<i128> {
         if let Self::Int(n) = self { Some(*n) } else { None }
     }
 
-    #[must_use]
     pub fn as_list(&self) -> Option<&[Self]> {
         if let Self::List(l) = self { Some(l) } else { None }
     }
 
     /// Why the first thing in here is unknown that is: the value itself, or anything in its lists and maps.
-    #[must_use]
     pub fn gap(&self) -> Option<&UnknownReason> {
         match self {
             Self::Unknown(gap) => Some(gap),
@@ -137,7 +124,6 @@ impl Value {
     }
 
     /// Whether a secret is in here, however deep.
-    #[must_use]
     pub fn holds_secret(&self) -> bool {
         match self {
             Self::Secret(_) => true,
@@ -148,7 +134,6 @@ impl Value {
     }
 
     /// The same value with its secrets as ordinary texts. Only for computing: the caller marks the result.
-    #[must_use]
     pub(super) fn exposed(&self) -> Self {
         match self {
             Self::Secret(secret) => Self::str(secret.expose_secret()),
@@ -159,7 +144,6 @@ impl Value {
     }
 
     /// The same value with its texts as secrets: what was computed of a secret is one, unless it is only an answer.
-    #[must_use]
     pub fn concealed(self) -> Self {
         match self {
             Self::Str(s) => Self::secret(s.as_ref()),
@@ -171,7 +155,6 @@ impl Value {
     }
 
     /// An output as it is compared: a string, or each string of a list, without its final newline and byte-order mark.
-    #[must_use]
     pub(super) fn as_line(&self) -> Self {
         match self {
             Self::Str(text) => Self::str(without_newline(text.strip_prefix('\u{feff}').unwrap_or(text))),
@@ -191,7 +174,6 @@ impl Value {
     }
 
     /// A value of a decoded text. Numbers keep their kind; 64-bit integers are exact.
-    #[must_use]
     pub fn from_json(json: &serde_json::Value) -> Self {
         use serde_json::Value as Json;
         match json {
@@ -209,7 +191,6 @@ impl Value {
     }
 
     /// For records and machine-readable output. A host is its name, a secret its mask, an unknown value its hole.
-    #[must_use]
     pub fn to_json(&self) -> serde_json::Value {
         use serde_json::Value as Json;
         match self {
@@ -227,14 +208,12 @@ impl Value {
     }
 
     /// What a YAML document says.
-    #[must_use]
     pub fn from_tree(tree: &Tree) -> Self {
         Self::read(tree, &|literal| literal.scalar().into())
     }
 
     /// What an author wrote where no type is known, or where it is known elsewhere: a number that would be shown otherwise
     /// than it is written, such as the version 1.10 or the commit 72225e2, is a text.
-    #[must_use]
     pub fn as_written(tree: &Tree) -> Self {
         Self::read(tree, &|literal| {
             if literal.reads_back() { literal.scalar().into() } else { Self::str(literal.written()) }
@@ -252,7 +231,6 @@ impl Value {
     }
 
     /// What is inserted for a value that is a text, number, boolean, host or version. Secrets are none of these.
-    #[must_use]
     pub fn to_text(&self) -> Option<String> {
         Some(match self {
             Self::Bool(b) => b.to_string(),
@@ -267,13 +245,11 @@ impl Value {
 }
 
 /// A text without its final `\n` or `\r\n`.
-#[must_use]
 pub fn without_newline(text: &str) -> &str {
     text.strip_suffix('\n').map_or(text, |line| line.strip_suffix('\r').unwrap_or(line))
 }
 
 /// What stands in a text for a value that is not known.
-#[must_use]
 pub fn hole(gap: &UnknownReason) -> String {
     format!("⟨{gap}⟩")
 }

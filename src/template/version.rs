@@ -20,7 +20,6 @@ enum Part {
 
 impl Version {
     /// Reads a version; `None` when the text is not one.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let text = text.trim();
         let body = text.strip_prefix('v').unwrap_or(text);

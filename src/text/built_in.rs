@@ -13,12 +13,10 @@ static FOLDERS: [(&str, Dir<'_>); 2] = [
 ];
 
 /// Whether a path is that of a built-in file, there or not.
-#[must_use]
 pub fn is_below(path: &Path) -> bool {
     path.starts_with(ROOT)
 }
 
-#[must_use]
 pub fn get(path: &Path) -> Option<&'static [u8]> {
     let path = path.strip_prefix(ROOT).ok()?;
     let (_, folder) = FOLDERS.iter().find(|(name, _)| path.starts_with(name))?;
@@ -26,7 +24,6 @@ pub fn get(path: &Path) -> Option<&'static [u8]> {
 }
 
 /// The paths of all built-in files, in order.
-#[must_use]
 pub fn files() -> Vec<PathBuf> {
     let mut folders: Vec<(&str, &Dir<'_>)> = FOLDERS.iter().map(|(name, folder)| (*name, folder)).collect();
     let mut found = Vec::new();
@@ -39,7 +36,6 @@ pub fn files() -> Vec<PathBuf> {
 }
 
 /// The paths of all built-in runbooks, tests and drills, in order.
-#[must_use]
 pub fn texts() -> Vec<PathBuf> {
     let runbooks = Path::new(ROOT).join("runbooks");
     let mut files = files();

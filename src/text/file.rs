@@ -33,7 +33,6 @@ pub fn read(path: &Path) -> Result<String> {
 }
 
 /// Whether a path leads to a file, a built-in one too.
-#[must_use]
 pub fn is_file(path: &Path) -> bool {
     if built_in::is_below(path) { built_in::get(path).is_some() } else { path.is_file() }
 }

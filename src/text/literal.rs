@@ -43,25 +43,21 @@ impl Literal {
         }
     }
 
-    #[must_use]
     pub fn written(&self) -> &str {
         &self.written
     }
 
     /// What YAML takes it for.
-    #[must_use]
     pub const fn scalar(&self) -> Scalar {
         self.scalar
     }
 
     /// Whether its value, written out again, is the same text: not so of `1.10`, `0x1F` and `True`.
-    #[must_use]
     pub fn reads_back(&self) -> bool {
         *self.written == *self.scalar.to_string()
     }
 
     /// For messages.
-    #[must_use]
     pub fn kind(&self) -> &'static str {
         match self.scalar {
             Scalar::Bool(_) => "a boolean",
@@ -89,7 +85,6 @@ macro_rules! from {
 from! { bool, Bool; i64, Int; u64, Int; i128, Int; f64, Float; }
 
 /// Parses a whole number, also in the forms `0x1F`, `0o17` and `0b101` of YAML.
-#[must_use]
 pub fn whole(text: &str) -> Option<i128> {
     let in_radix = |(radix, forms): (u32, [&str; 2])| {
         let digits = forms.iter().find_map(|form| text.strip_prefix(form))?;

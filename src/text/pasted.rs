@@ -11,7 +11,6 @@ use crate::base::diag::Diagnostic;
 use crate::base::span::{SourceId, Span};
 
 /// The name of a character that looks like a space or like nothing, and what it stands for.
-#[must_use]
 pub fn invisible(c: char) -> Option<(&'static str, &'static str)> {
     Some(match c {
         '\u{a0}' | '\u{2007}' | '\u{202f}' => ("a no-break space", " "),
@@ -23,14 +22,12 @@ pub fn invisible(c: char) -> Option<(&'static str, &'static str)> {
 }
 
 /// Whether a line opens or closes a code block of Markdown.
-#[must_use]
 pub fn fence(line: &str) -> bool {
     let line = line.trim_start();
     line.starts_with("```") || line.starts_with("~~~")
 }
 
 /// The text as it was meant, to tell its format by.
-#[must_use]
 pub fn as_meant(text: &str) -> Cow<'_, str> {
     let is_fenced = fence(text);
     if !is_fenced && (text.is_ascii() || !text.contains(|c| invisible(c).is_some())) {
@@ -67,7 +64,6 @@ pub(super) fn cause(source: SourceId, text: &str, error: &Diagnostic) -> Option<
 }
 
 /// Warns of the first false space in a text that is YAML all the same: it has become a part of a key or value.
-#[must_use]
 pub fn warning(source: SourceId, text: &str) -> Option<Diagnostic> {
     let (range, what, help) = false_space(text, text.len())?;
     let message = format!("{what} is read as a part of a key or value");

@@ -6,7 +6,6 @@ use crate::base::span::Span;
 
 /// Where the bytes `range` of `value` stand in the source. `span` is the scalar's own; it is returned as it is where the
 /// part cannot be told (folded texts, values that come from elsewhere).
-#[must_use]
 pub fn place(source_text: &str, span: Span, value: &str, range: Range<usize>) -> Span {
     let (Some(raw), Some(part)) = (source_text.get(span.range()), value.get(range.clone())) else { return span };
     let begin = span.start as usize;
@@ -19,7 +18,6 @@ pub fn place(source_text: &str, span: Span, value: &str, range: Range<usize>) ->
 }
 
 /// Where YAML has joined the lines of a scalar with a space: the bytes of `value` at which such lines begin.
-#[must_use]
 pub fn folds(source_text: &str, span: Span, value: &str) -> Vec<usize> {
     let raw = source_text.get(span.range()).unwrap_or_default();
     let raw = match raw.chars().next() {

@@ -155,7 +155,6 @@ pub enum Amount {
 
 impl Amount {
     /// How many of `all` this is, a share rounded down.
-    #[must_use]
     pub fn of(self, all: usize) -> usize {
         match self {
             Self::Number(n) => n as usize,
@@ -164,7 +163,6 @@ impl Amount {
     }
 
     /// How many of `all` this is, a share rounded up: for "at least".
-    #[must_use]
     pub fn of_rounded_up(self, all: usize) -> usize {
         match self {
             Self::Number(n) => n as usize,
@@ -227,19 +225,16 @@ word!(Amount, "a number or a percentage such as \"25%\"");
 word!(FileMode, "a file mode such as \"0640\"");
 
 /// Whether a word is a `kebab-case` id: lower-case letters, digits and single dashes, a letter first.
-#[must_use]
 pub fn is_kebab(word: &str) -> bool {
     is_case(word, b'-')
 }
 
 /// Whether a word is a `snake_case` name: lower-case letters, digits and single underscores, a letter first.
-#[must_use]
 pub fn is_snake(word: &str) -> bool {
     is_case(word, b'_')
 }
 
 /// The diagnostic for a variable's name in the wrong case.
-#[must_use]
 pub fn not_snake(name: &Sp<String>) -> Diagnostic {
     let mut better = String::new();
     for c in name.value.chars() {
@@ -265,7 +260,6 @@ fn is_case(word: &str, joint: u8) -> bool {
 }
 
 /// The kebab-case id of a title: "Is it safe to write?" is `is-it-safe-to-write`. Empty when nothing of it is left.
-#[must_use]
 pub fn slug(title: &str) -> String {
     let mut id = String::new();
     for c in title.chars() {

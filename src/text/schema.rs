@@ -33,7 +33,6 @@ macro_rules! forms {
 pub(crate) use forms;
 
 /// Makes the schema of a whole text. Draft 7 is what editors know best.
-#[must_use]
 pub fn whole(make: impl FnOnce(&mut SchemaGenerator) -> Schema) -> Value {
     let mut generator = SchemaSettings::draft07().into_generator();
     let mut schema = make(&mut generator);
@@ -70,7 +69,6 @@ pub fn exactly_one<'a>(schema: &mut Schema, keys: impl IntoIterator<Item = &'a s
     schema.insert("oneOf".to_owned(), one.chain(also).collect());
 }
 
-#[must_use]
 pub fn described(schema: Schema, words: &str) -> Value {
     let mut schema = schema;
     // beside a reference nothing else counts in draft 7

@@ -51,7 +51,6 @@ pub enum Node {
 
 impl Node {
     /// For messages: "a string", "a list", ….
-    #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
             Self::Null => "null",
@@ -63,7 +62,6 @@ impl Node {
     }
 
     /// The value as a string: a string, or a number or boolean as it is written.
-    #[must_use]
     pub fn text(&self) -> Option<&str> {
         match self {
             Self::Str(text) => Some(text),
@@ -73,7 +71,6 @@ impl Node {
     }
 
     /// Whether it is a list or a map of nothing.
-    #[must_use]
     pub fn says_nothing(&self) -> bool {
         match self {
             Self::List(items) => items.is_empty(),
@@ -85,20 +82,17 @@ impl Node {
 
 impl Tree {
     /// The value under a key of a map (the first, where there are duplicates).
-    #[must_use]
     pub fn get(&self, key: &str) -> Option<&Self> {
         self.entries().iter().find(|(k, _)| k.value == key).map(|(_, v)| v)
     }
 
     /// The entries of a map; anything else has none.
-    #[must_use]
     pub fn entries(&self) -> &[(Sp<String>, Self)] {
         if let Node::Map(entries) = &self.value { entries } else { &[] }
     }
 }
 
 /// The entries of a map with these keys, and those without. Both keep the map's span; anything but a map is in both.
-#[must_use]
 pub fn split(tree: &Tree, keys: &[&str]) -> (Tree, Tree) {
     let Node::Map(entries) = &tree.value else { return (tree.clone(), tree.clone()) };
     let (with, without) = entries.iter().cloned().partition(|(key, _)| keys.contains(&key.value.as_str()));
@@ -106,20 +100,17 @@ pub fn split(tree: &Tree, keys: &[&str]) -> (Tree, Tree) {
 }
 
 /// Where a map begins: its first key. A caret under a whole step would be a page long.
-#[must_use]
 pub fn head(tree: &Tree) -> Span {
     tree.entries().first().map_or(tree.span, |(key, _)| key.span)
 }
 
 /// Whether a map lacks a key and has an unknown one that stands for it, which is reported as such.
-#[must_use]
 pub fn is_slip(tree: &Tree, key: &str, beside: &[&str]) -> bool {
     let known = [beside, &[key]].concat();
     let stands_for_it = |word: &str| !known.contains(&word) && meant(word, &known) == Some(key);
     key_span(tree, key).is_none() && tree.entries().iter().any(|(word, _)| stands_for_it(&word.value))
 }
 
-#[must_use]
 pub fn key_span(tree: &Tree, key: &str) -> Option<Span> {
     tree.entries().iter().find(|(k, _)| k.value == key).map(|(k, _)| k.span)
 }

@@ -14,7 +14,6 @@ enum For {
 }
 
 /// The text for a program.
-#[must_use]
 pub fn data(value: &Value) -> String {
     let mut text = String::new();
     behind(&mut text, value, 0, For::Programs);
@@ -24,7 +23,6 @@ pub fn data(value: &Value) -> String {
 }
 
 /// The text of a map or list for people, from a column on.
-#[must_use]
 pub fn block(value: &Value, column: usize) -> String {
     let mut text = String::new();
     entries(&mut text, value, column, For::People);
@@ -107,7 +105,6 @@ fn string(text: &str, style: For) -> String {
 }
 
 /// Whether a text is one without quotes, for every reader of YAML.
-#[must_use]
 pub fn is_plain(text: &str) -> bool {
     let inner = |b: u8| b.is_ascii_alphanumeric() || b"_-./ ".contains(&b);
     let reserved = ["true", "false", "null", "yes", "no", "on", "off", "y", "n"];

@@ -73,7 +73,6 @@ fn document(source: SourceId, text: &str) -> Result<Tree, Diagnostic> {
 }
 
 /// What Ansible accepts where it expects a boolean.
-#[must_use]
 pub fn boolean(text: &str) -> Option<bool> {
     match text.to_ascii_lowercase().as_str() {
         "true" | "t" | "yes" | "y" | "on" | "1" => Some(true),

@@ -83,7 +83,6 @@ impl LogCommand {
     }
 
     /// The arguments of the script that follows it: the mark, the option with the place or nothing, the container, the command.
-    #[must_use]
     pub fn argv(&self, mark: &str, from: &str) -> Vec<String> {
         let since = if from.is_empty() { String::new() } else { format!("{}={from}", self.since) };
         [mark.to_owned(), since, self.name.clone()].into_iter().chain(self.words.iter().cloned()).collect()

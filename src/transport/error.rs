@@ -75,7 +75,6 @@ impl LinkError {
         Self::Lost { reason: reason.into() }
     }
 
-    #[must_use]
     pub fn reason(&self) -> Reason<String> {
         let code = match self {
             Self::Unreachable { .. } => Code::Unreachable,
@@ -94,7 +93,6 @@ impl LinkError {
     }
 
     /// Proved not to have happened: it may be tried again.
-    #[must_use]
     pub fn not_started(&self) -> bool {
         !matches!(self, Self::Lost { .. } | Self::Unknown { .. })
     }

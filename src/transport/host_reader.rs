@@ -63,7 +63,6 @@ impl Command {
     }
 
     /// A script with the defaults for all else.
-    #[must_use]
     pub fn script(text: impl Into<String>) -> Self {
         Self { script: text.into(), ..Self::default() }
     }

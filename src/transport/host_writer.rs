@@ -17,7 +17,6 @@ type Listener<'a> = Box<dyn Fn(Option<&str>) + Send + Sync + 'a>;
 pub struct SourceHost<'a>(&'a dyn Link);
 
 impl<'a> SourceHost<'a> {
-    #[must_use]
     pub fn look(&self) -> &'a dyn HostReader {
         self.0.look()
     }
@@ -40,7 +39,6 @@ pub struct HostWriter<'a> {
 
 impl<'a> HostWriter<'a> {
     /// A writer for the unit whose start is durable.
-    #[must_use]
     pub fn new(link: &'a dyn Link, permit: Permit) -> Self {
         Self {
             link,
@@ -53,19 +51,16 @@ impl<'a> HostWriter<'a> {
     }
 
     /// The same for a unit that may have been started on this boot of the host: it is started on no other.
-    #[must_use]
     pub fn of_boot(self, boot: Option<String>) -> Self {
         Self { boot, ..self }
     }
 
     /// The same for a unit that reads another host, or cannot reach it.
-    #[must_use]
     pub fn reading(self, source: Result<&'a dyn Link, LinkError>) -> Self {
         Self { source, ..self }
     }
 
     /// The same with somebody who hears of its progress.
-    #[must_use]
     pub fn telling(self, listener: impl Fn(Option<&str>) + Send + Sync + 'a) -> Self {
         Self { listener: Box::new(listener), ..self }
     }
@@ -91,18 +86,15 @@ impl<'a> HostWriter<'a> {
     }
 
     /// Eyes only.
-    #[must_use]
     pub fn look(&self) -> &'a dyn HostReader {
         self.link.look()
     }
 
-    #[must_use]
     pub fn host(&self) -> &'a str {
         self.link.host()
     }
 
     /// The key under which the host claims the work.
-    #[must_use]
     pub fn key(&self) -> &UnitKey {
         self.permit.key()
     }

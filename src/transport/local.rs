@@ -27,19 +27,16 @@ pub struct LocalTransport {
 }
 
 impl LocalTransport {
-    #[must_use]
     pub fn new(options: Options) -> Self {
         Self { options, shell: "/bin/sh".to_owned(), enter: Vec::new() }
     }
 
     /// The same with another shell (a program and its first arguments) in the place of `/bin/sh`.
-    #[must_use]
     pub fn with_shell(options: Options, shell: &str) -> Self {
         Self { options, shell: shell.to_owned(), enter: Vec::new() }
     }
 
     /// Links to what a command enters. It must hand on its standard streams and end when its input does.
-    #[must_use]
     pub fn through(options: Options, enter: &[String]) -> Self {
         Self { enter: enter.to_vec(), ..Self::new(options) }
     }

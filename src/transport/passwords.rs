@@ -167,7 +167,6 @@ impl fmt::Debug for Passwords {
 
 impl Passwords {
     /// `given` is for all hosts for which the inventory has no password that works.
-    #[must_use]
     pub fn new(provider: Box<dyn Provider>, given: Option<SecretString>) -> Self {
         Self { provider: Some(provider), given, ..Self::default() }
     }

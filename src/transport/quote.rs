@@ -39,7 +39,6 @@ const ECHO: &str = "echo() { printf '%s\\n' \"$*\"; }\n";
 
 impl Command {
     /// Why no host could be sent it: it is too large, say.
-    #[must_use]
     pub fn unsendable(&self) -> Option<String> {
         match self.text("").and_then(|_| stdin(&self.stdin)) {
             Err(LinkError::NotStarted { reason }) => Some(reason),

@@ -43,7 +43,6 @@ const LINKS: usize = 5;
 pub struct Reconnecting(Arc<dyn Transport>, Debts);
 
 impl Reconnecting {
-    #[must_use]
     pub fn new(transport: Arc<dyn Transport>) -> Self {
         Self(transport, Debts::default())
     }

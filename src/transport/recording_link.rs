@@ -36,7 +36,6 @@ pub enum Request<'a> {
 pub type Recorder = Arc<dyn Fn(&str, Request<'_>) + Send + Sync>;
 
 /// The same link, of which `recorder` gets everything that is asked and answered.
-#[must_use]
 pub fn recording(link: Arc<dyn Link>, recorder: &Recorder) -> Arc<dyn Link> {
     Arc::new(RecordingLink { link, recorder: Arc::clone(recorder) })
 }

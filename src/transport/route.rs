@@ -19,7 +19,6 @@ struct Transports {
 }
 
 impl Routes {
-    #[must_use]
     pub fn new(options: Options) -> Self {
         let ways = Transports { local: LocalTransport::new(options.clone()), options, ssh: OnceLock::new() };
         Self(Reconnecting::new(Arc::new(ways)))

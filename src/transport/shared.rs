@@ -25,7 +25,6 @@ pub struct Shared {
 
 impl Shared {
     /// No links yet. `recorder` gets every request.
-    #[must_use]
     pub fn new(options: Options, recorder: Option<Recorder>) -> Self {
         Self { routes: Routes::new(options), links: Mutex::default(), recorder }
     }

@@ -52,7 +52,6 @@ pub struct Options {
 }
 
 impl Options {
-    #[must_use]
     pub fn new(run: RunId, control_dir: PathBuf) -> Self {
         Self {
             run,

@@ -75,7 +75,6 @@ pub(super) fn was_cut_off(error: &LinkError) -> bool {
 }
 
 /// What to do about a failure to connect by ssh.
-#[must_use]
 pub fn help(error: &LinkError, host: &HostAddr) -> Option<String> {
     let reason = match error {
         LinkError::Auth { reason } => return Some(let_me_in(reason, host)),

@@ -66,7 +66,6 @@ impl Deref for Work {
 
 impl Work {
     /// A script with the defaults for all else.
-    #[must_use]
     pub fn script(text: impl Into<String>) -> Self {
         let Self { command, .. } = Self::default();
         Command { script: text.into(), ..command }.into()

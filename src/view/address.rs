@@ -10,14 +10,12 @@ pub const PARAM_FIELD: &str = "param.";
 pub const EMPTY_FIELD: &str = "empty";
 
 /// An invalid runbook is named after its file, so a name can hold anything.
-#[must_use]
 pub fn runbook_path(name: &str) -> String {
     let encoded: String = byte_serialize(name.as_bytes()).collect();
     format!("/runbooks/{}", encoded.replace('+', "%20").replace("%2F", "/"))
 }
 
 /// The start form of a runbook, filled in.
-#[must_use]
 pub fn start_path(runbook: &str, inventory: &str, params: &IndexMap<String, String>) -> String {
     let mut query = Serializer::new(String::new());
     query.append_pair("inventory", inventory);

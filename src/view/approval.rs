@@ -46,14 +46,12 @@ pub struct ApprovalView {
 
 impl ApprovalView {
     /// `db/drop waits for approval on production`.
-    #[must_use]
     pub fn subject(&self) -> String {
         let on = self.facts.get("inventory").map(|name| format!(" on {name}")).unwrap_or_default();
         format!("{} waits for approval{on}", self.runbook)
     }
 
     /// The message without the losses at its end.
-    #[must_use]
     pub fn asked(&self) -> &str {
         self.losses
             .as_ref()
@@ -75,7 +73,6 @@ pub struct PendingApproval {
 
 impl PendingApproval {
     /// The text of a notification. Channels cut long ones, so the link comes before the details.
-    #[must_use]
     pub fn brief(&self, link: &str) -> String {
         let gate = &self.gate;
         let line = |name: &str, words: &str| format!("{name}: {}", clip(words));

@@ -22,7 +22,6 @@ impl Because {
     }
 
     /// The same, resting on these.
-    #[must_use]
     pub fn on(self, because: impl IntoIterator<Item = Self>) -> Self {
         Self { because: because.into_iter().collect(), ..self }
     }

@@ -24,7 +24,6 @@ pub struct DiagnosisView {
 
 impl DiagnosisView {
     /// The view of these surveys.
-    #[must_use]
     pub fn new(surveys: Vec<Findings>, duties: Vec<DutyView>, recommended: Vec<Recommendation>) -> Self {
         let state = surveys.iter().map(|one| one.state).max().unwrap_or(Health::Unknown);
         let worst = surveys.iter().filter(|one| one.state == state).map(|one| one.summary.as_str());
@@ -91,14 +90,12 @@ pub struct CommandLine {
 
 impl CommandLine {
     /// Adds words that stay on one line.
-    #[must_use]
     pub fn with(mut self, words: &[&str]) -> Self {
         self.parts.push(words.iter().copied().map(quote).collect::<Vec<_>>().join(" "));
         self
     }
 
     /// The command on one line.
-    #[must_use]
     pub fn line(&self) -> String {
         self.parts.join(" ")
     }

@@ -3,7 +3,6 @@
 use unicode_width::UnicodeWidthStr as _;
 
 /// The names in order, with ranges as in selectors. Those that do not fit into `width` are counted.
-#[must_use]
 pub fn host_list(hosts: impl IntoIterator<Item = impl AsRef<str>>, width: usize) -> String {
     let hosts: Vec<_> = hosts.into_iter().collect();
     let mut names: Vec<Name> = hosts.iter().map(|host| Name::of(host.as_ref())).collect();

@@ -26,7 +26,6 @@ pub enum Mark {
 
 impl Mark {
     /// As one character.
-    #[must_use]
     pub fn symbol(self) -> char {
         match self {
             Self::Good => '✓',

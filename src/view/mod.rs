@@ -40,14 +40,12 @@ pub use run::{
 };
 
 /// The parts of a view that a document has, in this order.
-#[must_use]
 pub fn only(view: &impl Serialize, keys: &[&str]) -> Value {
     let mut all = serde_json::json!(view);
     keys.iter().map(|key| ((*key).to_owned(), all[*key].take())).collect()
 }
 
 /// Whether an action only holds other steps. Such a step counts in no number of steps.
-#[must_use]
 pub fn is_group(action: &str) -> bool {
     matches!(action, "steps" | "use")
 }
@@ -139,13 +137,11 @@ pub struct StepView {
 
 impl StepView {
     /// How many groups are around it.
-    #[must_use]
     pub fn depth(&self) -> usize {
         self.number.matches('.').count()
     }
 
     /// Its id, and its title where that says more.
-    #[must_use]
     pub fn names(&self) -> (&str, &str) {
         let id = self.step.rsplit('/').next().unwrap_or(&self.step);
         (id, if self.title == id { "" } else { &self.title })
@@ -233,7 +229,6 @@ pub enum HostState {
 
 impl HostState {
     /// Whether that is as it should be.
-    #[must_use]
     pub fn mark(self) -> Mark {
         match self {
             Self::Planned => Mark::Start,
@@ -278,13 +273,11 @@ pub struct Affected {
 
 impl Affected {
     /// Whether there are none.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.hosts.is_empty() && self.later.is_empty()
     }
 
     /// "2 hosts: a, b; the hosts of survivors".
-    #[must_use]
     pub fn words(&self) -> String {
         let join = |names: &IndexSet<String>, by: &str| names.iter().map(String::as_str).collect::<Vec<_>>().join(by);
         let hosts = if self.hosts.len() == 1 { "host" } else { "hosts" };
@@ -301,7 +294,6 @@ impl Affected {
 
 impl BlastRadius {
     /// In sentences.
-    #[must_use]
     pub fn words(&self) -> Vec<String> {
         if self.changes.is_empty() {
             return vec!["Changes nothing on any host.".to_owned()];
@@ -312,7 +304,6 @@ impl BlastRadius {
     }
 
     /// What cannot be taken back, in sentences.
-    #[must_use]
     pub fn losses(&self) -> Vec<String> {
         let mut words = Vec::new();
         if !self.for_good_words.is_empty() {

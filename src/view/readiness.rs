@@ -24,7 +24,6 @@ pub struct ReadinessView {
 
 impl ReadinessView {
     /// The view of these rows.
-    #[must_use]
     pub fn new(at: Timestamp, runbooks: Vec<ReadinessRow>) -> Self {
         let mut counted = runbooks.iter().filter(|row| row.state != Readiness::LeftOut).peekable();
         let ready = counted.peek().is_some() && counted.all(|row| row.state == Readiness::Ready && !row.outdated);
@@ -80,7 +79,6 @@ pub struct ReadinessRow {
 
 impl ReadinessRow {
     /// Whether it is as it should be.
-    #[must_use]
     pub fn mark(&self) -> Mark {
         match self.state {
             Readiness::Ready if !self.outdated && self.symptom != Some("present") => Mark::Good,
@@ -112,7 +110,6 @@ impl Readiness {
     pub const ALL: [Self; 5] = [Self::Ready, Self::NotReady, Self::Invalid, Self::NotChecked, Self::LeftOut];
 
     /// The words for it.
-    #[must_use]
     pub fn words(self) -> &'static str {
         match self {
             Self::Ready => "ready",

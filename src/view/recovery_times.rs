@@ -36,7 +36,6 @@ pub struct Durations {
 
 impl Durations {
     /// None if there are none.
-    #[must_use]
     pub fn of(mut millis: Vec<u64>) -> Option<Self> {
         millis.sort_unstable();
         let (count, slowest_millis) = (millis.len(), *millis.last()?);

@@ -95,7 +95,6 @@ pub enum RunKind {
 
 impl RunKind {
     /// At the beginning of a sentence.
-    #[must_use]
     pub fn title(self) -> &'static str {
         match self {
             Self::Run => "Run",
@@ -128,7 +127,6 @@ pub struct StepRun {
 
 impl StepRun {
     /// How long it ran; none: it never started.
-    #[must_use]
     pub fn millis(&self) -> Option<u64> {
         self.periods.iter().map(|period| period.to - period.from).reduce(u64::saturating_add)
     }
@@ -198,7 +196,6 @@ pub struct ShownView {
 
 impl ShownView {
     /// `disk on web-1, web-2: stdout`.
-    #[must_use]
     pub fn heading(&self) -> String {
         format!("{} on {}: {}", self.step, host_list(&self.hosts, 400), self.name)
     }
@@ -246,19 +243,16 @@ pub struct InventoryHost {
 
 impl RunView {
     /// Its title, or else its runbook.
-    #[must_use]
     pub fn heading(&self) -> &str {
         if self.title.is_empty() { &self.runbook } else { &self.title }
     }
 
     /// How it ended, and where.
-    #[must_use]
     pub fn ending(&self) -> String {
         self.step.as_ref().map_or_else(|| self.state.to_owned(), |step| format!("{} at {step}", self.state))
     }
 
     /// What is left after it, as lists with a label; none is empty.
-    #[must_use]
     pub fn aftermath(&self) -> Vec<(&'static str, Vec<String>)> {
         let of = |state| {
             let results = self.steps.iter().flat_map(|step| &step.results);

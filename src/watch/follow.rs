@@ -86,14 +86,12 @@ impl Follower {
     }
 
     /// Whether nothing more is coming because it is to be started again, and not because the link was lost.
-    #[must_use]
     pub fn has_ended(&self) -> bool {
         self.lines.ended
     }
 
     /// The place behind the last line that was confirmed. All lines before it must have been taken by
     /// [`Follower::next`].
-    #[must_use]
     pub fn cursor(&self) -> Cursor {
         self.lines.cursor.clone()
     }

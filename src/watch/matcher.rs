@@ -63,7 +63,6 @@ pub struct Match {
 
 impl Match {
     /// Why a step fails where this must never come. Tests of runbooks expect `must never say`.
-    #[must_use]
     pub fn forbidden(&self) -> String {
         format!("its log says {:?}, which it must never say", self.line.trim())
     }
@@ -114,7 +113,6 @@ pub struct Matcher {
 
 impl Matcher {
     /// A matcher for these hosts. What holds without a line (`at_most`, only `never`) holds since `now`.
-    #[must_use]
     pub fn new(spec: Spec, hosts: impl IntoIterator<Item = impl Into<String>>, now: Timestamp) -> Self {
         let hosts: Vec<String> = hosts.into_iter().map(Into::into).collect();
         let states = |entries: Vec<Entry>| {
@@ -180,7 +178,6 @@ impl Matcher {
     }
 
     /// What the lines so far come to at `now`, which is not before any line's time.
-    #[must_use]
     pub fn verdict(&self, now: Timestamp) -> Progress {
         if let Some(found) = self.never.iter().find_map(|state| state.matches.first()) {
             return Progress::Failed { why: format!("{}: {}", found.host, found.forbidden()) };
@@ -205,7 +202,6 @@ impl Matcher {
     }
 
     /// The verdict when the time is up: never pending. What did not come may have come in a gap.
-    #[must_use]
     pub fn at_deadline(&self, now: Timestamp) -> Progress {
         match self.verdict(now) {
             Progress::Pending { .. } => {
@@ -235,14 +231,12 @@ impl Matcher {
     }
 
     /// The expectations that do not hold, and where; `None`: all do.
-    #[must_use]
     pub fn open(&self) -> Option<String> {
         let all: Vec<String> = self.expect.iter().filter(|state| !state.met()).map(|state| self.unmet(state)).collect();
         (!all.is_empty()).then(|| all.join("; "))
     }
 
     /// The expectations that no log has shown as wanted, each with why it may have been said all the same.
-    #[must_use]
     pub fn unseen_lines(&self) -> Vec<String> {
         let unmet = self.expect.iter().filter(|state| !state.met());
         let line = |state: &State| {
@@ -257,7 +251,6 @@ impl Matcher {
         unmet.map(line).collect()
     }
 
-    #[must_use]
     pub fn forbids(&self) -> bool {
         !self.never.is_empty()
     }

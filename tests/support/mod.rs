@@ -41,7 +41,6 @@ pub fn until(what: &str, mut so: impl FnMut() -> bool) {
 }
 
 /// Whether a tier of tests can run here. If not, `skip.sh` names the test, or fails it when the tier is required.
-#[must_use]
 pub fn tier(name: &str, available: Result<(), String>) -> bool {
     let Err(why) = available else { return true };
     let thread = std::thread::current();
@@ -51,7 +50,6 @@ pub fn tier(name: &str, available: Result<(), String>) -> bool {
 }
 
 /// A script of `tests/scripts`.
-#[must_use]
 pub fn script(name: &str) -> Command {
     let mut command = Command::new("/bin/sh");
     command.arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scripts").join(name)).stdin(Stdio::null());
@@ -59,7 +57,6 @@ pub fn script(name: &str) -> Command {
 }
 
 /// Chooses drills, worlds and kill points. `test.sh` derives it from the commit.
-#[must_use]
 pub fn seed() -> u64 {
     let seed = std::env::var("REFLOAT_SEED").map_or(1, |text| text.parse().expect("REFLOAT_SEED is a number"));
     eprintln!("REFLOAT_SEED={seed}");
@@ -67,7 +64,6 @@ pub fn seed() -> u64 {
 }
 
 /// A port of this machine (0: any one) where nobody listens, and the socket that keeps it from being given to anybody.
-#[must_use]
 pub fn closed(port: u16) -> (OwnedFd, u16) {
     let socket = socket(AddressFamily::INET, SocketType::STREAM, None).expect("a socket");
     bind(&socket, &SocketAddr::from(([127, 0, 0, 1], port))).expect("a port");

@@ -7,7 +7,6 @@ use super::model::{Guard, GuardKind, Members, Ports};
 
 impl Guard {
     /// What must be so, and what the author says when it is not.
-    #[must_use]
     pub fn sentence(&self) -> String {
         let said = match &self.kind {
             GuardKind::That(that) => all(that),

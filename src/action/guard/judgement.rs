@@ -114,7 +114,6 @@ impl Seen {
     }
 
     /// Whether it was found that the guard does not hold; else nobody can tell.
-    #[must_use]
     pub fn speaks(&self) -> bool {
         self.verdict != Truth::Holds && !self.unheard
     }
@@ -125,7 +124,6 @@ impl Seen {
 }
 
 /// Everything that was seen in one sentence: `expected a leader, found none on consul-1, consul-2`.
-#[must_use]
 pub fn sentence<'a>(seen: impl IntoIterator<Item = &'a Seen>) -> String {
     // by what was expected, then by what was found: each is said once, with its hosts
     let mut all: IndexMap<&str, IndexMap<&What, IndexSet<&str>>> = IndexMap::new();
@@ -173,7 +171,6 @@ pub struct Judgement {
 
 impl Judgement {
     /// The reason for something seen that speaks against the guard. `unmet` is the code if the guard could be judged.
-    #[must_use]
     pub fn reason(&self, seen: &Seen, unmet: Code, text: String) -> Reason<String> {
         if let Some(code) = seen.link {
             // one cause for all guards on that host

@@ -78,7 +78,6 @@ pub enum Amount {
 
 impl Amount {
     /// Whether `n` of `all` satisfy it.
-    #[must_use]
     pub fn holds(&self, n: usize, all: usize) -> bool {
         match self {
             Self::Exactly(q) => n == q.of(all),
@@ -88,7 +87,6 @@ impl Amount {
     }
 
     /// Whether `n` of `all` are too many.
-    #[must_use]
     pub fn is_exceeded_by(&self, n: usize, all: usize) -> bool {
         match self {
             Self::Exactly(q) | Self::AtMost(q) => n > q.of(all),
@@ -108,7 +106,6 @@ impl std::fmt::Display for Amount {
 }
 
 impl GuardKind {
-    #[must_use]
     pub fn probe(&self) -> Option<&Probe> {
         match self {
             Self::Here(probe, _) => Some(probe),
@@ -120,7 +117,6 @@ impl GuardKind {
     }
 
     /// The texts that are no probe's: the ports, which are read in the eyes of each host.
-    #[must_use]
     pub fn ports(&self) -> &[Text<Plain>] {
         match self {
             Self::Down(ports) | Self::Up(ports) => &ports.ports,
@@ -129,7 +125,6 @@ impl GuardKind {
     }
 
     /// Every selector, with the hosts that it asks first.
-    #[must_use]
     pub fn selectors(&self) -> Vec<&Selector> {
         match self {
             Self::That(_) => Vec::new(),
@@ -151,13 +146,11 @@ impl Guard {
     }
 
     /// Whether the guard speaks of "this host", so that its step needs `hosts`.
-    #[must_use]
     pub fn needs_host(&self) -> bool {
         matches!(&self.kind, GuardKind::Here(..))
     }
 
     /// Whether it is asked for each host of its step: a probe, or expressions that read what differs from host to host.
-    #[must_use]
     pub fn is_of_each_host(&self) -> bool {
         let of_a_host = |expression: &Expr| {
             let names = expression.references().iter().filter(|r| r.base == RefBase::Root).map(|r| r.path.first());
@@ -171,7 +164,6 @@ impl Guard {
     }
 
     /// What it rests on.
-    #[must_use]
     pub fn observes(&self) -> Observes {
         match &self.kind {
             GuardKind::Down(_) | GuardKind::Up(_) => Observes::Running,
@@ -180,7 +172,6 @@ impl Guard {
     }
 
     /// The probe, if it has one: then it is live.
-    #[must_use]
     pub fn probe(&self) -> Option<&Probe> {
         self.kind.probe()
     }

@@ -8,7 +8,6 @@ use crate::template::{Expr, Plain, Text};
 use super::model::{Guard, GuardKind, Members, Ports};
 
 impl Guard {
-    #[must_use]
     pub fn words(&self) -> String {
         let of = |kind: &str, hosts: &Selector, more: String| format!("{kind} {}: {more}", hosts.text());
         match &self.kind {

@@ -34,7 +34,6 @@ pub struct Found {
 
 impl Found {
     /// How it went, without a word of what the host said: "status 403".
-    #[must_use]
     pub fn brief(&self) -> Option<String> {
         let Value::Map(fields) = &self.result else { return None };
         ["status", "exit"].into_iter().find_map(|name| match fields.get(name)? {
@@ -44,7 +43,6 @@ impl Found {
     }
 
     /// The error of a probe that gave this, and did not succeed.
-    #[must_use]
     pub fn into_error(self, lack: Lack) -> ProbeError {
         ProbeError::Failed { lack, brief: self.brief(), seen: self.seen }
     }
@@ -83,7 +81,6 @@ pub enum ProbeError {
 
 impl ProbeError {
     /// Why there is no answer; `None`: the question never came to the host.
-    #[must_use]
     pub fn lack(&self) -> Option<Lack> {
         match self {
             Self::Absent(_) => Some(Lack::Absent),
@@ -94,7 +91,6 @@ impl ProbeError {
     }
 
     /// What a sensitive step may tell of it.
-    #[must_use]
     pub fn brief(&self) -> String {
         match self {
             Self::Failed { brief: Some(brief), .. } => brief.clone(),
@@ -106,7 +102,6 @@ impl ProbeError {
     }
 
     /// The step before which it cannot be asked.
-    #[must_use]
     pub fn waits_for(&self) -> Option<&std::sync::Arc<str>> {
         match self {
             Self::Text(error) => error.waits_for(),
@@ -114,7 +109,6 @@ impl ProbeError {
         }
     }
 
-    #[must_use]
     pub fn reason(&self) -> Reason<String> {
         let code = match self {
             Self::Absent(_) | Self::Failed { lack: Lack::Absent, .. } => Code::ProbeFailed,
@@ -127,13 +121,11 @@ impl ProbeError {
     }
 
     /// The code of the link's failure, if that is the error.
-    #[must_use]
     pub fn link_code(&self) -> Option<Code> {
         self.reason().code.filter(|_| self.is_of_the_link())
     }
 
     /// Whether the host could not even be spoken to.
-    #[must_use]
     pub fn is_of_the_link(&self) -> bool {
         matches!(self, Self::NoLink(_) | Self::Link(_))
     }

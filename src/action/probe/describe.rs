@@ -8,7 +8,6 @@ use super::model::{Command, Probe, ProbeKind};
 
 impl Probe {
     /// What is asked: "the file `/etc/web.conf`".
-    #[must_use]
     pub fn asked(&self) -> String {
         let of = |what: &str, text: &dyn AnyText| format!("{what} {}", written(text));
         let what = match &self.kind {
@@ -33,7 +32,6 @@ impl Probe {
     }
 
     /// What is asked in the eyes of a host, without secrets; `None`: it cannot be told.
-    #[must_use]
     pub fn request(&self, scope: &dyn Scope) -> Option<String> {
         let said = |what: &str, rendered: Result<Rendered, EvalError>| {
             let rendered = rendered.ok()?;
@@ -63,7 +61,6 @@ impl Probe {
     }
 
     /// Names the probe alike in every run: by its request, or as it is written if the request may vary.
-    #[must_use]
     pub fn subject(&self, scope: &dyn Scope) -> String {
         let (mut first, mut varies) = (None, false);
         self.texts(&mut |text| {
@@ -76,7 +73,6 @@ impl Probe {
     }
 
     /// When it succeeds, behind what is asked: "exists".
-    #[must_use]
     pub fn success(&self) -> String {
         let either = |numbers: Vec<String>| numbers.join(" or ");
         let word: &str = match &self.kind {

@@ -73,7 +73,6 @@ impl Probe {
     }
 
     /// Why no guard may hold by what was found. None where the author has allowed for failures.
-    #[must_use]
     pub fn doubt(&self, found: &Found, readers: &[Expr]) -> Option<String> {
         let ProbeKind::Command(command) = &self.kind else { return None };
         let judged = readers.iter().any(|reader| self.kind.judges(reader));
@@ -82,7 +81,6 @@ impl Probe {
 
     /// Whether a command that is to print JSON, as the clients of services do, failed and printed none, and no reader
     /// judges how it failed.
-    #[must_use]
     pub fn is_unanswered(&self, found: &Found, readers: &[Expr]) -> bool {
         let empty = matches!(&found.result, Value::Map(fields) if fields.get("value") == Some(&Value::Null));
         let query = matches!((&self.kind, &self.parse), (ProbeKind::Command(_), Some(Parse::Json)));
@@ -90,14 +88,12 @@ impl Probe {
     }
 
     /// Whether what was found counts as an answer.
-    #[must_use]
     pub fn accepts(&self, found: &Found) -> bool {
         found.success || self.optional && found.lack != Some(Lack::Unasked)
     }
 
     /// Whether `gather` keeps what was found. A `value` that reads the status or the exit code wants any of them, unless
     /// the author has listed the good ones.
-    #[must_use]
     pub fn keeps(&self, found: &Found) -> bool {
         let wants_any = self.ok.status.is_empty()
             && self.ok.codes.is_empty()

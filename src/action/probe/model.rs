@@ -222,7 +222,6 @@ impl Success {
     }
 
     /// The exit codes that are no failure.
-    #[must_use]
     pub fn exit_codes(&self) -> &[i32] {
         if self.codes.is_empty() { &[0] } else { &self.codes }
     }
@@ -230,7 +229,6 @@ impl Success {
 
 impl Probe {
     /// Whether a map says which probe it is.
-    #[must_use]
     pub fn is_one(tree: &Tree) -> bool {
         KINDS.iter().any(|key| tree.get(key).is_some())
     }
@@ -293,7 +291,6 @@ impl Probe {
     }
 
     /// The fields of its result; `None`: nothing is known of it.
-    #[must_use]
     pub fn fields(&self) -> Option<&'static [&'static str]> {
         (!self.broken).then(|| self.kind.fields())
     }
@@ -324,7 +321,6 @@ impl Probe {
     }
 
     /// The command that it runs, if it does.
-    #[must_use]
     pub fn invoked(&self) -> Option<Invoked<'_>> {
         let ProbeKind::Command(command) = &self.kind else { return None };
         let (program, shell, stdin) = match command {
@@ -336,7 +332,6 @@ impl Probe {
     }
 
     /// The script beside the runbook that it runs, if it does.
-    #[must_use]
     pub fn script(&self) -> Option<&Sp<String>> {
         if let ProbeKind::Command(Command::Script { source, .. }) = &self.kind { source.name() } else { None }
     }
@@ -464,7 +459,6 @@ fn request(tree: &Tree, ok: &mut Success, diags: &Diagnostics) -> Option<Asked> 
 
 impl ProbeKind {
     /// The field that `gather` keeps when `value` is not written; `None`: the whole result.
-    #[must_use]
     pub fn main_field(&self) -> Option<&'static str> {
         match self {
             Self::Command(_) | Self::Read(_) => Some("value"),
@@ -474,13 +468,11 @@ impl ProbeKind {
     }
 
     /// Whether other hosts may have a say in its answer.
-    #[must_use]
     pub fn asks_others(&self) -> bool {
         matches!(self, Self::Http(_) | Self::Port(_) | Self::Command(_))
     }
 
     /// Which changes on a host it may see.
-    #[must_use]
     pub fn observes(&self) -> Observes {
         match self {
             Self::Http(_) | Self::Port(_) | Self::Service(_) | Self::Process(_) => Observes::Running,
@@ -488,7 +480,6 @@ impl ProbeKind {
         }
     }
 
-    #[must_use]
     pub fn key(&self) -> &'static str {
         match self {
             Self::Command(_) => "command",
@@ -503,7 +494,6 @@ impl ProbeKind {
     }
 
     /// The names of the result's fields.
-    #[must_use]
     pub fn fields(&self) -> &'static [&'static str] {
         match self {
             Self::Command(_) => &["exit", "stdout", "stderr", "value"],
@@ -520,7 +510,6 @@ impl ProbeKind {
     }
 
     /// A result whose fields are all this value.
-    #[must_use]
     pub fn all(&self, value: &Value) -> Value {
         Value::map(self.fields().iter().map(|field| ((*field).to_owned(), value.clone())))
     }
@@ -536,7 +525,6 @@ impl ProbeKind {
     }
 
     /// Whether an expression judges by itself how the question went: then it reads what came, whatever that is.
-    #[must_use]
     pub fn judges(&self, expression: &Expr) -> bool {
         reads(expression, self.telling())
     }

@@ -246,7 +246,6 @@ impl Product {
 }
 
 /// Of the variables that a host has printed for an API, those that only make its URL: never a token.
-#[must_use]
 pub fn url_variables(printed: &str) -> Vec<(&str, &str)> {
     let makes_url = |name: &str| {
         let own = |product: &Product| {

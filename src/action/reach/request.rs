@@ -151,7 +151,6 @@ impl Asked {
     }
 
     /// Whether it asks a product for one of the secrets that it keeps.
-    #[must_use]
     pub fn reads_secret(&self) -> bool {
         let public = self.product.and_then(|product| product.public);
         public.is_some_and(|public| !self.place.source().starts_with(public))

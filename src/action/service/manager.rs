@@ -123,19 +123,16 @@ pub struct Facts {
 
 impl State {
     /// Whether it runs and stays.
-    #[must_use]
     pub fn running(&self) -> bool {
         self.run == RunStatus::Running
     }
 
     /// Whether its main process runs, though the manager may still wait until it is ready.
-    #[must_use]
     pub fn has_begun(&self) -> bool {
         self.running() || (self.active.as_deref() == Some("activating") && self.pid.is_some())
     }
 
     /// The word that expressions compare with.
-    #[must_use]
     pub fn word(&self) -> &'static str {
         match self.run {
             RunStatus::Running => "running",
@@ -165,7 +162,6 @@ impl fmt::Display for State {
 }
 
 /// Reads the line that `state` prints.
-#[must_use]
 pub fn parse(line: &str) -> Option<State> {
     let mut words = line.split_whitespace();
     let run = match words.next()? {

@@ -14,7 +14,6 @@ use crate::transport::{ASK_CAP, MAX_SCRIPT, MAX_STDIN, Work};
 use crate::watch::LONGEST_LINE;
 
 /// The table, in Markdown.
-#[must_use]
 pub fn limits() -> String {
     let size = |bytes: usize| Size(bytes as u64).to_string();
     let rows = [

@@ -58,7 +58,6 @@ pub enum EngineError {
 
 impl EngineError {
     /// The exit code of a command that ends with this error.
-    #[must_use]
     pub fn exit(&self) -> Exit {
         match self {
             Self::Journal(_) | Self::PlanMissing(_) => Exit::Unreachable,

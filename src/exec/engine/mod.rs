@@ -74,7 +74,6 @@ impl StoredRun {
 }
 
 impl Engine {
-    #[must_use]
     pub fn journal(&self) -> &Journal {
         &self.journal
     }
@@ -86,13 +85,11 @@ impl Engine {
         Ok(Self { job: job.map(str::to_owned), ..Self::new(journal, clock) })
     }
 
-    #[must_use]
     pub fn new(journal: Journal, clock: Arc<dyn Clock>) -> Self {
         Self { locks: Some(journal.clone()), journal, clock, job: None }
     }
 
     /// Keeps the locks of runbooks in another journal, or takes none.
-    #[must_use]
     pub fn with_locks(self, locks: Option<Journal>) -> Self {
         Self { locks, ..self }
     }

@@ -26,7 +26,6 @@ pub enum Mark {
 
 impl Mark {
     /// As `--mark` takes it.
-    #[must_use]
     pub fn word(self) -> &'static str {
         match self {
             Self::Ok => "ok",

@@ -55,7 +55,6 @@ pub enum Undone {
 }
 
 /// Whether a run has done anything that can be put back, or its undo has not come to its end.
-#[must_use]
 pub fn can_be_undone(plan: &Plan, state: &RunState) -> bool {
     let steps: Vec<&Step> = plan.runbook.steps.iter().collect();
     let interrupted = state.was_undone() && state.closed().is_none();

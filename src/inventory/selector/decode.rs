@@ -14,7 +14,6 @@ impl Selector {
     }
 
     /// Decodes a string or a list of strings; an invalid one is reported, and the selector is broken.
-    #[must_use]
     pub fn decode_anyway(tree: &Tree, diags: &Diagnostics) -> Self {
         let parse = |texts: &[Sp<String>]| Self::parse_anyway(texts, tree.span, diags);
         if let Some(text) = tree.value.text() {
@@ -46,7 +45,6 @@ impl Selector {
     }
 
     /// In place of one that is written under another key: whom it names is not known.
-    #[must_use]
     pub fn broken(span: Span) -> Self {
         Self::parse_anyway(&[], span, &Diagnostics::new())
     }
@@ -55,7 +53,6 @@ impl Selector {
     ///
     /// # Panics
     /// Never: the name of the controller is a selector.
-    #[must_use]
     pub fn controller(span: Span) -> Self {
         Self::parse(&Sp::new(HostName::CONTROLLER.to_owned(), span), &Diagnostics::new())
             .expect("the name of the controller is a selector")

@@ -5,7 +5,6 @@ use super::parse::{Operator, Term, Union};
 
 impl Selector {
     /// Whom it means: "servers without lost".
-    #[must_use]
     pub fn words(&self) -> String {
         self.unions.iter().map(union).collect::<Vec<_>>().join(" and ")
     }

@@ -30,7 +30,6 @@ impl Selector {
     }
 
     /// Rewrites Ansible's spellings on the command line: commas between names, and `!name` or `&name` at the start.
-    #[must_use]
     pub fn normalize(typed: &str) -> String {
         let terms: Vec<&str> = typed.split(',').map(str::trim).filter(|term| !term.is_empty()).collect();
         // as there, what narrows comes last
@@ -55,35 +54,29 @@ impl Selector {
     }
 
     /// Whether a part could not be understood: that was reported, and whom it names is not known.
-    #[must_use]
     pub const fn is_broken(&self) -> bool {
         self.broken
     }
 
-    #[must_use]
     pub fn named(name: &str, span: Span) -> Self {
         Self { span, unions: vec![Union::named(name, span)], broken: false }
     }
 
     /// The selector of no host.
-    #[must_use]
     pub const fn nobody(span: Span) -> Self {
         Self { span, unions: Vec::new(), broken: false }
     }
 
-    #[must_use]
     pub const fn span(&self) -> Span {
         self.span
     }
 
     /// As it is written.
-    #[must_use]
     pub fn text(&self) -> String {
         self.unions.iter().map(|union| union.text.as_str()).collect::<Vec<_>>().join(":")
     }
 
     /// The one name that it consists of, if it is that.
-    #[must_use]
     pub fn single_name(&self) -> Option<&str> {
         match self.unions.as_slice() {
             [union] => union.single_name(),
@@ -92,14 +85,12 @@ impl Selector {
     }
 
     /// Whether it can never be more than one host: one position, or the controller.
-    #[must_use]
     pub fn is_one(&self) -> bool {
         matches!(self.unions.as_slice(), [union] if union.is_one())
     }
 
     /// The names that it uses, with their places: not the ranges and globs, and of `a[0]` the `a`. A name with brackets
     /// may still be the beginning of a range of hosts, so whether a name is known is asked by [`Selector::check`].
-    #[must_use]
     pub fn names(&self) -> Vec<Sp<String>> {
         self.unions.iter().flat_map(Union::names).collect()
     }

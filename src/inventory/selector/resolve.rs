@@ -84,7 +84,6 @@ impl Selector {
 
     /// Every host that it says something of, whether it is one of its hosts or is left out: by `a:!b` those of both, by
     /// `a[0]` all of `a`. Where they are all known, it means the same hosts.
-    #[must_use]
     pub fn mentions(&self, names: &dyn Names) -> Vec<HostName> {
         let whole = |term: &Term| match term {
             Term::Bracket { base, .. } | Term::Slice { base, .. } => {
@@ -97,7 +96,6 @@ impl Selector {
     }
 
     /// What is wrong with its names, without asking how many hosts they are now: for targets that are picked later.
-    #[must_use]
     pub fn check(&self, names: &dyn Names) -> Vec<Diagnostic> {
         let terms = self.unions.iter().flat_map(|union| &union.terms);
         terms.filter_map(|(_, term)| check(term, names).err()).collect()

@@ -150,7 +150,6 @@ impl Expect {
     }
 
     /// The differences of commands. `ran` returns those that ran on a host, in order.
-    #[must_use]
     pub fn unmet_commands(&self, ran: &dyn Fn(&str) -> Vec<String>) -> Vec<String> {
         let unmet = self.commands.iter().filter_map(|(host, wanted)| {
             let had = ran(&host.value);

@@ -34,7 +34,6 @@ pub enum Wanted {
 
 impl Wanted {
     /// The word that authors write.
-    #[must_use]
     pub fn word(self) -> &'static str {
         match self {
             Self::Ok => "ok",
@@ -45,7 +44,6 @@ impl Wanted {
     }
 
     /// The outcome for a verdict; `None` for those that nobody can expect.
-    #[must_use]
     pub fn of(verdict: Verdict) -> Option<Self> {
         match verdict {
             Verdict::Recovered | Verdict::Ready => Some(Self::Ok),

@@ -7,7 +7,6 @@ use crate::text::Dur;
 
 impl Fault {
     /// Its key and value in the `faults` of a drill, as one line of YAML: `power_off: "web-1"`.
-    #[must_use]
     pub fn yaml(&self) -> String {
         // JSON strings are YAML
         let on = |host: &str, more: &str| format!("{{ hosts: {}{more} }}", json!(host));

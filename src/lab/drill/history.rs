@@ -31,7 +31,6 @@ pub struct Times {
 
 impl Outcome {
     /// What the journal keeps of a drill that has ended.
-    #[must_use]
     pub fn result(&self, at: String) -> DrillResult {
         DrillResult {
             at,
@@ -52,7 +51,6 @@ impl Outcome {
 
 impl History {
     /// The times of each case, in the order in which they were first drilled.
-    #[must_use]
     pub fn times(&self) -> Vec<Times> {
         let mut cases: IndexMap<(&str, &str), Vec<&DrillResult>> = IndexMap::new();
         for entry in &self.0 {
@@ -76,7 +74,6 @@ impl History {
     }
 
     /// The times of one case.
-    #[must_use]
     pub fn of(&self, drill: &str, variant: &str) -> Option<Times> {
         self.times().into_iter().find(|times| times.drill == drill && times.variant == variant)
     }

@@ -64,7 +64,6 @@ impl Kept {
     }
 
     /// The outputs of the setup, if it has run.
-    #[must_use]
     pub fn outputs(&self) -> Option<Value> {
         self.outputs.as_ref().map(Stored::value)
     }
@@ -88,7 +87,6 @@ impl Kept {
     }
 
     /// What is known of the state of the lab, one line each.
-    #[must_use]
     pub fn state(&self, lab: &Lab) -> Vec<String> {
         let mut lines: Vec<String> = self.drills.iter().map(|line| format!("after {line}")).collect();
         for (host, first) in lab.hosts().iter().zip(&lab.record.spec.hosts) {

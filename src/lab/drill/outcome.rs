@@ -76,7 +76,6 @@ pub struct StepTime {
 
 impl Outcome {
     /// The result before the drill starts.
-    #[must_use]
     pub fn new(drill: &super::Drill, case: &super::Case) -> Self {
         Self {
             drill: drill.name.value.clone(),

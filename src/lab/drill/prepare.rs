@@ -38,7 +38,6 @@ pub enum Part {
 
 impl Part {
     /// Its name.
-    #[must_use]
     pub fn word(self) -> &'static str {
         match self {
             Self::Setup => "setup",
@@ -291,7 +290,6 @@ pub fn check_approvals(approvals: &IndexMap<Sp<String>, Decisions>, runbook: &Ru
 }
 
 /// The approvals by the path of their step.
-#[must_use]
 pub fn approvals(approvals: &IndexMap<Sp<String>, Decisions>, runbook: &Runbook) -> IndexMap<String, Decisions> {
     approvals.iter().filter_map(|(id, decisions)| Some((path_of(&id.value, runbook)?, decisions.clone()))).collect()
 }
@@ -382,7 +380,6 @@ impl Names for Loose<'_> {
 }
 
 /// The answers by the path of their step.
-#[must_use]
 pub fn answers(
     answers: &IndexMap<Sp<String>, Times<Sp<String>>>,
     runbook: &Runbook,

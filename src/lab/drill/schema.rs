@@ -11,7 +11,6 @@ use crate::text::Dur;
 use crate::text::schema::{self, forms};
 
 /// The schema of a drill.
-#[must_use]
 pub fn schema() -> Value {
     schema::whole(schema::fields::<Fields>)
 }

@@ -9,7 +9,6 @@ use crate::template::{Expr, Shell, Text};
 use crate::text::{self, Dur, FileMode, Sp, Tree};
 
 /// The schema of a kit.
-#[must_use]
 pub fn schema() -> serde_json::Value {
     text::schema::whole(text::schema::fields::<Fields>)
 }

@@ -28,14 +28,12 @@ impl Kit {
     ///
     /// # Panics
     /// If there is none of this name.
-    #[must_use]
     pub fn built_in(name: &str) -> Self {
         let kit = Self::load(&project::built_in_kit(name), &mut Sources::default(), &Diagnostics::new());
         kit.unwrap_or_else(|| panic!("no built-in kit `{name}`"))
     }
 
     /// The kits of the working folder and the built-in ones, by name; `None` for one that has errors.
-    #[must_use]
     pub fn all() -> Vec<(String, Option<Self>)> {
         let load = |file: PathBuf| Self::load(&file, &mut Sources::default(), &Diagnostics::new());
         project::kits(Path::new(built_in::ROOT)).into_iter().map(|(name, file)| (name, load(file))).collect()

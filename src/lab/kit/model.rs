@@ -53,13 +53,11 @@ impl Command<'_> {
 
 impl Kit {
     /// Its name.
-    #[must_use]
     pub fn name(&self) -> &str {
         &self.fields.kit
     }
 
     /// What its hosts run, in one line.
-    #[must_use]
     pub fn description(&self) -> &str {
         self.fields.description.as_deref().unwrap_or_default()
     }
@@ -127,7 +125,6 @@ impl Kit {
     }
 
     /// Whether a machine is in order without its programs.
-    #[must_use]
     pub fn is_optional(&self) -> bool {
         self.fields.optional
     }

@@ -44,13 +44,11 @@ impl Kit {
     }
 
     /// The programs that this machine lacks, and that the kit cannot fetch.
-    #[must_use]
     pub fn missing(&self, machine: &Machine) -> Vec<Missing> {
         self.programs().filter_map(|(name, program)| self.origin(name, &program, machine).err()).collect()
     }
 
     /// Where a lab would get each other program from, in words. Nothing is fetched.
-    #[must_use]
     pub fn origins(&self, machine: &Machine) -> Vec<String> {
         let words = |(name, program): (&str, Program)| match self.origin(name, &program, machine).ok()? {
             Origin::Here(file) => Some(file.display().to_string()),

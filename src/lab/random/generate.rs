@@ -40,7 +40,6 @@ impl Dice {
 }
 
 /// The outage of a seed; `None` without a lab to choose.
-#[must_use]
 pub fn generate(random: &Random, seed: u64) -> Option<Outage> {
     let mut dice = Dice(seed);
     let (lab, world) = dice.choose(random.labs.iter().map(|lab| (lab, lab.1.weight)))?;

@@ -36,7 +36,6 @@ impl Verdict {
         [Self::Healthy, Self::AnnouncedLoss, Self::HandedOver, Self::Error, Self::Stuck, Self::False, Self::Harm];
 
     /// Its name for people.
-    #[must_use]
     pub fn words(self) -> &'static str {
         match self {
             Self::Healthy => "healthy",
@@ -50,13 +49,11 @@ impl Verdict {
     }
 
     /// Whether the service came back by following refloat alone.
-    #[must_use]
     pub fn is_healthy(self) -> bool {
         self <= Self::AnnouncedLoss
     }
 
     /// Whether refloat or a runbook failed.
-    #[must_use]
     pub fn is_failure(self) -> bool {
         self >= Self::Stuck
     }
@@ -82,7 +79,6 @@ pub struct Judgement {
 }
 
 /// Judges an outage.
-#[must_use]
 pub fn judge(random: &Random, record: &Record) -> Judgement {
     let mut judge = Judge {
         random,

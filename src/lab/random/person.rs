@@ -33,7 +33,6 @@ const START: Duration = Duration::from_mins(1);
 const AT_ONCE: Duration = Duration::from_secs(2);
 
 /// Plays an outage in a new lab, and removes the lab. `folder` gets a timeline, and the output of refloat.
-#[must_use]
 pub fn play(random: &Random, outage: &Outage, program: &Program<'_>, machine: &Machine, folder: &Path) -> Record {
     let world = &random.labs[&outage.lab];
     let mut record = Record { hosts: world.hosts.clone(), ..Record::default() };

@@ -148,7 +148,6 @@ impl Ended {
 
 impl Record {
     /// Each diagnosis and run, with its exit code and time.
-    #[must_use]
     pub fn commands(&self) -> Vec<serde_json::Value> {
         let command = |entry: &Entry| match entry {
             Entry::Diagnosed(found, ended) => Some(json!({ "verb": "diagnose", "found": found, "ended": ended })),

@@ -12,7 +12,6 @@ use super::texts::Texts;
 
 /// An entry for the `variants` of the drill of the first runbook that was run. It has the faults of the record, and a
 /// write wherever one was accepted between them.
-#[must_use]
 pub fn variant(random: &Random, outage: &Outage, record: &Record) -> String {
     let world = &random.labs[&outage.lab];
     let texts = Texts::foreseen(world);

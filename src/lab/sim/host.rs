@@ -270,7 +270,6 @@ fn place(url: &str) -> Option<(u16, &str)> {
 }
 
 /// Whether a string matches a pattern, in which `*` matches anything.
-#[must_use]
 pub fn fits(pattern: &str, text: &str) -> bool {
     let mut parts = pattern.split('*');
     let Some(mut rest) = text.strip_prefix(parts.next().unwrap_or_default()) else { return false };

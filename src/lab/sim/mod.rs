@@ -50,7 +50,6 @@ pub struct Hosts {
 
 impl Hosts {
     /// The hosts of a test, and the controller. Call it in the runtime of the run, whose time they use.
-    #[must_use]
     pub fn new(inventory: &Inventory, mut world: IndexMap<String, HostDescription>) -> Self {
         let controller = (HostName::CONTROLLER.to_owned(), "127.0.0.1".to_owned());
         let named = inventory.hosts().map(|host| (host.name.to_string(), host.address.clone()));
@@ -73,20 +72,17 @@ impl Hosts {
     }
 
     /// The current content of a file.
-    #[must_use]
     pub fn file(&self, host: &str, path: &str) -> Option<String> {
         let content = self.look(host)?.machine.files.read(path)?;
         Some(String::from_utf8_lossy(&content).into_owned())
     }
 
     /// The commands that the run has started on a host, in order.
-    #[must_use]
     pub fn ran(&self, host: &str) -> Vec<String> {
         self.look(host).map(|host| host.ran.clone()).unwrap_or_default()
     }
 
     /// Requests that the test does not describe, by host.
-    #[must_use]
     pub fn unknown(&self) -> Vec<(String, Vec<String>)> {
         let unknown = |(name, host): (&String, &Mutex<Host>)| {
             let all =

@@ -20,7 +20,6 @@ fn way(state: &RunState) -> Way {
 }
 
 /// The differences, one sentence each. The first one is the cause of the others.
-#[must_use]
 pub fn differences(before: &RunState, now: &RunState) -> Vec<String> {
     let (was, is) = (way(before), way(now));
     let all = was.keys().chain(is.keys().filter(|step| !was.contains_key(*step)));

@@ -23,7 +23,6 @@ pub use recorded::{Recorded, own};
 pub use update::updated;
 
 /// The schema of a test.
-#[must_use]
 pub fn schema() -> serde_json::Value {
     crate::text::schema::whole(crate::text::schema::fields::<file::Fields>)
 }

@@ -37,7 +37,6 @@ pub struct Recorded<'a> {
 }
 
 /// The events of the run itself, without those of a later undo or duty.
-#[must_use]
 pub fn own(events: &[Event]) -> &[Event] {
     let later = |event: &Event| matches!(&event.kind, EventKind::RunResumed(by) if by.verb != Resumed::RESUME);
     &events[..events.iter().position(later).unwrap_or(events.len())]
@@ -45,7 +44,6 @@ pub fn own(events: &[Event]) -> &[Event] {
 
 impl Recorded<'_> {
     /// The content of the test, whose only case has this name.
-    #[must_use]
     pub fn text(&self, case: &str) -> String {
         let header = self.state.header();
         let mut whole = json!({

@@ -8,7 +8,6 @@ use crate::text::{Node, Tree, yaml};
 use super::CaseResult;
 
 /// The content of a test file with an updated `expect`.
-#[must_use]
 pub fn updated(text: &str, expect: &Tree, ended: &CaseResult) -> String {
     let Node::Map(entries) = &expect.value else { return text.to_owned() };
     let mut text = text.to_owned();

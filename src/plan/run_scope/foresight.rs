@@ -44,7 +44,6 @@ impl RunScope {
     }
 
     /// The step that picks whom a selector means, where that is not known yet.
-    #[must_use]
     pub fn waits_for(&self, selector: &Selector) -> Option<String> {
         selector.names().into_iter().find_map(|name| self.target(&name.value)?.err()).map(|open| open.step)
     }

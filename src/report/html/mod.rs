@@ -23,7 +23,6 @@ pub(crate) use {parts::folded, steps::linked_steps, steps::names};
 pub const STYLESHEET: &str = include_str!("style.css");
 
 /// The whole file.
-#[must_use]
 pub fn document(view: &RunView) -> Markup {
     // browsers hash the text after they have normalised its line ends
     let digest = base64::engine::general_purpose::STANDARD.encode(Sha256::digest(STYLESHEET.replace("\r\n", "\n")));

@@ -6,13 +6,11 @@ use crate::report::escape::escape_lines;
 use crate::view::{Mark, Named};
 
 /// Text from outside. It cannot become markup, and characters that hide or reorder text are spelled out.
-#[must_use]
 pub fn text(text: &str) -> Markup {
     html! { (escape_lines(text).join("\n")) }
 }
 
 /// The same for a text that may start with a time in RFC 3339, which pages show in the reader's zone.
-#[must_use]
 pub fn timed(words: &str) -> Markup {
     let (first, rest) = words.split_at(words.find(' ').unwrap_or(words.len()));
     match first.parse::<jiff::Timestamp>() {
@@ -22,7 +20,6 @@ pub fn timed(words: &str) -> Markup {
 }
 
 /// The class that gives an element the colours of a mark.
-#[must_use]
 pub fn tone(mark: Mark) -> &'static str {
     match mark {
         Mark::Good => "good",
@@ -34,19 +31,16 @@ pub fn tone(mark: Mark) -> &'static str {
 }
 
 /// An outcome, told by colour, symbol and words.
-#[must_use]
 pub fn badge(mark: Mark, words: &str) -> Markup {
     html! { span.badge.(tone(mark)) { i aria-hidden="true" { (mark.symbol()) } " " span { (text(words)) } } }
 }
 
 /// A section with a heading.
-#[must_use]
 pub fn section(id: &str, title: &str, body: &Markup) -> Markup {
     html! { @if !body.0.is_empty() { section id=(id) { h2 { (title) } (body) } } }
 }
 
 /// Names and their values.
-#[must_use]
 pub fn pairs(all: &[Named]) -> Markup {
     html! {
         @if !all.is_empty() {

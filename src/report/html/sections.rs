@@ -7,7 +7,6 @@ use crate::base::clock::Timestamp;
 use crate::view::{EventView, HostState, Mark, Named, RunKind, RunView};
 
 /// What was run, and when.
-#[must_use]
 pub fn heading(view: &RunView) -> Markup {
     let (day, time) = day_and_time(view.started);
     html! {
@@ -23,7 +22,6 @@ pub fn heading(view: &RunView) -> Markup {
 }
 
 /// How it ended, its figures, and what is left to do.
-#[must_use]
 pub fn summary(view: &RunView) -> Markup {
     let aftermath = view.aftermath();
     let owes = view.hosts.iter().any(|row| row.state == HostState::Duty && row.outcome == "open");
@@ -47,20 +45,17 @@ pub fn summary(view: &RunView) -> Markup {
 }
 
 /// What happened, without the routine.
-#[must_use]
 pub fn timeline(view: &RunView) -> Markup {
     let body = folded(&view.timeline, 60, |some| events(some, view.started));
     html! { @if !body.0.is_empty() { section #timeline { h2 { "Timeline (" span.zone { "UTC" } ")" } (body) } } }
 }
 
 /// Who did what.
-#[must_use]
 pub fn people(view: &RunView) -> Markup {
     section("people", "Who did what", &folded(&view.people, 30, |some| events(some, view.started)))
 }
 
 /// What logs and guards showed.
-#[must_use]
 pub fn evidence(view: &RunView) -> Markup {
     let body = folded(&view.step_evidence, 30, |steps| {
         html! { dl.pairs { @for one in steps { dt { (text(&one.step)) } dd { (folded(&one.lines, 4, list)) } } } }
@@ -69,7 +64,6 @@ pub fn evidence(view: &RunView) -> Markup {
 }
 
 /// The params and the inventory.
-#[must_use]
 pub fn inputs(view: &RunView) -> Markup {
     let vars = view.inventory.iter().any(|host| !host.vars.is_empty());
     let hosts = folded(&view.inventory, 10, |hosts| {
@@ -95,7 +89,6 @@ pub fn inputs(view: &RunView) -> Markup {
 }
 
 /// Room for the notes of a postmortem.
-#[must_use]
 pub fn notes(view: &RunView) -> Markup {
     let body = html! {
         @if view.kind != RunKind::Check {
@@ -117,7 +110,6 @@ pub fn notes(view: &RunView) -> Markup {
 }
 
 /// What identifies the run and its history.
-#[must_use]
 pub fn record(view: &RunView) -> Markup {
     let mut facts = vec![Named::new("run", &view.run)];
     facts.extend_from_slice(&view.facts);

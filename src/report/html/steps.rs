@@ -17,7 +17,6 @@ const THINNEST: u64 = 6;
 const COLUMNS: usize = 6;
 
 /// Each step with a bar for its time, and what it did folded below. The first failures are unfolded.
-#[must_use]
 pub fn steps(view: &RunView) -> Markup {
     linked_steps(view, &|_| html! {})
 }
@@ -94,7 +93,6 @@ pub(crate) fn names(hosts: &[String], most: usize) -> Markup {
 }
 
 /// What the steps show.
-#[must_use]
 pub fn shown(view: &RunView) -> Markup {
     let body = folded(&view.shown, 20, |all| {
         html! {
@@ -136,7 +134,6 @@ fn output(output: &OutputView, unfolded: bool) -> Markup {
 }
 
 /// What became of each step on each host.
-#[must_use]
 pub fn matrix(view: &RunView) -> Markup {
     let tables = |columns: &[HostColumn]| html! { @for some in columns.chunks(COLUMNS) { (table(&view.steps, some)) } };
     section("hosts", "Hosts × steps", &folded(&view.matrix, 2 * COLUMNS, tables))

@@ -46,13 +46,11 @@ pub struct Templates {
 
 impl Templates {
     /// None at all.
-    #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
     /// The name under which what lies beside a runbook is kept: parts may lie in other folders.
-    #[must_use]
     pub fn name_in(part: Option<&Runbook>, name: &str) -> String {
         part.map_or_else(|| name.to_owned(), |part| format!("{}:{name}", part.name.value))
     }

@@ -587,7 +587,6 @@ impl<'a> Known<'a> {
 }
 
 /// The outputs of a runbook that each of its hosts has for itself: they read what belongs to a host.
-#[must_use]
 pub fn outputs_of_hosts(book: &Runbook) -> Vec<&str> {
     let mut known = Known::new(book);
     for step in book.own_steps() {

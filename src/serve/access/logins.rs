@@ -48,14 +48,12 @@ fn people(settings: &Settings, address: SocketAddr, context: &Context, links: bo
 }
 
 /// Whether a name is that of a user or a token of the settings.
-#[must_use]
 pub fn is_local(settings: &Settings, name: &str) -> bool {
     People::new(settings, None, false).is_reserved(name)
 }
 
 /// Whether somebody who asked for something earlier may still have the role. A provider tells that only at a login, so its
 /// people keep theirs. `was_local`: what [`is_local`] said then.
-#[must_use]
 pub fn may_still(settings: &Settings, name: &str, was_local: bool, role: Role, scope: &Scope) -> bool {
     let people = People::new(settings, None, false);
     let by_link = validate::allows_links(settings, DEFAULT_ADDRESS)

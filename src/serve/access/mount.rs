@@ -28,7 +28,6 @@ impl Mount {
         (is_all && path.split('/').skip(1).all(is_plain)).then(|| Self(path.to_owned()))
     }
 
-    #[must_use]
     pub fn path(&self) -> &str {
         &self.0
     }

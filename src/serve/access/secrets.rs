@@ -11,7 +11,6 @@ use crate::base::digest::Digest;
 ///
 /// # Panics
 /// If the kernel gives no random numbers.
-#[must_use]
 pub fn random() -> String {
     let mut bytes = [0; 32];
     SystemRandom::new().fill(&mut bytes).expect("the kernel gives random numbers");

@@ -145,7 +145,6 @@ pub(super) fn each<T>(list: Option<&OneOrMany<T>>) -> &[T] {
 pub const NAME_RULE: &str = "a name has 1 to 128 letters, digits and characters of `._-@+|'#!^~`";
 
 /// Whether a text can stand for somebody in the history.
-#[must_use]
 pub fn is_name(text: &str) -> bool {
     (1..=128).contains(&text.chars().count()) && text.chars().all(|c| c.is_alphanumeric() || "._-@+|'#!^~".contains(c))
 }

@@ -48,12 +48,10 @@ impl Site {
     }
 
     /// Whether a server with these settings accepts one-time links when it listens on loopback.
-    #[must_use]
     pub fn allows_links(settings: &Settings) -> bool {
         validate::allows_links(settings, DEFAULT_ADDRESS)
     }
 
-    #[must_use]
     pub fn accepts_links(&self) -> bool {
         self.people().accepts_links
     }
@@ -63,13 +61,11 @@ impl Site {
     }
 
     /// The URL of the socket.
-    #[must_use]
     pub fn local_url(&self) -> String {
         format!("{}://{}", if self.certificate.is_some() { "https" } else { "http" }, self.address)
     }
 
     /// The URL that people open, without a final slash.
-    #[must_use]
     pub fn url(&self) -> String {
         self.url.as_ref().map_or_else(|| self.local_url(), |url| url.as_str().trim_end_matches('/').to_owned())
     }

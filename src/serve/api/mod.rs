@@ -71,7 +71,6 @@ fn table() -> Vec<Route> {
 }
 
 /// The `OpenAPI` document.
-#[must_use]
 pub fn document() -> &'static Value {
     static DOCUMENT: LazyLock<Value> = LazyLock::new(|| openapi::document(&table()));
     &DOCUMENT

@@ -51,7 +51,6 @@ impl Work {
         }
     }
 
-    #[must_use]
     pub fn runbooks(&self) -> &[String] {
         match self {
             Self::Check { runbooks, .. } | Self::Diagnose { runbooks, .. } => runbooks,
@@ -64,7 +63,6 @@ impl Work {
     }
 
     /// The run that it works on, unless it starts its own.
-    #[must_use]
     pub fn continues(&self) -> Option<&str> {
         match self {
             Self::Resume { run, .. } | Self::Undo { run, .. } | Self::Duty { run, .. } => Some(run),
@@ -73,7 +71,6 @@ impl Work {
     }
 
     /// Whether it works on a run, and so may change real hosts.
-    #[must_use]
     pub fn changes_hosts(&self) -> bool {
         self.lane() == Lane::Runs
     }

@@ -248,7 +248,6 @@ impl Jobs {
     }
 
     /// When a schedule next checks a runbook on an inventory.
-    #[must_use]
     pub fn next_check(&self, runbook: &str, inventory: &str, now: Timestamp) -> Option<Timestamp> {
         self.schedules.current().iter().filter_map(|schedule| schedule.next_check(runbook, inventory, now)).min()
     }

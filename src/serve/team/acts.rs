@@ -33,7 +33,6 @@ pub struct Act {
 
 impl Act {
     /// An act of this moment.
-    #[must_use]
     pub fn new(by: &str, what: &str, runbooks: &[String]) -> Self {
         let runbooks = runbooks.iter().map(|name| cut(name)).collect();
         Self {

@@ -34,7 +34,6 @@ pub struct OpenQuestion {
 
 impl OpenQuestion {
     /// The question that a run waits at, if a process executes it.
-    #[must_use]
     pub fn of(state: &RunState) -> Option<Self> {
         let last = state.questions().last().filter(|last| last.answer.is_none() && state.closed().is_none())?;
         let (message, expects) = (last.message.to_string(), last.expects.to_string());

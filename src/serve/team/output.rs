@@ -78,7 +78,6 @@ impl App {
     }
 
     /// The server's name for the inventory of a run; failing that, its files. None: it has no inventory.
-    #[must_use]
     pub fn inventory_of(&self, run: &Listed) -> Option<String> {
         let files = || Some(run.inventory.join(", ")).filter(|files| !files.is_empty());
         self.folder.inventory_name(&run.inventory).or_else(files)

@@ -52,7 +52,6 @@ pub struct ParamField {
 }
 
 impl ParamField {
-    #[must_use]
     pub fn takes_hosts(&self) -> bool {
         [ValueType::Host, ValueType::Hosts].map(ValueType::word).contains(&self.r#type)
     }

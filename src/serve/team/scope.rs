@@ -8,7 +8,6 @@ use crate::serve::jobs::{Job, Work};
 use crate::serve::problem::Problem;
 
 impl App {
-    #[must_use]
     pub fn scope(&self, run: &Listed) -> Scope {
         match self.folder.inventory_name(&run.inventory) {
             _ if run.drill => Scope::anywhere(&run.runbook),
@@ -39,7 +38,6 @@ impl App {
     }
 
     /// The names of the inventories on which a caller has a role for a runbook.
-    #[must_use]
     pub fn inventories(&self, caller: &Caller, role: Role, runbook: &str) -> Vec<String> {
         self.folder.inventories().keys().filter(|name| caller.may(role, &Scope::on(runbook, name))).cloned().collect()
     }

@@ -48,7 +48,6 @@ pub enum Context {
 
 impl Context {
     /// The context of a file by the ending of its destination (or of its template, less `.hbs`).
-    #[must_use]
     pub fn of_file(path: &str) -> Self {
         let path = path.to_ascii_lowercase();
         // a file that is put in the place of another later is of its kind

@@ -143,7 +143,6 @@ fn in_words(command: &Simple) -> Option<(&Word, String)> {
 
 impl ShellScript {
     /// What sh does not understand. `is_set` knows the variables of the step's `env`.
-    #[must_use]
     pub fn bash_syntax(&self, is_set: &dyn Fn(&str) -> bool) -> Vec<Problem> {
         // it asks by itself which shell it has
         if self.source.contains("BASH_VERSION") {

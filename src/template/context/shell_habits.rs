@@ -12,7 +12,6 @@ const PLAIN: &[&str] = &["echo", "printf", "yes", "seq", "true", ":"];
 
 impl ShellScript {
     /// What is better written in another way.
-    #[must_use]
     pub fn habits(&self) -> Vec<Problem> {
         // the patterns of `case` have the same sign
         let pipes = !self.source.contains("pipefail") && !self.source.split_whitespace().any(|word| word == "case");

@@ -50,7 +50,6 @@ impl Leftover {
 
 impl ShellScript {
     /// What was left in it by copying it from a page.
-    #[must_use]
     pub fn leftovers(&self) -> Vec<Problem> {
         let mut all = self.foreign_lines();
         // nothing more is said of a line that has to go
@@ -186,7 +185,6 @@ impl ShellScript {
 }
 
 /// The same in one argument of a program. No shell reads it, so it may be any text.
-#[must_use]
 pub fn leftovers_of_argument(word: &str, program: &str) -> Vec<Problem> {
     if is_among(TAKE_TEXT, program) || word.contains([' ', '\n']) {
         return Vec::new();

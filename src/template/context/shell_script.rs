@@ -102,13 +102,11 @@ pub struct ShellScript {
 
 impl ShellScript {
     /// A text as the shell gets it.
-    #[must_use]
     pub fn new(text: &str) -> Self {
         Self::read(text, vec![Node::Text { text: text.to_owned(), at: 0 }])
     }
 
     /// A text with `{{ }}`.
-    #[must_use]
     pub fn of_template(source: &str) -> Self {
         Self::read(source, lower(source, false).nodes)
     }
@@ -135,7 +133,6 @@ impl ShellScript {
     }
 
     /// Whether it has nothing but comments.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         let mut rest = self.source.char_indices().filter(|(_, c)| !matches!(c, ' ' | '\t' | '\n'));
         let mut comments = self.comments.iter().peekable();
@@ -146,7 +143,6 @@ impl ShellScript {
     }
 
     /// Whether `-e` can end it before its last command.
-    #[must_use]
     pub fn may_stop_early(&self) -> bool {
         let last = self.commands.iter().rposition(|command| !is_among("esac fi }", command.name()));
         self.commands[..last.unwrap_or_default()].iter().any(Simple::may_fail)
@@ -159,7 +155,6 @@ impl ShellScript {
     }
 
     /// The commands that have become arguments or comments. `folds`: where lines begin that YAML has joined to the last.
-    #[must_use]
     pub fn joined(&self, folds: &[usize]) -> Vec<Problem> {
         const HELP: &str = "to keep the lines apart, begin the value with `|`";
         let is_fold = |at: usize| folds.binary_search(&at).is_ok();

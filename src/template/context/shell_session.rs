@@ -28,7 +28,6 @@ pub enum SessionLine<'a> {
 
 /// The lines of a text that has prompts. `is_terminal`: it is known to be a copy, so `# ` is more likely root's prompt than
 /// a comment.
-#[must_use]
 pub fn session(text: &str, is_terminal: bool) -> Option<Vec<SessionLine<'_>>> {
     let of_user = text.lines().any(|line| prompt(line).is_some());
     if !of_user && !is_of_root(text, is_terminal) {
@@ -116,7 +115,6 @@ pub(super) fn is_output(line: &str) -> bool {
 }
 
 /// Whether a text without prompts begins like a command, and not like output, data or a query.
-#[must_use]
 pub fn is_command(text: &str) -> bool {
     let Some(line) = text.lines().find(|line| !is_aside(line)) else { return false };
     let mut words = line.split_whitespace();
@@ -129,7 +127,6 @@ pub fn is_command(text: &str) -> bool {
 }
 
 /// Whether a text begins like data, with SQL, or with the prompt of a console such as `postgres=#` or `mysql>`.
-#[must_use]
 pub fn is_for_another_program(text: &str) -> bool {
     let line = text.lines().find(|line| !is_aside(line)).unwrap_or_default();
     let first = line.split_whitespace().next().unwrap_or_default().to_ascii_lowercase();

@@ -114,7 +114,6 @@ pub(super) fn matches(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 }
 
 /// The last line of the crate's report, which says what is wrong.
-#[must_use]
 pub fn plain_regex_error(error: &regex::Error) -> String {
     let report = error.to_string();
     let last = report.lines().last().unwrap_or_default();
