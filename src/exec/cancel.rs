@@ -3,7 +3,7 @@
 
 use tokio::sync::watch;
 
-use super::halt::Stop;
+use super::walk::halt::Stop;
 
 /// How far a run is to be ended. Each level holds what the ones before it hold.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

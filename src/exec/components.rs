@@ -1,15 +1,15 @@
 //! Lends each component of the executor what it needs from the [`Run`].
 
-use super::approval::Approvals;
-use super::attempt::Units;
-use super::gate::Gates;
+use super::gates::Gates;
+use super::gates::approval::Approvals;
 use super::guards::Guards;
-use super::host_locks::HostLocks;
+use super::locks::hosts::HostLocks;
+use super::operator::prompts::Prompts;
 use super::preflight::Preflight;
-use super::progress::Progress;
-use super::prompts::Prompts;
 use super::run::Run;
 use super::undo::Undoer;
+use super::units::Units;
+use super::walk::progress::Progress;
 
 impl Run {
     pub(super) fn guards(&self) -> Guards<'_> {

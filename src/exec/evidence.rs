@@ -12,7 +12,7 @@ use crate::plan::View;
 use crate::runbook::{Body, Pick, Step};
 use crate::template::{Expr, Reference};
 
-use super::place::Place;
+use super::walk::place::Place;
 
 /// The longest text of a value that is kept here; the whole stands where it was found.
 const LONGEST: usize = 400;

@@ -17,18 +17,18 @@ use crate::transport::Transport;
 use crate::transport::silences::Silences;
 
 use super::cancel::Cancel;
-use super::driver::Driver;
-use super::halt::Halt;
 use super::hook::Hook;
 use super::hosts::{self, Hosts, Links};
-use super::memory::{Memory, ResumeOptions};
 use super::operator::{Asking, Operator};
-use super::outputs;
-use super::place::Place;
-use super::progress::{Progress, changes};
-use super::skip::Skips;
-use super::when;
-use super::when::When;
+use super::resume::memory::{Memory, ResumeOptions};
+use super::resume::outputs;
+use super::walk::driver::Driver;
+use super::walk::halt::Halt;
+use super::walk::place::Place;
+use super::walk::progress::{Progress, changes};
+use super::walk::skip::Skips;
+use super::walk::when;
+use super::walk::when::When;
 
 /// What a run needs.
 pub struct Setup {

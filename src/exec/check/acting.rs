@@ -10,13 +10,13 @@ use crate::action::{Action, ActionError, Effect, Holes, Ready};
 use crate::base::digest::Digest;
 use crate::base::reason::{Code, Reason};
 use crate::event::Forecast;
+use crate::exec::guards::NOT_SHOWN;
+use crate::exec::steps::act::identical;
+use crate::exec::walk::halt::Halt;
 use crate::plan;
 use crate::runbook::Step;
 use crate::template::{EvalError, Value};
 
-use super::super::act::identical;
-use super::super::guards::NOT_SHOWN;
-use super::super::halt::Halt;
 use super::asking::Asked;
 use super::{Change, Check};
 

@@ -13,12 +13,12 @@ use crate::action::guard::{Guard, GuardKind, Judgement, Seen, Truth, sentence};
 use crate::action::probe::Probe;
 use crate::base::reason::{Code, Reason};
 use crate::event::Forecast;
+use crate::exec::guards::{NOT_SHOWN, led};
+use crate::exec::operator::prompts::on_failure;
+use crate::exec::walk::halt::Halt;
 use crate::runbook::{Judge, OnFailure, Step};
 use crate::template::Value;
 
-use super::super::guards::{NOT_SHOWN, led};
-use super::super::halt::Halt;
-use super::super::prompts::on_failure;
 use super::super::{outputs, show};
 use super::Check;
 

@@ -4,14 +4,14 @@ use crate::action::fleet::Placement;
 use crate::action::{ControllerAction, Holes};
 use crate::base::reason::Code;
 use crate::event::{EventKind, Forecast};
+use crate::exec::evidence;
+use crate::exec::guards::NOT_SHOWN;
+use crate::exec::resume::outputs;
+use crate::exec::walk::halt::Halt;
 use crate::inventory::HostName;
 use crate::plan::View;
 use crate::runbook::{Gate, Pick, Ranking, Step};
 
-use super::super::evidence;
-use super::super::guards::NOT_SHOWN;
-use super::super::halt::Halt;
-use super::super::outputs;
 use super::Check;
 
 impl Check<'_> {

@@ -7,11 +7,11 @@ use indexmap::IndexMap;
 use crate::action::fleet::Placement;
 use crate::base::reason::Reason;
 use crate::event::Forecast;
+use crate::exec::preflight::requirements::{Said, missing};
+use crate::exec::walk::halt::Halt;
 use crate::plan::{self, Need, Needed};
 use crate::runbook::Step;
 
-use super::super::halt::Halt;
-use super::super::requirements::{Said, missing};
 use super::{Change, Check};
 
 impl Check<'_> {

@@ -8,6 +8,7 @@ mod acting;
 mod asking;
 mod controller;
 mod lacking;
+pub(super) mod survey;
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -27,12 +28,12 @@ use crate::runbook::{Body, Reach, Step};
 use crate::template::{UnknownReason, Value};
 use crate::transport::Claims;
 
-use super::driver::{Driver, Ended, Unreachable};
-use super::halt::{Failed, Halt, Stop, StopKind};
-use super::outputs;
-use super::place::{Place, is_within};
-use super::requirements::Lacks;
+use super::preflight::requirements::Lacks;
+use super::resume::outputs;
 use super::run::{Dry, Run};
+use super::walk::driver::{Driver, Ended, Unreachable};
+use super::walk::halt::{Failed, Halt, Stop, StopKind};
+use super::walk::place::{Place, is_within};
 use super::walk::{Wanted, ids_within};
 
 /// The codes whose subject is the step, unless they have another.

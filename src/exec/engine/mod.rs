@@ -13,12 +13,6 @@ pub use resumable::Resumable;
 pub use resumption::{Mark, ResumeRequest, Resumption};
 pub use session::{Claimed, Session, Wiring};
 
-use super::duty::{Served, Service, close_duties, serve_duties};
-use super::execute::execute;
-use super::memory::ResumeOptions;
-use super::run::{Dry, Setup};
-use super::runbook_lock::{self, RunbookLock};
-use super::undo::{Undone, undo_run};
 use crate::base::clock::{Clock, SystemClock};
 use crate::base::ids::RunId;
 use crate::base::secret::Redactor;
@@ -29,6 +23,13 @@ use crate::event::{
 };
 use crate::journal::{Journal, JournalError, Location, RunStatus};
 use crate::plan::{Plan, RunFacts, RunScope};
+
+use super::after::duty::{Served, Service, close_duties, serve_duties};
+use super::locks::runbook::{self, RunbookLock};
+use super::resume::memory::ResumeOptions;
+use super::run::{Dry, Setup};
+use super::undo::{Undone, undo_run};
+use super::walk::execute::execute;
 
 /// Starts and continues the runs of a journal.
 pub struct Engine {

@@ -3,12 +3,13 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use super::error::EngineError;
 use crate::base::clock::Timestamp;
 use crate::base::ids::RunId;
 use crate::event::{Mode, RunState, Verdict};
 use crate::inventory::HostName;
 use crate::journal::{Journal, RunStatus, RunSummary};
+
+use super::error::EngineError;
 
 /// Why a run can be resumed.
 pub struct Resumable {

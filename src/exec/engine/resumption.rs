@@ -3,15 +3,16 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::error::EngineError;
-use super::resumable::Resumable;
 use crate::base::ids::RunId;
 use crate::base::reason::Code;
 use crate::base::secret::Redactor;
 use crate::controller;
 use crate::event::{EventKind, Outcome, Phase, RunState, UnitState};
-use crate::exec::memory::ResumeOptions;
+use crate::exec::resume::memory::ResumeOptions;
 use crate::plan::Plan;
+
+use super::error::EngineError;
+use super::resumable::Resumable;
 
 /// The outcome that a user found for an unknown unit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

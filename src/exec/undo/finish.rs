@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use crate::base::reason::Code;
 use crate::event::RunState;
+use crate::exec::run::Run;
+use crate::exec::walk::halt::{Halt, Stop, StopKind};
+use crate::exec::walk::place::Place;
 use crate::runbook::Step;
 
-use super::super::halt::{Halt, Stop, StopKind};
-use super::super::place::Place;
-use super::super::run::Run;
 use super::order::{UndoBatch, unwind};
 
 /// What was put back in part, and where.
@@ -26,7 +26,7 @@ fn half_way<'a>(state: &RunState, steps: &[&'a Step]) -> Vec<UndoBatch<'a>> {
 
 impl Run {
     /// Puts back what an undo has left half way, when a person wants the run to go on; or says why that cannot be.
-    pub(in super::super) async fn finish_undo(&mut self, at: &Place) -> Result<(), Halt> {
+    pub(crate) async fn finish_undo(&mut self, at: &Place) -> Result<(), Halt> {
         let Some(memory) = self.memory.as_ref().filter(|memory| memory.again.goes_on()) else { return Ok(()) };
         let plan = Arc::clone(&self.plan);
         let steps: Vec<&Step> = plan.runbook.steps.iter().collect();

@@ -4,10 +4,10 @@ use crate::action::fleet::Placement;
 use crate::base::ids::UnitKey;
 use crate::base::reason::Code;
 use crate::event::{Phase, RunState, UnitState};
+use crate::exec::walk::halt::{Stop, StopKind};
+use crate::exec::walk::place::Place;
 use crate::runbook::{Body, Step, Undo, UndoEntry};
 
-use super::super::halt::{Stop, StopKind};
-use super::super::place::Place;
 use super::no_return::Past;
 use super::order::{UndoBatch, unwind};
 use super::{Undoer, numbered};

@@ -28,14 +28,14 @@ use crate::plan::Plan;
 use crate::runbook::{Body, Step, Undo, UndoEntry};
 use crate::transport::HostWriter;
 
-use super::attempt::{Part, Units};
 use super::guards::Guards;
-use super::halt::{Halt, Stop, StopKind};
 use super::hosts::Hosts;
-use super::memory::Memory;
-use super::place::{Place, is_within};
-use super::progress::{HostSet, Loops};
-use super::skip::Skip;
+use super::resume::memory::Memory;
+use super::units::{Part, Units};
+use super::walk::halt::{Halt, Stop, StopKind};
+use super::walk::place::{Place, is_within};
+use super::walk::progress::{HostSet, Loops};
+use super::walk::skip::Skip;
 use order::{UndoBatch, named, undone, unwind};
 
 pub use requested::{Undone, can_be_undone, undo_run};

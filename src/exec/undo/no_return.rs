@@ -5,10 +5,10 @@ use indexmap::IndexMap;
 
 use crate::action::guard::{Judgement, Truth};
 use crate::event::{EventKind, RunState};
+use crate::exec::walk::place::Place;
 use crate::journal::JournalError;
 use crate::runbook::{Body, Step};
 
-use super::super::place::Place;
 use super::Undoer;
 use super::order::{Point, UndoBatch, past, points};
 

@@ -11,9 +11,8 @@ use indexmap::{IndexMap, IndexSet};
 use crate::action::fleet::Placement;
 use crate::base::ids::UnitKey;
 use crate::event::{Phase, RunState, UnitState};
+use crate::exec::walk::place::is_within;
 use crate::runbook::{Body, Step};
-
-use super::super::place::is_within;
 
 /// A step to be put back, for one item or without, on hosts that did it one after the other.
 #[derive(Debug)]

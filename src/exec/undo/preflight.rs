@@ -10,13 +10,13 @@ use crate::base::digest::Digest;
 use crate::base::ids::UnitKey;
 use crate::base::reason::Code;
 use crate::event::{Outcome, Phase, RunState, UnitState};
+use crate::exec::resume::outputs;
+use crate::exec::walk::halt::Halt;
+use crate::exec::walk::place::Place;
 use crate::journal::JournalError;
 use crate::runbook::{Body, Step, Undo, UndoEntry};
 use crate::transport::{Command, LinkError, Record};
 
-use super::super::halt::Halt;
-use super::super::outputs;
-use super::super::place::Place;
 use super::order::UndoBatch;
 use super::{Left, Undoer, numbered};
 

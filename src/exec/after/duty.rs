@@ -1,0 +1,340 @@
+//! Duties: what is owed to a host that could not be reached (`reach: later`) is carried out when it is back, under the
+//! run's own plan and unit keys, so that nothing of it happens twice; or a person closes it with a reason.
+//!
+//! The world has moved on since the run. So [`super::late_guards`] looks first, and [`super::proof`] afterwards.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use indexmap::IndexSet;
+
+use crate::base::ids::UnitKey;
+use crate::base::reason::Code;
+use crate::base::words::needs_terminal;
+use crate::event::{Closed, Duty, EventKind, Note, Phase, RunState, UnitState, Verdict};
+use crate::exec::cancel::CancelLevel;
+use crate::exec::locks::hosts;
+use crate::exec::resume::memory::again;
+use crate::exec::resume::outputs;
+use crate::exec::run::{Run, Setup};
+use crate::exec::steps::live::Live;
+use crate::exec::walk::execute::{Broken, what_is_done};
+use crate::exec::walk::halt::{Failed, Halt, StopKind};
+use crate::exec::walk::place::Place;
+use crate::exec::walk::progress::changes;
+use crate::inventory::HostName;
+use crate::journal::{JournalError, RunLog};
+use crate::plan;
+use crate::runbook::{Runbook, Step};
+use crate::transport::Claims;
+
+use super::proof::{Proof, unproved};
+
+/// What has happened to an interrupted run.
+const SERVED: &str = "only duties were served";
+
+/// What became of a duty.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Served {
+    /// It is done, and closed.
+    Done,
+    /// The host still cannot be reached: it stays open.
+    Unreachable(String),
+    /// It was begun and did not end well, or was refused: it stays open.
+    Stopped(Verdict, String),
+}
+
+impl Served {
+    pub fn words(&self) -> String {
+        match self {
+            Self::Done => "done".to_owned(),
+            Self::Unreachable(why) => format!("still open: host unreachable: {why}"),
+            Self::Stopped(verdict, why) => format!("still open: {}: {why}", verdict.words()),
+        }
+    }
+}
+
+/// Which duties to carry out, and for whom.
+pub struct Service {
+    /// They may be none, so that only the proof is repeated.
+    pub duties: Vec<Duty>,
+    /// How the run itself ended, if it did.
+    pub before: Option<Closed>,
+    /// Whether a question would get an answer.
+    pub attended: bool,
+}
+
+/// Carries duties out, one after the other: one that fails holds up only those of its host. `setup.log` is the run's, taken
+/// over. Gives what became of each, and whether the run's proof is in doubt afterwards.
+pub async fn serve_duties(setup: Setup, service: Service) -> Result<(Vec<(Duty, Served)>, bool), Broken> {
+    let plan = Arc::clone(&setup.plan);
+    let (log, by, duties) = (setup.log.clone(), setup.facts.operator.clone(), &service.duties);
+    let (mut run, at) = Run::new(setup, Box::new(Live));
+    run.replay(&at, &log.state(), &plan.runbook.steps);
+    let proof = log.with_state(|state| Proof::of(&plan.runbook, state));
+    let hosts = run.hosts_for(&at, duties, &proof);
+    run.connect(&at, &hosts).await.map_err(|error| Broken { error, changed: false })?;
+    let cancel = run.cancel.clone();
+    let result = tokio::select! {
+        // first: who leaves stops nothing on the hosts any more
+        biased;
+        () = cancel.reached(CancelLevel::Leave) => None,
+        result = run.serve(&at, &service, &proof, &by) => Some(result),
+    };
+    let result = if let Some(result) = result {
+        result
+    } else {
+        run.hosts.links.clear();
+        run.record([EventKind::RunClosed(Box::new(run.detached()))]).await.map(|()| run.unserved(duties))
+    };
+    let changed = run.has_changed_hosts();
+    let claims = log.with_state(|state| match state.closed() {
+        Some((_, closed)) if result.is_ok() => host_locks::claims(state, closed.verdict, changed),
+        _ => Claims::Keep,
+    });
+    let result = run.locks().release(claims).await.and(result);
+    let in_doubt = log.with_state(|state| state.unproved().is_some());
+    result.map(|served| (served, in_doubt)).map_err(|error| Broken { error, changed })
+}
+
+/// Closes duties without carrying them out.
+pub async fn close_duties(
+    log: &RunLog,
+    duties: &[Duty],
+    by: &str,
+    reason: &str,
+    before: Option<Closed>,
+) -> Result<(), JournalError> {
+    let closed = duties.iter().map(|duty| EventKind::DutyClosed {
+        step: duty.step.clone(),
+        host: duty.host.clone(),
+        by: by.to_owned(),
+        reason: log.redactor().redact(reason),
+        done: false,
+    });
+    log.record(closed.collect()).await?;
+    log.record(vec![EventKind::RunClosed(Box::new(end(log, as_before(log, before, SERVED), &[])))]).await.map(|_| ())
+}
+
+impl Run {
+    fn step_of(&self, duty: &Duty) -> Option<&Step> {
+        self.plan.runbook.all_steps().into_iter().find(|step| step.path == duty.step)
+    }
+
+    /// The hosts of the duties, of their guards, and of the proof.
+    fn hosts_for(&self, at: &Place, duties: &[Duty], proof: &Proof<'_>) -> Vec<HostName> {
+        let mut hosts: IndexSet<HostName> = duties.iter().map(|duty| duty.host.as_str().into()).collect();
+        let mut add = |at: &Place, step: &Step| {
+            let scope = at.scope.around(&step.path);
+            let still = step.still.iter().filter_map(|id| scope.book().step(&id.value));
+            for (n, step) in std::iter::once(step).chain(still).enumerate() {
+                let own = step.hosts.iter().flat_map(|hosts| scope.subjects(hosts).unwrap_or_default());
+                hosts.extend(own.filter(|host| n > 0 || at.includes(host)).map(HostName::from));
+                hosts.extend(plan::asked_by([step], &self.plan.inventory, &scope.known_targets()));
+            }
+        };
+        for (duty, late) in duties.iter().filter_map(|duty| Some((duty, self.step_of(duty)?))) {
+            let at = self.place_of_duty(at, duty, late);
+            let earlier = self.earlier_guards(&at, late).into_iter().map(|earlier| earlier.step);
+            late.and_inside().into_iter().chain(earlier).for_each(|step| add(&at, step));
+        }
+        let at = at.without(self.log.state().duties().iter().map(|duty| duty.host.clone()));
+        let last = proof.last.iter().flat_map(|step| step.and_inside());
+        last.chain(proof.earlier.iter().copied()).for_each(|step| add(&at, step));
+        hosts.into_iter().collect()
+    }
+
+    async fn serve(
+        &self,
+        at: &Place,
+        service: &Service,
+        proof: &Proof<'_>,
+        by: &str,
+    ) -> Result<Vec<(Duty, Served)>, JournalError> {
+        let denied = match self.preflight().become_users(at).await {
+            Ok(denied) => denied,
+            // cancelled, which each duty notices
+            Err(Halt::Stop(_)) => Vec::new(),
+            Err(Halt::Journal(error)) => return Err(error),
+        };
+        let obstacle = |duty: &Duty| match self.hosts.links.get(&duty.host) {
+            Some(Ok(_)) => {
+                let one = denied.iter().find(|one| duty.covers(&one.of.step.path, &one.of.placement.subject))?;
+                Some(Served::Stopped(Verdict::Refused, format!("{}: {}", one.of.step.path, one.error)))
+            }
+            Some(Err(error)) => Some(Served::Unreachable(error.to_string())),
+            None => Some(Served::Unreachable("not connected".to_owned())),
+        };
+        let due = service.duties.iter().filter(|duty| obstacle(duty).is_none());
+        let due: Vec<(&Duty, &Step)> = due.filter_map(|duty| Some((duty, self.step_of(duty)?))).collect();
+        let (refusal, results) = match self.prepare(at, &due, service.attended).await {
+            Ok(()) if due.is_empty() => (None, Vec::new()),
+            Ok(()) => (None, self.results_that_hold(at, &proof.earlier).await),
+            Err(Halt::Stop(stop)) => (Some(Served::Stopped(stop.verdict(false, false), stop.reason.text)), Vec::new()),
+            Err(Halt::Journal(error)) => return Err(error),
+        };
+        let (mut all, mut held_up) = (Vec::new(), HashMap::new());
+        for duty in &service.duties {
+            let served = match obstacle(duty).or_else(|| refusal.clone()).or_else(|| held_up.get(&duty.host).cloned()) {
+                _ if self.cancel.ends().await => {
+                    Served::Stopped(Verdict::Cancelled, "cancelled before it started".to_owned())
+                }
+                Some(served) => served,
+                None => self.serve_one(at, duty, by).await?,
+            };
+            if let Served::Stopped(verdict, _) = &served {
+                let waits = Served::Stopped(*verdict, format!("not started: it comes after `{}`", duty.step));
+                held_up.entry(duty.host.clone()).or_insert(waits);
+            }
+            // nobody reads what a server's process prints
+            if served != Served::Done && self.operator.is_served() {
+                let text = self.redactor().redact(format!("{}: {}", duty.name(), served.words()));
+                self.record([Note::Setback.in_step(None, text)]).await?;
+            }
+            all.push((duty.clone(), served));
+        }
+        let recovered = self.log.with_state(|state| state.recovery().map(|recovery| recovery.end.clone()));
+        let stands = match self.prove_again(at, &results).await?.or(recovered) {
+            Some(closed) => closed,
+            None => as_before(&self.log, service.before.clone(), SERVED),
+        };
+        self.record([EventKind::RunClosed(Box::new(end(&self.log, stands, &all)))]).await?;
+        Ok(all)
+    }
+
+    /// All that a person is asked before the duties begin.
+    async fn prepare(&self, at: &Place, due: &[(&Duty, &Step)], attended: bool) -> Result<(), Halt> {
+        self.may_serve(at, due, attended).await?;
+        let steps: Vec<&Step> = due.iter().map(|(_, step)| *step).collect();
+        self.ask_for_secrets(at, &steps).await.map_err(|(_, halt)| halt)
+    }
+
+    /// What became of duties that this process left.
+    fn unserved(&self, duties: &[Duty]) -> Vec<(Duty, Served)> {
+        let done = |duty: &&Duty| self.log.with_state(|state| !state.open_duties().any(|open| open == *duty));
+        let left = || Served::Stopped(Verdict::Detached, "detached".to_owned());
+        duties.iter().map(|duty| (duty.clone(), if done(&duty) { Served::Done } else { left() })).collect()
+    }
+
+    async fn serve_one(&self, at: &Place, duty: &Duty, by: &str) -> Result<Served, JournalError> {
+        let Some(step) = self.step_of(duty) else {
+            return Ok(Served::Stopped(Verdict::Refused, format!("the run's plan has no step `{}`", duty.step)));
+        };
+        let at = self.place_of_duty(at, duty, step);
+        let changed = || -> HashSet<UnitKey> {
+            let here = |unit: &&UnitState| duty.covers(&unit.start.unit.step, &duty.host);
+            let ended = |unit: &&UnitState| unit.end.is_some();
+            let key = |unit: &UnitState| unit.start.key;
+            self.log.with_state(|state| changes(&self.plan, state).filter(here).filter(ended).map(key).collect())
+        };
+        let before = changed();
+        match self.each_pass(&at, step, &duty.host).await {
+            Ok(Some(why)) => Ok(Served::Stopped(Verdict::Refused, format!("{}: {why}", step.path))),
+            Ok(None) => {
+                let closed = EventKind::DutyClosed {
+                    step: duty.step.clone(),
+                    host: duty.host.clone(),
+                    by: by.to_owned(),
+                    reason: self.redactor().redact("done"),
+                    done: true,
+                };
+                self.record([closed]).await?;
+                Ok(Served::Done)
+            }
+            Err((path, Halt::Stop(stop))) => {
+                let verdict =
+                    stop.verdict(!changed().is_subset(&before), self.progress.no_return.lock().contains(&duty.host));
+                // only a person can say what became of it
+                let ways = stop.next.iter().filter(|_| stop.kind == StopKind::Unknown);
+                let ways = ways.filter(|way| !(self.operator.is_served() && needs_terminal(way)));
+                let why = ways.fold(format!("{path}: {}", stop.reason), |why, way| format!("{why}; {way}"));
+                Ok(Served::Stopped(verdict, why))
+            }
+            Err((_, Halt::Journal(error))) => Err(error),
+        }
+    }
+
+    /// A step in each pass of the loops around it in which it was begun for a host. Gives why nothing was done in any.
+    async fn each_pass(&self, at: &Place, step: &Step, host: &str) -> Result<Option<String>, (String, Halt)> {
+        let (plan, state) = (Arc::clone(&self.plan), self.log.state());
+        let openings = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
+        let of_host = openings.filter(|opening| opening.hosts.iter().any(|known| known == host));
+        let passes: IndexSet<&[u32]> = of_host.map(|opening| &*opening.pass).collect();
+        let around = loop_around(&plan.runbook, step);
+        let (mut skipped, mut done) = (None, false);
+        for pass in passes {
+            let mut here = at.in_pass(pass.to_vec());
+            if let Some((group, depth)) = around {
+                here.scope = here.scope.of_items(self.progress.loops.items_of(group, pass.get(depth).copied()));
+                // in a loop its steps read what was found for the same item
+                self.replay(&here, &state, group.members());
+            }
+            let left = self.log.with_state(|state| state.left().len());
+            let result = self.step_again(&here, step).await;
+            if let Some((group, depth)) = around {
+                let here = at.in_pass(pass[..depth.min(pass.len())].to_vec());
+                self.replay_step(&here, &self.log.state(), group);
+            }
+            let outcome = result?;
+            let gone = |state: &RunState| state.left().get(left..)?.iter().find(|left| left.host == host).cloned();
+            if let Some(gone) = self.log.with_state(gone) {
+                return Err((gone.step.clone(), again(&gone).into()));
+            }
+            match outcome {
+                Some((_, why)) => skipped = Some(why),
+                None => done = true,
+            }
+        }
+        Ok(skipped.filter(|_| !done))
+    }
+
+    /// Asks again for the sensitive values that steps inside of these read.
+    async fn ask_for_secrets(&self, at: &Place, late: &[&Step]) -> Result<(), Failed> {
+        let is_late = |step: &Step| late.iter().any(|late| late.path == step.path || late.encloses(&step.path));
+        for source in self.plan.runbook.all_steps() {
+            if !is_late(source) && self.is_read(at, source, &is_late) {
+                self.step(&at.later_at(source), source).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The group with a `for_each` or `repeat` around a step, and which number of a pass is its item.
+fn loop_around<'a>(book: &'a Runbook, step: &Step) -> Option<(&'a Step, usize)> {
+    let around = book.around(step);
+    let at = around.iter().position(|group| group.flow.has_items())?;
+    Some((around[at], around[..at].iter().filter(|group| group.flow.rolling.is_some()).count()))
+}
+
+/// How a run stands that was looked at again: as it ended before; `since` says what for one that had no end.
+pub(crate) fn as_before(log: &RunLog, before: Option<Closed>, since: &str) -> Closed {
+    if let Some(recovery) = log.with_state(|state| state.unproved().cloned()) {
+        let unasked = || unproved(log, None, "a duty has changed hosts, and the proof of this run was not repeated");
+        return recovery.doubt.unwrap_or_else(unasked);
+    }
+    before.unwrap_or_else(|| Closed {
+        verdict: Verdict::Detached,
+        reason: log.redactor().reason(Code::Detached, format!("the run was interrupted; since then {since}")),
+        step: None,
+        next: Vec::new(),
+        outputs: outputs::none(log.redactor()),
+    })
+}
+
+/// How the run stands after its duties were looked at: as `end` says, unless something about a duty is unknown.
+fn end(log: &RunLog, mut end: Closed, served: &[(Duty, Served)]) -> Closed {
+    if end.verdict == Verdict::Recovered {
+        end.reason = log.redactor().reason(Code::Done, log.with_state(what_is_done));
+    }
+    let doubt = served.iter().find_map(|(duty, served)| match served {
+        Served::Stopped(Verdict::NeedsAttention, why) => Some((duty, why)),
+        Served::Done | Served::Unreachable(_) | Served::Stopped(..) => None,
+    });
+    if let Some((duty, why)) = doubt {
+        end.verdict = Verdict::NeedsAttention;
+        end.step = Some(duty.step.clone());
+        end.reason = log.redactor().reason(Code::OutcomeUnknown, format!("the duty {}: {why}", duty.name()));
+    }
+    end
+}

@@ -1,0 +1,140 @@
+//! Before duties change anything: the guards that they stand under are asked again, and a person decides.
+//!
+//! The guards of a duty itself (steps of its group, and `require` steps in its `still`) refuse it, in the walk. The guards
+//! here were written for the outage, and the recovery may be why they fail. So they do not refuse: they call for a person.
+
+use indexmap::IndexSet;
+
+use crate::action::fleet::Placement;
+use crate::action::guard::Truth;
+use crate::base::reason::Code;
+use crate::event::{Duty, Phase, QuestionKind, Stage};
+use crate::exec::guards::failures;
+use crate::exec::operator::{Expects, Question};
+use crate::exec::run::Run;
+use crate::exec::walk::halt::Halt;
+use crate::exec::walk::place::Place;
+use crate::runbook::{Body, Judge, Reach, Risk, Step};
+
+/// What is typed, so that duties are carried out.
+const DUTY: &str = "duty";
+
+/// An earlier `require` or `symptom` step that a duty stands under.
+pub(crate) struct Earlier<'a> {
+    pub(crate) step: &'a Step,
+    /// Whether it counts whatever it is about, and not only by what it sees on the duty's host.
+    whole: bool,
+}
+
+impl Run {
+    /// The guards that a late step stands under: by `still`, and if it has none of its own, all that came before it.
+    pub(crate) fn earlier_guards(&self, at: &Place, late: &Step) -> Vec<Earlier<'_>> {
+        let book = &self.plan.runbook;
+        let mut named = IndexSet::new();
+        for (step, own) in book
+            .around(late)
+            .into_iter()
+            .map(|it| (it, false))
+            .chain(late.and_inside().into_iter().map(|it| (it, true)))
+        {
+            let scope = at.scope.around(&step.path);
+            let still = step.still.iter().filter_map(|id| scope.book().step(&id.value));
+            named.extend(
+                still.filter(|it| !own || matches!(it.body, Body::Judge(Judge::Symptom, _))).map(|it| it.path.clone()),
+            );
+        }
+        let bare = at.scope.around(&late.path).book().unguarded_change(late).is_some();
+        let was_asked = |step: &Step| {
+            let stage = self.log.with_state(|state| Some(state.step(&step.path, Phase::Apply)?.stage.clone()));
+            let skipped = stage.as_ref().and_then(Stage::skipped).is_some();
+            // one in a loop is about its item, and one in another duty about that duty
+            let is_apart = book.around(step).iter().any(|it| it.flow.has_items() || it.is_late());
+            stage.is_some() && !is_apart && !step.flow.has_items() && (!skipped || step.reach != Reach::Required)
+        };
+        let destructive = book.risk.value == Risk::Destructive;
+        let before = book.all_steps().into_iter().take_while(|step| step.path != late.path);
+        let counts = before.filter_map(|step| {
+            let general = bare && matches!(step.body, Body::Judge(Judge::Require, _)) && was_asked(step);
+            let named = named.contains(&step.path);
+            (named || general).then_some(Earlier { step, whole: named || destructive })
+        });
+        counts.collect()
+    }
+
+    /// Asks a person before duties change hosts: for a destructive run if somebody is there, and always where an earlier
+    /// guard no longer holds.
+    pub(crate) async fn may_serve(&self, at: &Place, duties: &[(&Duty, &Step)], attended: bool) -> Result<(), Halt> {
+        let (mut changes, mut doubts) = (IndexSet::new(), IndexSet::new());
+        for &(duty, late) in duties {
+            let at = self.place_of_duty(at, duty, late);
+            let own = changes_of(&at, late);
+            if !own.is_empty() {
+                doubts.extend(self.doubts(&at, duty, late).await?);
+                changes.extend(own);
+            }
+        }
+        let destructive = self.plan.runbook.risk.value == Risk::Destructive;
+        let Some((_, first)) =
+            duties.first().filter(|_| !doubts.is_empty() || destructive && attended && !changes.is_empty())
+        else {
+            return Ok(());
+        };
+        let mut lines = vec!["A host that is back may have rejoined since the run. These changes are due:".to_owned()];
+        lines.extend(changes.into_iter().chain(doubts.iter().cloned()));
+        let expects = Expects::Consent(DUTY.to_owned());
+        let values = duties.iter().map(|(duty, _)| duty.name()).collect();
+        let question =
+            Question { step: first.path.clone(), kind: QuestionKind::Duty, values, message: lines.join("\n"), expects };
+        self.gates().confirm(at, &question, first).await.map_err(|mut halt| {
+            if let Halt::Stop(stop) = &mut halt {
+                stop.reason.text = doubts.into_iter().chain([stop.reason.to_string()]).collect::<Vec<_>>().join("; ");
+            }
+            halt
+        })
+    }
+
+    /// The earlier guards of a duty that no longer hold, in words.
+    async fn doubts(&self, at: &Place, duty: &Duty, late: &Step) -> Result<Vec<String>, Halt> {
+        let mut doubts = Vec::new();
+        for Earlier { step, whole } in self.earlier_guards(at, late) {
+            let counts =
+                |host: &str| step.reach == Reach::Required || at.includes(host) && self.hosts.link(host).is_some();
+            let mut judgements = self.guards().judge_again(&at.later_at(step), step, counts).await?;
+            judgements.retain(|judged| {
+                let here = |host: &Option<String>| whole || host.as_ref() == Some(&duty.host);
+                judged.seen.iter().any(|seen| seen.verdict != Truth::Holds && here(&seen.host))
+            });
+            let why = failures(&judgements, Code::GuardFailed, self.clock.now());
+            doubts.extend(why.map(|why| format!("`{}` no longer holds: {why}", step.id.value)));
+        }
+        Ok(doubts)
+    }
+
+    /// Where a duty is carried out: as in a batch of its host alone. Steps about other hosts than its own run there.
+    pub(crate) fn place_of_duty(&self, at: &Place, duty: &Duty, step: &Step) -> Place {
+        let at = at.later_at(step);
+        let mut others = step.hosts.as_ref().and_then(|hosts| at.scope.subjects(hosts).ok()).unwrap_or_default();
+        self.log.with_state(|state| others.extend(state.left().iter().map(|left| left.host.clone())));
+        at.without(others.into_iter().filter(|host| *host != duty.host))
+    }
+}
+
+/// What a late step may change, one line for each step and host.
+fn changes_of(at: &Place, late: &Step) -> Vec<String> {
+    let mut lines = Vec::new();
+    for step in late.and_inside().into_iter().filter(|step| step.changes_hosts()) {
+        let (at, Body::Action(action)) = (at.later_at(step), &step.body) else { continue };
+        let Some(selector) = &step.hosts else { continue };
+        let Ok(hosts) = at.scope.subjects(selector) else {
+            lines.push(format!("{} on {}", step.path, selector.text()));
+            continue;
+        };
+        for host in hosts.iter().filter(|host| at.includes(host)) {
+            // it may read what the duty finds out first
+            let ready = at.prepare(&**action, step, [&Placement::at(host.as_str())]).ok().and_then(|mut all| all.pop());
+            let what = ready.map_or_else(|| action.describe().what, |ready| ready.summary());
+            lines.push(format!("{} on {host}: {what}", step.path));
+        }
+    }
+    lines
+}

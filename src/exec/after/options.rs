@@ -1,0 +1,193 @@
+//! What a person can do with a run that no process executes, as far as the journal tells. Pure.
+
+use indexmap::IndexMap;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::base::clock::Timestamp;
+use crate::event::{Phase, RunState, Stage, StepOutcome, UnitState, Verdict};
+use crate::exec::locks::hosts::claims;
+use crate::exec::undo::{can_be_undone, undoable_hosts};
+use crate::exec::walk::progress::changes;
+use crate::plan::Plan;
+use crate::runbook::{Body, Step};
+use crate::transport::Claims;
+
+use super::next::has_to_retry;
+
+/// What can be done with a run now. The hosts have the last word.
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
+pub struct Options {
+    /// What a resume does by default; null if there is nothing to resume.
+    pub resume: Option<Resumes>,
+    /// The failed steps that a resume can skip.
+    pub skip: Vec<FailedStep>,
+    /// The steps whose outcome a resume can set.
+    pub unknown: Vec<UnknownStep>,
+    /// Whether an undo has something to do.
+    pub undo: bool,
+    /// Why the changes of the run cannot be undone.
+    pub no_undo: Option<String>,
+    /// Whether duties are open, or the proof after them has to be repeated.
+    pub duties: bool,
+    /// If every host needs its backups for an undo: those that still have them, with the time of the last change.
+    #[serde(skip)]
+    backups: IndexMap<String, Timestamp>,
+}
+
+/// How a run continues.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Resumes {
+    /// Where it stopped.
+    Continue,
+    /// It runs the failed steps again.
+    Retry,
+}
+
+/// A step that can be skipped.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct FailedStep {
+    /// Its path.
+    pub step: String,
+    /// Whether it only reads, as a guard or a proof does.
+    pub guard: bool,
+}
+
+/// A step that may have run on a host.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct UnknownStep {
+    pub key: String,
+    /// `STEP@HOST`; the items of a loop share it.
+    pub name: String,
+    /// What it does.
+    pub summary: String,
+}
+
+impl Options {
+    /// Without its plan, a run has nothing to skip or undo.
+    pub fn of(plan: Option<&Plan>, state: &RunState) -> Self {
+        let duties = !state.was_undone() && (state.open_duties().next().is_some() || state.unproved().is_some());
+        let mut options = Self { duties, ..Self::default() };
+        let unknown = unknown(state);
+        let is_done = state.recovery().is_some() && unknown.is_empty();
+        if !is_done && !state.was_undone() && state.doubtful_undos().next().is_none() {
+            // an undo that was interrupted has to end first
+            let is_free = state.open_units().all(|unit| unit.start.unit.phase == Phase::Apply);
+            let failed =
+                state.steps().any(|step| matches!(outcome(state, &step.step), Some(StepOutcome::Failed { .. })));
+            let retries = is_free && (failed || has_to_retry(state));
+            options.resume = Some(if retries { Resumes::Retry } else { Resumes::Continue });
+            options.skip = plan.filter(|_| is_free).map(|plan| skippable(plan, state)).unwrap_or_default();
+            options.unknown = unknown;
+        }
+        if let Some(plan) = plan.filter(|plan| can_be_undone(plan, state)) {
+            options.add_undo(plan, state);
+        }
+        options
+    }
+
+    fn add_undo(&mut self, plan: &Plan, state: &RunState) {
+        let hosts = undoable_hosts(plan, state);
+        if !state.no_return().is_empty() {
+            self.no_undo = Some("the run is past its point of no return".to_owned());
+            return;
+        }
+        self.undo = !hosts.is_empty() || state.was_undone();
+        if is_tidied(state) && hosts.values().all(|needs_backup| *needs_backup) {
+            self.backups = last_changes(state).into_iter().filter(|(host, _)| hosts.contains_key(host)).collect();
+        }
+    }
+
+    /// From when on other runs can have removed the backups that an undo needs. None if they cannot.
+    pub fn backups_since(&self) -> Option<Timestamp> {
+        self.backups.values().min().copied()
+    }
+
+    /// Takes into account another run on the same inventory: a host keeps only the backups of the last run that changed it.
+    pub fn consider(&mut self, other: &RunState) {
+        if self.backups.is_empty() || !(is_tidied(other) || other.was_undone()) {
+            return;
+        }
+        let theirs = last_changes(other);
+        self.backups.retain(|host, ours| theirs.get(host).is_none_or(|theirs| *theirs <= *ours));
+        if self.backups.is_empty() {
+            self.undo = false;
+            self.no_undo = Some("a later run has changed its hosts, and they no longer have the backups".to_owned());
+        }
+    }
+}
+
+/// Whether the end of a run has left only its backups on the hosts, and removed those of the run before.
+fn is_tidied(state: &RunState) -> bool {
+    state.closed().is_some_and(|(_, closed)| claims(state, closed.verdict, true) == Claims::Leave)
+}
+
+fn last_changes(state: &RunState) -> IndexMap<String, Timestamp> {
+    let acts =
+        |unit: &UnitState| state.step(&unit.start.unit.step, Phase::Apply).is_some_and(|it| it.action != "gather");
+    let units = state.units().filter(|unit| acts(unit) && unit.may_have_had_an_effect());
+    units.map(|unit| (unit.start.unit.host().to_owned(), unit.started)).collect()
+}
+
+fn outcome<'a>(state: &'a RunState, step: &str) -> Option<&'a StepOutcome> {
+    match &state.step(step, Phase::Apply)?.stage {
+        Stage::Closed { outcome, .. } => Some(outcome),
+        Stage::Open | Stage::Interrupted => None,
+    }
+}
+
+/// The innermost steps that ended badly. A gate is answered, never skipped. Neither is a guard that has refused the run
+/// before its first change: that is what it is there for.
+fn skippable(plan: &Plan, state: &RunState) -> Vec<FailedStep> {
+    if plan.runbook.all_steps().into_iter().any(|step| may_be_left_out(plan, state, step)) {
+        return Vec::new();
+    }
+    let is_bad = |step: &Step| {
+        outcome(state, &step.path).is_some_and(|end| !end.is_good() && !matches!(end, StepOutcome::Cancelled { .. }))
+    };
+    let has_changed = changes(plan, state).next().is_some();
+    let can_skip = |step: &&Step| {
+        let inside = step.and_inside();
+        let has_gate = inside.iter().any(|inner| matches!(inner.body, Body::Gate(_)));
+        let is_open = state.open_units().any(|unit| unit.start.unit.step == step.path);
+        let is_innermost = is_bad(step) && !inside.iter().any(|inner| inner.path != step.path && is_bad(inner));
+        is_innermost && !has_gate && !is_open && (has_changed || matches!(step.body, Body::Action(_)))
+    };
+    let failed = |step: &Step| FailedStep {
+        step: step.path.clone(),
+        guard: !step.and_inside().into_iter().any(Step::changes_hosts),
+    };
+    plan.runbook.all_steps().into_iter().filter(can_skip).map(failed).collect()
+}
+
+/// Whether a step is a gate with approvers that is still to come, and only under a condition. A skip could decide that.
+fn may_be_left_out(plan: &Plan, state: &RunState, gate: &Step) -> bool {
+    if !matches!(gate.body, Body::Gate(_)) || !gate.needs_approval() {
+        return false;
+    }
+    let mut steps = plan.runbook.around(gate);
+    steps.push(gate);
+    let is_over = |step: &Step| outcome(state, &step.path).is_some_and(StepOutcome::is_good);
+    let repeats = |step: &Step| step.flow.has_items() || step.flow.rolling.is_some();
+    let has_condition =
+        |step: &Step| step.hosts.is_some() || !step.when.is_empty() || !step.done_when.is_empty() || repeats(step);
+    let is_to_come = !is_over(gate) || steps.iter().any(|step| repeats(step) && !is_over(step));
+    is_to_come && steps.iter().any(|step| has_condition(step))
+}
+
+/// The units that only a person can decide. Those of an interrupted run are not among them: a resume asks the hosts.
+fn unknown(state: &RunState) -> Vec<UnknownStep> {
+    let has_asked = state.closed().is_some_and(|(_, closed)| closed.verdict == Verdict::NeedsAttention);
+    let is_open = |unit: &&UnitState| {
+        let of = &unit.start.unit;
+        let is_last = state.last_attempt(of).is_some_and(|last| last.start.key == unit.start.key);
+        has_asked && of.phase == Phase::Apply && unit.is_unresolved() && is_last && !state.is_undone(of)
+    };
+    let named = |unit: &UnitState| UnknownStep {
+        key: unit.start.key.to_string(),
+        name: unit.start.unit.name(),
+        summary: unit.start.summary.to_string(),
+    };
+    state.units().filter(is_open).map(named).collect()
+}

@@ -1,0 +1,189 @@
+//! The proof of a run: what it asked to show that it had worked. A duty changes hosts after that, so it is asked again.
+//!
+//! The proof is the steps that only read and come after the last change. An earlier `wait` or `verify` may be a result as
+//! well ("there is a leader", before a test write), or only a stage ("it has stopped"). It counts if it holds right before
+//! the duty.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tracing::{Instrument as _, debug_span};
+
+use crate::action::guard::{Guard, Truth};
+use crate::base::reason::Code;
+use crate::event::{Closed, Phase, RunState, SkipReason, Stage, Verdict};
+use crate::exec::resume::outputs;
+use crate::exec::run::Run;
+use crate::exec::walk::halt::{Failed, Halt, Stop, StopKind};
+use crate::exec::walk::place::{Place, Redo};
+use crate::journal::{JournalError, RunLog};
+use crate::runbook::{Body, Judge, Reach, Runbook, Step};
+
+/// How long an earlier guard may take to show that it holds.
+const GLANCE: Duration = Duration::from_secs(15);
+
+/// The steps that a run's result rests on.
+#[derive(Default)]
+pub(crate) struct Proof<'a> {
+    /// The steps after the last change, in order.
+    pub(crate) last: Vec<&'a Step>,
+    /// The steps before them with a `wait` or a `verify`.
+    pub(crate) earlier: Vec<&'a Step>,
+}
+
+impl<'a> Proof<'a> {
+    /// Empty unless the run has recovered.
+    pub(crate) fn of(book: &'a Runbook, state: &RunState) -> Self {
+        let Some(recovery) = state.recovery() else { return Self::default() };
+        let failed = recovery.doubt.as_ref().and_then(|doubt| doubt.step.as_ref());
+        let stage = |step: &Step| state.step(&step.path, Phase::Apply).map(|known| &known.stage);
+        let ran =
+            |step: &Step| stage(step).is_some_and(|stage| stage.skipped().is_none()) || failed == Some(&step.path);
+        let in_loop = |step: &Step| book.around(step).iter().any(|group| group.flow.has_items());
+        let all = book.all_steps();
+        let is_change =
+            |step: &&Step| (step.changes_hosts() || step.body.key() == "manual") && (ran(step) || step.is_late());
+        let Some((first, last)) = all.iter().position(is_change).zip(all.iter().rposition(is_change)) else {
+            return Self::default();
+        };
+        let counts = |step: &&Step| step.reach != Reach::Later && ran(step) && !in_loop(step);
+        let repeats = |step: &&Step| {
+            only_reads(step) && !matches!(stage(step).and_then(Stage::skipped), Some((SkipReason::ByOperator, _)))
+        };
+        let mut proof = Self::default();
+        for step in all[last + 1..].iter().copied().filter(counts) {
+            if step.and_inside().iter().all(repeats) && !proof.last.iter().any(|whole| whole.encloses(&step.path)) {
+                proof.last.push(step);
+            }
+        }
+        // what is read after the last guard proves nothing
+        let judges = |step: &&Step| matches!(step.body, Body::Judge(..) | Body::Wait(_));
+        let needed = proof.last.iter().rposition(|step| step.and_inside().iter().any(judges));
+        proof.last.truncate(needed.map_or(0, |last| last + 1));
+        let is_result = |(n, step): &(usize, &Step)| {
+            let is_repeated = proof.last.iter().any(|whole| whole.path == step.path || whole.encloses(&step.path));
+            let waits = *n > first && matches!(step.body, Body::Wait(_));
+            (waits || !step.verify.is_empty()) && !step.flow.has_items() && !is_repeated
+        };
+        proof.earlier =
+            all.iter().copied().enumerate().filter(is_result).map(|(_, step)| step).filter(counts).collect();
+        proof
+    }
+}
+
+/// Whether doing it again changes nothing, asks nobody, and keeps the targets.
+fn only_reads(step: &Step) -> bool {
+    step.reach != Reach::Later
+        && match step.body {
+            Body::Gather(_) | Body::Judge(Judge::Require, _) | Body::Wait(_) | Body::Group(_) | Body::Use(_) => true,
+            Body::Controller(_) => step.body.key() == "set",
+            _ => false,
+        }
+}
+
+/// What a step of [`Proof::earlier`] has shown.
+fn result(step: &Step) -> &[Guard] {
+    if let Body::Wait(wait) = &step.body { &wait.until } else { &step.verify }
+}
+
+impl Run {
+    /// The paths of the earlier steps whose result holds now, before any duty.
+    pub(crate) async fn results_that_hold(&self, at: &Place, earlier: &[&Step]) -> Vec<String> {
+        let asked = earlier.iter().map(|&step| async move {
+            let (at, hosts) = (at.later_at(step), self.proved_on(step)?);
+            let guards = self.guards();
+            let judged =
+                tokio::time::timeout(GLANCE, guards.judge(&at, result(step), step, &hosts)).await.ok()?.ok()?;
+            judged.iter().all(|judgement| judgement.verdict == Truth::Holds).then(|| step.path.clone())
+        });
+        join_all(asked.collect::<Vec<_>>()).await.into_iter().flatten().collect()
+    }
+
+    /// Repeats the proof, with the `earlier` results, if a duty has changed a host since. Gives the run's end if it fails.
+    pub(crate) async fn prove_again(&self, at: &Place, earlier: &[String]) -> Result<Option<Closed>, JournalError> {
+        let Some(recovery) = self.log.with_state(|state| state.unproved().cloned()) else { return Ok(None) };
+        let mut proof = self.log.with_state(|state| Proof::of(&self.plan.runbook, state));
+        let failed = recovery.doubt.and_then(|doubt| doubt.step);
+        proof.earlier.retain(|step| earlier.contains(&step.path) || failed.as_ref() == Some(&step.path));
+        let (path, stop) = match self.prove(at, &proof).await {
+            Ok(()) => return Ok(None),
+            Err((path, Halt::Stop(stop))) => (path, stop),
+            Err((_, Halt::Journal(error))) => return Err(error),
+        };
+        let how = match stop.kind {
+            StopKind::Failed | StopKind::Refused => "no longer holds",
+            _ => "could not be repeated",
+        };
+        let reason = format!("after its duties, the proof of this run {how}: {}", stop.reason);
+        Ok(Some(unproved(&self.log, Some(path), &reason)))
+    }
+
+    async fn prove(&self, at: &Place, proof: &Proof<'_>) -> Result<(), Failed> {
+        for &step in &proof.earlier {
+            let (at, Some(hosts)) = (at.later_at(step), self.proved_on(step)) else { continue };
+            let held = match &step.body {
+                Body::Wait(wait) => self.guards().wait(&at, wait, step, &hosts).await,
+                _ => self.guards().verify(&at, step, &hosts).await,
+            };
+            held.map_err(|halt| (step.path.clone(), halt))?;
+        }
+        for &step in &proof.last {
+            let here = |kind, code, why: &str| (step.path.clone(), Halt::from(Stop::new(kind, code, why)));
+            if self.cancel.ends().await {
+                return Err(here(StopKind::Cancelled, Code::Cancelled, "cancelled"));
+            }
+            let steps = step.and_inside().iter().map(|inner| inner.path.clone()).collect();
+            let at = at.later_at(step).doing_again(Redo { steps, ..Redo::default() }).without(self.set_aside());
+            // who was left out by a group around it stays so
+            let hosts = step.hosts.as_ref().and_then(|hosts| at.scope.subjects(hosts).ok()).unwrap_or_default();
+            let proved = self.proved_on(step).unwrap_or_default();
+            let at = at.without(hosts.into_iter().filter(|host| !proved.contains(host)));
+            if let Some((SkipReason::Unreachable, why)) = self.step_again(&at, step).await? {
+                return Err(here(StopKind::Unreachable, Code::Unreachable, &why));
+            }
+        }
+        Ok(())
+    }
+
+    /// The hosts that the run's result is not about: those with duties, and those that failed as tolerated.
+    fn set_aside(&self) -> Vec<String> {
+        self.log.with_state(|state| {
+            let owed = state.duties().iter().map(|duty| duty.host.clone());
+            owed.chain(state.left().iter().map(|left| left.host.clone())).collect()
+        })
+    }
+
+    /// The hosts on which a step has shown its result; none if it is about hosts, and none of them is left.
+    fn proved_on(&self, step: &Step) -> Option<Vec<String>> {
+        let mut hosts = self.log.with_state(|state| Some(state.step(&step.path, Phase::Apply)?.hosts.clone()))?;
+        let aside = self.set_aside();
+        hosts.retain(|host| !aside.contains(host));
+        (step.hosts.is_none() || !hosts.is_empty()).then_some(hosts)
+    }
+
+    /// A step after the end of the run. Gives why it was skipped, if it was.
+    pub(crate) async fn step_again(&self, at: &Place, step: &Step) -> Result<Option<(SkipReason, String)>, Failed> {
+        let went_on = self.progress.went_on.lock().len();
+        Box::pin(self.step(at, step)).instrument(debug_span!("step", path = %step.path)).await?;
+        // a run goes on over some failures, but nothing is done or proved by them
+        if let Some((path, stop)) = self.progress.went_on.lock().drain(went_on..).next() {
+            return Err((path, stop.into()));
+        }
+        Ok(self.log.with_state(|state| {
+            let (code, why) = state.step(&step.path, Phase::Apply)?.stage.skipped()?;
+            Some((code, why.to_string()))
+        }))
+    }
+}
+
+/// The end of a run whose proof has not held since a duty.
+pub(crate) fn unproved(log: &RunLog, step: Option<String>, reason: &str) -> Closed {
+    let next = format!("check the hosts; to repeat the proof: refloat duty {}", log.run());
+    Closed {
+        verdict: Verdict::NeedsAttention,
+        reason: log.redactor().reason(Code::Unproved, reason),
+        step,
+        next: vec![log.redactor().redact(next)],
+        outputs: outputs::none(log.redactor()),
+    }
+}

@@ -1,0 +1,73 @@
+//! Runs a survey: a dry run whose outputs are all that counts. It has a journal of its own, in memory, so it works when
+//! the real one does not, and leaves no run in it.
+
+use std::sync::Arc;
+
+use futures_util::StreamExt as _;
+
+use crate::base::BoxFuture;
+use crate::base::clock::{Clock, SystemClock};
+use crate::base::reason::Reason;
+use crate::base::secret::Redactor;
+use crate::event::Verdict;
+use crate::exec::cancel::Cancel;
+use crate::exec::engine::{Engine, EngineError, NewRun, Wiring};
+use crate::exec::operator::{Calls, Operator, Question, Reply};
+use crate::exec::run::Dry;
+use crate::exec::walk::execute::Broken;
+use crate::journal::Journal;
+use crate::plan::Plan;
+use crate::runbook::Approvers;
+use crate::template::Value;
+use crate::transport::Transport;
+
+/// What a survey has read.
+pub struct Surveyed {
+    /// A map of its outputs, without secrets; null if it did not reach its end.
+    pub outputs: Value,
+    /// Why the outputs cannot be relied on.
+    pub failure: Option<Reason<String>>,
+}
+
+/// Why a survey could not run.
+#[derive(Debug, thiserror::Error)]
+pub enum SurveyError {
+    #[error("cannot create a temporary folder: {0}")]
+    Folder(#[from] std::io::Error),
+    #[error(transparent)]
+    Engine(#[from] EngineError),
+    #[error(transparent)]
+    Broken(#[from] Broken),
+}
+
+/// Runs the plan of a survey.
+pub async fn survey(plan: Arc<Plan>, transport: Arc<dyn Transport>, cancel: Cancel) -> Result<Surveyed, SurveyError> {
+    let mut temporary = tempfile::Builder::new();
+    temporary.prefix("refloat-survey-");
+    // a full disk must not prevent a diagnosis
+    let folder = temporary.tempdir().or_else(|error| temporary.tempdir_in("/dev/shm").map_err(|_| error))?;
+    let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());
+    let journal = Journal::simulated(&folder.path().join("journal"), Arc::clone(&clock), Redactor::default())
+        .map_err(EngineError::from)?;
+    let dry = Dry::default();
+    let outputs = Arc::clone(&dry.outputs);
+    let session = Engine::new(journal, clock).with_locks(None).check(plan, NewRun::default(), dry).await?;
+    let closed = session.execute(Wiring::new(transport, Arc::new(Nobody), cancel)).await?;
+    Ok(Surveyed {
+        outputs: outputs.get().cloned().unwrap_or(Value::Null),
+        failure: (closed.verdict != Verdict::Ready).then(|| closed.reason.draft()),
+    })
+}
+
+/// A dry run asks no questions.
+struct Nobody;
+
+impl Operator for Nobody {
+    fn ask<'a>(&'a self, _question: &'a Question) -> BoxFuture<'a, Reply> {
+        Box::pin(async { Reply::Nobody("a survey cannot ask".to_owned()) })
+    }
+
+    fn approvers<'a>(&'a self, _step: &'a str, _approvers: &'a Approvers) -> Calls<'a> {
+        futures_util::stream::empty().boxed()
+    }
+}

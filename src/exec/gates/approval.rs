@@ -1,0 +1,288 @@
+//! Waits until enough other people have approved a gate.
+//!
+//! [`Operator::approvers`](crate::exec::Operator::approvers) says who calls. Here is decided whether a vote counts, so every
+//! way to vote has the same rules: nobody who executed the run, nobody twice, and only for the question that was read.
+
+use std::sync::Arc;
+
+use futures_util::StreamExt as _;
+use indexmap::{IndexMap, IndexSet};
+use tokio::time::Instant;
+
+use crate::action::seconds;
+use crate::base::digest::Digest;
+use crate::base::reason::Code;
+use crate::base::secret::Redacted;
+use crate::event::{Commit, EventKind, Opening, Phase, Question, RunState, SkipReason, StepOutcome, Vote, legacy};
+use crate::exec::cancel::{Cancel, CancelLevel};
+use crate::exec::guards::NOT_SHOWN;
+use crate::exec::operator::{Ballot, Call, NoApprovers, Operator, Person, Reading, VoteError};
+use crate::exec::resume::outputs;
+use crate::exec::walk::halt::{Halt, Stop, StopKind};
+use crate::exec::walk::place::Place;
+use crate::exec::walk::progress::Loops;
+use crate::exec::walk::skip::Skips;
+use crate::journal::RunLog;
+use crate::plan::Plan;
+use crate::runbook::{Approvers, Step};
+use crate::template::Value;
+use crate::view::ApprovalView;
+
+use super::briefing::Briefing;
+
+/// What approvers are asked.
+pub(crate) struct Request<'a> {
+    pub(crate) step: &'a Step,
+    pub(crate) approvers: &'a Approvers,
+    pub(crate) hosts: &'a [String],
+    pub(crate) asked: Question,
+    /// The operator's answer to an `ask`.
+    pub(crate) answer: Option<&'a str>,
+    /// The same as later steps read it.
+    pub(crate) value: Option<&'a Value>,
+    pub(crate) deadline: Option<Instant>,
+}
+
+/// A request as it is shown, without secrets.
+struct Poll<'a> {
+    request: &'a Request<'a>,
+    facts: IndexMap<String, String>,
+    /// The digest of the question's key, the facts and the run.
+    question: Digest,
+    /// The same as earlier versions made it, whose votes still count.
+    earlier: Option<Digest>,
+}
+
+/// Collects the votes of approvers.
+pub(crate) struct Approvals<'a> {
+    pub(crate) plan: &'a Plan,
+    pub(crate) log: &'a RunLog,
+    pub(crate) operator: &'a dyn Operator,
+    pub(crate) cancel: &'a Cancel,
+    pub(crate) skips: &'a Skips,
+    pub(crate) loops: &'a Loops,
+}
+
+impl Approvals<'_> {
+    /// Returns once enough people have approved, in this process or in an earlier one.
+    pub(crate) async fn collect(&self, at: &Place, request: &Request<'_>) -> Result<(), Halt> {
+        let poll = self.open_poll(at, request);
+        let missing = || self.log.with_state(|state| poll.missing(state));
+        let refused = |why: String| {
+            let again = format!("to ask again: refloat resume {}", self.log.run());
+            Halt::from(Stop::new(StopKind::Refused, Code::GateRefused, why).next(again))
+        };
+        if missing() == 0 {
+            return Ok(());
+        }
+        let briefing = Briefing::new(at, request.step, request.hosts, request.value, self.skips, self.log);
+        let mut calls = self.operator.approvers(&request.step.path, request.approvers);
+        let (mut announced, served) = (0, self.operator.is_served());
+        while missing() > 0 {
+            if announced != missing() {
+                announced = missing();
+                self.log.write([self.log.with_state(|state| poll.announcement(state, served))]).await?;
+            }
+            let call = tokio::select! {
+                biased;
+                () = self.cancel.reached(CancelLevel::NoNewWork) => {
+                    return Err(Stop::cancelled("cancelled while waiting for approval").into());
+                }
+                () = passed(request.deadline) => {
+                    let needed = request.approvers.at_least;
+                    return Err(refused(format!("not approved in time: {} of {needed} approvals", needed - missing())));
+                }
+                call = calls.next() => call.unwrap_or(Err(NoApprovers::Closed)),
+            };
+            let call = call.map_err(|why| refused(format!("not approved: {why}")))?;
+            if let Some(vote) = self.handle_call(&poll, &briefing, call).await?.filter(|vote| !vote.approved) {
+                return Err(refused(format!("refused by {}: {}", vote.by, vote.reason)));
+            }
+        }
+        Ok(())
+    }
+
+    /// Answers a call. A vote that counts is durable before the caller hears so.
+    async fn handle_call(&self, poll: &Poll<'_>, briefing: &Briefing, call: Call) -> Result<Option<Vote>, Halt> {
+        let Call { person, question, ballot, reply } = call;
+        let objection = |ballot| self.log.with_state(|state| poll.objection(state, &person, ballot));
+        let outdated = question.filter(|read| *read != poll.question.short()).map(|_| VoteError::Outdated);
+        if let Some(why) = outdated.or_else(|| ballot.as_ref().and_then(objection)) {
+            reply(Err(why)).await;
+            return Ok(None);
+        }
+        let vote = ballot.map(|ballot| Vote {
+            step: poll.request.step.path.clone(),
+            question: poll.question,
+            by: person.name.clone(),
+            uid: person.uid,
+            approved: ballot.approved,
+            reason: self.log.redactor().redact(ballot.reason.trim()),
+        });
+        self.log.write(vote.clone().map(EventKind::Voted)).await?;
+        let gate = self.log.with_state(|state| poll.view(state, briefing, &person));
+        reply(Ok(Reading { gate, steps: Arc::clone(&briefing.steps) })).await;
+        Ok(vote)
+    }
+
+    /// By this process or by an earlier one.
+    fn is_skipped_by_user(&self, step: &Step) -> bool {
+        let by_user = |opening: &Opening| {
+            matches!(&opening.outcome, Some(StepOutcome::Skipped { code: SkipReason::ByOperator, .. }))
+        };
+        let before = |state: &RunState| {
+            state.step(&step.path, Phase::Apply).is_some_and(|known| known.openings.iter().any(by_user))
+        };
+        self.skips.reason(step).is_some() || self.log.with_state(before)
+    }
+
+    /// The item of the loop around a step, as the journal has it.
+    fn describe_item(&self, at: &Place, step: &Step) -> Option<String> {
+        let items = self.loops.items_of(step, at.scope.index())?;
+        let words = items.of.values().map(|item| outputs::kept(item, self.log.redactor()).0.as_value().to_string());
+        Some(Vec::from_iter(words.collect::<IndexSet<_>>()).join(", "))
+    }
+
+    fn open_poll<'a>(&self, at: &Place, request: &'a Request<'a>) -> Poll<'a> {
+        let Request { step, hosts, ref asked, answer, .. } = *request;
+        let hidden = |text: String| if step.sensitive { NOT_SHOWN.to_owned() } else { text };
+        let steps = self.plan.runbook.all_steps();
+        let skipped: Vec<&str> = steps.iter().filter(|step| self.is_skipped_by_user(step)).map(|s| &*s.path).collect();
+        let facts = [
+            ("hosts", Some(hosts.join(", "))),
+            ("batch", at.batch.as_ref().map(|batch| batch.join(", "))),
+            ("item", self.describe_item(at, step).map(hidden)),
+            ("skipped", Some(skipped.join(", "))),
+            ("answer", answer.map(|answer| hidden(answer.to_owned()))),
+        ];
+        let known = |(name, words): (&str, Option<String>)| {
+            Some((name.to_owned(), self.log.redactor().redact(words.filter(|words| !words.is_empty())?).to_string()))
+        };
+        let facts: IndexMap<String, String> = facts.into_iter().filter_map(known).collect();
+        // a hidden answer must stay out of the digest, so no later question can be told to be the same
+        let once = (step.sensitive && answer.is_some()).then(crate::base::ids::nonce);
+        let shown = facts.iter().filter(|(name, _)| !(step.sensitive && matches!(name.as_str(), "item" | "answer")));
+        let (run, shown) = (self.log.run().as_str(), shown.collect::<Vec<_>>());
+        let question = Digest::of(serde_json::json!([run, step.path, asked.key, shown, once]).to_string());
+        let earlier = once.is_none().then(|| legacy::approval_id(run, &step.path, &at.pass, &asked.message, &facts));
+        Poll { request, facts, question, earlier }
+    }
+}
+
+async fn passed(deadline: Option<Instant>) {
+    match deadline {
+        Some(deadline) => tokio::time::sleep_until(deadline).await,
+        None => std::future::pending().await,
+    }
+}
+
+impl Poll<'_> {
+    fn counts(&self, vote: &Vote) -> bool {
+        vote.question == self.question || Some(vote.question) == self.earlier
+    }
+
+    /// The approvals that count: those since the last refusal, by people who have not resumed the run since.
+    fn approvals<'s>(&self, state: &'s RunState) -> Vec<&'s Vote> {
+        let votes = state.votes().iter().rev().map(|(_, vote)| vote).filter(|vote| self.counts(vote));
+        votes.take_while(|vote| vote.approved).filter(|vote| !is_operator(state, &vote.by, vote.uid)).collect()
+    }
+
+    fn missing(&self, state: &RunState) -> usize {
+        self.request.approvers.at_least.saturating_sub(self.approvals(state).len())
+    }
+
+    fn cannot_approve(&self, state: &RunState, person: &Person) -> Option<VoteError> {
+        let name = &person.name;
+        if is_operator(state, name, person.uid) {
+            return Some(VoteError::Operator(name.clone()));
+        }
+        // through a server, others than the operator can answer
+        let asked = state.questions().iter().rfind(|asked| asked.step == self.request.step.path);
+        if asked.and_then(|asked| asked.answer.as_ref()).is_some_and(|(by, ..)| is_same_person(by, name)) {
+            return Some(VoteError::Answered(name.clone()));
+        }
+        let twice = self.approvals(state).iter().any(|vote| is_same_person(&vote.by, name));
+        twice.then(|| VoteError::Twice(name.clone()))
+    }
+
+    /// Why a ballot does not count. Whoever has approved may still refuse.
+    fn objection(&self, state: &RunState, person: &Person, ballot: &Ballot) -> Option<VoteError> {
+        let barred = || self.cannot_approve(state, person).filter(|_| ballot.approved);
+        Ballot::check_reason(&ballot.reason).err().or_else(barred)
+    }
+
+    fn announcement(&self, state: &RunState, served: bool) -> EventKind {
+        let approved = self.approvals(state).into_iter().map(|vote| vote.by.as_str());
+        EventKind::ApprovalAsked {
+            step: self.request.step.path.clone(),
+            question: self.question,
+            message: self.request.asked.message.clone(),
+            missing: self.missing(state),
+            from: self.request.approvers.who(),
+            except: operators(state).into_iter().chain(approved).map(str::to_owned).collect(),
+            controller: controller(state).to_owned(),
+            served,
+        }
+    }
+
+    fn view(&self, state: &RunState, briefing: &Briefing, reader: &Person) -> ApprovalView {
+        let (header, step) = (state.header(), self.request.step);
+        let left = |deadline: Instant| std::time::Duration::from_secs((deadline - Instant::now()).as_secs());
+        let sources = header.origin.iter().flat_map(|origin| &origin.inventory).map(Redacted::as_str);
+        let about = [
+            ("inventory", Some(sources.collect::<Vec<_>>().join(", ")).filter(|sources| !sources.is_empty())),
+            ("limit", header.origin.as_ref().and_then(|origin| origin.limit.clone())),
+            ("commit", header.commit.as_ref().map(Commit::words)),
+            ("run by", Some(Vec::from_iter(operators(state)).join(", "))),
+            ("reason", header.reason.as_ref().map(ToString::to_string)),
+            ("plan", Some(format!("{}, {}", header.plan.short(), header.risk))),
+            ("approvers", Some(self.request.approvers.words())),
+            ("time left", self.request.deadline.map(|deadline| seconds(left(deadline)))),
+        ];
+        let about = about.into_iter().filter_map(|(name, words)| Some((name.to_owned(), words?)));
+        // a refusal of this gate matters to the reader even if the question has changed since
+        let matters = |vote: &Vote| self.counts(vote) || (vote.step == step.path && !vote.approved);
+        let votes = state.votes().iter().filter(|(_, vote)| matters(vote));
+        ApprovalView {
+            run: header.run.to_string(),
+            runbook: header.runbook.clone(),
+            step: step.path.clone(),
+            question: self.question.short(),
+            message: self.request.asked.message.to_string(),
+            facts: about.chain(self.facts.clone()).collect(),
+            params: briefing.params.clone(),
+            losses: Some(briefing.losses.clone()),
+            earlier: briefing.earlier.clone(),
+            votes: votes.map(|(at, vote)| format!("{} {}: {}", at.rfc3339(), vote.words(), vote.reason)).collect(),
+            missing: self.missing(state),
+            cannot_approve: self.cannot_approve(state, reader).map(|why| why.to_string()),
+        }
+    }
+}
+
+/// Who started or resumed the run.
+fn operators(state: &RunState) -> IndexSet<&str> {
+    let later = state.sessions().iter().map(|(_, session)| session.operator.as_str());
+    std::iter::once(state.header().operator.as_str()).chain(later).collect()
+}
+
+/// The machine that executes the run now.
+fn controller(state: &RunState) -> &str {
+    state.sessions().last().map_or(&state.header().controller, |(_, session)| &session.controller)
+}
+
+/// Whether somebody started or resumed the run. The user IDs of another machine mean nothing here; its names may.
+fn is_operator(state: &RunState, name: &str, uid: Option<u32>) -> bool {
+    let header = state.header();
+    let later = state.sessions().iter().map(|(_, session)| (&session.controller, &session.uids));
+    let sessions = std::iter::once((&header.controller, &header.uids)).chain(later);
+    let mut uids = sessions.filter(|(machine, _)| *machine == controller(state)).flat_map(|(_, uids)| uids);
+    uids.any(|known| Some(*known) == uid) || operators(state).iter().any(|one| is_same_person(one, name))
+}
+
+/// Single sign-on knows `ada` as `ada@example.com`.
+fn is_same_person(one: &str, other: &str) -> bool {
+    let is_address_of =
+        |address: &str, name: &str| address.split('@').next().is_some_and(|own| own.eq_ignore_ascii_case(name));
+    one.eq_ignore_ascii_case(other) || is_address_of(one, other) || is_address_of(other, one)
+}

@@ -1,0 +1,154 @@
+//! How other users of this machine reach a gate that waits for them, without access to the journal.
+//!
+//! Each question has an abstract Unix socket, `refloat/approve/RUN/NONCE`, so a vote can reach no other question than the
+//! one that was read. It needs no shared folder and vanishes with its process. The kernel tells each side who the other is.
+//! A connection carries one JSON document each way: a [`Ballot`] or null, then a [`Waiting`] or an error.
+
+use std::collections::BTreeSet;
+use std::error::Error;
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::{StreamExt as _, stream};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{UnixListener, UnixStream};
+use tokio::time::timeout;
+
+use crate::base::ids::{self, RunId};
+use crate::controller::login::{self, Account};
+use crate::exec::operator::{Ballot, Call, Calls, NoApprovers, Person, Reading};
+use crate::runbook::Approvers;
+use crate::view::{ApprovalView, StepView};
+
+const PREFIX: &str = "refloat/approve/";
+/// How long a run waits for a caller to send or to read, and a caller for the run.
+const CALLER_TIMEOUT: Duration = Duration::from_secs(10);
+const RUN_TIMEOUT: Duration = Duration::from_secs(30);
+/// How many callers are identified at once.
+const MAX_CALLERS: usize = 32;
+const MAX_BALLOT: u64 = 16 << 10;
+const MAX_REPLY: u64 = 256 << 20;
+
+/// A gate that waits, with the plan of its run as text.
+#[derive(Serialize, Deserialize)]
+pub struct Waiting {
+    #[serde(flatten)]
+    pub view: ApprovalView,
+    pub plan: String,
+}
+
+/// Lays out the steps of a run.
+pub type PlanText = Arc<dyn Fn(&[StepView]) -> String + Send + Sync>;
+
+/// Listens until the stream is dropped.
+pub fn listen<'a>(run: &RunId, approvers: &'a Approvers, plan: PlanText) -> Calls<'a> {
+    let listener = match UnixListener::bind(format!("\0{PREFIX}{run}/{}", &ids::nonce()[..20])) {
+        Ok(listener) => listener,
+        Err(error) => return stream::iter([Err(error.into())]).boxed(),
+    };
+    let calls = stream::poll_fn(move |context| listener.poll_accept(context).map(Some)).map(move |accepted| {
+        let plan = Arc::clone(&plan);
+        async move { Ok::<_, NoApprovers>(admit(accepted?.0, approvers, plan).await) }
+    });
+    calls.buffer_unordered(MAX_CALLERS).map(Result::transpose).filter_map(std::future::ready).boxed()
+}
+
+/// The call on a connection. Whoever may not make it is told why, and nothing else.
+async fn admit(mut stream: UnixStream, approvers: &Approvers, plan: PlanText) -> Option<Call> {
+    let (person, ballot) = match identify(&mut stream, approvers).await {
+        Ok(caller) => caller,
+        Err(why) => {
+            respond(stream, Err(why.to_string())).await;
+            return None;
+        }
+    };
+    let with_plan = move |Reading { gate, steps }| Waiting { view: gate, plan: plan(&steps) };
+    Some(Call {
+        person,
+        question: None,
+        ballot,
+        reply: Box::new(move |view| Box::pin(respond(stream, view.map(with_plan).map_err(|why| why.to_string())))),
+    })
+}
+
+async fn identify(
+    stream: &mut UnixStream,
+    approvers: &Approvers,
+) -> Result<(Person, Option<Ballot>), Box<dyn Error + Send + Sync>> {
+    let ballot: io::Result<Option<Ballot>> = receive(stream, MAX_BALLOT, CALLER_TIMEOUT).await;
+    let ballot = ballot.map_err(|error| format!("invalid request: {error}"))?;
+    let peer = stream.peer_cred().map_err(|error| format!("cannot tell who you are: {error}"))?;
+    let uid = peer.uid();
+    let account = Account::find(uid).await?;
+    // the owner of the run can read all of it in the journal anyway
+    if ballot.is_some() || uid != rustix::process::geteuid().as_raw() {
+        peer.pid().map_or(Ok(()), |pid| login::check_own_login(&pid.to_string(), uid))?;
+        account.check(approvers).await?;
+    }
+    Ok((Person { name: account.name, uid: Some(uid) }, ballot))
+}
+
+async fn respond(mut stream: UnixStream, reply: Result<Waiting, String>) {
+    // a caller who has left does not concern the run
+    let _ = timeout(CALLER_TIMEOUT, send(&mut stream, &reply)).await;
+}
+
+async fn send(stream: &mut UnixStream, document: &impl Serialize) -> io::Result<()> {
+    stream.write_all(&serde_json::to_vec(document)?).await?;
+    stream.shutdown().await
+}
+
+async fn receive<T: DeserializeOwned>(stream: &mut UnixStream, most: u64, within: Duration) -> io::Result<T> {
+    let mut bytes = Vec::new();
+    timeout(within, stream.take(most).read_to_end(&mut bytes)).await??;
+    Ok(serde_json::from_slice(&bytes)?)
+}
+
+/// The socket of a gate that waits.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub struct Socket {
+    pub run: RunId,
+    nonce: String,
+}
+
+/// Why a call had no result.
+#[derive(Debug, thiserror::Error)]
+pub enum CallError {
+    #[error("{0}")]
+    Refused(String),
+    #[error("it no longer waits for an answer to this question")]
+    Gone,
+    #[error("its process did not answer ({0}); to see what it has recorded, run this command again")]
+    Silent(#[from] io::Error),
+}
+
+impl Socket {
+    /// All on this machine, the oldest run first.
+    pub fn all() -> io::Result<BTreeSet<Self>> {
+        let table = std::fs::read("/proc/self/net/unix")?;
+        let socket = |line: &str| {
+            let (run, nonce) = line.split_once(" @")?.1.strip_prefix(PREFIX)?.split_once('/')?;
+            Some(Self { run: RunId::parse(run)?, nonce: nonce.to_owned() })
+        };
+        Ok(String::from_utf8_lossy(&table).lines().filter_map(socket).collect())
+    }
+
+    /// Votes, or without a ballot only reads.
+    pub async fn call(&self, ballot: Option<&Ballot>) -> Result<Waiting, CallError> {
+        let mut stream = match UnixStream::connect(format!("\0{PREFIX}{}/{}", self.run, self.nonce)).await {
+            Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => return Err(CallError::Gone),
+            connected => connected?,
+        };
+        let uid = stream.peer_cred()?.uid();
+        send(&mut stream, &ballot).await?;
+        let reply: Result<Waiting, String> = receive(&mut stream, MAX_REPLY, RUN_TIMEOUT).await?;
+        let mut waiting = reply.map_err(CallError::Refused)?;
+        // all other facts are what that process says
+        let name = Account::find(uid).await.map_or_else(|_| "unknown".to_owned(), |account| account.name);
+        waiting.view.facts.shift_insert(0, "account".to_owned(), format!("{name} (uid {uid})"));
+        Ok(waiting)
+    }
+}

@@ -1,0 +1,107 @@
+//! What approvers read beside the question: the params, what may be lost, and the steps as they are known at the gate.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use indexmap::IndexMap;
+
+use crate::base::secret::MASK;
+use crate::event::{Phase, QuestionKind, RunState};
+use crate::exec::walk::place::Place;
+use crate::exec::walk::skip::Skips;
+use crate::journal::RunLog;
+use crate::plan::{self, AtGate, Plan};
+use crate::runbook::{ANSWER, Step, as_typed};
+use crate::template::Value;
+use crate::view::{HostState, HostView, StepView};
+
+/// It holds no secret.
+pub(crate) struct Briefing {
+    pub(crate) params: IndexMap<String, String>,
+    pub(crate) losses: Vec<String>,
+    pub(crate) earlier: IndexMap<String, String>,
+    pub(crate) steps: Arc<[StepView]>,
+}
+
+impl Briefing {
+    /// `answer` is the operator's to an `ask` about these `hosts`, which later steps will read.
+    pub(crate) fn new(
+        at: &Place,
+        gate: &Step,
+        hosts: &[String],
+        answer: Option<&Value>,
+        skips: &Skips,
+        log: &RunLog,
+    ) -> Self {
+        let (scope, state, plan) = (at.scope.clone(), log.state(), at.scope.plan());
+        if let Some(answer) = answer.filter(|_| !gate.sensitive) {
+            for place in hosts.iter().map(String::as_str).chain([""]) {
+                scope.output(&gate.id.value, place, ANSWER, answer);
+            }
+        }
+        let all = plan.runbook.all_steps();
+        let before: HashSet<&str> = all.iter().map(|step| &*step.path).take_while(|path| *path != gate.path).collect();
+        // with `parallel_steps`, a step before the gate may still be to come
+        let has_ended = |path: &str| state.step(path, Phase::Apply).is_some_and(|step| step.stage.is_closed());
+        let is_over =
+            |step: &Step| skips.reason(step).is_some() || before.contains(&*step.path) && has_ended(&step.path);
+        let place = AtGate { step: &gate.path, items: at.scope.items(), batch: at.batch.as_deref(), is_over: &is_over };
+        let mut steps = plan::preview_at(&place, &scope, log.redactor());
+        for step in steps.iter_mut().filter(|step| step.done) {
+            let skip = all.iter().find(|one| one.path == step.step).and_then(|one| skips.reason(one));
+            step.hosts = done(&step.step, &state);
+            step.how.extend(skip.map(|skip| skip.explain(log.redactor()).1.to_string()));
+        }
+        let redact = |text: String| log.redactor().redact(text).to_string();
+        Self {
+            params: params(plan).map(|(name, value)| (name.clone(), redact(value))).collect(),
+            losses: scope.blast_after(&gate.path).losses().into_iter().map(redact).collect(),
+            earlier: earlier(&gate.path, &state),
+            steps: steps.into(),
+        }
+    }
+}
+
+/// The params that have a value, in the order of the runbook.
+fn params(plan: &Plan) -> impl Iterator<Item = (&String, String)> {
+    plan.runbook.params.iter().filter_map(|(name, param)| {
+        let words = match (plan.targets.get(name), plan.params.get(name)) {
+            (Some(hosts), _) if hosts.is_empty() => (!param.limits.optional).then(|| "no hosts".to_owned())?,
+            (Some(hosts), _) => hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "),
+            (None, None | Some(Value::Null)) => return None,
+            (None, Some(Value::Secret(_))) => MASK.to_owned(),
+            (None, Some(value)) => {
+                Some(as_typed(value)).filter(|words| !words.is_empty()).unwrap_or_else(|| "empty".to_owned())
+            }
+        };
+        Some((name, words))
+    })
+}
+
+/// What a step did on each host, the last time.
+fn done(path: &str, state: &RunState) -> Vec<HostView> {
+    let keys = state.step(path, Phase::Apply).into_iter().flat_map(|step| &step.units);
+    let mut last = IndexMap::new();
+    for unit in keys.filter_map(|key| state.unit(key)) {
+        let (start, failed) =
+            (&unit.start, unit.end.as_ref().map(|end| &end.outcome).filter(|outcome| !outcome.is_good()));
+        let what = failed
+            .map_or_else(|| start.summary.to_string(), |outcome| format!("{} ({})", start.summary, outcome.name()));
+        let state = if failed.is_some() { HostState::Failed } else { HostState::Done };
+        let row =
+            HostView { step: path.to_owned(), host: start.unit.about.clone(), state, what, ..HostView::default() };
+        last.insert((start.unit.item, start.unit.host()), row);
+    }
+    last.into_values().collect()
+}
+
+/// The questions of other gates, each with its last answer. They may be what says which data is lost.
+fn earlier(gate: &str, state: &RunState) -> IndexMap<String, String> {
+    let gates =
+        state.questions().iter().filter(|asked| asked.key.as_ref().is_none_or(|key| key.kind == QuestionKind::Gate));
+    let answered = gates.filter(|asked| asked.step != gate).filter_map(|asked| {
+        let (by, answer) = asked.accepted()?;
+        Some((asked.step.clone(), format!("{}\n{by} answered: {answer}", asked.message.as_str().trim_end())))
+    });
+    answered.collect()
+}

@@ -1,0 +1,309 @@
+//! Gates: a person agrees, answers, or does something by hand, and it is written down who, and what was read.
+
+pub(super) mod approval;
+pub mod approval_socket;
+pub(super) mod briefing;
+
+use std::time::Duration;
+
+use crate::action::guard::Judgement;
+use crate::action::{ControllerOutcome, Holes};
+use crate::base::reason::Code;
+use crate::event::{Answer, EventKind, QuestionKind};
+use crate::journal::RunLog;
+use crate::plan::View;
+use crate::runbook::{ANSWER, Gate, Step, Wants, as_typed};
+use crate::template::{EvalError, Rendered, Value};
+
+use super::cancel::Cancel;
+use super::guards::{Guards, NOT_SHOWN};
+use super::operator::{Expects, Operator, Question, Reply};
+use super::preflight::Preflight;
+use super::resume::memory::{Memory, last_units};
+use super::resume::outputs;
+use super::steps::controller::set_outputs;
+use super::walk::halt::{Halt, Stop, StopKind};
+use super::walk::place::Place;
+use super::walk::progress::HostSet;
+
+use approval::{Approvals, Request};
+
+/// How often `done_when` is asked while a person does something.
+const SEEN_EVERY: Duration = Duration::from_secs(1);
+
+/// What ended the waiting.
+enum Opened {
+    By(Reply),
+    Itself(Vec<Judgement>),
+    Expired,
+}
+
+/// What was decided.
+struct Decided {
+    answer: Answer,
+    by: String,
+    text: String,
+    /// Why it is not opened; or the value that it was opened with.
+    value: Result<Option<Value>, String>,
+}
+
+/// The answer with which the run goes on.
+struct Accepted {
+    text: String,
+    value: Option<Value>,
+    /// `done_when` gave it, not a person.
+    itself: bool,
+}
+
+/// Asks the operator at gates, and records the answers.
+pub(super) struct Gates<'a> {
+    pub(super) log: &'a RunLog,
+    pub(super) operator: &'a dyn Operator,
+    pub(super) cancel: &'a Cancel,
+    pub(super) memory: Option<&'a Memory>,
+    pub(super) silent: &'a HostSet,
+    pub(super) guards: Guards<'a>,
+    pub(super) preflight: Preflight<'a>,
+    pub(super) approvals: Approvals<'a>,
+}
+
+impl Gates<'_> {
+    /// Runs a gate: asks the operator, waits for approvers, and checks the result.
+    pub(super) async fn pass(&self, at: &Place, gate: &Gate, step: &Step, hosts: &[String]) -> Result<(), Halt> {
+        let done = self.guards.done_on_all(at, step, hosts).await?;
+        if let Some(judgements) = &done {
+            self.guards.write_judgements(&step.path, judgements).await?;
+            if gate.approvers.is_none() {
+                return Ok(());
+            }
+        }
+        self.preflight.look_ahead(at, None).await?;
+        if done.is_none() {
+            self.guards.recheck_still(at, step).await?;
+        }
+        let question = self.question(at, gate, step, Holes::No);
+        let question = question.map_err(|why| Stop::new(StopKind::Failed, Code::BadExpression, why.to_string()))?;
+        let deadline = gate.deadline.and_then(|deadline| tokio::time::Instant::now().checked_add(deadline));
+        let Accepted { text, value, itself } = match done {
+            Some(_) => Accepted { text: String::new(), value: None, itself: true },
+            None => self.answer(at, &question, gate, step, hosts).await?,
+        };
+        if let Some(approvers) = &gate.approvers {
+            let (asked, answer) =
+                (question.stored(&at.pass, self.log.redactor()), value.is_some().then_some(text.as_str()));
+            let request = Request { step, approvers, hosts, asked, answer, value: value.as_ref(), deadline };
+            let approved = self.approvals.collect(at, &request).await;
+            self.guards.hosts.silences.forget();
+            approved?;
+        }
+        self.record_answer(at, step, hosts, &text, value).await?;
+        if !itself && !step.done_when.is_empty() {
+            self.guards.wait_until_done(at, step, hosts).await?;
+        }
+        self.guards.verify(at, step, hosts).await
+    }
+
+    /// Asks a gate. Later steps and their undo read the first answer for an item and host, so no other is accepted.
+    async fn answer(
+        &self,
+        at: &Place,
+        question: &Question,
+        gate: &Gate,
+        step: &Step,
+        hosts: &[String],
+    ) -> Result<Accepted, Halt> {
+        let ask = self.ask(at, question, Some(gate), step, hosts);
+        let Some(kept) = self.recorded_answer(at, step, hosts) else { return ask.await };
+        // in a batch, the question also holds the batch back
+        if step.flow.has_items() && at.batch.is_none() {
+            self.silent.lock().clear();
+            return Ok(kept);
+        }
+        let now = ask.await?;
+        if now.itself || now.value == kept.value || self.log.redactor().redact(now.text.as_str()).as_str() == kept.text
+        {
+            return Ok(now);
+        }
+        let why = format!("this run already uses the answer `{}`; to give another, start a new run", kept.text);
+        Err(Stop::new(StopKind::Refused, Code::GateRefused, why).into())
+    }
+
+    /// The answer to an `ask` that the journal has for this item and one of these hosts.
+    fn recorded_answer(&self, at: &Place, step: &Step, hosts: &[String]) -> Option<Accepted> {
+        let value = self.log.with_state(|state| {
+            let mut ended = last_units(state, at, step, hosts).into_iter().filter(|unit| unit.end.is_some());
+            let unit = ended.find(|unit| unit.start.unit.about.is_some() == step.hosts.is_some())?;
+            unit.end.as_ref()?.outputs.as_value().get(ANSWER).map(Value::from_json)
+        })?;
+        Some(Accepted { text: as_typed(&value), value: Some(value), itself: false })
+    }
+
+    /// Asks a question that belongs to no gate. Any answer but the expected one stops the run.
+    pub(super) async fn confirm(&self, at: &Place, question: &Question, step: &Step) -> Result<(), Halt> {
+        self.ask(at, question, None, step, &[]).await.map(|_| ())
+    }
+
+    /// Asks and records the answer, unless an earlier process has recorded one.
+    async fn ask(
+        &self,
+        at: &Place,
+        question: &Question,
+        gate: Option<&Gate>,
+        step: &Step,
+        hosts: &[String],
+    ) -> Result<Accepted, Halt> {
+        let redact = |text: &str| self.log.redactor().redact(text);
+        let mut due = question.stored(&at.pass, self.log.redactor());
+        due.sensitive = step.sensitive && matches!(question.expects, Expects::Answer { .. });
+        // the journal does not have a sensitive answer
+        let before = self.memory.filter(|_| !step.sensitive).and_then(|memory| memory.answered(at, step, &due));
+        if let Some((text, Ok(value))) = before.map(|text| (text.to_owned(), question.expects.accepts(text))) {
+            self.silent.lock().clear();
+            return Ok(Accepted { text, value, itself: false });
+        }
+        self.log.write([due.into()]).await?;
+        let waits = !self.operator.has_answer(question);
+        let opened = tokio::select! {
+            opened = self.wait_for_reply(at, question, gate, step, hosts) => opened?,
+            () = self.cancel.reached(crate::exec::CancelLevel::NoNewWork) => {
+                return Err(Stop::cancelled("cancelled at the question").into());
+            }
+        };
+        if waits {
+            self.guards.hosts.silences.forget();
+        }
+        if let Opened::Itself(judgements) = &opened {
+            self.guards.write_judgements(&step.path, judgements).await?;
+        }
+        let itself = matches!(opened, Opened::Itself(_));
+        let quotes_it = step.sensitive && matches!(opened, Opened::By(Reply::Typed { .. }));
+        let Decided { answer, by, text, value } = decide(question, opened);
+        let unfit = || format!("{}: expected {}", question.expects.refused(), question.expects.words());
+        let value = value.map_err(|why| if quotes_it { unfit() } else { why });
+        let text = if step.sensitive { NOT_SHOWN } else { &text };
+        let answered = EventKind::Answered { step: step.path.clone(), by, answer, text: redact(text) };
+        self.log.write([answered]).await?;
+        self.silent.lock().clear();
+        let value = value.map_err(|why| Stop::new(StopKind::Refused, Code::GateRefused, why))?;
+        Ok(Accepted { text: text.to_owned(), value, itself })
+    }
+
+    async fn record_answer(
+        &self,
+        at: &Place,
+        step: &Step,
+        hosts: &[String],
+        text: &str,
+        value: Option<Value>,
+    ) -> Result<(), Halt> {
+        let Some(value) = value else { return Ok(()) };
+        // among outputs only strings become secrets, but a number that is typed so is a PIN
+        if step.sensitive && matches!(value, Value::Int(_) | Value::Float(_)) {
+            outputs::mask(self.log.redactor(), &Value::secret(as_typed(&value)));
+        }
+        let outcome = || {
+            let outputs = [(ANSWER.to_owned(), value.clone())].into_iter().collect();
+            ControllerOutcome { summary: format!("{ANSWER} = {text}"), outputs, ..ControllerOutcome::default() }
+        };
+        // steps without hosts read the first answer
+        let places = std::iter::once(None).chain(hosts.iter().map(|host| Some(host.as_str())));
+        let all: Vec<_> = places.map(|place| (place, outcome())).collect();
+        set_outputs(self.log, at, step, &all).await
+    }
+
+    /// Waits for the operator or for `done_when`, up to the gate's deadline.
+    async fn wait_for_reply(
+        &self,
+        at: &Place,
+        question: &Question,
+        gate: Option<&Gate>,
+        step: &Step,
+        hosts: &[String],
+    ) -> Result<Opened, Halt> {
+        let deadline = gate.and_then(|gate| gate.deadline);
+        let itself = async {
+            let began = tokio::time::Instant::now();
+            loop {
+                tokio::time::sleep(self.guards.clock.interval(SEEN_EVERY, began.elapsed())).await;
+                if let Some(judgements) = self.guards.done_on_all(at, step, hosts).await? {
+                    return Ok::<_, Halt>(Opened::Itself(judgements));
+                }
+            }
+        };
+        tokio::pin!(itself);
+        let watched = gate.is_some() && !step.done_when.is_empty();
+        // what nobody watches and nobody may answer would be waited for without an end
+        let unattended = deadline.unwrap_or_else(|| step.surroundings.timeout());
+        let opened = async {
+            let reply = tokio::select! {
+                reply = self.operator.ask(question) => reply,
+                opened = &mut itself, if watched => return opened,
+            };
+            match reply {
+                Reply::Nobody(_) if watched => match tokio::time::timeout(unattended, itself).await {
+                    Ok(opened) => opened,
+                    Err(_) => Ok(Opened::Expired),
+                },
+                reply => Ok(Opened::By(reply)),
+            }
+        };
+        match deadline {
+            Some(deadline) => tokio::time::timeout(deadline, opened).await.unwrap_or(Ok(Opened::Expired)),
+            None => opened.await,
+        }
+    }
+
+    /// Renders the question of a gate.
+    pub(super) fn question(&self, at: &Place, gate: &Gate, step: &Step, holes: Holes) -> Result<Question, EvalError> {
+        let view = View::new(&at.scope, None, None);
+        let render = |text: &crate::template::Text| text.render(&view);
+        let known = |text: Rendered| crate::action::known(if holes == Holes::No { text } else { text.shown() });
+        let mut message = known(render(&gate.message)?.told())?;
+        let silent: Vec<String> = self.silent.lock().iter().cloned().collect();
+        let asks_consent = matches!(gate.wants, Wants::Consent(_)) || gate.approvers.is_some();
+        let blast = asks_consent.then(|| at.scope.blast_after(&step.path));
+        // the rest of the blast radius follows from the stored plan
+        let mut values = serde_json::json!([message, silent, blast.as_ref().map(|blast| &blast.changes.hosts)]);
+        if !silent.is_empty() {
+            message = format!("{message}\nNot proved dead, only silent: {}.", silent.join(", "));
+        }
+        if let Some(blast) = blast {
+            message = format!("{}\n{}", message.trim_end(), blast.words().join("\n"));
+        }
+        let expects = match &gate.wants {
+            Wants::Consent(Some(text)) => Expects::Consent(known(render(text)?)?),
+            Wants::Consent(None) => Expects::Consent("yes".to_owned()),
+            Wants::Answer { limits, default, found } => {
+                let (limits, default) = match found.resolve(limits, default.as_ref(), &view) {
+                    Err(error) if holes != Holes::No && error.waits_for().is_some() => ((**limits).clone(), None),
+                    resolved => resolved?,
+                };
+                if found.has_values() {
+                    values =
+                        serde_json::json!([values, limits.values.iter().flatten().map(as_typed).collect::<Vec<_>>()]);
+                }
+                Expects::Answer { limits: Box::new(limits), default: default.as_ref().map(as_typed) }
+            }
+            Wants::Deed => Expects::Deed,
+        };
+        Ok(Question { step: step.path.clone(), kind: QuestionKind::Gate, values, message, expects })
+    }
+}
+
+fn decide(question: &Question, opened: Opened) -> Decided {
+    let nobody =
+        |answer, why: String| Decided { answer, by: "nobody".to_owned(), text: String::new(), value: Err(why) };
+    let not = question.expects.refused();
+    match opened {
+        Opened::By(Reply::Typed { text, by }) => match question.expects.accepts(&text) {
+            Ok(value) => Decided { answer: Answer::Accepted, by, text, value: Ok(value) },
+            Err(why) => Decided { answer: Answer::Refused, by, text, value: Err(format!("{not}: {why}")) },
+        },
+        Opened::By(Reply::Nobody(why)) => nobody(Answer::Refused, format!("{not}: {why}")),
+        Opened::Itself(_) => {
+            let (by, text) = ("its `done_when`".to_owned(), "it holds".to_owned());
+            Decided { answer: Answer::Accepted, by, text, value: Ok(None) }
+        }
+        Opened::Expired => nobody(Answer::Expired, format!("{not} in time")),
+    }
+}

@@ -1,0 +1,65 @@
+//! The run as guards and picks see it.
+
+use std::sync::Arc;
+
+use crate::action::Login;
+use crate::action::fleet::{Fleet, NoLink, Placement};
+use crate::base::diag::Diagnostic;
+use crate::exec::hosts::Hosts;
+use crate::exec::walk::place::Place;
+use crate::inventory::{HostName, Inventory, Selector};
+use crate::plan::View;
+use crate::runbook::{Body, Step};
+use crate::template::{EvalError, Scope, Value};
+use crate::transport::Link;
+use crate::transport::silences::{Patience, Silences};
+
+/// The port of ssh when nobody says another.
+const SSH_PORT: u16 = 22;
+
+/// The hosts of a run, seen from one step.
+pub(crate) struct Surface<'a> {
+    pub(crate) inventory: &'a Inventory,
+    pub(crate) hosts: &'a Hosts,
+    pub(crate) at: &'a Place,
+    pub(crate) step: &'a Step,
+}
+
+impl Fleet for Surface<'_> {
+    fn resolve(&self, selector: &Selector) -> Result<Vec<String>, Diagnostic> {
+        self.at.scope.resolve(selector)
+    }
+
+    fn scope<'a>(&'a self, host: Option<&'a str>, result: Option<Value>) -> Box<dyn Scope + Send + Sync + 'a> {
+        Box::new(View::new(&self.at.scope, host, result))
+    }
+
+    fn link(&self, host: &str) -> Result<Arc<dyn Link>, NoLink> {
+        Ok(self.hosts.links.get(host).ok_or(NoLink::NotConnected)?.clone()?)
+    }
+
+    fn login(&self, placement: &Placement) -> Result<Login, EvalError> {
+        self.at.login(self.step, placement)
+    }
+
+    fn address(&self, host: &str) -> (String, u16) {
+        match self.inventory.host(host) {
+            Some(host) => (host.address.clone(), host.port.or(host.connect.port).unwrap_or(SSH_PORT)),
+            None => ("127.0.0.1".to_owned(), SSH_PORT),
+        }
+    }
+
+    fn inventory(&self) -> Vec<String> {
+        let hosts = self.inventory.hosts().map(|host| host.name.to_string());
+        hosts.filter(|name| name != HostName::CONTROLLER).collect()
+    }
+
+    fn silences(&self) -> &Silences {
+        &self.hosts.silences
+    }
+
+    /// `still` judges in the step that it names. What waits for a change or verifies one takes the full time.
+    fn patience(&self) -> Patience {
+        if matches!(self.step.body, Body::Judge(..)) { Patience::Shared } else { Patience::Full }
+    }
+}

@@ -1,0 +1,296 @@
+//! Asking guards: each judgement is written down, and what fails is put into words.
+
+pub(super) mod fleet;
+pub(super) mod symptom;
+pub(super) mod wait;
+
+use std::time::Duration;
+
+use indexmap::IndexMap;
+use tokio::time::Instant;
+
+use crate::action::fleet::Placement;
+use crate::action::guard::{self, Guard, Judgement, Seen, Truth};
+use crate::base::clock::{Clock, Timestamp};
+use crate::base::reason::{Code, Reason};
+use crate::event::{EventKind, GuardVerdict};
+use crate::journal::{JournalError, RunLog};
+use crate::plan::Plan;
+use crate::runbook::{Body, Judge, Step};
+
+use super::cancel::Cancel;
+use super::evidence::with_evidence;
+use super::hosts::Hosts;
+use super::walk::halt::{Halt, Stop, StopKind};
+use super::walk::place::Place;
+use super::walk::progress::HostSet;
+use super::walk::when;
+
+use fleet::Surface;
+
+/// How often a guard with a `within` is asked.
+const AGAIN_EVERY: Duration = Duration::from_millis(500);
+
+/// Instead of what was seen in a step that is sensitive.
+pub(super) const NOT_SHOWN: &str = "(sensitive: not shown)";
+
+/// The same behind what can be told without quoting the host: "status 403".
+pub(super) fn not_shown(brief: Option<&str>) -> String {
+    brief.map_or_else(|| NOT_SHOWN.to_owned(), |brief| format!("{brief} {NOT_SHOWN}"))
+}
+
+/// Judges guards, waits for them, and records the judgements. It only reads from hosts.
+pub(super) struct Guards<'a> {
+    pub(super) plan: &'a Plan,
+    pub(super) log: &'a RunLog,
+    pub(super) hosts: &'a Hosts,
+    pub(super) clock: &'a dyn Clock,
+    pub(super) cancel: &'a Cancel,
+    pub(super) silent: &'a HostSet,
+}
+
+impl<'a> Guards<'a> {
+    /// The hosts as the guards and probes of a step see them.
+    pub(super) fn surface(&self, at: &'a Place, step: &'a Step) -> Surface<'a> {
+        Surface { inventory: &self.plan.inventory, hosts: self.hosts, at, step }
+    }
+
+    /// Judges guards in the surroundings of `step`: those that speak of "this host" for each of `hosts`, the others
+    /// once. Cancelling ends this too; what is sensitive is judged and not told.
+    pub(super) async fn judge(
+        &self,
+        at: &Place,
+        guards: &[Guard],
+        step: &Step,
+        hosts: &[String],
+    ) -> Result<Vec<Judgement>, Stop> {
+        self.judge_within(at, guards, step, hosts, |guard| guard.within).await
+    }
+
+    /// The same without waiting for a guard's `within`.
+    pub(super) async fn judge_once(
+        &self,
+        at: &Place,
+        guards: &[Guard],
+        step: &Step,
+        hosts: &[String],
+    ) -> Result<Vec<Judgement>, Stop> {
+        self.judge_within(at, guards, step, hosts, |_| Duration::ZERO).await
+    }
+
+    async fn judge_within(
+        &self,
+        at: &Place,
+        guards: &[Guard],
+        step: &Step,
+        hosts: &[String],
+        within: fn(&Guard) -> Duration,
+    ) -> Result<Vec<Judgement>, Stop> {
+        let surface = self.surface(at, step);
+        let placements = at.placements(step, hosts)?;
+        let asked = guards.iter().flat_map(|guard| {
+            let at = |host: &String| Some(Placement::at(host.as_str()));
+            let placements: Vec<Option<Placement>> = if guard.needs_host() {
+                placements.iter().cloned().map(Some).collect()
+            } else if !hosts.is_empty() && guard.is_of_each_host() {
+                hosts.iter().map(at).collect()
+            } else {
+                vec![hosts.first().filter(|_| hosts.len() == 1).and_then(at)]
+            };
+            placements.into_iter().map(move |placement| (guard, placement))
+        });
+        let surface = &surface;
+        let asked = asked.map(|(guard, placement)| async move {
+            let began = Instant::now();
+            let deadline = began + within(guard);
+            let mut judged = guard::judge(guard, surface, placement.as_ref()).await;
+            while judged.verdict != Truth::Holds && Instant::now() + AGAIN_EVERY <= deadline {
+                let next = Instant::now() + self.clock.interval(AGAIN_EVERY, began.elapsed());
+                tokio::time::sleep_until(next.min(deadline)).await;
+                judged = guard::judge(guard, surface, placement.as_ref()).await;
+            }
+            for seen in judged.seen.iter_mut().filter(|_| !step.sensitive) {
+                with_evidence(at, guard, seen, placement.as_ref().map(|placement| placement.subject.as_str()));
+            }
+            if matches!(step.body, Body::Judge(Judge::Symptom, _)) {
+                self.mark_unanswered(at, guard, &mut judged);
+            }
+            judged
+        });
+        let asked = futures_util::future::join_all(asked);
+        let mut judgements = self.cancel.unless_stopped(asked).await?;
+        for judgement in judgements.iter_mut().filter(|_| step.sensitive) {
+            judgement.subject.clone_from(&judgement.guard);
+            judgement.seen.iter_mut().for_each(|seen| seen.what = not_shown(seen.brief.as_deref()).into());
+        }
+        Ok(judgements)
+    }
+
+    /// Writes judgements down, one event for each thing seen that speaks against, or one for all when none does.
+    pub(super) async fn write_judgements(&self, step: &str, judgements: &[Judgement]) -> Result<(), JournalError> {
+        let redact = |text: &str| self.log.redactor().redact(text);
+        let mut events = Vec::new();
+        for judgement in judgements {
+            // once for the judgement, though what was seen may be many events
+            let mut silent = judgement.silent.clone();
+            for seen in decisive(judgement) {
+                let (said, values) = match &seen.what {
+                    guard::What::True(values) => (redact("true"), Some(redact(values))),
+                    other => (redact(&other.to_string()), None),
+                };
+                events.push(EventKind::GuardJudged {
+                    step: step.to_owned(),
+                    guard: redact(&judgement.guard),
+                    host: seen.host.clone(),
+                    verdict: match seen.verdict {
+                        Truth::Holds => GuardVerdict::Holds,
+                        Truth::Fails => GuardVerdict::Fails,
+                        Truth::Unknown => GuardVerdict::Unknown,
+                    },
+                    seen: said,
+                    values,
+                    message: judgement.message.as_deref().filter(|_| seen.speaks()).map(redact),
+                    silent: std::mem::take(&mut silent),
+                    reads: self.log.redactor().redact_json(seen.reads.clone()),
+                    asked: seen.asked.as_deref().map(redact),
+                });
+            }
+        }
+        self.log.write(events).await
+    }
+
+    /// A `require` or `symptom` step.
+    pub(super) async fn require(
+        &self,
+        at: &Place,
+        guards: &[Guard],
+        step: &Step,
+        hosts: &[String],
+    ) -> Result<(), Halt> {
+        let judgements = self.judge(at, guards, step, hosts).await?;
+        self.write_judgements(&step.path, &judgements).await?;
+        self.note_silent(&judgements);
+        match failures(&judgements, unmet_code(step), self.clock.now()) {
+            None => Ok(()),
+            Some(why) => Err(Stop::of(StopKind::Refused, why).on(against(&judgements)).into()),
+        }
+    }
+
+    /// Hosts that were only silent are named in the next question to a person.
+    pub(super) fn note_silent(&self, judgements: &[Judgement]) {
+        self.silent.lock().extend(judgements.iter().flat_map(|judgement| judgement.silent.iter().cloned()));
+    }
+
+    /// Asks the guards of `still` again, immediately before an action: all of them, so that all failures are shown. A
+    /// step that `when` leaves out was not asked before either.
+    pub(super) async fn recheck_still(&self, at: &Place, step: &Step) -> Result<(), Halt> {
+        let mut failed = Vec::new();
+        for id in &step.still {
+            let Some(earlier) = at.scope.book().step(&id.value) else { continue };
+            // the recovery has ended the symptom; a duty has said so before it began
+            if at.late && matches!(earlier.body, Body::Judge(Judge::Symptom, _)) {
+                continue;
+            }
+            let judgements = self.judge_again(at, earlier, |_| true).await?;
+            self.write_judgements(&step.path, &judgements).await?;
+            self.note_silent(&judgements);
+            let why = failures(&judgements, unmet_code(earlier), self.clock.now());
+            failed.extend(why.map(|why| why.prefixed(format!("`{}` no longer holds", id.value))));
+        }
+        Reason::join(failed).map_or(Ok(()), |why| Err(Stop::of(StopKind::Refused, why).into()))
+    }
+
+    /// Judges the guards of an earlier `require` or `symptom` step, on those of its hosts that count.
+    pub(super) async fn judge_again(
+        &self,
+        at: &Place,
+        earlier: &Step,
+        counts: impl Fn(&str) -> bool + Send,
+    ) -> Result<Vec<Judgement>, Halt> {
+        let Body::Judge(_, guards) = &earlier.body else { return Ok(Vec::new()) };
+        let hosts = match &earlier.hosts {
+            Some(selector) => {
+                let mut hosts = at
+                    .scope
+                    .subjects(selector)
+                    .map_err(|why| Stop::new(StopKind::Refused, Code::BadExpression, why.message))?;
+                hosts.retain(|host| counts(host));
+                let hosts = when::filter(hosts, |host| when::holds(at, earlier, Some(host)))?;
+                (!hosts.is_empty()).then_some(hosts)
+            }
+            None => when::holds(at, earlier, None)?.then(Vec::new),
+        };
+        let Some(hosts) = hosts else { return Ok(Vec::new()) };
+        Ok(self.judge(at, guards, earlier, &hosts).await?)
+    }
+}
+
+/// What decided a judgement: all that speaks against it, else all that was seen.
+fn decisive(judgement: &Judgement) -> Vec<&Seen> {
+    let against: Vec<_> = judgement.seen.iter().filter(|seen| seen.verdict != Truth::Holds).collect();
+    if against.is_empty() { judgement.seen.iter().collect() } else { against }
+}
+
+/// The hosts that speak against; empty when a failure is not about single hosts.
+pub(super) fn against(judgements: &[Judgement]) -> Vec<String> {
+    let failed = judgements.iter().filter(|judgement| judgement.verdict != Truth::Holds).flat_map(decisive);
+    failed.map(|seen| seen.host.clone()).collect::<Option<Vec<String>>>().unwrap_or_default()
+}
+
+/// The code for a guard of a `require` or `symptom` step that does not hold.
+pub(super) fn unmet_code(step: &Step) -> Code {
+    if matches!(step.body, Body::Judge(Judge::Symptom, _)) { Code::SymptomAbsent } else { Code::GuardFailed }
+}
+
+/// Every failure in one sentence, with the time of day; `None`: all hold. The cause is the first guard that was found
+/// not to hold, with the code `unmet`, or else the first that could not be judged.
+pub(super) fn failures(judgements: &[Judgement], unmet: Code, at: Timestamp) -> Option<Reason<String>> {
+    let failed = || judgements.iter().filter(|judgement| judgement.verdict != Truth::Holds);
+    let causes = failed().flat_map(|judgement| decisive(judgement).into_iter().map(move |seen| (judgement, seen)));
+    let (cause, first) = causes.min_by_key(|(_, seen)| !seen.speaks())?;
+    // what is said of several hosts is said once
+    let mut all: IndexMap<Lead<'_>, Vec<&Seen>> = IndexMap::new();
+    for judgement in failed() {
+        let seen = decisive(judgement);
+        all.entry(Lead::of(judgement, &seen)).or_default().extend(seen);
+    }
+    let words: Vec<String> = all.into_iter().map(|(lead, seen)| lead.with(&guard::sentence(seen))).collect();
+    let at = at.rfc3339();
+    let time = at.get(11..19).unwrap_or(&at);
+    Some(cause.reason(first, unmet, format!("{} [seen at {time} UTC]", words.join("; "))))
+}
+
+/// Prefix of the guard's message.
+#[derive(PartialEq, Eq, Hash)]
+enum Lead<'a> {
+    /// It could not be asked.
+    CannotTell,
+    /// The author's words.
+    Message(&'a str),
+    /// Nothing: what was seen says all.
+    Nothing,
+}
+
+impl<'a> Lead<'a> {
+    fn of(judgement: &'a Judgement, seen: &[&Seen]) -> Self {
+        match &judgement.message {
+            // the author's words are for what was found, and nothing was
+            _ if seen.iter().all(|seen| !seen.speaks()) => Self::CannotTell,
+            Some(message) => Self::Message(message),
+            None => Self::Nothing,
+        }
+    }
+
+    fn with(&self, seen: &str) -> String {
+        match self {
+            Self::CannotTell => format!("cannot tell: {seen}"),
+            Self::Message(message) => led(message, seen),
+            Self::Nothing => seen.to_owned(),
+        }
+    }
+}
+
+/// The author's words, then what was found.
+pub(super) fn led(message: &str, seen: &str) -> String {
+    format!("{} ({seen})", message.trim())
+}

@@ -1,0 +1,187 @@
+//! Waiting until guards hold: for `wait` steps, and for `done_when` after an action.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tokio::time::Instant;
+
+use crate::action::guard::{Guard, Judgement, Truth};
+use crate::action::seconds;
+use crate::base::reason::{Code, Reason};
+use crate::exec::cancel::CancelLevel;
+use crate::exec::walk::halt::{Halt, Stop, StopKind};
+use crate::exec::walk::place::Place;
+use crate::runbook::{Step, Wait};
+
+use super::{Guards, against, failures};
+
+/// How often `done_when` is asked after an action.
+const DONE_EVERY: Duration = Duration::from_millis(500);
+
+/// How long guards are waited for, how often they are asked, and for how long they must hold.
+struct Patience {
+    within: Duration,
+    every: Duration,
+    hold: Duration,
+}
+
+impl Guards<'_> {
+    pub(crate) async fn wait(&self, at: &Place, wait: &Wait, step: &Step, hosts: &[String]) -> Result<(), Halt> {
+        let judgements = self.wait_until(at, wait, step, hosts).await?;
+        self.note_silent(&judgements);
+        Ok(())
+    }
+
+    /// Waits until the guards hold, and returns their last judgements.
+    pub(crate) async fn wait_until(
+        &self,
+        at: &Place,
+        wait: &Wait,
+        step: &Step,
+        hosts: &[String],
+    ) -> Result<Vec<Judgement>, Halt> {
+        let patience = Patience { within: wait.within, every: wait.every, hold: wait.hold };
+        let (judgements, held) = self.poll(at, &wait.until, step, hosts, patience).await?;
+        self.write_judgements(&step.path, &judgements).await?;
+        if held {
+            return Ok(judgements);
+        }
+        let brief = || Reason::new(Code::WaitUnmet, format!("it did not hold for {}", seconds(wait.hold)));
+        let why = failures(&judgements, Code::WaitUnmet, self.clock.now()).unwrap_or_else(brief);
+        Err(unmet(why.prefixed(format!("not met within {}", seconds(wait.within))), &judgements))
+    }
+
+    /// The judgements of `done_when`, if it holds on a host now.
+    pub(crate) async fn done_on(&self, at: &Place, step: &Step, host: &str) -> Result<Option<Vec<Judgement>>, Stop> {
+        let judgements = self.judge(at, &step.done_when, step, &[host.to_owned()]).await?;
+        Ok(judgements.iter().all(|j| j.verdict == Truth::Holds).then_some(judgements))
+    }
+
+    /// Waits for `done_when` after an action, up to the step's timeout, since the effect may lag.
+    pub(crate) async fn wait_until_done(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Halt> {
+        let patience = Patience { within: step.surroundings.timeout(), every: DONE_EVERY, hold: Duration::ZERO };
+        let (judgements, held) = self.poll(at, &step.done_when, step, hosts, patience).await?;
+        self.write_judgements(&step.path, &judgements).await?;
+        if held {
+            return Ok(());
+        }
+        let why = failures(&judgements, Code::VerifyFailed, self.clock.now());
+        let why = why.unwrap_or_else(|| Reason::new(Code::VerifyFailed, ""));
+        Err(unmet(why.prefixed("ran, but `done_when` does not hold"), &judgements))
+    }
+
+    /// Splits hosts into those where `done_when` already holds and the others.
+    pub(crate) async fn partition_done(
+        &self,
+        at: &Place,
+        step: &Step,
+        hosts: Vec<String>,
+    ) -> Result<(Vec<String>, Vec<String>), Halt> {
+        if step.done_when.is_empty() {
+            return Ok((Vec::new(), hosts));
+        }
+        let asked = join_all(hosts.iter().map(|host| self.done_on(at, step, host))).await;
+        let (mut done, mut open) = (Vec::new(), Vec::new());
+        for (host, judgements) in hosts.into_iter().zip(asked) {
+            match judgements? {
+                Some(judgements) => {
+                    self.write_judgements(&step.path, &judgements).await?;
+                    done.push(host);
+                }
+                None => open.push(host),
+            }
+        }
+        Ok((done, open))
+    }
+
+    pub(crate) async fn verify(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Halt> {
+        if step.verify.is_empty() {
+            return Ok(());
+        }
+        let judgements = self.judge(at, &step.verify, step, hosts).await?;
+        self.write_judgements(&step.path, &judgements).await?;
+        let Some(why) = failures(&judgements, Code::VerifyFailed, self.clock.now()) else { return Ok(()) };
+        Err(unmet(why.prefixed("ran, but `verify` does not hold"), &judgements))
+    }
+
+    /// Checks the result of a step: `done_when` where it ran, `verify` everywhere.
+    pub(crate) async fn follow_up(
+        &self,
+        at: &Place,
+        step: &Step,
+        done: Vec<String>,
+        hosts: Vec<String>,
+    ) -> Result<(), Halt> {
+        if !step.done_when.is_empty() && (step.hosts.is_none() || !hosts.is_empty()) {
+            self.wait_until_done(at, step, &hosts).await?;
+        }
+        self.verify(at, step, &[done, hosts].concat()).await
+    }
+
+    /// The last judgements, and whether the guards held in time.
+    async fn poll(
+        &self,
+        at: &Place,
+        guards: &[Guard],
+        step: &Step,
+        hosts: &[String],
+        patience: Patience,
+    ) -> Result<(Vec<Judgement>, bool), Stop> {
+        let cancelled = || Stop::cancelled("cancelled while waiting");
+        let Patience { within, every, hold } = patience;
+        let began = Instant::now();
+        let deadline = began + within;
+        let mut since: Option<Instant> = None;
+        let mut said = false;
+        loop {
+            let asked = Instant::now();
+            let judgements = self.judge(at, guards, step, hosts).await.map_err(|_| cancelled())?;
+            if judgements.iter().all(|j| j.verdict == Truth::Holds) {
+                // it is known to hold from the moment of the answer, not of the question
+                let held_since = *since.get_or_insert_with(Instant::now);
+                if asked.saturating_duration_since(held_since) >= hold || hold.is_zero() {
+                    return Ok((judgements, true));
+                }
+            } else {
+                since = None;
+                if !std::mem::replace(&mut said, true) {
+                    self.note_waiting(step, within, &judgements).await;
+                }
+            }
+            let next = (asked + self.clock.interval(every, asked - began)).min(deadline).max(asked + every);
+            let next = since.map_or(next, |held_since| next.min(held_since + hold));
+            // a question that is asked after the deadline proves nothing within it
+            if next.max(Instant::now()) > deadline {
+                return Ok((judgements, false));
+            }
+            tokio::select! {
+                () = tokio::time::sleep_until(next) => {}
+                () = self.cancel.reached(CancelLevel::NoNewWork) => return Err(cancelled()),
+            }
+        }
+    }
+
+    /// Notes what the run waits for. A journal error shows with the next event.
+    async fn note_waiting(&self, step: &Step, within: Duration, judgements: &[Judgement]) {
+        let why = failures(judgements, Code::WaitUnmet, self.clock.now()).unwrap_or_default();
+        let _ = self.log.note(Some(&step.path), format!("waiting up to {}: {why}", seconds(within))).await;
+    }
+
+    /// The judgements of `done_when`, if the step has one and it holds on all hosts now.
+    pub(crate) async fn done_on_all(
+        &self,
+        at: &Place,
+        step: &Step,
+        hosts: &[String],
+    ) -> Result<Option<Vec<Judgement>>, Halt> {
+        if step.done_when.is_empty() {
+            return Ok(None);
+        }
+        let judgements = self.judge(at, &step.done_when, step, hosts).await?;
+        Ok(judgements.iter().all(|judgement| judgement.verdict == Truth::Holds).then_some(judgements))
+    }
+}
+
+fn unmet(why: Reason<String>, judgements: &[Judgement]) -> Halt {
+    Stop::of(StopKind::Failed, why).on(against(judgements)).into()
+}

@@ -1,0 +1,156 @@
+//! The locks of the hosts: taken all or none before the first step that changes something, freed at the end, unless
+//! something of the run may still happen there.
+
+use std::fmt::Write as _;
+use std::sync::atomic::Ordering;
+
+use futures_util::future::join_all;
+
+use crate::base::ids::RunId;
+use crate::base::reason::Code;
+use crate::event::{Note, Phase, RunState, UnitState, Verdict};
+use crate::exec::hosts::Hosts;
+use crate::exec::operator::prompts::Prompts;
+use crate::exec::preflight::Preflight;
+use crate::exec::walk::halt::{Halt, Stop, StopKind};
+use crate::exec::walk::place::Place;
+use crate::journal::{JournalError, RunLog};
+use crate::plan::Plan;
+use crate::transport::{Claims, Holder, Link, LinkError, Locked, Ticket};
+
+/// What becomes of what a run has claimed on its hosts, and of what it has kept there of what was before, when it ends so.
+pub(crate) fn claims(state: &RunState, verdict: Verdict, changed: bool) -> Claims {
+    let stands = || {
+        let mut applied = state.units().filter(|unit| unit.start.unit.phase == Phase::Apply);
+        applied.any(|unit| unit.may_have_had_an_effect() && !state.is_undone(&unit.start.unit))
+    };
+    match verdict {
+        // whoever goes on asks the hosts what became of it
+        _ if state.units().any(UnitState::is_unresolved) => Claims::Keep,
+        // or puts back by hand what is kept there
+        Verdict::NeedsAttention | Verdict::Detached => Claims::Free,
+        Verdict::Cancelled if changed && stands() => Claims::Free,
+        // or wants it as it was before, by `refloat undo`, or by hand where guards refused that
+        _ if state.no_return().values().all(Option::is_some) && stands() => Claims::Leave,
+        _ => Claims::Remove,
+    }
+}
+
+/// Takes and frees the locks of the hosts.
+pub(crate) struct HostLocks<'a> {
+    pub(crate) plan: &'a Plan,
+    pub(crate) log: &'a RunLog,
+    pub(crate) hosts: &'a Hosts,
+    pub(crate) preflight: Preflight<'a>,
+    pub(crate) prompts: Prompts<'a>,
+}
+
+impl HostLocks<'_> {
+    /// Locks every host of the inventory that the run has reached, once. A host that is silent
+    /// just now is locked before anything is claimed there.
+    pub(crate) async fn acquire(&self, at: &Place, step: &str) -> Result<(), Halt> {
+        self.hosts.locked.get_or_try_init(|| self.lock_all(at, step)).await.copied()
+    }
+
+    async fn lock_all(&self, at: &Place, step: &str) -> Result<(), Halt> {
+        self.hosts.asked_to_lock.store(true, Ordering::SeqCst);
+        self.preflight.look_ahead_for_all(at).await?;
+        let mut ticket = self.hosts.ticket.clone();
+        let mut held = self.lock_with(&ticket).await?;
+        while let Some((host, holder)) = held.first() {
+            let hosts: Vec<&str> = held.iter().filter(|(_, of)| of.run == holder.run).map(|(host, _)| *host).collect();
+            match RunId::parse(&holder.run) {
+                Some(run) if self.prompts.take_over(at, step, &run, &hosts).await? => {
+                    ticket.over = Some(run.to_string());
+                }
+                // all or none: what was locked is freed at the end, which this is
+                _ => return Err(refusal(host, holder).into()),
+            }
+            held = self.lock_with(&ticket).await?;
+        }
+        Ok(())
+    }
+
+    /// Locks the hosts that this ticket can, and returns the others with their holders.
+    async fn lock_with(&self, ticket: &Ticket) -> Result<Vec<(&str, Holder)>, Halt> {
+        let hosts: Vec<&String> = self.hosts.links.keys().filter(|name| self.is_lockable(name)).collect();
+        let links: Vec<&dyn Link> = hosts.iter().filter_map(|name| self.hosts.links[*name].as_deref().ok()).collect();
+        let answers = join_all(links.iter().map(|link| link.lock(ticket))).await;
+        let (mut over, mut reached, mut held, mut silent) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+        for (link, answer) in links.into_iter().zip(answers) {
+            let host = link.host();
+            match answer {
+                Ok(Locked::Taken) => {}
+                Ok(Locked::Over { running: 0, .. }) => over.push(host.to_owned()),
+                Ok(Locked::Over { running, .. }) => over.push(format!("{host} ({running} of its steps still run)")),
+                Ok(Locked::Held(holder)) => held.push((host, holder)),
+                Err(LinkError::Lost { .. } | LinkError::Unreachable { .. }) => {
+                    silent.push(host.to_owned());
+                    continue;
+                }
+                Err(error) => return Err(Stop::of(StopKind::Failed, error.reason().prefixed(host)).on([host]).into()),
+            }
+            reached.push(host);
+        }
+        if !silent.is_empty() {
+            let text = format!("{}: no answer; will be locked before its first change", silent.join(", "));
+            self.log.write([Note::NotLocked { hosts: silent }.in_step(None, self.log.redactor().redact(text))]).await?;
+        }
+        if let (Some(run), false) = (&ticket.over, over.is_empty()) {
+            let mut text = format!("taken over from run {run}: {}", over.join(", "));
+            let missing: Vec<&str> =
+                hosts.iter().map(|host| host.as_str()).filter(|host| !reached.contains(host)).collect();
+            if !missing.is_empty() {
+                let missing = missing.join(", ");
+                let _ = write!(
+                    text,
+                    "; not taken over, since unreachable: {missing}. Run {run} may still start steps there"
+                );
+            }
+            self.log
+                .write([Note::TakenOver { run: run.clone() }.in_step(None, self.log.redactor().redact(text))])
+                .await?;
+        }
+        Ok(held)
+    }
+
+    /// Ends the connections, and with them the locks, unless something of the run may still happen on a host.
+    pub(crate) async fn release(&self, claims: Claims) -> Result<(), JournalError> {
+        // once the run is lost, the locks and claims are those of its successor
+        self.log.confirm().await?;
+        let open: Vec<_> = self.hosts.links.values().filter_map(|link| link.as_ref().ok()).collect();
+        // a process before this one may have locked it, and nothing was left to be changed
+        for link in &open {
+            link.holds(&self.hosts.ticket.token);
+        }
+        let told = join_all(open.iter().map(|link| link.finish(claims))).await;
+        let missed = open.iter().zip(told).filter(|(link, told)| {
+            self.hosts.asked_to_lock.load(Ordering::SeqCst) && !told && self.is_lockable(link.host())
+        });
+        let missed: Vec<&str> = missed.map(|(link, _)| link.host()).collect();
+        if missed.is_empty() || claims == Claims::Keep {
+            return Ok(());
+        }
+        let run = self.log.run();
+        let hosts = missed.join(", ");
+        let text = format!(
+            "{hosts}: unreachable at the end of the run, so it may still be locked; the next run there then needs --takeover {run}"
+        );
+        self.log.note(None, text).await
+    }
+
+    /// The controller itself is not locked: what a run does there is not about it.
+    fn is_lockable(&self, host: &str) -> bool {
+        self.plan.inventory.host(host).is_some()
+    }
+}
+
+fn refusal(host: &str, holder: &Holder) -> Stop {
+    let run = &holder.run;
+    Stop::new(StopKind::Refused, Code::Locked, format!("{host} is {holder}"))
+        .next(format!("to watch or resume it, where it was started: refloat attach {run}, refloat resume {run}"))
+        .next(format!(
+            "to take over its hosts: the same command with --takeover {run}; run {run} can start nothing more there"
+        ))
+        .on([host])
+}

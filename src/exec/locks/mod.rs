@@ -1,0 +1,4 @@
+//! The locks of a run: one on each host, and the named ones in the journal.
+
+pub(super) mod hosts;
+pub(super) mod runbook;

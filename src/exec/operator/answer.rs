@@ -1,0 +1,84 @@
+//! Answering what other processes ask of a run that this one executes.
+
+use std::sync::Arc;
+
+use tokio_util::sync::CancellationToken;
+
+use crate::event::Note;
+use crate::exec::cancel::{CancelLevel, Canceller};
+use crate::exec::units::last_line::live_output;
+use crate::journal::{Answer, JournalError, Request, RunLog, Want};
+
+use super::Ballot;
+use super::remote::{Remote, RemoteError};
+
+/// Answers requests until the run is `done` or its journal is broken. A request that ends the run still gets its answer.
+/// Where none can be heard nobody is answered, which is no reason not to run.
+pub async fn answer(log: RunLog, canceller: Canceller, remote: Arc<Remote>, done: CancellationToken) {
+    let mut requests = match log.requests() {
+        Ok(requests) => requests,
+        Err(error) => {
+            tracing::warn!(%error, "cannot receive requests of other processes");
+            return;
+        }
+    };
+    while let Some(request) = done.run_until_cancelled(requests.next()).await.flatten() {
+        let answer = one(&log, &canceller, &remote, &request).await;
+        if let Err(error) = requests.answer(&request, &answer).await {
+            tracing::warn!(%error, "cannot answer a request");
+        }
+    }
+}
+
+async fn one(log: &RunLog, canceller: &Canceller, remote: &Remote, request: &Request) -> Answer {
+    let ended = log.with_state(|state| state.closed().map(|(_, closed)| closed.verdict.words()));
+    if let Some(verdict) = ended {
+        return Answer::Refused(format!("the run has just ended: {verdict}"));
+    }
+    let reply = |result: Result<String, RemoteError>| {
+        result.map_or_else(|why| Answer::Refused(why.to_string()), Answer::Accepted)
+    };
+    match &request.want {
+        Want::Cancel { now } => {
+            let (before, after) = if *now {
+                canceller.at_least(CancelLevel::StopHosts)
+            } else if canceller.at_least(CancelLevel::NoNewWork).0 == CancelLevel::Go {
+                (CancelLevel::Go, CancelLevel::NoNewWork)
+            } else {
+                canceller.at_least(CancelLevel::StopHosts)
+            };
+            let words = match after {
+                _ if after == before => "already being cancelled; running steps are stopped on the hosts",
+                CancelLevel::NoNewWork => "no new step starts; running steps may finish",
+                _ => "running steps are stopped on the hosts; no new step starts",
+            };
+            // the end itself does not wait for the disk
+            let note = noted(log, request, Note::CancelRequested, format!("{}: {words}", Note::CANCEL_TEXT)).await;
+            note.map_or_else(|error| refused(&error), |()| Answer::Accepted(words.to_owned()))
+        }
+        Want::Note { text } => {
+            let note = noted(log, request, Note::Plain, text.clone()).await;
+            note.map_or_else(|error| refused(&error), |()| Answer::Accepted("noted".to_owned()))
+        }
+        Want::Answer { question, text } => reply(remote.answer(log, &request.by, *question, text).await),
+        Want::Address { question } => reply(remote.address(log, *question)),
+        Want::Secret { question, sealed } => reply(remote.secret(log, &request.by, *question, sealed).await),
+        Want::Approval { groups } => reply(remote.call(&request.by, groups, None).await),
+        Want::Vote { groups, question, approved, reason } => {
+            let ballot = Ballot { approved: *approved, reason: reason.clone() };
+            reply(remote.call(&request.by, groups, Some((question.clone(), ballot))).await)
+        }
+        Want::Output => Answer::Accepted(serde_json::json!(live_output(log)).to_string()),
+        Want::Unknown => {
+            Answer::Refused("the refloat that executes the run is too old for this; use its version".to_owned())
+        }
+    }
+}
+
+async fn noted(log: &RunLog, request: &Request, note: Note, text: String) -> Result<(), JournalError> {
+    log.record(vec![note.by(&request.by, log.redactor().redact(text))]).await.map(drop)
+}
+
+fn refused(error: &JournalError) -> Answer {
+    Answer::Refused(format!("cannot write its journal: {error}"))
+}

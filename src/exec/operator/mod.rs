@@ -1,0 +1,314 @@
+//! The person at the gates, a seam: a terminal, options of the command line, a test.
+
+pub(super) mod answer;
+pub(super) mod prompts;
+pub(super) mod remote;
+
+use std::sync::Arc;
+
+use futures_util::stream::BoxStream;
+use serde::{Deserialize, Serialize};
+
+use crate::base::BoxFuture;
+use crate::base::digest::Digest;
+use crate::base::secret::Redactor;
+use crate::event::{self, QuestionKey, QuestionKind};
+use crate::runbook::{Approvers, Limits, Runbook, ValueError, as_typed};
+use crate::template::Value;
+use crate::view::{ApprovalView, StepView};
+
+/// Where a person is asked.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Asking {
+    /// Where the runbook says so.
+    #[default]
+    AtGates,
+    /// And before each step that would change something.
+    AtEachChange,
+}
+
+/// What a person is asked.
+#[derive(Clone, Debug)]
+pub struct Question {
+    pub step: String,
+    pub kind: QuestionKind,
+    /// The values that the answer rests on, without any wording of refloat's. If they change, it is asked again.
+    pub values: serde_json::Value,
+    pub message: String,
+    /// Which answers go on.
+    pub expects: Expects,
+}
+
+impl Question {
+    /// The question as the journal keeps it, in this pass of the loops around it.
+    pub(super) fn stored(&self, pass: &[u32], redactor: &Redactor) -> event::Question {
+        // a secret could be guessed from its digest
+        let values = Digest::of(redactor.redact_json(self.values.clone()).as_value().to_string());
+        event::Question {
+            step: self.step.clone(),
+            key: Some(QuestionKey { kind: self.kind, pass: pass.to_vec(), values }),
+            message: redactor.redact(&self.message),
+            expects: redactor.redact(self.expects.words()),
+            choices: self.expects.choices().into_iter().map(|choice| redactor.redact(choice)).collect(),
+            sensitive: false,
+            answer: None,
+        }
+    }
+
+    /// Whether it is a sensitive `ask` of this runbook.
+    pub fn is_sensitive(&self, book: &Runbook) -> bool {
+        self.kind == QuestionKind::Gate && book.sensitive_asks().any(|step| step.path == self.step)
+    }
+}
+
+/// Which answers to a question go on.
+#[derive(Clone, Debug)]
+pub enum Expects {
+    /// This text.
+    Consent(String),
+    /// A value that fits.
+    Answer {
+        /// What it may be.
+        limits: Box<Limits>,
+        /// What counts when there is nobody, or nothing is typed.
+        default: Option<String>,
+    },
+    /// That it was done.
+    Deed,
+    /// Which way it goes with a step: it is done, left out where that is possible, or the run ends before it.
+    Way {
+        /// Whether it can be left out.
+        skip: bool,
+    },
+}
+
+impl Expects {
+    /// What is typed when something was done by hand.
+    pub const DONE: &str = "done";
+    /// What is typed when a step is to be done.
+    pub const GO: &str = "go";
+    /// What is typed when it is to be left out.
+    pub const SKIP: &str = "skip";
+    /// What is typed when the run is to end before it.
+    pub const STOP: &str = "stop";
+
+    /// What to type, or what fits, in words.
+    pub fn words(&self) -> String {
+        match self {
+            Self::Consent(text) => text.clone(),
+            Self::Answer { limits, default: None } => limits.in_words(),
+            Self::Answer { limits, default: Some(default) } => format!("{}; default {default}", limits.in_words()),
+            Self::Deed => Self::DONE.to_owned(),
+            Self::Way { skip: true } => format!("{}, {} or {}", Self::GO, Self::SKIP, Self::STOP),
+            Self::Way { skip: false } => format!("{} or {}", Self::GO, Self::STOP),
+        }
+    }
+
+    /// The answers to choose from, as they are typed; none unless it has a closed list.
+    pub fn choices(&self) -> Vec<String> {
+        let Self::Answer { limits, .. } = self else { return Vec::new() };
+        limits.values.iter().flatten().map(as_typed).collect()
+    }
+
+    /// The value of an answer that goes on, if it has one. The error says why another does not.
+    pub fn accepts(&self, text: &str) -> Result<Option<Value>, AnswerError> {
+        let unexpected = |expected| AnswerError::Unexpected { expected, got: text.to_owned() };
+        let exactly = |wanted: &str| if text == wanted { Ok(None) } else { Err(unexpected(format!("`{wanted}`"))) };
+        match self {
+            Self::Consent(wanted) => exactly(wanted),
+            Self::Deed => exactly(Self::DONE),
+            Self::Answer { .. } if text.is_empty() => Err(AnswerError::Empty),
+            Self::Answer { limits, .. } => Ok(Some(limits.typed(&Value::str(text))?)),
+            Self::Way { skip } => match text {
+                Self::GO | Self::STOP => Ok(None),
+                Self::SKIP if *skip => Ok(None),
+                _ => Err(unexpected(self.words())),
+            },
+        }
+    }
+
+    /// The reply that a person means by what they typed. The error says what is wrong with a text that neither continues
+    /// nor stops the run: a typo must not end a recovery.
+    pub fn typed(&self, text: &str) -> Result<String, AnswerError> {
+        let is_no = ["no", "n", Self::STOP].iter().any(|word| text.trim().eq_ignore_ascii_case(word));
+        match (self, self.accepts(text)) {
+            (_, Ok(_)) => Ok(text.to_owned()),
+            (Self::Consent(_) | Self::Deed, _) if is_no => Ok(text.to_owned()),
+            (Self::Answer { default: Some(default), .. }, _) if text.is_empty() => {
+                self.accepts(default).map(|_| default.clone())
+            }
+            _ if text.is_empty() => Err(AnswerError::Empty),
+            (_, Err(why)) => Err(why),
+        }
+    }
+
+    /// How a gate that stays shut is called.
+    pub fn refused(&self) -> &'static str {
+        match self {
+            Self::Consent(_) | Self::Way { .. } => "not confirmed",
+            Self::Answer { .. } => "not answered",
+            Self::Deed => "not done by hand",
+        }
+    }
+}
+
+/// Why a text does not answer a question.
+#[derive(Debug, thiserror::Error)]
+pub enum AnswerError {
+    #[error("no answer was typed")]
+    Empty,
+    #[error("expected {expected}, got `{got}`")]
+    Unexpected { expected: String, got: String },
+    #[error(transparent)]
+    Limits(#[from] ValueError),
+}
+
+/// What came back.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Reply {
+    /// This was typed, by this person.
+    Typed { text: String, by: String },
+    /// There is nobody to ask; why, and what to do.
+    Nobody(String),
+}
+
+/// Somebody who can be asked.
+pub trait Operator: Send + Sync {
+    /// Asks. A refusal is a text that is not the expected one. The question is withdrawn when the future is dropped.
+    fn ask<'a>(&'a self, question: &'a Question) -> BoxFuture<'a, Reply>;
+
+    /// Whether the answer was given before the run began, so that no person is asked.
+    fn has_answer(&self, _question: &Question) -> bool {
+        false
+    }
+
+    /// Lets the approvers of a gate call about one question, until the stream is dropped. It must establish who they are,
+    /// and pass on no ballot of anybody else.
+    fn approvers<'a>(&'a self, step: &'a str, approvers: &'a Approvers) -> Calls<'a>;
+
+    /// Whether a person sits at a terminal.
+    fn is_present(&self) -> bool {
+        false
+    }
+
+    /// Whether people can reach it only through a server.
+    fn is_served(&self) -> bool {
+        false
+    }
+}
+
+pub type Calls<'a> = BoxStream<'a, Result<Call, NoApprovers>>;
+
+/// Why no more approvers can call.
+#[derive(Debug, thiserror::Error)]
+pub enum NoApprovers {
+    #[error("nobody is left to ask")]
+    Closed,
+    #[error("cannot listen for approvers: {0}")]
+    Listen(#[from] std::io::Error),
+    #[error("{file} has too few approvals; add `approvals: {{ {step}: {{ NAME: approve }} }}`")]
+    TooFewSimulated { file: String, step: String },
+}
+
+/// An approver wants to read the question, or to vote on it.
+pub struct Call {
+    pub person: Person,
+    /// The ID of the question that they have read. None if the call can reach no other.
+    pub question: Option<String>,
+    /// Their vote, if they cast one.
+    pub ballot: Option<Ballot>,
+    /// Tells them how the question stands now, or why their vote does not count.
+    pub reply: Respond,
+}
+
+/// What an approver reads.
+pub struct Reading {
+    pub gate: ApprovalView,
+    /// The steps of the run, as they are known at the gate.
+    pub steps: Arc<[StepView]>,
+}
+
+type Respond = Box<dyn FnOnce(Result<Reading, VoteError>) -> BoxFuture<'static, ()> + Send>;
+
+/// Why a vote does not count.
+#[derive(Debug, thiserror::Error)]
+pub enum VoteError {
+    #[error("the run now asks another question; read that first")]
+    Outdated,
+    #[error("expected a reason of 1 to {} characters", Ballot::MAX_REASON)]
+    Reason,
+    #[error("{0} started or resumed this run; another person must approve it")]
+    Operator(String),
+    #[error("{0} answered this gate; another person must approve it")]
+    Answered(String),
+    #[error("{0} has approved this already; another person must approve it too")]
+    Twice(String),
+}
+
+/// Somebody whose identity is established.
+#[derive(Debug)]
+pub struct Person {
+    /// The name, which no other person has.
+    pub name: String,
+    /// The user ID on this machine.
+    pub uid: Option<u32>,
+}
+
+/// A vote before it is counted.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Ballot {
+    pub approved: bool,
+    pub reason: String,
+}
+
+impl Ballot {
+    /// The most characters of a reason.
+    pub const MAX_REASON: usize = 1000;
+
+    /// Refuses a reason that is empty or too long.
+    pub fn check_reason(reason: &str) -> Result<(), VoteError> {
+        if reason.trim().is_empty() || reason.chars().count() > Self::MAX_REASON {
+            return Err(VoteError::Reason);
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::base::span::Span;
+    use crate::runbook::ValueType;
+    use crate::text::Sp;
+
+    use super::*;
+
+    #[test]
+    fn which_answers_go_on() {
+        let limits = |kind, values| {
+            let kind = Sp::new(kind, Span::NOWHERE);
+            Box::new(Limits { kind, values, min: None, max: None, pattern: None, optional: false })
+        };
+        let answer = |kind, values: Option<Vec<Value>>| Expects::Answer { limits: limits(kind, values), default: None };
+        let places = || Some(vec![Value::str("live"), Value::str("trial")]);
+        let rows = [
+            (Expects::Consent("dc1".to_owned()), "dc1", Some(None)),
+            (Expects::Consent("dc1".to_owned()), "dc1 ", None),
+            (Expects::Consent("dc1".to_owned()), "", None),
+            (Expects::Deed, "done", Some(None)),
+            (Expects::Deed, "yes", None),
+            (answer(ValueType::Int, None), "12", Some(Some(Value::Int(12)))),
+            (answer(ValueType::Int, None), "twelve", None),
+            (answer(ValueType::Int, None), "", None),
+            (answer(ValueType::String, places()), "trial", Some(Some(Value::str("trial")))),
+            (answer(ValueType::String, places()), "tria", None),
+            (Expects::Way { skip: true }, "skip", Some(None)),
+            (Expects::Way { skip: false }, "skip", None),
+            (Expects::Way { skip: false }, "stop", Some(None)),
+            (Expects::Way { skip: true }, "", None),
+        ];
+        for (expects, text, expected) in rows {
+            assert_eq!(expects.accepts(text).ok(), expected, "{expects:?} {text:?}");
+        }
+        assert_eq!(answer(ValueType::String, places()).words(), "one of live, trial");
+    }
+}

@@ -1,0 +1,234 @@
+//! Questions that no step of the runbook asks: whether a step is to run (`run --step`), what a failure does
+//! (`on_failure: ask`), and whether to take hosts over. They are written down with their answers. A process that resumes the
+//! run does not ask the first two again.
+
+use std::collections::BTreeSet;
+
+use indexmap::IndexMap;
+use serde_json::json;
+
+use crate::action::{Action, Effect};
+use crate::base::ids::RunId;
+use crate::base::reason::Code;
+use crate::base::span::Span;
+use crate::event::{Answer, EventKind, QuestionKind, Unit, Verdict};
+use crate::exec::cancel::{Cancel, CancelLevel};
+use crate::exec::resume::memory::Memory;
+use crate::exec::units::Attempt;
+use crate::exec::walk::halt::{Halt, Stop, StopKind};
+use crate::exec::walk::place::Place;
+use crate::exec::walk::skip::Skip;
+use crate::journal::{JournalError, RunLog};
+use crate::plan;
+use crate::runbook::{Body, Limits, OnFailure, Step, ValueType};
+use crate::template::Value;
+use crate::text::Sp;
+use crate::transport::silences::Silences;
+
+use super::{Asking, Expects, Operator, Question, Reply};
+
+/// At most so many commands are shown; the report has them all.
+const SHOWN: usize = 12;
+
+const UNDO: &str = "undo";
+const STOP: &str = "stop";
+const CONTINUE: &str = "continue";
+
+/// Which way it goes with a step.
+#[derive(Debug)]
+pub(crate) enum Way {
+    /// It is done.
+    Go,
+    /// It is left out, and why.
+    Skip(Skip),
+}
+
+/// Asks the operator the questions that are not the runbook's.
+pub(crate) struct Prompts<'a> {
+    pub(crate) log: &'a RunLog,
+    pub(crate) operator: &'a dyn Operator,
+    pub(crate) asking: Asking,
+    pub(crate) cancel: &'a Cancel,
+    pub(crate) memory: Option<&'a Memory>,
+    pub(crate) silences: &'a Silences,
+}
+
+impl Prompts<'_> {
+    /// Asks whether to start these attempts. `whole`: the step has begun nowhere else, so it can still be skipped.
+    pub(crate) async fn confirm_step(
+        &self,
+        at: &Place,
+        action: &dyn Action,
+        step: &Step,
+        fresh: &[Attempt],
+        whole: bool,
+    ) -> Result<Way, Halt> {
+        let by_step = self.asking == Asking::AtEachChange;
+        // what was answered counts, also when this process was not told to ask
+        let asked = self.memory.is_some_and(|memory| memory.was_asked(&step.path));
+        if fresh.is_empty() || action.effect() == Effect::Reads || !(by_step || asked) || self.is_retry(fresh) {
+            return Ok(Way::Go);
+        }
+        let question = shall_it(at, action, step, fresh, whole)?;
+        let due = question.stored(&at.pass, self.log.redactor());
+        match self.memory.and_then(|memory| memory.said(at, &due)) {
+            Some((by, Expects::SKIP)) => return Ok(Way::Skip(Skip::ByOperator(by.to_owned()))),
+            Some(_) => return Ok(Way::Go),
+            None if !by_step => return Ok(Way::Go),
+            None => {}
+        }
+        self.ask_way(at, &question).await?.map_err(|by| {
+            let run = self.log.run();
+            let stop = Stop::cancelled(format!("stopped by {by} before this step"));
+            stop.next(format!("to resume step by step: refloat resume {run} --step")).into()
+        })
+    }
+
+    /// Asks a person, at a terminal or a server, whether to take hosts over from a run of this journal that has ended without freeing them.
+    pub(crate) async fn take_over(&self, at: &Place, step: &str, run: &RunId, hosts: &[&str]) -> Result<bool, Halt> {
+        if !(self.operator.is_present() || self.operator.is_served()) || !self.has_ended(run).await? {
+            return Ok(false);
+        }
+        let report = if self.operator.is_served() { "Its page".to_owned() } else { format!("`refloat report {run}`") };
+        let question = Question {
+            step: step.to_owned(),
+            kind: QuestionKind::Takeover,
+            values: json!([run, hosts]),
+            message: format!(
+                "Run {run} has ended, and still locks {}. {report} shows what it left unfinished.\nTake over from it?",
+                hosts.join(", ")
+            ),
+            expects: Expects::Way { skip: false },
+        };
+        // somebody may have resumed it meanwhile
+        Ok(self.ask_way(at, &question).await?.is_ok() && self.has_ended(run).await?)
+    }
+
+    async fn has_ended(&self, run: &RunId) -> Result<bool, JournalError> {
+        Ok(self.log.end_of(run).await?.is_some_and(|verdict| verdict != Verdict::Detached))
+    }
+
+    /// Asks which way to go, and records the answer. The inner error names who said to stop.
+    async fn ask_way(&self, at: &Place, question: &Question) -> Result<Result<Way, String>, Halt> {
+        self.log.write([question.stored(&at.pass, self.log.redactor()).into()]).await?;
+        let reply = tokio::select! {
+            reply = self.operator.ask(question) => reply,
+            () = self.cancel.reached(CancelLevel::NoNewWork) => {
+                return Err(Stop::cancelled("cancelled at the question").into());
+            }
+        };
+        self.silences.forget();
+        let (text, by) = match reply {
+            Reply::Typed { text, by } => (text, by),
+            Reply::Nobody(why) => (why, "nobody".to_owned()),
+        };
+        let goes_on = question.expects.accepts(&text).is_ok() && text != Expects::STOP;
+        let answer = if goes_on { Answer::Accepted } else { Answer::Refused };
+        let (step, typed) = (question.step.clone(), self.log.redactor().redact(&text));
+        self.log.write([EventKind::Answered { step, by: by.clone(), answer, text: typed }]).await?;
+        Ok(match text.as_str() {
+            Expects::SKIP if goes_on => Ok(Way::Skip(Skip::ByOperator(by))),
+            _ if goes_on => Ok(Way::Go),
+            _ => Err(by),
+        })
+    }
+
+    /// Whether these attempts retry what this process has begun.
+    fn is_retry(&self, fresh: &[Attempt]) -> bool {
+        let before = |unit: &Unit| self.memory.is_some_and(|memory| memory.state.unit(&unit.key()).is_some());
+        fresh.iter().all(|attempt| attempt.unit.previous_attempt().is_some_and(|former| !before(&former)))
+    }
+
+    /// Asks what a failure does, where that is wanted. Without an answer the run stops. `last`: the user cannot choose to
+    /// continue, since nothing follows, or since that would go around approvers. `owner` is the step that has the
+    /// `on_failure`, and none for the runbook's.
+    pub(crate) async fn ask_on_failure(
+        &self,
+        at: &Place,
+        wanted: Option<OnFailure>,
+        owner: Option<&str>,
+        path: &str,
+        stop: &Stop,
+        last: bool,
+    ) -> Result<Option<OnFailure>, JournalError> {
+        if wanted != Some(OnFailure::Ask) || stop.kind == StopKind::Cancelled {
+            return Ok(wanted);
+        }
+        let choices: &[&str] = if last { &[UNDO, STOP] } else { &[UNDO, STOP, CONTINUE] };
+        let values = Some(choices.iter().map(|&choice| Value::str(choice)).collect());
+        let kind = Sp::new(ValueType::String, Span::NOWHERE);
+        let limits = Box::new(Limits { kind, values, min: None, max: None, pattern: None, optional: false });
+        let question = Question {
+            step: path.to_owned(),
+            kind: QuestionKind::Failure,
+            values: json!([owner, stop.reason.code, stop.reason.subject, BTreeSet::from_iter(&stop.hosts)]),
+            message: format!("{path}: {}\nWhat now?", stop.reason),
+            expects: Expects::Answer { limits, default: Some(STOP.to_owned()) },
+        };
+        let due = question.stored(&at.pass, self.log.redactor());
+        // A resumed run judges guards again, and may find more than the person saw. Who stopped may want something else now.
+        let is_judged = matches!(stop.reason.code, Some(Code::GuardFailed | Code::GuardUnknown | Code::SymptomAbsent));
+        match self.memory.filter(|_| !is_judged).and_then(|memory| memory.decided(&due)) {
+            Some(UNDO) => return Ok(Some(OnFailure::Undo)),
+            Some(CONTINUE) => return Ok(Some(OnFailure::Continue)),
+            _ => {}
+        }
+        self.log.write([due.into()]).await?;
+        let reply = tokio::select! {
+            reply = self.operator.ask(&question) => reply,
+            () = self.cancel.reached(CancelLevel::NoNewWork) => Reply::Nobody("cancelled at the question".to_owned()),
+        };
+        self.silences.forget();
+        let (answer, by, text) = match reply {
+            Reply::Typed { text, by } if question.expects.accepts(&text).is_ok() => (Answer::Accepted, by, text),
+            Reply::Typed { text, by } => (Answer::Refused, by, text),
+            Reply::Nobody(why) => (Answer::Refused, "nobody".to_owned(), why),
+        };
+        let decision = match (answer, text.as_str()) {
+            (Answer::Accepted, UNDO) => OnFailure::Undo,
+            (Answer::Accepted, CONTINUE) => OnFailure::Continue,
+            _ => OnFailure::Stop,
+        };
+        let text = self.log.redactor().redact(text);
+        self.log.write([EventKind::Answered { step: path.to_owned(), by, answer, text }]).await?;
+        Ok(Some(decision))
+    }
+}
+
+fn shall_it(at: &Place, action: &dyn Action, step: &Step, fresh: &[Attempt], whole: bool) -> Result<Question, Halt> {
+    let ready = at.prepare(action, step, fresh.iter().map(|attempt| &attempt.placement))?;
+    let mut what: IndexMap<String, Vec<String>> = IndexMap::new();
+    let mut bodies = Vec::new();
+    for (attempt, ready) in fresh.iter().zip(ready) {
+        bodies.push(json!([attempt.placement.subject, attempt.placement.executor, ready.body()]));
+        what.entry(ready.summary()).or_default().push(attempt.placement.to_string());
+    }
+    let item = at.scope.index().map_or_else(String::new, |index| format!(" (item {index})"));
+    let mut lines = vec![format!("Run this step{item}?")];
+    lines.extend(what.iter().take(SHOWN).map(|(what, placements)| format!("{}: {what}", placements.join(", "))));
+    if what.len() > SHOWN {
+        lines.push(format!("and {} more", what.len() - SHOWN));
+    }
+    let readers = plan::readers(&at.scope, step);
+    if !readers.is_empty() {
+        let readers: Vec<String> = readers.iter().map(|reader| format!("`{reader}`")).collect();
+        lines.push(format!("It cannot be skipped: {} reads its outputs.", readers.join(", ")));
+    }
+    let expects = Expects::Way { skip: whole && readers.is_empty() };
+    Ok(Question {
+        step: step.path.clone(),
+        kind: QuestionKind::Step,
+        values: bodies.into(),
+        message: lines.join("\n"),
+        expects,
+    })
+}
+
+/// What a failure of a step does: what is written on it, else on the runbook that it uses.
+pub(crate) fn on_failure(step: &Step) -> Option<OnFailure> {
+    let of_part = || match &step.body {
+        Body::Use(uses) => uses.book.as_ref().map(|book| book.on_failure),
+        _ => None,
+    };
+    step.on_failure.as_ref().map(|on_failure| on_failure.value).or_else(of_part)
+}

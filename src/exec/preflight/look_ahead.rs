@@ -1,0 +1,259 @@
+//! Before the first change: whether the hosts have what the later steps need. What can be read now is no reason to fail half
+//! way. A run is refused only for what is certain: the step will be carried out, its host lacks something, and no step before
+//! it may bring that. The rest is a note.
+
+use std::collections::HashMap;
+
+use futures_util::future::join_all;
+use indexmap::{IndexMap, IndexSet};
+
+use crate::action::check::{Affects, Depth, Makes, Missing, Prediction};
+use crate::action::transfer::Source;
+use crate::action::{ActionError, Ready};
+use crate::base::reason::{Code, Reason};
+use crate::exec::walk::halt::{Halt, Stop, StopKind};
+use crate::exec::walk::place::Place;
+use crate::exec::walk::progress::changes;
+use crate::plan::{self, Choice, PlacedStep};
+use crate::transport::{LinkError, Ticket};
+
+use super::Preflight;
+use super::requirements::{Said, missing};
+
+/// Behind a note on a step that may not run there.
+const IF_IT_RUNS: &str = "; it matters only if the step runs there";
+
+/// What stands in the way of a step on a host.
+struct Lack<'a> {
+    of: &'a PlacedStep<'a>,
+    why: Reason<String>,
+    unless: Unless<'a>,
+}
+
+/// Whether it may be gone by then.
+enum Unless<'a> {
+    No,
+    /// This step may happen to change that.
+    Perhaps(&'a str),
+    /// An earlier step is about just that.
+    Expected,
+}
+
+/// What an earlier step makes on a host.
+struct Change<'a> {
+    step: &'a str,
+    makes: Makes,
+    root: bool,
+}
+
+/// What earlier steps mean for something that is missing, now, at these paths.
+fn unless<'a>(
+    before: &[Change<'a>],
+    missing: Missing<'_>,
+    at: &[String],
+    brings: impl Fn(&Makes) -> bool,
+) -> Unless<'a> {
+    let may = |change: &&Change<'a>| brings(&change.makes) && (change.root || missing != Missing::User);
+    let mut all = before.iter().rev().filter(may).peekable();
+    let last = all.peek().map(|change| change.step);
+    match last {
+        None => Unless::No,
+        Some(_) if all.any(|change| change.makes.names(at)) => Unless::Expected,
+        Some(step) => Unless::Perhaps(step),
+    }
+}
+
+impl Preflight<'_> {
+    /// Refuses the run before its first change if a later step cannot work. A second call checks only what has become
+    /// known since. `lock` is the ticket of a run that is about to lock its hosts.
+    pub(crate) async fn look_ahead(&self, at: &Place, lock: Option<&Ticket>) -> Result<(), Halt> {
+        if self.log.with_state(|state| changes(self.plan, state).next().is_some()) {
+            return Ok(());
+        }
+        let looked_at = self.looked_at.lock().take();
+        let Some(mut looked_at) = looked_at else { return Ok(()) };
+        let mut scope = at.scope.ahead();
+        let coming = plan::coming(&self.plan.runbook.steps, &mut scope, &|step| self.is_over(at, step));
+        let new: Vec<bool> = coming.iter().map(|one| looked_at.insert(name(one))).collect();
+        let found = self.find_obstacles(&Place::start(scope), &coming, &new, lock).await;
+        *self.looked_at.lock() = Some(looked_at);
+        let (against, notes) = found?;
+        for note in notes {
+            // a step is looked at again when it has become certain
+            if !self.looked_at.lock().as_mut().is_some_and(|seen| seen.insert(note.clone())) {
+                continue;
+            }
+            self.log.note(None, note).await?;
+        }
+        let Some(why) = Reason::join(against) else { return Ok(()) };
+        let next = "to see everything that is missing: `refloat check` with the same arguments";
+        Err(Stop::of(StopKind::Unready, why.prefixed("not ready")).next(next).into())
+    }
+
+    /// Checks the steps that are `new`. Returns the certain obstacles, then the possible ones.
+    async fn find_obstacles(
+        &self,
+        at: &Place,
+        coming: &[PlacedStep<'_>],
+        new: &[bool],
+        lock: Option<&Ticket>,
+    ) -> Result<(Vec<Reason<String>>, IndexSet<String>), Halt> {
+        let asked = || coming.iter().zip(new).enumerate().filter(|(_, (_, new))| **new).map(|(n, (one, _))| (n, one));
+        let Said { lacks, notes, silent } =
+            self.check_requirements(plan::needs(self.plan, asked().map(|(_, one)| one)), lock).await?;
+        let mut verdicts = self.predict(asked()).await?;
+        let mut before: HashMap<&str, Vec<Change<'_>>> = HashMap::new();
+        let mut found = Vec::new();
+        for (n, one) in coming.iter().enumerate() {
+            let (path, on) = (one.step.path.as_str(), one.placement.executor.as_str());
+            let own = one.action.as_ref().map(|action| action.makes()).unwrap_or_default();
+            let before_it: &[Change<'_>] = before.get(on).map_or(&[], Vec::as_slice);
+            let needs = lacks.get(&(path.to_owned(), on.to_owned())).filter(|_| new[n] && !silent.contains(on));
+            for (need, why) in needs.into_iter().flatten().filter(|(need, _)| one.needs.contains(need)) {
+                let unless = missing(need).map_or(Unless::No, |missing| {
+                    let at = if let Missing::Path(path) = missing { vec![path.to_owned()] } else { Vec::new() };
+                    unless(before_it, missing, &at, |makes: &Makes| makes.may_provide(missing))
+                });
+                found.push(Lack { of: one, why: why.clone(), unless });
+            }
+            if let Some(why) = one.unsendable.clone().filter(|_| new[n] && self.hosts.link(on).is_some()) {
+                found.push(Lack { of: one, why: Reason::new(Code::Unsendable, why), unless: Unless::No });
+            }
+            if let Some(Prediction::Blocked(why, missing)) = verdicts.remove(&n) {
+                let at = if let Affects::Paths(paths) = &own.reach { paths.clone() } else { Vec::new() };
+                let brings = |makes: &Makes| makes.may_mend(missing, &own);
+                let mut mended = unless(before_it, missing, &at, brings);
+                // the source may be there by then, or have another size
+                if let (Unless::No, Missing::Source | Missing::Room, Some(Source { host, path })) =
+                    (&mended, missing, one.action.as_ref().and_then(|action| action.source()))
+                {
+                    let (there, file) = (before.get(host.as_str()).map_or(&[][..], Vec::as_slice), Missing::Path(path));
+                    mended = unless(there, file, std::slice::from_ref(path), |makes: &Makes| makes.may_provide(file));
+                }
+                found.push(Lack { of: one, why: own.blocked(missing, why), unless: mended });
+            }
+            if !one.reads {
+                let root = self.is_root(one.user.as_deref(), on);
+                before.entry(on).or_default().push(Change { step: path, makes: own, root });
+            }
+        }
+        let (mut against, mut perhaps) = (IndexMap::new(), notes);
+        let mut done: IndexMap<(&str, &str, Option<u32>), bool> = IndexMap::new();
+        let mut candidates: IndexMap<&Choice, IndexMap<&str, Reason<String>>> = IndexMap::new();
+        for Lack { of, why, unless } in found {
+            let key =
+                (of.step.path.as_str(), of.placement.subject.as_str(), of.items.as_ref().map(|items| items.index));
+            let is_done = match done.get(&key) {
+                Some(done) => *done,
+                None => self.is_done_now(at, of).await?,
+            };
+            done.insert(key, is_done);
+            let why = why.prefixed(format!("{}, {}", of.step.path, of.placement));
+            if is_done {
+                continue;
+            }
+            match unless {
+                Unless::Expected => {}
+                Unless::Perhaps(step) => drop(perhaps.insert(format!("{why}; `{step}` may change that"))),
+                Unless::No if of.certain => drop(against.insert(why.to_string(), why)),
+                Unless::No => {
+                    if let Some(choice) = &of.if_picked {
+                        candidates
+                            .entry(choice)
+                            .or_default()
+                            .entry(&of.placement.subject)
+                            .or_insert_with(|| why.clone());
+                    }
+                    perhaps.insert(format!("{why}{IF_IT_RUNS}"));
+                }
+            }
+        }
+        let cannot = |choice: &Choice, host: &str| choice.only_reachable && self.hosts.link(host).is_none();
+        for (choice, blocked) in candidates {
+            // whoever is picked
+            if choice.hosts.iter().all(|host| blocked.contains_key(host.as_str()) || cannot(choice, host)) {
+                for why in blocked.into_values() {
+                    perhaps.shift_remove(&format!("{why}{IF_IT_RUNS}"));
+                    against.insert(why.to_string(), why);
+                }
+            }
+        }
+        Ok((against.into_values().collect(), perhaps))
+    }
+
+    /// Predicts each fully rendered action whose host answers, by its index.
+    async fn predict<'a>(
+        &self,
+        coming: impl Iterator<Item = (usize, &'a PlacedStep<'a>)>,
+    ) -> Result<HashMap<usize, Prediction>, Stop> {
+        let mut hosts: IndexMap<&str, Vec<(usize, &dyn Ready)>> = IndexMap::new();
+        for (n, one) in coming {
+            if let Some(action) = &one.action {
+                hosts.entry(&one.placement.executor).or_default().push((n, &**action));
+            }
+        }
+        let asked = join_all(hosts.into_iter().map(async |(host, actions)| {
+            let mut verdicts = Vec::new();
+            let Some(link) = self.hosts.link(host) else { return verdicts };
+            for (n, action) in actions {
+                let Ok(source) = self.hosts.source(action, &**link) else { continue };
+                match action.check_with(link.look(), source.look(), Depth::Obstacles).await {
+                    Ok(verdict) => verdicts.push((n, verdict)),
+                    // who may not be that user is told by what the step needs
+                    Err(ActionError::Link(LinkError::Lost { .. })) => break,
+                    Err(_) => {}
+                }
+            }
+            verdicts
+        }));
+        Ok(self.cancel.unless_stopped(asked).await?.into_iter().flatten().collect())
+    }
+
+    /// Whether that user (none: the login) is root there, who alone makes users and gives rights.
+    pub(crate) fn is_root(&self, user: Option<&str>, on: &str) -> bool {
+        let login = || Some(self.hosts.links.get(on)?.as_ref().ok()?.facts().login.as_str());
+        user.or_else(login).is_none_or(|user| user == "root")
+    }
+
+    /// Whether a `done_when` makes the step unnecessary.
+    async fn is_done_now(&self, at: &Place, of: &PlacedStep<'_>) -> Result<bool, Halt> {
+        for step in &of.unless {
+            // guards of steps in other parts are read in their names
+            let at = &at.with(at.scope.around(&step.path).of_items(of.items.clone()));
+            let done = self.guards.done_on(at, step, &of.placement.subject).await;
+            if done?.is_some() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Looks ahead before the first change. What one branch finds missing refuses the others as well.
+    pub(crate) async fn look_ahead_for_all(&self, at: &Place) -> Result<(), Halt> {
+        // a run that may still be refused takes nothing over
+        let lock = Some(&self.hosts.ticket).filter(|ticket| ticket.over.is_none());
+        let Some(branch) = at.branches.first() else { return self.look_ahead(at, lock).await };
+        if let Some(stop) = branch.fork.unready.get() {
+            return Err(stop.clone().into());
+        }
+        match self.look_ahead(at, lock).await {
+            Err(Halt::Stop(stop)) => Err(branch.fork.unready.get_or_init(|| stop).clone().into()),
+            other => other,
+        }
+    }
+}
+
+/// A step at a placement, with all that is known of it.
+fn name(one: &PlacedStep<'_>) -> String {
+    let body = one.action.as_ref().map(|action| action.body()).unwrap_or_default();
+    format!(
+        "{} {} {:?} {:?} {:?} {:?} {}",
+        one.step.path,
+        one.certain,
+        one.if_picked.as_ref().map(|choice| &choice.name),
+        one.placement,
+        one.user,
+        one.needs,
+        crate::base::digest::Digest::of(body)
+    )
+}

@@ -1,0 +1,50 @@
+//! Checks before the first change: passwords ([`privilege`]), the requirements and predictions of later steps
+//! ([`requirements`], [`look_ahead`]), and the work of earlier processes ([`super::units::host_records`]).
+
+pub(super) mod look_ahead;
+pub(super) mod privilege;
+pub(super) mod requirements;
+
+use std::collections::HashSet;
+
+use crate::base::clock::Clock;
+use crate::base::sync::Mutex;
+use crate::event::Phase;
+use crate::journal::RunLog;
+use crate::plan::Plan;
+use crate::runbook::Step;
+
+use super::cancel::Cancel;
+use super::guards::Guards;
+use super::hosts::Hosts;
+use super::resume::memory::Memory;
+use super::walk::place::Place;
+use super::walk::progress::{HostSet, Loops};
+use super::walk::skip::Skips;
+
+/// Checks hosts before a run changes them.
+pub(super) struct Preflight<'a> {
+    pub(super) plan: &'a Plan,
+    pub(super) log: &'a RunLog,
+    pub(super) hosts: &'a Hosts,
+    pub(super) clock: &'a dyn Clock,
+    pub(super) cancel: &'a Cancel,
+    pub(super) memory: Option<&'a Memory>,
+    pub(super) skips: &'a Skips,
+    pub(super) loops: &'a Loops,
+    pub(super) looked_at: &'a Mutex<Option<HashSet<String>>>,
+    pub(super) bare: &'a HostSet,
+    pub(super) guards: Guards<'a>,
+}
+
+impl Preflight<'_> {
+    /// Whether a step has ended or is skipped.
+    pub(super) fn is_over(&self, at: &Place, step: &Step) -> bool {
+        let over = || {
+            let open =
+                self.log.with_state(|state| state.step(&step.path, Phase::Apply).map(|step| step.stage.is_open()));
+            at.pass.is_empty() && open == Some(false)
+        };
+        self.skips.reason(step).is_some() || over()
+    }
+}

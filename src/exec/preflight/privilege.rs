@@ -1,0 +1,72 @@
+//! Before the first step: becomes each user that steps run as, which is the only time that a password is asked for.
+
+use std::collections::HashMap;
+
+use futures_util::future::join_all;
+use indexmap::IndexSet;
+
+use crate::base::reason::Reason;
+use crate::event::{RunState, UnitState};
+use crate::exec::cancel::CancelLevel;
+use crate::exec::walk::halt::{Halt, Stop, StopKind};
+use crate::exec::walk::place::Place;
+use crate::plan::{self, PlacedStep};
+use crate::transport::LinkError;
+
+use super::Preflight;
+
+/// A step for whose user a host has no password that works.
+pub(crate) struct Denied<'a> {
+    pub(crate) of: PlacedStep<'a>,
+    pub(crate) error: LinkError,
+}
+
+impl<'a> Preflight<'a> {
+    /// Becomes the users of all steps on the hosts that are connected. Other failures than those of passwords are left to
+    /// the steps: an earlier one may create the user.
+    pub(crate) async fn become_users(&self, at: &Place) -> Result<Vec<Denied<'a>>, Halt> {
+        let skipped = |step: &_| self.skips.reason(step).is_some();
+        let steps = plan::as_other_users(&self.plan.runbook.steps, &mut at.scope.ahead(), &skipped);
+        let key = |one: &PlacedStep<'_>| (one.placement.executor.clone(), one.user.clone().unwrap_or_default());
+        let users: IndexSet<(String, String)> = steps.iter().map(key).collect();
+        let tried = join_all(users.into_iter().map(|(host, user)| async move {
+            let error = self.hosts.link(&host)?.become_user(&user).await.err()?;
+            matches!(error, LinkError::Password { .. }).then_some(((host, user), error))
+        }));
+        let errors: HashMap<_, _> = tokio::select! {
+            biased;
+            tried = tried => tried.into_iter().flatten().collect(),
+            () = self.cancel.reached(CancelLevel::NoNewWork) => return Err(Stop::cancelled("cancelled").into()),
+        };
+        if !errors.is_empty() {
+            self.log.note(None, "to give a password, use -K or set `become_password` in the inventory").await?;
+        }
+        Ok(steps.into_iter().filter_map(|of| Some(Denied { error: errors.get(&key(&of))?.clone(), of })).collect())
+    }
+
+    /// Refuses a run that lacks a password for a change that is still to come, or for a host that has to say what became
+    /// of one.
+    pub(crate) fn require_passwords(&self, at: &Place, denied: &[Denied<'_>]) -> Result<(), Stop> {
+        let is_needed = |of: &PlacedStep<'_>| {
+            let is_it = |unit: &UnitState| {
+                unit.start.unit.step == of.step.path && unit.start.unit.on.as_ref() == Some(&of.placement.executor)
+            };
+            let is_open = |state: &RunState| state.units().filter(|unit| unit.is_unresolved()).any(is_it);
+            // a copy changes nothing on the host of its source, and cannot do without it
+            let acts = !of.reads || of.step.transfer().is_some();
+            let comes = of.certain && of.unless.is_empty() && acts && !self.is_over(at, of.step);
+            comes || self.log.with_state(is_open)
+        };
+        let mut told = IndexSet::new();
+        let against = denied
+            .iter()
+            .filter(|Denied { of, error }| is_needed(of) && told.insert((&of.placement.executor, error.to_string())))
+            .map(|Denied { of, error }| error.reason().prefixed(format!("{}, {}", of.step.path, of.placement)));
+        let Some(why) = Reason::join(against) else { return Ok(()) };
+        let stop = Stop::of(StopKind::Unready, why.prefixed("not ready"));
+        Err(match self.memory {
+            Some(_) => stop.next(format!("to continue with the password: refloat resume {} -K", self.log.run())),
+            None => stop.next("to see everything that is missing: `refloat check` with the same arguments"),
+        })
+    }
+}

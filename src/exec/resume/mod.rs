@@ -1,0 +1,6 @@
+//! Rebuilds the state of a run from its journal, for `resume`, `undo` and `duty`.
+
+pub(super) mod memory;
+pub(super) mod outputs;
+pub(super) mod replay;
+pub(super) mod sensitive;

@@ -1,0 +1,202 @@
+//! What steps found, as the journal keeps it: values as JSON, and beside them why some are not known. A text in which a
+//! secret stood is not known any more, since only the rest of it is kept.
+
+use std::collections::BTreeMap;
+
+use indexmap::IndexMap;
+use secrecy::{ExposeSecret as _, SecretString};
+use serde_json::Value as Json;
+
+use crate::base::secret::{MASK, Redacted, RedactedJson, Redactor};
+use crate::event::{Outputs, UnitEnd};
+use crate::exec::walk::halt::Stop;
+use crate::exec::walk::place::Place;
+use crate::runbook::{Body, Step};
+use crate::template::{UnknownReason, Value};
+
+/// Why a value cannot be read by a process that takes the run over.
+pub(crate) const HIDDEN: &str = "it holds a secret, and secrets are not kept";
+
+/// Shorter texts would be masked in ordinary words.
+const SHORTEST: usize = 4;
+
+/// The outputs of a unit that found nothing.
+pub(crate) fn none(redactor: &Redactor) -> RedactedJson {
+    redactor.redact_json(serde_json::json!({}))
+}
+
+/// All that a unit found, for the journal.
+pub(crate) fn written<'a>(values: impl IntoIterator<Item = (&'a String, &'a Value)>, redactor: &Redactor) -> Outputs {
+    let values = Value::map(values.into_iter().map(|(name, value)| (name.clone(), value.clone())));
+    let (values, unknown) = kept(&values, redactor);
+    Outputs { values, unknown, whole: true, untouched: false }
+}
+
+/// A value for the journal, and why some of it is not known, by its JSON pointers.
+pub(crate) fn kept(value: &Value, redactor: &Redactor) -> (RedactedJson, BTreeMap<String, Redacted>) {
+    let mut unknown = BTreeMap::new();
+    let json = write(value, "", redactor, &mut unknown);
+    let (json, hidden) = redactor.redact_json_and_say(json);
+    for place in hidden {
+        unknown.entry(place).or_insert_with(|| Redacted::fixed(HIDDEN));
+    }
+    (json, unknown)
+}
+
+/// A unit did its work, and what it found cannot be told.
+pub(crate) fn untold(why: &str, redactor: &Redactor) -> Outputs {
+    Outputs { unknown: BTreeMap::from([(String::new(), redactor.redact(why))]), ..written([], redactor) }
+}
+
+/// A value as JSON; what is not known stands in `unknown`, by its JSON pointer.
+fn write(value: &Value, place: &str, redactor: &Redactor, unknown: &mut BTreeMap<String, Redacted>) -> Json {
+    let mut note = |reason: &str| unknown.insert(place.to_owned(), redactor.redact(reason));
+    match value {
+        Value::Unknown(UnknownReason::Unasked(reason)) => {
+            note(reason);
+            Json::Null
+        }
+        Value::Unknown(UnknownReason::Cut { reason, left }) => {
+            note(reason);
+            Json::String(left.to_string())
+        }
+        Value::List(list) => {
+            let items = list.iter().enumerate();
+            items.map(|(n, item)| write(item, &below(place, &n.to_string()), redactor, unknown)).collect()
+        }
+        Value::Map(map) => {
+            let items = map.iter().map(|(key, item)| (key.clone(), write(item, &below(place, key), redactor, unknown)));
+            Json::Object(items.collect())
+        }
+        Value::Secret(_) => {
+            note(HIDDEN);
+            value.to_json()
+        }
+        other => other.to_json(),
+    }
+}
+
+/// Why none of the values of a unit can be told, if that is so.
+pub(crate) fn why_untold(end: &UnitEnd) -> Option<&str> {
+    Some(end.unknown.get("")?.as_str())
+}
+
+/// The named values that a unit found, as they were.
+pub(crate) fn read(end: &UnitEnd) -> IndexMap<String, Value> {
+    let values = end.outputs.as_value().as_object().into_iter().flatten();
+    let restore = |name: &String, json: &Json| match restore(json, &below("", name), &end.unknown) {
+        // earlier versions did not say what was hidden, so the mask alone tells
+        _ if !end.whole && json.to_string().contains(MASK) => Value::unasked(HIDDEN),
+        value => value,
+    };
+    values.map(|(name, json)| (name.clone(), restore(name, json))).collect()
+}
+
+/// A value of the journal as it was; `place` is its JSON pointer.
+pub(crate) fn restore(json: &Json, place: &str, unknown: &BTreeMap<String, Redacted>) -> Value {
+    if let Some(reason) = unknown.get(place) {
+        let reason: std::sync::Arc<str> = reason.as_str().into();
+        return Value::Unknown(match json {
+            Json::String(left) if *reason != *HIDDEN => UnknownReason::Cut { reason, left: left.as_str().into() },
+            _ => UnknownReason::Unasked(reason),
+        });
+    }
+    match json {
+        _ if unknown.is_empty() => Value::from_json(json),
+        Json::Array(list) => {
+            list.iter().enumerate().map(|(n, item)| restore(item, &below(place, &n.to_string()), unknown)).collect()
+        }
+        Json::Object(map) => {
+            Value::map(map.iter().map(|(key, item)| (key.clone(), restore(item, &below(place, key), unknown))))
+        }
+        other => Value::from_json(other),
+    }
+}
+
+/// The JSON pointer of a member.
+pub(crate) fn below(place: &str, key: &str) -> String {
+    format!("{place}/{}", key.replace('~', "~0").replace('/', "~1"))
+}
+
+/// What a step found on a host is an output; of a sensitive one a secret, which is masked wherever it comes up.
+pub(crate) fn found(redactor: &Redactor, at: &Place, step: &Step, host: &str, name: &str, value: Value) {
+    let value = if step.sensitive { value.concealed() } else { value };
+    mask(redactor, &value);
+    at.scope.output(&step.id.value, host, name, &value);
+}
+
+/// Masks the secrets in a value from now on.
+pub(crate) fn mask(redactor: &Redactor, value: &Value) {
+    value.secrets(&mut |secret| {
+        let text = secret.expose_secret().trim();
+        if text.len() >= SHORTEST {
+            redactor.learn(&SecretString::from(text.to_owned()));
+        }
+    });
+}
+
+/// Later steps read that a step failed on its hosts.
+pub(crate) fn keep_failure(redactor: &Redactor, at: &Place, step: &Step, stop: &Stop) {
+    let why = redactor.redact(&stop.reason.text);
+    for host in &stop.hosts {
+        at.scope.failed(&step.id.value, host, why.as_str());
+    }
+}
+
+/// Nothing is known of what a step, or one inside of it, finds on a host.
+pub(crate) fn lose(at: &Place, step: &Step, host: &str, why: &str) {
+    at.scope.lose(&step.id.value, host, why);
+    for member in if let Body::Group(members) = &step.body { &members[..] } else { &[] } {
+        lose(at, member, host, why);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use secrecy::SecretString;
+
+    use super::*;
+    use crate::base::clock::Timestamp;
+    use crate::event::Outcome;
+
+    fn ended(found: Outputs) -> UnitEnd {
+        let Outputs { values: outputs, unknown, whole, untouched } = found;
+        let (outcome, at) = (Outcome::Ok, Timestamp(0));
+        UnitEnd { outcome, outputs, unknown, whole, untouched, millis: 1, at, marked_by: None }
+    }
+
+    #[test]
+    fn what_is_not_known_is_not_known_after_the_journal_either() {
+        let cut = Value::Unknown(UnknownReason::Cut { reason: "too long".into(), left: "head".into() });
+        let port = Value::map([("open", Value::unasked("no answer")), ("a/b~c", vec![cut.clone(), 1.into()].into())]);
+        let found = IndexMap::from([
+            ("leader".to_owned(), Value::unasked("no permission")),
+            ("text".to_owned(), cut),
+            ("port".to_owned(), port),
+            ("known".to_owned(), Value::str("no permission")),
+            ("mask".to_owned(), Value::str(MASK)),
+        ]);
+        let end = ended(written(&found, &Redactor::default()));
+        assert_eq!(end.outputs.as_value()["leader"], Json::Null);
+        assert_eq!(end.unknown.len(), 4, "{:?}", end.unknown);
+        assert_eq!((why_untold(&end), read(&end)), (None, found));
+        // an earlier version would have written the same for a secret
+        let earlier = UnitEnd { whole: false, ..end };
+        assert_eq!(read(&earlier)["mask"], Value::unasked(HIDDEN));
+    }
+
+    #[test]
+    fn what_held_a_secret_is_not_known_after_the_journal_and_the_rest_is() {
+        let redactor = Redactor::default();
+        redactor.learn(&SecretString::from("hunter2"));
+        let found = IndexMap::from([
+            ("said".to_owned(), Value::map([("line", Value::str("it is hunter2")), ("exit", 0.into())])),
+            ("token".to_owned(), Value::secret("hunter2")),
+        ]);
+        let end = ended(written(&found, &redactor));
+        assert_eq!(end.outputs.as_value()["said"]["line"], format!("it is {MASK}"));
+        let said = Value::map([("line", Value::unasked(HIDDEN)), ("exit", 0.into())]);
+        let token = ("token".to_owned(), Value::unasked(HIDDEN));
+        assert_eq!((why_untold(&end), read(&end)), (None, IndexMap::from([("said".to_owned(), said), token])));
+    }
+}

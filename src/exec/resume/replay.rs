@@ -1,0 +1,251 @@
+//! What a run knew, brought back from its events: what steps found, what was picked, whose turn it was, who left. Nothing
+//! is asked and nothing is decided a second time: the events say what was done, for whom and for which items.
+//!
+//! `resume` brings back each step that it does not do again, `duty` and `undo` all of them at once.
+//!
+//! Not in the journal, and so unknown from here on: secrets, and the outputs of sensitive steps.
+
+use std::collections::BTreeSet;
+
+use indexmap::IndexSet;
+
+use crate::action::fleet::Placement;
+use crate::base::reason::{Code, Reason};
+use crate::base::secret::Redacted;
+use crate::event::{Note, Opening, Outcome, Phase, RunState, StepOutcome, UnitState};
+use crate::exec::operator::prompts::on_failure;
+use crate::exec::run::Run;
+use crate::exec::steps::watching::groups_of;
+use crate::exec::units::named_outputs;
+use crate::exec::walk::halt::{Stop, StopKind};
+use crate::exec::walk::place::{Group, Place, Tally, is_within};
+use crate::exec::walk::rounds::Rounds;
+use crate::exec::walk::{hosts_with, ids_within, nobody_picked};
+use crate::plan::Items;
+use crate::runbook::{Body, OnFailure, Step, Use};
+use crate::template::Value;
+
+use super::memory::{again, last_units, listed_in};
+use super::outputs::{self, HIDDEN};
+
+impl Run {
+    /// What steps came to, in order, since each may read what those before it found.
+    pub(crate) fn replay(&self, at: &Place, state: &RunState, steps: &[Step]) {
+        for step in steps {
+            self.replay_step(at, state, step);
+        }
+    }
+
+    /// What a step came to in this pass of the loops around it; nothing, when it was not reached.
+    pub(crate) fn replay_step(&self, at: &Place, state: &RunState, step: &Step) {
+        let Some(known) = state.step(&step.path, Phase::Apply) else { return };
+        let openings: Vec<&Opening> = known.openings_in(&at.pass).collect();
+        let Some(last) = openings.last() else { return };
+        let hosts: IndexSet<&String> = openings.iter().flat_map(|opening| &opening.hosts).collect();
+        let hosts: Vec<String> = hosts.into_iter().cloned().collect();
+        let id = &step.id.value;
+        // what a part gives is the same for every host
+        at.scope.open(id, if matches!(step.body, Body::Use(_)) { &[] } else { &hosts });
+        let away = openings.iter().flat_map(|opening| left_out(opening));
+        let owed = state.open_duties().filter(|duty| duty.step == step.path);
+        for (host, why) in away.chain(owed.map(|duty| (&*duty.host, duty.reason.as_str()))) {
+            outputs::lose(at, step, host, why);
+        }
+        if matches!(last.outcome, Some(StepOutcome::Skipped { .. })) {
+            nobody_picked(at, step);
+        } else if step.flow.repeat.is_some() {
+            for round in Rounds::of(state, step, &at.pass).reached(step, &hosts) {
+                let meant = hosts_with(step, &hosts, &round);
+                self.replay_batches(&self.enter_round(at, step, &hosts, round), state, step, &meant);
+            }
+        } else if let Some(lists) = lists_of(at, &openings, step) {
+            self.progress.loops.insert(&step.path, lists.clone());
+            let ids = ids_within(at, step);
+            for items in lists {
+                let (index, meant) = (items.index, hosts_with(step, &hosts, &items));
+                self.replay_batches(&at.of_item(items), state, step, &meant);
+                for id in &ids {
+                    at.scope.end_item(id, index);
+                }
+            }
+            for id in &ids {
+                at.scope.end_items(id);
+            }
+        } else {
+            self.replay_batches(at, state, step, &hosts);
+        }
+        if let Some(outcome) = &last.outcome {
+            at.scope.outcome(id, "", outcome.name());
+            if let (StepOutcome::Failed { reason }, Some(OnFailure::Continue)) = (outcome, on_failure(step)) {
+                self.progress.went_on.lock().push((step.path.clone(), Stop::of(StopKind::Failed, reason.draft())));
+            }
+        }
+    }
+
+    /// A step for one item, or without.
+    pub(crate) fn replay_batches(&self, at: &Place, state: &RunState, step: &Step, hosts: &[String]) {
+        let mut tally = Tally::new(step.flow.tolerate, hosts.len());
+        let here = state.left().iter().filter(|left| left.step == step.path && left.pass.starts_with(&at.pass));
+        let left: Vec<Stop> = here.map(again).collect();
+        match &step.body {
+            Body::Group(members) => {
+                let at = at.inside(Group::default());
+                self.leave_again(&at, step, &mut tally, &left);
+                let at = at.inside(Group::new(step, hosts, tally));
+                for batch in batches(state, step, &at.pass) {
+                    let at = batch.map_or_else(|| at.same(), |number| at.in_pass([&at.pass[..], &[number]].concat()));
+                    self.replay(&at, state, members);
+                    self.replay(&at, state, &step.flow.always);
+                }
+            }
+            Body::Use(uses) => self.replay_part(&at.inside(Group::default()), state, step, uses, hosts),
+            _ => {
+                self.replay_units(at, state, step, hosts);
+                self.leave_again(at, step, &mut tally, &left);
+            }
+        }
+    }
+
+    fn replay_part(&self, at: &Place, state: &RunState, step: &Step, uses: &Use, hosts: &[String]) {
+        // one that cannot be told any more was told then
+        let meant = |host: &&String| self.when(at, step, Some(host)).unwrap_or(true);
+        let meant: Vec<String> = hosts.iter().filter(meant).cloned().collect();
+        // what cannot be worked out now could not be then
+        let _ = at.scope.begin(&step.path, uses.hosts.map(|_| meant));
+        self.replay(&at.with(at.scope.inside(&step.path)), state, uses.steps());
+        let _ = at.scope.end(&step.path, &step.id.value);
+    }
+
+    /// A step that is no group, for the item that is done now.
+    fn replay_units(&self, at: &Place, state: &RunState, step: &Step, hosts: &[String]) {
+        let id = &step.id.value;
+        // of several hosts that did it for one, the first one's outputs count
+        for unit in last_units(state, at, step, hosts).into_iter().rev() {
+            if let Err(stop) = replay_unit(at, step, unit) {
+                let host = unit.start.unit.about.as_deref().unwrap_or_default();
+                at.scope.lose(id, host, &stop.reason.text);
+            }
+        }
+        let item = at.scope.index();
+        let known = state.step(&step.path, Phase::Apply);
+        // a leaf is opened once for all of its own items and batches
+        let around = if step.flow.has_items() { at.pass.len().saturating_sub(1) } else { at.pass.len() };
+        let around = at.pass[..around].to_vec();
+        for opening in known.into_iter().flat_map(|step| step.openings_in(&around)) {
+            for (name, hosts) in &opening.picked {
+                let name = name.rsplit('/').next().unwrap_or(name);
+                at.scope.pick(name, hosts.iter().map(|host| host.as_str().into()).collect());
+            }
+            match step.body {
+                Body::Gate(_) => self.progress.silent.lock().clear(),
+                _ => self.progress.silent.lock().extend(opening.silent.iter().cloned()),
+            }
+            groups_of(at, step, opening.matched.iter().filter(|matched| item.is_none() || matched.item == item));
+        }
+        if matches!(step.body, Body::Controller(_)) {
+            let nobody = [String::new()];
+            for host in if step.hosts.is_none() { &nobody[..] } else { hosts } {
+                at.scope.outcome(id, host, "ok");
+            }
+        }
+    }
+
+    /// How the attempt of a unit that failed before this process stands as a stop: as if it had failed now.
+    pub(crate) fn failed_before(&self, step: &Step, unit: &UnitState, outcome: &Outcome) -> Stop {
+        let of = &unit.start.unit;
+        let cancelled = || Reason::new(Code::Cancelled, outcome.reason().map_or("it failed", Redacted::as_str));
+        let why = outcome.failure().map_or_else(cancelled, Reason::draft);
+        let placement = Placement {
+            subject: of.host().to_owned(),
+            executor: of.on.clone().unwrap_or_else(|| of.host().to_owned()),
+        };
+        let exit = unit.end.as_ref().and_then(|end| end.outputs.as_value().get("exit")?.as_i64());
+        let interrupted = self.memory.as_ref().is_some_and(|memory| memory.is_open(&step.path));
+        Stop {
+            exits: vec![exit.and_then(|exit| i32::try_from(exit).ok())],
+            // a step that was closed had all of its tries
+            tried: if interrupted { of.attempt } else { u32::MAX },
+            ..Stop::of(StopKind::Failed, why.prefixed(placement))
+        }
+        .on([of.host()])
+    }
+
+    /// Hosts that left a step before leave it again, and nothing is written down.
+    pub(crate) fn leave_again(&self, at: &Place, step: &Step, tally: &mut Tally, left: &[Stop]) {
+        for stop in left {
+            if at.tolerates(step, tally, &stop.hosts, &stop.reason.text) {
+                outputs::keep_failure(self.redactor(), at, step, stop);
+            }
+        }
+    }
+}
+
+/// What a unit came to: its outcome, and what later steps read. The error is why that cannot be told.
+pub(crate) fn replay_unit(at: &Place, step: &Step, unit: &UnitState) -> Result<(), Stop> {
+    let (of, Some(end)) = (&unit.start.unit, &unit.end) else { return Ok(()) };
+    let id = &step.id.value;
+    // what is about no host is kept under no name
+    let host = of.about.clone().unwrap_or_default();
+    if !end.outcome.is_good() {
+        let why = end.outcome.reason().map_or("the step failed there", Redacted::as_str);
+        at.scope.failed(id, &host, why);
+        return Ok(());
+    }
+    let changed = end.outcome == Outcome::Changed;
+    at.scope.outcome(id, &host, if changed { "changed" } else { "ok" });
+    if step.sensitive {
+        at.scope.lose(id, &host, HIDDEN);
+        return Ok(());
+    }
+    if let Some(why) = outputs::why_untold(end) {
+        return Err(Stop::new(StopKind::Failed, Code::BadOutput, why).on([host.as_str()]));
+    }
+    let mut found = outputs::read(end);
+    // earlier versions kept neither this nor what the author named
+    if let (Body::Action(_), false) = (&step.body, end.whole) {
+        if let (true, Some(by)) = (found.is_empty() && step.done_when.is_empty(), &end.marked_by) {
+            at.scope.lose(id, &host, &format!("{by} set its outcome, so its outputs are unknown"));
+            return Ok(());
+        }
+        found.insert("changed".to_owned(), Value::Bool(changed));
+        let named = named_outputs(at, step, &host, &Value::map(found.clone()))?;
+        found.extend(named);
+    }
+    for (name, value) in found {
+        at.scope.output(id, &host, &name, &value);
+    }
+    Ok(())
+}
+
+/// The items of a step: those of a later opening are for other hosts.
+fn lists_of(at: &Place, openings: &[&Opening], step: &Step) -> Option<Vec<Items>> {
+    let mut all: Option<Vec<Items>> = None;
+    for lists in openings.iter().filter_map(|opening| listed_in(at, opening, step)) {
+        let all = all.get_or_insert_default();
+        for items in lists {
+            match all.iter_mut().find(|known| known.index == items.index) {
+                Some(known) => known.of.extend(items.of),
+                None => all.push(items),
+            }
+        }
+    }
+    all
+}
+
+/// The batches of a group of which something was opened; one without a number, where it is not rolling.
+fn batches(state: &RunState, step: &Step, around: &[u32]) -> BTreeSet<Option<u32>> {
+    if step.flow.rolling.is_none() {
+        return BTreeSet::from([None]);
+    }
+    let inside = state.steps().filter(|known| known.step != step.path && is_within(&known.step, &step.path));
+    let passes = inside.flat_map(|known| &known.openings).map(|opening| &opening.pass);
+    passes.filter_map(|pass| pass.strip_prefix(around)?.first().copied()).map(Some).collect()
+}
+
+/// The hosts that an opening went on without, since they could not be reached, and why.
+fn left_out(opening: &Opening) -> impl Iterator<Item = (&str, &str)> {
+    opening.notes.iter().filter_map(|(note, _)| match note {
+        Note::HostSkipped { host, reason } if opening.hosts.contains(host) => Some((host.as_str(), reason.as_str())),
+        _ => None,
+    })
+}

@@ -1,0 +1,38 @@
+//! The journal does not have sensitive answers. A process that takes a run over asks for them again, if a step still needs them.
+
+use crate::event::Phase;
+use crate::exec::run::Run;
+use crate::exec::walk::place::Place;
+use crate::plan;
+use crate::runbook::{Body, Gate, Step, Wants};
+
+impl Run {
+    /// Whether a finished step has a sensitive value in it that a step to come reads.
+    pub(crate) fn is_needed_again(&self, at: &Place, step: &Step) -> bool {
+        let Some(memory) = &self.memory else { return false };
+        step.and_inside().into_iter().any(|source| {
+            // a reader inside a group is not finished before that group is
+            let is_to_come = |reader: &Step| {
+                let around = self.plan.runbook.around(reader);
+                let whole = around.into_iter().find(|group| !group.encloses(&source.path)).unwrap_or(reader);
+                self.skips.reason(reader).is_none() && !memory.is_finished(at, whole)
+            };
+            self.is_read(at, source, &is_to_come)
+        })
+    }
+
+    /// Whether a step has had a sensitive value that a wanted step reads, directly or through a sensitive `set`.
+    pub(crate) fn is_read(&self, at: &Place, source: &Step, wanted: &(dyn Fn(&Step) -> bool + Sync)) -> bool {
+        let gives = matches!(source.body, Body::Controller(_) | Body::Gate(Gate { wants: Wants::Answer { .. }, .. }));
+        if !(source.sensitive && gives) {
+            return false;
+        }
+        let stage = self.log.with_state(|state| Some(state.step(&source.path, Phase::Apply)?.stage.clone()));
+        if stage.is_none_or(|stage| stage.skipped().is_some()) {
+            return false;
+        }
+        let readers = plan::readers(&at.scope.around(&source.path), source);
+        let mut readers = self.plan.runbook.all_steps().into_iter().filter(|step| readers.contains(&step.path));
+        readers.any(|reader| wanted(reader) || self.is_read(at, reader, wanted))
+    }
+}

@@ -1,0 +1,160 @@
+//! A step that may change hosts: rendered for all of them, written down, then carried out on all at once.
+
+use futures_util::future::join_all;
+use indexmap::IndexMap;
+use tokio_util::sync::CancellationToken;
+
+use crate::action::fleet::Placement;
+use crate::action::{Action, Effect, Logs, Ready};
+use crate::base::reason::{Code, Reason};
+use crate::exec::operator::prompts::Way;
+use crate::exec::run::Run;
+use crate::exec::units::start::Turns;
+use crate::exec::units::{Attempt, Done, keep_outputs, stop_of};
+use crate::exec::walk::driver::Ended;
+use crate::exec::walk::halt::{Halt, Stop, StopKind, add};
+use crate::exec::walk::place::Place;
+use crate::journal::JournalError;
+use crate::runbook::Step;
+
+use super::watching::Cuts;
+
+impl Run {
+    pub(crate) async fn act(
+        &self,
+        at: &Place,
+        action: &dyn Action,
+        step: &Step,
+        hosts: Vec<String>,
+    ) -> Result<Ended, Halt> {
+        let placements = at.placements(step, &hosts)?;
+        let Turns { fresh, asked, changed, mut failed } = self.turns(at, step, placements, action.effect()).await?;
+        // whether it is done already is asked where nothing was begun
+        let begun = |host: &String| !fresh.iter().any(|attempt| attempt.placement.subject == *host);
+        let (begun, new): (Vec<String>, Vec<String>) = hosts.into_iter().partition(begun);
+        let (done, new) = self.guards().partition_done(at, step, new).await?;
+        for host in &done {
+            at.scope.outcome(&step.id.value, host, "ok");
+        }
+        let open = |attempt: &Attempt| !done.contains(&attempt.placement.subject);
+        let fresh: Vec<Attempt> = fresh.into_iter().filter(open).collect();
+        if let Way::Skip(why) = self.prompts().confirm_step(at, action, step, &fresh, begun.is_empty()).await? {
+            return Ok(Ended::Skipped(why));
+        }
+        let hosts = [begun, new].concat();
+        let claimed = self.before_it_acts(at, action, step, &fresh, &asked).await?;
+        let begun = [vec![false; fresh.len()], claimed].concat();
+        let mut attempts = [fresh, asked].concat();
+        let ended = if changed { Ended::Changed } else { Ended::Ok };
+        if attempts.is_empty() && (step.watch.is_none() || failed.is_some() || hosts.is_empty()) {
+            // what was carried out before, by this process or another one, is asked about all the same
+            return match failed {
+                Some(stop) => Err(stop.into()),
+                None => self.guards().follow_up(at, step, done, hosts).await.map(|()| ended),
+            };
+        }
+        let ready = at.prepare(action, step, attempts.iter().map(|attempt| &attempt.placement))?;
+        identical(attempts.iter().map(|attempt| &attempt.placement).zip(ready.iter().map(|ready| &**ready)))?;
+        self.units().restage(&mut attempts, &ready, &begun).await?;
+        let elsewhere = attempts.iter().any(|attempt| attempt.placement.is_elsewhere());
+        let acting = attempts.iter().filter(|_| !elsewhere).map(|attempt| attempt.placement.subject.clone());
+        let mut watching = self.watch(at, step, &hosts, &acting.collect::<Vec<_>>()).await?;
+        let parts = self.units().begin(at, action, step, &attempts, ready, begun).await?;
+        let logs: Vec<Logs> = parts.iter().map(|part| watching.logs(&part.placement.subject)).collect();
+        // what only waits for a state has nothing to wait for when the log says that it will not come
+        let waits = action.effect() == Effect::Idempotent;
+        let cuts: Cuts = hosts.iter().filter(|_| waits).map(|host| (host.clone(), CancellationToken::new())).collect();
+        let work = join_all(parts.iter().zip(logs).map(|(part, logs)| {
+            let cut = cuts.get(&part.placement.subject).cloned().unwrap_or_default();
+            async move {
+                let (logs, noting) = self.noting(part, logs);
+                let work = async move { futures_util::join!(part.ready.apply(&part.writer, logs), noting).0 };
+                self.units().perform(at, step, part, Box::pin(work), cut).await
+            }
+        }));
+        // lines are followed from the moment that a host has noted the end of its log
+        let worked: Vec<Result<Done, JournalError>> = watching.beside(self, step, work, &cuts).await?;
+        let mut outcomes: IndexMap<&str, &'static str> = IndexMap::new();
+        for (attempt, done) in attempts.iter().zip(worked) {
+            let host = attempt.placement.subject.as_str();
+            match done? {
+                Ok(applied) => {
+                    // of several hosts that did it for one, the first one's outputs count
+                    if !outcomes.contains_key(host) {
+                        keep_outputs(self.redactor(), at, step, host, &applied)?;
+                    }
+                    let outcome = outcomes.entry(host).or_insert("ok");
+                    if applied.changed && *outcome == "ok" {
+                        *outcome = "changed";
+                    }
+                }
+                Err(error) => {
+                    let mut stop = stop_of(&attempt.placement, &error, &step.path);
+                    if stop.kind == StopKind::Unknown && self.turns_out_done(at, step, attempt).await? {
+                        outcomes.insert(host, "changed");
+                        continue;
+                    }
+                    if stop.kind == StopKind::Unknown {
+                        stop.next = self.ways_on(step, &attempt.placement, action.effect());
+                    }
+                    outcomes.insert(host, "failed");
+                    if let Some(why) = watching.never(host) {
+                        *stop.reason = Reason::new(Code::LogForbidden, format!("{host}: {why}"));
+                    }
+                    add(&mut failed, stop);
+                }
+            }
+        }
+        let changed = outcomes.values().any(|outcome| *outcome == "changed");
+        for (host, outcome) in outcomes {
+            at.scope.outcome(&step.id.value, host, outcome);
+        }
+        if let Some(stop) = failed {
+            let started = hosts.into_iter().filter(|host| !stop.hosts.contains(host)).collect();
+            watching.end(self, step, started).await?;
+            return Err(stop.into());
+        }
+        watching.until_settled(self, at, step, &hosts).await?;
+        self.guards().follow_up(at, step, done, hosts).await?;
+        Ok(if changed { Ended::Changed } else { ended })
+    }
+
+    /// The hosts are locked and the guards asked again; which of those to ask have begun.
+    async fn before_it_acts(
+        &self,
+        at: &Place,
+        action: &dyn Action,
+        step: &Step,
+        fresh: &[Attempt],
+        asked: &[Attempt],
+    ) -> Result<Vec<bool>, Halt> {
+        let acts = !fresh.is_empty() || !asked.is_empty();
+        if acts && action.effect() != Effect::Reads {
+            self.locks().acquire(at, &step.path).await?;
+            self.units().check_marked_attempts(at, step, fresh).await?;
+        }
+        // a guard says nothing against what has begun on its host: it may see its effect
+        let claimed = self.units().claimed(at, step, asked).await;
+        if !fresh.is_empty() || claimed.contains(&false) {
+            self.guards().recheck_still(at, step).await?;
+        }
+        Ok(claimed)
+    }
+}
+
+/// `identical: true`: what would be written is compared before anything is.
+pub(crate) fn identical<'a>(ready: impl Iterator<Item = (&'a Placement, &'a dyn Ready)>) -> Result<(), Halt> {
+    let digests: Vec<_> = ready.filter_map(|(placement, ready)| Some((placement, ready.identical()?))).collect();
+    let Some(((first, wanted), rest)) = digests.split_first() else { return Ok(()) };
+    match rest.iter().find(|(_, digest)| digest != wanted) {
+        None => Ok(()),
+        Some((other, digest)) => {
+            let why = format!(
+                "the content must be identical on all hosts: {first} would get {}, {other} {}",
+                wanted.short(),
+                digest.short()
+            );
+            Err(Stop::new(StopKind::Refused, Code::NotIdentical, why).into())
+        }
+    }
+}

@@ -1,0 +1,134 @@
+//! Actions of the controller: `set`, `note`, `pause`. Values that one sets are a unit, so that they stand in the
+//! journal and a resumed run has the same.
+
+use indexmap::IndexMap;
+
+use crate::action::fleet::Placement;
+use crate::action::{ControllerAction, ControllerOutcome};
+use crate::base::digest::Digest;
+use crate::event::{Note, Outcome, Unit, UnitStart};
+use crate::exec::cancel::CancelLevel;
+use crate::exec::resume::outputs;
+use crate::exec::resume::replay::replay_unit;
+use crate::exec::run::Run;
+use crate::exec::walk::halt::{Halt, Stop};
+use crate::exec::walk::place::Place;
+use crate::journal::RunLog;
+use crate::plan::View;
+use crate::runbook::{Body, Step};
+use crate::template::Value;
+
+impl Run {
+    /// An action of a step: once, or once for each of its hosts.
+    pub(crate) async fn controller(
+        &self,
+        at: &Place,
+        action: &dyn ControllerAction,
+        step: &Step,
+        hosts: &[String],
+    ) -> Result<(), Halt> {
+        let mut all = Vec::new();
+        for place in places(step, hosts) {
+            let said = action.render(&View::new(&at.scope, place, None)).map_err(|error| {
+                let why = place.map_or_else(|| error.to_string(), |host| format!("{host}: {error}"));
+                Stop::bad_expression(why)
+            })?;
+            all.push((place, said));
+        }
+        set_outputs(&self.log, at, step, &all).await?;
+        self.say(at, step, &all).await?;
+        for (place, _) in &all {
+            at.scope.outcome(&step.id.value, place.unwrap_or_default(), "ok");
+        }
+        let pause = all.iter().map(|(_, said)| said.pause).max().unwrap_or_default();
+        tokio::select! {
+            () = tokio::time::sleep(pause) => Ok(()),
+            () = self.cancel.reached(CancelLevel::NoNewWork) => {
+                Err(Stop::cancelled("cancelled during the pause").into())
+            }
+        }
+    }
+
+    /// Notes that are the same for every host are one.
+    async fn say(&self, at: &Place, step: &Step, all: &[(Option<&str>, ControllerOutcome)]) -> Result<(), Halt> {
+        let mut notes: IndexMap<&str, Vec<&str>> = IndexMap::new();
+        for (place, said) in all {
+            if let Some(note) = &said.note {
+                notes.entry(note).or_default().extend(place);
+            }
+        }
+        let differ = notes.len() > 1;
+        let texts = notes.into_iter().map(|(note, hosts)| {
+            let text = if differ { format!("{}: {note}", hosts.join(", ")) } else { note.to_owned() };
+            self.redactor().redact(text)
+        });
+        let new = texts.filter(|text| !self.memory.as_ref().is_some_and(|memory| memory.has_noted(at, step, text)));
+        let events: Vec<_> = new.map(|text| Note::Plain.in_step(Some(&step.path), text)).collect();
+        self.record(events).await?;
+        Ok(())
+    }
+}
+
+/// Keeps what was set, as a unit of each place.
+pub(crate) async fn set_outputs(
+    log: &RunLog,
+    at: &Place,
+    step: &Step,
+    all: &[(Option<&str>, ControllerOutcome)],
+) -> Result<(), Halt> {
+    let setting: Vec<_> = all.iter().filter(|(_, said)| !said.outputs.is_empty()).collect();
+    if setting.is_empty() {
+        return Ok(());
+    }
+    let starts = setting.iter().map(|(place, said)| {
+        let unit = Unit { about: place.map(str::to_owned), on: None, ..at.unit(log.run(), step, &Placement::at("")) };
+        // the journal does not have what is sensitive, and late work rests on what is so now
+        let anew = step.sensitive || at.late && matches!(step.body, Body::Controller(_));
+        let attempt = log.with_state(|state| {
+            let last = state.last_attempt(&unit);
+            last.map_or(1, |last| last.start.unit.attempt + u32::from(anew && last.end.is_some()))
+        });
+        let unit = Unit { attempt, ..unit };
+        let names = said.outputs.keys().cloned().collect::<Vec<_>>().join(", ");
+        let summary = if step.sensitive { names } else { said.summary.clone() };
+        // a password could be guessed from its digest
+        let body = if step.sensitive { summary.clone() } else { json(&said.outputs).to_string() };
+        UnitStart::new(unit, Digest::of(body), log.redactor().redact(summary))
+    });
+    let starts: Vec<UnitStart> = starts.collect();
+    let keys: Vec<_> = starts.iter().map(|start| start.key).collect();
+    // what a process before this one began to set is set now, what it has set stays
+    let known = |key| log.with_state(|state| state.unit(key).cloned());
+    let before: Vec<_> = keys.iter().map(known).collect();
+    let new = starts.into_iter().zip(&before).filter(|(_, before)| before.is_none()).map(|(start, _)| start);
+    // no host is touched: the permits are let go
+    drop(log.start(new.collect()).await?);
+    for ((key, before), (place, said)) in keys.into_iter().zip(before).zip(setting) {
+        if let Some(unit) = before.filter(|unit| unit.end.is_some()) {
+            replay_unit(at, step, &unit)?;
+            continue;
+        }
+        let outputs = said.outputs.iter().filter(|_| !step.sensitive);
+        log.end(key, Outcome::Ok, outputs::written(outputs, log.redactor()), 0).await?;
+        for (name, value) in &said.outputs {
+            // masked, but still a text: released versions let command lines read it
+            if step.sensitive {
+                outputs::mask(log.redactor(), &value.clone().concealed());
+            }
+            at.scope.output(&step.id.value, place.unwrap_or_default(), name, value);
+        }
+        if step.sensitive {
+            at.scope.outcome(&step.id.value, place.unwrap_or_default(), "ok");
+        }
+    }
+    Ok(())
+}
+
+/// For whom the outputs of a step are kept: each of its hosts, or nobody.
+fn places<'a>(step: &Step, hosts: &'a [String]) -> Vec<Option<&'a str>> {
+    if step.hosts.is_none() { vec![None] } else { hosts.iter().map(|host| Some(host.as_str())).collect() }
+}
+
+fn json(outputs: &IndexMap<String, Value>) -> serde_json::Value {
+    serde_json::Value::Object(outputs.iter().map(|(name, value)| (name.clone(), value.to_json())).collect())
+}

@@ -1,0 +1,169 @@
+//! `gather`: probes whose values are kept. Each host is a unit, so that what later steps rest on stands in the journal.
+
+use futures_util::future::join_all;
+use indexmap::IndexMap;
+
+use crate::action::fleet::{Fleet as _, Placement};
+use crate::action::guard;
+use crate::action::probe::{Lack, Probe, ProbeError};
+use crate::base::digest::Digest;
+use crate::base::reason::Reason;
+use crate::event::{Outcome, UnitStart};
+use crate::exec::evidence;
+use crate::exec::guards::fleet::Surface;
+use crate::exec::guards::not_shown;
+use crate::exec::resume::outputs;
+use crate::exec::run::Run;
+use crate::exec::units::millis_since;
+use crate::exec::walk::halt::{Halt, Stop, StopKind};
+use crate::exec::walk::place::Place;
+use crate::runbook::Step;
+use crate::template::{UnknownReason, Value};
+use crate::transport::LinkError;
+
+use super::show;
+
+type Values = IndexMap<String, Value>;
+
+impl Run {
+    pub(crate) async fn gather(
+        &self,
+        at: &Place,
+        probes: &IndexMap<String, Probe>,
+        step: &Step,
+        hosts: &[String],
+    ) -> Result<(), Halt> {
+        let placements = at.placements(step, hosts)?;
+        let attempts = placements.iter().map(|placement| self.units().next_attempt(at, step, placement));
+        let names = probes.keys().cloned().collect::<Vec<_>>().join(", ");
+        let starts: Vec<UnitStart> = attempts
+            .map(|attempt| {
+                let summary = self.log.redactor().redact(format!("reads {names}"));
+                let body = Digest::of_parts([step.path.as_str(), &names]);
+                let asks = evidence::asks(self.redactor(), at, probes, step, &attempt.placement.subject);
+                UnitStart { asks, ..UnitStart::new(attempt.unit, body, summary) }
+            })
+            .collect();
+        let keys: Vec<_> = starts.iter().map(|start| start.key).collect();
+        let new = self.log.with_state(|state| {
+            // what a process before this one began to read is read again
+            starts.into_iter().filter(|start| state.unit(&start.key).is_none()).collect()
+        });
+        // reading needs no writer: the permits are let go
+        drop(self.log.start(new).await?);
+        let ended = join_all(placements.iter().zip(keys).map(|(placement, key)| async move {
+            let began = self.clock.elapsed();
+            let found = self.cancel.unless_stopped(self.ask_all(at, probes, step, placement)).await;
+            let millis = millis_since(&*self.clock, began);
+            let found = match found {
+                Ok(found) => found,
+                Err(stop) => {
+                    let reason = self.redactor().redact(&stop.reason.text);
+                    self.log.end(key, Outcome::Cancelled { reason }, self.no_outputs(), millis).await?;
+                    return Err(Halt::from(stop));
+                }
+            };
+            for (name, value) in found.iter().flatten() {
+                show::value(&self.log, step, &placement.subject, name, value).await?;
+            }
+            let (outcome, outputs) = match &found {
+                Ok(values) if !step.sensitive => (Outcome::Ok, outputs::written(values, self.redactor())),
+                Ok(_) => (Outcome::Ok, outputs::written([], self.redactor())),
+                Err(NoValue { why, .. }) => {
+                    let reason = why.redact(self.redactor());
+                    (Outcome::Failed { reason }, outputs::written([], self.redactor()))
+                }
+            };
+            self.log.end(key, outcome, outputs, millis).await?;
+            Ok::<_, Halt>(found)
+        }))
+        .await;
+        let (mut failed, mut on) = (Vec::new(), Vec::new());
+        let mut lost = false;
+        let mut kept: Option<&str> = None;
+        for (placement, found) in placements.iter().zip(ended) {
+            let host = placement.subject.as_str();
+            match found? {
+                Ok(values) => {
+                    // of several hosts that were asked about one, the first one's values count
+                    if kept.replace(host) == Some(host) {
+                        continue;
+                    }
+                    at.scope.outcome(&step.id.value, host, "ok");
+                    for (name, value) in values {
+                        outputs::found(self.redactor(), at, step, host, &name, value);
+                    }
+                }
+                Err(NoValue { why, is_lost }) => {
+                    at.scope.failed(&step.id.value, host, self.redactor().redact(&why.text).as_str());
+                    lost |= is_lost;
+                    failed.push(why.prefixed(placement));
+                    on.push(host);
+                }
+            }
+        }
+        let Some(why) = Reason::join(failed) else { return Ok(()) };
+        let kind = if lost { StopKind::Unreachable } else { StopKind::Failed };
+        Err(Stop::of(kind, why).on(on).into())
+    }
+
+    async fn ask_all(
+        &self,
+        at: &Place,
+        probes: &IndexMap<String, Probe>,
+        step: &Step,
+        placement: &Placement,
+    ) -> Result<Values, NoValue> {
+        let surface = self.guards().surface(at, step);
+        let found = join_all(probes.iter().map(|(name, probe)| {
+            let surface = &surface;
+            async move { (name, surface.value(name, probe, placement).await) }
+        }))
+        .await;
+        let no_value = |name: &String, error: ProbeError| NoValue {
+            why: Box::new(surface.failure(&probes[name], &error, &placement.subject).prefixed(name)),
+            is_lost: matches!(error, ProbeError::Link(LinkError::Lost { .. } | LinkError::Unreachable { .. })),
+        };
+        found
+            .into_iter()
+            .map(|(name, value)| Ok((name.clone(), value.map_err(|error| no_value(name, error))?)))
+            .collect()
+    }
+}
+
+/// Why a probe gave nothing.
+struct NoValue {
+    why: Box<Reason<String>>,
+    /// Whether its host has gone.
+    is_lost: bool,
+}
+
+impl Surface<'_> {
+    /// The reason for a probe that gave nothing on a host.
+    pub(crate) fn failure(&self, probe: &Probe, error: &ProbeError, host: &str) -> Reason<String> {
+        let mut why = error.reason();
+        if error.is_of_the_link() {
+            why.unreachable = probe.from.iter().flat_map(|from| self.resolve(from).unwrap_or_default()).collect();
+            why.unreachable.retain(|host| self.link(host).is_err());
+            why
+        } else if self.step.sensitive {
+            Reason { text: not_shown(Some(&error.brief())), ..why }.about(&self.step.path)
+        } else {
+            why.about(probe.subject(&*self.scope(Some(host), None)))
+        }
+    }
+
+    pub(crate) async fn value(&self, name: &str, probe: &Probe, placement: &Placement) -> Result<Value, ProbeError> {
+        let found = guard::ask(probe, self, placement, probe.value.as_slice()).await?;
+        if !probe.keeps(&found) {
+            return Err(found.into_error(Lack::Absent));
+        }
+        let unanswered = probe.is_unanswered(&found, probe.value.as_slice());
+        self.at.scope.set_unanswered(&self.step.id.value, &placement.subject, name, unanswered);
+        let value = probe.value(&found, &*self.scope(Some(&placement.subject), Some(found.result.clone())))?;
+        match value.gap().and_then(UnknownReason::reason) {
+            Some(why) if !probe.optional => Err(ProbeError::Unasked(why.to_string())),
+            _ => Ok(value),
+        }
+    }
+}

@@ -1,0 +1,195 @@
+//! A run: its steps are carried out.
+
+use std::collections::BTreeSet;
+
+use indexmap::IndexMap;
+
+use crate::base::BoxFuture;
+use crate::base::reason::Reason;
+use crate::event::{Closed, EventKind, Note, QuestionKind};
+use crate::exec::cancel::CancelLevel;
+use crate::exec::operator::{Expects, Question};
+use crate::exec::preflight::privilege::Denied;
+use crate::exec::resume::outputs;
+use crate::exec::run::Run;
+use crate::exec::walk::Wanted;
+use crate::exec::walk::driver::{Batches, Driver, Ended, Unreachable};
+use crate::exec::walk::halt::{Halt, Stop, StopKind};
+use crate::exec::walk::parallel::sibling_failed;
+use crate::exec::walk::place::Place;
+use crate::exec::walk::when;
+use crate::runbook::{Body, Reach, Step};
+use crate::template::UnknownReason;
+use crate::transport::Claims;
+
+/// Steps are carried out.
+pub(crate) struct Live;
+
+impl Driver for Live {
+    fn denied(&self, run: &Run, at: &Place, denied: &[Denied<'_>]) -> Result<(), Stop> {
+        run.preflight().require_passwords(at, denied)
+    }
+
+    fn overlaps(&self) -> bool {
+        true
+    }
+
+    fn begin<'a>(&'a self, run: &'a Run, at: &'a Place, step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
+        Box::pin(run.mark_logs(at, step))
+    }
+
+    fn step<'a>(
+        &'a self,
+        run: &'a Run,
+        at: &'a Place,
+        step: &'a Step,
+        hosts: Vec<String>,
+    ) -> BoxFuture<'a, Result<Ended, Halt>> {
+        Box::pin(async move {
+            let hosts = match run.wanted(at, step, hosts).await? {
+                Wanted::Yes(hosts) => hosts,
+                Wanted::No(why) => return Ok(Ended::Skipped(why)),
+            };
+            match &step.body {
+                Body::Action(action) => return run.act(at, &**action, step, hosts).await,
+                Body::Gather(probes) => run.gather(at, probes, step, &hosts).await,
+                Body::Pick(picks) => run.pick(at, picks, step).await,
+                Body::Judge(_, guards) => run.guards().require(at, guards, step, &hosts).await,
+                Body::Wait(wait) => run.guards().wait(at, wait, step, &hosts).await,
+                Body::Watch => run.watch_alone(at, step, &hosts).await,
+                Body::Gate(gate) => run.gates().pass(at, gate, step, &hosts).await,
+                Body::Controller(action) => run.controller(at, &**action, step, &hosts).await,
+                Body::Use(_) | Body::Group(_) => Ok(()),
+            }
+            .map(|()| Ended::Ok)
+        })
+    }
+
+    fn unreachable<'a>(
+        &'a self,
+        run: &'a Run,
+        at: &'a Place,
+        step: &'a Step,
+        missing: &'a Unreachable,
+    ) -> BoxFuture<'a, Result<(), Halt>> {
+        Box::pin(run.go_on_without(at, step, missing))
+    }
+
+    fn wanted(&self, _step: &Step, _host: Option<&str>, unknown: Option<&UnknownReason>) -> Result<(), Stop> {
+        unknown.map_or(Ok(()), |gap| Err(when::is_unknown(gap)))
+    }
+
+    fn pause<'a>(
+        &'a self,
+        run: &'a Run,
+        at: &'a Place,
+        step: &'a Step,
+        batches: Batches<'a>,
+    ) -> BoxFuture<'a, Result<(), Halt>> {
+        Box::pin(run.between_batches(at, step, batches))
+    }
+
+    fn still<'a>(&'a self, run: &'a Run, at: &'a Place, step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
+        Box::pin(async move { run.guards().recheck_still(at, step).await })
+    }
+
+    fn follow_up<'a>(
+        &'a self,
+        run: &'a Run,
+        at: &'a Place,
+        step: &'a Step,
+        done: &'a [String],
+        open: &'a [String],
+    ) -> BoxFuture<'a, Result<(), Halt>> {
+        Box::pin(async move { run.guards().follow_up(at, step, done.to_vec(), open.to_vec()).await })
+    }
+
+    fn closed(&self, run: &Run, at: &Place) -> Closed {
+        run.done(at)
+    }
+
+    fn claims(&self, claims: Claims) -> Option<Claims> {
+        Some(claims)
+    }
+}
+
+impl Run {
+    /// Between two batches: the pause, and the person who looks at what the first ones came to.
+    async fn between_batches(&self, at: &Place, step: &Step, batches: Batches<'_>) -> Result<(), Halt> {
+        let Some(rolling) = &step.flow.rolling else { return Ok(()) };
+        let Batches { done, all, rest } = batches;
+        let next = rolling.sizes(rest.len()).first().copied().unwrap_or_default();
+        let next = &rest[..next.min(rest.len())];
+        if self.memory.as_ref().is_some_and(|memory| memory.has_begun(at, step, next, done)) {
+            return Ok(());
+        }
+        if rolling.confirm_after == Some(done) {
+            let message = format!("{done} of {all} batches done. Continue with {}?", rest.join(", "));
+            let expects = Expects::Consent("yes".to_owned());
+            let values = serde_json::json!([done, rest]);
+            let question = Question { step: step.path.clone(), kind: QuestionKind::Batch, values, message, expects };
+            self.gates().confirm(at, &question, step).await?;
+        }
+        tokio::select! {
+            () = tokio::time::sleep(rolling.pause) => Ok(()),
+            () = sibling_failed(at) => Ok(()),
+            () = self.cancel.reached(CancelLevel::NoNewWork) => {
+                Err(Stop::cancelled("cancelled between batches").into())
+            }
+        }
+    }
+
+    /// The `reach` of a step. What looks at other hosts for a late group cannot be put off: its changes would go ahead.
+    pub(crate) fn reach(&self, step: &Step) -> Reach {
+        let for_group = || step.reach == Reach::Later && self.plan.runbook.around(step).iter().any(|it| it.is_late());
+        match step.body {
+            Body::Judge(..) | Body::Wait(_) if for_group() => Reach::Required,
+            Body::Gather(_) if for_group() => Reach::BestEffort,
+            _ => step.reach,
+        }
+    }
+
+    /// What hosts that cannot be reached mean for a step: it fails, goes on without them, or is owed to them.
+    async fn go_on_without(&self, at: &Place, step: &Step, missing: &Unreachable) -> Result<(), Halt> {
+        let whys: IndexMap<&String, Reason<String>> =
+            missing.iter().map(|(host, on)| (host, self.hosts.why_not(host, on))).collect();
+        let events: Vec<EventKind> = match self.reach(step) {
+            Reach::Required => {
+                let why = Reason::join(whys.into_iter().map(|(host, why)| why.prefixed(host))).unwrap_or_default();
+                let unreachable = missing.values().flatten().cloned().collect::<BTreeSet<_>>().into_iter().collect();
+                return Err(Stop::of(StopKind::Unreachable, Reason { unreachable, ..why }).on(missing.keys()).into());
+            }
+            Reach::BestEffort => {
+                let noted = |(host, why): (&&String, &Reason<String>)| {
+                    let text = self.redactor().redact(format!("left out, {host}: {why}"));
+                    let note = Note::HostSkipped { host: (*host).clone(), reason: self.redactor().redact(&why.text) };
+                    note.in_step(Some(&step.path), text)
+                };
+                whys.iter().map(noted).collect()
+            }
+            Reach::Later => {
+                // a step of a group that is a duty as a whole is a part of it
+                let new = self.log.with_state(|state| {
+                    let owed = |host: &str| state.open_duties().any(|duty| duty.covers(&step.path, host));
+                    whys.iter().filter(|(host, _)| !owed(host)).collect::<Vec<_>>()
+                });
+                let opened = |(host, why): (&&String, &Reason<String>)| EventKind::DutyOpened {
+                    step: step.path.clone(),
+                    host: (*host).clone(),
+                    reason: self.redactor().redact(&why.text),
+                };
+                new.into_iter().map(opened).collect()
+            }
+        };
+        self.lose_unreachable(at, step, &whys);
+        self.record(events).await?;
+        Ok(())
+    }
+
+    /// Nothing is known of what a step finds on hosts that cannot be reached.
+    pub(crate) fn lose_unreachable(&self, at: &Place, step: &Step, whys: &IndexMap<&String, Reason<String>>) {
+        for (host, why) in whys {
+            outputs::lose(at, step, host, self.redactor().redact(&why.text).as_str());
+        }
+    }
+}

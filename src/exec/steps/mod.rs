@@ -1,0 +1,9 @@
+//! The kinds of steps, as a real run executes them.
+
+pub(super) mod act;
+pub(super) mod controller;
+pub(super) mod gather;
+pub(super) mod live;
+pub(super) mod pick;
+pub(super) mod show;
+pub(super) mod watching;

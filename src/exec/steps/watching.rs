@@ -1,0 +1,603 @@
+//! The log watch around an action: the end of each log is noted in the same request that starts the action, its lines
+//! are followed from there while the action runs, and judged until they have settled.
+
+use std::collections::{HashMap, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::JoinSet;
+use tokio_util::sync::CancellationToken;
+
+use crate::action::fleet::Placement;
+use crate::action::{Logs, Output, known};
+use crate::base::BoxFuture;
+use crate::base::clock::Timestamp;
+use crate::base::ids::RunId;
+use crate::base::reason::Code;
+use crate::base::secret::MASK;
+use crate::event::{EventKind, Matched, Note, Phase};
+use crate::exec::cancel::CancelLevel;
+use crate::exec::resume::memory::Memory;
+use crate::exec::resume::outputs::HIDDEN;
+use crate::exec::run::Run;
+use crate::exec::units::Part;
+use crate::exec::walk::halt::{Halt, Stop, StopKind};
+use crate::exec::walk::place::Place;
+use crate::exec::walk::progress::CursorError;
+use crate::inventory::HostName;
+use crate::journal::JournalError;
+use crate::plan::{self, View};
+use crate::runbook::{self, LogName, Step, Watch};
+use crate::template::{EvalError, Value};
+use crate::transport::{self, Cursor, HostReader, Link, LogSource, Started, log};
+use crate::watch::matcher::{self, Matcher, Progress};
+use crate::watch::{Followed, Follower};
+
+mod until;
+
+/// How many lines of a log are shown when a watch fails.
+const LAST_LINES: usize = 4;
+
+/// Before a log whose link was lost is followed again.
+const AGAIN: Duration = Duration::from_millis(500);
+
+/// Lines that wait to be judged. The follower on the host waits when there are more: the file is the buffer.
+const QUEUE: usize = 1024;
+
+/// What ends the work of a host before its own end.
+pub(crate) type Cuts = HashMap<String, CancellationToken>;
+
+/// A watch that goes on; nothing, when the step has none.
+#[derive(Default)]
+pub(crate) struct Watching(Option<Active>);
+
+struct Active {
+    hosts: Vec<String>,
+    matcher: Matcher,
+    /// What each expectation is called in reports, and whether undo ends with it.
+    entries: Vec<(String, bool)>,
+    log: HashMap<String, String>,
+    logs: HashMap<String, Logs>,
+    lines: mpsc::Receiver<(String, Followed)>,
+    /// Keeps `lines` open.
+    _sender: mpsc::Sender<(String, Followed)>,
+    /// The followers. Dropped, they end.
+    _tasks: JoinSet<()>,
+    /// How many matches of each expectation stand in the journal.
+    written: Vec<usize>,
+    last: HashMap<String, VecDeque<String>>,
+    /// Why a log cannot be read now, where that was said.
+    blind: HashMap<String, String>,
+    no_return: Vec<String>,
+}
+
+/// A host's log.
+struct Log {
+    text: String,
+    source: LogSource,
+    /// The host that is asked.
+    at: String,
+    user: Option<String>,
+}
+
+impl Run {
+    /// Makes a step's watch ready; `about` are the hosts of the step. Where an action will be `acting`, the end of the log
+    /// is noted with it; elsewhere it was when the action began or the step of `since` did, or is now.
+    pub(crate) async fn watch(
+        &self,
+        at: &Place,
+        step: &Step,
+        about: &[String],
+        acting: &[String],
+    ) -> Result<Watching, Halt> {
+        let Some(watch) = &step.watch else { return Ok(Watching::default()) };
+        let failed = |error: String| Halt::from(Stop::bad_expression(error));
+        let hosts = watched(at, watch, about).map_err(failed)?;
+        let spec = plan::watch_spec(watch, &hosts, &at.scope).map_err(|error| failed(error.to_string()))?;
+        let entries = watch.expect.iter().map(|entry| (name(entry), entry.no_return)).collect::<Vec<_>>();
+        let (sender, lines) = mpsc::channel(QUEUE);
+        let (mut logs, mut log, mut tasks) = (HashMap::new(), HashMap::new(), JoinSet::new());
+        let matcher = Matcher::new(spec, hosts.iter().cloned(), self.moment());
+        let mut marked = self.progress.marked_logs.lock().remove(&step.path).unwrap_or_default();
+        for host in &hosts {
+            let from = log_of(at, step, watch, host).map_err(|error| failed(format!("{host}: {error}")))?;
+            log.insert(host.clone(), from.text.clone());
+            let link = match self.hosts.links.get(&from.at) {
+                Some(Ok(link)) => Arc::clone(link),
+                other => {
+                    let why = other.and_then(|link| link.as_ref().err()).map(ToString::to_string);
+                    let why = why.unwrap_or_else(|| "not connected".to_owned());
+                    let _ = sender.send((host.clone(), Followed::Blind { why })).await;
+                    continue;
+                }
+            };
+            let (noted, told) = oneshot::channel();
+            // in the same request where the same host is asked
+            if acting.contains(host) && from.at == *host {
+                logs.insert(host.clone(), Logs { sources: vec![from.source], noted: Some(noted) });
+            } else {
+                let before = match self.changed_by(at, step, watch, host) {
+                    Some(run) => {
+                        let why = format!("run {run} has changed {host} since, so earlier lines may come from that");
+                        let _ = sender.send((host.clone(), Followed::Gap { why })).await;
+                        None
+                    }
+                    None => self.taken(at, step, host).or_else(|| marked.remove(host)),
+                };
+                let cursor = match before {
+                    Some(cursor) => cursor,
+                    None => self.stood(at, step, watch, host, &*link, &from).await?,
+                };
+                match cursor {
+                    Ok(cursor) => drop(noted.send(Started { cursors: vec![cursor] })),
+                    Err(why) => {
+                        let why = format!("its position at the start is unknown: {why}");
+                        let _ = sender.send((host.clone(), Followed::Gap { why })).await;
+                        continue;
+                    }
+                }
+            }
+            tasks.spawn(follow(host.clone(), link, from.user, told, sender.clone()));
+        }
+        let active = Active {
+            hosts,
+            matcher,
+            written: vec![0; entries.len()],
+            entries,
+            log,
+            logs,
+            lines,
+            _sender: sender,
+            _tasks: tasks,
+            last: HashMap::new(),
+            blind: HashMap::new(),
+            no_return: Vec::new(),
+        };
+        Ok(Watching(Some(active)))
+    }
+
+    /// Where a host's log stood when the action began there, if that is over.
+    fn taken(&self, at: &Place, step: &Step, host: &str) -> Option<Result<Cursor, CursorError>> {
+        let unit = at.unit(self.log.run(), step, &Placement::at(host));
+        let cursor =
+            self.log.with_state(|state| state.last_attempt(&unit)?.cursors.first().map(|(_, at)| at.clone()))?;
+        Some(serde_json::from_value(cursor.as_value().clone()).map_err(CursorError::Stored))
+    }
+
+    /// The run that has changed a host since a watch began there, before this process.
+    fn changed_by(&self, at: &Place, step: &Step, watch: &Watch, host: &str) -> Option<&RunId> {
+        let Memory { state, again } = self.memory.as_ref()?;
+        let (changed, run) = again.changed.get(host)?;
+        let unit = || Some(state.last_attempt(&at.unit(self.log.run(), step, &Placement::at(host)))?.started);
+        let opened = |step: &Step| Some(state.step(&step.path, Phase::Apply)?.opened);
+        let since = || opened(at.scope.book().step(&watch.since.as_ref()?.value)?);
+        let began = unit().or_else(|| opened(step)).or_else(since)?;
+        (*changed > began).then_some(run)
+    }
+
+    /// Where a log stood when its watch began: before this process, or now, which is written down.
+    async fn stood(
+        &self,
+        at: &Place,
+        step: &Step,
+        watch: &Watch,
+        host: &str,
+        link: &dyn Link,
+        from: &Log,
+    ) -> Result<Result<Cursor, CursorError>, JournalError> {
+        let memory = self.memory.as_ref().filter(|_| self.changed_by(at, step, watch, host).is_none());
+        let before = memory.and_then(|memory| memory.state.noted_log(&step.path, &at.pass, host));
+        if let Some(before) = before {
+            return Ok(serde_json::from_value(before.as_value().clone()).map_err(CursorError::Stored));
+        }
+        let cursor = match (memory.and_then(|_| self.began_before(at, step, host)), from.source.clone()) {
+            // it could not be read when the step began, and its engine finds the place by the time
+            (Some(began), source @ LogSource::Container(_)) => {
+                Ok(Cursor { source, at: log::LogPosition::Container(began) })
+            }
+            (_, source) => stands(link.look(), from.user.as_deref(), source).await,
+        };
+        if let Ok(cursor) = &cursor {
+            let cursor = self.redactor().redact_json(serde_json::to_value(cursor).unwrap_or_default());
+            let (step, pass) = (step.path.clone(), at.pass.clone());
+            self.record([EventKind::LogNoted { step, pass, host: host.to_owned(), cursor }]).await?;
+        }
+        Ok(cursor)
+    }
+
+    /// When a process before this one began the step on a host.
+    fn began_before(&self, at: &Place, step: &Step, host: &str) -> Option<String> {
+        let unit = at.unit(self.log.run(), step, &Placement::at(host));
+        Some(self.memory.as_ref()?.state.last_attempt(&unit)?.started.rfc3339())
+    }
+
+    /// Notes where logs stand for the watches whose `since` is this step, which begins now.
+    pub(crate) async fn mark_logs(&self, at: &Place, began: &Step) -> Result<(), Halt> {
+        let since = |step: &&Step| {
+            let since = step.watch.as_ref().and_then(|watch| watch.since.as_ref());
+            since.is_some_and(|since| since.value == began.id.value)
+        };
+        for step in at.scope.book().own_steps().into_iter().filter(since) {
+            let Some(watch) = &step.watch else { continue };
+            let failed = |why: String| {
+                let why = format!("cannot mark the log of `{}` when `{}` starts: {why}", step.path, began.path);
+                Halt::from(Stop::bad_expression(why))
+            };
+            let about = step.hosts.as_ref().map(|selector| at.scope.subjects(selector));
+            let about = about.transpose().map_err(|why| failed(why.message))?;
+            let hosts = watched(at, watch, &about.unwrap_or_default()).map_err(failed)?;
+            let mut asked = Vec::new();
+            for host in hosts {
+                let from = log_of(at, step, watch, &host).map_err(|error| failed(format!("{host}: {error}")))?;
+                if let Some(link) = self.hosts.link(&from.at) {
+                    let link = Arc::clone(link);
+                    asked.push(async move {
+                        let cursor = self.stood(at, step, watch, &host, &*link, &from).await?;
+                        Ok::<_, JournalError>((host, cursor))
+                    });
+                }
+            }
+            let cursors = futures_util::future::join_all(asked).await.into_iter().collect::<Result<_, _>>()?;
+            self.progress.marked_logs.lock().insert(step.path.clone(), cursors);
+        }
+        Ok(())
+    }
+
+    /// A watch that is a step of its own.
+    pub(crate) async fn watch_alone(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Halt> {
+        let watching = self.watch(at, step, hosts, &[]).await?;
+        watching.until_settled(self, at, step, hosts).await
+    }
+
+    /// The logs of a part with their ends written down before anybody reads on from there: whatever happens to this
+    /// process, they are known when the part has ended.
+    pub(crate) fn noting<'a>(&'a self, part: &Part<'_>, logs: Logs) -> (Logs, BoxFuture<'a, ()>) {
+        let Logs { sources, noted: Some(reader) } = logs else { return (logs, Box::pin(std::future::ready(()))) };
+        let (noted, told) = oneshot::channel::<Started>();
+        let key = *part.writer.key();
+        let noting = async move {
+            let Ok(started) = told.await else { return };
+            let redactor = self.redactor();
+            let taken = started.cursors.iter().map(|cursor| EventKind::CursorTaken {
+                key,
+                log: redactor.redact(LogName::written(&cursor.source)),
+                cursor: redactor.redact_json(serde_json::to_value(cursor).unwrap_or_default()),
+            });
+            // a journal that cannot be written shows with the part's end; nobody reads on from what is not written
+            if self.record(taken).await.is_ok() {
+                let _ = reader.send(started);
+            }
+        };
+        (Logs { sources, noted: Some(noted) }, Box::pin(noting))
+    }
+
+    /// Monotonic time, in the form that the matcher counts in.
+    fn moment(&self) -> Timestamp {
+        Timestamp(i64::try_from(self.clock.elapsed().as_millis()).unwrap_or(i64::MAX))
+    }
+}
+
+impl Watching {
+    /// The logs that the action on a host must note the ends of.
+    pub(crate) fn logs(&mut self, host: &str) -> Logs {
+        self.0.as_mut().and_then(|active| active.logs.remove(host)).unwrap_or_default()
+    }
+
+    /// Does `work` and judges lines beside it.
+    pub(crate) async fn beside<T>(
+        &mut self,
+        run: &Run,
+        step: &Step,
+        work: impl Future<Output = T>,
+        cuts: &Cuts,
+    ) -> Result<T, JournalError> {
+        let Some(active) = &mut self.0 else { return Ok(work.await) };
+        tokio::pin!(work);
+        loop {
+            tokio::select! {
+                done = &mut work => return Ok(done),
+                Some((host, message)) = active.lines.recv() => {
+                    active.take(run, step, &host, message).await?;
+                    for (_, found) in active.matcher.never() {
+                        cuts.get(&found.host).inspect(|cut| cut.cancel());
+                    }
+                }
+            }
+        }
+    }
+
+    /// What a host has said that it must never say.
+    pub(crate) fn never(&self, host: &str) -> Option<String> {
+        let found = self.0.as_ref()?.matcher.never().find(|(_, found)| found.host == host);
+        found.map(|(_, found)| found.forbidden())
+    }
+
+    /// Judges until everything has held for `settle`, or the time is over. Named groups become outputs of the step.
+    pub(crate) async fn until_settled(
+        mut self,
+        run: &Run,
+        at: &Place,
+        step: &Step,
+        hosts: &[String],
+    ) -> Result<(), Halt> {
+        let (Some(active), Some(watch)) = (&mut self.0, &step.watch) else { return Ok(()) };
+        let deadline = tokio::time::Instant::now() + watch.within;
+        let decided = match &watch.until {
+            Some(until) => active.beside_guards(run, at, step, until, hosts).await,
+            None => active.by_lines(run, step, watch, deadline).await,
+        };
+        let decided = match decided {
+            Ok(()) => {
+                for (_, found) in active.matcher.matches().filter(|(_, found)| !found.revoked) {
+                    for (name, value) in &found.groups {
+                        at.scope.output(
+                            &step.id.value,
+                            &found.host,
+                            name,
+                            &Output::unless_replaced(value.as_str().into()),
+                        );
+                    }
+                }
+                Ok(())
+            }
+            Err(Halt::Stop(stop)) if stop.kind != StopKind::Cancelled => {
+                if stop.kind == StopKind::Failed {
+                    let all = active.hosts.clone();
+                    active.no_way_back(run, step, &all, deadline).await?;
+                }
+                active.show_last(run, step).await?;
+                Err(Halt::Stop(stop))
+            }
+            other => other,
+        };
+        run.progress.no_return.lock().extend(active.no_return.drain(..));
+        decided
+    }
+
+    /// Lets the watch go: the action has failed, so no expectation is waited for. On the hosts where it has not failed
+    /// it goes on, and must not be undone before it is known whether they are past a point of no return.
+    pub(crate) async fn end(mut self, run: &Run, step: &Step, started: Vec<String>) -> Result<(), JournalError> {
+        let (Some(active), Some(watch)) = (&mut self.0, &step.watch) else { return Ok(()) };
+        while let Ok((host, message)) = active.lines.try_recv() {
+            active.take(run, step, &host, message).await?;
+        }
+        let deadline = tokio::time::Instant::now() + watch.within;
+        active.no_way_back(run, step, &started, deadline).await?;
+        run.progress.no_return.lock().extend(active.no_return.drain(..));
+        active.show_last(run, step).await
+    }
+}
+
+impl Active {
+    /// The lines decide.
+    async fn by_lines(
+        &mut self,
+        run: &Run,
+        step: &Step,
+        watch: &Watch,
+        deadline: tokio::time::Instant,
+    ) -> Result<(), Halt> {
+        let within = crate::action::seconds(watch.within);
+        if matches!(self.matcher.verdict(run.moment()), Progress::Pending { .. }) {
+            let what = self.matcher.open().unwrap_or_else(|| {
+                format!("every line was seen, and must not be revoked for {}", crate::action::seconds(watch.settle))
+            });
+            run.note(Some(step), format!("waiting up to {within}: {what}")).await?;
+        }
+        let verdict = loop {
+            let now = run.moment();
+            let wake = match self.matcher.verdict(now) {
+                Progress::Pending { until: Some(until) } => {
+                    deadline.min(tokio::time::Instant::now() + until.since(now))
+                }
+                Progress::Pending { until: None } => deadline,
+                decided => break decided,
+            };
+            tokio::select! {
+                Some((host, message)) = self.lines.recv() => self.take(run, step, &host, message).await?,
+                () = tokio::time::sleep_until(wake) => {
+                    if tokio::time::Instant::now() >= deadline {
+                        break self.matcher.at_deadline(run.moment());
+                    }
+                }
+                () = run.cancel.reached(CancelLevel::NoNewWork) => {
+                    return Err(Stop::cancelled("cancelled while waiting for log lines").into());
+                }
+            }
+        };
+        let unmet = if self.matcher.never().next().is_some() { Code::LogForbidden } else { Code::LogUnmatched };
+        let (kind, code, why) = match verdict {
+            Progress::Passed => return Ok(()),
+            Progress::Failed { why } => (StopKind::Failed, unmet, format!("not in the log within {within}: {why}")),
+            Progress::Unknown { why } => {
+                (StopKind::Unknown, Code::LogUnreadable, format!("cannot tell what the log said: {why}"))
+            }
+            Progress::Pending { .. } => (StopKind::Failed, unmet, format!("undecided after {within}")),
+        };
+        Err(Stop::new(kind, code, why).into())
+    }
+
+    /// Reads on, until every host of these is past a point of no return, or has said what it must never say, or the time
+    /// is over. At once, where the watch has no such point.
+    async fn no_way_back(
+        &mut self,
+        run: &Run,
+        step: &Step,
+        hosts: &[String],
+        deadline: tokio::time::Instant,
+    ) -> Result<(), JournalError> {
+        while self.entries.iter().any(|(_, no_return)| *no_return) {
+            let decided = |host: &String| {
+                self.no_return.contains(host) || self.matcher.never().any(|(_, found)| found.host == *host)
+            };
+            if hosts.iter().all(decided) {
+                break;
+            }
+            tokio::select! {
+                Some((host, message)) = self.lines.recv() => self.take(run, step, &host, message).await?,
+                () = tokio::time::sleep_until(deadline) => break,
+                () = run.cancel.reached(CancelLevel::NoNewWork) => break,
+            }
+        }
+        Ok(())
+    }
+
+    async fn take(&mut self, run: &Run, step: &Step, host: &str, message: Followed) -> Result<(), JournalError> {
+        match message {
+            Followed::Line { text, offset } => {
+                let last = self.last.entry(host.to_owned()).or_default();
+                last.push_back(text.clone());
+                if last.len() > LAST_LINES {
+                    last.pop_front();
+                }
+                if self.matcher.feed(host, &text, offset, run.moment()) {
+                    self.write(run, step).await?;
+                }
+            }
+            Followed::Gap { why } => {
+                self.matcher.gap(host);
+                run.note(Some(step), format!("{host}: log lines may be missing: {why}")).await?;
+            }
+            Followed::Seen { uptime } => {
+                self.matcher.seen(host, uptime);
+                if self.blind.remove(host).is_some() {
+                    run.note(Some(step), format!("{host}: the log can be read again")).await?;
+                }
+            }
+            Followed::Blind { why } => {
+                self.matcher.blind(host, &why);
+                if self.blind.insert(host.to_owned(), why.clone()).as_ref() != Some(&why) {
+                    run.note(Some(step), format!("{host}: cannot read the log: {why}")).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes down the matches that are not there yet.
+    async fn write(&mut self, run: &Run, step: &Step) -> Result<(), JournalError> {
+        let mut events = Vec::new();
+        for (n, (name, no_return)) in self.entries.iter().enumerate() {
+            let found: Vec<&matcher::Match> =
+                self.matcher.matches().filter(|(entry, _)| *entry == n).map(|(_, found)| found).collect();
+            for found in found.iter().skip(self.written[n]) {
+                if *no_return && !self.no_return.contains(&found.host) {
+                    self.no_return.push(found.host.clone());
+                }
+                let (entry, line) = (run.redactor().redact(name.clone()), run.redactor().redact(found.line.clone()));
+                if run.memory.as_ref().is_some_and(|memory| memory.has_matched(step, &entry, &line, found)) {
+                    continue;
+                }
+                events.push(EventKind::LogMatched {
+                    step: step.path.clone(),
+                    host: found.host.clone(),
+                    log: run.redactor().redact(self.log.get(&found.host).cloned().unwrap_or_default()),
+                    entry,
+                    line,
+                    offset: found.offset,
+                    no_return: *no_return,
+                });
+            }
+            self.written[n] = found.len();
+        }
+        run.record(events).await
+    }
+
+    async fn show_last(&self, run: &Run, step: &Step) -> Result<(), JournalError> {
+        let mut hosts: Vec<&String> = self.last.keys().collect();
+        hosts.sort();
+        for host in hosts {
+            let lines: Vec<&str> = self.last[host].iter().map(|line| line.trim()).collect();
+            let lines = run.redactor().redact(lines.join("\n"));
+            let text = run.redactor().redact(format!("{host}: last lines of the log:\n{lines}"));
+            run.record([Note::LogTail { host: host.clone(), lines }.in_step(Some(&step.path), text)]).await?;
+        }
+        Ok(())
+    }
+}
+
+fn log_of(at: &Place, step: &Step, watch: &Watch, host: &str) -> Result<Log, EvalError> {
+    let (text, source) = plan::log_of(watch, host, &at.scope)?;
+    if matches!(source, LogSource::Container(_)) {
+        return Ok(Log { text, source, at: HostName::CONTROLLER.to_owned(), user: None });
+    }
+    let user = at.login(step, &Placement::at(host))?.user;
+    Ok(Log { text, source, at: host.to_owned(), user })
+}
+
+fn watched(at: &Place, watch: &Watch, about: &[String]) -> Result<Vec<String>, String> {
+    let Some(selector) = &watch.hosts else { return Ok(about.to_vec()) };
+    at.scope.resolve(selector).map_err(|why| why.message)
+}
+
+/// The named groups of a step's watch, from lines that were written down before.
+pub(crate) fn groups_of<'a>(at: &Place, step: &Step, lines: impl IntoIterator<Item = &'a Matched>) {
+    let Some(watch) = &step.watch else { return };
+    for matched in lines {
+        let view = View::new(&at.scope, Some(&matched.host), None);
+        let of = watch.expect.iter().find(|entry| name(entry) == matched.entry.as_str());
+        let Some(runbook::Pattern::Matches(text)) = of.map(|entry| &entry.pattern) else { continue };
+        let Some(regex) = text.render(&view).and_then(known).ok().and_then(|text| regex::Regex::new(&text).ok()) else {
+            continue;
+        };
+        let Some(found) = regex.captures(matched.line.as_str()) else { continue };
+        for group in regex.capture_names().flatten() {
+            let Some(value) = found.name(group) else { continue };
+            // a line is redacted as a whole, and does not say where
+            let hidden = value.as_str().contains(MASK);
+            let value = if hidden { Value::unasked(HIDDEN) } else { Output::unless_replaced(value.as_str().into()) };
+            at.scope.output(&step.id.value, &matched.host, group, &value);
+        }
+    }
+}
+
+/// Where a log stands now.
+async fn stands(look: &dyn HostReader, user: Option<&str>, source: LogSource) -> Result<Cursor, CursorError> {
+    let cursors = transport::log::cursors(look, user, &[source]).await?;
+    cursors.into_iter().next().ok_or(CursorError::Missing)
+}
+
+/// Follows one log, from the place that the host has noted, until nobody listens. After a lost link it goes on where it
+/// was, so nothing is missed.
+async fn follow(
+    host: String,
+    link: Arc<dyn Link>,
+    user: Option<String>,
+    told: oneshot::Receiver<Started>,
+    lines: mpsc::Sender<(String, Followed)>,
+) {
+    // a dropped sender: the action was never started
+    let Ok(started) = told.await else { return };
+    let Some(mut cursor) = started.cursors.into_iter().next() else { return };
+    loop {
+        let why = match Follower::start(&*link, user.as_deref(), &cursor).await {
+            Ok(mut follower) => loop {
+                match follower.next().await {
+                    Ok(followed) => {
+                        if lines.send((host.clone(), followed)).await.is_err() {
+                            return;
+                        }
+                    }
+                    Err(error) => {
+                        cursor = follower.cursor();
+                        break if follower.has_ended() { None } else { Some(follower.why(error).await) };
+                    }
+                }
+            },
+            Err(error) => Some(error.to_string()),
+        };
+        let Some(why) = why else { continue };
+        if lines.send((host.clone(), Followed::Blind { why })).await.is_err() {
+            return;
+        }
+        tokio::time::sleep(AGAIN).await;
+    }
+}
+
+fn name(entry: &runbook::Entry) -> String {
+    match &entry.pattern {
+        runbook::Pattern::Line(text) => text.source().value.clone(),
+        runbook::Pattern::Matches(text) => format!("/{}/", text.source().value),
+    }
+}

@@ -1,0 +1,232 @@
+//! What hosts know of work that a process before this one began, before anything is decided without them.
+
+use std::collections::HashMap;
+
+use futures_util::future::join_all;
+use indexmap::{IndexMap, IndexSet};
+
+use crate::action::fleet::Placement;
+use crate::action::{Action, Effect, Ready};
+use crate::base::reason::Code;
+use crate::event::{Outcome, Phase, RunState, Stage, Unit, UnitState};
+use crate::exec::preflight::Preflight;
+use crate::exec::resume::outputs;
+use crate::exec::walk::halt::{Halt, Stop, StopKind};
+use crate::exec::walk::place::Place;
+use crate::runbook::{Body, Step};
+use crate::transport::{Command, LinkError, Record};
+
+use super::{Attempt, Units};
+
+/// Whether a key of a run is claimed, in the folder that the runner has chosen.
+const CLAIMED: &str = "[ -e \"$_root/$1/$2\" ]";
+
+/// Ends with [`TIDIED`] where a run has no records: they are made with its lock, and removed when it ends.
+const RECORDS: &str = "[ -d \"$_root/$1\" ] && [ ! -e \"$_root/$1/over\" ] || exit 3";
+const TIDIED: i32 = 3;
+
+impl Preflight<'_> {
+    /// Stops a run that the journal has as interrupted while its hosts say that it has ended, as after a restore of the
+    /// journal. Nothing on the hosts would keep its steps from running twice.
+    pub(crate) async fn ended_elsewhere(&self) -> Option<(String, Stop)> {
+        let state = &self.memory?.state;
+        let steps: HashMap<&str, &Step> =
+            self.plan.runbook.all_steps().into_iter().map(|step| (step.path.as_str(), step)).collect();
+        let effect = |unit: &UnitState| match &steps.get(unit.start.unit.step.as_str())?.body {
+            Body::Action(action) if unit.start.unit.phase == Phase::Apply => Some(action.effect()),
+            _ => None,
+        };
+        let outcome = |step: &Step| match &state.step(&step.path, Phase::Apply)?.stage {
+            Stage::Closed { outcome, .. } => Some(outcome.is_good()),
+            Stage::Open | Stage::Interrupted => None,
+        };
+        // a process that was killed while it tidied up had nothing left to start
+        let pending = self.plan.runbook.steps.iter().find(|step| outcome(step) != Some(true));
+        let pending = pending.filter(|step| outcome(step).is_none());
+        let changes = |unit: &&UnitState| pending.is_some() && effect(unit).is_some_and(|it| it != Effect::Reads);
+        let in_doubt = |unit: &UnitState| {
+            unit.is_unresolved() && effect(unit) == Some(Effect::Once) && !state.is_undone(&unit.start.unit)
+        };
+        let mut hosts: IndexMap<&str, Vec<&UnitState>> = IndexMap::new();
+        for unit in state.unsettled_units().filter(changes).chain(state.units().filter(|unit| in_doubt(unit))) {
+            let on = unit.start.unit.on.as_deref().filter(|on| self.plan.inventory.host(on).is_some());
+            // a restart may take records with it, which each unit finds out for itself
+            let boot = on.and_then(|on| self.hosts.link(on)).map(|link| &link.facts().boot_id);
+            if let (Some(on), true) = (on, boot.is_some() && boot == unit.boot.as_ref()) {
+                hosts.entry(on).or_default().push(unit);
+            }
+        }
+        let has_acted = |host: &str| {
+            let mut there = state.units().filter(|unit| unit.start.unit.on.as_deref() == Some(host));
+            there.any(|unit| {
+                let is_done =
+                    unit.end.as_ref().is_some_and(|end| matches!(end.outcome, Outcome::Ok | Outcome::Changed));
+                is_done && effect(unit).is_some_and(|it| it != Effect::Reads)
+            })
+        };
+        // who has missed the lock may never have had records
+        hosts.retain(|host, _| !state.missed_lock(host) || has_acted(host));
+        let run = self.log.run();
+        let ask = Command { call: "claimed", argv: Some(vec![run.to_string()]), ..Command::script(RECORDS) };
+        let asked: Vec<_> = hosts.keys().filter_map(|host| self.hosts.link(host)).map(|link| link.ask(&ask)).collect();
+        let mut answers = self.cancel.unless_stopped(join_all(asked)).await.ok()?.into_iter();
+        hosts.retain(|_, _| answers.next().is_some_and(|answer| answer.is_ok_and(|answer| answer.exit == TIDIED)));
+        let first = &hosts.values().flatten().next()?.start.unit;
+        self.bare.lock().extend(hosts.keys().map(|host| (*host).to_owned()));
+        let names = hosts.keys().copied().collect::<Vec<_>>().join(", ");
+        let why = format!(
+            "the journal has this run as interrupted, but its records on {names} are gone: it has ended there. If the \
+             journal was restored from a backup, later steps may have run as well"
+        );
+        let doubtful = hosts.values().flatten().filter(|unit| in_doubt(unit));
+        let marks: IndexSet<String> = doubtful.map(|unit| format!(" --mark {}=ok", unit.start.unit.name())).collect();
+        let marks: String = marks.into_iter().collect();
+        let stop = Stop::new(StopKind::Unknown, Code::Conflict, why).next(format!("check on {names} which steps took effect")).next(
+            format!("to run the remaining steps all the same, with --skip for those that have run: refloat resume {run}{marks}"),
+        );
+        Some((pending.map_or(&first.step, |step| &step.path).clone(), stop))
+    }
+
+    /// Tells the links which users earlier processes worked as, so that their files are removed at the end.
+    pub(crate) fn restore_users(&self, at: &Place) {
+        let Some(memory) = &self.memory else { return };
+        let steps: HashMap<&str, &Step> =
+            self.plan.runbook.all_steps().into_iter().map(|step| (step.path.as_str(), step)).collect();
+        for unit in memory.state.units().map(|unit| &unit.start.unit) {
+            let (Some(step), Some(on)) = (steps.get(unit.step.as_str()), &unit.on) else { continue };
+            let placement = Placement { subject: unit.host().to_owned(), executor: on.clone() };
+            let user = self.loops.place_of(at, step, unit.item).user(step, &placement);
+            if let (Some(user), Some(link)) = (user, self.hosts.link(on)) {
+                link.worked_as(Some(&user));
+            }
+        }
+    }
+
+    /// Stops a run if an earlier process left units without an outcome on hosts that are now unreachable.
+    pub(crate) fn unreachable_work(&self) -> Option<(String, Stop)> {
+        let state = &self.memory?.state;
+        let in_hand = |unit: &&UnitState| {
+            let of = &unit.start.unit;
+            unit.is_unresolved() && state.step(&of.step, of.phase).is_some_and(|step| !step.stage.is_closed())
+        };
+        let cut = state.units().filter(in_hand);
+        let missing: Vec<(&UnitState, &LinkError)> = cut
+            .filter_map(|unit| {
+                let of = &unit.start.unit;
+                Some((unit, self.hosts.links.get(of.on.as_deref().unwrap_or(of.host()))?.as_ref().err()?))
+            })
+            .collect();
+        let (first, error) = missing.first()?;
+        let run = self.log.run();
+        let list = |words: fn(&Unit) -> String| {
+            let all: IndexSet<String> = missing.iter().map(|(unit, _)| words(&unit.start.unit)).collect();
+            all.into_iter().collect::<Vec<_>>().join(", ")
+        };
+        let units = list(|unit| format!("`{}` on {}", unit.step, unit.host()));
+        let hosts = list(|unit| unit.on.clone().unwrap_or_else(|| unit.host().to_owned()));
+        let why = format!("the outcome of {units} is unknown, and cannot be asked for now: {error}");
+        let first = &first.start.unit;
+        let mark = format!("--mark {}", first.name());
+        let stop = Stop::new(StopKind::Unknown, Code::OutcomeUnknown, why)
+            .next(format!("when {hosts} can be reached: refloat resume {run}"))
+            .next(format!(
+                "if that never happens, set each outcome yourself: refloat resume {run} {mark}=ok (or =failed)"
+            ));
+        let stop = stop.on(missing.iter().map(|(unit, _)| unit.start.unit.host().to_owned()));
+        Some((first.step.clone(), stop))
+    }
+}
+
+impl Units<'_> {
+    /// The boot ID of the host when an earlier process started the attempt.
+    fn boot(&self, attempt: &Attempt) -> Option<String> {
+        self.log.with_state(|state| state.unit(&attempt.unit.key())?.boot.clone())
+    }
+
+    /// The boot IDs of attempts that must not run twice. After a reboot the host may have lost their records.
+    pub(crate) fn boots(&self, action: &dyn Action, attempts: &[Attempt]) -> Vec<Option<String>> {
+        attempts.iter().map(|attempt| self.boot(attempt).filter(|_| action.effect() == Effect::Once)).collect()
+    }
+
+    /// The host's record of an attempt, if the host can be asked.
+    pub(crate) async fn host_record(&self, at: &Place, step: &Step, attempt: &Attempt) -> Option<Record> {
+        let login = at.login(step, &attempt.placement).ok()?;
+        let link = self.hosts.link(&attempt.placement.executor)?;
+        match link.fence(&attempt.unit.key(), login.user.as_deref()).await.ok()? {
+            // the record may have gone with the power
+            Record::Never if self.boot(attempt).is_some_and(|boot| boot != link.facts().boot_id) => Some(Record::Lost),
+            record => Some(record),
+        }
+    }
+
+    /// Refuses to retry an attempt that a person marked as failed if its host says that it runs or succeeded. Fences
+    /// it otherwise.
+    pub(crate) async fn check_marked_attempts(&self, at: &Place, step: &Step, fresh: &[Attempt]) -> Result<(), Halt> {
+        for Attempt { placement, unit } in fresh {
+            let Some(former) = unit.previous_attempt() else { continue };
+            let key = former.key();
+            let marked = |state: &RunState| state.unit(&key)?.end.as_ref()?.marked_by.clone();
+            let (Some(by), Some(link)) = (self.log.with_state(marked), self.hosts.link(&placement.executor)) else {
+                continue;
+            };
+            let Ok(login) = at.login(step, placement) else { continue };
+            let (path, run) = (&step.path, self.log.run());
+            let (seen, next) = match link.fence(&key, login.user.as_deref()).await {
+                Ok(Record::Running) => {
+                    ("still runs", format!("when it has ended there: refloat resume {run} --retry-failed"))
+                }
+                Ok(Record::Ended { exit: 0 }) => {
+                    ("succeeded", format!("to continue without it: refloat resume {run} --skip {path}"))
+                }
+                // its record is gone, or the host cannot be asked: a person's word is all there is
+                Ok(Record::Never | Record::Ended { .. } | Record::Lost) | Err(_) => continue,
+            };
+            let attempt = former.attempt;
+            let why =
+                format!("{placement}: {by} marked attempt {attempt} as failed, but the host reports that it {seen}");
+            let stop = Stop::new(StopKind::Unknown, Code::Conflict, why)
+                .next(format!("check on {} what `{path}` did", placement.executor))
+                .next(next);
+            return Err(stop.on([placement.subject.clone()]).into());
+        }
+        Ok(())
+    }
+
+    /// Whether each attempt is claimed on its host. Then it has begun there, whatever guards see now.
+    pub(crate) async fn claimed(&self, at: &Place, step: &Step, attempts: &[Attempt]) -> Vec<bool> {
+        let asked = attempts.iter().map(|attempt| async move {
+            let executor = &attempt.placement.executor;
+            let Ok(login) = at.login(step, &attempt.placement) else { return false };
+            let Some(link) = self.hosts.link(executor) else { return false };
+            let ask = Command {
+                call: "claimed",
+                script: CLAIMED.to_owned(),
+                argv: Some(vec![self.log.run().to_string(), attempt.unit.key().to_string()]),
+                user: login.user,
+                ..Command::default()
+            };
+            link.ask(&ask).await.is_ok_and(|answer| answer.exit == 0)
+        });
+        join_all(asked).await
+    }
+
+    /// Replaces attempts that an earlier process staged but never began: their staged copies are gone.
+    pub(crate) async fn restage(
+        &self,
+        attempts: &mut [Attempt],
+        ready: &[Box<dyn Ready>],
+        begun: &[bool],
+    ) -> Result<(), Halt> {
+        for ((attempt, ready), begun) in attempts.iter_mut().zip(ready).zip(begun) {
+            let key = attempt.unit.key();
+            let open = self.log.with_state(|state| state.unit(&key).is_some_and(|unit| unit.end.is_none()));
+            if *begun || !ready.two_phase() || !open {
+                continue;
+            }
+            let reason = self.log.redactor().reason(Code::NotStarted, "it was staged by a process that has ended");
+            self.log.end(key, Outcome::Unreachable { reason }, outputs::none(self.log.redactor()), 0).await?;
+            attempt.unit.attempt += 1;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,489 @@
+//! One unit from its claim to its outcome: permitted once its start is durable, staged, carried out, and written down.
+
+pub(super) mod host_records;
+pub(super) mod last_line;
+pub(super) mod start;
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use indexmap::IndexMap;
+use tokio_util::sync::CancellationToken;
+
+use crate::action::fleet::Placement;
+use crate::action::probe::ParseError;
+use crate::action::{Action, ActionError, Applied, Effect, Logs, Printed, Ready};
+use crate::base::BoxFuture;
+use crate::base::clock::Clock;
+use crate::base::digest::Digest;
+use crate::base::permit::Permit;
+use crate::base::reason::Code;
+use crate::base::secret::Redactor;
+use crate::event::{EventKind, Outcome, Outputs, Stream, Unit, UnitStart};
+use crate::journal::{JournalError, RunLog};
+use crate::plan::{Plan, View};
+use crate::runbook::{Step, ValueType};
+use crate::template::Value;
+use crate::transport::{HostWriter, Link, LinkError};
+
+use super::cancel::{Cancel, CancelLevel};
+use super::evidence;
+use super::guards::{NOT_SHOWN, not_shown};
+use super::hosts::Hosts;
+use super::locks::hosts::HostLocks;
+use super::resume::memory::Memory;
+use super::resume::outputs;
+use super::steps::show;
+use super::walk::halt::{Halt, Stop, StopKind, add};
+use super::walk::place::Place;
+
+/// How much of an output stands in the journal itself; the whole lies beside it.
+const TAIL: usize = 400;
+
+/// What is killed has so long to end by itself.
+const GRACE: Duration = Duration::from_secs(5);
+
+/// A step at a placement, for the n-th time.
+#[derive(Clone, Debug)]
+pub(super) struct Attempt {
+    pub(super) placement: Placement,
+    pub(super) unit: Unit,
+}
+
+/// A host's part of a step, rendered and permitted.
+pub(super) struct Part<'a> {
+    pub(super) placement: &'a Placement,
+    pub(super) ready: Box<dyn Ready>,
+    pub(super) writer: HostWriter<'a>,
+    /// Whether its host has claimed it already: a process before this one had sent it.
+    pub(super) begun: bool,
+    /// When this process began with it, by the run's clock.
+    pub(super) since: Duration,
+}
+
+pub(super) type Done = Result<Applied, ActionError>;
+
+/// Starts units, awaits them, and records their outcomes.
+pub(super) struct Units<'a> {
+    pub(super) plan: &'a Plan,
+    pub(super) log: &'a RunLog,
+    pub(super) hosts: &'a Hosts,
+    pub(super) clock: &'a dyn Clock,
+    pub(super) cancel: &'a Cancel,
+    pub(super) memory: Option<&'a Memory>,
+    pub(super) locks: HostLocks<'a>,
+}
+
+impl<'a> Units<'a> {
+    /// Records new starts and reclaims those of earlier processes. Returns a permit for each.
+    pub(super) async fn permits(&self, step: &Step, starts: Vec<UnitStart>) -> Result<Vec<Permit>, Halt> {
+        let before: Vec<Option<Digest>> = self.log.with_state(|state| {
+            starts.iter().map(|start| state.unit(&start.key).map(|unit| unit.start.body)).collect()
+        });
+        for (start, before) in starts.iter().zip(&before) {
+            if before.is_some_and(|before| before != start.body) {
+                let secrets =
+                    self.plan.runbook.params.iter().filter(|(_, param)| param.limits.kind.value == ValueType::Secret);
+                let secrets: Vec<&str> = secrets.map(|(name, _)| name.as_str()).collect();
+                let fetched = match secrets.as_slice() {
+                    [] => String::new(),
+                    names => {
+                        format!(
+                            "; the runbook is unchanged, so the value of a secret has changed ({})",
+                            names.join(", ")
+                        )
+                    }
+                };
+                let why = format!("{}: the step has changed since it was started there{fetched}", start.unit.host());
+                let next = format!("check on {} whether `{}` took effect", start.unit.host(), step.path);
+                return Err(Stop::new(StopKind::Unknown, Code::PlanChanged, why)
+                    .next(next)
+                    .on([start.unit.host()])
+                    .into());
+            }
+        }
+        let new = starts.iter().zip(&before).filter(|(_, before)| before.is_none()).map(|(start, _)| start.clone());
+        let mut new = self.log.start(new.collect()).await?.into_iter().peekable();
+        let mut permits = Vec::new();
+        for start in &starts {
+            let permit = match new.next_if(|permit: &Permit| *permit.key() == start.key) {
+                Some(permit) => permit,
+                None => self.log.reclaim(&start.key)?,
+            };
+            permits.push(permit);
+        }
+        Ok(permits)
+    }
+
+    /// Awaits the work of a part and records its outcome. A cancel or `cut` stops it on the host.
+    pub(super) async fn perform(
+        &self,
+        at: &Place,
+        step: &Step,
+        part: &Part<'_>,
+        work: BoxFuture<'_, Done>,
+        cut: CancellationToken,
+    ) -> Result<Done, JournalError> {
+        tokio::pin!(work);
+        let mut cancelled = false;
+        let done = tokio::select! {
+            done = &mut work => done,
+            never = self.read_last_lines(step, &part.placement.executor, part.writer.key()) => match never {},
+            wanted = async {
+                tokio::select! {
+                    () = self.cancel.reached(CancelLevel::StopHosts) => true,
+                    () = cut.cancelled() => false,
+                }
+            } => {
+                cancelled = wanted;
+                part.writer.interrupt();
+                if let Some(link) = self.hosts.link(&part.placement.executor) {
+                    // an error here shows in the work's own end
+                    let _ = link.cancel(part.writer.key(), GRACE).await;
+                }
+                work.await
+            }
+        };
+        let millis = millis_since(self.clock, part.since);
+        self.log.activity().send_if_modified(|activity| {
+            activity.last_lines.remove(part.writer.key());
+            activity.tails.remove(part.writer.key()).is_some()
+        });
+        let done = match kept_quiet(step, done) {
+            Err(error) if cut.is_cancelled() && !cancelled && !matches!(error, ActionError::Link(_)) => {
+                let reason = "stopped: its log says what it must never say".to_owned();
+                Err(ActionError::Failed { code: Code::LogForbidden, reason, exit: None, printed: Box::default() })
+            }
+            Err(error) if cancelled && !matches!(error, ActionError::Link(_)) => {
+                let reason = match &error {
+                    ActionError::Cancelled { .. } => "cancelled".to_owned(),
+                    error => format!("cancelled ({error})"),
+                };
+                Err(ActionError::Cancelled { reason, printed: error.printed().into() })
+            }
+            other => other,
+        };
+        let unbegun = matches!(&done, Err(ActionError::Link(error)) if error.not_started());
+        self.record_end(at, step, part, &done, millis, unbegun).await?;
+        // what was printed may be large, and each host of the step has some
+        let needed = step.parse.is_some();
+        Ok(done.map(|all| if needed { all } else { Applied { printed: Printed::default(), ..all } }))
+    }
+
+    /// Records the output and the outcome. `untouched`: the host is as it was before.
+    pub(super) async fn record_end(
+        &self,
+        at: &Place,
+        step: &Step,
+        part: &Part<'_>,
+        done: &Done,
+        millis: u64,
+        untouched: bool,
+    ) -> Result<(), JournalError> {
+        let nothing = Printed::default();
+        let (outcome, outputs, printed) = match done {
+            Ok(applied) => {
+                let outcome = if applied.changed { Outcome::Changed } else { Outcome::Ok };
+                let outputs = match outputs(at, step, &part.placement.subject, applied) {
+                    _ if step.sensitive => outputs::written([], self.log.redactor()),
+                    Ok(all) => outputs::written(&all, self.log.redactor()),
+                    Err(stop) => outputs::untold(&stop.reason.text, self.log.redactor()),
+                };
+                (outcome, outputs, &applied.printed)
+            }
+            Err(error @ ActionError::Failed { printed, exit, .. }) => {
+                let outcome = Outcome::Failed { reason: error.reason().redact(self.log.redactor()) };
+                let exit: IndexMap<String, Value> =
+                    exit.map(|exit| ("exit".to_owned(), exit.into())).into_iter().collect();
+                (outcome, outputs::written(exit.iter().filter(|_| !step.sensitive), self.log.redactor()), &**printed)
+            }
+            Err(ActionError::Cancelled { reason: why, printed }) => {
+                (Outcome::Cancelled { reason: self.log.redactor().redact(why) }, Outputs::default(), &**printed)
+            }
+            Err(ActionError::TimedOut { after, reason: why, printed }) => {
+                let after_ms = u64::try_from(after.as_millis()).unwrap_or(u64::MAX);
+                (
+                    Outcome::TimedOut { after_ms, reason: self.log.redactor().reason(Code::TimedOut, why) },
+                    Outputs::default(),
+                    &**printed,
+                )
+            }
+            Err(ActionError::Link(error)) => {
+                let reason = error.reason().redact(self.log.redactor());
+                let outcome = match error {
+                    LinkError::Unreachable { .. } => Outcome::Unreachable { reason },
+                    error if error.not_started() => Outcome::Failed { reason },
+                    _ => Outcome::Unknown { reason },
+                };
+                (outcome, Outputs::default(), &nothing)
+            }
+        };
+        let key = *part.writer.key();
+        let streams = [(Stream::Stdout, &printed.stdout), (Stream::Stderr, &printed.stderr)];
+        for ((stream, bytes), left_out) in streams.into_iter().zip(printed.omitted) {
+            if bytes.is_empty() || step.sensitive {
+                continue;
+            }
+            let (blob, omitted) = self.log.blob(bytes.clone()).await?;
+            let omitted = omitted + left_out;
+            // masked before it is cut, or half a secret could stand at the cut
+            let masked = self.log.redactor().redact_bytes(bytes);
+            let tail = String::from_utf8_lossy(&masked[masked.len().saturating_sub(TAIL)..]).into_owned();
+            let output = EventKind::UnitOutput { key, stream, blob, omitted, tail: self.log.redactor().redact(tail) };
+            self.log.write([output]).await?;
+        }
+        show::printed(self.log, step, &part.placement.subject, printed).await?;
+        if let Some(note) = &printed.note {
+            self.log.note(Some(&step.path), format!("{}: {note}", part.writer.host())).await?;
+        }
+        if printed.background {
+            let text = format!("{}: a background process that it started still runs", part.writer.host());
+            self.log.note(Some(&step.path), text).await?;
+        }
+        if let Ok(Applied { artifact: Some((name, bytes)), .. }) = done {
+            // hosts and items have their own, whatever the author called it
+            let name = format!("{}.{}.{name}", part.placement.subject, &key.to_string()[..8]);
+            let blob = self.log.artifact(name, bytes.clone()).await?;
+            let tail = self.log.redactor().redact(format!("{} bytes kept as {}", blob.len, blob.file));
+            let kept = EventKind::UnitOutput { key, stream: Stream::Stdout, blob, omitted: 0, tail };
+            self.log.write([kept]).await?;
+        }
+        self.log.end(key, outcome, Outputs { untouched, ..outputs }, millis).await.map(|_| ())
+    }
+
+    /// Stages all parts. If one fails, unstages the others and returns the stop.
+    pub(super) async fn stage(&self, at: &Place, step: &Step, parts: &[Part<'_>]) -> Result<Option<Stop>, Halt> {
+        // what has begun was staged by the process before
+        let parts: Vec<&Part<'_>> = parts.iter().filter(|part| !part.begun && part.ready.two_phase()).collect();
+        if parts.is_empty() {
+            return Ok(None);
+        }
+        let staged = self.stage_all(&parts).await;
+        if staged.iter().all(Result::is_ok) {
+            return Ok(None);
+        }
+        // a copy that cannot be taken back is removed by the host's runner when it ends
+        let good = parts.iter().zip(&staged).filter(|(_, staged)| staged.is_ok());
+        join_all(good.map(|(part, _)| part.ready.unstage(&part.writer))).await;
+        let gave_up = |staged: &Result<(), ActionError>| matches!(staged, Ok(()) | Err(ActionError::Cancelled { .. }));
+        let cut_off =
+            |staged: &Result<(), ActionError>| matches!(staged, Err(ActionError::Link(LinkError::Unreachable { .. })));
+        let failed = !staged.iter().all(gave_up);
+        let only_cut_off = failed && staged.iter().all(|staged| gave_up(staged) || cut_off(staged));
+        let mut stop: Option<Stop> = None;
+        for (part, staged) in parts.into_iter().zip(staged) {
+            let done = match staged {
+                Err(error) if !failed || !matches!(error, ActionError::Cancelled { .. }) => {
+                    let this = stop_of(part.placement, &error, &step.path);
+                    stop = Some(match stop.take() {
+                        None => this,
+                        Some(mut first) => {
+                            first.hosts.extend(this.hosts);
+                            let both = format!("{}; {}", first.reason, this.reason);
+                            first.saying(both)
+                        }
+                    });
+                    Err(error)
+                }
+                // a resumed run then begins anew on all of them
+                _ if only_cut_off => {
+                    Err(LinkError::Unreachable { reason: "rolled back: another host was lost".to_owned() }.into())
+                }
+                _ => Err(ActionError::Cancelled {
+                    reason: "rolled back: staging failed on another host".to_owned(),
+                    printed: Box::default(),
+                }),
+            };
+            self.record_end(at, step, part, &done, millis_since(self.clock, part.since), true).await?;
+        }
+        let stop = stop.unwrap_or_else(|| Stop::new(StopKind::Failed, Code::ActionFailed, "staging failed"));
+        let text = format!("{} (this step changed no host)", stop.reason);
+        Ok(Some(stop.saying(text)))
+    }
+
+    /// Stages all parts at once. When one fails or the run is cancelled, those that take long give up.
+    async fn stage_all(&self, parts: &[&Part<'_>]) -> Vec<Result<(), ActionError>> {
+        let interrupt = || parts.iter().for_each(|part| part.writer.interrupt());
+        let all = join_all(
+            parts.iter().map(|part| async move { part.ready.stage(&part.writer).await.inspect_err(|_| interrupt()) }),
+        );
+        tokio::pin!(all);
+        tokio::select! {
+            staged = &mut all => staged,
+            () = self.cancel.reached(CancelLevel::StopHosts) => {
+                interrupt();
+                all.await
+            }
+        }
+    }
+
+    /// A writer whose progress is on screen.
+    fn writer(&self, link: &'a dyn Link, permit: Permit, ready: &dyn Ready) -> HostWriter<'a> {
+        let (log, key) = (self.log, *permit.key());
+        HostWriter::new(link, permit).reading(self.hosts.source(ready, link)).telling(move |line| {
+            log.activity().send_if_modified(|activity| match line {
+                Some(line) => {
+                    activity.progress.insert(key, log.redactor().redact(line));
+                    true
+                }
+                None => activity.progress.remove(&key).is_some(),
+            });
+        })
+    }
+
+    /// Records the start of all attempts, then stages actions that have two phases.
+    pub(super) async fn begin(
+        &self,
+        at: &Place,
+        action: &dyn Action,
+        step: &Step,
+        attempts: &'a [Attempt],
+        ready: Vec<Box<dyn Ready>>,
+        begun: Vec<bool>,
+    ) -> Result<Vec<Part<'a>>, Halt> {
+        let boots = self.boots(action, attempts);
+        let starts = attempts.iter().zip(&ready).map(|(attempt, ready)| {
+            let summary = self.log.redactor().redact(ready.summary());
+            let start = UnitStart::new(attempt.unit.clone(), Digest::of(ready.body()), summary);
+            evidence::with_reads(self.log.redactor(), at, step, start)
+        });
+        let permits = self.permits(step, starts.collect()).await?;
+        // hosts without a connection were left out before
+        let links = attempts.iter().filter_map(|attempt| self.hosts.link(&attempt.placement.executor));
+        let (writers, since) = (permits.into_iter().zip(links).zip(boots), self.clock.elapsed());
+        let all = attempts.iter().map(|attempt| &attempt.placement).zip(ready).zip(writers).zip(begun);
+        let parts = all.map(|(((placement, ready), ((permit, link), boot)), begun)| {
+            let writer = self.writer(&**link, permit, &*ready).of_boot(boot);
+            Part { placement, ready, writer, begun, since }
+        });
+        let parts: Vec<Part<'a>> = parts.collect();
+        match self.stage(at, step, &parts).await? {
+            None => Ok(parts),
+            Some(stop) => Err(stop.into()),
+        }
+    }
+
+    /// Applies an action without guards, watches or retries.
+    pub(super) async fn apply(
+        &self,
+        at: &Place,
+        action: &dyn Action,
+        step: &Step,
+        placements: &[Placement],
+    ) -> Result<(), Halt> {
+        if action.effect() != Effect::Reads {
+            self.locks.acquire(at, &step.path).await?;
+        }
+        let ready = at.prepare(action, step, placements)?;
+        let mut attempts: Vec<Attempt> = placements.iter().map(|one| self.next_attempt(at, step, one)).collect();
+        let known = |attempt: &Attempt| self.log.with_state(|state| state.unit(&attempt.unit.key()).is_some());
+        let begun = if attempts.iter().any(known) {
+            self.claimed(at, step, &attempts).await
+        } else {
+            vec![false; attempts.len()]
+        };
+        self.restage(&mut attempts, &ready, &begun).await?;
+        let parts = self.begin(at, action, step, &attempts, ready, begun).await?;
+        let ended = join_all(parts.iter().map(|part| {
+            let work = part.ready.apply(&part.writer, Logs::default());
+            self.perform(at, step, part, work, CancellationToken::new())
+        }))
+        .await;
+        let mut failed: Option<Stop> = None;
+        for (placement, done) in placements.iter().zip(ended) {
+            if let Err(error) = done? {
+                let stop = stop_of(placement, &error, &step.path);
+                add(&mut failed, stop);
+            }
+        }
+        failed.map_or(Ok(()), |stop| Err(stop.into()))
+    }
+}
+
+/// Keeps the outputs of a step on a host.
+pub(super) fn keep_outputs(
+    redactor: &Redactor,
+    at: &Place,
+    step: &Step,
+    host: &str,
+    applied: &Applied,
+) -> Result<(), Halt> {
+    for (name, value) in outputs(at, step, host, applied)? {
+        outputs::found(redactor, at, step, host, &name, value);
+    }
+    Ok(())
+}
+
+/// Milliseconds since a moment of the run's clock.
+pub(super) fn millis_since(clock: &dyn Clock, began: Duration) -> u64 {
+    u64::try_from(clock.elapsed().saturating_sub(began).as_millis()).unwrap_or(u64::MAX)
+}
+
+/// What a step gives on a host: what its action has by itself, and what `outputs` names.
+fn outputs(at: &Place, step: &Step, host: &str, applied: &Applied) -> Result<IndexMap<String, Value>, Stop> {
+    let mut all = match &applied.result {
+        Value::Map(result) => IndexMap::clone(result),
+        _ => IndexMap::new(),
+    };
+    all.insert("changed".to_owned(), Value::Bool(applied.changed));
+    if let Some(parse) = &step.parse {
+        if applied.printed.omitted[0] > 0 {
+            let why = format!(
+                "{host}: cannot parse the output: {} bytes in its middle were dropped; print less",
+                applied.printed.omitted[0]
+            );
+            return Err(Stop::new(StopKind::Failed, Code::BadOutput, why).on([host]));
+        }
+        let output = crate::action::Output::new(&applied.printed.stdout);
+        let told = |why: ParseError| if step.sensitive { NOT_SHOWN.to_owned() } else { why.to_string() };
+        let value = parse
+            .read(&output)
+            .map_err(|why| Stop::new(StopKind::Failed, Code::BadOutput, format!("{host}: {}", told(why))).on([host]))?;
+        all.insert("value".to_owned(), value);
+    }
+    let named = named_outputs(at, step, host, &Value::map(all.clone()))?;
+    all.extend(named);
+    Ok(all)
+}
+
+/// The outputs that the author named, worked out from what the action gave.
+pub(super) fn named_outputs(at: &Place, step: &Step, host: &str, result: &Value) -> Result<Vec<(String, Value)>, Stop> {
+    let named = step.outputs.iter().map(|(name, expression)| {
+        let value = expression.eval(&View::new(&at.scope, Some(host), Some(result.clone())));
+        let failed = |error| Stop::bad_expression(format!("{host}: output `{name}`: {error}")).on([host]);
+        Ok((name.clone(), value.map_err(failed)?))
+    });
+    named.collect()
+}
+
+/// What a sensitive step said is not told where it failed, either.
+fn kept_quiet(step: &Step, done: Done) -> Done {
+    match done {
+        Err(ActionError::Failed { code, exit, printed, .. }) if step.sensitive => {
+            let brief = printed.brief.or_else(|| exit.map(|exit| format!("exit {exit}")));
+            Err(ActionError::Failed { code, reason: not_shown(brief.as_deref()), exit, printed: Box::default() })
+        }
+        Err(ActionError::TimedOut { after, .. }) if step.sensitive => {
+            Err(ActionError::TimedOut { after, reason: NOT_SHOWN.to_owned(), printed: Box::default() })
+        }
+        done => done,
+    }
+}
+
+pub(super) fn stop_of(placement: &Placement, error: &ActionError, path: &str) -> Stop {
+    let stop = |kind| Stop::of(kind, error.reason().prefixed(placement));
+    let stop = match error {
+        ActionError::Link(LinkError::Lost { .. } | LinkError::Unknown { .. }) => {
+            stop(StopKind::Unknown).next(format!("check on {} whether `{path}` took effect", placement.executor))
+        }
+        ActionError::Link(LinkError::Unreachable { .. }) => stop(StopKind::Unreachable),
+        ActionError::Cancelled { .. } => stop(StopKind::Cancelled),
+        _ => stop(StopKind::Failed),
+    };
+    let exit = match error {
+        ActionError::Failed { exit, .. } => *exit,
+        _ => None,
+    };
+    let stop = Stop { exits: vec![exit], ..stop };
+    stop.on([placement.subject.as_str()])
+}

@@ -1,0 +1,294 @@
+//! What the journal says of a step before it is started somewhere: nothing, in a run that was never interrupted. Else where
+//! it is to be done, where the host is asked what became of it, where it is done, and where only a person can tell.
+
+use crate::action::Effect;
+use crate::action::fleet::Placement;
+use crate::base::reason::Code;
+use crate::event::{EventKind, Outcome, RunState, Unit};
+use crate::exec::resume::memory::Memory;
+use crate::exec::resume::outputs;
+use crate::exec::resume::replay::replay_unit;
+use crate::exec::run::Run;
+use crate::exec::walk::halt::{Halt, Stop, StopKind, worse};
+use crate::exec::walk::place::{Place, Redo};
+use crate::runbook::Step;
+use crate::transport::Record;
+
+use super::{Attempt, Units};
+
+/// What to do about a unit, by what became of its attempts.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum ResumeDecision {
+    /// It is started, as this attempt.
+    Start(u32),
+    /// It was started, and nobody wrote down what became of it: the host is asked under the same key.
+    Ask(u32),
+    /// It is done.
+    Done(&'static str),
+    /// This attempt failed before this process took the run over, and nobody said that it is to be tried again.
+    Failed(u32),
+    /// It may have run: the host may know by now, or a second time is harmless, or a person decides.
+    Doubt(u32),
+}
+
+/// Decides by the last attempt. `first` is the unit in its first.
+pub(crate) fn turn(state: &RunState, first: &Unit, effect: Effect) -> ResumeDecision {
+    let Some(unit) = state.last_attempt(first) else { return ResumeDecision::Start(1) };
+    let attempt = unit.start.unit.attempt;
+    match unit.end.as_ref().map(|end| &end.outcome) {
+        None => ResumeDecision::Ask(attempt),
+        Some(_) if state.is_undone(&unit.start.unit) => ResumeDecision::Start(attempt + 1),
+        Some(good @ (Outcome::Ok | Outcome::Changed | Outcome::Skipped { .. })) => match effect {
+            Effect::Reads => ResumeDecision::Start(attempt + 1),
+            Effect::Idempotent | Effect::Once => ResumeDecision::Done(good.name()),
+        },
+        Some(
+            Outcome::Failed { .. } | Outcome::TimedOut { .. } | Outcome::Unreachable { .. } | Outcome::Cancelled { .. },
+        ) => ResumeDecision::Start(attempt + 1),
+        Some(Outcome::Unknown { .. }) => match effect {
+            Effect::Reads => ResumeDecision::Start(attempt + 1),
+            Effect::Idempotent | Effect::Once => ResumeDecision::Doubt(attempt),
+        },
+    }
+}
+
+/// What the journal says of a step at its placements.
+#[derive(Default)]
+pub(crate) struct Turns {
+    /// It has not begun there.
+    pub(crate) fresh: Vec<Attempt>,
+    /// It was started and nobody knows what became of it: the host is asked.
+    pub(crate) asked: Vec<Attempt>,
+    /// Whether it is done somewhere and has changed something.
+    pub(crate) changed: bool,
+    /// It failed somewhere before.
+    pub(crate) failed: Option<Stop>,
+}
+
+impl Run {
+    /// Where the step is to be done now, and what became of it where it is done.
+    pub(crate) async fn turns(
+        &self,
+        at: &Place,
+        step: &Step,
+        placements: Vec<Placement>,
+        effect: Effect,
+    ) -> Result<Turns, Halt> {
+        let mut turns = Turns::default();
+        for placement in placements {
+            let first = at.unit(self.log.run(), step, &placement);
+            let turn = self.units().decide(at, &first, effect);
+            let nth = |attempt| Attempt { placement: placement.clone(), unit: Unit { attempt, ..first.clone() } };
+            match turn {
+                ResumeDecision::Start(attempt) => turns.fresh.push(nth(attempt)),
+                ResumeDecision::Ask(attempt) => turns.asked.push(nth(attempt)),
+                ResumeDecision::Done(outcome) => {
+                    turns.changed |= outcome == "changed";
+                    if let Some(unit) = self.log.with_state(|state| state.last_attempt(&first).cloned()) {
+                        replay_unit(at, step, &unit)?;
+                    }
+                }
+                ResumeDecision::Failed(attempt) => {
+                    let unit = self.log.with_state(|state| state.unit(&nth(attempt).unit.key()).cloned());
+                    let Some((unit, end)) = unit.as_ref().and_then(|unit| Some((unit, unit.end.as_ref()?))) else {
+                        continue;
+                    };
+                    let stop = self.failed_before(step, unit, &end.outcome);
+                    outputs::keep_failure(self.redactor(), at, step, &stop);
+                    turns.failed = Some(match turns.failed.take() {
+                        None => stop,
+                        Some(first) => Stop { tried: first.tried.max(stop.tried), ..worse(first, stop) },
+                    });
+                }
+                ResumeDecision::Doubt(attempt) => match self.units().host_record(at, step, &nth(attempt)).await {
+                    Some(Record::Running | Record::Ended { .. }) => turns.asked.push(nth(attempt)),
+                    Some(Record::Never) => turns.fresh.push(nth(attempt + 1)),
+                    Some(Record::Lost) | None if effect == Effect::Idempotent => turns.fresh.push(nth(attempt + 1)),
+                    Some(Record::Lost) | None => {
+                        if !self.is_seen_done(at, step, &nth(attempt)).await? {
+                            return Err(self.doubt(step, &placement, attempt).into());
+                        }
+                    }
+                },
+            }
+        }
+        Ok(turns)
+    }
+
+    /// Whether `done_when` says that a unit of which nobody knows was carried out; then that is written down.
+    async fn is_seen_done(&self, at: &Place, step: &Step, attempt: &Attempt) -> Result<bool, Halt> {
+        if step.done_when.is_empty() {
+            return Ok(false);
+        }
+        let host = &attempt.placement.subject;
+        let Some(judgements) = self.guards().done_on(at, step, host).await? else { return Ok(false) };
+        self.guards().write_judgements(&step.path, &judgements).await?;
+        let by = "its `done_when`".to_owned();
+        let key = attempt.unit.key();
+        self.record([EventKind::UnitMarked { key, outcome: Outcome::Changed, by }]).await?;
+        at.scope.outcome(&step.id.value, host, "changed");
+        Ok(true)
+    }
+
+    /// Whether `done_when` says of what was lost sight of just now that it was carried out. The truth may lag.
+    pub(crate) async fn turns_out_done(&self, at: &Place, step: &Step, attempt: &Attempt) -> Result<bool, Halt> {
+        if step.done_when.is_empty() {
+            return Ok(false);
+        }
+        match self.guards().wait_until_done(at, step, std::slice::from_ref(&attempt.placement.subject)).await {
+            Ok(()) => self.is_seen_done(at, step, attempt).await,
+            Err(Halt::Stop(stop)) if stop.kind == StopKind::Failed => Ok(false),
+            Err(halt) => Err(halt),
+        }
+    }
+
+    /// It may have run, and only a person can tell.
+    fn doubt(&self, step: &Step, placement: &Placement, attempt: u32) -> Stop {
+        let why = format!("{placement}: attempt {attempt} may have run; retrying could apply it twice");
+        let seen = if step.done_when.is_empty() { "" } else { "; its `done_when` does not hold now" };
+        let stop = Stop::new(StopKind::Unknown, Code::OutcomeUnknown, format!("{why}{seen}"));
+        Stop { next: self.ways_on(step, placement, Effect::Once), ..stop }.on([placement.subject.clone()])
+    }
+
+    /// What to do about a unit of which nobody knows.
+    pub(crate) fn ways_on(&self, step: &Step, placement: &Placement, effect: Effect) -> Vec<String> {
+        let (path, run) = (&step.path, self.log.run());
+        if effect != Effect::Once {
+            return vec![format!("running it again is safe: refloat resume {run}")];
+        }
+        let unit = if placement.is_elsewhere() {
+            format!("{path}@{}:{}", placement.subject, placement.executor)
+        } else {
+            format!("{path}@{}", placement.subject)
+        };
+        vec![
+            format!("check on {} whether `{path}` took effect", placement.executor),
+            format!("if it did: refloat resume {run} --mark {unit}=ok"),
+            format!("if not, and it no longer runs: refloat resume {run} --mark {unit}=failed --retry-failed"),
+        ]
+    }
+}
+
+impl Units<'_> {
+    /// The next attempt of what may be done any number of times, or the one that has not ended.
+    pub(crate) fn next_attempt(&self, at: &Place, step: &Step, placement: &Placement) -> Attempt {
+        let first = at.unit(self.log.run(), step, placement);
+        let attempt = match self.decide(at, &first, Effect::Reads) {
+            ResumeDecision::Start(attempt)
+            | ResumeDecision::Ask(attempt)
+            | ResumeDecision::Failed(attempt)
+            | ResumeDecision::Doubt(attempt) => attempt,
+            ResumeDecision::Done(_) => first.attempt,
+        };
+        Attempt { placement: placement.clone(), unit: Unit { attempt, ..first } }
+    }
+
+    fn decide(&self, at: &Place, first: &Unit, effect: Effect) -> ResumeDecision {
+        let turn = self.log.with_state(|state| turn(state, first, effect));
+        match turn {
+            ResumeDecision::Start(_) | ResumeDecision::Done(_) if self.was_for_another_batch(at, first) => {
+                ResumeDecision::Start(self.last_attempt(first) + 1)
+            }
+            ResumeDecision::Start(now) if now > 1 && effect != Effect::Reads => {
+                self.earlier_decision(at, first, now - 1).unwrap_or(turn)
+            }
+            ResumeDecision::Done(_) => match (at.redo.units.get(first), self.last_attempt(first)) {
+                (Some(ended), last) if *ended == last => ResumeDecision::Start(last + 1),
+                _ => turn,
+            },
+            other => other,
+        }
+    }
+
+    /// Whether the last attempt was for another batch of a rolling group. A host outside of the batches, such as a load
+    /// balancer, has its turn in each.
+    fn was_for_another_batch(&self, at: &Place, first: &Unit) -> bool {
+        let outside = |batch: &[String]| first.about.as_ref().is_some_and(|subject| !batch.contains(subject));
+        at.batch.as_deref().is_some_and(outside)
+            && self.log.with_state(|state| {
+                let (Some(last), Some(step)) = (state.last_attempt(first), state.step(&first.step, first.phase)) else {
+                    return false;
+                };
+                let here = step.openings.iter().filter(|opening| at.pass.starts_with(&opening.pass));
+                !here.flat_map(|opening| &opening.units).any(|key| *key == last.start.key)
+            })
+    }
+
+    fn last_attempt(&self, first: &Unit) -> u32 {
+        self.log.with_state(|state| state.last_attempt(first).map_or(0, |unit| unit.start.unit.attempt))
+    }
+
+    /// The decision that stands if an earlier process ended the attempt and nobody asked for a retry.
+    fn earlier_decision(&self, at: &Place, first: &Unit, attempt: u32) -> Option<ResumeDecision> {
+        let Memory { state, again } = self.memory?;
+        let unit = state.unit(&Unit { attempt, ..first.clone() }.key())?;
+        let outcome = &unit.end.as_ref()?.outcome;
+        match outcome {
+            // put back since: that stays so, unless the run goes on from there
+            good if good.is_good() => (!again.goes_on()).then(|| ResumeDecision::Done(good.name())),
+            // it never began
+            Outcome::Unreachable { .. } => None,
+            _ if again.retry_failed || at.redo.failed.contains(&unit.start.key) => None,
+            _ => Some(ResumeDecision::Failed(attempt)),
+        }
+    }
+
+    /// What a retry repeats: units that failed in an earlier process, and units that ended well while their step failed.
+    pub(crate) fn units_to_retry(&self, at: &Place, step: &Step, stop: &Stop) -> Result<Redo, Halt> {
+        let mut again = Redo::clone(&at.redo);
+        for placement in at.placements(step, &stop.hosts)? {
+            let first = at.unit(self.log.run(), step, &placement);
+            let last = self.last_attempt(&first);
+            again.units.insert(first, last);
+        }
+        let known = self.memory.and_then(|memory| memory.state.step(&step.path, at.phase));
+        again.failed.extend(known.into_iter().flat_map(|known| known.units.iter().copied()));
+        Ok(again)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::base::ids::RunId;
+    use crate::base::secret::Redactor;
+    use crate::event::Phase;
+    use crate::exec::history::{History, unit};
+
+    use super::*;
+
+    fn after(outcomes: &[Option<Outcome>], effect: Effect) -> ResumeDecision {
+        let mut history = History::opened();
+        history.step("fence", Phase::Apply, &["a"]);
+        for (n, outcome) in (1..).zip(outcomes) {
+            let unit = Unit { attempt: n, ..unit("fence", "a", Phase::Apply) };
+            history.start(&unit);
+            if let Some(outcome) = outcome {
+                history.end(&unit, outcome.clone());
+            }
+        }
+        assert_eq!(unit("fence", "a", Phase::Apply).run, RunId::parse("r1").expect("an id"));
+        turn(history.state(), &unit("fence", "a", Phase::Apply), effect)
+    }
+
+    #[test]
+    fn nothing_runs_a_second_time_that_may_have_run_unless_that_is_harmless() {
+        let why = || Redactor::default().reason(Code::ActionFailed, "why");
+        let failed = || Some(Outcome::Failed { reason: why() });
+        let unknown = || Some(Outcome::Unknown { reason: why() });
+        let rows = [
+            (vec![], Effect::Once, ResumeDecision::Start(1)),
+            (vec![None], Effect::Once, ResumeDecision::Ask(1)),
+            (vec![Some(Outcome::Changed)], Effect::Once, ResumeDecision::Done("changed")),
+            (vec![Some(Outcome::Ok)], Effect::Idempotent, ResumeDecision::Done("ok")),
+            (vec![Some(Outcome::Ok)], Effect::Reads, ResumeDecision::Start(2)),
+            (vec![failed()], Effect::Once, ResumeDecision::Start(2)),
+            (vec![failed(), None], Effect::Once, ResumeDecision::Ask(2)),
+            (vec![failed(), failed()], Effect::Once, ResumeDecision::Start(3)),
+            (vec![unknown()], Effect::Idempotent, ResumeDecision::Doubt(1)),
+            (vec![unknown()], Effect::Once, ResumeDecision::Doubt(1)),
+        ];
+        for (outcomes, effect, expected) in rows {
+            assert_eq!(after(&outcomes, effect), expected, "{outcomes:?} {effect:?}");
+        }
+    }
+}

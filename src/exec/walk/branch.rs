@@ -1,0 +1,81 @@
+//! What the branches of a group with `parallel_steps` know of each other. Each step of the group is a branch.
+
+use std::collections::HashSet;
+use std::sync::{Arc, OnceLock};
+
+use tokio::sync::watch;
+
+use crate::base::reason::Code;
+
+use super::halt::{Stop, StopKind};
+
+/// One pass through a group with `parallel_steps`.
+#[derive(Debug)]
+pub(crate) struct Fork {
+    /// The path of the group.
+    pub(crate) path: String,
+    /// Why the hosts are not ready. One branch looks ahead, and its answer counts for all.
+    pub(crate) unready: OnceLock<Stop>,
+    state: watch::Sender<State>,
+}
+
+#[derive(Debug)]
+struct State {
+    /// The first step that failed.
+    failed: Option<String>,
+    /// After a resume: the branches that had a failure, and have not yet come to where they were.
+    behind: HashSet<usize>,
+}
+
+impl Fork {
+    pub(crate) fn new(path: &str, behind: HashSet<usize>) -> Arc<Self> {
+        let state = watch::Sender::new(State { failed: None, behind });
+        Arc::new(Self { path: path.to_owned(), unready: OnceLock::new(), state })
+    }
+
+    /// A step has failed, so no branch starts anything new.
+    pub(crate) fn fail(&self, step: &str) {
+        self.state.send_modify(|state| {
+            state.failed.get_or_insert_with(|| step.to_owned());
+        });
+    }
+
+    /// Waits until a step has failed.
+    pub(crate) async fn failed(&self) {
+        self.until(|state| state.failed.is_some()).await;
+    }
+
+    /// Why nothing new may start, if so.
+    pub(crate) fn check(&self) -> Result<(), Stop> {
+        match &self.state.borrow().failed {
+            Some(step) => {
+                Err(Stop::new(StopKind::Sibling, Code::Cancelled, format!("stopped, since `{step}` did not succeed")))
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// A branch has come to new work, or to its end.
+    pub(crate) fn caught_up(&self, branch: usize) {
+        self.state.send_if_modified(|state| state.behind.remove(&branch));
+    }
+
+    /// Waits until it is known whether the failures from before a resume still count.
+    pub(crate) async fn settled(&self) {
+        self.until(|state| state.behind.is_empty() || state.failed.is_some()).await;
+    }
+
+    async fn until(&self, holds: fn(&State) -> bool) {
+        // it fails only without a sender, and `self` has one
+        let _ = self.state.subscribe().wait_for(holds).await;
+    }
+}
+
+/// The branch of a fork that the walk is in.
+#[derive(Clone, Debug)]
+pub(crate) struct Branch {
+    pub(crate) fork: Arc<Fork>,
+    pub(crate) number: usize,
+    /// How many groups are around the branch, that of the fork included.
+    pub(crate) depth: usize,
+}

@@ -1,0 +1,226 @@
+//! One run from its first event to its last.
+
+use std::fmt::Write as _;
+use std::sync::Arc;
+
+use indexmap::{IndexMap, IndexSet};
+
+use crate::base::reason::Code;
+use crate::event::{Closed, Duty, EventKind, Mode, Resumed, RunState, SkipReason, Verdict};
+use crate::exec::cancel::CancelLevel;
+use crate::exec::check::DryRun;
+use crate::exec::locks::hosts;
+use crate::exec::run::{Run, Setup};
+use crate::exec::steps::live::Live;
+use crate::journal::JournalError;
+use crate::plan::{self, View};
+use crate::runbook::{HOSTS, OnFailure, outputs_of_hosts};
+use crate::template::Expr;
+use crate::transport::Claims;
+
+use super::driver::Driver;
+use super::halt::{Halt, Stop, StopKind};
+use super::place::Place;
+
+/// The journal could not be written any more.
+#[derive(Debug, thiserror::Error)]
+#[error("{error}")]
+pub struct Broken {
+    /// Why.
+    #[source]
+    pub error: JournalError,
+    /// Whether anything may have been changed on a host before.
+    pub changed: bool,
+}
+
+/// Executes a plan to its end and returns what was written down as its last event. An error is the journal's: nothing
+/// was begun after it.
+pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
+    let plan = Arc::clone(&setup.plan);
+    let is_dry = setup.log.with_state(|state| state.header().mode == Mode::Check);
+    let driver: Box<dyn Driver> = if is_dry { Box::new(DryRun::new(setup.dry.clone())) } else { Box::new(Live) };
+    let (mut run, at) = Run::new(setup, driver);
+    let hosts = plan::touched(&plan);
+    run.connect(&at, &hosts).await.map_err(|error| Broken { error, changed: false })?;
+    *run.progress.looked_at.lock() = Some(std::collections::HashSet::new());
+    let (cancel, lost) = (run.cancel.clone(), run.log.lost());
+    let ended = tokio::select! {
+        // first: who leaves stops nothing on the hosts any more
+        biased;
+        () = cancel.reached(CancelLevel::Leave) => None,
+        error = lost => Some(Err(error)),
+        ended = Box::pin(run.everything(&at)) => Some(ended),
+    };
+    let ended = ended.unwrap_or_else(|| {
+        // without a last word to the hosts, of which some may be silent
+        run.hosts.links.clear();
+        Ok(run.detached())
+    });
+    run.hook.ended(&at.scope);
+    let changed = run.has_changed_hosts();
+    let claims = match &ended {
+        Err(_) => Claims::Keep,
+        Ok(closed) => run.log.with_state(|state| host_locks::claims(state, closed.verdict, changed)),
+    };
+    // before the last event: what every host has done is written down, and nobody tidies after a run that is closed
+    let left = match run.driver.claims(claims) {
+        Some(claims) => run.locks().release(claims).await,
+        None => Ok(()),
+    };
+    let result = match left.and(ended) {
+        Ok(closed) => run.log.record(vec![EventKind::RunClosed(Box::new(closed.clone()))]).await.map(|_| closed),
+        Err(error) => Err(error),
+    };
+    result.map_err(|error| Broken { error, changed })
+}
+
+impl Run {
+    /// Everything, from the first step on. An error is the journal's.
+    async fn everything(&mut self, at: &Place) -> Result<Closed, JournalError> {
+        if let Some((path, stop)) = self.preflight().unreachable_work() {
+            return Ok(self.stopped(at, &path, &stop).await);
+        }
+        if let Some((path, stop)) = self.preflight().ended_elsewhere().await {
+            return Ok(self.stopped(at, &path, &stop).await);
+        }
+        let denied = self.preflight().become_users(at).await;
+        match denied.and_then(|denied| self.driver.denied(self, at, &denied).map_err(Halt::Stop)) {
+            Ok(()) => {}
+            Err(Halt::Stop(stop)) => {
+                let next = self.plan.runbook.steps.iter().find(|step| !self.preflight().is_over(at, step));
+                return Ok(self.stopped(at, next.map_or("", |step| step.path.as_str()), &stop).await);
+            }
+            Err(Halt::Journal(error)) => return Err(error),
+        }
+        let ready = match self.finish_undo(at).await {
+            Ok(()) => self.driver.start(self, at).await,
+            Err(halt) => Err(halt),
+        };
+        match ready {
+            Ok(()) => {}
+            Err(Halt::Stop(stop)) => return Ok(self.stopped(at, "", &stop).await),
+            Err(Halt::Journal(error)) => return Err(error),
+        }
+        let ended = self.steps(at, &self.plan.runbook.steps).await;
+        let went_on = std::mem::take(&mut *self.progress.went_on.lock());
+        let ended = match (ended, Stop::after_all(went_on)) {
+            (Ok(()), Some((path, stop))) => Err((path, stop.into())),
+            (ended, _) => ended,
+        };
+        match ended {
+            Ok(()) => Ok(self.prove_again(at, &[]).await?.unwrap_or_else(|| self.driver.closed(self, at))),
+            Err((path, Halt::Stop(stop))) => {
+                let stop = self.on_run_failure(at, &path, stop).await?;
+                Ok(self.stopped(at, &path, &stop).await)
+            }
+            Err((_, Halt::Journal(error))) => Err(error),
+        }
+    }
+
+    /// Every step is done.
+    pub(crate) fn done(&self, at: &Place) -> Closed {
+        let book = &self.plan.runbook;
+        let of = |expression: &Expr, host: Option<&str>| {
+            let value = expression.eval(&View::new(&at.scope, host, None));
+            value.map_or_else(|error| serde_json::Value::String(format!("unknown: {error}")), |value| value.to_json())
+        };
+        // as a part would give them: one of each host by its name, that of an only host as it is
+        let (own, hosts) = (outputs_of_hosts(book), at.scope.static_targets().get(HOSTS));
+        let outputs = book.outputs.iter().map(|(name, expression)| {
+            let value = match hosts.filter(|_| own.contains(&name.as_str())).map(Vec::as_slice) {
+                None => of(expression, None),
+                Some([one]) => of(expression, Some(one.as_str())),
+                Some(hosts) => {
+                    hosts.iter().map(|host| (host.to_string(), of(expression, Some(host.as_str())))).collect()
+                }
+            };
+            (name.clone(), value)
+        });
+        let outputs = serde_json::Value::Object(outputs.collect());
+        Closed {
+            verdict: Verdict::Recovered,
+            reason: self.redactor().reason(Code::Done, self.log.with_state(what_is_done)),
+            step: None,
+            next: Vec::new(),
+            outputs: self.redactor().redact_json(outputs),
+        }
+    }
+
+    /// This process leaves before the end.
+    pub(crate) fn detached(&self) -> Closed {
+        let (run, open) = (self.log.run(), self.log.with_state(|state| state.open_units().count()));
+        let verb = if self.log.with_state(RunState::is_in_duty) { Resumed::DUTY } else { Resumed::RESUME };
+        let reason = match open {
+            0 => "detached; nothing runs on the hosts".to_owned(),
+            1 => "detached; one step still runs on its host".to_owned(),
+            open => format!("detached; {open} steps still run on their hosts"),
+        };
+        Closed {
+            verdict: Verdict::Detached,
+            reason: self.redactor().reason(Code::Detached, reason),
+            step: self
+                .log
+                .with_state(|state| state.steps().filter(|s| s.stage.is_open()).last().map(|s| s.step.clone())),
+            next: vec![self.redactor().redact(format!("to resume: refloat {verb} {run}"))],
+            outputs: self.no_outputs(),
+        }
+    }
+
+    async fn stopped(&self, at: &Place, path: &str, stop: &Stop) -> Closed {
+        let past_return = !self.progress.no_return.lock().is_empty();
+        // begun by a process before this one, which did not come to it; or in doubt since a duty
+        let open = self.log.with_state(|state| state.open_units().next().is_some() || state.unproved().is_some());
+        let verdict = if open { Verdict::NeedsAttention } else { stop.verdict(self.has_changed_hosts(), past_return) };
+        let next = self.next(at, path, stop).await;
+        Closed {
+            verdict,
+            reason: stop.reason.redact(self.redactor()),
+            step: Some(path.to_owned()),
+            next: next.into_iter().map(|line| self.redactor().redact(line)).collect(),
+            outputs: self.no_outputs(),
+        }
+    }
+
+    /// Applies the runbook's own `on_failure`.
+    async fn on_run_failure(&self, at: &Place, path: &str, stop: Stop) -> Result<Stop, JournalError> {
+        if stop.kind == StopKind::Unready {
+            return Ok(stop);
+        }
+        let runbook = &self.plan.runbook;
+        match self.prompts().ask_on_failure(at, Some(runbook.on_failure), None, path, &stop, true).await? {
+            Some(OnFailure::Undo) => {
+                self.undoer().undo(at, &runbook.steps.iter().collect::<Vec<_>>(), None, stop).await
+            }
+            _ => Ok(stop),
+        }
+    }
+}
+/// What a run has done that came to its end, and what not: left out by a person, owed to hosts, failed where it may.
+pub(crate) fn what_is_done(state: &RunState) -> String {
+    let mut skipped: IndexMap<&str, Vec<&str>> = IndexMap::new();
+    for step in state.steps() {
+        if let Some((SkipReason::ByOperator, reason)) = step.stage.skipped() {
+            skipped.entry(reason.as_str()).or_default().push(&step.step);
+        }
+    }
+    let owed: Vec<String> = state.open_duties().map(Duty::name).collect();
+    let left: IndexSet<&str> = state.left().iter().map(|left| left.host.as_str()).collect();
+    let left: Vec<&str> = left.into_iter().collect();
+    let mut words = match &state.header().from {
+        _ if !skipped.is_empty() || !owed.is_empty() => "every other step is done".to_owned(),
+        Some(from) => format!("every step from `{from}` on is done"),
+        None => "every step is done".to_owned(),
+    };
+    for (why, steps) in skipped {
+        let _ = write!(words, "; {why}: {}", steps.join(", "));
+    }
+    for (what, which) in [
+        ("to be done when the host is back", owed.join(", ")),
+        ("failed, as tolerated, and left behind", left.join(", ")),
+    ] {
+        if !which.is_empty() {
+            let _ = write!(words, "; {what}: {which}");
+        }
+    }
+    words
+}

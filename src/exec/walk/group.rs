@@ -1,0 +1,263 @@
+//! Groups, and runbooks that others use: what is asked around them as a whole, who leaves them, what is undone there, and
+//! what always runs.
+//!
+//! In a rolling group the hosts of a batch that have not failed go through it to its end, also when more have failed
+//! than may: none is left half way. Then the run stops, and no further batch begins.
+
+use indexmap::IndexMap;
+
+use crate::base::reason::Code;
+use crate::event::{EventKind, Phase};
+use crate::exec::resume::outputs;
+use crate::exec::run::Run;
+use crate::runbook::{OnFailure, Step, Use};
+
+use super::driver::Ended;
+use super::halt::{Failed, Halt, Stop, StopKind};
+use super::place::{Group, Place, Redo, Tally, is_within};
+use super::skip::Skip;
+
+/// What is asked before the first step, answered.
+enum Before {
+    /// It is to be done: not for the hosts where it is done already, but for the others.
+    Todo { done: Vec<String>, open: Vec<String> },
+    /// It is done already, and nothing of it runs.
+    Done,
+}
+
+impl Run {
+    /// A group, for the hosts of a batch; `all` are those of the group.
+    pub(crate) async fn group(
+        &self,
+        at: &Place,
+        step: &Step,
+        members: &[Step],
+        batch: &[String],
+        all: &[String],
+        tally: &mut Tally,
+    ) -> Result<Ended, Failed> {
+        let here = |halt: Halt| (step.path.clone(), halt);
+        let at = at.without(all.iter().filter(|host| !batch.contains(host)).cloned());
+        let Before::Todo { done, open } = self.before_first(&at, step, batch).await.map_err(here)? else {
+            return Ok(Ended::Ok);
+        };
+        let at = at.without(done.iter().cloned());
+        // who leaves the group takes part in what always runs
+        let last = at.inside(Group::default()).regardless_of_siblings();
+        let inside = at.inside(Group::new(step, batch, std::mem::take(tally)));
+        let mut result = if step.flow.parallel_steps {
+            self.parallel(&inside, step).await
+        } else {
+            self.steps(&inside, members).await
+        };
+        if result.is_ok() {
+            result = match self.after_last(&inside, step, &done, &open).await {
+                // who is not as it must be leaves the group, as who failed in one of its steps
+                Err(Halt::Stop(stop)) if Group::is_of_hosts(step) => {
+                    let left = self.tolerates(&inside, step, &mut Tally::default(), &stop).await.map_err(here)?;
+                    if left { Ok(()) } else { Err(here(stop.into())) }
+                }
+                other => other.map_err(here),
+            };
+        }
+        let left = inside.leaving();
+        if Group::is_of_hosts(step) {
+            if result.is_ok() && left.tally.is_exceeded() && !left.failed.is_empty() {
+                let stop =
+                    Stop::new(StopKind::Failed, Code::TooManyFailures, left.tally.words()).on(left.failed.keys());
+                result = Err((left.at, stop.into()));
+            }
+            *tally = left.tally;
+        }
+        let result = result.inspect_err(|failed| self.stop_siblings(&at, step, failed));
+        let result = self.undo_failed(&at, step, batch, left.failed, result).await;
+        self.always(&last, step, (batch, all), result).await.map(|()| Ended::Ok)
+    }
+
+    /// The steps of another runbook, in its own names.
+    pub(crate) async fn part(&self, at: &Place, step: &Step, uses: &Use, hosts: Vec<String>) -> Result<Ended, Failed> {
+        let here = |halt: Halt| (step.path.clone(), halt);
+        let failed = |why: String| here(Stop::bad_expression(why).into());
+        let meant = if step.hosts.is_some() {
+            self.filter_by_when(at, step, hosts).map_err(here)?
+        } else if self.when(at, step, None).map_err(here)? {
+            hosts
+        } else {
+            return Ok(Ended::Skipped(Skip::WhenFalse));
+        };
+        if step.hosts.is_some() && meant.is_empty() {
+            return Ok(Ended::Skipped(Skip::NoHostsForPart));
+        }
+        let Before::Todo { done, open } = self.before_first(at, step, &meant).await.map_err(here)? else {
+            return Ok(Ended::Ok);
+        };
+        at.scope.begin(&step.path, uses.hosts.map(|_| open.clone())).map_err(|why| failed(why.to_string()))?;
+        let at = at.inside(Group::default()).without(done.iter().cloned());
+        self.steps(&at.with(at.scope.inside(&step.path)), uses.steps()).await?;
+        at.scope.end(&step.path, &step.id.value).map_err(|why| failed(why.to_string()))?;
+        self.after_last(&at, step, &done, &open).await.map_err(here)?;
+        Ok(Ended::Ok)
+    }
+
+    /// Right before the first step: `done_when` and `still`.
+    async fn before_first(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<Before, Halt> {
+        let (done, open) = if step.hosts.is_some() {
+            self.guards().partition_done(at, step, hosts.to_vec()).await?
+        } else if let Some(judgements) = self.guards().done_on_all(at, step, &[]).await? {
+            self.guards().write_judgements(&step.path, &judgements).await?;
+            self.guards().verify(at, step, &[]).await?;
+            return Ok(Before::Done);
+        } else {
+            (Vec::new(), Vec::new())
+        };
+        if open.is_empty() && !done.is_empty() {
+            self.guards().verify(at, step, &done).await?;
+            return Ok(Before::Done);
+        }
+        self.driver.still(self, at, step).await?;
+        Ok(Before::Todo { done, open })
+    }
+
+    /// After the last step: `done_when` and `verify`, on the hosts that went through it.
+    async fn after_last(&self, at: &Place, step: &Step, done: &[String], open: &[String]) -> Result<(), Halt> {
+        let left = at.left_beside();
+        let stayed = open.iter().filter(|host| at.includes(host) && !left.contains(host)).cloned().collect::<Vec<_>>();
+        if step.hosts.is_some() && stayed.is_empty() && done.is_empty() {
+            return Ok(());
+        }
+        self.driver.follow_up(self, at, step, done, &stayed).await
+    }
+
+    /// Whether the others go on without the hosts that failed; then these take no part in what follows.
+    pub(crate) async fn tolerates(
+        &self,
+        at: &Place,
+        step: &Step,
+        tally: &mut Tally,
+        stop: &Stop,
+    ) -> Result<bool, Halt> {
+        let failed = matches!(stop.kind, StopKind::Failed | StopKind::Refused | StopKind::Unreachable);
+        // what a log has to say is decided for all hosts together
+        if !failed || stop.hosts.is_empty() || step.watch.is_some() || self.cancel.ends().await {
+            return Ok(false);
+        }
+        if !at.tolerates(step, tally, &stop.hosts, &stop.reason.text) {
+            return Ok(false);
+        }
+        let events = stop.hosts.iter().map(|host| EventKind::HostLeft {
+            step: step.path.clone(),
+            host: host.clone(),
+            reason: stop.reason.redact(self.redactor()),
+            pass: at.pass.clone(),
+        });
+        self.record(events).await?;
+        outputs::keep_failure(self.redactor(), at, step, stop);
+        Ok(true)
+    }
+
+    /// On resume, drops the hosts that had already left this step.
+    pub(crate) fn leave_as_before(&self, at: &Place, step: &Step, hosts: &mut Vec<String>, tally: &mut Tally) {
+        let left = self.memory.as_ref().map(|memory| memory.left(at, step)).unwrap_or_default();
+        self.leave_again(at, step, tally, &left);
+        hosts.retain(|host| !left.iter().any(|stop| stop.hosts.contains(host)));
+    }
+
+    /// `on_failure: undo` of a group that is about hosts: where it failed, and what failed of it.
+    pub(crate) async fn undo_failed(
+        &self,
+        at: &Place,
+        step: &Step,
+        batch: &[String],
+        left: IndexMap<String, String>,
+        result: Result<(), Failed>,
+    ) -> Result<(), Failed> {
+        let undo = step.on_failure.as_ref().is_some_and(|on_failure| on_failure.value == OnFailure::Undo);
+        if !undo || step.hosts.is_none() {
+            return result;
+        }
+        let here = |error: crate::journal::JournalError| (step.path.clone(), error.into());
+        match result {
+            Ok(()) if left.is_empty() => Ok(()),
+            Ok(()) => {
+                let hosts: Vec<String> = left.keys().cloned().collect();
+                let reasons: Vec<&str> = left.values().map(String::as_str).collect();
+                let stop = Stop::new(StopKind::Failed, Code::ActionFailed, reasons.join("; ")).on(&hosts);
+                let stop = self.undoer().undo(at, &[step], Some(&hosts), stop).await.map_err(here)?;
+                // what could not be put back is nothing that may be left behind
+                if stop.kind == StopKind::Unknown { Err((step.path.clone(), stop.into())) } else { Ok(()) }
+            }
+            Err((path, Halt::Stop(stop))) => {
+                // the others have done their part; what is not about single hosts is about all of the batch
+                let failed: Vec<String> =
+                    stop.hosts.iter().chain(left.keys()).filter(|host| batch.contains(host)).cloned().collect();
+                let only = if stop.hosts.is_empty() { batch.to_vec() } else { failed };
+                let stop = self.undoer().undo(at, &[step], Some(&only), stop).await.map_err(here)?;
+                Err((path, stop.into()))
+            }
+            other => other,
+        }
+    }
+
+    /// The steps of a group that run whatever happened; not when a person ended the run, or nothing can be written.
+    async fn always(
+        &self,
+        at: &Place,
+        step: &Step,
+        hosts: (&[String], &[String]),
+        result: Result<(), Failed>,
+    ) -> Result<(), Failed> {
+        let ends = match &result {
+            Ok(()) => false,
+            Err((_, Halt::Stop(stop))) => stop.kind == StopKind::Cancelled,
+            Err((_, Halt::Journal(_))) => true,
+        };
+        if step.flow.always.is_empty() || ends {
+            return result;
+        }
+        let at = at.doing_again(self.overtaken(at, step, hosts));
+        let after = self.steps(&at, &step.flow.always).await;
+        match (result, after) {
+            (Ok(()), after) => after,
+            (Err((_, Halt::Stop(stop))), Err(failed)) if stop.kind == StopKind::Sibling => Err(failed),
+            (Err((_, Halt::Stop(_))), Err((path, Halt::Journal(error)))) => Err((path, error.into())),
+            (Err((path, Halt::Stop(mut stop))), Err((other, Halt::Stop(more)))) => {
+                stop.reason.text =
+                    format!("{}; `{other}`, which always runs, failed too: {}", stop.reason, more.reason);
+                stop.next.extend(more.next);
+                if more.kind == StopKind::Unknown {
+                    stop.kind = StopKind::Unknown;
+                }
+                Err((path, stop.into()))
+            }
+            (result, _) => result,
+        }
+    }
+
+    /// What always runs has run, and then a step of the group was begun anew, by `--retry-failed`: it runs once more.
+    fn overtaken(&self, at: &Place, step: &Step, (batch, all): (&[String], &[String])) -> Redo {
+        let mut again = Redo::clone(&at.redo);
+        if self.memory.is_none() {
+            return again;
+        }
+        let item = at.scope.index();
+        let always = |path: &str| step.flow.always.iter().any(|last| is_within(path, &last.path));
+        self.log.with_state(|state| {
+            let here = state.units().enumerate().filter(|(_, unit)| {
+                let of = &unit.start.unit;
+                let meant = of.about.as_ref().is_none_or(|about| batch.contains(about) || !all.contains(about));
+                of.phase == Phase::Apply && of.item == item && meant && is_within(&of.step, &step.path)
+            });
+            let (after, before): (Vec<_>, Vec<_>) = here.partition(|(_, unit)| always(&unit.start.unit.step));
+            let latest = before.last().map(|(place, _)| *place);
+            if after.last().is_some_and(|(place, _)| latest > Some(*place)) {
+                again.units.extend(after.iter().map(|(_, unit)| (unit.start.unit.done(), unit.start.unit.attempt)));
+            }
+        });
+        // and so are the groups around them
+        let steps = self.plan.runbook.all_steps().into_iter().map(|step| &step.path).filter(|path| always(path));
+        let overtaken = steps.filter(|path| again.units.keys().any(|unit| is_within(&unit.step, path)));
+        let overtaken: Vec<String> = overtaken.cloned().collect();
+        again.steps.extend(overtaken);
+        again
+    }
+}

@@ -1,0 +1,200 @@
+//! Why a run does not go on, as a value.
+
+use indexmap::IndexSet;
+
+use crate::base::reason::{Code, Reason};
+use crate::event::{StepOutcome, Verdict};
+use crate::journal::JournalError;
+
+/// Why a step ended the run.
+#[derive(Clone, Debug)]
+pub(crate) struct Stop {
+    /// What it means for the step.
+    pub(crate) kind: StopKind,
+    pub(crate) reason: Box<Reason<String>>,
+    /// What to type or do next.
+    pub(crate) next: Vec<String>,
+    /// The lines of `next` that say what to do where nothing is undone.
+    pub(crate) not_undone: Option<std::ops::Range<usize>>,
+    /// The hosts on which it went wrong; empty: it is not about single hosts.
+    pub(crate) hosts: Vec<String>,
+    /// The codes with which commands ended, where it is about commands.
+    pub(crate) exits: Vec<Option<i32>>,
+    /// How often it was tried when a process before this one saw it fail, by the journal; 0: it failed just now.
+    pub(crate) tried: u32,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum StopKind {
+    /// A guard or a gate said no.
+    Refused,
+    /// Hosts lack what later steps need. Nothing was changed, and nothing goes on over it.
+    Unready,
+    /// Something did not work.
+    Failed,
+    /// A host could not be reached.
+    Unreachable,
+    /// It is not known what happened.
+    Unknown,
+    /// A person ended it.
+    Cancelled,
+    /// A step that ran beside it failed. Their group ends with that failure, never with this.
+    Sibling,
+}
+
+/// A stop, or the journal's failure, which stops everything.
+#[derive(Debug)]
+pub(crate) enum Halt {
+    Stop(Stop),
+    Journal(JournalError),
+}
+
+/// Why steps did not go on, and the path of the one at which they stopped.
+pub(crate) type Failed = (String, Halt);
+
+impl From<JournalError> for Halt {
+    fn from(error: JournalError) -> Self {
+        Self::Journal(error)
+    }
+}
+
+impl Stop {
+    pub(crate) fn new(kind: StopKind, code: Code, text: impl Into<String>) -> Self {
+        Self::of(kind, Reason::new(code, text))
+    }
+
+    pub(crate) fn cancelled(text: impl Into<String>) -> Self {
+        Self::new(StopKind::Cancelled, Code::Cancelled, text)
+    }
+
+    pub(crate) fn bad_expression(text: impl Into<String>) -> Self {
+        Self::new(StopKind::Failed, Code::BadExpression, text)
+    }
+
+    pub(crate) fn of(kind: StopKind, reason: Reason<String>) -> Self {
+        Self {
+            kind,
+            reason: Box::new(reason),
+            next: Vec::new(),
+            not_undone: None,
+            hosts: Vec::new(),
+            exits: Vec::new(),
+            tried: 0,
+        }
+    }
+
+    /// The same cause in other words.
+    pub(crate) fn saying(mut self, text: String) -> Self {
+        self.reason.text = text;
+        self
+    }
+
+    pub(crate) fn next(mut self, next: impl Into<String>) -> Self {
+        self.next.push(next.into());
+        self
+    }
+
+    /// It went wrong on these hosts.
+    pub(crate) fn on(mut self, hosts: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.hosts.extend(hosts.into_iter().map(Into::into));
+        self
+    }
+
+    /// How a run ends that went on over failures, each with the path of its step: at the first of them, and all are named.
+    pub(crate) fn after_all(mut failed: Vec<(String, Self)>) -> Option<(String, Self)> {
+        // a step that goes over items may have failed with several
+        let paths: IndexSet<String> = failed.iter().map(|(path, _)| path.clone()).collect();
+        let (path, stop) = (!failed.is_empty()).then(|| failed.swap_remove(0))?;
+        let what = match paths.len() {
+            1 => "one failed".to_owned(),
+            n => format!("{n} failed ({}), the first", paths.into_iter().collect::<Vec<_>>().join(", ")),
+        };
+        let reason = format!("every step was tried, and {what}: {}", stop.reason);
+        Some((path, stop.saying(reason)))
+    }
+
+    /// The verdict of the run.
+    ///
+    /// | kind | nothing changed yet | something changed | past a point of no return |
+    /// |---|---|---|---|
+    /// | refused | refused | failed | needs attention |
+    /// | failed | refused | failed | needs attention |
+    /// | unreachable | unreachable | failed | needs attention |
+    /// | unknown | needs attention | needs attention | needs attention |
+    /// | cancelled | cancelled | cancelled | needs attention |
+    pub(crate) fn verdict(&self, changed: bool, no_return: bool) -> Verdict {
+        match (self.kind, changed, no_return) {
+            (StopKind::Unknown, ..) | (_, _, true) => Verdict::NeedsAttention,
+            (StopKind::Cancelled | StopKind::Sibling, ..) => Verdict::Cancelled,
+            (StopKind::Refused | StopKind::Unready | StopKind::Failed, false, _) => Verdict::Refused,
+            (StopKind::Unreachable, false, _) => Verdict::Unreachable,
+            (StopKind::Refused | StopKind::Unready | StopKind::Failed | StopKind::Unreachable, true, _) => {
+                Verdict::Failed
+            }
+        }
+    }
+
+    pub(crate) fn outcome(&self, redactor: &crate::base::secret::Redactor) -> StepOutcome {
+        let reason = self.reason.redact(redactor);
+        match self.kind {
+            StopKind::Refused | StopKind::Unready => StepOutcome::Refused { reason },
+            StopKind::Failed | StopKind::Unreachable => StepOutcome::Failed { reason },
+            StopKind::Unknown => StepOutcome::Unknown { reason },
+            StopKind::Cancelled | StopKind::Sibling => StepOutcome::Cancelled { reason: reason.text },
+        }
+    }
+}
+
+impl From<Stop> for Halt {
+    fn from(stop: Stop) -> Self {
+        Self::Stop(stop)
+    }
+}
+
+/// One more stop: the worse counts, and all are told.
+pub(crate) fn add(stops: &mut Option<Stop>, stop: Stop) {
+    *stops = Some(match stops.take() {
+        None => stop,
+        Some(first) => worse(first, stop),
+    });
+}
+
+/// Two stops as one: the worse counts, and both are told.
+pub(crate) fn worse(a: Stop, b: Stop) -> Stop {
+    let rank = |stop: &Stop| match stop.kind {
+        StopKind::Unknown => 4,
+        StopKind::Failed => 3,
+        StopKind::Unreachable => 2,
+        StopKind::Refused | StopKind::Unready => 1,
+        StopKind::Cancelled | StopKind::Sibling => 0,
+    };
+    let (mut first, second) = if rank(&a) >= rank(&b) { (a, b) } else { (b, a) };
+    first.reason.text = format!("{}; {}", first.reason, second.reason);
+    first.next.extend(second.next);
+    first.hosts.extend(second.hosts);
+    first.exits.extend(second.exits);
+    first
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_table_of_verdicts() {
+        use StopKind::{Cancelled, Failed, Refused, Unknown, Unreachable};
+        let rows = [
+            (Refused, [Verdict::Refused, Verdict::Failed]),
+            (Failed, [Verdict::Refused, Verdict::Failed]),
+            (Unreachable, [Verdict::Unreachable, Verdict::Failed]),
+            (Unknown, [Verdict::NeedsAttention, Verdict::NeedsAttention]),
+            (Cancelled, [Verdict::Cancelled, Verdict::Cancelled]),
+        ];
+        for (kind, [before, after]) in rows {
+            let stop = Stop::of(kind, Reason::default());
+            assert_eq!(stop.verdict(false, false), before, "{kind:?} before");
+            assert_eq!(stop.verdict(true, false), after, "{kind:?} after");
+            assert_eq!(stop.verdict(true, true), Verdict::NeedsAttention, "{kind:?} past no return");
+        }
+    }
+}

@@ -1,0 +1,399 @@
+//! The walk over the steps: in order, and each over its items, its batches and its hosts.
+//!
+//! Items come one after the other; for each of them the batches one after the other; of a group all its steps for a batch,
+//! of any other step the batch in waves of at most `parallel` hosts. What the journal says is done is not done again, so
+//! going on without a host that failed is the same as asking for the rest once more.
+
+pub(super) mod branch;
+pub(super) mod driver;
+pub(super) mod execute;
+pub(super) mod group;
+pub(super) mod halt;
+pub(super) mod parallel;
+pub(super) mod place;
+pub(super) mod progress;
+pub(super) mod rounds;
+pub(super) mod skip;
+pub(super) mod when;
+
+use indexmap::IndexSet;
+use tracing::{Instrument as _, debug_span};
+
+use crate::base::BoxFuture;
+use crate::base::reason::Code;
+use crate::base::secret::RedactedJson;
+use crate::event::{EventKind, Phase, StepOutcome};
+use crate::plan::Items;
+use crate::runbook::{Body, OnFailure, Step};
+use crate::template::Value;
+
+use super::cancel::CancelLevel;
+use super::evidence;
+use super::operator::prompts::on_failure;
+use super::resume::outputs;
+use super::run::Run;
+
+use driver::{Batches, Ended, Unreachable};
+use halt::{Failed, Halt, Stop, StopKind};
+use parallel::sibling_failed;
+use place::{Group, Place, Tally, is_within};
+use skip::Skip;
+
+/// Whom a step is carried out for.
+pub(super) enum Wanted {
+    Yes(Vec<String>),
+    No(Skip),
+}
+
+impl Run {
+    /// Steps in order.
+    pub(super) fn steps<'a>(&'a self, at: &'a Place, steps: &'a [Step]) -> BoxFuture<'a, Result<(), Failed>> {
+        Box::pin(async move {
+            for step in steps {
+                let at = &self.admit(at, step).await.map_err(|stop| (step.path.clone(), stop.into()))?;
+                self.hook.before(&step.path).await;
+                if self.cancel.ends().await {
+                    let stop = Stop::cancelled("cancelled before this step");
+                    return Err((step.path.clone(), stop.into()));
+                }
+                let ended = Box::pin(self.step(at, step)).instrument(debug_span!("step", path = %step.path)).await;
+                let ended = ended.inspect_err(|failed| self.stop_siblings(at, step, failed));
+                self.hook.after(&step.path).await;
+                ended?;
+            }
+            Ok(())
+        })
+    }
+
+    pub(super) async fn step(&self, at: &Place, step: &Step) -> Result<(), Failed> {
+        let here = |halt: Halt| (step.path.clone(), halt);
+        let failed = |why: String| here(Stop::bad_expression(why).into());
+        let picked_later = self.driver.picked_later(at, step).is_some();
+        let hosts = step.hosts.as_ref().filter(|_| !picked_later).map(|hosts| at.scope.subjects(hosts));
+        let mut hosts = hosts.transpose().map_err(|why| failed(why.message))?.unwrap_or_default();
+        hosts.retain(|host| at.includes(host));
+        let memory = self.memory.as_ref();
+        if let Some(memory) = memory.filter(|memory| memory.stands(at, step, &hosts) && !self.is_needed_again(at, step))
+        {
+            self.replay_step(at, &memory.state, step);
+            return Ok(());
+        }
+        let lists = match memory.and_then(|memory| memory.items(at, step, &hosts)) {
+            Some(lists) => Ok(Some(lists)),
+            None => Items::of(step, &hosts, &at.scope),
+        };
+        let known = lists.as_ref().ok().and_then(Option::as_ref);
+        let (list, unknown) = known.map(|lists| outputs::kept(&as_value(lists), self.redactor())).unzip();
+        let opened = EventKind::StepOpened {
+            step: step.path.clone(),
+            phase: Phase::Apply,
+            title: self.redactor().redact(step.heading()),
+            why: step.why.as_deref().map(|why| self.redactor().redact(why)),
+            action: step.body.key().to_owned(),
+            hosts: hosts.clone(),
+            items: known.and_then(|lists| u32::try_from(lists.len()).ok()),
+            pass: at.pass.clone(),
+            list,
+            unknown,
+        };
+        self.record([opened]).await.map_err(|error| here(error.into()))?;
+        // what a part gives is the same for every host
+        let own = if matches!(step.body, Body::Use(_)) { Vec::new() } else { hosts.clone() };
+        at.scope.open(&step.id.value, &own);
+        let ended = match (self.driver.begin(self, at, step).await, self.skips.reason(step), lists) {
+            (_, Some(why), _) => Ok(Ended::Skipped(why)),
+            _ if picked_later => {
+                Err(here(Stop::new(StopKind::Refused, Code::BadExpression, "its hosts are picked later").into()))
+            }
+            (Err(halt), ..) => Err(here(halt)),
+            (_, _, Err(none)) => Err(here(Stop::bad_expression(none.to_string()).on(none.host).into())),
+            (Ok(()), None, Ok(lists)) => {
+                let _secret = step.sensitive.then(|| self.log.conceal());
+                match &step.flow.repeat {
+                    Some(repeat) => Box::pin(self.rounds(at, step, repeat, hosts)).await,
+                    None => self.items(at, step, hosts, lists).await,
+                }
+            }
+        };
+        let ended = self.driver.end(self, at, step, ended).await;
+        let outcome = match &ended {
+            Ok(Ended::Ok) => StepOutcome::Ok,
+            Ok(Ended::Changed) => StepOutcome::Changed,
+            Ok(Ended::Skipped(why)) => {
+                nobody_picked(at, step);
+                why.outcome(self.redactor())
+            }
+            Err((_, Halt::Stop(stop))) => stop.outcome(self.redactor()),
+            // nothing can be written any more
+            Err((_, Halt::Journal(_))) => return ended.map(|_| ()),
+        };
+        self.driver.keep(at, step, &own, &outcome);
+        // one of which a process before this one began a part, that this one did not come to, is not over
+        if !self.log.with_state(|state| state.open_units().any(|unit| unit.start.unit.step == step.path)) {
+            let unwanted = matches!(&ended, Ok(Ended::Skipped(Skip::WhenFalse)));
+            let reads =
+                if unwanted { evidence::read_when(self.redactor(), at, step, &own) } else { RedactedJson::default() };
+            let closed = EventKind::StepClosed { step: step.path.clone(), phase: Phase::Apply, outcome, reads };
+            self.record([closed]).await.map_err(|error| here(error.into()))?;
+        }
+        match ended {
+            Err((path, Halt::Stop(stop))) => self.failed(at, step, path, stop).await,
+            other => other.map(|_| ()),
+        }
+    }
+
+    /// What a failure does, by what is written on the step.
+    async fn failed(&self, at: &Place, step: &Step, path: String, stop: Stop) -> Result<(), Failed> {
+        if matches!(stop.kind, StopKind::Unready | StopKind::Sibling) {
+            return Err((path, stop.into()));
+        }
+        let written = on_failure(step);
+        let decided =
+            self.prompts().ask_on_failure(at, written, Some(&step.path), &path, &stop, step.needs_approval()).await;
+        let decided = decided.map_err(|error| (path.clone(), error.into()))?;
+        let group = matches!(step.body, Body::Group(_));
+        let about_hosts = group && step.hosts.is_some();
+        match decided {
+            // a group that is about hosts was put back batch by batch, but for what a person decides only now
+            Some(OnFailure::Undo) if !about_hosts || written != decided => {
+                let only = (about_hosts && !stop.hosts.is_empty()).then(|| stop.hosts.clone());
+                match self.undoer().undo(at, &[step], only.as_deref(), stop).await {
+                    Ok(stop) => Err((path, stop.into())),
+                    Err(error) => Err((path, error.into())),
+                }
+            }
+            Some(OnFailure::Continue) if stop.kind != StopKind::Cancelled => {
+                if !matches!(step.body, Body::Gather(_)) {
+                    outputs::keep_failure(self.redactor(), at, step, &stop);
+                }
+                self.progress.went_on.lock().push((path, stop));
+                Ok(())
+            }
+            // of any other step it was asked host by host
+            _ if group => match self.tolerates(at, step, &mut Tally::default(), &stop).await {
+                Ok(true) => Ok(()),
+                Ok(false) => Err((path, stop.into())),
+                Err(halt) => Err((path, halt)),
+            },
+            _ => Err((path, stop.into())),
+        }
+    }
+
+    /// A step, over its items.
+    async fn items(
+        &self,
+        at: &Place,
+        step: &Step,
+        hosts: Vec<String>,
+        lists: Option<Vec<Items>>,
+    ) -> Result<Ended, Failed> {
+        let tally = |hosts: &[String]| Tally::new(step.flow.tolerate, hosts.len());
+        let Some(lists) = lists else { return self.batches(at, step, hosts.clone(), &mut tally(&hosts)).await };
+        if lists.is_empty() {
+            return Ok(Ended::Skipped(Skip::NoItems));
+        }
+        self.progress.loops.insert(&step.path, lists.clone());
+        let ids = ids_within(at, step);
+        let mut ended: Result<Option<Ended>, Failed> = Ok(None);
+        for items in lists {
+            let (index, meant) = (items.index, hosts_with(step, &hosts, &items));
+            let item = at.of_item(items);
+            if index > 0
+                && let Err(stop) = self.may_continue(&item, step, &meant).await
+            {
+                ended = Err((step.path.clone(), stop.into()));
+                break;
+            }
+            let now = self.batches(&item, step, meant.clone(), &mut tally(&meant)).await;
+            for id in &ids {
+                at.scope.end_item(id, index);
+            }
+            ended = now.and_then(|now| Ok(Some(now.after(ended?))));
+            if ended.is_err() {
+                break;
+            }
+        }
+        for id in &ids {
+            at.scope.end_items(id);
+        }
+        Ok(ended?.unwrap_or(Ended::Ok))
+    }
+
+    /// A step over its batches, for one item or without. `tally` counts the hosts that fail.
+    pub(super) async fn batches(
+        &self,
+        at: &Place,
+        step: &Step,
+        mut hosts: Vec<String>,
+        tally: &mut Tally,
+    ) -> Result<Ended, Failed> {
+        if !matches!(step.body, Body::Group(_)) {
+            return self.each_batch(at, step, &hosts, tally).await;
+        }
+        let here = |halt: Halt| (step.path.clone(), halt);
+        let at = at.inside(Group::default());
+        self.leave_as_before(&at, step, &mut hosts, tally);
+        let meant = match self.wanted(&at, step, hosts.clone()).await {
+            // who cannot be reached, where that is no failure, and for whom it is not wanted: nothing of it
+            Ok(Wanted::Yes(meant)) => meant,
+            Ok(Wanted::No(why)) => return Ok(Ended::Skipped(why)),
+            // who cannot be reached has failed before the first batch
+            Err(Halt::Stop(stop)) if self.tolerates(&at, step, tally, &stop).await.map_err(here)? => {
+                let reached = hosts.iter().filter(|host| !stop.hosts.contains(host)).cloned().collect();
+                self.filter_by_when(&at, step, reached).map_err(here)?
+            }
+            Err(halt) => return Err(here(halt)),
+        };
+        let at = at.without(hosts.into_iter().filter(|host| !meant.contains(host)));
+        self.each_batch(&at, step, &meant, tally).await
+    }
+
+    async fn each_batch(&self, at: &Place, step: &Step, hosts: &[String], tally: &mut Tally) -> Result<Ended, Failed> {
+        let here = |halt: Halt| (step.path.clone(), halt);
+        let sizes = step.flow.rolling.as_ref().map(|rolling| rolling.sizes(hosts.len()));
+        // without hosts there is one pass all the same, for what is about none
+        let sizes = sizes.filter(|sizes| !sizes.is_empty()).unwrap_or_else(|| vec![hosts.len()]);
+        let mut rest = hosts;
+        let mut ended: Option<Ended> = None;
+        for (n, size) in sizes.iter().enumerate() {
+            if n > 0 {
+                let batches = Batches { done: n, all: sizes.len(), rest };
+                self.driver.pause(self, at, step, batches).await.map_err(here)?;
+            }
+            let (batch, later) = rest.split_at(*size);
+            rest = later;
+            let number = u32::try_from(n).unwrap_or(u32::MAX);
+            let at = if step.flow.rolling.is_some() { &at.of_batch(number, batch) } else { at };
+            if n > 0 {
+                self.may_continue(at, step, batch).await.map_err(|stop| here(stop.into()))?;
+            }
+            let now = match &step.body {
+                Body::Group(members) => self.group(at, step, members, batch, hosts, tally).await?,
+                Body::Use(uses) => self.part(at, step, uses, batch.to_vec()).await?,
+                _ => self.waves(at, step, batch, tally).await.map_err(here)?,
+            };
+            ended = Some(now.after(ended));
+        }
+        Ok(ended.unwrap_or(Ended::Ok))
+    }
+
+    /// A step that is no group, for the hosts of a batch.
+    async fn waves(&self, at: &Place, step: &Step, batch: &[String], tally: &mut Tally) -> Result<Ended, Halt> {
+        let most = step.flow.parallel.unwrap_or(usize::MAX).max(1);
+        // without hosts there is one wave all the same
+        let waves: Vec<&[String]> = if batch.is_empty() { vec![batch] } else { batch.chunks(most).collect() };
+        let mut ended: Option<Ended> = None;
+        for wave in waves {
+            if ended.is_some() {
+                self.may_continue(at, step, wave).await?;
+            }
+            let now = self.wave(at, step, wave.to_vec(), tally).await?;
+            ended = Some(now.after(ended));
+        }
+        Ok(ended.unwrap_or(Ended::Ok))
+    }
+
+    async fn wave(&self, at: &Place, step: &Step, mut hosts: Vec<String>, tally: &mut Tally) -> Result<Ended, Halt> {
+        self.leave_as_before(at, step, &mut hosts, tally);
+        let mut at = at.same();
+        let mut attempt = 1;
+        loop {
+            match self.driver.step(self, &at, step, hosts.clone()).await {
+                // where it went well it is done, and not tried again
+                Err(Halt::Stop(stop)) if self.tries_again(&at, step, attempt.max(stop.tried), &stop).await? => {
+                    attempt = attempt.max(stop.tried) + 1;
+                    at = at.doing_again(self.units().units_to_retry(&at, step, &stop)?);
+                }
+                Err(Halt::Stop(stop)) if self.tolerates(&at, step, tally, &stop).await? => {
+                    hosts.retain(|host| !stop.hosts.contains(host));
+                    if hosts.is_empty() {
+                        return Ok(Ended::Ok);
+                    }
+                    attempt = 1;
+                }
+                other => return other,
+            }
+        }
+    }
+
+    /// Whether a step that failed is tried again; then the pause is over.
+    async fn tries_again(&self, at: &Place, step: &Step, attempt: u32, stop: &Stop) -> Result<bool, Halt> {
+        let Some(retry) = &step.flow.retry else { return Ok(false) };
+        let code = |exit: &Option<i32>| exit.is_some_and(|exit| retry.exit_codes.contains(&exit));
+        let meant = retry.exit_codes.is_empty() || (!stop.exits.is_empty() && stop.exits.iter().all(code));
+        if attempt >= retry.attempts || !meant || !matches!(stop.kind, StopKind::Failed | StopKind::Unreachable) {
+            return Ok(false);
+        }
+        if self.may_start(at, step).await.is_err() {
+            return Ok(false);
+        }
+        let pause = retry.pause(attempt, crate::base::ids::random());
+        let words = crate::action::seconds(pause);
+        let text = format!("attempt {attempt} of {} failed, retrying in {words}: {}", retry.attempts, stop.reason);
+        self.note(Some(step), text).await?;
+        tokio::select! {
+            () = tokio::time::sleep(pause) => Ok(true),
+            () = sibling_failed(at) => Ok(false),
+            () = self.cancel.reached(CancelLevel::NoNewWork) => {
+                Err(Stop::cancelled("cancelled between attempts").into())
+            }
+        }
+    }
+
+    /// Whether a step is wanted, and for which of its hosts: `when`, an empty target, and hosts that cannot be reached.
+    pub(super) async fn wanted(&self, at: &Place, step: &Step, hosts: Vec<String>) -> Result<Wanted, Halt> {
+        self.guards().require_reachable(at, step, &hosts)?;
+        if step.hosts.is_none() {
+            return Ok(if self.when(at, step, None)? { Wanted::Yes(hosts) } else { Wanted::No(Skip::WhenFalse) });
+        }
+        if hosts.is_empty() {
+            return Ok(Wanted::No(Skip::NoHosts));
+        }
+        let meant = self.filter_by_when(at, step, hosts)?;
+        if meant.is_empty() {
+            return Ok(Wanted::No(Skip::WhenFalse));
+        }
+        let mut missing = Unreachable::new();
+        for placement in at.placements(step, &meant)? {
+            if self.hosts.link(&placement.executor).is_none() {
+                missing.entry(placement.subject).or_default().push(placement.executor);
+            }
+        }
+        let reached: Vec<String> = meant.into_iter().filter(|host| !missing.contains_key(host)).collect();
+        if !missing.is_empty() {
+            self.driver.unreachable(self, at, step, &missing).await?;
+        }
+        if reached.is_empty() {
+            let on: IndexSet<String> = missing.into_values().flatten().collect();
+            return Ok(Wanted::No(Skip::Unreachable(on.into_iter().collect())));
+        }
+        Ok(Wanted::Yes(reached))
+    }
+}
+
+/// What a skipped step would have picked are targets without hosts.
+pub(super) fn nobody_picked(at: &Place, step: &Step) {
+    if let Body::Pick(picks) = &step.body {
+        for pick in picks {
+            at.scope.pick(&pick.name.value, Vec::new());
+        }
+    }
+}
+
+/// The steps that find something for each item of a step.
+pub(super) fn ids_within<'a>(at: &'a Place, step: &Step) -> Vec<&'a str> {
+    let within = at.scope.book().own_steps().into_iter().filter(|other| is_within(&other.path, &step.path));
+    within.map(|other| other.id.value.as_str()).collect()
+}
+
+/// The hosts that have one of these items.
+pub(super) fn hosts_with(step: &Step, hosts: &[String], items: &Items) -> Vec<String> {
+    let has = |host: &&String| step.hosts.is_some() && items.of.contains_key(*host);
+    hosts.iter().filter(has).cloned().collect()
+}
+
+/// The items as they are written down: for each an object, by host.
+fn as_value(lists: &[Items]) -> Value {
+    let of = |items: &Items| Value::map(items.of.iter().map(|(host, item)| (host.clone(), item.clone())));
+    lists.iter().map(of).collect()
+}

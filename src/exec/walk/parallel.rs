@@ -1,0 +1,194 @@
+//! `parallel_steps`: the steps of a group run at the same time, each as a branch of the walk.
+//!
+//! No branch is ever dropped. After a failure each ends what it has begun, runs its `always`, and starts no further step,
+//! item, batch or attempt. The group fails when all have ended, so an undo never meets a running step.
+//!
+//! A resumed run walks every branch again. What was begun is taken up even after a failure, since its outcome must be
+//! recorded. New work waits until the branches that had failures have met them again.
+
+use std::collections::HashSet;
+
+use futures_util::future::{join_all, select_all};
+
+use crate::event::{Opening, Phase};
+use crate::exec::operator::Asking;
+use crate::exec::operator::prompts::on_failure;
+use crate::exec::resume::memory::{Memory, last_units};
+use crate::exec::run::Run;
+use crate::runbook::{OnFailure, Step};
+
+use super::branch::Fork;
+use super::halt::{Failed, Halt, Stop, StopKind, worse};
+use super::place::{Place, Redo, is_within};
+
+impl Run {
+    /// The steps of a group, all at once.
+    pub(crate) async fn parallel(&self, at: &Place, group: &Step) -> Result<(), Failed> {
+        let members = group.members();
+        // a person answers one question at a time
+        let overlap = self.driver.overlaps() && self.asking != Asking::AtEachChange;
+        let memory = self.memory.as_ref().filter(|memory| overlap && !memory.again.retry_failed);
+        let behind = (0..members.len()).filter(|n| memory.is_some_and(|memory| memory.had_failure(at, &members[*n])));
+        let fork = &Fork::new(&group.path, behind.collect());
+        let places: &Vec<Place> = &(0..members.len()).map(|n| at.in_branch(fork, n)).collect();
+        let branches = (0..members.len()).map(|n| async move {
+            let ended = self.steps(&places[n], &members[n..=n]).await;
+            if let Err((path, _)) = &ended {
+                fork.fail(path);
+            }
+            fork.caught_up(n);
+            ended
+        });
+        let mut ended = Vec::new();
+        if overlap {
+            ended = join_all(branches).await;
+        } else {
+            for branch in branches {
+                ended.push(branch.await);
+            }
+        }
+        at.join(places);
+        merge(ended)
+    }
+
+    /// Where the next step runs: without the hosts that have left in other branches. An error if it must not start.
+    pub(crate) async fn admit(&self, at: &Place, step: &Step) -> Result<Place, Stop> {
+        if let Some(memory) = self.memory.as_ref().filter(|_| !at.branches.is_empty())
+            && let Some(opening) = memory.taken_up(at, step)
+        {
+            return Ok(memory.place_again(at, step, opening));
+        }
+        self.may_start(at, step).await?;
+        let left = at.left_beside();
+        Ok(if left.is_empty() { at.same() } else { at.without(left) })
+    }
+
+    /// Whether a step goes on with a further item, batch or wave: that of this place, on these hosts.
+    pub(crate) async fn may_continue(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Stop> {
+        // a group stops before its next step
+        if step.members().is_empty() && self.cancel.ends().await {
+            return Err(Stop::cancelled("cancelled before its remaining items or hosts"));
+        }
+        let begun = |memory: &Memory| {
+            !last_units(&memory.state, at, step, hosts).is_empty()
+                || step.members().iter().any(|member| memory.taken_up(at, member).is_some())
+        };
+        if at.branches.is_empty() || self.memory.as_ref().is_some_and(begun) {
+            return Ok(());
+        }
+        self.may_start(at, step).await
+    }
+
+    /// Whether new work of a step may start.
+    pub(crate) async fn may_start(&self, at: &Place, step: &Step) -> Result<(), Stop> {
+        // the way to a unit that still runs may lead over items that had nothing to do
+        let runs =
+            || self.log.with_state(|state| state.open_units().any(|unit| is_within(&unit.start.unit.step, &step.path)));
+        if at.branches.is_empty() || runs() {
+            return Ok(());
+        }
+        for branch in at.branches.iter().rev() {
+            branch.fork.caught_up(branch.number);
+            branch.fork.settled().await;
+            at.branches.iter().try_for_each(|branch| branch.fork.check())?;
+        }
+        Ok(())
+    }
+
+    /// A step has failed. Stops the other branches at once, before any `always` runs, unless a group around the step may
+    /// still bear the failure.
+    pub(crate) fn stop_siblings(&self, at: &Place, step: &Step, (path, halt): &Failed) {
+        let Halt::Stop(stop) = halt else { return };
+        if stop.kind == StopKind::Sibling || at.may_tolerate(&stop.hosts) {
+            return;
+        }
+        for fork in at.branches.iter().map(|branch| &branch.fork) {
+            let continues = |around: &Step| {
+                let inside = around.path != fork.path && is_within(&around.path, &fork.path);
+                inside && is_within(&step.path, &around.path) && on_failure(around) == Some(OnFailure::Continue)
+            };
+            if !self.plan.runbook.all_steps().into_iter().any(continues) {
+                fork.fail(path);
+            }
+        }
+    }
+}
+
+/// Waits until a step in another branch has failed; for ever, where there is none.
+pub(crate) async fn sibling_failed(at: &Place) {
+    if at.branches.is_empty() {
+        return std::future::pending().await;
+    }
+    select_all(at.branches.iter().map(|branch| Box::pin(branch.fork.failed()))).await;
+}
+
+impl Memory {
+    /// The opening of a step in this pass, unless the step is to start anew.
+    fn taken_up(&self, at: &Place, step: &Step) -> Option<&Opening> {
+        let opening = self.state.step(&step.path, Phase::Apply)?.openings_in(&at.pass).last()?;
+        let anew = self.again.goes_on()
+            && step.members().is_empty()
+            && opening.outcome.is_some()
+            && !self.stands(at, step, &opening.hosts);
+        (!anew).then_some(opening)
+    }
+
+    /// The place of a step that is taken up. It keeps its hosts, whichever branch is replayed first.
+    fn place_again(&self, at: &Place, step: &Step, opening: &Opening) -> Place {
+        let beside = |path: &str| at.branches.iter().any(|branch| is_within(path, &branch.fork.path));
+        let before = self.state.left().iter().filter(|left| beside(&left.step));
+        let before: Vec<String> = before.map(|left| left.host.clone()).collect();
+        let mut redo = Redo::clone(&at.redo);
+        // a group that ended well went on without the hosts that are now retried
+        if self.again.retry_failed && !step.members().is_empty() && at.may_tolerate(&before) {
+            redo.steps.insert(step.path.clone());
+        }
+        let left = if self.again.retry_failed { at.left_beside() } else { before };
+        let own = step.hosts.as_ref().and_then(|hosts| at.scope.resolve(hosts).ok()).unwrap_or_default();
+        at.doing_again(redo)
+            .without(own.into_iter().filter(|host| left.contains(host) && !opening.hosts.contains(host)))
+    }
+
+    /// Whether anything failed in a step, in this pass.
+    fn had_failure(&self, at: &Place, step: &Step) -> bool {
+        let inside =
+            self.state.steps().filter(|known| known.phase == Phase::Apply && is_within(&known.step, &step.path));
+        let mut openings =
+            inside.flat_map(|known| &known.openings).filter(|opening| opening.pass.starts_with(&at.pass));
+        let failed = |opening: &Opening| {
+            let mut ends = opening.units.iter().filter_map(|key| self.state.unit(key)?.end.as_ref());
+            let unit_failed = ends.any(|end| !end.outcome.is_good());
+            opening.outcome.as_ref().map_or(unit_failed, |outcome| !outcome.is_good())
+        };
+        openings.any(failed)
+            || self.state.left().iter().any(|left| is_within(&left.step, &step.path) && left.pass.starts_with(&at.pass))
+    }
+}
+
+/// How a group ends, from how its branches did: at the first step that failed, in written order, with every reason.
+fn merge(branches: Vec<Result<(), Failed>>) -> Result<(), Failed> {
+    let mut stops = Vec::new();
+    for (path, halt) in branches.into_iter().filter_map(Result::err) {
+        match halt {
+            Halt::Stop(stop) => stops.push((path, stop)),
+            Halt::Journal(_) => return Err((path, halt)),
+        }
+    }
+    stops.sort_by_key(|(_, stop)| match stop.kind {
+        StopKind::Unready => 0,
+        StopKind::Refused | StopKind::Failed | StopKind::Unreachable | StopKind::Unknown => 1,
+        StopKind::Cancelled => 2,
+        StopKind::Sibling => 3,
+    });
+    let mut stops = stops.into_iter();
+    let Some((path, mut all)) = stops.next() else { return Ok(()) };
+    let unready = all.kind == StopKind::Unready;
+    for (other, stop) in stops.filter(|(_, stop)| !unready && stop.kind != StopKind::Sibling) {
+        let reason = format!("{}; `{other}`: {}", all.reason, stop.reason);
+        let of_all_hosts = all.hosts.is_empty() || stop.hosts.is_empty();
+        all = worse(all, stop).saying(reason);
+        let mut seen = HashSet::new();
+        all.hosts.retain(|host| !of_all_hosts && seen.insert(host.clone()));
+    }
+    Err((path, all.into()))
+}

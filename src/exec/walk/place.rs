@@ -1,0 +1,392 @@
+//! Where the walk is, as a value: whoever enters a group, an item or a batch is handed a place of its own, so that nothing is
+//! set and put back.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use indexmap::{IndexMap, IndexSet};
+
+use crate::action::fleet::Placement;
+use crate::action::{Action, Holes, Login, Ready};
+use crate::base::ids::{RunId, UnitKey};
+use crate::base::sync::Mutex;
+use crate::event::{Phase, Unit};
+use crate::plan::{self, Items, RunScope};
+use crate::runbook::Step;
+use crate::template::EvalError;
+use crate::text::Amount;
+
+use super::branch::{Branch, Fork};
+use super::halt::{Halt, Stop};
+
+/// Where the walk is.
+#[derive(Debug)]
+pub(crate) struct Place {
+    /// What texts read here.
+    pub(crate) scope: RunScope,
+    /// The numbers of the items and batches around, from the outside in.
+    pub(crate) pass: Vec<u32>,
+    /// Whether steps are applied or undone.
+    pub(crate) phase: Phase,
+    /// Which entry of an `undo` list it is.
+    pub(crate) entry: Option<u32>,
+    /// What is done again here, although it ended.
+    pub(crate) redo: Arc<Redo>,
+    /// The hosts of the innermost batch around; none: nothing is rolling.
+    pub(crate) batch: Option<Arc<[String]>>,
+    /// The branches of `parallel_steps` around, from the outside in.
+    pub(crate) branches: Vec<Branch>,
+    /// The run is over, and this is a duty or its proof: values are set anew, and nobody expects the symptom.
+    pub(crate) late: bool,
+    /// Hosts that take no part.
+    excluded: Arc<IndexSet<String>>,
+    /// The groups around, from the outside in.
+    groups: Vec<Arc<Group>>,
+}
+
+/// What is done again, although it ended.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Redo {
+    /// Steps, since something was done that they follow.
+    pub(crate) steps: HashSet<String>,
+    /// Units, by their first attempt, and the attempt that ended well while their step did not.
+    pub(crate) units: HashMap<Unit, u32>,
+    /// Attempts that failed before this process.
+    pub(crate) failed: HashSet<UnitKey>,
+}
+
+impl Place {
+    /// At the first step.
+    pub(crate) fn start(scope: RunScope) -> Self {
+        Self {
+            scope,
+            pass: Vec::new(),
+            phase: Phase::Apply,
+            entry: None,
+            redo: Arc::default(),
+            batch: None,
+            branches: Vec::new(),
+            late: false,
+            excluded: Arc::default(),
+            groups: Vec::new(),
+        }
+    }
+
+    pub(crate) fn same(&self) -> Self {
+        Self {
+            scope: self.scope.same(),
+            pass: self.pass.clone(),
+            redo: Arc::clone(&self.redo),
+            batch: self.batch.clone(),
+            branches: self.branches.clone(),
+            excluded: Arc::clone(&self.excluded),
+            groups: self.groups.clone(),
+            ..*self
+        }
+    }
+
+    /// With other names or items.
+    pub(crate) fn with(&self, scope: RunScope) -> Self {
+        Self { scope, ..self.same() }
+    }
+
+    /// In the names of a step, after the end of the run.
+    pub(crate) fn later_at(&self, step: &Step) -> Self {
+        Self { late: true, ..self.with(self.scope.around(&step.path)) }
+    }
+
+    /// For one of the items of a step.
+    pub(crate) fn of_item(&self, items: Items) -> Self {
+        let pass = [&self.pass[..], &[items.index]].concat();
+        Self { pass, ..self.with(self.scope.of_items(Some(items))) }
+    }
+
+    /// In one of the batches of a step.
+    pub(crate) fn of_batch(&self, n: u32, hosts: &[String]) -> Self {
+        Self { batch: Some(hosts.into()), ..self.in_pass([&self.pass[..], &[n]].concat()) }
+    }
+
+    /// In this pass of the loops around.
+    pub(crate) fn in_pass(&self, pass: Vec<u32>) -> Self {
+        Self { pass, ..self.same() }
+    }
+
+    /// Inside of a group, from which hosts can leave.
+    pub(crate) fn inside(&self, group: Group) -> Self {
+        let groups = self.groups.iter().cloned().chain([Arc::new(group)]).collect();
+        let gone = self.gone();
+        Self { groups, ..if gone.is_empty() { self.same() } else { self.without(gone) } }
+    }
+
+    /// In one of the branches of the innermost group.
+    pub(crate) fn in_branch(&self, fork: &Arc<Fork>, number: usize) -> Self {
+        let mut place = self.inside(Group::default());
+        place.branches.push(Branch { fork: Arc::clone(fork), number, depth: self.groups.len() });
+        place
+    }
+
+    /// The branches of the innermost group have ended: who left one of them has left the group.
+    pub(crate) fn join(&self, branches: &[Self]) {
+        if let Some(group) = self.groups.last() {
+            group.state.lock().gone.extend(branches.iter().flat_map(Self::gone));
+        }
+    }
+
+    /// Who has left a group with `parallel_steps` around, in any of its branches.
+    pub(crate) fn left_beside(&self) -> Vec<String> {
+        let groups = self.branches.iter().filter_map(|branch| self.groups[..branch.depth].last());
+        groups.flat_map(|group| group.state.lock().gone.clone()).collect()
+    }
+
+    /// Where steps run whatever happens in other branches.
+    pub(crate) fn regardless_of_siblings(&self) -> Self {
+        Self { branches: Vec::new(), ..self.same() }
+    }
+
+    pub(crate) fn without(&self, hosts: impl IntoIterator<Item = String>) -> Self {
+        Self { excluded: Arc::new(self.excluded.iter().cloned().chain(hosts).collect()), ..self.same() }
+    }
+
+    /// Where more is done again.
+    pub(crate) fn doing_again(&self, redo: Redo) -> Self {
+        Self { redo: Arc::new(redo), ..self.same() }
+    }
+
+    /// Where what was done here is undone.
+    pub(crate) fn undoing(&self) -> Self {
+        Self { phase: Phase::Undo, ..self.same() }
+    }
+
+    /// At one of the entries of an `undo` list.
+    pub(crate) fn at_entry(&self, entry: Option<u32>) -> Self {
+        Self { entry, ..self.same() }
+    }
+
+    /// Where a step is done for these hosts: on each of them, or on every host of `run_on`.
+    pub(crate) fn placements(&self, step: &Step, hosts: &[String]) -> Result<Vec<Placement>, Stop> {
+        let Some(run_on) = &step.flow.run_on else {
+            return Ok(hosts.iter().map(|host| Placement::at(host.as_str())).collect());
+        };
+        let runners = self.scope.resolve(run_on).map_err(|why| Stop::bad_expression(why.message))?;
+        if runners.is_empty() && !hosts.is_empty() {
+            return Err(Stop::bad_expression(format!("`run_on: {}` matches no host", run_on.text())));
+        }
+        let on_each = |subject: &String| {
+            let on = |executor: &String| Placement { subject: subject.clone(), executor: executor.clone() };
+            runners.iter().map(on).collect::<Vec<_>>()
+        };
+        Ok(hosts.iter().flat_map(on_each).collect())
+    }
+
+    /// An action at each placement, every text rendered.
+    pub(crate) fn prepare<'a>(
+        &self,
+        action: &dyn Action,
+        step: &Step,
+        placements: impl IntoIterator<Item = &'a Placement>,
+    ) -> Result<Vec<Box<dyn Ready>>, Halt> {
+        let one = |placement: &Placement| {
+            plan::prepare(action, step, placement, &self.scope, Holes::No).map_err(|error| {
+                let stop = Stop::bad_expression(format!("{placement}: {error}"));
+                stop.on([placement.subject.as_str()]).into()
+            })
+        };
+        placements.into_iter().map(one).collect()
+    }
+
+    /// The first attempt of a step at a placement, for the item of this place.
+    pub(crate) fn unit(&self, run: &RunId, step: &Step, placement: &Placement) -> Unit {
+        Unit {
+            run: run.clone(),
+            step: step.path.clone(),
+            item: self.scope.index(),
+            about: Some(placement.subject.clone()),
+            on: Some(placement.executor.clone()),
+            phase: self.phase,
+            attempt: 1,
+            entry: self.entry,
+        }
+    }
+
+    /// The user, folder and environment of a step at a placement.
+    pub(crate) fn login(&self, step: &Step, placement: &Placement) -> Result<Login, EvalError> {
+        plan::surroundings(step, placement, &self.scope)
+    }
+
+    /// The user that a step runs as; `None` for the login user.
+    pub(crate) fn user(&self, step: &Step, placement: &Placement) -> Option<String> {
+        self.login(step, placement).ok()?.user
+    }
+
+    pub(crate) fn includes(&self, host: &str) -> bool {
+        !self.excluded.contains(host) && self.groups.last().is_none_or(|group| !group.state.lock().gone.contains(host))
+    }
+
+    /// Who has left the innermost group.
+    fn gone(&self) -> IndexSet<String> {
+        self.groups.last().map(|group| group.state.lock().gone.clone()).unwrap_or_default()
+    }
+
+    /// What has become of the innermost group, when it is over.
+    pub(crate) fn leaving(&self) -> Leaving {
+        self.groups.last().map(|group| std::mem::take(&mut *group.state.lock())).unwrap_or_default()
+    }
+
+    /// Whether a group around might go on without one of these hosts.
+    pub(crate) fn may_tolerate(&self, hosts: &[String]) -> bool {
+        self.groups.iter().any(|group| hosts.iter().any(|host| group.hosts.contains(host)))
+    }
+
+    /// Whether so many hosts may fail at a step: by its own count, or by that of the innermost group in which they stand
+    /// for themselves. Then they take no part in what follows there.
+    pub(crate) fn tolerates(&self, step: &Step, tally: &mut Tally, hosts: &[String], why: &str) -> bool {
+        let around = self.groups.iter().rposition(|group| hosts.iter().all(|host| group.hosts.contains(host)));
+        let own = tally.bears(hosts);
+        tally.fail(hosts, why);
+        let tolerated = around.map_or(own, |n| self.groups[n].tolerates(step, own, hosts, why));
+        if tolerated {
+            let from = around.unwrap_or(self.groups.len().saturating_sub(1));
+            for group in &self.groups[from..] {
+                group.state.lock().gone.extend(hosts.iter().cloned());
+            }
+        }
+        tolerated
+    }
+}
+
+/// A group around the walk.
+#[derive(Debug, Default)]
+pub(crate) struct Group {
+    /// The hosts of its batch, where each stands for itself: one that fails leaves the group.
+    hosts: Vec<String>,
+    /// Whether the others go on when more have failed than may.
+    to_the_end: bool,
+    state: Mutex<Leaving>,
+}
+
+/// Who has left a group.
+#[derive(Debug, Default)]
+pub(crate) struct Leaving {
+    /// How many may fail, over all batches.
+    pub(crate) tally: Tally,
+    /// Those of its batch that failed, and why.
+    pub(crate) failed: IndexMap<String, String>,
+    /// The step at which the last one did.
+    pub(crate) at: String,
+    /// All that take no part any more.
+    gone: IndexSet<String>,
+}
+
+impl Group {
+    /// Whether hosts stand for themselves in a group.
+    pub(crate) fn is_of_hosts(step: &Step) -> bool {
+        step.hosts.is_some() && (step.flow.rolling.is_some() || step.flow.tolerate.is_some())
+    }
+
+    /// For a batch of its hosts.
+    pub(crate) fn new(step: &Step, batch: &[String], tally: Tally) -> Self {
+        if !Self::is_of_hosts(step) {
+            return Self::default();
+        }
+        let state = Leaving { tally, at: step.path.clone(), ..Leaving::default() };
+        Self { hosts: batch.to_vec(), to_the_end: step.flow.rolling.is_some(), state: Mutex::new(state) }
+    }
+
+    fn tolerates(&self, step: &Step, own: bool, hosts: &[String], why: &str) -> bool {
+        let mut state = self.state.lock();
+        if !own {
+            state.tally.fail(hosts, why);
+        }
+        let tolerated = own || self.to_the_end || !state.tally.is_exceeded();
+        if tolerated {
+            step.path.clone_into(&mut state.at);
+            state.failed.extend(hosts.iter().map(|host| (host.clone(), why.to_owned())));
+        }
+        tolerated
+    }
+}
+
+/// Whether a step is this one, or one of the group that this one is, by their paths.
+pub(crate) fn is_within(step: &str, around: &str) -> bool {
+    step.strip_prefix(around).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+}
+
+/// The hosts that failed where so many may.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Tally {
+    allowed: usize,
+    failed: IndexMap<String, String>,
+}
+
+impl Tally {
+    /// Nobody has failed yet, and of `all` hosts so many may.
+    pub(crate) fn new(tolerate: Option<Amount>, all: usize) -> Self {
+        Self { allowed: tolerate.map_or(0, |amount| amount.of(all)), failed: IndexMap::new() }
+    }
+
+    /// These hosts fail. A host fails once.
+    pub(crate) fn fail(&mut self, hosts: &[String], why: &str) {
+        for host in hosts {
+            self.failed.entry(host.clone()).or_insert_with(|| why.to_owned());
+        }
+    }
+
+    /// Whether no more would have failed than may, if these had as well.
+    pub(crate) fn bears(&self, hosts: &[String]) -> bool {
+        let new: indexmap::IndexSet<&String> = hosts.iter().filter(|host| !self.failed.contains_key(*host)).collect();
+        self.failed.len() + new.len() <= self.allowed
+    }
+
+    /// Whether more have failed than may.
+    pub(crate) fn is_exceeded(&self) -> bool {
+        self.failed.len() > self.allowed
+    }
+
+    /// In words: "2 hosts failed and 1 may: web-3: exit 1; web-5: exit 1".
+    pub(crate) fn words(&self) -> String {
+        let (failed, allowed) = (self.failed.len(), self.allowed);
+        let hosts = if failed == 1 { "host" } else { "hosts" };
+        let mut why: Vec<&str> = self.failed.values().map(String::as_str).collect();
+        why.dedup();
+        format!("{failed} {hosts} failed, tolerated {allowed}: {}", why.join("; "))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn amount() -> impl Strategy<Value = Amount> {
+        prop_oneof![(1..12u32).prop_map(Amount::Number), (1..=100u8).prop_map(Amount::Percent)]
+    }
+
+    proptest! {
+        /// Against counting the different hosts of everything that has failed so far.
+        #[test]
+        fn so_many_may_fail(amount in amount(), all in 0..20usize, failures in prop::collection::vec(prop::collection::vec(0..20u8, 0..4), 0..8)) {
+            let mut tally = Tally::new(Some(amount), all);
+            let allowed = match amount {
+                Amount::Number(n) => n as usize,
+                Amount::Percent(share) => (1..=all).filter(|n| n * 100 <= all * usize::from(share)).count(),
+            };
+            let mut seen = std::collections::BTreeSet::new();
+            for failure in failures {
+                let hosts: Vec<String> = failure.iter().map(ToString::to_string).collect();
+                seen.extend(failure);
+                prop_assert_eq!(tally.bears(&hosts), seen.len() <= allowed);
+                tally.fail(&hosts, "why");
+                prop_assert_eq!(tally.is_exceeded(), seen.len() > allowed);
+            }
+        }
+    }
+
+    #[test]
+    fn without_a_word_none_may_fail() {
+        let mut tally = Tally::new(None, 12);
+        assert!(tally.bears(&[]) && !tally.bears(&["a".to_owned()]));
+        tally.fail(&["a".to_owned()], "a: exit 1");
+        assert_eq!(tally.words(), "1 host failed, tolerated 0: a: exit 1");
+    }
+}

@@ -1,0 +1,88 @@
+//! The state that steps leave for later steps. Each field has its own lock, so that it can be lent alone.
+
+use std::collections::{HashMap, HashSet};
+
+use indexmap::IndexSet;
+
+use crate::action::Effect;
+use crate::base::sync::Mutex;
+use crate::event::{Phase, RunState, UnitState};
+use crate::plan::{Items, Plan};
+use crate::runbook::{Body, Step};
+use crate::transport::{Cursor, LinkError};
+
+use super::halt::Stop;
+use super::place::{Place, is_within};
+
+#[derive(Debug, Default)]
+pub(crate) struct Progress {
+    /// The failures that the run continued after.
+    pub(crate) went_on: Mutex<Vec<(String, Stop)>>,
+    /// Hosts that are, or may be, past a point of no return.
+    pub(crate) no_return: HostSet,
+    /// Hosts that were silent since the last confirmation: not proved dead.
+    pub(crate) silent: HostSet,
+    /// Hosts that no longer have the backups of this run.
+    pub(crate) bare: HostSet,
+    pub(crate) loops: Loops,
+    /// Where logs stood when the step of a watch's `since` began.
+    pub(crate) marked_logs: Mutex<MarkedLogs>,
+    /// What the look-ahead has already checked; `None` if it is off or running.
+    pub(crate) looked_at: Mutex<Option<HashSet<String>>>,
+}
+
+pub(crate) type HostSet = Mutex<IndexSet<String>>;
+
+/// Where logs stood, or why that is not known: by the path of the watch's step and the host.
+pub(crate) type MarkedLogs = HashMap<String, HashMap<String, Result<Cursor, CursorError>>>;
+
+/// Why the position of a log is unknown.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum CursorError {
+    #[error("the host reported no position")]
+    Missing,
+    #[error(transparent)]
+    Link(#[from] LinkError),
+    #[error(transparent)]
+    Stored(#[from] serde_json::Error),
+}
+
+/// The items of each `for_each` and the rounds of each `repeat` so far, by the path of its step.
+#[derive(Debug, Default)]
+pub(crate) struct Loops(Mutex<HashMap<String, Vec<Items>>>);
+
+impl Loops {
+    /// Adds items, in order. Those of an earlier batch stay, since its hosts may be undone.
+    pub(crate) fn insert(&self, path: &str, lists: impl IntoIterator<Item = Items>) {
+        let mut loops = self.0.lock();
+        let known = loops.entry(path.to_owned()).or_default();
+        for items in lists {
+            match known.get_mut(items.index as usize) {
+                Some(known) => known.of.extend(items.of),
+                None => known.push(items),
+            }
+        }
+    }
+
+    /// The place in the names of a step, and for one of its items.
+    pub(crate) fn place_of(&self, at: &Place, step: &Step, item: Option<u32>) -> Place {
+        at.with(at.scope.around(&step.path).of_items(self.items_of(step, item)))
+    }
+
+    /// The items at a place of the list around a step.
+    pub(crate) fn items_of(&self, step: &Step, item: Option<u32>) -> Option<Items> {
+        let loops = self.0.lock();
+        let around = loops.iter().filter(|(path, _)| is_within(&step.path, path));
+        let (_, lists) = around.max_by_key(|(path, _)| path.len())?;
+        lists.get(usize::try_from(item?).ok()?).cloned()
+    }
+}
+
+/// The units that have changed a host, or may have.
+pub(crate) fn changes<'a>(plan: &Plan, state: &'a RunState) -> impl Iterator<Item = &'a UnitState> {
+    let acts = |step: &&Step| matches!(&step.body, Body::Action(action) if action.effect() != Effect::Reads);
+    let acting = plan.runbook.all_steps().into_iter().filter(acts);
+    let known: Vec<_> = acting.filter_map(|step| state.step(&step.path, Phase::Apply)).collect();
+    let units = known.into_iter().flat_map(|known| &known.units).filter_map(|key| state.unit(key));
+    units.filter(|unit| unit.may_have_had_an_effect())
+}

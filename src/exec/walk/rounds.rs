@@ -1,0 +1,300 @@
+//! `repeat`: rounds of a step until its guards hold.
+//!
+//! A round is an item, so it has units of its own. What the guards said after it is a note in the journal, and a process
+//! that takes the run over goes by that note: the hosts have changed since, so the guards would say something else.
+
+use std::collections::HashMap;
+
+use futures_util::future::join_all;
+use indexmap::IndexMap;
+
+use crate::action::guard::{Judgement, Truth};
+use crate::base::reason::Code;
+use crate::base::words::count;
+use crate::event::{Left, Note, Outcome, Phase, RoundEnd, RunState};
+use crate::exec::cancel::CancelLevel;
+use crate::exec::guards::failures;
+use crate::exec::run::Run;
+use crate::plan::Items;
+use crate::runbook::{Body, Repeat, Step};
+
+use super::driver::Ended;
+use super::halt::{Failed, Halt, Stop, StopKind};
+use super::parallel::sibling_failed;
+use super::place::{Group, Place, Tally, is_within};
+use super::{Wanted, hosts_with, ids_within};
+
+/// How the rounds of a step have ended so far, by host (`""`: of a step without hosts).
+#[derive(Debug, Default)]
+pub(crate) struct Rounds(HashMap<String, Vec<RoundEnd>>);
+
+impl Rounds {
+    /// As the journal has them, in a pass of the loops around the step.
+    pub(crate) fn of(state: &RunState, step: &Step, pass: &[u32]) -> Self {
+        let mut rounds = Self::default();
+        let openings = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| known.openings_in(pass));
+        for (note, _) in openings.flat_map(|opening| &opening.notes) {
+            if let Note::RoundEnded { index, hosts } = note {
+                for (host, end) in hosts {
+                    rounds.add(*index, host, *end);
+                }
+            }
+        }
+        rounds
+    }
+
+    /// A round that ends a second time was begun anew, so the later ones no longer count.
+    fn add(&mut self, index: u32, host: &str, end: RoundEnd) {
+        let ends = self.0.entry(host.to_owned()).or_default();
+        ends.resize(index as usize, RoundEnd::Again);
+        ends.push(end);
+    }
+
+    fn end(&self, index: u32, host: &str) -> Option<RoundEnd> {
+        self.0.get(host)?.get(index as usize).copied()
+    }
+
+    /// The rounds that the step has come to, for these hosts.
+    pub(crate) fn reached(&self, step: &Step, hosts: &[String]) -> Vec<Items> {
+        let next = |round: &Items| {
+            let again = round.of.keys().filter(|host| self.end(round.index, host) == Some(RoundEnd::Again));
+            Some(round.next_round(again.cloned())).filter(|next| !next.of.is_empty())
+        };
+        std::iter::successors(Some(Items::first_round(step, hosts)), next).collect()
+    }
+}
+
+/// How many rounds there may be, seen from one of them. `resume --retry-failed` allows `at_most` more each time.
+fn limit(index: u32, at_most: u32) -> u32 {
+    (index / at_most.max(1) + 1).saturating_mul(at_most)
+}
+
+/// How a round ends for a host. `more`: the operator wants rounds beyond a limit that was reached before.
+fn decide(holds: bool, index: u32, at_most: u32, more: bool) -> RoundEnd {
+    if holds {
+        RoundEnd::Done
+    } else if index + 1 < limit(index, at_most) || more {
+        RoundEnd::Again
+    } else {
+        RoundEnd::Spent
+    }
+}
+
+/// A step on its way through its rounds.
+struct Looping<'a> {
+    step: &'a Step,
+    repeat: &'a Repeat,
+    /// What earlier processes have recorded.
+    before: Rounds,
+    /// The hosts that have failed, over all rounds.
+    tally: Tally,
+}
+
+impl Run {
+    /// A step, round after round, until its guards hold for each of its hosts.
+    pub(crate) async fn rounds(
+        &self,
+        at: &Place,
+        step: &Step,
+        repeat: &Repeat,
+        hosts: Vec<String>,
+    ) -> Result<Ended, Failed> {
+        let here = |halt: Halt| (step.path.clone(), halt);
+        let first = at.of_item(Items::first_round(step, &hosts));
+        // the guards are not asked for hosts that the step leaves out
+        let meant = match self.wanted(&first, step, hosts.clone()).await {
+            Ok(Wanted::Yes(meant)) => meant,
+            Ok(Wanted::No(why)) => return Ok(Ended::Skipped(why)),
+            // the first round meets this again, where a failure may be tolerated
+            Err(Halt::Stop(_)) => hosts.clone(),
+            Err(halt) => return Err(here(halt)),
+        };
+        let undone = self.memory.as_ref().is_some_and(|memory| memory.is_wanted_again(&step.path));
+        let before = if undone || at.redo.steps.contains(&step.path) {
+            Rounds::default()
+        } else {
+            self.log.with_state(|state| Rounds::of(state, step, &at.pass))
+        };
+        let mut looping = Looping { step, repeat, before, tally: Tally::new(step.flow.tolerate, hosts.len()) };
+        let (mut round, mut ended) = (Items::first_round(step, &meant), None);
+        while !round.of.is_empty() {
+            let at = &self.enter_round(at, step, &hosts, round.clone());
+            ended = Some(self.round(at, &mut looping, &round).await?.after(ended));
+            let left = self.left_in_round(at, step);
+            round.of.retain(|host, _| !left.contains_key(host));
+            // an earlier process may have been cut off while it undid them
+            self.undo_spent(at, step, |host| looping.before.end(round.index, host) == Some(RoundEnd::Spent)).await?;
+            if !self.driver.repeats(self, at, step, &hosts_with(step, &hosts, &round)).await.map_err(here)? {
+                break;
+            }
+            round = self.end_round(at, &mut looping, &round).await?;
+        }
+        Ok(ended.unwrap_or(Ended::Ok))
+    }
+
+    /// The place of a round. Of the step's `hosts`, only those of the round take part.
+    pub(crate) fn enter_round(&self, at: &Place, step: &Step, hosts: &[String], round: Items) -> Place {
+        self.progress.loops.insert(&step.path, [round.clone()]);
+        let own = hosts_with(step, hosts, &round);
+        let at = at.of_item(round).without(hosts.iter().filter(|host| !own.contains(host)).cloned());
+        for id in ids_within(&at, step) {
+            at.scope.open(id, if id == step.id.value { &own } else { &[] });
+        }
+        at
+    }
+
+    /// Carries a round out, or brings back what it found if it has ended before.
+    async fn round(&self, at: &Place, looping: &mut Looping<'_>, round: &Items) -> Result<Ended, Failed> {
+        let Looping { step, before, tally, .. } = looping;
+        let hosts: Vec<String> = round.of.keys().filter(|_| step.hosts.is_some()).cloned().collect();
+        let left: Vec<String> = self.left_in_round(at, step).into_keys().collect();
+        // a host that has failed in the round has no end of it, and needs none unless it is retried
+        let ends = round.of.keys().map(|host| (host, before.end(round.index, host)));
+        let ends = ends.filter(|(host, end)| end.is_some() || self.retries_failed() || !left.contains(host));
+        let ends: Option<Vec<RoundEnd>> = ends.map(|(_, end)| end).collect();
+        let stands = ends.filter(|ends| !ends.is_empty()).is_some_and(|ends| {
+            // later steps read the last round, and a sensitive answer is not in the journal
+            let is_needed = ends.contains(&RoundEnd::Done) && self.is_needed_again(at, step);
+            !is_needed && !self.memory.as_ref().is_some_and(|memory| memory.reopens_round(at, step))
+        });
+        if stands {
+            tally.fail(&left, "failed in an earlier round");
+            let changed = self.log.with_state(|state| {
+                self.replay_batches(at, state, step, &hosts);
+                has_changed(state, step, round.index, &hosts)
+            });
+            return Ok(if changed { Ended::Changed } else { Ended::Ok });
+        }
+        if round.index > 0 {
+            self.may_continue(at, step, &hosts).await.map_err(|stop| (step.path.clone(), stop.into()))?;
+        }
+        self.batches(at, step, hosts, tally).await
+    }
+
+    fn retries_failed(&self) -> bool {
+        self.memory.as_ref().is_some_and(|memory| memory.again.retry_failed)
+    }
+
+    /// The hosts that have failed in a round where that is tolerated, and why.
+    fn left_in_round(&self, at: &Place, step: &Step) -> IndexMap<String, String> {
+        let here = |left: &&Left| is_within(&left.step, &step.path) && left.pass.starts_with(&at.pass);
+        let told = |left: &Left| (left.host.clone(), left.reason.text.to_string());
+        self.log.with_state(|state| state.left().iter().filter(here).map(told).collect())
+    }
+
+    /// Asks the guards after a round and records what they say. Gives the next round, which may have no hosts.
+    async fn end_round(&self, at: &Place, looping: &mut Looping<'_>, round: &Items) -> Result<Items, Failed> {
+        let (step, repeat, index) = (looping.step, looping.repeat, round.index);
+        let here = |halt: Halt| (step.path.clone(), halt);
+        let recorded = |host: &String| looping.before.end(index, host);
+        // at the limit nothing was decided but to stop, so the guards are asked again
+        let (open, settled): (Vec<&String>, Vec<&String>) =
+            round.of.keys().partition(|host| matches!(recorded(host), None | Some(RoundEnd::Spent)));
+        let judged = join_all(open.iter().map(|&host| async move {
+            let hosts = if step.hosts.is_some() { std::slice::from_ref(host) } else { &[] };
+            self.guards().judge(at, &repeat.until, step, hosts).await
+        }));
+        let (mut ends, mut told, mut not_yet) = (IndexMap::new(), Vec::new(), Vec::new());
+        for (&host, judgements) in open.iter().zip(judged.await) {
+            let judgements = judgements.map_err(|stop| here(stop.into()))?;
+            let holds = judgements.iter().all(|judgement| judgement.verdict == Truth::Holds);
+            let end = decide(holds, index, repeat.at_most, self.retries_failed() && recorded(host).is_some());
+            ends.insert(host.clone(), end);
+            if end == RoundEnd::Again { &mut not_yet } else { &mut told }.extend(judgements);
+        }
+        let with = |wanted: RoundEnd| ends.iter().filter(move |(_, end)| **end == wanted).map(|(host, _)| host.clone());
+        let again = settled.into_iter().filter(|host| recorded(host) == Some(RoundEnd::Again)).cloned();
+        let next = round.next_round(again.chain(with(RoundEnd::Again)));
+        let (spent, pauses): (Vec<String>, bool) = (with(RoundEnd::Spent).collect(), with(RoundEnd::Again).count() > 0);
+        self.record_round(looping, index, ends, (&told, &not_yet)).await.map_err(here)?;
+        if let Some(why) = failures(&told, Code::RepeatUnmet, self.clock.now()) {
+            let why = why.prefixed(format!("`until` does not hold after {}", count(index as usize + 1, "round")));
+            let stop = Stop::of(StopKind::Failed, why).on(spent.into_iter().filter(|_| step.hosts.is_some()));
+            self.give_up(at, looping, stop).await?;
+        }
+        if pauses {
+            tokio::select! {
+                () = tokio::time::sleep(repeat.delay) => {}
+                () = sibling_failed(at) => {}
+                () = self.cancel.reached(CancelLevel::NoNewWork) => {
+                    return Err(here(Stop::cancelled("cancelled between rounds").into()));
+                }
+            }
+        }
+        Ok(next)
+    }
+
+    /// Records how a round has ended. `told` are the judgements that end the step for a host, `not_yet` the others.
+    async fn record_round(
+        &self,
+        Looping { step, repeat, .. }: &Looping<'_>,
+        index: u32,
+        hosts: IndexMap<String, RoundEnd>,
+        (told, not_yet): (&[Judgement], &[Judgement]),
+    ) -> Result<(), Halt> {
+        if hosts.is_empty() {
+            return Ok(());
+        }
+        self.guards().write_judgements(&step.path, told).await?;
+        let (said, last) = match failures(not_yet, Code::RepeatUnmet, self.clock.now()) {
+            Some(why) => (format!("not yet: {why}"), index + 1),
+            None if hosts.values().all(|end| *end == RoundEnd::Done) => ("done".to_owned(), index),
+            None => ("no round is left".to_owned(), index),
+        };
+        let text = format!("round {} of at most {}: {said}", index + 1, limit(last, repeat.at_most));
+        let note = Note::RoundEnded { index, hosts: hosts.into_iter().collect() };
+        Ok(self.record([note.in_step(Some(&step.path), self.redactor().redact(text))]).await?)
+    }
+
+    /// No round is left for the hosts of a stop: they have failed, as in any other way.
+    async fn give_up(&self, at: &Place, looping: &mut Looping<'_>, stop: Stop) -> Result<(), Failed> {
+        let step = looping.step;
+        let is_group = matches!(step.body, Body::Group(_));
+        let at = &if is_group { at.inside(Group::default()) } else { at.same() };
+        if self.tolerates(at, step, &mut looping.tally, &stop).await.map_err(|halt| (step.path.clone(), halt))? {
+            return self.undo_spent(at, step, |host| stop.hosts.contains(host)).await;
+        }
+        let (hosts, failed) = (stop.hosts.clone(), Err((step.path.clone(), stop.into())));
+        if is_group { self.undo_failed(at, step, &hosts, IndexMap::new(), failed).await } else { failed }
+    }
+
+    /// The `on_failure: undo` of a group, for hosts that have left it after their last round.
+    async fn undo_spent(&self, at: &Place, step: &Step, is_spent: impl Fn(&String) -> bool) -> Result<(), Failed> {
+        let mut left = self.left_in_round(at, step);
+        left.retain(|host, _| is_spent(host) && matches!(step.body, Body::Group(_)));
+        self.undo_failed(at, step, &[], left, Ok(())).await
+    }
+}
+
+/// Whether the step's own action has changed one of these hosts in a round.
+fn has_changed(state: &RunState, step: &Step, index: u32, hosts: &[String]) -> bool {
+    let keys = state.step(&step.path, Phase::Apply).map_or(&[][..], |known| known.units_for(Some(index)));
+    keys.iter().filter_map(|key| state.unit(key)).any(|unit| {
+        hosts.iter().any(|host| host == unit.start.unit.host())
+            && unit.end.as_ref().is_some_and(|end| end.outcome == Outcome::Changed)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rounds_end_at_the_limit_unless_more_are_wanted() {
+        use RoundEnd::{Again, Done, Spent};
+        let ends = |at_most, more| (0..4).map(|index| decide(false, index, at_most, more)).collect::<Vec<_>>();
+        assert_eq!(ends(2, false), [Again, Spent, Again, Spent]);
+        assert_eq!(ends(1, false), [Spent; 4]);
+        assert_eq!(ends(2, true), [Again; 4]);
+        assert_eq!(decide(true, 1, 2, false), Done);
+    }
+
+    #[test]
+    fn a_round_that_ends_anew_drops_the_later_ones() {
+        let mut rounds = Rounds::default();
+        for (index, end) in [(0, RoundEnd::Again), (1, RoundEnd::Spent), (0, RoundEnd::Done)] {
+            rounds.add(index, "a", end);
+        }
+        assert_eq!([rounds.end(0, "a"), rounds.end(1, "a"), rounds.end(0, "b")], [Some(RoundEnd::Done), None, None]);
+    }
+}

@@ -1,0 +1,70 @@
+//! Why a step is skipped: the code and the sentence of each case.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use crate::base::secret::{Redacted, Redactor};
+use crate::event::{SkipReason, StepOutcome};
+use crate::exec::resume::memory::Memory;
+use crate::plan::{self, Plan};
+use crate::runbook::Step;
+
+/// The steps that a run leaves out whatever their `when` says, by path.
+pub(crate) struct Skips(HashMap<String, Skip>);
+
+impl Skips {
+    /// The steps before the one that the run started `from`, and those that `resume --skip` names.
+    pub(crate) fn new(plan: &Arc<Plan>, from: Option<&str>, memory: Option<&Memory>) -> Self {
+        let mut skips = HashMap::new();
+        if let Some(from) = from {
+            let before = plan::from(plan, from).unwrap_or_default();
+            skips.extend(before.into_iter().map(|path| (path, Skip::BeforeStart(from.to_owned()))));
+        }
+        if let Some(Memory { again, .. }) = memory {
+            skips.extend(again.skip.iter().map(|path| (path.clone(), Skip::ByOperator(again.skipped_by.clone()))));
+        }
+        Self(skips)
+    }
+
+    pub(crate) fn reason(&self, step: &Step) -> Option<Skip> {
+        self.0.get(&step.path).cloned()
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Skip {
+    WhenFalse,
+    NoHosts,
+    /// A part has no hosts left after its `when`.
+    NoHostsForPart,
+    NoItems,
+    /// None of its hosts can be reached; names those that are missing.
+    Unreachable(Vec<String>),
+    /// The run started at this later step.
+    BeforeStart(String),
+    /// Who skipped it, and why if they said so.
+    ByOperator(String),
+    /// It has `undo: none`, with this `why`.
+    NoUndo(String),
+}
+
+impl Skip {
+    pub(crate) fn explain(&self, redactor: &Redactor) -> (SkipReason, Redacted) {
+        let (code, sentence) = match self {
+            Self::WhenFalse => (SkipReason::WhenFalse, "`when` is false".to_owned()),
+            Self::NoHosts => (SkipReason::NoHosts, "no such hosts".to_owned()),
+            Self::NoHostsForPart => (SkipReason::NoHosts, "no such hosts, or `when` is false for all".to_owned()),
+            Self::NoItems => (SkipReason::NoItems, "no items".to_owned()),
+            Self::Unreachable(hosts) => (SkipReason::Unreachable, format!("unreachable: {}", hosts.join(", "))),
+            Self::BeforeStart(from) => (SkipReason::BeforeStart, format!("the run started at `{from}`")),
+            Self::ByOperator(who) => (SkipReason::ByOperator, format!("skipped by {who}")),
+            Self::NoUndo(why) => (SkipReason::NoUndo, format!("undo: none. {why}")),
+        };
+        (code, redactor.redact(sentence))
+    }
+
+    pub(crate) fn outcome(&self, redactor: &Redactor) -> StepOutcome {
+        let (code, reason) = self.explain(redactor);
+        StepOutcome::Skipped { code, reason }
+    }
+}

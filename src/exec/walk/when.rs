@@ -1,0 +1,51 @@
+//! Evaluates the `when` of a step.
+
+use crate::plan::View;
+use crate::runbook::Step;
+use crate::template::{UnknownReason, Value};
+
+use super::halt::{Halt, Stop};
+use super::place::Place;
+
+pub(crate) enum When {
+    False,
+    /// No condition is false. One may be unknown until another step has run.
+    Open(Option<UnknownReason>),
+}
+
+pub(crate) fn eval(at: &Place, step: &Step, host: Option<&str>) -> Result<When, Stop> {
+    let mut unknown: Option<UnknownReason> = None;
+    for expression in &step.when {
+        match expression.eval(&View::new(&at.scope, host, None)) {
+            Ok(Value::Bool(true)) => {}
+            Ok(Value::Bool(false)) => return Ok(When::False),
+            Ok(Value::Unknown(gap @ UnknownReason::Until(_))) => unknown = unknown.or(Some(gap)),
+            Ok(Value::Unknown(gap)) => return Err(is_unknown(&gap)),
+            Ok(other) => {
+                let why = format!("`when` must be true or false, found {}", other.kind());
+                return Err(Stop::bad_expression(why));
+            }
+            Err(error) => {
+                return Err(Stop::bad_expression(format!("`when`: {error}")));
+            }
+        }
+    }
+    Ok(When::Open(unknown))
+}
+
+/// Whether `when` holds in a live run, where it must be known.
+pub(crate) fn holds(at: &Place, step: &Step, host: Option<&str>) -> Result<bool, Halt> {
+    match eval(at, step, host)? {
+        When::False => Ok(false),
+        When::Open(None) => Ok(true),
+        When::Open(Some(reason)) => Err(is_unknown(&reason).into()),
+    }
+}
+
+pub(crate) fn filter(hosts: Vec<String>, holds: impl Fn(&str) -> Result<bool, Halt>) -> Result<Vec<String>, Halt> {
+    hosts.into_iter().filter_map(|host| holds(&host).map(|holds| holds.then_some(host)).transpose()).collect()
+}
+
+pub(crate) fn is_unknown(reason: &UnknownReason) -> Stop {
+    Stop::bad_expression(format!("`when` is {reason}"))
+}
