@@ -187,23 +187,14 @@ impl Check<'_> {
         };
         let makes = ready.makes();
         let known = self.dry.known();
-        let changes = || known.changes.get(&placement.executor).into_iter().flatten().rev();
-        // what is missing is not put there by what a run does not come to
-        let able = |missing: Missing<'static>| {
-            let makes = &makes;
-            let may = move |change: &Change| change.root || missing != Missing::User;
-            move |change: &&Change| !change.blocked && may(change) && change.makes.may_mend(missing, makes)
-        };
-        let same = changes().find(|change| makes.thing.is_some() && change.makes.thing == makes.thing);
+        let (changes, on) = (&known.changes, &placement.executor);
+        let same = changes.on(on).find(|change| makes.thing.is_some() && change.makes.thing == makes.thing);
         let alike = same.is_some_and(|same| same.body == Some(Digest::of(ready.body())));
         let unknown = |step: &str, words: &str, text: String| Forecast::UnknownUntil {
             step: step.to_owned(),
             reason: shown(format!("{words}{text}")),
         };
-        let feeds = ready.source().and_then(|source| {
-            let mut there = known.changes.get(&source.host)?.iter().rev();
-            there.find(|change| !change.blocked && change.makes.may_provide(Missing::Path(&source.path)))
-        });
+        let feeds = ready.source().and_then(|source| changes.feeding(source).next());
         match (verdict, hole, same) {
             (Prediction::Blocked(why, Missing::Source | Missing::Room), ..) if let Some(before) = feeds => {
                 unknown(&before.step, "not possible now: ", why)
@@ -212,7 +203,7 @@ impl Check<'_> {
                 unknown(&before.step, "holds now: ", text)
             }
             (Prediction::WouldRun(command), ..) => Forecast::WouldRun { command: redact(command) },
-            (Prediction::Blocked(why, missing), ..) => match changes().find(able(missing)) {
+            (Prediction::Blocked(why, missing), ..) => match changes.mending(on, missing, &makes).next() {
                 Some(before) => unknown(&before.step, "not possible now: ", why),
                 None => self.blocked(&makes.blocked(missing, why)),
             },
@@ -228,7 +219,7 @@ impl Check<'_> {
                 Forecast::WouldChange { diff: redact(what) }
             }
             (Prediction::Holds(_), None, Some(_)) => Forecast::Holds,
-            (Prediction::Holds(text), None, None) => match changes().find(|change| change.makes.may_decide(&makes)) {
+            (Prediction::Holds(text), None, None) => match changes.about(on).find(|change| change.makes.may_decide(&makes)) {
                 Some(before) => unknown(&before.step, "holds now: ", text),
                 None => Forecast::Holds,
             },
@@ -259,7 +250,7 @@ impl Check<'_> {
     fn would_act(&self, placement: &Placement, change: &Change, effect: Effect) {
         self.at.scope.foresee(&change.step, &placement.subject);
         if effect != Effect::Reads {
-            self.would_change(placement, change);
+            self.dry.known().changes.add(placement, change);
         }
     }
 

@@ -12,7 +12,7 @@ use crate::exec::walk::halt::Halt;
 use crate::plan::{self, Need, Needed};
 use crate::runbook::Step;
 
-use super::{Change, Check};
+use super::Check;
 
 impl Check<'_> {
     /// What is lacking is known from then on.
@@ -48,12 +48,7 @@ impl Check<'_> {
     pub(super) fn lacking(&self, step: &Step, on: &str) -> Option<Forecast> {
         let known = self.dry.known();
         let lacks = known.lacks.get(&(step.path.clone(), on.to_owned()))?;
-        let changes = || known.changes.get(on).into_iter().flatten().enumerate();
-        let provided = |need: &Needed| {
-            let missing = missing(need)?;
-            let may = |change: &Change| change.makes.may_provide(missing) && (change.root || *need != Needed::User);
-            changes().filter(|(_, change)| !change.blocked && may(change)).last()
-        };
+        let provided = |need: &Needed| known.changes.providing(on, missing(need)?).next();
         let (open, blocked): (Vec<_>, Vec<_>) =
             lacks.iter().map(|(need, why)| (provided(need), why)).partition(|(by, _)| by.is_some());
         let reason = |all: &[(_, &Reason<String>)]| {
@@ -64,9 +59,9 @@ impl Check<'_> {
             Reason { subject, ..Reason::join(distinct.into_values().cloned()).unwrap_or_default() }
                 .redact(self.run.redactor())
         };
-        let last = open.iter().filter_map(|(by, _)| *by).max_by_key(|(n, _)| *n);
+        let last = known.changes.on(on).find(|change| open.iter().any(|(by, _)| *by == Some(change)));
         Some(match last {
-            Some((_, change)) if blocked.is_empty() => {
+            Some(change) if blocked.is_empty() => {
                 Forecast::UnknownUntil { step: change.step.clone(), reason: reason(&open).text }
             }
             _ => Forecast::Blocked { reason: reason(&blocked) },

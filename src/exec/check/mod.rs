@@ -15,10 +15,9 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use indexmap::IndexMap;
 
-use crate::action::check::{Makes, Observes};
+use crate::action::check::Observes;
 use crate::action::fleet::Placement;
 use crate::base::BoxFuture;
-use crate::base::digest::Digest;
 use crate::base::reason::{Code, Reason};
 use crate::base::secret::Redacted;
 use crate::event::{Closed, EventKind, Forecast, SkipReason, StepOutcome, Unit, Verdict};
@@ -28,6 +27,7 @@ use crate::runbook::{Body, Reach, Step};
 use crate::template::{UnknownReason, Value};
 use crate::transport::Claims;
 
+use super::preflight::changes::{Change, Changes};
 use super::preflight::requirements::Lacks;
 use super::resume::outputs;
 use super::run::{Dry, Run};
@@ -43,8 +43,7 @@ const OF_ONE_STEP: [Code; 5] =
 /// What a dry run has foreseen so far, as far as it decides what is said of later steps.
 #[derive(Debug, Default)]
 pub(super) struct Foresight {
-    /// What would be changed, by the host, in the order of the steps.
-    changes: IndexMap<String, Vec<Change>>,
+    changes: Changes,
     /// Steps of which it is not known whether they are wanted, for which host (`""`: none), and until which step.
     perhaps: HashMap<(String, String), String>,
     /// What steps need, as far as it was asked for, and what hosts lack of it.
@@ -54,25 +53,10 @@ pub(super) struct Foresight {
     refused: Vec<Reason<String>>,
 }
 
-/// What a step would change on a host.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Change {
-    step: String,
-    makes: Makes,
-    body: Option<Digest>,
-    /// As things are, a run would not even come to it.
-    blocked: bool,
-    /// It is not known whether it is wanted.
-    perhaps: bool,
-    /// It is made by root.
-    root: bool,
-}
-
 impl Foresight {
     /// The last step that would change what is observed on a host.
     fn decides(&self, host: &str, observes: Observes) -> Option<&str> {
-        let changes = self.changes.get(host)?.iter().rev();
-        changes.filter(|change| change.makes.may_show(observes)).map(|change| change.step.as_str()).next()
+        self.changes.about(host).find(|change| change.makes.may_show(observes)).map(|change| change.step.as_str())
     }
 
     /// The step before which it is not known whether another one is wanted, itself or with a group around it.
@@ -417,17 +401,6 @@ impl Check<'_> {
         self.foreseen(step, Some(&Placement::at(host)), forecast, None)
     }
 
-    /// From here on a host may be another one than it is now.
-    fn would_change(&self, placement: &Placement, change: &Change) {
-        let mut known = self.dry.known();
-        for host in [&placement.subject, &placement.executor] {
-            let changes = known.changes.entry(host.clone()).or_default();
-            if changes.last() != Some(change) {
-                changes.push(change.clone());
-            }
-        }
-    }
-
     /// The last step that would change what is observed on one of these hosts.
     fn decided_by<'a>(&self, hosts: impl IntoIterator<Item = &'a str>, observes: Observes) -> Option<String> {
         let known = self.dry.known();
@@ -437,9 +410,8 @@ impl Check<'_> {
     /// The last step that would change what runs on any host.
     fn decided_afar(&self) -> Option<String> {
         let known = self.dry.known();
-        let mut changes = known.changes.values().flatten();
         let runs = |change: &&Change| !change.blocked && change.makes.may_show(Observes::Running);
-        changes.rfind(runs).map(|change| change.step.clone())
+        known.changes.all().find(runs).map(|change| change.step.clone())
     }
 }
 

@@ -7,8 +7,7 @@ use std::collections::HashMap;
 use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 
-use crate::action::check::{Affects, Depth, Makes, Missing, Prediction};
-use crate::action::transfer::Source;
+use crate::action::check::{Affects, Depth, Missing, Prediction};
 use crate::action::{ActionError, Ready};
 use crate::base::reason::{Code, Reason};
 use crate::exec::walk::halt::{Halt, Stop, StopKind};
@@ -18,6 +17,7 @@ use crate::plan::{self, Choice, PlacedStep};
 use crate::transport::{LinkError, Ticket};
 
 use super::Preflight;
+use super::changes::{Change, Changes};
 use super::requirements::{Said, missing};
 
 /// Behind a note on a step that may not run there.
@@ -27,39 +27,25 @@ const IF_IT_RUNS: &str = "; it matters only if the step runs there";
 struct Lack<'a> {
     of: &'a PlacedStep<'a>,
     why: Reason<String>,
-    unless: Unless<'a>,
+    unless: Unless,
 }
 
 /// Whether it may be gone by then.
-enum Unless<'a> {
+enum Unless {
     No,
     /// This step may happen to change that.
-    Perhaps(&'a str),
+    Perhaps(String),
     /// An earlier step is about just that.
     Expected,
 }
 
-/// What an earlier step makes on a host.
-struct Change<'a> {
-    step: &'a str,
-    makes: Makes,
-    root: bool,
-}
-
-/// What earlier steps mean for something that is missing, now, at these paths.
-fn unless<'a>(
-    before: &[Change<'a>],
-    missing: Missing<'_>,
-    at: &[String],
-    brings: impl Fn(&Makes) -> bool,
-) -> Unless<'a> {
-    let may = |change: &&Change<'a>| brings(&change.makes) && (change.root || missing != Missing::User);
-    let mut all = before.iter().rev().filter(may).peekable();
-    let last = all.peek().map(|change| change.step);
-    match last {
+/// Judges the earlier changes that may provide something that is missing at these paths.
+fn unless<'a>(providing: impl Iterator<Item = &'a Change>, at: &[String]) -> Unless {
+    let mut all = providing.peekable();
+    match all.peek().copied() {
         None => Unless::No,
         Some(_) if all.any(|change| change.makes.names(at)) => Unless::Expected,
-        Some(step) => Unless::Perhaps(step),
+        Some(last) => Unless::Perhaps(last.step.clone()),
     }
 }
 
@@ -102,17 +88,16 @@ impl Preflight<'_> {
         let Said { lacks, notes, silent } =
             self.check_requirements(plan::needs(self.plan, asked().map(|(_, one)| one)), lock).await?;
         let mut verdicts = self.predict(asked()).await?;
-        let mut before: HashMap<&str, Vec<Change<'_>>> = HashMap::new();
+        let mut before = Changes::default();
         let mut found = Vec::new();
         for (n, one) in coming.iter().enumerate() {
             let (path, on) = (one.step.path.as_str(), one.placement.executor.as_str());
             let own = one.action.as_ref().map(|action| action.makes()).unwrap_or_default();
-            let before_it: &[Change<'_>] = before.get(on).map_or(&[], Vec::as_slice);
             let needs = lacks.get(&(path.to_owned(), on.to_owned())).filter(|_| new[n] && !silent.contains(on));
             for (need, why) in needs.into_iter().flatten().filter(|(need, _)| one.needs.contains(need)) {
                 let unless = missing(need).map_or(Unless::No, |missing| {
                     let at = if let Missing::Path(path) = missing { vec![path.to_owned()] } else { Vec::new() };
-                    unless(before_it, missing, &at, |makes: &Makes| makes.may_provide(missing))
+                    unless(before.providing(on, missing), &at)
                 });
                 found.push(Lack { of: one, why: why.clone(), unless });
             }
@@ -121,20 +106,18 @@ impl Preflight<'_> {
             }
             if let Some(Prediction::Blocked(why, missing)) = verdicts.remove(&n) {
                 let at = if let Affects::Paths(paths) = &own.reach { paths.clone() } else { Vec::new() };
-                let brings = |makes: &Makes| makes.may_mend(missing, &own);
-                let mut mended = unless(before_it, missing, &at, brings);
+                let mut mended = unless(before.mending(on, missing, &own), &at);
                 // the source may be there by then, or have another size
-                if let (Unless::No, Missing::Source | Missing::Room, Some(Source { host, path })) =
+                if let (Unless::No, Missing::Source | Missing::Room, Some(source)) =
                     (&mended, missing, one.action.as_ref().and_then(|action| action.source()))
                 {
-                    let (there, file) = (before.get(host.as_str()).map_or(&[][..], Vec::as_slice), Missing::Path(path));
-                    mended = unless(there, file, std::slice::from_ref(path), |makes: &Makes| makes.may_provide(file));
+                    mended = unless(before.feeding(source), std::slice::from_ref(&source.path));
                 }
                 found.push(Lack { of: one, why: own.blocked(missing, why), unless: mended });
             }
             if !one.reads {
                 let root = self.is_root(one.user.as_deref(), on);
-                before.entry(on).or_default().push(Change { step: path, makes: own, root });
+                before.add(&one.placement, &Change { step: path.to_owned(), makes: own, root, ..Change::default() });
             }
         }
         let (mut against, mut perhaps) = (IndexMap::new(), notes);

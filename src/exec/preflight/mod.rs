@@ -1,6 +1,7 @@
 //! Checks before the first change: passwords ([`privilege`]), the requirements and predictions of later steps
 //! ([`requirements`], [`look_ahead`]), and the work of earlier processes ([`super::units::host_records`]).
 
+pub(super) mod changes;
 pub(super) mod look_ahead;
 pub(super) mod privilege;
 pub(super) mod requirements;

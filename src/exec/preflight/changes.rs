@@ -1,0 +1,71 @@
+//! The changes that earlier steps would make on each host.
+//!
+//! A dry run and the preflight of a run both ask this record whether something that is missing now may be there in time.
+
+use indexmap::IndexMap;
+
+use crate::action::check::{Makes, Missing};
+use crate::action::fleet::Placement;
+use crate::action::transfer::Source;
+use crate::base::digest::Digest;
+
+/// The change that one step would make on one host.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Change {
+    pub step: String,
+    pub makes: Makes,
+    /// The digest of the rendered action, if it is known.
+    pub body: Option<Digest>,
+    /// The step cannot work, so it provides nothing.
+    pub blocked: bool,
+    /// The step's `when` is still unknown.
+    pub perhaps: bool,
+    /// The step runs as root, who alone can add users.
+    pub root: bool,
+}
+
+/// The changes in the order of their steps, each with the host that executes it. Every query gives the newest first.
+#[derive(Debug, Default)]
+pub struct Changes(IndexMap<String, Vec<(String, Change)>>);
+
+impl Changes {
+    pub fn add(&mut self, placement: &Placement, change: &Change) {
+        let entry = (placement.executor.clone(), change.clone());
+        for host in [&placement.subject, &placement.executor] {
+            let changes = self.0.entry(host.clone()).or_default();
+            if changes.last() != Some(&entry) {
+                changes.push(entry.clone());
+            }
+        }
+    }
+
+    pub fn all(&self) -> impl Iterator<Item = &Change> {
+        self.0.values().flatten().rev().map(|(_, change)| change)
+    }
+
+    /// Returns the changes that run on a host, or on another one on its behalf.
+    pub fn about(&self, host: &str) -> impl Iterator<Item = &Change> {
+        self.0.get(host).into_iter().flatten().rev().map(|(_, change)| change)
+    }
+
+    /// Returns the changes that run on a host.
+    pub fn on(&self, host: &str) -> impl Iterator<Item = &Change> {
+        self.0.get(host).into_iter().flatten().rev().filter(move |(on, _)| on == host).map(|(_, change)| change)
+    }
+
+    /// Returns the changes that may provide something that a host lacks.
+    pub fn providing(&self, host: &str, missing: Missing<'_>) -> impl Iterator<Item = &Change> {
+        let is_able = move |change: &Change| !change.blocked && (change.root || missing != Missing::User);
+        self.on(host).filter(move |change| is_able(change) && change.makes.may_provide(missing))
+    }
+
+    /// Returns the changes that may unblock an action that makes `own`.
+    pub fn mending(&self, host: &str, missing: Missing<'_>, own: &Makes) -> impl Iterator<Item = &Change> {
+        self.providing(host, missing).filter(move |change| change.makes.may_mend(missing, own))
+    }
+
+    /// Returns the changes that may write the source of a copy.
+    pub fn feeding(&self, source: &Source) -> impl Iterator<Item = &Change> {
+        self.providing(&source.host, Missing::Path(&source.path))
+    }
+}
