@@ -8,6 +8,7 @@
 
 pub mod action;
 pub mod base;
+pub mod check;
 pub mod cli;
 pub mod controller;
 pub mod discovery;

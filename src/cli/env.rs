@@ -37,7 +37,7 @@ pub fn settle_store(common: &mut Common) {
 
 /// Where the journal is: in `--store`, else in the state folder.
 pub fn location(common: &Common) -> Result<Location, NoHome> {
-    let patience = if controller::served_for().is_some() { Patience::Always } else { Patience::OnceOpen };
+    let patience = if common.caller.is_server() { Patience::Always } else { Patience::OnceOpen };
     Ok(Location { folder: state(common)?, store: common.store.clone(), patience })
 }
 

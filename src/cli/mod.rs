@@ -4,9 +4,9 @@
 mod ui;
 
 mod args;
+mod caller;
 mod commands;
 mod env;
-mod job;
 mod runtime;
 
 use std::process::ExitCode;
@@ -15,19 +15,20 @@ use clap::{CommandFactory as _, FromArgMatches as _};
 
 use crate::base::exit::Exit;
 use args::Output;
+use caller::Caller;
 use commands::{Cli, Verb, remote};
 pub use ui::limits::limits;
 use ui::{logging, print, verb_groups, welcome};
 
 /// Runs the command line of this process.
 pub fn main() -> ExitCode {
-    job::follow_server();
+    let caller = Caller::of_process();
     let parsed = verb_groups::grouped(Cli::command())
         .try_get_matches()
         .and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches)));
     let (mut cli, matches) = match parsed {
         Ok(parsed) => parsed,
-        Err(error) if job::label().is_some() => {
+        Err(error) if caller.job().is_some() => {
             print::error(error.to_string().trim_start_matches("error: "));
             return ExitCode::from(Exit::Usage.code());
         }
@@ -37,6 +38,7 @@ pub fn main() -> ExitCode {
             return ExitCode::from(if error.use_stderr() { Exit::Usage } else { Exit::Ok }.code());
         }
     };
+    cli.common.caller = caller;
     env::settle_store(&mut cli.common);
     let log_format = if let Some(Verb::Serve(args)) = &cli.verb { args.log_format } else { Output::Text };
     logging::init(cli.common.verbose, log_format);

@@ -7,6 +7,7 @@
 mod applicable;
 mod catalog;
 mod files;
+mod params;
 mod plan;
 mod revision;
 mod runbook;
@@ -22,6 +23,7 @@ pub use files::{
     FileKind, built_in_kit, built_in_runbook, config, files, files_of, find, find_kit, find_runbook, kits,
     runbook_name, server_settings,
 };
+pub use params::{Params, Place};
 pub use plan::{Inputs, Made, inventory, needs_inventory, plan, plan_for};
 pub use revision::{inventory_revision, revision, used_files};
 pub use runbook::{Loaded, complete, own_files, parse, read, runbook};

@@ -38,6 +38,7 @@ pub struct Inputs<'a> {
 }
 
 /// A plan, and its sources.
+#[derive(Clone)]
 pub struct Made {
     /// The plan.
     pub plan: Arc<Plan>,

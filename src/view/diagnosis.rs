@@ -40,7 +40,7 @@ impl DiagnosisView {
 }
 
 /// What one survey found.
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 pub struct Findings {
     /// Its name.
     pub survey: String,

@@ -3,7 +3,6 @@
 mod host_secrets;
 
 pub mod default_inventory;
-pub mod diagnosis;
 pub mod load;
 pub mod params;
 pub mod plan_file;
@@ -14,9 +13,13 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 
+use super::caller::Caller;
 use super::ui::help_text;
 use crate::base::ids::RunId;
-pub use params::Params;
+use crate::check::Scope;
+use crate::discovery::Refresh;
+use crate::project::Inputs;
+pub use crate::project::Params;
 
 /// The options of every verb.
 #[derive(Args, Debug, Clone)]
@@ -37,6 +40,15 @@ pub struct Common {
     /// Show every event of a run, and log more; -vv logs everything.
     #[arg(short, long, global = true, action = clap::ArgAction::Count)]
     pub verbose: u8,
+    #[arg(skip)]
+    pub caller: Caller,
+}
+
+impl Common {
+    /// The same options with text output, for messages beside a command's one JSON document.
+    pub fn for_people(&self) -> Self {
+        Self { output: Output::Text, ..self.clone() }
+    }
 }
 
 // A comment on a value of an enum would end up in `--help`, and stretch it to three lines an option.
@@ -71,7 +83,18 @@ pub struct Subject {
     pub limit: Option<String>,
 }
 
-/// The value of an option that several verbs have is not of its form.
+impl Subject {
+    pub fn inputs(&self) -> Inputs<'_> {
+        scope(&self.inventory, &self.param, self.limit.as_deref()).inputs(&self.runbook)
+    }
+}
+
+/// The scope of a command line. Dynamic inventories are asked anew.
+pub fn scope<'a>(inventory: &'a [PathBuf], params: &'a Params, limit: Option<&'a str>) -> Scope<'a> {
+    Scope { inventory, params, limit, read: &Refresh::Now }
+}
+
+/// A malformed value of an option that several verbs have.
 #[derive(Debug, thiserror::Error)]
 pub enum InvalidArg {
     #[error("expected the full run ID from the refusal message")]

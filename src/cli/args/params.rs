@@ -2,36 +2,17 @@
 
 use std::fs::File;
 use std::io::{self, Read as _};
-use std::ops::Deref;
 
 use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use indexmap::IndexMap;
 
-use crate::base::diag::{Diagnostic, Diagnostics, Severity};
-use crate::base::span::{Sources, Span};
+use crate::base::diag::{Diagnostics, Severity};
+use crate::base::span::Sources;
+use crate::project::{Params, Place};
 use crate::report::escape;
-use crate::runbook::{Runbook, ValueType};
 use crate::template::Value;
 use crate::text::{self, MAX_BYTES, Node, NotText};
-
-/// The params of a command line, each name once. A list or map of a file is its JSON, which `-p` takes too.
-#[derive(Clone, Debug, Default)]
-pub struct Params {
-    pairs: Vec<(String, String)>,
-    /// Those that come from files.
-    places: IndexMap<String, Place>,
-}
-
-/// Where a file sets a param.
-#[derive(Clone, Debug)]
-struct Place {
-    file: String,
-    line: usize,
-    column: usize,
-    /// "a list" or "a map", if the value is one.
-    collection: Option<&'static str>,
-}
 
 /// One `-p`.
 #[derive(Clone, Debug)]
@@ -130,53 +111,6 @@ impl Params {
         }
         let pairs = values.into_iter().filter_map(|(name, value)| Some((name.clone(), value?.clone())));
         Ok(Self { pairs: pairs.collect(), places })
-    }
-
-    /// Refuses a list or map of a file for a param that would take its JSON for a string.
-    pub fn check_shapes(&self, book: &Runbook, sources: &mut Sources, diags: &Diagnostics) {
-        for (name, place) in &self.places {
-            let param = book.params.get(name).filter(|param| param.limits.kind.value == ValueType::String);
-            if let (Some(param), Some(found)) = (param, place.collection) {
-                let message = format!("expected a string, found {found}");
-                diags
-                    .error("wrong-value", place.span(name, sources), message)
-                    .and(param.limits.kind.span, "declared here");
-            }
-        }
-    }
-
-    /// Moves the findings about params of files to their places in those files.
-    pub fn locate(&self, mut findings: Vec<Diagnostic>, sources: &mut Sources) -> Vec<Diagnostic> {
-        for at in findings.iter_mut().filter_map(|finding| finding.span.as_mut()) {
-            let name = sources.get(at.source).name.strip_prefix("-p ");
-            if let Some((name, place)) = name.and_then(|name| self.places.get_key_value(name)) {
-                *at = place.span(name, sources);
-            }
-        }
-        findings
-    }
-}
-
-impl Place {
-    /// The place of a name, in a copy of the file that has nothing else: a diagnostic shows no value, so no secret.
-    fn span(&self, name: &str, sources: &mut Sources) -> Span {
-        let before = "\n".repeat(self.line - 1) + &" ".repeat(self.column - 1);
-        let source = sources.add(self.file.as_str(), format!("{before}{name}: …"));
-        Span::new(source, before.len()..before.len() + name.len())
-    }
-}
-
-impl Deref for Params {
-    type Target = [(String, String)];
-
-    fn deref(&self) -> &Self::Target {
-        &self.pairs
-    }
-}
-
-impl FromIterator<(String, String)> for Params {
-    fn from_iter<I: IntoIterator<Item = (String, String)>>(pairs: I) -> Self {
-        Self { pairs: pairs.into_iter().collect(), places: IndexMap::new() }
     }
 }
 

@@ -4,13 +4,13 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use super::planned::{self, Planned};
 use super::stored;
 use super::{Common, Output, Subject};
 use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
 use crate::base::secret::Redactor;
 use crate::base::span::Sources;
+use crate::check::{self, Planned};
 use crate::cli::runtime::OrExit as _;
 use crate::cli::ui::{drift, print};
 use crate::controller;
@@ -25,7 +25,7 @@ const SHOWN: usize = 20;
 /// Writes a plan to a file, atomically.
 pub fn write(file: &Path, plan: &Arc<Plan>, subject: &Subject) -> Result<(), Exit> {
     let shown = file.display();
-    let origin = planned::origin(subject, plan);
+    let origin = check::origin(subject.inputs(), plan);
     let bytes = PlanFile::new(plan, origin, &subject.param, &controller::var, env!("CARGO_PKG_VERSION")).bytes();
     let redactor = Redactor::default();
     for secret in plan.secrets() {
@@ -112,7 +112,7 @@ fn check_files(
     };
     let env = |name: &str| saved.env.get(name).cloned().unwrap_or_else(|| controller::var(name));
     // secrets are not compared, so none is read a second time
-    let inputs = Inputs { env: &env, secrets: &|_| Ok(None), ..planned::inputs(&subject) };
+    let inputs = Inputs { env: &env, secrets: &|_| Ok(None), ..subject.inputs() };
     let made = project::plan(inputs, &mut sources, &diags).filter(|_| !diags.has_errors());
     let name = plan.digest.short();
     let Some(now) = made.map(|made| made.plan) else {

@@ -3,34 +3,27 @@
 use std::io::{IsTerminal as _, Write as _};
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
-use clap::{Args, FromArgMatches as _};
+use clap::Args;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::run::RunArgs;
 use crate::base::exit::Exit;
 use crate::base::health::Health;
 use crate::base::ids::RunId;
-use crate::cli::args::diagnosis::{Diagnoser, Fit, warn};
-use crate::cli::args::{Common, Output, Params, load};
-use crate::cli::env;
-use crate::cli::runtime::{self, OrExit as _};
+use crate::check::{self, Diagnoser, Fit, NoSurvey};
+use crate::cli::args::{Common, Output, Params, load, scope};
 use crate::cli::ui::operator::{self, Lines};
 use crate::cli::ui::passwords::PasswordArgs;
 use crate::cli::ui::signals::CancelHandle;
 use crate::cli::ui::{help_text, print};
+use crate::cli::{env, runtime};
 use crate::controller;
-use crate::event::Verdict;
-use crate::journal::{Journal, JournalError, RunStatus, RunSummary};
-use crate::project::{self, Survey};
+use crate::project::Survey;
 use crate::report::{self, escape};
 use crate::transport::shared::Shared;
 use crate::transport::ssh::Options;
-use crate::view::{CommandLine, DiagnosisView, DutyView};
-
-/// How long a diagnosis waits for the journal, whose database may be part of the outage.
-const JOURNAL_TIMEOUT: Duration = Duration::from_secs(5);
+use crate::view::CommandLine;
 
 /// `refloat diagnose`
 #[derive(Args, Debug)]
@@ -50,48 +43,31 @@ pub struct DiagnoseArgs {
 
 pub fn run(args: &DiagnoseArgs, common: &Common) -> Result<Exit, Exit> {
     let (inventory, sources) = load::fresh(&args.inventory, common)?;
-    let diagnoser = Diagnoser { inventory, sources, paths: &args.inventory, params: &args.param };
-    let (surveys, is_complete) = applicable(args, &diagnoser)?;
-    match runtime::block_on_hosts(diagnose(args, common, diagnoser, &surveys, is_complete))?? {
+    let diagnoser = Diagnoser { inventory, sources, scope: scope(&args.inventory, &args.param, None) };
+    let (surveys, warnings) = check::applicable(args.area.as_deref(), &diagnoser);
+    print::warnings(&warnings);
+    let surveys = surveys.map_err(|why| {
+        print::error(&why);
+        if matches!(why, NoSurvey::Applies(_)) { Exit::Text } else { Exit::Usage }
+    })?;
+    match runtime::block_on_hosts(diagnose(args, common, diagnoser, &surveys, warnings.is_empty()))?? {
         Next::End(exit) => Ok(exit),
-        Next::Start(fit) => super::run::run(&run_args(args, &fit)?, common),
+        Next::Start(fit) => {
+            let run = RunArgs {
+                runbook: Some(fit.recovery.argument().into()),
+                inventory: args.inventory.clone(),
+                param: fit.proposed.params.into_iter().collect(),
+                password: args.password.clone(),
+                ..RunArgs::default()
+            };
+            super::run::run(&run, common)
+        }
     }
 }
 
-/// What follows a diagnosis.
 enum Next {
     End(Exit),
     Start(Fit),
-}
-
-/// The surveys of the area that apply to the inventory, and whether every runbook could say which survey it names.
-fn applicable(args: &DiagnoseArgs, diagnoser: &Diagnoser<'_>) -> Result<(Vec<Survey>, bool), Exit> {
-    let runbooks = args.area.as_deref().map_or_else(project::catalog, project::area);
-    let (surveys, warnings) = project::surveys(runbooks);
-    warn(&warnings);
-    if let (Some(area), true) = (&args.area, surveys.is_empty()) {
-        return Err(format!("no runbook of `{area}` has the key `diagnose`; list all with `refloat runbooks`"))
-            .or_exit(Exit::Usage);
-    }
-    if let Some((name, _)) = args.param.iter().find(|(name, _)| !surveys.iter().any(|survey| survey.has_param(name))) {
-        return Err(format!("no survey or recovery has a param `{name}`")).or_exit(Exit::Usage);
-    }
-    let (mut applicable, mut help) = (Vec::new(), Vec::new());
-    for survey in surveys {
-        match survey.unmet(&diagnoser.inventory, &args.param) {
-            None => applicable.push(survey),
-            Some(why) => help.push(format!("\n  {}: {why}", survey.name)),
-        }
-    }
-    if applicable.is_empty() {
-        let help = help.concat();
-        return Err(format!(
-            "no survey applies to this inventory{help}\nAdd the group to the inventory, or name the hosts with -p. \
-             `refloat show SURVEY` lists the params."
-        ))
-        .or_exit(Exit::Text);
-    }
-    Ok((applicable, warnings.is_empty()))
 }
 
 async fn diagnose(
@@ -105,8 +81,8 @@ async fn diagnose(
     let passwords = args.password.read(&handle).await?;
     let transport = Arc::new(Shared::new(Options { passwords, ..env::ssh_options(RunId::generate()) }, None));
     let shown = show_progress(surveys);
-    let ((findings, fits, mut warnings), owing) =
-        tokio::join!(diagnoser.diagnose(surveys, transport.clone(), &handle.cancel), owing(common));
+    let owing = async { check::owing(env::location(common)?).await };
+    let (mut diagnosis, owing) = tokio::join!(diagnoser.diagnose(surveys, transport.clone(), &handle.cancel), owing);
     transport.close().await;
     if handle.is_cancelled() {
         return Err(Exit::Cancelled);
@@ -117,28 +93,23 @@ async fn diagnose(
         let _ = std::io::stderr().write_all(b"\x1b[A\x1b[2K");
     }
     let owing = owing.unwrap_or_else(|why| {
-        warnings.push(format!("cannot list open duties: {why}"));
+        diagnosis.warnings.push(format!("cannot list open duties: {why}"));
         Vec::new()
     });
-    warn(&warnings);
-    let mut duties = duties(&owing, args, common);
-    duties.retain(|duty| diagnoser.inventory.host(&duty.host).is_some());
+    print::warnings(&diagnosis.warnings);
     let inventory: Vec<String> = args.inventory.iter().map(|path| path.display().to_string()).collect();
-    let mut recommended: Vec<_> = fits.iter().map(|fit| fit.recommendation(&inventory)).collect();
-    for one in &mut recommended {
-        one.command = with_options(std::mem::take(&mut one.command), args, common);
-    }
-    let mut view = DiagnosisView::new(findings, duties, recommended);
-    if !is_complete && view.state == Health::Healthy {
-        view.state = Health::Unknown;
-        report::INCOMPLETE.clone_into(&mut view.summary);
+    let mut view =
+        diagnosis.view(&inventory, check::duties(&owing, &diagnoser.inventory, &args.inventory), is_complete);
+    let duties = view.duties.iter_mut().map(|duty| &mut duty.command);
+    for command in duties.chain(view.recommended.iter_mut().map(|one| &mut one.command)) {
+        *command = with_options(std::mem::take(command), args, common);
     }
     match common.output {
         Output::Json => print::json(&serde_json::json!(view)),
         Output::Text => out!("{}", report::diagnosis_text(&view, print::look())),
     }
     let is_attended = common.output == Output::Text && operator::has_terminal() && std::io::stdout().is_terminal();
-    if let Some(fit) = fits.into_iter().next().filter(|_| is_attended)
+    if let Some(fit) = diagnosis.fits.into_iter().next().filter(|_| is_attended)
         && offer(&fit.recovery.book.name.value).await?
     {
         return Ok(Next::Start(fit));
@@ -146,7 +117,7 @@ async fn diagnose(
     Ok(Next::End(if view.state == Health::Healthy { Exit::Ok } else { Exit::Failed }))
 }
 
-/// Says on a terminal what takes time. Returns whether that line can be erased.
+/// Shows a line of progress on a terminal. Returns whether that line can be erased.
 fn show_progress(surveys: &[Survey]) -> bool {
     let is_terminal = std::io::stderr().is_terminal();
     if is_terminal {
@@ -154,51 +125,6 @@ fn show_progress(surveys: &[Survey]) -> bool {
         errln!("Reading the hosts with {}…", escape(&names.join(", ")));
     }
     is_terminal && env::supports_cursor()
-}
-
-/// The runs with open duties.
-async fn owing(common: &Common) -> Result<Vec<RunSummary>, Box<dyn std::error::Error>> {
-    let location = env::location(common)?;
-    let read = async {
-        match tokio::task::spawn_blocking(move || Journal::read_at(&location)).await? {
-            Err(JournalError::NoJournal { .. }) => Ok(Vec::new()),
-            journal => Ok::<_, Box<dyn std::error::Error>>(journal?.owing(usize::MAX).await?),
-        }
-    };
-    tokio::time::timeout(JOURNAL_TIMEOUT, read).await.map_err(|_| "the journal does not answer")?
-}
-
-/// The open duties of these runs, without those of drills and of runs that ended before their first change.
-fn duties(runs: &[RunSummary], args: &DiagnoseArgs, common: &Common) -> Vec<DutyView> {
-    let mut all = Vec::new();
-    let counts = |run: &&RunSummary| {
-        !run.state.header().drill && !matches!(run.status, RunStatus::Closed(Verdict::Refused | Verdict::Unreachable))
-    };
-    for summary in runs.iter().filter(counts) {
-        let run = summary.run().to_string();
-        let mut command = CommandLine::default().with(&["refloat", "duty", &run]);
-        // its hosts may have moved since
-        if has_inventory(summary, &args.inventory) {
-            for path in &args.inventory {
-                command = command.with(&["-i", &path.display().to_string()]);
-            }
-        }
-        let command = with_options(command, args, common);
-        all.extend(summary.state.open_duties().map(|duty| DutyView {
-            run: run.clone(),
-            host: duty.host.clone(),
-            step: duty.step.clone(),
-            command: command.clone(),
-        }));
-    }
-    all
-}
-
-/// Whether a run was planned from these sources of an inventory.
-fn has_inventory(run: &RunSummary, paths: &[PathBuf]) -> bool {
-    let own = run.state.header().origin.iter().flat_map(|origin| &origin.inventory);
-    let real = |path: PathBuf| path.canonicalize().unwrap_or(path);
-    own.map(|path| real(path.as_str().into())).eq(paths.iter().cloned().map(real))
 }
 
 /// Adds the options of this command line that the next one needs too. It finds those of the environment by itself.
@@ -243,15 +169,4 @@ async fn offer(runbook: &str) -> Result<bool, Exit> {
     }
     print::tell("\n");
     Err(Exit::Cancelled)
-}
-
-/// The arguments of `refloat run` for a recovery, secrets included.
-fn run_args(args: &DiagnoseArgs, fit: &Fit) -> Result<RunArgs, Exit> {
-    let mut words = vec!["run".to_owned()];
-    words.extend(args.inventory.iter().map(|path| format!("--inventory={}", path.display())));
-    words.extend(fit.proposed.params.iter().map(|(name, value)| format!("--param={name}={value}")));
-    words.extend(args.password.option());
-    words.extend(["--".to_owned(), fit.recovery.argument()]);
-    let matches = RunArgs::augment_args(clap::Command::new("run")).try_get_matches_from(words);
-    matches.and_then(|matches| RunArgs::from_arg_matches(&matches)).or_exit(Exit::Usage)
 }

@@ -9,7 +9,6 @@ use super::runs;
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
 use crate::cli::args::{Common, Output, Params, load, params, stored, value_at_plan};
-use crate::cli::job;
 use crate::cli::runtime::{self, Stop};
 use crate::cli::ui::execute::{self, Answers};
 use crate::cli::ui::passwords::PasswordArgs;
@@ -57,7 +56,7 @@ pub fn run(args: &DutyArgs, common: &Common) -> Result<Exit, Exit> {
     let Some(run) = &args.run else { return runs::duties(common) };
     let now = (!args.inventory.is_empty()).then(|| load::fresh(&args.inventory, common)).transpose();
     // a page cannot leave -i out, so a job goes by the stored addresses while the inventory is down
-    let now = if job::label().is_some() { now.ok().flatten() } else { now? };
+    let now = if common.caller.job().is_some() { now.ok().flatten() } else { now? };
     let now = now.map(|(inventory, _)| inventory);
     runtime::block_on_hosts(finish_duties(args, (run, now), common, &location))?.map_err(|stop| {
         stop.exit(|error| {
@@ -73,10 +72,10 @@ async fn finish_duties(
     common: &Common,
     location: &Location,
 ) -> Result<Exit, Stop> {
-    let engine = Engine::open(location, job::label())?;
+    let engine = Engine::open(location, common.caller.job())?;
     let run = engine.load(run).await?;
-    job::check_sessions(&run.state)?;
-    let duties = if job::label().is_some() {
+    common.caller.check_sessions(&run.state)?;
+    let duties = if common.caller.job().is_some() {
         // an earlier process of the job may have finished some
         run.state.open_duties().filter(|duty| args.duties.contains(&duty.name())).cloned().collect()
     } else {
@@ -100,13 +99,13 @@ async fn finish_duties(
     let bytes = engine.stored_plan(&run).await?.unwrap_or_default();
     let mut plan = stored::restore_run(&bytes, &run.state, &args.param, common)?;
     let mut reasons: Vec<String> = args.reason.iter().cloned().collect();
-    let now = now.filter(|now| job::label().is_none() || now.name() == plan.inventory.name());
+    let now = now.filter(|now| common.caller.job().is_none() || now.name() == plan.inventory.name());
     if let (Some(now), Some(plan)) = (now, Arc::get_mut(&mut plan)) {
         reasons.extend(follow(plan, &now)?);
     }
     let reason = (!reasons.is_empty()).then(|| reasons.join("; "));
     let answers = Answers::checked(&plan, &args.confirm, args.yes)?;
-    let attended = operator::has_terminal() || !args.confirm.is_empty() || job::label().is_some();
+    let attended = operator::has_terminal() || !args.confirm.is_empty() || common.caller.job().is_some();
     let handle = CancelHandle::new();
     let passwords = args.password.read(&handle).await?;
     let session = engine.duty(plan, run, duties, reason.as_deref(), attended).await?;

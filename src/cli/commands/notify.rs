@@ -12,9 +12,9 @@ use crate::base::secret::Redactor;
 use crate::base::span::Sources;
 use crate::base::words::count;
 use crate::cli::args::{Common, Output};
+use crate::cli::env;
 use crate::cli::runtime::{self, OrExit as _};
 use crate::cli::ui::{help_text, print};
-use crate::cli::{env, job};
 use crate::controller;
 use crate::journal::{Journal, JournalError, Listed};
 use crate::notify::{Config, Context, Delivery, Message, Notifier, Run, Status};
@@ -74,7 +74,7 @@ pub fn read(file: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<C
 pub fn run(args: &NotifyArgs, common: &Common) -> Result<Exit, Exit> {
     let none = "no channels are set; add one to refloat.yaml, as `refloat notify --help` shows";
     // the one JSON document is that of the deliveries
-    let (mut notifier, settings) = match args.config.notifier(&Common { output: Output::Text, ..common.clone() }) {
+    let (mut notifier, settings) = match args.config.notifier(&common.for_people()) {
         (notifier, Exit::Ok) => (notifier.ok_or(none).or_exit(Exit::Text)?, Exit::Ok),
         (Some(notifier), exit) => (notifier, exit),
         (None, exit) if common.output == Output::Text => return Err(exit),
@@ -111,11 +111,10 @@ pub fn run(args: &NotifyArgs, common: &Common) -> Result<Exit, Exit> {
 
 /// Tells the channels of `refloat.yaml` what has become of a run since a moment. A server does so for its jobs.
 pub async fn tell_of_run(row: Listed, since: Timestamp, common: &Common) {
-    if job::label().is_some() || row.kind() != "run" {
+    if common.caller.job().is_some() || row.kind() != "run" {
         return;
     }
-    let for_people = Common { output: Output::Text, ..common.clone() };
-    let (Some(notifier), _) = ConfigArg::default().notifier(&for_people) else { return };
+    let (Some(notifier), _) = ConfigArg::default().notifier(&common.for_people()) else { return };
     let runs = [Run { inventory: row.inventory.join(", "), row, page: None }];
     let Ok(journal) = journal(common).map_err(|why| print::error(format!("cannot notify: {why}"))) else { return };
     let work = async { send_news(&notifier, &journal, notifier.observe_runs(&journal, &runs, since).await?).await };

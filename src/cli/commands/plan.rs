@@ -1,11 +1,11 @@
 //! `refloat plan`: shows every step, host and rendered command, offline.
 
 use crate::base::exit::Exit;
-use crate::cli::args::planned::{self, Planned};
-use crate::cli::args::{Common, Output, PlanArgs, plan_file};
+use crate::check::Attempt;
+use crate::cli::args::{Common, Output, PlanArgs, plan_file, planned};
 use crate::cli::ui::plan_text::text;
 use crate::cli::ui::print;
-use crate::controller::{self, secrets};
+use crate::controller::secrets;
 use crate::discovery::Refresh;
 use crate::plan;
 use crate::project::Inputs;
@@ -18,9 +18,9 @@ pub fn run(args: &PlanArgs, common: &Common) -> Result<Exit, Exit> {
         _ => secrets::read(from),
     };
     // a server may have no cache, and its run must have the same hosts
-    let refresh = if controller::served_for().is_some() { Refresh::Now } else { Refresh::Never };
-    let inputs = Inputs { read: &refresh, secrets: &unasked, ..planned::inputs(&args.subject) };
-    let plan = Planned::new(&args.subject, inputs, common)?.plan;
+    let refresh = if common.caller.is_server() { Refresh::Now } else { Refresh::Never };
+    let inputs = Inputs { read: &refresh, secrets: &unasked, ..args.subject.inputs() };
+    let plan = planned::show(Attempt::new(inputs, &args.subject.param), common)?.plan;
     let steps = plan::preview(&plan);
     if let Some(file) = &args.out {
         plan_file::write(file, &plan, &args.subject)?;

@@ -5,7 +5,6 @@ use clap::Args;
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
 use crate::cli::args::{Common, Output, Params, owner, params, stored, value_at_plan};
-use crate::cli::job;
 use crate::cli::runtime::{self, Stop};
 use crate::cli::ui::execute::{self, Answers};
 use crate::cli::ui::passwords::PasswordArgs;
@@ -67,14 +66,14 @@ pub fn run(args: &ResumeArgs, common: &Common) -> Result<Exit, Exit> {
 
 async fn resume_run(args: &ResumeArgs, common: &Common, location: &Location) -> Result<Exit, Stop> {
     let handle = CancelHandle::new();
-    let engine = Engine::open(location, job::label())?;
+    let engine = Engine::open(location, common.caller.job())?;
     let (run, found) = engine.load_resumable(args.run.as_deref()).await?;
     if args.run.is_none() && common.output == Output::Text {
         let ended = found.verdict.map(|verdict| format!("it ended with the result: {}", verdict.words()));
         let why = ended.as_deref().unwrap_or("it was interrupted");
         outln!("Resuming run {} ({}): {why}", run.id, escape(&run.state.header().runbook));
     }
-    job::check_sessions(&run.state)?;
+    common.caller.check_sessions(&run.state)?;
     let request = ResumeRequest {
         retry_failed: args.retry_failed,
         skip: &args.skip,

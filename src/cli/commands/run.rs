@@ -8,9 +8,8 @@ use clap::Args;
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
 use crate::base::reason::Code;
-use crate::cli::args::planned::{self, Planned};
-use crate::cli::args::{Common, Params, Subject, owner, plan_file, value_at_plan};
-use crate::cli::job;
+use crate::check::{Attempt, Planned};
+use crate::cli::args::{Common, Params, Subject, owner, plan_file, planned, value_at_plan};
 use crate::cli::runtime::{self, Stop};
 use crate::cli::ui::execute::{self, Answers};
 use crate::cli::ui::passwords::PasswordArgs;
@@ -21,7 +20,7 @@ use crate::event::Origin;
 use crate::exec::{Engine, NewRun};
 use crate::plan::{Plan, StartStepError};
 
-#[derive(Args, Debug)]
+#[derive(Args, Debug, Default)]
 #[command(override_usage = USAGE, after_help = help_text::RUN)]
 pub struct RunArgs {
     /// Runbook file, or a name from `refloat runbooks`.
@@ -61,7 +60,7 @@ pub struct RunArgs {
 }
 
 impl RunArgs {
-    /// What to make a plan of, without `--plan`.
+    /// The subject of the plan, without `--plan`.
     pub fn subject(&self) -> Subject {
         let runbook = self.runbook.clone().unwrap_or_default();
         Subject { runbook, inventory: self.inventory.clone(), param: self.param.clone(), limit: self.limit.clone() }
@@ -75,14 +74,13 @@ pub fn run(args: &RunArgs, common: &Common) -> Result<Exit, Exit> {
     let planned = if let Some(file) = &args.plan {
         plan_file::take(file, &args.param, common)?
     } else {
-        let subject = args.subject();
-        Planned::new(&subject, planned::inputs(&subject), common)?
+        planned::show(Attempt::new(args.subject().inputs(), &args.param), common)?
     };
     planned.check_owners().map_err(|why| print::refusal(Code::UntrustedFile, why))?;
     let Planned { plan, origin, files, .. } = planned;
     // a saved plan may be of another commit
     let checkout = args.plan.is_none().then(|| git::checkout(&files)).flatten();
-    job::check_plan(&plan)?;
+    common.caller.check_plan(&plan)?;
     let digest = plan.digest.to_string();
     if let Some((_, wanted)) = args.confirm.iter().find(|(_, wanted)| !digest.starts_with(wanted.as_str())) {
         print::error(format!(
@@ -120,11 +118,11 @@ async fn execute_run(
 ) -> Result<Exit, Stop> {
     let handle = CancelHandle::new();
     let passwords = args.password.read(&handle).await?;
-    let engine = Engine::open(&runtime::location(common)?, job::label())?;
+    let engine = Engine::open(&runtime::location(common)?, common.caller.job())?;
     space::warn(engine.journal()).await;
     let (reason, from, takeover) = (args.reason.as_deref(), args.from.clone(), args.takeover.clone());
     let answers = Answers::new(&plan, &args.confirm, args.yes).by_step(args.step);
-    let new = NewRun { id: job::run(), reason, origin: Some(origin), checkout, from, takeover, drill: false };
+    let new = NewRun { id: common.caller.run(), reason, origin: Some(origin), checkout, from, takeover, drill: false };
     let session = engine.start(plan, new).await?;
     Ok(execute::attend(session, answers, passwords, handle, common).await?.verdict.exit())
 }

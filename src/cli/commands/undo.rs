@@ -5,7 +5,6 @@ use clap::Args;
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
 use crate::cli::args::{Common, Output, Params, owner, params, stored, value_at_plan};
-use crate::cli::job;
 use crate::cli::runtime::{self, Stop};
 use crate::cli::ui::execute::{self, Answers};
 use crate::cli::ui::help_text;
@@ -47,9 +46,9 @@ pub fn run(args: &UndoArgs, common: &Common) -> Result<Exit, Exit> {
 
 async fn undo_run(args: &UndoArgs, common: &Common, location: &Location) -> Result<Exit, Stop> {
     let handle = CancelHandle::new();
-    let engine = Engine::open(location, job::label())?;
+    let engine = Engine::open(location, common.caller.job())?;
     let run = engine.load_idle(&args.run).await?;
-    job::check_sessions(&run.state)?;
+    common.caller.check_sessions(&run.state)?;
     if run.state.header().mode == Mode::Check {
         outln!("Run {} was a check; there is nothing to undo.", run.id);
         return Ok(Exit::Ok);

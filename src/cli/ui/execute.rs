@@ -118,8 +118,8 @@ pub async fn attend_with<T: Send + 'static>(
         lines: Lines::here(),
         canceller: canceller.clone(),
     });
-    let wiring =
-        Wiring { asking: answers.asking, requests: Some(canceller), ..Wiring::new(transport, operator, cancel) };
+    let (asking, requests, is_served) = (answers.asking, Some(canceller), common.caller.is_server());
+    let wiring = Wiring { asking, requests, is_served, ..Wiring::new(transport, operator, cancel) };
     // its own task, so that a panic can be reported
     let ended = task::spawn(session.execute(wiring)).await;
     hidden_input::unmute();

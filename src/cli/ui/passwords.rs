@@ -24,7 +24,7 @@ use crate::transport::passwords::{Account, Passwords, Provider, Request, Typed};
 const MAX_BYTES: usize = 255;
 
 /// One password for all hosts.
-#[derive(Args, Debug)]
+#[derive(Args, Clone, Debug, Default)]
 pub struct PasswordArgs {
     /// Ask once for the password of sudo, doas or su.
     #[arg(short = 'K', long)]

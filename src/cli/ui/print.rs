@@ -8,7 +8,7 @@ use crate::base::exit::Exit;
 use crate::base::reason::{Code, Reason};
 use crate::base::span::Sources;
 use crate::journal::JournalError;
-use crate::report::{Look, diagnostics, escape_lines, inert};
+use crate::report::{Look, diagnostics, escape, escape_lines, inert};
 use crate::serve::jobs::ErrorLine;
 
 use crate::cli::args::{Common, Output};
@@ -82,7 +82,7 @@ pub fn findings(sources: &Sources, findings: &[Diagnostic], common: &Common) -> 
         }
         Output::Text if findings.is_empty() => {}
         // without the lines of files, which are not for everyone who sees a job
-        Output::Text if FOR_SERVER.load(Ordering::Relaxed) => {
+        Output::Text if JSON_ERRORS.load(Ordering::Relaxed) => {
             let errors = findings.iter().filter(|finding| finding.severity == Severity::Error);
             errors.for_each(|error| reason(error.reason(sources)));
         }
@@ -92,6 +92,12 @@ pub fn findings(sources: &Sources, findings: &[Diagnostic], common: &Common) -> 
         }
     }
     if findings.iter().any(|finding| finding.severity == Severity::Error) { Exit::Text } else { Exit::Ok }
+}
+
+pub fn warnings(warnings: &[String]) {
+    for warning in warnings {
+        errln!("warning: {}", escape(warning));
+    }
 }
 
 /// Prints an error that has no place in a file.
@@ -105,18 +111,18 @@ pub fn refusal(code: Code, why: impl std::fmt::Display) -> Exit {
     Exit::Refused
 }
 
-/// Whether a server reads the errors of this process.
-static FOR_SERVER: AtomicBool = AtomicBool::new(false);
+/// Whether standard error carries errors as JSON.
+static JSON_ERRORS: AtomicBool = AtomicBool::new(false);
 
 /// Prints each error as a line of JSON from now on.
-pub fn errors_for_server() {
-    FOR_SERVER.store(true, Ordering::Relaxed);
+pub fn errors_as_json() {
+    JSON_ERRORS.store(true, Ordering::Relaxed);
 }
 
 /// Prints an error with its code.
 pub fn reason(mut error: Reason<String>) {
     error.text = escape_lines(&error.text).join("\n");
-    if FOR_SERVER.load(Ordering::Relaxed) {
+    if JSON_ERRORS.load(Ordering::Relaxed) {
         errln!("{}", serde_json::json!(ErrorLine { error }));
     } else {
         errln!("error: {error}");

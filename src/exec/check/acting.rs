@@ -219,10 +219,12 @@ impl Check<'_> {
                 Forecast::WouldChange { diff: redact(what) }
             }
             (Prediction::Holds(_), None, Some(_)) => Forecast::Holds,
-            (Prediction::Holds(text), None, None) => match changes.about(on).find(|change| change.makes.may_decide(&makes)) {
-                Some(before) => unknown(&before.step, "holds now: ", text),
-                None => Forecast::Holds,
-            },
+            (Prediction::Holds(text), None, None) => {
+                match changes.about(on).find(|change| change.makes.may_decide(&makes)) {
+                    Some(before) => unknown(&before.step, "holds now: ", text),
+                    None => Forecast::Holds,
+                }
+            }
         }
     }
 

@@ -8,7 +8,6 @@ use tracing::{Instrument as _, debug_span};
 
 use crate::base::clock::Clock;
 use crate::base::{BoxFuture, task};
-use crate::controller;
 use crate::event::RunState;
 use crate::exec::cancel::{Cancel, Canceller};
 use crate::exec::hook::{Hook, Idle};
@@ -36,12 +35,22 @@ pub struct Wiring {
     pub asking: Asking,
     /// With a canceller, other processes can cancel the run, add notes, answer and vote.
     pub requests: Option<Canceller>,
+    /// Whether a server has started the process, so that its pages can answer questions.
+    pub is_served: bool,
 }
 
 impl Wiring {
     /// Asks only at gates, and takes no requests.
     pub fn new(transport: Arc<dyn Transport>, operator: Arc<dyn Operator>, cancel: Cancel) -> Self {
-        Self { transport, operator, cancel, hook: Arc::new(Idle), asking: Asking::AtGates, requests: None }
+        Self {
+            transport,
+            operator,
+            cancel,
+            hook: Arc::new(Idle),
+            asking: Asking::AtGates,
+            requests: None,
+            is_served: false,
+        }
     }
 }
 
@@ -80,11 +89,11 @@ impl<T> Session<T> {
     /// Does the work, and releases the locks.
     pub async fn execute(self, wiring: Wiring) -> Result<T, Broken> {
         let Claimed { plan, log, facts, clock, lock: _lock, .. } = self.run;
-        let Wiring { transport, mut operator, cancel, hook, asking, requests } = wiring;
+        let Wiring { transport, mut operator, cancel, hook, asking, requests, is_served } = wiring;
         let done = CancellationToken::new();
         let mut answering = None;
         if let Some(canceller) = requests {
-            let remote = Arc::new(Remote::new(operator, Arc::clone(&plan), controller::served_for().is_some()));
+            let remote = Arc::new(Remote::new(operator, Arc::clone(&plan), is_served));
             answering = Some(task::spawn_owned(answer(log.clone(), canceller, Arc::clone(&remote), done.clone())));
             operator = remote;
         }

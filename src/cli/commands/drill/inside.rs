@@ -42,8 +42,8 @@ pub fn run(
     common: &Common,
     dir: &Path,
 ) -> Result<Exit, Exit> {
-    if controller::served_for().is_some() {
-        print::errors_for_server();
+    if common.caller.is_server() {
+        print::errors_as_json();
     }
     let lab = Lab::open(dir).map_err(|error| lab::failed(&error))?;
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
@@ -88,7 +88,7 @@ pub fn run(
             carry_out(observer.clone(), (&drill, &case), (ready, setup), &lab, clock, (canceller, cancel)).await;
         // a run that lost the journal says nothing about the runbook, so a server repeats the drill
         let lost = observer.recovering.load(Ordering::SeqCst) && outcome.run.is_none();
-        outcome.interrupted |= lost && controller::served_for().is_some();
+        outcome.interrupted |= lost && common.caller.is_server();
         if let Err(error) = observer.note_unmet(&outcome, secrets).await {
             print::failure(&error);
         }

@@ -22,9 +22,9 @@ use crate::base::exit::Exit;
 use crate::base::process;
 use crate::base::span::Sources;
 use crate::cli::args::{Common, Format, Output};
+use crate::cli::env;
 use crate::cli::runtime::{self, OrExit as _};
 use crate::cli::ui::{help_text, print};
-use crate::cli::{env, job};
 use crate::controller::{self, trust};
 use crate::exec::Engine;
 use crate::journal::{DrillResult, Location, Relay};
@@ -132,7 +132,7 @@ fn choose(args: &DrillArgs, common: &Common) -> Result<Vec<Selected>, Exit> {
             return Err(Exit::Usage);
         }
     }
-    selected.retain(|one| !job::finished().contains(&one.case.name.value));
+    selected.retain(|one| !common.caller.finished().contains(&one.case.name.value));
     Ok(selected)
 }
 
@@ -184,7 +184,7 @@ impl Runner<'_> {
     fn run_one(&self, selected: &Selected) -> Result<Outcome, LabError> {
         let Selected { drill, case, .. } = selected;
         let (_guard, folder) = std::env::current_exe()
-            .and_then(|own| job_labs::folder(job::label().is_some(), &own))
+            .and_then(|own| job_labs::folder(self.common.caller.job().is_some(), &own))
             .map_err(|source| LabError::File { path: std::env::temp_dir(), source })?;
         let clock = SystemClock::default();
         let mut outcome = Outcome::new(drill, case);
@@ -207,7 +207,8 @@ impl Runner<'_> {
             }
         }
         outcome.as_expected = outcome.unmet.is_empty() && !outcome.interrupted;
-        let result = DrillResult { job: job::label().map(str::to_owned), ..outcome.result(clock.now().rfc3339()) };
+        let result =
+            DrillResult { job: self.common.caller.job().map(str::to_owned), ..outcome.result(clock.now().rfc3339()) };
         let history = (!outcome.interrupted).then(|| history::add(&self.location, &result));
         // the server repeats a drill whose result is lost
         if result.job.is_some() && !matches!(history, Some(Ok(_))) {
@@ -253,7 +254,7 @@ impl Runner<'_> {
     fn close_duties(&self, outcome: &Outcome) {
         let Some(run) = &outcome.run else { return };
         let closed = runtime::block_on(async {
-            let engine = Engine::open(&self.location, job::label())?;
+            let engine = Engine::open(&self.location, self.common.caller.job())?;
             let run = engine.load(run).await?;
             let open: Vec<_> = run.state.duties().iter().filter(|duty| duty.end.is_none()).cloned().collect();
             if open.is_empty() { Ok(()) } else { engine.close_duties(run, &open, "its lab was removed").await }
@@ -307,7 +308,7 @@ impl Runner<'_> {
         // the lab's network has no route to the store
         let relay = self.location.store.as_deref().map(Relay::start).transpose().map_err(|error| error.to_string())?;
         command.envs(relay.iter().map(|relay| (env::STORE, &relay.url)));
-        command.envs(controller::served_for().map(|by| (controller::SERVED_FOR, by)));
+        command.envs(self.common.caller.served_for.iter().map(|by| (controller::SERVED_FOR, by)));
         command.envs((self.common.verbose > 0).then_some((env::EVENTS, "all")));
         // Ctrl-C is for this process, which passes it on
         command.process_group(0);

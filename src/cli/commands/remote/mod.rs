@@ -34,7 +34,7 @@ pub fn server<'a>(matches: &ArgMatches, common: &'a Common) -> Result<Option<&'a
     let typed = |id: &str| matches.value_source(id) == Some(ValueSource::CommandLine);
     let options = SUPPORTED.iter().find(|(name, _)| *name == verb).map(|(_, options)| *options);
     let journal = ["state", "store"].into_iter().find(|id| typed(id));
-    if !typed("server") && (options.is_none() || journal.is_some() || controller::served_for().is_some()) {
+    if !typed("server") && (options.is_none() || journal.is_some() || common.caller.is_server()) {
         return Ok(None);
     }
     let options = options

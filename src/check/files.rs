@@ -1,4 +1,4 @@
-//! Which runbooks the arguments of `check` mean: files, names, folders, and areas such as `consul`.
+//! Finds the runbooks that the arguments of `check` name: files, names, folders, and areas such as `consul`.
 
 use std::path::{Path, PathBuf};
 

@@ -1,33 +1,74 @@
 //! Runs surveys and plans the recoveries that they lead to, for `diagnose` and `check`.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
 
-use super::{Subject, planned};
+use super::planned::Scope;
 use crate::base::diag::{Diagnostic, Diagnostics, Severity};
 use crate::base::health::Health;
 use crate::base::span::Sources;
 use crate::exec::{self, Cancel};
 use crate::inventory::Inventory;
-use crate::plan::Plan;
 use crate::project::{self, Inputs, Made, Recovery, Survey};
-use crate::report::escape;
+use crate::report;
 use crate::runbook::{Proposed, ValueType};
 use crate::template::Value;
 use crate::transport::Transport;
-use crate::view::{CommandLine, Findings, Recommendation};
+use crate::view::{CommandLine, DiagnosisView, DutyView, Findings, Recommendation};
 
 /// The hosts and params of a diagnosis. The inventory is read once for all plans.
 pub struct Diagnoser<'a> {
     pub inventory: Inventory,
     /// The files that the inventory was read from.
     pub sources: Sources,
-    /// The arguments of `-i`.
-    pub paths: &'a [PathBuf],
-    pub params: &'a [(String, String)],
+    pub scope: Scope<'a>,
+}
+
+/// The result of surveys.
+pub struct Diagnosis {
+    /// The findings of each survey.
+    pub findings: Vec<Findings>,
+    /// The recoveries that fit, mildest first.
+    pub fits: Vec<Fit>,
+    pub warnings: Vec<String>,
+}
+
+/// Reasons why a diagnosis cannot start.
+#[derive(Debug, thiserror::Error)]
+pub enum NoSurvey {
+    #[error("no runbook of `{0}` has the key `diagnose`; list all with `refloat runbooks`")]
+    InArea(String),
+    #[error("no survey or recovery has a param `{0}`")]
+    WithParam(String),
+    /// Has a line for each survey, with the reason.
+    #[error(
+        "no survey applies to this inventory{0}\nAdd the group to the inventory, or name the hosts with -p. \
+         `refloat show SURVEY` lists the params."
+    )]
+    Applies(String),
+}
+
+/// The surveys of an area that apply to the inventory, and warnings about runbooks that cannot take part.
+pub fn applicable(area: Option<&str>, diagnoser: &Diagnoser<'_>) -> (Result<Vec<Survey>, NoSurvey>, Vec<String>) {
+    let (surveys, warnings) = project::surveys(area.map_or_else(project::catalog, project::area));
+    let params = diagnoser.scope.params;
+    if let (Some(area), true) = (area, surveys.is_empty()) {
+        return (Err(NoSurvey::InArea(area.to_owned())), warnings);
+    }
+    if let Some((name, _)) = params.iter().find(|(name, _)| !surveys.iter().any(|survey| survey.has_param(name))) {
+        return (Err(NoSurvey::WithParam(name.clone())), warnings);
+    }
+    let (mut applicable, mut unmet) = (Vec::new(), Vec::new());
+    for survey in surveys {
+        match survey.unmet(&diagnoser.inventory, params) {
+            None => applicable.push(survey),
+            Some(why) => unmet.push(format!("\n  {}: {why}", survey.name)),
+        }
+    }
+    (if applicable.is_empty() { Err(NoSurvey::Applies(unmet.concat())) } else { Ok(applicable) }, warnings)
 }
 
 /// A recovery that fits, and has a plan.
@@ -36,20 +77,13 @@ pub struct Fit {
     pub survey: usize,
     pub recovery: Rc<Recovery>,
     pub proposed: Proposed,
-    pub plan: Arc<Plan>,
-    /// The files that the plan was made from.
-    pub files: Vec<PathBuf>,
+    pub made: Made,
 }
 
 impl Diagnoser<'_> {
-    /// Runs all surveys at once. Returns the findings of each, the recoveries that fit, mildest first, and warnings.
-    pub async fn diagnose(
-        &mut self,
-        surveys: &[Survey],
-        transport: Arc<dyn Transport>,
-        cancel: &Cancel,
-    ) -> (Vec<Findings>, Vec<Fit>, Vec<String>) {
-        let params = self.params;
+    /// Runs all surveys at once.
+    pub async fn diagnose(&mut self, surveys: &[Survey], transport: Arc<dyn Transport>, cancel: &Cancel) -> Diagnosis {
+        let params = self.scope.params;
         let plans: Vec<_> = surveys.iter().map(|survey| self.plan(&survey.listed.file, params)).collect();
         let transport = &transport;
         let read = plans.into_iter().map(|plan| async move {
@@ -81,26 +115,18 @@ impl Diagnoser<'_> {
             match book.diagnose[position].evaluate(&read[survey].0, &book.params, params) {
                 Ok(None) => {}
                 Ok(Some(proposed)) => match self.plan(&recovery.file, &proposed.params) {
-                    Ok(Made { plan, files, .. }) => {
-                        fits.push(Fit { survey, recovery: Rc::clone(recovery), proposed, plan, files });
-                    }
+                    Ok(made) => fits.push(Fit { survey, recovery: Rc::clone(recovery), proposed, made }),
                     Err(error) => warn(error.message),
                 },
                 Err(error) => warn(error.to_string()),
             }
         }
-        (findings, fits, warnings)
+        Diagnosis { findings, fits, warnings }
     }
 
     /// Plans a runbook with those params that it has, or returns its first error.
     fn plan(&mut self, file: &Path, params: &[(String, String)]) -> Result<Made, Diagnostic> {
-        let subject = Subject {
-            runbook: file.to_owned(),
-            inventory: self.paths.to_vec(),
-            param: params.iter().cloned().collect(),
-            limit: None,
-        };
-        let (inputs, diags) = (Inputs { shared: true, ..planned::inputs(&subject) }, Diagnostics::new());
+        let (inputs, diags) = (Inputs { params, shared: true, ..self.scope.inputs(file) }, Diagnostics::new());
         let made = project::plan_for(Some(self.inventory.clone()), inputs, &mut self.sources, &diags);
         match diags.into_sorted().into_iter().find(|finding| finding.severity == Severity::Error) {
             Some(error) => Err(error),
@@ -119,7 +145,8 @@ impl Fit {
         }
         let mut params = indexmap::IndexMap::new();
         for (name, value) in &self.proposed.params {
-            if self.plan.runbook.params.get(name).is_some_and(|param| param.limits.kind.value == ValueType::Secret) {
+            if self.made.plan.runbook.params.get(name).is_some_and(|param| param.limits.kind.value == ValueType::Secret)
+            {
                 command.withheld.push(format!("-p {name}"));
             } else {
                 command = command.with(&["-p", &format!("{name}={value}")]);
@@ -136,9 +163,15 @@ impl Fit {
     }
 }
 
-/// Prints warnings.
-pub fn warn(warnings: &[String]) {
-    for warning in warnings {
-        errln!("warning: {}", escape(warning));
+impl Diagnosis {
+    /// The view, with commands for these inventories. Unless all runbooks took part, it cannot say "healthy".
+    pub fn view(&self, inventory: &[String], duties: Vec<DutyView>, is_complete: bool) -> DiagnosisView {
+        let recommended = self.fits.iter().map(|fit| fit.recommendation(inventory)).collect();
+        let mut view = DiagnosisView::new(self.findings.clone(), duties, recommended);
+        if !is_complete && view.state == Health::Healthy {
+            view.state = Health::Unknown;
+            report::INCOMPLETE.clone_into(&mut view.summary);
+        }
+        view
     }
 }

@@ -1,14 +1,16 @@
-//! The table at the end of `check`, and what `readiness` needs to show it again.
+//! The table at the end of `check`. The journal keeps its rows for `readiness`.
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
+use super::checked::Checked;
+use super::select::Plans;
 use crate::base::clock::{Clock as _, SystemClock};
+use crate::base::exit::Exit;
 use crate::base::reason::Code;
-use crate::cli::ui::print;
 use crate::controller;
 use crate::discovery;
-use crate::journal::{Journal, JournalError};
+use crate::journal::{Journal, JournalError, Listed};
 use crate::plan::Plan;
 use crate::project;
 use crate::report::readiness::{self, Revision};
@@ -30,7 +32,7 @@ impl Table {
     }
 
     /// Takes the revisions of runbooks before they are planned, so that an edit during the check counts as a later one.
-    pub fn take_revisions(&mut self, runbooks: &[PathBuf]) {
+    pub(super) fn take_revisions(&mut self, runbooks: &[PathBuf]) {
         let inventory = project::inventory_revision(&self.inventory, &controller::environment());
         for file in runbooks.iter().map(|runbook| project::find(runbook, ".yaml")) {
             let runbook = project::revision(&project::used_files(&file));
@@ -38,68 +40,77 @@ impl Table {
         }
     }
 
-    pub fn has(&self, runbook: &Path) -> bool {
+    fn has(&self, runbook: &Path) -> bool {
         let wanted = project::find(runbook, ".yaml");
         self.rows.iter().any(|(file, _)| *file == wanted)
     }
 
-    /// A runbook that lacked a param is no longer invalid once a survey has found it.
-    pub fn add(&mut self, runbook: &Path, row: ReadinessRow) {
+    pub fn add_checked(&mut self, checked: &Checked) {
+        match &checked.state {
+            Ok(state) => self.add(&checked.runbook, readiness::of_check(&Listed::of(state))),
+            // it is invalid
+            Err(_) if self.has(&checked.runbook) => {}
+            Err(_) => {
+                let why = if checked.is_left() { "the check was cancelled" } else { "the check could not start" };
+                self.add_unchecked(&checked.runbook, &checked.name, Readiness::NotChecked, why);
+            }
+        }
+    }
+
+    /// Adds a row. A runbook that lacked a param is no longer invalid once a survey has found it.
+    fn add(&mut self, runbook: &Path, row: ReadinessRow) {
         let file = project::find(runbook, ".yaml");
         self.rows.retain(|(own, old)| *own != file || old.state != Readiness::Invalid || row.run.is_none());
         self.rows.push((file, row));
     }
 
     /// Adds a runbook whose check did not start.
-    pub fn add_unchecked(&mut self, runbook: &Path, name: &str, state: Readiness, reason: &str) -> &mut ReadinessRow {
+    pub(super) fn add_unchecked(
+        &mut self,
+        runbook: &Path,
+        name: &str,
+        state: Readiness,
+        reason: &str,
+    ) -> &mut ReadinessRow {
         let now = SystemClock::default().now().into();
         self.add(runbook, readiness::without_check(name, &self.inventory, state, reason, now));
         &mut self.rows.last_mut().expect("it was just added").1
     }
 
-    /// Marks the runbooks as invalid that are left out but once applied, and returns their files. A dynamic inventory that
-    /// loses its dead hosts must not make the check pass.
+    /// Marks left-out runbooks as invalid if they once applied, adds them to `plans`, and returns the name and reason of each.
+    /// A dynamic inventory that loses its dead hosts must not make the check pass.
     pub async fn no_longer_applying(
         &mut self,
         journal: &Journal,
-        plans: &[&Plan],
-    ) -> Result<Vec<PathBuf>, JournalError> {
-        let meets = |plan: &&&Plan| {
+        plans: &mut Plans,
+    ) -> Result<Vec<(String, String)>, JournalError> {
+        let made = plans.iter().filter_map(|(_, planned)| Some(&*planned.as_ref().ok()?.plan));
+        let meets = |plan: &&Plan| {
             let needs = &plan.runbook.applies_to;
             !needs.is_empty() && needs.iter().all(|needed| needed.unmet(&plan.inventory).is_none())
         };
-        let met: Vec<&str> = plans.iter().filter(meets).map(|plan| plan.runbook.name.value.as_str()).collect();
+        let met: Vec<&str> = made.filter(meets).map(|plan| plan.runbook.name.value.as_str()).collect();
         let applied = readiness::applied(journal, &self.inventory, &met).await?;
-        let mut files = Vec::new();
+        let mut lapsed = Vec::new();
         for (file, row) in &mut self.rows {
             if row.state == Readiness::LeftOut && applied.contains(&row.runbook) {
                 let why = format!("no longer applies: {}", row.reason.take().unwrap_or_default());
-                print::error(format!("{0} {why}; if that is intended: refloat readiness --forget {0}", row.runbook));
+                lapsed.push((row.runbook.clone(), why.clone()));
                 (row.state, row.reason) = (Readiness::Invalid, Some(why));
                 (row.code, row.subject) = (Some(Code::Invalid), Some("applies_to".to_owned()));
-                files.push(file.clone());
+                plans.push((file.clone(), Err(Exit::Text)));
             }
         }
-        Ok(files)
+        Ok(lapsed)
     }
 
-    /// Completes the rows from the journal. With `record`, it learns which runbooks were invalid or left out.
-    pub async fn finish(mut self, journal: Option<&Journal>, record: bool) -> ReadinessView {
+    pub fn into_view(self) -> ReadinessView {
+        ReadinessView::new(SystemClock::default().now().into(), self.rows.into_iter().map(|(_, row)| row).collect())
+    }
+
+    /// Completes the rows from the journal. With `record`, the journal stores which runbooks were invalid or left out.
+    pub async fn add_history(&mut self, journal: &Journal, record: bool) -> Result<(), JournalError> {
         let now = SystemClock::default().now().into();
-        if let Some(journal) = journal
-            && let Err(error) = self.with_history(journal, record, now).await
-        {
-            print::failure(&error);
-        }
-        ReadinessView::new(now, self.rows.into_iter().map(|(_, row)| row).collect())
-    }
-
-    async fn with_history(
-        &mut self,
-        journal: &Journal,
-        record: bool,
-        now: jiff::Timestamp,
-    ) -> Result<(), JournalError> {
         let load = || readiness::load(journal, now, readiness::MAX_AGE);
         // a mistyped path must not stay in the table
         let exists = self.inventory.iter().all(|source| Path::new(source).exists());

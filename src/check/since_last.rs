@@ -1,4 +1,4 @@
-//! What changed since the last check of the same runbook.
+//! The changes since the last check of the same runbook.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -10,7 +10,7 @@ use crate::event::{BlockedStep, Change, Mode, Opened, RunState, Symptom};
 use crate::journal::{Journal, JournalError};
 use crate::report::escape;
 
-/// So many packed checks are looked at for one that is complete.
+/// The most packed checks that are searched for a complete one.
 const PACKED: usize = 100;
 
 /// The checks by subject that are not packed, newest first. The journal is read once for all runbooks of a call.
@@ -47,13 +47,27 @@ impl Earlier {
     }
 }
 
-/// What two checks must share to be compared: runbook, inventory and params.
+/// The key of comparable checks: runbook, inventory and params.
 fn subject(opened: &Opened) -> Digest {
     Digest::of(json!([opened.runbook, opened.origin]).to_string())
 }
 
-/// The change as text, one line per difference.
-pub fn words(change: &Change, last: Option<&RunState>) -> Vec<String> {
+/// The difference between two checks.
+pub struct SinceLast {
+    pub has_changed: bool,
+    /// One line for each difference.
+    pub lines: Vec<String>,
+    pub document: Value,
+}
+
+impl SinceLast {
+    pub(super) fn new(now: &RunState, last: Option<&RunState>) -> Self {
+        let change = now.change_since(last);
+        Self { has_changed: !change.is_empty(), lines: lines(&change, last), document: document(&change, now, last) }
+    }
+}
+
+fn lines(change: &Change, last: Option<&RunState>) -> Vec<String> {
     let since = last.map_or_else(|| "first check".to_owned(), |last| format!("since {}", last.opened().rfc3339()));
     if change.is_empty() {
         return vec![format!("{since}: no changes")];
@@ -73,8 +87,7 @@ pub fn words(change: &Change, last: Option<&RunState>) -> Vec<String> {
     blocked.chain(recovered).chain(symptom).collect()
 }
 
-/// The change as JSON.
-pub fn document(change: &Change, now: &RunState, last: Option<&RunState>) -> Value {
+fn document(change: &Change, now: &RunState, last: Option<&RunState>) -> Value {
     json!({
         "runbook": now.header().runbook,
         "run": now.header().run,

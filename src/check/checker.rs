@@ -1,0 +1,63 @@
+//! Starts the dry runs of a check, and compares each with the last one.
+
+use std::sync::Arc;
+
+use super::planned::Planned;
+use super::since_last::{Earlier, SinceLast};
+use crate::base::clock::SystemClock;
+use crate::base::ids::RunId;
+use crate::base::reason::{Code, Reason};
+use crate::event::{Closed, RunState};
+use crate::exec::{Dry, Engine, EngineError, NewRun, Session};
+use crate::journal::{Journal, JournalError};
+
+/// The journal and the earlier checks, which all runbooks of one call share.
+pub struct Checker<'a> {
+    journal: Journal,
+    /// The name of the server's job.
+    job: Option<&'a str>,
+    /// The checks that an interrupted process of the same job has finished.
+    finished: Vec<RunState>,
+    /// Read on first use.
+    earlier: Option<Earlier>,
+}
+
+/// A dry run.
+pub enum Started {
+    /// An earlier process of the job has made it.
+    Finished(Box<RunState>),
+    New(Box<Session<Closed>>),
+}
+
+impl<'a> Checker<'a> {
+    /// `finished` has the IDs of the checks that the job need not repeat.
+    pub async fn new(journal: Journal, job: Option<&'a str>, finished: &[String]) -> Result<Self, JournalError> {
+        let mut states = Vec::new();
+        for run in finished.iter().filter_map(|run| RunId::parse(run)) {
+            states.push(journal.summary(&run).await?.state);
+        }
+        Ok(Self { journal, job, finished: states, earlier: None })
+    }
+
+    /// Opens the dry run of a plan. The caller executes it.
+    pub async fn start(&self, planned: Planned, dry: Dry) -> Result<Started, EngineError> {
+        let untrusted = planned.check_owners().err();
+        let refused = Vec::from_iter(untrusted.map(|why| Reason::new(Code::UntrustedFile, why.to_string())));
+        let Planned { plan, origin, diagnosis, .. } = planned;
+        if let Some(state) = self.finished.iter().find(|state| state.header().plan == plan.digest) {
+            return Ok(Started::Finished(Box::new(state.clone())));
+        }
+        let engine = Engine::new(self.journal.clone(), Arc::new(SystemClock::default()));
+        let new = NewRun { reason: self.job, origin: Some(origin), ..NewRun::default() };
+        Ok(Started::New(Box::new(engine.check(plan, new, Dry { refused, diagnosis, ..dry }).await?)))
+    }
+
+    /// The changes since the last check of the same runbook.
+    pub async fn compare(&mut self, state: &RunState) -> Result<SinceLast, JournalError> {
+        let earlier = match &mut self.earlier {
+            Some(earlier) => earlier,
+            none => none.insert(Earlier::of(&self.journal).await?),
+        };
+        Ok(SinceLast::new(state, earlier.last(&self.journal, state).await?.as_ref()))
+    }
+}

@@ -1,0 +1,56 @@
+//! Lists the open duties that a diagnosis shows.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use crate::event::Verdict;
+use crate::inventory::Inventory;
+use crate::journal::{Journal, JournalError, Location, RunStatus, RunSummary};
+use crate::view::{CommandLine, DutyView};
+
+/// The timeout of the journal, whose database may be part of the outage.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The runs with open duties.
+pub async fn owing(location: Location) -> Result<Vec<RunSummary>, Box<dyn std::error::Error>> {
+    let read = async {
+        match tokio::task::spawn_blocking(move || Journal::read_at(&location)).await? {
+            Err(JournalError::NoJournal { .. }) => Ok(Vec::new()),
+            journal => Ok::<_, Box<dyn std::error::Error>>(journal?.owing(usize::MAX).await?),
+        }
+    };
+    tokio::time::timeout(TIMEOUT, read).await.map_err(|_| "the journal does not answer")?
+}
+
+/// The open duties on the hosts of an inventory, without those of drills and of runs that ended before their first change.
+pub fn duties(runs: &[RunSummary], inventory: &Inventory, paths: &[PathBuf]) -> Vec<DutyView> {
+    let mut all = Vec::new();
+    let counts = |run: &&RunSummary| {
+        !run.state.header().drill && !matches!(run.status, RunStatus::Closed(Verdict::Refused | Verdict::Unreachable))
+    };
+    for summary in runs.iter().filter(counts) {
+        let run = summary.run().to_string();
+        let mut command = CommandLine::default().with(&["refloat", "duty", &run]);
+        // its hosts may have moved since
+        if has_inventory(summary, paths) {
+            for path in paths {
+                command = command.with(&["-i", &path.display().to_string()]);
+            }
+        }
+        let open = summary.state.open_duties().filter(|duty| inventory.host(&duty.host).is_some());
+        all.extend(open.map(|duty| DutyView {
+            run: run.clone(),
+            host: duty.host.clone(),
+            step: duty.step.clone(),
+            command: command.clone(),
+        }));
+    }
+    all
+}
+
+/// Whether a run was planned from these sources of an inventory.
+fn has_inventory(run: &RunSummary, paths: &[PathBuf]) -> bool {
+    let own = run.state.header().origin.iter().flat_map(|origin| &origin.inventory);
+    let real = |path: PathBuf| path.canonicalize().unwrap_or(path);
+    own.map(|path| real(path.as_str().into())).eq(paths.iter().cloned().map(real))
+}

@@ -1,0 +1,32 @@
+//! Checks of several runbooks, and diagnoses. Both return data and print nothing.
+//!
+//! A check goes [`select`] → [`apply_surveys`] → [`Checker`], once for each runbook → [`Table`] → [`round`], for alerts.
+//! A diagnosis goes [`applicable`] → [`Diagnoser`].
+
+mod alerts;
+mod checked;
+mod checker;
+mod diagnosis;
+mod duties;
+mod files;
+mod hooks;
+mod invalid;
+mod planned;
+mod select;
+mod since_last;
+mod surveys;
+mod table;
+
+pub use alerts::{is_busy, round};
+pub use checked::{Checked, document, exit, unique_names, worst};
+pub use checker::{Checker, Started};
+pub use diagnosis::{Diagnoser, Diagnosis, Fit, NoSurvey, applicable};
+pub use duties::{duties, owing};
+pub use files::{is_one, runbooks};
+pub use hooks::Hook;
+pub use invalid::InvalidRunbooks;
+pub use planned::{Attempt, Planned, Scope, origin};
+pub use select::{Occasion, Plans, Selection, select};
+pub use since_last::SinceLast;
+pub use surveys::apply_surveys;
+pub use table::Table;

@@ -1,0 +1,127 @@
+//! A plan to check or run, with the files that it was made from.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::base::diag::{Diagnostic, Diagnostics, Severity};
+use crate::base::health::Diagnosed;
+use crate::base::reason::Reason;
+use crate::base::secret::Redactor;
+use crate::base::span::Sources;
+use crate::controller::{self, secrets, trust};
+use crate::discovery;
+use crate::event::Origin;
+use crate::inventory::{Inventory, Reader};
+use crate::notify::Config;
+use crate::plan::Plan;
+use crate::project::{self, Inputs, Made, Params};
+use crate::runbook::Risk;
+use crate::text::built_in;
+
+/// A plan to run or check.
+pub struct Planned {
+    pub plan: Arc<Plan>,
+    /// The files that decide what is done.
+    pub files: Vec<PathBuf>,
+    /// The params that `rehearse` set.
+    pub rehearsed: Vec<String>,
+    /// The findings of its survey, for a check.
+    pub diagnosis: Option<Diagnosed>,
+    pub origin: Origin,
+}
+
+/// The hosts and params for which runbooks are planned.
+#[derive(Clone, Copy)]
+pub struct Scope<'a> {
+    /// The files, folders or programs of the inventory.
+    pub inventory: &'a [PathBuf],
+    pub params: &'a Params,
+    /// The selector of `--limit`.
+    pub limit: Option<&'a str>,
+    pub read: &'a dyn Reader,
+}
+
+impl<'a> Scope<'a> {
+    /// The inputs of a run, with the variables and secrets of this machine.
+    pub fn inputs(self, runbook: &'a Path) -> Inputs<'a> {
+        let Self { inventory, params, limit, read } = self;
+        let (env, secrets) = (&controller::var, &secrets::read);
+        Inputs { runbook, inventory, params, limit, shared: false, dry: false, read, env, secrets }
+    }
+}
+
+/// A plan or the first error, and all findings.
+pub struct Attempt {
+    pub planned: Result<Planned, Option<Reason<String>>>,
+    pub findings: Vec<Diagnostic>,
+    pub sources: Sources,
+}
+
+impl Attempt {
+    /// Makes a plan. `params` has the places of `inputs.params`.
+    pub fn new(inputs: Inputs<'_>, params: &Params) -> Self {
+        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let made = project::plan(inputs, &mut sources, &diags);
+        if let Some(made) = &made {
+            params.check_shapes(&made.plan.runbook, &mut sources, &diags);
+        }
+        let findings = diags.into_sorted();
+        let planned = match findings.iter().find(|finding| finding.severity == Severity::Error) {
+            Some(error) => Err(Some(Reason { text: error.message.clone(), ..error.reason(&sources) })),
+            None => made.map(|made| Planned::new(made, inputs)).ok_or(None),
+        };
+        Self { planned, findings: params.locate(findings, &mut sources), sources }
+    }
+}
+
+impl Planned {
+    pub(super) fn new(Made { plan, files, rehearsed }: Made, inputs: Inputs<'_>) -> Self {
+        Self { origin: origin(inputs, &plan), plan, files, rehearsed, diagnosis: None }
+    }
+
+    /// Refuses a destructive plan if others can write its files.
+    pub fn check_owners(&self) -> Result<(), trust::Untrusted> {
+        let destructive = self.plan.runbook.risk.value == Risk::Destructive;
+        if !destructive {
+            return Ok(());
+        }
+        let sources: Vec<PathBuf> = self.origin.inventory.iter().map(|path| path.as_str().into()).collect();
+        let included = discovery::ssh_configs(&sources).into_values().flat_map(|config| config.included);
+        let settings = project::config().filter(|file| names_inventory(file));
+        trust::check(
+            &self.files.iter().cloned().chain(included).chain(settings).collect::<Vec<_>>(),
+            trust::DESTRUCTIVE,
+        )
+    }
+}
+
+/// Whether a settings file names the default inventory.
+fn names_inventory(file: &Path) -> bool {
+    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let config = project::read(file, &mut sources, &diags).and_then(|source| Config::parse(source, &sources, &diags));
+    config.is_some_and(|config| !config.inventory.0.is_empty())
+}
+
+/// The absolute paths and params of a plan, without secrets.
+pub fn origin(inputs: Inputs<'_>, plan: &Arc<Plan>) -> Origin {
+    let redactor = Redactor::default();
+    for secret in plan.secrets() {
+        redactor.learn(&secret);
+    }
+    let whole = |path: &Path| {
+        let whole =
+            std::path::absolute(path).ok().filter(|_| !built_in::is_below(path)).unwrap_or_else(|| path.to_owned());
+        redactor.redact(whole.to_string_lossy())
+    };
+    let inventory =
+        inputs.inventory.iter().map(|path| redactor.redact(discovery::locate(path).to_string_lossy())).collect();
+    let params = inputs.params.iter().map(|(name, value)| redactor.redact(format!("{name}={value}"))).collect();
+    let vars = Inventory::vars_folders(inputs.inventory, &controller::environment());
+    Origin {
+        runbook: whole(&project::find(inputs.runbook, ".yaml")),
+        inventory,
+        vars: vars.iter().map(|folder| whole(folder)).collect(),
+        params,
+        limit: inputs.limit.map(str::to_owned),
+    }
+}

@@ -1,0 +1,114 @@
+//! The caller of this process: a person, or a server. `main` reads it once, and verbs find it in `Common`.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use rustix::process::{Signal, getpid, kill_process, setsid};
+
+use crate::base::exit::Exit;
+use crate::base::ids::RunId;
+use crate::base::process::SecretVariable;
+use crate::base::reason::Code;
+use crate::check::Occasion;
+use crate::cli::ui::print;
+use crate::controller;
+use crate::event::RunState;
+use crate::notify::{Handover, Server};
+use crate::plan::Plan;
+use crate::serve::jobs::Assignment;
+
+/// The time that a process may take to detach.
+const GRACE: Duration = Duration::from_secs(20);
+
+/// The default is a person at a terminal.
+#[derive(Clone, Debug, Default)]
+pub struct Caller {
+    /// The person for whom a server has started this process.
+    pub served_for: Option<String>,
+    assignment: Option<Arc<Assignment>>,
+}
+
+impl Caller {
+    /// Reads the environment. The process of a job reports errors as JSON from here on, and ends with its server.
+    pub fn of_process() -> Self {
+        let json = controller::var(Assignment::VARIABLE);
+        // programs that this process starts are not part of the job
+        drop(SecretVariable::from(Assignment::VARIABLE.to_owned()));
+        let assignment = json.and_then(|json| serde_json::from_str(&json).ok()).map(Arc::new);
+        if assignment.is_some() {
+            print::errors_as_json();
+            follow_server();
+        }
+        Self { served_for: controller::served_for(), assignment }
+    }
+
+    /// Whether a server has started this process, for a job or for a page.
+    pub fn is_server(&self) -> bool {
+        self.served_for.is_some()
+    }
+
+    /// The name of the job in the journal.
+    pub fn job(&self) -> Option<&str> {
+        Some(&self.assignment.as_ref()?.label)
+    }
+
+    pub fn occasion(&self) -> Occasion {
+        match &self.assignment {
+            None => Occasion::Typed,
+            Some(job) if job.diagnosis => Occasion::ServerDiagnosis,
+            Some(_) => Occasion::ServerCheck,
+        }
+    }
+
+    /// The server that the messages of a check link to.
+    pub fn server(&self) -> Option<&Server> {
+        self.assignment.as_ref()?.server.as_ref()
+    }
+
+    /// The channels that the server has for its checks.
+    pub fn channels(&self) -> Option<&Handover> {
+        self.assignment.as_ref()?.channels.as_ref()
+    }
+
+    /// The checks or drills that earlier processes of the job have finished.
+    pub fn finished(&self) -> &[String] {
+        self.assignment.as_ref().map(|job| job.finished.as_slice()).unwrap_or_default()
+    }
+
+    /// The ID that the server has chosen for a new run.
+    pub fn run(&self) -> Option<RunId> {
+        self.assignment.as_ref()?.run.clone()
+    }
+
+    /// Refuses a plan other than the one that the person has read.
+    pub fn check_plan(&self, plan: &Plan) -> Result<(), Exit> {
+        match self.assignment.as_ref().and_then(|job| job.plan.as_ref()) {
+            Some(read) if *read != plan.digest.to_string() => {
+                Err(print::refusal(Code::PlanChanged, "the plan has changed since it was shown; review it again"))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Refuses a run that another process has resumed since the server looked at it.
+    pub fn check_sessions(&self, state: &RunState) -> Result<(), Exit> {
+        match &self.assignment {
+            Some(job) if job.sessions != state.sessions().len() => {
+                Err(print::refusal(Code::Conflict, "another process has resumed this run meanwhile"))
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Detaches as on SIGTERM when the server closes standard input, or dies.
+fn follow_server() {
+    // Ctrl-C at the server's terminal must not cancel a run
+    let _ = setsid();
+    std::thread::spawn(|| {
+        let _ = rustix::io::retry_on_intr(|| rustix::io::read(std::io::stdin(), &mut [0_u8; 1][..]));
+        let _ = kill_process(getpid(), Signal::TERM);
+        std::thread::sleep(GRACE);
+        let _ = kill_process(getpid(), Signal::KILL);
+    });
+}
