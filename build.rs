@@ -1,13 +1,17 @@
-//! Builds again when a runbook or template that is built in has changed, or one is new; and names the commit in the version.
+//! Names the commit in the version, and has cargo watch it and the built-in files.
+//!
+//! Cargo rebuilds the library each time that this script runs. So in a checkout, `.cargo/stamp.sh` does both instead.
 
 use std::path::Path;
 use std::process::Command;
 
 fn main() {
-    for folder in ["runbooks", "templates"] {
-        println!("cargo::rerun-if-changed={folder}");
+    let is_stamped = std::env::var("RUSTC_WORKSPACE_WRAPPER").is_ok_and(|wrapper| wrapper.ends_with("stamp.sh"));
+    let watched: &[&str] = if is_stamped { &["build.rs"] } else { &["runbooks", "templates"] };
+    for path in watched {
+        println!("cargo::rerun-if-changed={path}");
     }
-    let commit = commit().map(|commit| format!(" ({commit})")).unwrap_or_default();
+    let commit = (!is_stamped).then(commit).flatten().map(|commit| format!(" ({commit})")).unwrap_or_default();
     println!("cargo::rustc-env=REFLOAT_VERSION={}{commit}", env!("CARGO_PKG_VERSION"));
 }
 

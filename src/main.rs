@@ -1,7 +1,14 @@
-//! The binary: everything is in the library, so that tests can reach it.
+//! The program. It holds the built-in files and the version, so a change to those does not rebuild the library.
 
 use std::process::ExitCode;
 
+use include_dir::{Dir, include_dir};
+use refloat::text::built_in;
+
+static RUNBOOKS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/runbooks");
+static TEMPLATES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/templates");
+
 fn main() -> ExitCode {
-    refloat::cli::main()
+    built_in::install(&RUNBOOKS, &TEMPLATES);
+    refloat::cli::main(env!("REFLOAT_VERSION"))
 }

@@ -11,7 +11,7 @@ mod runtime;
 
 use std::process::ExitCode;
 
-use clap::{CommandFactory as _, FromArgMatches as _};
+use clap::FromArgMatches as _;
 
 use crate::base::exit::Exit;
 use args::Output;
@@ -21,9 +21,9 @@ pub use ui::limits::limits;
 use ui::{logging, print, verb_groups, welcome};
 
 /// Runs the command line of this process.
-pub fn main() -> ExitCode {
+pub fn main(version: &'static str) -> ExitCode {
     let caller = Caller::of_process();
-    let parsed = verb_groups::grouped(Cli::command())
+    let parsed = verb_groups::grouped(commands::command(version))
         .try_get_matches()
         .and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches)));
     let (mut cli, matches) = match parsed {
@@ -51,7 +51,7 @@ pub fn main() -> ExitCode {
     let server = remote::server(&matches, &cli.common);
     let (Ok(exit) | Err(exit)) = server.and_then(|server| match server {
         Some(url) => remote::run(url, verb, &cli.common),
-        None => verb.find_inventory(&cli.common).and_then(|()| verb.run(&cli.common)),
+        None => verb.find_inventory(&cli.common).and_then(|()| verb.run(&cli.common, version)),
     });
     ExitCode::from(if exit == Exit::Ok && print::lost() { Exit::Failed } else { exit }.code())
 }

@@ -1,16 +1,51 @@
 //! The runbooks and templates that are built into the program. They have paths below [`ROOT`], and are read as files are.
 
+use std::collections::BTreeMap;
+use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
-use include_dir::{Dir, include_dir};
+use include_dir::Dir;
 
-/// What the path of a built-in file begins with.
+/// The start of the path of a built-in file.
 pub const ROOT: &str = "built-in:";
 
-static FOLDERS: [(&str, Dir<'_>); 2] = [
-    ("runbooks", include_dir!("$CARGO_MANIFEST_DIR/runbooks")),
-    ("templates", include_dir!("$CARGO_MANIFEST_DIR/templates")),
-];
+const FOLDERS: [&str; 2] = ["runbooks", "templates"];
+
+type Files = BTreeMap<PathBuf, &'static [u8]>;
+
+static FILES: OnceLock<Files> = OnceLock::new();
+
+/// Takes the folders that the program holds. Call it before any file is read.
+pub fn install(runbooks: &'static Dir<'static>, templates: &'static Dir<'static>) {
+    let (mut files, mut folders) = (Files::new(), Vec::from_iter(FOLDERS.into_iter().zip([runbooks, templates])));
+    while let Some((name, folder)) = folders.pop() {
+        folders.extend(folder.dirs().map(|inner| (name, inner)));
+        files.extend(folder.files().map(|file| (Path::new(ROOT).join(name).join(file.path()), file.contents())));
+    }
+    FILES.set(files).expect("no built-in file was read yet");
+}
+
+fn all() -> &'static Files {
+    FILES.get_or_init(from_checkout)
+}
+
+/// Reads the folders from the disk, for tests that call the library without the program.
+fn from_checkout() -> Files {
+    let checkout = PathBuf::from(std::env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default());
+    let (mut files, mut paths) = (Files::new(), FOLDERS.map(PathBuf::from).to_vec());
+    while let Some(path) = paths.pop() {
+        let on_disk = checkout.join(&path);
+        if let Ok(content) = fs::read(&on_disk) {
+            files.insert(Path::new(ROOT).join(path), content.leak());
+        } else {
+            paths.extend(
+                fs::read_dir(on_disk).into_iter().flatten().flatten().map(|entry| path.join(entry.file_name())),
+            );
+        }
+    }
+    files
+}
 
 /// Whether a path is that of a built-in file, there or not.
 pub fn is_below(path: &Path) -> bool {
@@ -18,21 +53,12 @@ pub fn is_below(path: &Path) -> bool {
 }
 
 pub fn get(path: &Path) -> Option<&'static [u8]> {
-    let path = path.strip_prefix(ROOT).ok()?;
-    let (_, folder) = FOLDERS.iter().find(|(name, _)| path.starts_with(name))?;
-    folder.get_file(path.strip_prefix(path.iter().next()?).ok()?).map(include_dir::File::contents)
+    is_below(path).then(|| all().get(path).copied()).flatten()
 }
 
 /// The paths of all built-in files, in order.
 pub fn files() -> Vec<PathBuf> {
-    let mut folders: Vec<(&str, &Dir<'_>)> = FOLDERS.iter().map(|(name, folder)| (*name, folder)).collect();
-    let mut found = Vec::new();
-    while let Some((name, folder)) = folders.pop() {
-        folders.extend(folder.dirs().map(|inner| (name, inner)));
-        found.extend(folder.files().map(|file| Path::new(ROOT).join(name).join(file.path())));
-    }
-    found.sort();
-    found
+    all().keys().cloned().collect()
 }
 
 /// The paths of all built-in runbooks, tests and drills, in order.

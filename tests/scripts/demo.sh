@@ -40,6 +40,9 @@ if [ -z "${REFLOAT_BIN-}" ]; then
 fi
 
 dir=$(mktemp -d "${TMPDIR:-/tmp}/refloat-demo.XXXXXX")
+# a folder without runbooks, so the built-in ones are used
+empty=$(mktemp -d "${TMPDIR:-/tmp}/refloat-empty.XXXXXX")
+cd "$empty"
 interfaces() { ls /sys/class/net; }
 had_interfaces=$(interfaces)
 
@@ -61,7 +64,7 @@ clean_up() {
     if [ -d "$dir/lab" ]; then
         lab down >/dev/null 2>&1 || true
     fi
-    rm -rf "$dir"
+    rm -rf "$dir" "$empty"
 }
 trap clean_up EXIT
 trap 'exit 130' INT

@@ -3,7 +3,8 @@
 # lists the runbooks in an empty folder, then checks and runs one.
 #
 # Usage: install.sh [static|bundle|image|deb|git|package]...    the first four, unless some are named
-# They hold the release build, or with PROFILE=dist the one for packages; `git` and `package` compile their own.
+# They hold the release build, or with PROFILE=dist the one for packages; `git` and `package` compile their own,
+# and also recover the cluster of the demo.
 # STAGE=build only builds them, and STAGE=try uses what that has built.
 #
 # Debian's root has what the package depends on and recommends, and nothing else. It stays in the build folder. The static
@@ -152,12 +153,14 @@ try_git() {
     debian git
     cp "$work/git/bin/refloat" "$dir/git/usr/local/bin/"
     try git "$version ($commit)"
+    REFLOAT_BIN=$work/git/bin/refloat sh tests/scripts/demo.sh
 }
 
 try_package() {
     debian package
     cp "$work/package/bin/refloat" "$dir/package/usr/local/bin/"
     try package "$version (${commit% *})"
+    REFLOAT_BIN=$work/package/bin/refloat sh tests/scripts/demo.sh
 }
 
 try_deb() {

@@ -39,12 +39,16 @@ use crate::base::exit::Exit;
 
 /// Run declarative runbooks that recover clusters over SSH.
 #[derive(Parser, Debug)]
-#[command(name = "refloat", version = env!("REFLOAT_VERSION"), propagate_version = true, after_help = help_text::REFLOAT, max_term_width = 100)]
+#[command(name = "refloat", propagate_version = true, after_help = help_text::REFLOAT, max_term_width = 100)]
 pub struct Cli {
     #[command(subcommand)]
     pub verb: Option<Verb>,
     #[command(flatten)]
     pub common: Common,
+}
+
+pub fn command(version: &'static str) -> clap::Command {
+    Cli::command().version(version)
 }
 
 /// The verbs. `ui/verb_groups` orders them for `--help`.
@@ -142,7 +146,7 @@ impl Verb {
     }
 
     /// Runs the verb. An `Err` is an exit code too, of which the reason was printed.
-    pub fn run(&self, common: &Common) -> Result<Exit, Exit> {
+    pub fn run(&self, common: &Common, version: &'static str) -> Result<Exit, Exit> {
         match self {
             Self::Diagnose(args) => diagnose::run(args, common),
             Self::Runbooks(args) => runbooks::run(args, common),
@@ -173,8 +177,8 @@ impl Verb {
             Self::Actions(args) => actions::run(args, common),
             Self::Schema(args) => Ok(schema::run(args)),
             Self::Doctor(args) => Ok(doctor::run(args, common)),
-            Self::Completions(args) => Ok(manual::completions(args, &mut Cli::command())),
-            Self::Man(args) => manual::man(args, Cli::command()),
+            Self::Completions(args) => Ok(manual::completions(args, &mut command(version))),
+            Self::Man(args) => manual::man(args, command(version)),
         }
     }
 }

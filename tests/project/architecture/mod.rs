@@ -22,7 +22,7 @@ const PLACES: &[(&str, &[&str], &str)] = &[
     ("use tokio::process::Command", &["src/base/process.rs"], "programs are started in one place"),
     (
         "env::var",
-        &["src/cli/", "src/controller/env.rs", "src/journal/postgres/address.rs"],
+        &["src/cli/", "src/controller/env.rs", "src/journal/postgres/address.rs", "src/text/built_in.rs"],
         "the environment is read in few places",
     ),
     ("env::args", &["src/cli/", "src/main.rs"], "the environment is read by the command line"),
