@@ -1,4 +1,4 @@
-//! What an author writes of a guard, decoded.
+//! Decodes guards.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ pub(in crate::action) const KINDS: &[&str] =
     &["every", "count", "agree", "differ", "down", "up", "quorum", "no_quorum"];
 
 impl Amount {
-    /// The amount that is written among the keys `exactly`, `at_least`, `at_most`, if just one is.
+    /// Decodes `exactly`, `at_least` or `at_most`, and reports more than one.
     pub fn decode(
         exactly: Option<Sp<Quantity>>,
         at_least: Option<Sp<Quantity>>,
@@ -40,7 +40,7 @@ impl Amount {
 }
 
 impl Guard {
-    /// One guard or a list of them.
+    /// Decodes one guard or a list of guards.
     pub fn decode_all(tree: &Tree, diags: &Diagnostics) -> Vec<Self> {
         match &tree.value {
             Node::List(items) if items.is_empty() => {
@@ -65,7 +65,7 @@ impl Guard {
         one_guard(tree, &named, diags);
         let fields: Fields = text::decode_beside(&own, PROBE_KEYS, diags)?;
         let that: Vec<Expr> = fields.that.map(|many| many.0).unwrap_or_default();
-        // all forms are looked at, though only one can stay
+        // decode all forms for their errors, although only one is allowed
         let mut kinds: Vec<GuardKind> = Vec::new();
         strays(tree, PROBE_KEYS, diags);
         if Probe::is_one(tree) {
@@ -93,9 +93,9 @@ impl Guard {
     }
 }
 
-/// Reports that `count` has no amount, and gives one to go on with.
+/// Reports a `count` without an amount, and returns a placeholder.
 fn no_amount(tree: &Tree, diags: &Diagnostics) -> Amount {
-    // one that could not be understood was reported
+    // an invalid amount is already reported
     if ["exactly", "at_least", "at_most"].iter().all(|key| text::key_span(tree, key).is_none()) {
         diags
             .error("no-amount", tree.span, "`count` without an amount")
@@ -130,7 +130,7 @@ fn members(tree: &Tree, hosts: &Tree, that: Option<OneOrMany<Expr>>, diags: &Dia
     Members { hosts, probe, that }
 }
 
-/// A map is one statement: what stands beside it would never be asked.
+/// Reports a second guard in one map, which would never be evaluated.
 fn one_guard(tree: &Tree, named: &[(&str, Span)], diags: &Diagnostics) {
     let Some(&(first, one)) = named.first() else { return };
     let beside = named.get(1).copied().or_else(|| {
@@ -145,12 +145,12 @@ fn one_guard(tree: &Tree, named: &[(&str, Span)], diags: &Diagnostics) {
     }
 }
 
-/// Options of a probe where nothing is asked, and a `value` that nobody looks at.
+/// Reports probe options without a probe, and an unused `value`.
 fn strays(tree: &Tree, probe_keys: &[&str], diags: &Diagnostics) {
     let probed = Probe::is_one(tree);
     for key in probe_keys {
         let Some(span) = text::key_span(tree, key) else { continue };
-        // beside another guard it was reported
+        // already reported as a second guard
         if diags.has_errors_within(span) {
             continue;
         }
@@ -165,7 +165,7 @@ fn strays(tree: &Tree, probe_keys: &[&str], diags: &Diagnostics) {
     }
 }
 
-/// `agree` and `differ` compare a `value`, which is the guard's: a probe there keeps none of its own.
+/// Decodes `agree` or `differ`. Their `value` belongs to the guard, not to its probe.
 fn valued(tree: &Tree, diags: &Diagnostics, kind: fn(Members, Expr) -> GuardKind) -> Option<GuardKind> {
     let probe_keys: Vec<&str> = PROBE_KEYS.iter().copied().filter(|key| *key != "value").collect();
     let (of_probe, own) = text::split(tree, &probe_keys);

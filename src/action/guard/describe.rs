@@ -1,4 +1,4 @@
-//! A guard in a sentence, for a reader who has never seen the tool: as it is written.
+//! Describes an unrendered guard in a sentence, for a reader new to refloat.
 
 use crate::action::probe::Probe;
 use crate::template::{Expr, Plain, Text};
@@ -6,7 +6,7 @@ use crate::template::{Expr, Plain, Text};
 use super::model::{Guard, GuardKind, Members, Ports};
 
 impl Guard {
-    /// What must be so, and what the author says when it is not.
+    /// The condition, followed by the author's message if there is one.
     pub fn sentence(&self) -> String {
         let said = match &self.kind {
             GuardKind::That(that) => all(that),
@@ -63,7 +63,7 @@ fn valued(members: &Members, value: &Expr) -> String {
     }
 }
 
-/// Expressions, as people write them.
+/// Joins expressions in their readable form.
 fn all(that: &[Expr]) -> String {
     let that: Vec<String> = that.iter().map(|that| format!("`{}`", that.words())).collect();
     that.join(" and ")

@@ -1,5 +1,5 @@
-//! `down`: nobody gets an answer. It holds where the port is refused by a live machine, and for silence where an answer was
-//! possible; a machine that this run is logged in to lives, and says itself whether anything listens there.
+//! Judges the `down` guard: no port answers. It holds if a live host refuses the connection, or stays silent to a
+//! vantage with a working network. A host that this run is connected to is alive, and reports its own listening ports.
 
 use std::collections::HashMap;
 
@@ -14,11 +14,11 @@ use super::judgement::{Seen, Truth, no_hosts, unheard};
 use super::model::Ports;
 use super::ports::{HostPort, Sightings, Vantage, look_from_all};
 
-/// Prints the TCP ports on which anything listens, in hexadecimal.
+/// Prints the listening TCP ports, in hexadecimal.
 const LISTENING: &str = "sed -n 's/^ *[0-9]*: [0-9A-F]*:\\([0-9A-F]*\\) [0-9A-F]*:0000 0A .*/\\1/p' /proc/net/tcp
 [ ! -r /proc/net/tcp6 ] || sed -n 's/^ *[0-9]*: [0-9A-F]*:\\([0-9A-F]*\\) [0-9A-F]*:0000 0A .*/\\1/p' /proc/net/tcp6";
 
-/// What a host that this run is logged in to says of itself: the ports on which it listens, when it could tell.
+/// The listening ports that a connected host reports; `None` if it cannot list them.
 type Own = Option<Vec<u16>>;
 
 pub(in crate::action) const SIMULATED: Simulated = &[("listening", |_, host| match &host.listening {
@@ -26,7 +26,7 @@ pub(in crate::action) const SIMULATED: Simulated = &[("listening", |_, host| mat
     None => bad(1, "the test does not describe all ports"),
 })];
 
-/// Judges `down`. The second part lists the hosts that were only ever silent: not proved dead.
+/// Judges `down`. Also returns the hosts that were only silent, and so are not proved dead.
 pub(super) async fn down(spec: &Ports, fleet: &dyn Fleet) -> Result<(Vec<Seen>, Vec<String>), Diagnostic> {
     let Sightings { hosts, vantages } = match look_from_all(spec, fleet, fleet.patience()).await? {
         Ok(look) => look,
@@ -35,7 +35,7 @@ pub(super) async fn down(spec: &Ports, fleet: &dyn Fleet) -> Result<(Vec<Seen>, 
     if hosts.is_empty() {
         return Ok((no_hosts(), Vec::new()));
     }
-    // whoever answers or refuses has said enough
+    // an open or refused port needs no further check
     let mute = |host: &&String| {
         let said =
             |(place, port): &(HostPort, Port)| place.host == **host && matches!(port, Port::Open | Port::Refused);
@@ -47,7 +47,7 @@ pub(super) async fn down(spec: &Ports, fleet: &dyn Fleet) -> Result<(Vec<Seen>, 
     Ok(judge(&hosts, &vantages, &own))
 }
 
-/// None: this run is not logged in there, or the host does not answer any more.
+/// Asks a host for its listening ports. `None` if the run has no link to it, or it no longer answers.
 async fn own(fleet: &dyn Fleet, host: &str) -> Option<Own> {
     let link = fleet.link(host).ok()?;
     let ask = Command { call: "listening", ..Command::script(LISTENING) };
@@ -73,7 +73,7 @@ fn judge(hosts: &[String], vantages: &[Vantage], own: &HashMap<String, Own>) -> 
             verdict => Seen::new(Some(host), what, verdict),
         });
     }
-    // who does not count decides only when nobody does
+    // a vantage that does not count affects the verdict only if none counts
     let verdict = if counting.is_empty() { Truth::Unknown } else { Truth::Holds };
     seen.extend(vantages.iter().filter_map(|v| {
         let why = v.counts.as_ref().err()?;
@@ -96,7 +96,8 @@ fn judge(hosts: &[String], vantages: &[Vantage], own: &HashMap<String, Own>) -> 
     (seen, silent)
 }
 
-/// What is said of a host (`None` for silence alone), and whether it is down. Nothing, where nobody who counts has looked.
+/// Returns the finding for a host (`None` for mere silence) and whether it is down. Returns `None` if no vantage that
+/// counts has checked it.
 fn judge_host(
     host: &str,
     vantages: &[Vantage],
@@ -107,7 +108,7 @@ fn judge_host(
         let own = vantage.views.iter().filter(|(place, _)| place.host == host);
         own.map(|(place, port)| (vantage.name.clone(), place.clone(), port.clone())).collect()
     };
-    // an answer is an answer, whoever gets it
+    // an open port fails the guard even if the vantage does not count
     let answers = vantages.iter().flat_map(of).find(|(.., port)| *port == Port::Open);
     if let Some((vantage, place, _)) = answers {
         return Some((Some(format!("answers on {}, seen from {vantage}", place.words)), Truth::Fails));
@@ -126,7 +127,7 @@ fn judge_host(
             None => (Some(format!("up, and nothing listens on {}", first.words)), Truth::Holds),
         });
     }
-    // each port has to be seen by somebody
+    // at least one vantage must have checked each port
     for place in places() {
         let mut states = views.iter().filter(|(_, at, _)| at == place).map(|(vantage, _, port)| (vantage, port));
         let seen = states.clone().any(|(_, port)| !matches!(port, Port::Unasked(_)));
@@ -156,10 +157,10 @@ mod tests {
         Vantage { name: name.to_owned(), views: vec![(place, port)], counts }
     }
 
-    /// What is seen and what comes of it, as in the table.
+    /// The columns of the table below.
     type Row = (Vec<Vantage>, Option<Own>, Truth, bool, &'static str);
 
-    /// | vantages | what the host itself says | verdict | whether it is listed as silent | what is said of it |
+    /// | vantages | the host's own ports | verdict | listed as silent | message |
     #[test]
     fn the_table() {
         use Port::{Open, Refused, Silent};
@@ -181,7 +182,7 @@ mod tests {
             (vec![dead(Silent), vantage("c", Open, false)], None, Fails, false, "answers on port 8300, seen from c"),
             (vec![dead(Refused), b(Silent)], None, Holds, true, "silent, seen from b"),
             (vec![a(Silent), b(Refused)], None, Holds, false, "refuses"),
-            // this run is logged in there
+            // the run is connected to the host
             (vec![a(Silent)], listens.clone(), Fails, false, "is up: this run is connected to it, and it listens"),
             (vec![a(unasked())], listens, Fails, false, "is up"),
             (vec![a(Silent)], closed.clone(), Holds, false, "up, and nothing listens on port 8300"),

@@ -1,4 +1,4 @@
-//! The keys of guards, as they are decoded and as editors are told of them.
+//! The keys of guards, for decoding and for the schema.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -12,9 +12,9 @@ use crate::text::{Amount as Quantity, Dur, OneOrMany, Sp, Tree};
 pub(in crate::action) struct Fields {
     /// The message when it does not hold.
     pub(super) message: Option<Text<Plain>>,
-    /// How long to retry until it holds.
+    /// The time to keep retrying until it holds.
     pub(super) within: Option<Dur>,
-    /// Expressions that must be true; `result` is what the probe found.
+    /// Expressions that must be true; `result` is the result of the probe.
     pub(super) that: Option<OneOrMany<Expr>>,
     /// Holds on every host.
     #[schemars(with = "Option<crate::action::schema::Every>")]
@@ -49,7 +49,7 @@ pub(in crate::action) struct EveryFields {
     /// The hosts.
     #[schemars(with = "crate::inventory::Selector")]
     pub(super) hosts: Tree,
-    /// Expressions that must be true; `result` is what the probe found.
+    /// Expressions that must be true; `result` is the result of the probe.
     pub(super) that: Option<OneOrMany<Expr>>,
     /// Only the hosts for which this is true.
     pub(super) when: Option<OneOrMany<Expr>>,
@@ -62,7 +62,7 @@ pub(in crate::action) struct CountFields {
     /// The hosts.
     #[schemars(with = "crate::inventory::Selector")]
     pub(super) hosts: Tree,
-    /// Expressions that must be true; `result` is what the probe found.
+    /// Expressions that must be true; `result` is the result of the probe.
     pub(super) that: Option<OneOrMany<Expr>>,
     /// On exactly this many hosts.
     pub(super) exactly: Option<Sp<Quantity>>,
@@ -79,7 +79,7 @@ pub(in crate::action) struct ValueFields {
     /// The hosts.
     #[schemars(with = "crate::inventory::Selector")]
     pub(super) hosts: Tree,
-    /// The value to compare; `result` is what the probe found.
+    /// The value to compare; `result` is the result of the probe.
     pub(super) value: Expr,
 }
 
@@ -93,19 +93,19 @@ pub(in crate::action) struct PortFields {
     /// TCP ports, or templates that give a port or `address:port` for each host.
     #[schemars(with = "OneOrMany<crate::action::schema::Port>")]
     pub(super) ports: OneOrMany<Tree>,
-    /// Where to connect from; the controller by default.
+    /// The hosts to connect from; the controller by default.
     #[schemars(with = "Option<crate::inventory::Selector>")]
     pub(super) from: Option<Tree>,
 }
 
-/// A part of a whole.
+/// Some hosts, compared with a whole group.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "quorum", deny_unknown_fields)]
 pub(in crate::action) struct QuorumFields {
     /// The hosts.
     #[schemars(with = "crate::inventory::Selector")]
     pub(super) hosts: Tree,
-    /// The whole.
+    /// The whole group.
     #[schemars(with = "crate::inventory::Selector")]
     pub(super) of: Tree,
 }

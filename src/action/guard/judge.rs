@@ -1,4 +1,4 @@
-//! Judging guards: every guard is evaluated, over all its hosts at once, and says what was seen and where.
+//! Evaluates a guard on all its hosts concurrently, and collects the observations.
 
 use futures_util::future::join_all;
 
@@ -11,7 +11,7 @@ use super::judgement::{Judgement, Outcome, Seen, Truth, What, no_hosts, sentence
 use super::model::{Amount, Guard, GuardKind, Members};
 use super::{down, ports};
 
-/// Judges one guard in the eyes of the host of `placement`.
+/// Judges one guard in the scope of the host of `placement`.
 pub async fn judge(guard: &Guard, fleet: &dyn Fleet, placement: Option<&Placement>) -> Judgement {
     let mut silent = Vec::new();
     let host = placement.map(|placement| placement.subject.as_str());
@@ -59,10 +59,10 @@ fn failure(host: Option<&str>, what: &str) -> Vec<Seen> {
     vec![Seen::new(host, what, Truth::Unknown)]
 }
 
-/// Expressions in the eyes of a host, each that is not true being one thing seen.
+/// Evaluates expressions in a host's scope. Each expression that is not true gives one observation.
 fn plain(that: &[Expr], fleet: &dyn Fleet, host: Option<&str>, found: Option<&Found>) -> Vec<Seen> {
     let scope = fleet.scope(host, found.map(|found| found.result.clone()));
-    // values explain themselves, unless the probe did not succeed
+    // add the probe's output only if it failed; otherwise the values suffice
     let because = found.filter(|found| !found.success).map_or("", |found| &found.seen);
     let mut seen: Vec<Seen> = that
         .iter()
@@ -77,7 +77,7 @@ fn plain(that: &[Expr], fleet: &dyn Fleet, host: Option<&str>, found: Option<&Fo
                     (gap.reason().map_or_else(expected, ToString::to_string).into(), Truth::Unknown)
                 }
                 Ok(other) => (What::unmet("true or false", other.kind(), because), Truth::Unknown),
-                // a probe that found nothing has nothing to compare, and that is what was seen
+                // a failed probe has no value to compare, so report its failure
                 Err(_) if !because.is_empty() => match found.and_then(|found| found.lack) {
                     Some(Lack::Unasked) => (because.into(), Truth::Unknown),
                     _ => (because.into(), Truth::Fails),
@@ -87,7 +87,7 @@ fn plain(that: &[Expr], fleet: &dyn Fleet, host: Option<&str>, found: Option<&Fo
                     None => (error.to_string().into(), Truth::Unknown),
                 },
             };
-            // an expression that has no answer is not one that says no
+            // an unknown expression is not a false one
             let unheard = verdict == Truth::Unknown && until.is_none();
             Some(Seen { unheard, ..Seen::new(host, what, verdict).until(until) })
         })
@@ -103,7 +103,7 @@ fn plain(that: &[Expr], fleet: &dyn Fleet, host: Option<&str>, found: Option<&Fo
     seen
 }
 
-/// Where a probe is asked: where `placement` is, or from where it says.
+/// The placement of a probe: `placement`, or the host in its `from`.
 fn place(probe: &Probe, fleet: &dyn Fleet, placement: &Placement) -> Result<Placement, ProbeError> {
     let on = match &probe.from {
         None => placement.executor.clone(),
@@ -117,7 +117,7 @@ fn place(probe: &Probe, fleet: &dyn Fleet, placement: &Placement) -> Result<Plac
     Ok(Placement { subject: placement.subject.clone(), executor: on })
 }
 
-/// Asks a probe where `placement` is, or from where it says. `readers` are the expressions that will read its result.
+/// Asks a probe at `placement`, or from the host in its `from`. `readers` are the expressions that will read its result.
 pub async fn ask(
     probe: &Probe,
     fleet: &dyn Fleet,
@@ -131,12 +131,12 @@ pub async fn ask(
     probe.ask(link.look(), &login, &*scope, readers).await
 }
 
-/// "There is none" fails a guard. Of what could not be asked nothing is known.
+/// An absent result fails a guard; any other error leaves it unknown.
 fn of_no_answer(error: &ProbeError) -> Truth {
     if error.lack() == Some(Lack::Absent) { Truth::Fails } else { Truth::Unknown }
 }
 
-/// What an answer says by itself, without expressions.
+/// The verdict of a probe without expressions.
 fn of_answer(probe: &Probe, found: &Found) -> Truth {
     match found.lack {
         _ if probe.accepts(found) => Truth::Holds,
@@ -192,7 +192,7 @@ async fn every(members: &Members, when: &[Expr], fleet: &dyn Fleet) -> Outcome {
         match worst(&plain(when, fleet, Some(host), None)) {
             Truth::Holds => meant.push(host),
             Truth::Fails => {}
-            // whether it is meant is not known, so whether all are so is not known
+            // if `when` is unknown for one host, the whole guard is unknown
             Truth::Unknown => return Ok(plain(when, fleet, Some(host), None)),
         }
     }
@@ -216,7 +216,7 @@ async fn count(members: &Members, amount: Amount, fleet: &dyn Fleet) -> Outcome 
     };
     let until = each.iter().flatten().filter(|_| verdict == Truth::Unknown).find_map(|seen| seen.until.clone());
     let unheard = verdict == Truth::Unknown && until.is_none();
-    // the members explain the number: those that pass, where there are too many of them
+    // explain the count by the hosts that pass if there are too many, else by the others
     let too_many = amount.is_exceeded_by(holding, hosts.len());
     let explain = each.iter().flatten().filter(|seen| (seen.verdict == Truth::Holds) == too_many);
     let what = match verdict {
@@ -227,7 +227,7 @@ async fn count(members: &Members, amount: Amount, fleet: &dyn Fleet) -> Outcome 
         }
     };
     let mut seen = vec![Seen { unheard, ..Seen::new(None, what, verdict).until(until) }];
-    // the verdict is the number's, and who is unknown is why it is
+    // only the count decides; unheard hosts keep their verdict to explain an unknown count
     let explains = |s: &Seen| if s.verdict == verdict && s.unheard { verdict } else { Truth::Holds };
     seen.extend(each.into_iter().flatten().map(|s| Seen { verdict: explains(&s), until: None, ..s }));
     Ok(seen)

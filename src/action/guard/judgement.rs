@@ -1,4 +1,4 @@
-//! What judging a guard gives.
+//! The verdict of a guard, and the observations behind it.
 
 use std::fmt;
 use std::sync::Arc;
@@ -14,28 +14,26 @@ use crate::template::Finding;
 /// Whether a guard holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Truth {
-    /// It does.
     Holds,
-    /// It cannot be told. Counts as not holding.
+    /// Counts as not holding.
     Unknown,
-    /// It does not.
     Fails,
 }
 
-/// What was seen, for people: never how the guard is written.
+/// The text of an observation, for people. It never quotes the guard's source.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum What {
-    /// A sentence that says all.
+    /// A complete sentence.
     Said(String),
-    /// Expressions are true, with these values.
+    /// The expressions are true, with these values.
     True(String),
-    /// Something else than what was expected.
+    /// The found value differs from the expected one.
     Unmet {
-        /// `a leader`.
+        /// For example `a leader`.
         expected: String,
-        /// `none`.
+        /// For example `none`.
         found: String,
-        /// What the host said, where that explains it; else empty.
+        /// The host's output if it explains the difference; else empty.
         because: String,
     },
 }
@@ -73,26 +71,25 @@ impl fmt::Display for What {
     }
 }
 
-/// What was seen, and where.
+/// One observation of a guard.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Seen {
     pub host: Option<String>,
     pub what: What,
-    /// Whether it speaks for the guard.
     pub verdict: Truth,
-    /// The step before which it cannot be told.
+    /// The step that must run before the verdict is known.
     pub until: Option<Arc<str>>,
-    /// It could not be asked or judged, and `what` is why.
+    /// Whether it could not be asked or judged; `what` then has the reason.
     pub unheard: bool,
-    /// A command that was to print JSON failed, and printed none.
+    /// Whether a command that should print JSON failed and printed none.
     pub unanswered: bool,
-    /// How the link failed, if that is why it is unheard.
+    /// The code of the link's failure, if that made it unheard.
     pub link: Option<Code>,
-    /// The values that the guard read, by their paths; whoever asks for the guard adds them.
+    /// The values that the guard read, by path. The caller fills this in.
     pub reads: serde_json::Value,
-    /// What the host was asked, likewise.
+    /// The request to the host. The caller fills this in.
     pub asked: Option<String>,
-    /// How its probe went, without a word of what the host said. A sensitive step tells only this.
+    /// A summary of the probe without any output of the host. A sensitive step shows only this.
     pub brief: Option<String>,
 }
 
@@ -113,7 +110,7 @@ impl Seen {
         }
     }
 
-    /// Whether it was found that the guard does not hold; else nobody can tell.
+    /// Whether this is evidence against the guard, rather than a failure to ask.
     pub fn speaks(&self) -> bool {
         self.verdict != Truth::Holds && !self.unheard
     }
@@ -123,9 +120,9 @@ impl Seen {
     }
 }
 
-/// Everything that was seen in one sentence: `expected a leader, found none on consul-1, consul-2`.
+/// Joins observations into one sentence: `expected a leader, found none on consul-1, consul-2`.
 pub fn sentence<'a>(seen: impl IntoIterator<Item = &'a Seen>) -> String {
-    // by what was expected, then by what was found: each is said once, with its hosts
+    // group by expected, then by found value, so that each appears once with its hosts
     let mut all: IndexMap<&str, IndexMap<&What, IndexSet<&str>>> = IndexMap::new();
     for Seen { host, what, .. } in seen {
         let expected = if let What::Unmet { expected, .. } = what { expected } else { "" };
@@ -152,28 +149,26 @@ fn behind(text: &str) -> String {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Judgement {
-    /// The guard as it is written, in short: for the record.
+    /// A short form of the guard's source, for the journal.
     pub guard: String,
-    /// The same with what its probe asks: the subject of its reasons.
+    /// The same with the probe's request; the subject of its reasons.
     pub subject: String,
     pub verdict: Truth,
-    /// What that rests on.
     pub seen: Vec<Seen>,
-    /// The author's words for when it does not hold.
+    /// The author's message for a failure.
     pub message: Option<String>,
-    /// Hosts that were silent: not proved dead.
+    /// Hosts that were only silent, and so are not proved dead.
     pub silent: Vec<String>,
-    /// What it rests on.
     pub observes: Observes,
-    /// Whether other hosts than those that were asked may have a say in it.
+    /// Whether hosts other than the asked ones may affect the verdict.
     pub others: bool,
 }
 
 impl Judgement {
-    /// The reason for something seen that speaks against the guard. `unmet` is the code if the guard could be judged.
+    /// The reason for an observation against the guard. `unmet` is the code if the guard could be judged.
     pub fn reason(&self, seen: &Seen, unmet: Code, text: String) -> Reason<String> {
         if let Some(code) = seen.link {
-            // one cause for all guards on that host
+            // no subject, so that all guards on that host share one cause
             return Reason::new(code, text);
         }
         let reason = Reason::new(if seen.speaks() { unmet } else { Code::GuardUnknown }, text).about(&self.subject);
@@ -184,15 +179,15 @@ impl Judgement {
     }
 }
 
-/// What was seen, or why a selector names no hosts.
+/// The observations, or the error of a selector.
 pub(super) type Outcome = Result<Vec<Seen>, Diagnostic>;
 
-/// What could not be asked, and why.
+/// An observation for something that could not be asked.
 pub(super) fn unheard(host: Option<&str>, why: impl Into<String>) -> Seen {
     Seen { unheard: true, ..Seen::new(host, What::Said(why.into()), Truth::Unknown) }
 }
 
-/// "No hosts" holds for what is said of every one of them.
+/// A statement about all hosts holds if there are none.
 pub(super) fn no_hosts() -> Vec<Seen> {
     vec![Seen::new(None, "no hosts", Truth::Holds)]
 }

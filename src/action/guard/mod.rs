@@ -1,5 +1,5 @@
-//! Guards: statements about hosts that must hold (LANGUAGE section 4). Where a guard has a probe it is live: it is asked
-//! anew each time, so it can be used in `wait` and `still`.
+//! Guards: statements about hosts that must hold. A guard with a probe asks it again each time, so it can be used in
+//! `wait` and `still`.
 
 mod decode;
 mod describe;

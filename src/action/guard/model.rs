@@ -1,4 +1,4 @@
-//! What an author can say in a guard.
+//! The model of guards.
 
 use std::time::Duration;
 
@@ -15,13 +15,13 @@ use crate::action::probe::Probe;
 pub struct Guard {
     pub span: Span,
     pub kind: GuardKind,
-    /// The author's words for when it does not hold.
+    /// The author's message for a failure.
     pub message: Option<Text<Plain>>,
-    /// How long it is asked again until it holds; not at all by default.
+    /// The time to retry until it holds; zero by default.
     pub within: Duration,
-    /// Whether a part could not be understood: then it may have a `result` although no probe is seen.
+    /// Whether a part failed to decode. It may then have a `result` without a visible probe.
     pub broken: bool,
-    /// Further statements that stand beside it: a mistake that was reported, and they are checked too.
+    /// Extra statements in the same map. They are already reported as an error, and kept for validation.
     pub also: Vec<GuardKind>,
 }
 
@@ -31,41 +31,39 @@ pub enum GuardKind {
     That(Vec<Expr>),
     /// A probe on this host.
     Here(Probe, Vec<Expr>),
-    /// On every host (for which `when`).
+    /// On every host that matches `when`.
     Every(Members, Vec<Expr>),
-    /// On so many hosts.
+    /// On a number of hosts.
     Count(Members, Amount),
     /// All equal.
     Agree(Members, Expr),
     /// All different.
     Differ(Members, Expr),
-    /// Nobody gets an answer on any of these ports.
+    /// None of these ports answers.
     Down(Ports),
-    /// All answer.
+    /// All of these ports answer.
     Up(Ports),
     /// The hosts are a majority.
     Quorum(Selector, Selector),
-    /// They are none.
+    /// The hosts are not a majority.
     NoQuorum(Selector, Selector),
 }
 
-/// Hosts, and what each is asked.
+/// Hosts, and the condition for each.
 #[derive(Clone, Debug)]
 pub struct Members {
     pub hosts: Selector,
-    /// What each is asked; without it the expressions speak of what is known already.
+    /// Without a probe, the expressions read only known values.
     pub probe: Option<Probe>,
-    /// What must be true of each.
     pub that: Vec<Expr>,
 }
 
-/// Ports of hosts, and who looks at them.
+/// Ports of hosts, and the vantages that check them.
 #[derive(Clone, Debug)]
 pub struct Ports {
     pub hosts: Selector,
-    /// Their ports, each a number or `address:port` in the eyes of the host.
+    /// Each renders to a number or `address:port`, in the scope of the host.
     pub ports: Vec<Text<Plain>>,
-    /// The vantages.
     pub from: Selector,
 }
 
@@ -116,7 +114,7 @@ impl GuardKind {
         }
     }
 
-    /// The texts that are no probe's: the ports, which are read in the eyes of each host.
+    /// The port templates, which are rendered for each host. They belong to no probe.
     pub fn ports(&self) -> &[Text<Plain>] {
         match self {
             Self::Down(ports) | Self::Up(ports) => &ports.ports,
@@ -124,7 +122,7 @@ impl GuardKind {
         }
     }
 
-    /// Every selector, with the hosts that it asks first.
+    /// All selectors, starting with that of the hosts to ask.
     pub fn selectors(&self) -> Vec<&Selector> {
         match self {
             Self::That(_) => Vec::new(),
@@ -140,17 +138,17 @@ impl GuardKind {
 }
 
 impl Guard {
-    /// All statements: one, or it was reported.
+    /// All statements. More than one is an error that is already reported.
     pub fn kinds(&self) -> impl Iterator<Item = &GuardKind> {
         std::iter::once(&self.kind).chain(&self.also)
     }
 
-    /// Whether the guard speaks of "this host", so that its step needs `hosts`.
+    /// Whether the guard probes the step's own host, so that the step needs `hosts`.
     pub fn needs_host(&self) -> bool {
         matches!(&self.kind, GuardKind::Here(..))
     }
 
-    /// Whether it is asked for each host of its step: a probe, or expressions that read what differs from host to host.
+    /// Whether it is judged for each host of its step: it is a probe, or its expressions read per-host values.
     pub fn is_of_each_host(&self) -> bool {
         let of_a_host = |expression: &Expr| {
             let names = expression.references().iter().filter(|r| r.base == RefBase::Root).map(|r| r.path.first());
@@ -163,7 +161,6 @@ impl Guard {
         }
     }
 
-    /// What it rests on.
     pub fn observes(&self) -> Observes {
         match &self.kind {
             GuardKind::Down(_) | GuardKind::Up(_) => Observes::Running,
@@ -171,7 +168,6 @@ impl Guard {
         }
     }
 
-    /// The probe, if it has one: then it is live.
     pub fn probe(&self) -> Option<&Probe> {
         self.kind.probe()
     }

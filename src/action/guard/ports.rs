@@ -1,8 +1,8 @@
-//! What several vantages see of the ports of some hosts, for `down` and `up`.
+//! Checks the ports of hosts from several vantages, for `down` and `up`.
 //!
-//! Silence proves nothing about the far side of a partition, and an answer of nobody proves nothing about a vantage
-//! whose own network is dead. So a vantage counts only if right after it looked it gets an answer from another host of
-//! the inventory, on one of these ports or on ssh.
+//! Silence proves nothing about the far side of a partition, and nothing at all if the vantage's own network is down.
+//! So a vantage counts only if, right after its check, another host of the inventory answers it on one of these ports
+//! or on SSH.
 
 use std::net::IpAddr;
 
@@ -28,7 +28,7 @@ pub(super) struct HostPort {
     /// `address:port`.
     pub(super) address: Result<String, Loopback>,
     pub(super) port: u16,
-    /// For people: `port 8300`, or the address where it is not the host's own.
+    /// For display: `port 8300`, or the full address if it is not the host's own.
     pub(super) words: String,
 }
 
@@ -40,7 +40,7 @@ pub(super) struct Loopback {
     host: String,
 }
 
-/// Why a vantage does not count.
+/// The reason why a vantage does not count.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Blind {
     #[error(transparent)]
@@ -49,16 +49,16 @@ pub(super) enum Blind {
     NoWitness,
 }
 
-/// What one vantage sees.
+/// The results from one vantage.
 pub(super) struct Vantage {
     pub(super) name: String,
-    /// In the order of the places; empty when it could not look.
+    /// In the order of the places; empty if the check could not run.
     pub(super) views: Vec<(HostPort, Port)>,
-    /// The other host that answers it.
+    /// The witness: another host that answers this vantage.
     pub(super) counts: Result<String, Blind>,
 }
 
-/// Where the ports of a host are, in its own eyes.
+/// Renders the ports of a host in its own scope.
 pub(super) fn places(ports: &[Text<Plain>], host: &str, fleet: &dyn Fleet) -> Result<Vec<HostPort>, EvalError> {
     let scope = fleet.scope(Some(host), None);
     let own = fleet.address(host).0;
@@ -70,7 +70,7 @@ fn place(host: &str, own: &str, text: &str) -> HostPort {
     let (address, port) = text.rsplit_once(':').unwrap_or((own, text));
     let bare = address.trim_matches(['[', ']']);
     let ip: Option<IpAddr> = bare.parse().ok();
-    // a service that listens everywhere is reached at the host's address
+    // a wildcard address is reached at the host's address
     let bare = if ip.is_some_and(|ip| ip.is_unspecified()) { own } else { bare };
     let hidden = ip.is_some_and(|ip| ip.is_loopback()) && bare != own;
     let loopback = || Loopback { address: bare.to_owned(), host: host.to_owned() };
@@ -79,7 +79,7 @@ fn place(host: &str, own: &str, text: &str) -> HostPort {
     HostPort { host: host.to_owned(), address, port: port.parse().unwrap_or_default(), words }
 }
 
-/// What a vantage sees of these places.
+/// Checks these places from one vantage.
 async fn observe(
     spec: &Ports,
     fleet: &dyn Fleet,
@@ -109,13 +109,12 @@ async fn observe(
     Vantage { name, views, counts: witness.ok_or(Blind::NoWitness) }
 }
 
-/// What is seen from where.
 pub(super) struct Sightings {
     pub(super) hosts: Vec<String>,
     pub(super) vantages: Vec<Vantage>,
 }
 
-/// Looks at the ports. The second error is what is said when it is not known which they are.
+/// Checks the ports from all vantages. The inner error has the observations for ports that cannot be rendered.
 pub(super) async fn look_from_all(
     spec: &Ports,
     fleet: &dyn Fleet,
@@ -136,7 +135,7 @@ pub(super) async fn look_from_all(
     if !unknown.is_empty() {
         return Ok(Err(unknown));
     }
-    // nothing is asked of nobody
+    // without hosts, no vantage is needed
     let from = if hosts.is_empty() { Vec::new() } else { fleet.resolve(&spec.from)? };
     let vantages = join_all(from.iter().map(|vantage| observe(spec, fleet, vantage, &hosts, &all, patience))).await;
     Ok(Ok(Sightings { hosts, vantages }))

@@ -1,4 +1,4 @@
-//! Every guard over hosts of which some are so, some not, and of some it is not known.
+//! Tests each kind of guard on hosts for which it holds, fails, or is unknown.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::text;
 use crate::transport::Link;
 use crate::transport::silences::{Patience, Silences};
 
-/// Hosts named after their number: `n1 n2 n2b n9 late`. To none of them there is a link.
+/// Hosts named after their number: `n1 n2 n2b n9 late`. None has a link.
 struct Hosts;
 
 struct Eyes<'a>(Option<&'a str>);
@@ -116,7 +116,7 @@ async fn the_table() {
         ("{ count: { hosts: \"n2:late\", that: eq vars.n 2, at_most: 1 } }", Unknown),
         ("{ count: { hosts: \"n2:n2b:late\", that: eq vars.n 2, exactly: 1 } }", Fails),
         ("{ count: { hosts: \"n2:late\", that: eq vars.n 2, exactly: 1 } }", Unknown),
-        // a host that nobody can speak to is not one that says no
+        // an unreachable host is unknown, not failing
         ("{ count: { hosts: n1, port: 80, exactly: 0 } }", Unknown),
         ("{ agree: { hosts: none, value: vars.n } }", Holds),
         ("{ agree: { hosts: \"n2:n2b\", value: vars.n } }", Holds),
@@ -161,7 +161,7 @@ async fn all_are_evaluated() {
     assert_eq!(verdicts, [(Truth::Fails, None), (Truth::Holds, None), (Truth::Fails, so)]);
 }
 
-/// The author's message is for a guard that does not hold. Of one that cannot be judged, the reason is what helps.
+/// The author's message applies only to a guard that fails.
 #[tokio::test]
 async fn a_guard_that_cannot_be_judged_has_only_the_reason() {
     for (that, speaks, what) in [
@@ -176,7 +176,7 @@ async fn a_guard_that_cannot_be_judged_has_only_the_reason() {
     }
 }
 
-/// What would never be asked is a mistake, not a statement that holds.
+/// A key that would never be evaluated is an error.
 #[test]
 fn nothing_is_ignored() {
     for (yaml, code) in [

@@ -1,4 +1,4 @@
-//! Whether the network of a vantage lives: some other host answers it.
+//! Finds a witness: another host whose answer shows that a vantage's network works.
 
 use std::collections::HashSet;
 use std::time::Duration;
@@ -13,14 +13,14 @@ use crate::template::{Plain, Text};
 use crate::transport::silences::PATIENCE;
 use crate::transport::{Dialed, Port};
 
-/// So long a host is asked alone before the next one is asked beside it. Mostly the first one answers: whoever asked all
-/// at once would knock at every sshd of a large inventory from every vantage, and sshd turns strangers away at ten.
+/// The delay before dialing the next host in parallel. The first usually answers. Dialing all at once would hit every
+/// sshd of a large inventory from every vantage, and sshd starts dropping connections at ten unauthenticated ones.
 const ALONE: Duration = Duration::from_millis(50);
 
-/// So many are asked at once where the vantage has to ask by itself.
+/// The batch size if forwarding is forbidden, so that the vantage must connect by itself.
 const BY_ITSELF: usize = 8;
 
-/// The first other host that answers a vantage, on ssh or on one of these ports.
+/// The first other host that answers a vantage, on SSH or on one of these ports.
 pub(super) async fn answered(
     fleet: &dyn Fleet,
     vantage: &str,
@@ -53,7 +53,7 @@ pub(super) async fn answered(
             () = tokio::time::sleep(ALONE), if more => {}
         }
     }
-    // a question to the host is waited for to its end
+    // a request to the host cannot be abandoned, so await each batch
     for some in forbidden.chunks(BY_ITSELF) {
         let addresses: Vec<String> = some.iter().map(|(_, address)| address.clone()).collect();
         let seen = look.ports(&addresses, PATIENCE).await.ok()?;
@@ -64,8 +64,8 @@ pub(super) async fn answered(
     None
 }
 
-/// Where a host may answer: on ssh, on its ports, and on ssh at their addresses. The last is left when the run has stopped
-/// the service of a host whose own address is an alias that only ssh knows.
+/// The addresses at which a host may answer: SSH, its ports, and SSH at the addresses of those ports. The last case
+/// covers a host whose service the run has stopped, and whose own address is an alias that only ssh knows.
 fn addresses(own: &str, ssh: u16, ports: Vec<String>) -> Vec<String> {
     let beside = |port: &String| Some(with_port(port.rsplit_once(':')?.0.trim_matches(['[', ']']), ssh));
     let beside: Vec<String> = ports.iter().filter_map(beside).collect();
@@ -74,8 +74,8 @@ fn addresses(own: &str, ssh: u16, ports: Vec<String>) -> Vec<String> {
     all.filter(|address| seen.insert(address.clone())).collect()
 }
 
-/// The hosts that may witness for a vantage: those with a link come first, since they live, and each vantage begins with
-/// the ones behind itself, so that not all of them ask the same one.
+/// Orders the candidate witnesses. Hosts with a link come first, since they are alive. Each vantage starts after itself
+/// in the inventory, to spread the load.
 fn order(all: &[String], vantage: &str, hosts: &[String], linked: impl Fn(&str) -> bool) -> Vec<String> {
     let own = all.iter().position(|host| host == vantage).map_or(0, |at| at + 1);
     let (before, behind) = all.split_at(own);

@@ -1,4 +1,4 @@
-//! A guard in a few words, for screens and reports: what it is and of whom, as the author wrote it.
+//! Summarizes a guard in a few words, for screens and reports.
 
 use crate::action::clip;
 use crate::action::probe::Probe;
