@@ -1,4 +1,4 @@
-//! What a probe gives, and what its kinds have in common: how a text of the host is understood, and when there is none.
+//! The results and errors of probes, and the output handling that all kinds share.
 
 use crate::action::fleet::NoLink;
 use crate::action::words::{clip, known, refusal, visible};
@@ -10,7 +10,7 @@ use crate::transport::{Answer, HostReader, LinkError};
 use super::model::Probe;
 use super::parse::{Parse, ParseError};
 
-/// A probe with the host that it asks, and the names that its texts can read.
+/// A probe with its host, login and scope.
 #[derive(Clone, Copy)]
 pub(super) struct Asking<'a> {
     pub probe: &'a Probe,
@@ -19,21 +19,21 @@ pub(super) struct Asking<'a> {
     pub scope: &'a dyn Scope,
 }
 
-/// What a probe gave.
+/// The result of a probe.
 #[derive(Clone, Debug)]
 pub struct Found {
     /// The fields of `result`.
     pub result: Value,
-    /// Whether the probe succeeded by its own rule (exit 0, 2xx, exists, …), `optional` or not.
+    /// Whether the probe succeeded by its own rule (exit 0, 2xx, exists, …), regardless of `optional`.
     pub success: bool,
-    /// What was seen, for people.
+    /// The observation, for people.
     pub seen: String,
-    /// Why this is no answer to what was asked; of an error page, say.
+    /// Set if the result does not answer the question, such as an error page.
     pub lack: Option<Lack>,
 }
 
 impl Found {
-    /// How it went, without a word of what the host said: "status 403".
+    /// A summary without any output of the host, such as "status 403".
     pub fn brief(&self) -> Option<String> {
         let Value::Map(fields) = &self.result else { return None };
         ["status", "exit"].into_iter().find_map(|name| match fields.get(name)? {
@@ -42,45 +42,43 @@ impl Found {
         })
     }
 
-    /// The error of a probe that gave this, and did not succeed.
+    /// Converts an unsuccessful result to an error.
     pub fn into_error(self, lack: Lack) -> ProbeError {
         ProbeError::Failed { lack, brief: self.brief(), seen: self.seen }
     }
 }
 
-/// Why a probe has no answer to what was asked.
+/// The reason why a probe has no answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lack {
-    /// There is none, as was answered.
+    /// The host answered that the subject does not exist.
     Absent,
-    /// It could not be asked.
+    /// The probe could not be asked.
     Unasked,
 }
 
-/// Why a probe gave nothing.
 #[derive(Debug, thiserror::Error)]
 pub enum ProbeError {
-    /// It was answered that there is none: no such file, a connection that a live machine refuses.
+    /// The subject does not exist: no such file, or a live host refuses the connection.
     #[error("{0}")]
     Absent(String),
-    /// It could not be asked: no permission, no answer in time, an answer that cannot be parsed.
+    /// The probe could not be asked: no permission, a timeout, or output that does not parse.
     #[error("{0}")]
     Unasked(String),
-    /// One of these two, and `brief` says why without a word of what the host said.
+    /// Either of the above, with a `brief` summary that has no output of the host.
     #[error("{seen}")]
     Failed { lack: Lack, seen: String, brief: Option<String> },
-    /// Its own text could not be rendered.
+    /// A template of the probe failed to render.
     #[error(transparent)]
     Text(#[from] EvalError),
     #[error(transparent)]
     NoLink(#[from] NoLink),
-    /// The link to the host failed.
     #[error(transparent)]
     Link(#[from] LinkError),
 }
 
 impl ProbeError {
-    /// Why there is no answer; `None`: the question never came to the host.
+    /// `None` if the request never reached the host.
     pub fn lack(&self) -> Option<Lack> {
         match self {
             Self::Absent(_) => Some(Lack::Absent),
@@ -90,7 +88,7 @@ impl ProbeError {
         }
     }
 
-    /// What a sensitive step may tell of it.
+    /// A summary that a sensitive step may show.
     pub fn brief(&self) -> String {
         match self {
             Self::Failed { brief: Some(brief), .. } => brief.clone(),
@@ -101,7 +99,7 @@ impl ProbeError {
         }
     }
 
-    /// The step before which it cannot be asked.
+    /// The step that must run before the probe can be asked.
     pub fn waits_for(&self) -> Option<&std::sync::Arc<str>> {
         match self {
             Self::Text(error) => error.waits_for(),
@@ -125,16 +123,16 @@ impl ProbeError {
         self.reason().code.filter(|_| self.is_of_the_link())
     }
 
-    /// Whether the host could not even be spoken to.
+    /// Whether the link is missing or has failed.
     pub fn is_of_the_link(&self) -> bool {
         matches!(self, Self::NoLink(_) | Self::Link(_))
     }
 }
 
-/// The largest text that is read whole, in words.
+/// The size limit of a probe's output, for messages.
 const LIMIT: &str = "16 MiB";
 
-/// A text that a host gave, by the options of the probe: what must match it, and how it is parsed.
+/// Applies the probe's `matches` and `parse` to the output.
 pub(super) fn understood(
     probe: &Probe,
     output: &Output<'_>,
@@ -142,7 +140,7 @@ pub(super) fn understood(
     scope: &dyn Scope,
 ) -> Result<Value, ProbeError> {
     let text = output.text();
-    // what is not found may be in the part that is lost
+    // a missing match may be in the lost part
     let is_partial = cut || !output.is_text();
     if let Some(pattern) = &probe.matches {
         let pattern = pattern.render(scope).and_then(known)?;
@@ -150,7 +148,7 @@ pub(super) fn understood(
             return Err(ProbeError::Unasked("the pattern of `matches` is empty".to_owned()));
         }
         let regex = regex::Regex::new(&pattern).map_err(|error| ProbeError::Unasked(error.to_string()))?;
-        // `$` is the end of the last line as well
+        // let `$` also match before the final newline
         if !regex.is_match(text) && !regex.is_match(without_newline(text)) {
             let why = format!("`{}` does not match /{pattern}/", clip(text));
             return Err(if is_partial { ProbeError::Unasked(why) } else { ProbeError::Absent(why) });
@@ -161,14 +159,14 @@ pub(super) fn understood(
     }
     let parse = probe.parse.as_ref().unwrap_or(&Parse::Text);
     parse.read(output).map_err(|why| match why {
-        // nothing was said, or nothing of the kind
+        // empty output, or no match, means absent
         _ if text.trim().is_empty() => ProbeError::Absent(why.to_string()),
         ParseError::NoMatch { .. } if !is_partial => ProbeError::Absent(why.to_string()),
         _ => ProbeError::Unasked(why.to_string()),
     })
 }
 
-/// A text as an expression reads it: where its middle was cut, nobody knows what that held.
+/// The output as a value; unknown if its middle was cut.
 pub(super) fn whole(output: &Output<'_>, cut: bool) -> Value {
     if !cut {
         return output.value();
@@ -179,11 +177,11 @@ pub(super) fn whole(output: &Output<'_>, cut: bool) -> Value {
     })
 }
 
-/// The end of a script that was answered that there is none.
+/// The exit code of a script whose subject does not exist.
 pub(super) const NONE: i32 = 3;
 
-/// For scripts about a path: `none PATH` succeeds where there is nothing at the path. Where a folder on the way cannot be
-/// searched, nobody can tell, and the script ends.
+/// `none PATH` succeeds if nothing exists at the path. It exits the script if an ancestor cannot be searched, since the
+/// answer is then unknown.
 pub(super) const NONE_AT: &str = r#"
 none() {
   if [ -e "$1" ] || [ -L "$1" ]; then return 1; fi
@@ -193,7 +191,7 @@ none() {
 }
 "#;
 
-/// Asks one of our own scripts about a path or a name; gives that and the answer.
+/// Runs a built-in script on a path or name. Returns the rendered argument and the answer.
 pub(super) async fn about(
     text: &Text<Plain>,
     fits: fn(String) -> Result<String, EvalError>,

@@ -1,5 +1,4 @@
-//! `command:` what a program says. It runs in the host's runner, without claim or spool; that it only reads is the
-//! author's promise.
+//! The `command` probe. It runs in the host's runner without a claim or spool; the author promises that it only reads.
 
 use crate::action::script_file::Shebang;
 use crate::action::words::{clip, known, seconds, shell_name, visible};
@@ -47,7 +46,7 @@ pub(super) async fn ask(
     let note = if errexit::stopped(&ask.script, answer.exit, &mut answer.stderr) { errexit::NOTE } else { "" };
     let stdout = Output::new(&answer.stdout);
     let success = probe.ok.exit_codes().contains(&answer.exit);
-    // what a failing command says is not what it was asked for
+    // the output of a failed command need not match or parse
     let value = if success {
         answer::understood(probe, &stdout, answer.cut_stdout, scope)?
     } else {
@@ -57,8 +56,8 @@ pub(super) async fn ask(
     Ok(Found { success, seen: seen(&answer) + note, result: result(&answer, value), lack })
 }
 
-/// Why a guard must not hold by what a command gave, although the command ran: it failed with an error and no output, or
-/// a program in it is missing, as in `! pgrpe web`. Exit code 1 alone is how `grep` and `test` say no.
+/// The reason to distrust a command that ran: it failed with an error and no output, or a program in it is missing, as
+/// in `! pgrpe web`. A silent exit code 1 is no error, since `grep` and `test` use it for false.
 pub(super) fn doubt(command: &Command, found: &Found) -> Option<String> {
     let Value::Map(result) = &found.result else { return None };
     let [stdout, stderr] = ["stdout", "stderr"].map(|name| result.get(name).and_then(Value::as_str).map(str::trim));
@@ -68,13 +67,12 @@ pub(super) fn doubt(command: &Command, found: &Found) -> Option<String> {
     }
     let is_missing =
         |line: &&str| line.ends_with(": command not found") || line.contains("eval: ") && line.ends_with("not found");
-    // after `||` comes what to do without it
+    // `||` may handle the missing program
     let has_no_fallback = matches!(command, Command::Shell { text, .. } if !text.source().contains("||"));
     stderr?.lines().find(is_missing).filter(|_| has_no_fallback).map(clip)
 }
 
-/// Whether a command ended without having answered: it could not be started, a signal or `timeout` ended it, or ssh did not
-/// reach where it was to run.
+/// Whether a command ended without an answer: it could not start, a signal or `timeout` ended it, or ssh could not connect.
 fn never_ran(exit: i32) -> bool {
     matches!(exit, 124..=127 | 129..=159 | 255)
 }

@@ -1,4 +1,4 @@
-//! What a probe asks, for a reader who has never seen the tool: as it is written.
+//! Describes probes, for a reader new to refloat.
 
 use crate::action::{clip, written};
 use crate::base::secret::MASK;
@@ -7,7 +7,7 @@ use crate::template::{AnyText, EvalError, Rendered, Scope};
 use super::model::{Command, Probe, ProbeKind};
 
 impl Probe {
-    /// What is asked: "the file `/etc/web.conf`".
+    /// Describes the unrendered probe: "the file `/etc/web.conf`".
     pub fn asked(&self) -> String {
         let of = |what: &str, text: &dyn AnyText| format!("{what} {}", written(text));
         let what = match &self.kind {
@@ -31,7 +31,7 @@ impl Probe {
         }
     }
 
-    /// What is asked in the eyes of a host, without secrets; `None`: it cannot be told.
+    /// The request, rendered in a host's scope with secrets masked; `None` if it cannot be rendered.
     pub fn request(&self, scope: &dyn Scope) -> Option<String> {
         let said = |what: &str, rendered: Result<Rendered, EvalError>| {
             let rendered = rendered.ok()?;
@@ -60,7 +60,7 @@ impl Probe {
         what.map(|what| format!("{what}{from}"))
     }
 
-    /// Names the probe alike in every run: by its request, or as it is written if the request may vary.
+    /// A name that is stable across runs: the request, or its source if the request may vary.
     pub fn subject(&self, scope: &dyn Scope) -> String {
         let (mut first, mut varies) = (None, false);
         self.texts(&mut |text| {
@@ -72,7 +72,7 @@ impl Probe {
         self.request(scope).filter(|_| !varies).unwrap_or_else(written)
     }
 
-    /// When it succeeds, behind what is asked: "exists".
+    /// The success condition, as a phrase that follows [`Probe::asked`]: "exists".
     pub fn success(&self) -> String {
         let either = |numbers: Vec<String>| numbers.join(" or ");
         let word: &str = match &self.kind {

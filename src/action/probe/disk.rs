@@ -1,4 +1,4 @@
-//! `disk:` space and inodes of the file system that holds a path.
+//! The `disk` probe: free space and inodes of the file system that holds a path.
 
 use crate::action::simulated::{Call, Machine, good};
 use crate::action::words::clip;
@@ -7,7 +7,7 @@ use crate::transport::Answer;
 
 use super::answer::{self, Asking, Found, ProbeError};
 
-/// A path that is not there yet belongs to its nearest folder.
+/// A missing path counts as its nearest existing ancestor.
 const SCRIPT: &str = r#"
 p=$1
 while [ ! -e "$p" ] && [ "$p" != / ] && [ "$p" != . ]; do p=$(dirname -- "$p"); done
@@ -44,7 +44,7 @@ fn columns(line: &str) -> Option<(i128, i128)> {
     Some((cells.get(used.checked_sub(1)?)?.parse().ok()?, 100 - percent))
 }
 
-/// Of 100 GiB.
+/// Every simulated disk has 100 GiB.
 pub(super) fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
     let free = u64::from(host.free(call.arg(0)));
     let (kib, used) = (free << 20, 100 - free);

@@ -1,4 +1,4 @@
-//! `http:` a GET request from the host. How it gets there is [`reach`](crate::action::reach)'s.
+//! The `http` probe: a GET request from the host, sent by [`reach`](crate::action::reach).
 
 use crate::action::reach::{self, Asked, Sending, Why};
 use crate::action::words::clip;
@@ -37,10 +37,10 @@ pub(super) async fn ask(
             None => error,
         })?
     } else {
-        // an error page need not be what the author expected of a good answer
+        // an error page need not match or parse
         probe.parse.as_ref().unwrap_or(&Parse::Text).read(&output).unwrap_or_else(|_| output.value())
     };
-    // a server that asks who is there says so in words of its own, or in none
+    // the body of an authentication error is often empty or unclear
     let hint = match status {
         _ if success => "",
         401 | 403 => "; check the token and its permissions",
@@ -62,7 +62,7 @@ pub(super) async fn ask(
     })
 }
 
-/// How to make an answer of a status that is none. A server that asks who is there has its own hint.
+/// Suggests `ok_status` for a status that is no answer. 401 and 403 have their own hint.
 pub(super) fn status_hint(found: &Found) -> Option<String> {
     let Value::Map(fields) = &found.result else { return None };
     let Value::Int(status) = fields.get("status")? else { return None };
@@ -70,7 +70,7 @@ pub(super) fn status_hint(found: &Found) -> Option<String> {
         .then(|| format!("; if that is an answer, add `ok_status: [ 200, {status} ]` to the probe"))
 }
 
-/// What a status says of the question: "not found" is an answer, and whoever may not ask or meets an error has none.
+/// Classifies a status: "not found" is an answer, but a denial or an error is not.
 fn lack(status: u16) -> Option<Lack> {
     match status {
         200..=299 => None,
@@ -79,7 +79,7 @@ fn lack(status: u16) -> Option<Lack> {
     }
 }
 
-/// What people read of a body: of a page its title, for what stands around that is the server's own.
+/// The title of an HTML page, since the rest is boilerplate; otherwise the whole body.
 fn title(body: &str) -> &str {
     let is_page = ["<!doctype html", "<html"]
         .iter()
@@ -88,7 +88,7 @@ fn title(body: &str) -> &str {
     if is_page { between().unwrap_or(body) } else { body }
 }
 
-/// The text without the status that it begins with, as in "404 Not Found": people have just read it.
+/// Strips a leading status, as in "404 Not Found", since the message already shows it.
 fn without_status(text: &str, status: u16) -> &str {
     let rest = text.strip_prefix(&status.to_string()).filter(|rest| !rest.starts_with(|c: char| !c.is_whitespace()));
     rest.map_or(text, str::trim_start)

@@ -1,9 +1,9 @@
-//! Probes: the one vocabulary of read-only questions, used by `gather`, guards, `wait`, `done_when` and `verify`. A probe
-//! is one kind of question with common options; each kind is one file.
+//! Probes: the read-only questions of `gather`, guards, `wait`, `done_when` and `verify`. All kinds share the same
+//! options, and each kind has one file.
 //!
-//! A probe is answered, answered that there is none ([`ProbeError::Absent`]), or could not be asked
-//! ([`ProbeError::Unasked`]). `optional` makes null of the second. The third is never an answer: its value is unknown, and
-//! has the reason with it.
+//! A probe gets an answer, finds its subject absent ([`ProbeError::Absent`]), or cannot be asked
+//! ([`ProbeError::Unasked`]). `optional` turns the second case into null. The third is never an answer: its value is
+//! unknown, and carries the reason.
 
 mod answer;
 mod command;
@@ -33,9 +33,9 @@ use crate::transport::HostReader;
 use super::Login;
 
 impl Probe {
-    /// Asks on `link`, as `login`. `readers` are the expressions that will read the result. Without an answer, `optional`
-    /// gives fields instead of an error: null where there is none, unknown where it could not be asked. A link that failed
-    /// is none of the host's answers and stays an error.
+    /// Asks the host as `login`. `readers` are the expressions that will read the result. Without an answer, `optional`
+    /// gives fields instead of an error: null if the subject is absent, unknown if it could not be asked. A failed link
+    /// is always an error.
     pub async fn ask(
         &self,
         look: &dyn HostReader,
@@ -57,7 +57,7 @@ impl Probe {
         let judged = || readers.iter().any(|reader| self.kind.judges(reader));
         let error = match found {
             Ok(mut found @ Found { lack: Some(lack), .. }) if !judged() => {
-                // whoever reads the body may be looking for what an error page says
+                // the readers may want the body of an error page
                 found.seen.extend(http::status_hint(&found).filter(|_| !readers.is_empty()));
                 found.into_error(lack)
             }
@@ -72,28 +72,28 @@ impl Probe {
         Ok(Found { result: self.kind.all(&value), success: false, seen: error.to_string(), lack: Some(lack) })
     }
 
-    /// Why no guard may hold by what was found. None where the author has allowed for failures.
+    /// The reason why no guard may hold on this result; `None` if the author has allowed for failures.
     pub fn doubt(&self, found: &Found, readers: &[Expr]) -> Option<String> {
         let ProbeKind::Command(command) = &self.kind else { return None };
         let judged = readers.iter().any(|reader| self.kind.judges(reader));
         command::doubt(command, found).filter(|_| !judged && !self.optional)
     }
 
-    /// Whether a command that is to print JSON, as the clients of services do, failed and printed none, and no reader
-    /// judges how it failed.
+    /// Whether a command that should print JSON, such as the client of a service, failed and printed none, and no
+    /// reader checks how it failed.
     pub fn is_unanswered(&self, found: &Found, readers: &[Expr]) -> bool {
         let empty = matches!(&found.result, Value::Map(fields) if fields.get("value") == Some(&Value::Null));
         let query = matches!((&self.kind, &self.parse), (ProbeKind::Command(_), Some(Parse::Json)));
         query && !found.success && empty && !readers.iter().any(|reader| self.kind.judges(reader))
     }
 
-    /// Whether what was found counts as an answer.
+    /// Whether the result counts as an answer.
     pub fn accepts(&self, found: &Found) -> bool {
         found.success || self.optional && found.lack != Some(Lack::Unasked)
     }
 
-    /// Whether `gather` keeps what was found. A `value` that reads the status or the exit code wants any of them, unless
-    /// the author has listed the good ones.
+    /// Whether `gather` keeps the result. A `value` that reads the status or exit code accepts any, unless `ok_status`
+    /// or `ok_codes` is set.
     pub fn keeps(&self, found: &Found) -> bool {
         let wants_any = self.ok.status.is_empty()
             && self.ok.codes.is_empty()
@@ -101,8 +101,8 @@ impl Probe {
         found.success || self.optional || wants_any
     }
 
-    /// The value that `gather` keeps: `value:` if written, else the kind's own main field. Where an optional probe got
-    /// no good answer, an expression that has no value of it is null: it was written for good answers.
+    /// The value that `gather` keeps: `value` if set, else the kind's main field. If an optional probe did not succeed,
+    /// an error in the expression gives null, since the expression was written for a successful result.
     pub fn value(&self, found: &Found, scope: &dyn Scope) -> Result<Value, EvalError> {
         match &self.value {
             Some(expression) => match expression.eval(scope) {
@@ -118,6 +118,6 @@ impl Probe {
     }
 }
 
-/// The scripts of probes; that of `service` is the action's as well.
+/// Simulations of the probe scripts. The `service` probe shares that of the action.
 pub(super) const SIMULATED: Simulated =
     &[("disk", disk::simulated), ("path", path::simulated), ("process", process::simulated), ("read", read::simulated)];

@@ -1,4 +1,4 @@
-//! What an author writes of a probe, decoded.
+//! The model of probes, and their decoding.
 
 use std::time::Duration;
 
@@ -19,10 +19,9 @@ use crate::text::{self, Dur, Node, OneOrMany, Sp, Tree};
 use super::parse::Parse;
 use super::valid;
 
-/// How long a probe may take when `timeout` is not written.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The keys that belong to a probe wherever one may stand.
+/// All keys of a probe.
 pub const PROBE_KEYS: &[&str] = &[
     "command",
     "read",
@@ -42,7 +41,7 @@ pub const PROBE_KEYS: &[&str] = &[
     "ok_codes",
 ];
 
-/// The keys that say which kind of probe it is.
+/// The keys that select the kind of probe.
 pub(in crate::action) const KINDS: &[&str] = &["command", "read", "path", "http", "port", "service", "process", "disk"];
 
 /// A read-only question.
@@ -50,22 +49,20 @@ pub(in crate::action) const KINDS: &[&str] = &["command", "read", "path", "http"
 pub struct Probe {
     pub span: Span,
     pub kind: ProbeKind,
-    /// How the text of the answer is understood.
     pub parse: Option<Parse>,
-    /// What of `result` is meant.
+    /// Selects a part of `result`.
     pub value: Option<Expr>,
-    /// What the text of the answer must match.
+    /// A pattern that the output must match.
     pub matches: Option<Text<Regex>>,
-    /// Whether "there is none" is an answer.
+    /// Whether an absent subject counts as an answer.
     pub optional: bool,
     pub timeout: Duration,
-    /// Asked from there instead of on the host itself.
+    /// The host that runs the probe instead of its subject.
     pub from: Option<Selector>,
-    /// The statuses and exit codes with which it succeeds.
     pub ok: Success,
-    /// Whether a part could not be understood: then nothing is known of its result.
+    /// Whether a part failed to decode, so that the fields of its result are unknown.
     pub broken: bool,
-    /// Further kinds that stand beside it: a mistake that was reported, and their texts are checked too.
+    /// Extra kinds in the same map. They are already reported as an error, and kept for validation.
     pub also: Vec<ProbeKind>,
 }
 
@@ -75,7 +72,7 @@ pub enum ProbeKind {
     Command(Command),
     /// The text of a file.
     Read(Text<Plain>),
-    /// What is known of a path.
+    /// The metadata of a path.
     Path(Text<Plain>),
     /// A GET request.
     Http(Asked),
@@ -96,7 +93,7 @@ pub enum Command {
     Shell {
         text: Text<Shell>,
         stdin: Option<Text<Plain>>,
-        /// The shell; the host's own when not written.
+        /// The host's shell by default.
         shell: Option<Text<Plain>>,
     },
     /// A program and its arguments, no shell involved.
@@ -105,7 +102,7 @@ pub enum Command {
         source: Source,
         args: Vec<Text<Plain>>,
         stdin: Option<Text<Plain>>,
-        /// The shell; else what its first line says, or the host's own.
+        /// By default the shell of the `#!` line, or else the host's.
         shell: Option<Text<Plain>>,
     },
 }
@@ -119,7 +116,7 @@ pub(in crate::action) struct Fields {
     command: Option<Tree>,
     /// The text of a file.
     read: Option<Text<Plain>>,
-    /// What is known of a path.
+    /// The metadata of a path, such as its kind, size and owner.
     path: Option<Text<Plain>>,
     /// A GET request from the host.
     #[schemars(with = "Option<crate::action::schema::ProbeHttp>")]
@@ -133,7 +130,7 @@ pub(in crate::action) struct Fields {
     process: Option<Text<Plain>>,
     /// Free space on the file system of a path.
     disk: Option<Text<Plain>>,
-    /// How to parse the output.
+    /// The format in which to parse the output.
     #[schemars(with = "Option<crate::action::schema::ParseForm>")]
     parse: Option<Tree>,
     /// The part of `result` to use.
@@ -145,7 +142,7 @@ pub(in crate::action) struct Fields {
     optional: bool,
     /// Timeout; 10s by default.
     timeout: Option<Sp<Dur>>,
-    /// The host that makes the probe instead.
+    /// The host that runs the probe instead.
     #[schemars(with = "Option<crate::inventory::Selector>")]
     from: Option<Tree>,
     /// For `http`: the statuses that count as success; 200 to 299 by default.
@@ -204,7 +201,7 @@ pub(in crate::action) struct RequestFields {
     ok_status: Option<OneOrMany<Sp<u16>>>,
 }
 
-/// The statuses and exit codes that an author counts as success. Empty: the usual ones.
+/// The statuses and exit codes that count as success. Empty lists mean 2xx and 0.
 #[derive(Clone, Debug, Default)]
 pub struct Success {
     pub status: Vec<u16>,
@@ -221,19 +218,18 @@ impl Success {
         self.codes.extend(written.iter().flat_map(|codes| &codes.value).map(|code| code.value));
     }
 
-    /// The exit codes that are no failure.
     pub fn exit_codes(&self) -> &[i32] {
         if self.codes.is_empty() { &[0] } else { &self.codes }
     }
 }
 
 impl Probe {
-    /// Whether a map says which probe it is.
+    /// Whether a map has a key that selects a kind of probe.
     pub fn is_one(tree: &Tree) -> bool {
         KINDS.iter().any(|key| tree.get(key).is_some())
     }
 
-    /// Decodes the probe keys of a map; other keys are the caller's. `None` when a mistake was recorded.
+    /// Decodes the probe keys of a map, and leaves other keys to the caller. `None` after a reported error.
     pub fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         let (own, _) = text::split(tree, PROBE_KEYS);
         let named: Vec<_> = KINDS.iter().filter_map(|key| text::key_span(tree, key).map(|span| (*key, span))).collect();
@@ -290,12 +286,12 @@ impl Probe {
         })
     }
 
-    /// The fields of its result; `None`: nothing is known of it.
+    /// The fields of its result; `None` if the probe is broken.
     pub fn fields(&self) -> Option<&'static [&'static str]> {
         (!self.broken).then(|| self.kind.fields())
     }
 
-    /// Decodes a map that is nothing but a probe.
+    /// Decodes a map that has only a probe.
     pub fn decode_whole(tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         #[derive(Deserialize)]
         struct Nothing {}
@@ -310,7 +306,7 @@ impl Probe {
         Self::decode(tree, diags)
     }
 
-    /// The words of its command line, if it has one: everybody on the host can read them.
+    /// The words of its command line, if it has one. All users of the host can read them.
     pub fn argv(&self) -> impl Iterator<Item = &Text<Plain>> {
         std::iter::once(&self.kind).chain(&self.also).flat_map(|kind| match kind {
             ProbeKind::Command(Command::Argv { argv: words, .. } | Command::Script { args: words, .. }) => {
@@ -320,7 +316,6 @@ impl Probe {
         })
     }
 
-    /// The command that it runs, if it does.
     pub fn invoked(&self) -> Option<Invoked<'_>> {
         let ProbeKind::Command(command) = &self.kind else { return None };
         let (program, shell, stdin) = match command {
@@ -331,12 +326,12 @@ impl Probe {
         Some(Invoked { program, shell, stdin: stdin.as_ref(), ok_codes: self.ok.exit_codes() })
     }
 
-    /// The script beside the runbook that it runs, if it does.
+    /// The script file that it runs, if any.
     pub fn script(&self) -> Option<&Sp<String>> {
         if let ProbeKind::Command(Command::Script { source, .. }) = &self.kind { source.name() } else { None }
     }
 
-    /// Every text that is rendered before the question; `value` sees the answer and is not among them.
+    /// Visits the templates that are rendered before the request. `value` reads the answer, so it is not among them.
     pub fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
         for kind in std::iter::once(&self.kind).chain(&self.also) {
             kind.texts(visit);
@@ -346,10 +341,10 @@ impl Probe {
 }
 
 impl ProbeKind {
-    /// Reports what is written out and cannot be asked for.
+    /// Reports invalid literal paths, names and URLs.
     fn check(&self, diags: &Diagnostics) {
         match self {
-            // a port was looked at where it was read
+            // ports are validated when they are decoded
             Self::Command(_) | Self::Port(_) => {}
             Self::Read(text) | Self::Path(text) | Self::Disk(text) => crate::action::words::absolute([text], diags),
             Self::Service(text) | Self::Process(text) => valid::literal(text, valid::is_name, diags),
@@ -385,7 +380,7 @@ impl ProbeKind {
 }
 
 impl Fields {
-    /// What is asked: one kind, or it was reported.
+    /// Decodes all kinds that are set. More than one is an error that is already reported.
     fn kinds(&self, ok: &mut Success, diags: &Diagnostics) -> Vec<ProbeKind> {
         let mut kinds = Vec::new();
         kinds.extend(self.command.as_ref().and_then(|tree| Command::decode(tree, ok, diags)).map(ProbeKind::Command));
@@ -401,7 +396,7 @@ impl Fields {
 }
 
 impl Command {
-    /// Text, or `{command | argv | script, args, stdin, shell, ok_codes}`.
+    /// Decodes a string, or `{command | argv | script, args, stdin, shell, ok_codes}`.
     fn decode(tree: &Tree, ok: &mut Success, diags: &Diagnostics) -> Option<Self> {
         if !matches!(tree.value, Node::Map(_)) {
             let text = crate::action::command::shell_text(tree, diags)?;
@@ -441,7 +436,7 @@ impl Command {
     }
 }
 
-/// A URL, or a map.
+/// Decodes a URL or a map.
 fn request(tree: &Tree, ok: &mut Success, diags: &Diagnostics) -> Option<Asked> {
     if !matches!(tree.value, Node::Map(_)) {
         return text::decode(tree, diags).map(Asked::url);
@@ -458,7 +453,7 @@ fn request(tree: &Tree, ok: &mut Success, diags: &Diagnostics) -> Option<Asked> 
 }
 
 impl ProbeKind {
-    /// The field that `gather` keeps when `value` is not written; `None`: the whole result.
+    /// The field that `gather` keeps without a `value`; `None` for the whole result.
     pub fn main_field(&self) -> Option<&'static str> {
         match self {
             Self::Command(_) | Self::Read(_) => Some("value"),
@@ -467,12 +462,11 @@ impl ProbeKind {
         }
     }
 
-    /// Whether other hosts may have a say in its answer.
+    /// Whether other hosts may affect its answer.
     pub fn asks_others(&self) -> bool {
         matches!(self, Self::Http(_) | Self::Port(_) | Self::Command(_))
     }
 
-    /// Which changes on a host it may see.
     pub fn observes(&self) -> Observes {
         match self {
             Self::Http(_) | Self::Port(_) | Self::Service(_) | Self::Process(_) => Observes::Running,
@@ -493,7 +487,6 @@ impl ProbeKind {
         }
     }
 
-    /// The names of the result's fields.
     pub fn fields(&self) -> &'static [&'static str] {
         match self {
             Self::Command(_) => &["exit", "stdout", "stderr", "value"],
@@ -509,12 +502,12 @@ impl ProbeKind {
         }
     }
 
-    /// A result whose fields are all this value.
+    /// A result with every field set to `value`.
     pub fn all(&self, value: &Value) -> Value {
         Value::map(self.fields().iter().map(|field| ((*field).to_owned(), value.clone())))
     }
 
-    /// The fields that say how the question itself went.
+    /// The fields that report the success or failure of the probe itself.
     fn telling(&self) -> &'static [&'static str] {
         match self {
             Self::Command(_) => &["exit", "stderr"],
@@ -524,7 +517,7 @@ impl ProbeKind {
         }
     }
 
-    /// Whether an expression judges by itself how the question went: then it reads what came, whatever that is.
+    /// Whether an expression checks the probe's success itself. It then gets the result even after a failure.
     pub fn judges(&self, expression: &Expr) -> bool {
         reads(expression, self.telling())
     }

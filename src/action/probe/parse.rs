@@ -1,4 +1,4 @@
-//! How the text of an answer becomes a value: `parse:` (LANGUAGE section 5).
+//! The `parse` option, which turns output into a value.
 
 use regex::Regex;
 
@@ -9,7 +9,7 @@ use crate::base::span::SourceId;
 use crate::template::{Value, without_newline};
 use crate::text::{self, Node, Tree};
 
-/// Why a text is not of its format. `found` is its beginning.
+/// A text is not in the expected format. `found` is its beginning.
 #[derive(Debug, thiserror::Error)]
 pub enum ParseError {
     #[error("expected {expected}, found `{found}`")]
@@ -20,10 +20,10 @@ pub enum ParseError {
     NoMatch { regex: Regex, found: String },
 }
 
-/// The ways to understand a text.
+/// An output format.
 #[derive(Clone, Debug)]
 pub enum Parse {
-    /// As it is, one final newline removed.
+    /// The text without one final newline.
     Text,
     Int,
     Float,
@@ -92,7 +92,7 @@ impl Parse {
         }
     }
 
-    /// Applies it to what a host gave.
+    /// Parses the output of a host. Parts with invalid UTF-8 become unknown.
     pub fn read(&self, output: &Output<'_>) -> Result<Value, ParseError> {
         self.apply(output.text()).map(|value| output.exact(value))
     }
@@ -127,7 +127,7 @@ impl Parse {
     }
 }
 
-/// A text that is not of a runbook. The error is the first thing that is wrong with it.
+/// Parses foreign YAML, tolerating slips. Returns the first error.
 fn yaml(text: &str) -> Result<Value, Diagnostic> {
     let diags = Diagnostics::new();
     diags.tolerate_slips();

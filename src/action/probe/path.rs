@@ -1,4 +1,4 @@
-//! `path:` what is known of a path, without opening it (its digest excepted, which only regular files have).
+//! The `path` probe: the metadata of a path. It opens only regular files, for their digest.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::transport::Answer;
 use super::answer::{self, Asking, Found, NONE_AT, ProbeError};
 use crate::action::Output;
 
-/// `stat -c` of coreutils and busybox agree on these letters. The path itself is not followed; its target is told.
+/// coreutils and busybox agree on these formats of `stat -c`. A link is not followed; its target is printed.
 const SCRIPT: &str = r#"
 if none "$1"; then echo absent; exit 0; fi
 stat -c '%F|%s|%a|%U|%G|%Y' -- "$1"

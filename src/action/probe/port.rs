@@ -1,5 +1,5 @@
-//! `port:` whether a TCP port answers, seen from the host (`8300`) or at an address (`10.0.0.1:8300`). A bare number is
-//! the host's own port: asked `from` elsewhere, it is that port at the host's address.
+//! The `port` probe: whether a TCP port answers, on the host (`8300`) or at an address (`10.0.0.1:8300`). With `from`,
+//! a bare number means that port at the host's address.
 
 use crate::action::words::visible;
 use crate::base::address::with_port;
@@ -32,7 +32,7 @@ pub(super) async fn ask(
         Port::Silent => (false, Some("no answer".to_owned())),
         Port::Unasked(why) => (false, Some(why)),
     };
-    // only a machine that lives can say that a port is closed
+    // a refusal is an answer, since only a live host sends one
     let refused = error.as_deref() == Some("refused");
     Ok(Found {
         success: open,

@@ -1,5 +1,5 @@
-//! `process:` the processes of a name, from `/proc`, so that nothing need be installed. The name is that of the
-//! program file, or of the script, without folder.
+//! The `process` probe: finds processes by the base name of their program or script. It reads `/proc`, so nothing needs
+//! to be installed.
 
 use crate::action::simulated::{Call, Machine, good};
 use crate::template::{Plain, Text, Value};
@@ -7,9 +7,9 @@ use crate::transport::Answer;
 
 use super::answer::{self, Asking, Found, ProbeError};
 
-/// Without a fork for each process: a busy machine has thousands. The kernel cuts the name at 15 characters, so a longer
-/// one is asked of the first argument as well. Zombies do not count: they hold nothing. A process that vanishes while we
-/// look is no process.
+/// Avoids a fork per process, since a busy host has thousands. The kernel truncates names to 15 characters, so a longer
+/// name is also compared with the first argument. Skips zombies, which hold no resources, and processes that exit
+/// during the scan.
 const SCRIPT: &str = r#"
 found=
 short=$(printf %.15s "$1")
@@ -45,7 +45,7 @@ pub(super) async fn ask(name: &Text<Plain>, asking: Asking<'_>) -> Result<Found,
     })
 }
 
-/// Those of the test, or of a service with this name.
+/// The processes that the test describes, or that of the service with this name.
 pub(super) fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
     good(host.pids(call.arg(0)).into_iter().map(|pid| pid.to_string() + "\n").collect::<String>())
 }

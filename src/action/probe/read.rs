@@ -1,4 +1,4 @@
-//! `read:` the text of a file.
+//! The `read` probe: the text of a file.
 
 use crate::action::simulated::{Call, Machine, bad, cat};
 use crate::action::words::clip;

@@ -1,4 +1,4 @@
-//! `service:` the state of a service, read back from its manager.
+//! The `service` probe: the state of a service, as its manager reports it.
 
 use crate::action::service::manager;
 use crate::action::words::{clip, visible};

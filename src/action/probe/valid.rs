@@ -1,5 +1,5 @@
-//! What can be asked for at all: known of a text that is written out before anything begins, and of every other one
-//! before the host is asked. A question that makes no sense has no answer, also where `optional` is said.
+//! Validates the subjects of probes: literals before the run, and templates before the host is asked. An invalid
+//! subject is an error even with `optional`.
 
 use crate::action::words::invalid;
 use crate::base::diag::Diagnostics;
@@ -7,7 +7,6 @@ use crate::http;
 use crate::template::{EvalError, InContext, Plain, Text};
 use crate::text::{self, Tree};
 
-/// A text that a probe cannot ask for.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum InvalidSubject {
     #[error("`{0}` is not an absolute path")]
@@ -20,14 +19,14 @@ pub(super) enum InvalidSubject {
     Url(String),
 }
 
-/// Whether a rendered text can be asked for.
+/// Validates a rendered subject.
 pub(super) type Fits = fn(&str) -> Result<(), InvalidSubject>;
 
 fn is_path(text: &str) -> Result<(), InvalidSubject> {
     if text.starts_with('/') { Ok(()) } else { Err(InvalidSubject::Path(text.to_owned())) }
 }
 
-/// Nobody has no name, and would be found nowhere.
+/// Rejects a blank name, which would never match.
 pub(super) fn is_name(text: &str) -> Result<(), InvalidSubject> {
     if text.trim().is_empty() { Err(InvalidSubject::Name(text.to_owned())) } else { Ok(()) }
 }
@@ -42,7 +41,6 @@ pub(super) fn is_url(text: &str) -> Result<(), InvalidSubject> {
     if http::is_url(text) { Ok(()) } else { Err(InvalidSubject::Url(text.to_owned())) }
 }
 
-/// Asked before the host is.
 pub(super) fn path(text: String) -> Result<String, EvalError> {
     checked(text, is_path)
 }
@@ -60,14 +58,14 @@ fn checked(text: String, fits: Fits) -> Result<String, EvalError> {
     Ok(text)
 }
 
-/// A port as it is written: a bare number is the host's own, a text may carry an address.
+/// Decodes a port: a bare number on the host itself, or `address:port`.
 pub(in crate::action) fn decode_port(tree: &Tree, diags: &Diagnostics) -> Option<Text<Plain>> {
     let text = text::decode(tree, diags)?;
     literal(&text, is_port, diags);
     Some(text)
 }
 
-/// Reports a text that is written out and cannot be asked for.
+/// Reports an invalid literal subject.
 pub(super) fn literal<C: InContext>(text: &Text<C>, fits: Fits, diags: &Diagnostics) {
     let written = text.is_literal() && !text.source().span.is_nowhere();
     if let (true, Err(why)) = (written, fits(text.source())) {

@@ -1,5 +1,5 @@
-//! The APIs of products that are found by variables, as their own command lines find them: first those of the step, then those
-//! of the host. A new product is a row of [`PRODUCTS`].
+//! Locates the APIs of known products by environment variables, as their own clients do. The step's variables override
+//! the host's. To add a product, add a row to [`PRODUCTS`].
 
 use std::collections::HashMap;
 use std::fmt::Write as _;
@@ -16,22 +16,22 @@ use crate::transport::{Command, HostReader};
 use super::error::Why;
 use super::tls::Files;
 
-/// A product with an API over http.
+/// A product with an HTTP API.
 #[derive(Debug)]
 pub(in crate::action) struct Product {
-    /// As authors write it.
+    /// The name in runbooks.
     pub name: &'static str,
-    /// As people write it.
+    /// The name in messages.
     title: &'static str,
-    /// What all of its variables begin with.
+    /// The prefix of its variables.
     prefix: &'static str,
-    /// Where it is when nobody says anything.
+    /// The default address.
     address: &'static str,
     /// The header of its token.
     token: &'static str,
-    /// Where a login leaves its token, in the home folder.
+    /// The file in the home folder where a login stores the token.
     token_file: Option<&'static str>,
-    /// Of a store of secrets: how the paths begin that have none.
+    /// For a secret store: the prefix of the paths that return no secrets.
     pub public: Option<&'static str>,
     variables: &'static [(&'static str, Means)],
 }
@@ -40,11 +40,11 @@ pub(in crate::action) struct Product {
 enum Means {
     Address,
     Token,
-    /// A file with the token, which counts more than the token.
+    /// A file with the token. It overrides `Token`.
     TokenFile,
     /// `user:password`.
     Login,
-    /// Whether it is https, whatever the address says.
+    /// Forces HTTPS, whatever the address says.
     Tls,
     Verify,
     SkipVerify,
@@ -130,11 +130,11 @@ pub(in crate::action) const PRODUCTS: &[Product] = &[
 const VARIABLES: &str = "env | grep \"^$1\" || :
 if [ -n \"$2\" ] && [ -r \"${HOME-}/$2\" ]; then sed \"s/^/$1~=/;q\" \"$HOME/$2\"; fi";
 
-/// Where a request goes, and what goes with it.
+/// The URL, headers and TLS files of a request.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Found {
     pub(super) url: String,
-    /// The local socket behind which the URL is asked.
+    /// The Unix socket to connect to instead of the URL's host.
     pub(super) socket: Option<String>,
     pub(super) headers: Vec<(String, String)>,
     pub(super) files: Files,
@@ -146,12 +146,12 @@ impl Product {
         PRODUCTS.iter().find(|product| product.name == name)
     }
 
-    /// A path of it, for people.
+    /// Describes an API path, for messages.
     pub fn words(&self, path: &str) -> String {
         format!("{path} of {}", self.title)
     }
 
-    /// Reads the variables where `login` works, and the file with the token.
+    /// Reads the variables in the environment of `login`, and the token file.
     pub(super) async fn locate(
         &self,
         path: &str,
@@ -186,7 +186,7 @@ impl Product {
         Ok(found)
     }
 
-    /// What the variables come to, by their names without the prefix.
+    /// Interprets the variables, given by name without the prefix.
     fn read(&self, values: &HashMap<&str, &str>, path: &str) -> Result<Found, String> {
         let mut found = Found::default();
         let (mut address, mut tls, mut arguments) = (self.address, false, String::new());
@@ -245,7 +245,7 @@ impl Product {
     }
 }
 
-/// Of the variables that a host has printed for an API, those that only make its URL: never a token.
+/// Filters a host's printed variables down to those that form an API's URL. Never returns a token.
 pub fn url_variables(printed: &str) -> Vec<(&str, &str)> {
     let makes_url = |name: &str| {
         let own = |product: &Product| {
@@ -254,12 +254,12 @@ pub fn url_variables(printed: &str) -> Vec<(&str, &str)> {
         };
         matches!(PRODUCTS.iter().find_map(own), Some(Means::Address | Means::Tls | Means::Argument(_)))
     };
-    // an address may have a password
+    // an address with `@` may contain a password
     let all = printed.lines().filter_map(|line| line.split_once('='));
     all.filter(|(name, value)| makes_url(name) && !value.contains('@')).collect()
 }
 
-/// As Go reads a truth.
+/// Parses a boolean as Go does.
 fn is_true(value: &str) -> Option<bool> {
     match value {
         "1" | "t" | "T" | "TRUE" | "true" | "True" => Some(true),
@@ -276,7 +276,7 @@ mod tests {
         Product::find(product).expect("a product").read(&variables.iter().copied().collect(), path)
     }
 
-    /// The rules are those of the products' own command lines.
+    /// The rules match those of the products' own clients.
     #[test]
     fn where_an_api_is() {
         for (product, variables, url) in [
@@ -284,7 +284,7 @@ mod tests {
             ("consul", &[("HTTP_ADDR", "10.0.0.1:9500")], "http://10.0.0.1:9500/v1/x"),
             ("consul", &[("HTTP_ADDR", "[fd00::1]:9500")], "http://[fd00::1]:9500/v1/x"),
             ("consul", &[("HTTP_ADDR", "https://consul.example/base")], "https://consul.example/base/v1/x"),
-            // TLS that was asked for stays, whatever the address says
+            // `HTTP_SSL` overrides the scheme of the address
             ("consul", &[("HTTP_ADDR", "http://10.0.0.1:8501"), ("HTTP_SSL", "true")], "https://10.0.0.1:8501/v1/x"),
             ("consul", &[("HTTP_SSL", "0")], "http://127.0.0.1:8500/v1/x"),
             ("consul", &[("NAMESPACE", "a b"), ("PARTITION", "p")], "http://127.0.0.1:8500/v1/x?ns=a%20b&partition=p"),
@@ -307,7 +307,7 @@ mod tests {
             read("consul", &[("HTTP_TOKEN", "t"), ("HTTP_AUTH", "Aladdin:open sesame")], "/").expect("a place");
         let login = header("authorization", "Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ==");
         assert_eq!(consul.headers, [header("x-consul-token", "t"), login]);
-        // a variable counts more than what a login has left in the home folder
+        // the variable overrides the token file in the home folder
         let vault = read("vault", &[("~", "old"), ("TOKEN", "new"), ("NAMESPACE", "a")], "/").expect("a place");
         assert_eq!(token(vault), [header("x-vault-token", "new"), header("x-vault-namespace", "a")]);
         assert_eq!(token(read("vault", &[("~", "old")], "/").expect("a place")), [header("x-vault-token", "old")]);

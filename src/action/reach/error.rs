@@ -1,11 +1,10 @@
-//! Why a request has no answer.
+//! Errors of requests that get no response.
 
 use crate::transport::LinkError;
 
-/// Why there is no answer.
 #[derive(Debug, thiserror::Error)]
 pub enum Why {
-    /// A live machine refused the connection.
+    /// A live host refused the connection.
     #[error("{0}")]
     Refused(String),
     #[error("{0}")]
@@ -15,7 +14,7 @@ pub enum Why {
 }
 
 impl Why {
-    /// The same without the address, or anything that came from there.
+    /// A summary without the address or any output of the server.
     pub fn brief(&self) -> &'static str {
         match self {
             Self::Refused(_) => "connection refused",
@@ -24,7 +23,6 @@ impl Why {
     }
 }
 
-/// A request that was not answered.
 #[derive(Debug)]
 pub(in crate::action) struct Unanswered {
     pub sent: bool,

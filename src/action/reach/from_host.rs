@@ -1,5 +1,5 @@
-//! A request that the host sends itself, with what it has: curl; for plain http also the shell's own sockets, nc or wget. What
-//! may be secret goes by standard input.
+//! Requests that the host sends itself: with curl, or for plain HTTP also with the shell's sockets, nc or wget.
+//! Possible secrets go through stdin.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use super::tls::Files;
 
 const SEND: &str = include_str!("from_host.sh");
 
-/// A request, ready to be sent there.
+/// A request that is ready for the host to send.
 #[derive(Debug)]
 pub(super) struct FromHost {
     pub(super) why: String,
@@ -26,12 +26,12 @@ pub(super) struct FromHost {
     user: Option<String>,
 }
 
-/// What came of it.
+/// The output of the host's HTTP client.
 pub(in crate::action) struct HostReply {
     exit: i32,
     stdout: Vec<u8>,
     stderr: Vec<u8>,
-    /// Why that is not all, or cannot be.
+    /// The reason why the output is incomplete, if it is.
     broken: Option<String>,
 }
 
@@ -61,7 +61,7 @@ impl From<Done> for HostReply {
 }
 
 impl FromHost {
-    /// `user`: whose certificates they are.
+    /// `user` is the account that can read the certificates.
     pub(super) async fn new(
         why: String,
         target: &Target,
@@ -116,12 +116,12 @@ impl FromHost {
 }
 
 impl HostReply {
-    /// Whether the request may have left.
+    /// Whether the request may have been sent.
     pub(super) fn sent(&self) -> bool {
         self.exit == 75 || self.broken.is_some()
     }
 
-    /// The answer as it came over the wire.
+    /// The raw HTTP response.
     pub(super) fn answer(self, why: &str) -> Result<Vec<u8>, Why> {
         let said = String::from_utf8_lossy(&self.stderr).into_owned();
         if let Some(broken) = self.broken {
@@ -136,7 +136,7 @@ impl HostReply {
     }
 }
 
-/// The options for curl, one a line.
+/// The configuration for curl, one option per line.
 fn options(target: &Target, socket: Option<&str>, request: &Request, files: &Files) -> String {
     let mut text = "silent\nshow-error\ninclude\nraw\ngloboff\n".to_owned();
     let mut option = |name: &str, value: &str| {
@@ -145,7 +145,7 @@ fn options(target: &Target, socket: Option<&str>, request: &Request, files: &Fil
     };
     option("noproxy", "*");
     match &files.server_name {
-        // a certificate is looked for by the name in the URL
+        // curl verifies the certificate against the name in the URL
         Some(name) if target.tls => {
             option("url", &target.url(name));
             option("connect-to", &format!("::{}", target.address()));
@@ -158,7 +158,7 @@ fn options(target: &Target, socket: Option<&str>, request: &Request, files: &Fil
     if request.method() != "HEAD" {
         option("request", request.method().as_str());
     }
-    // what it would add by itself
+    // suppress curl's default headers
     for name in ["expect", "content-type"].into_iter().filter(|name| !request.headers().contains_key(*name)) {
         option("header", &format!("{name}:"));
     }
@@ -167,7 +167,7 @@ fn options(target: &Target, socket: Option<&str>, request: &Request, files: &Fil
         option("header", &if value.is_empty() { format!("{name};") } else { format!("{name}: {value}") });
     }
     if target.tls {
-        // there a colon would begin a password
+        // in `cert`, curl reads a colon as the start of a password
         let file = |path: &str| path.replace('\\', "\\\\").replace(':', "\\:");
         let all = [("cacert", files.ca.clone()), ("capath", files.ca_folder.clone())];
         for (name, path) in all.iter().chain([&("cert", files.cert.as_deref().map(file)), &("key", files.key.clone())])
@@ -186,7 +186,7 @@ fn options(target: &Target, socket: Option<&str>, request: &Request, files: &Fil
     text
 }
 
-/// The request's first lines.
+/// The request line and headers.
 fn head(request: &Request, body: usize) -> String {
     let mut text = format!("{} {} HTTP/1.1\r\n", request.method(), request.uri());
     for (name, value) in request.headers() {
@@ -198,9 +198,9 @@ fn head(request: &Request, body: usize) -> String {
     text + "\r\n"
 }
 
-/// An answer of which wget has told the head beside the body, which it has put together.
+/// Rebuilds a response from the headers on wget's stderr and the body that it has decoded.
 fn by_wget(said: &str, body: &[u8]) -> Option<Vec<u8>> {
-    // the server's lines are set in
+    // wget indents the server's lines
     let mut lines =
         said.lines().skip_while(|line| !line.starts_with("  HTTP/1.")).map_while(|line| line.strip_prefix("  "));
     let status = lines.next()?;
@@ -216,7 +216,7 @@ fn by_wget(said: &str, body: &[u8]) -> Option<Vec<u8>> {
     Some([head.as_bytes(), body].concat())
 }
 
-/// Why nothing came, in curl's words, and what can be done.
+/// curl's error message, with a hint if there is one.
 fn words(said: &str) -> String {
     let line = said.lines().map(str::trim).find(|line| !line.is_empty()).unwrap_or("no answer");
     let line = line.strip_prefix("curl: (").and_then(|rest| rest.split_once(") ")).map_or(line, |(_, line)| line);

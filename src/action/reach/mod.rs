@@ -1,7 +1,8 @@
-//! How a host asks over http: `127.0.0.1` is its own, and nothing need be installed there. The request goes over a channel of
-//! its connection, with TLS spoken here; where no connection is made there for us, the host sends it itself ([`There`]).
+//! Sends HTTP requests from a host, so that `127.0.0.1` is that host and nothing needs to be installed there. A request
+//! goes through a channel of the host's connection, and TLS ends in this process. If forwarding is not possible, the
+//! host sends the request itself (`FromHost`).
 //!
-//! The private key of a client is read into memory for the request, and written down nowhere.
+//! A client's private key is read into memory for the request, and never stored.
 
 mod api;
 mod error;
@@ -29,7 +30,7 @@ use crate::transport::{Dialed, HostReader, Port, Work};
 use super::Login;
 use from_host::{FromHost, HostReply};
 
-/// A simulated host has files with tokens, and no program to send requests with.
+/// A simulated host has token files, but no HTTP client.
 pub(super) const SIMULATED: Simulated = &[("token", cat), ("request-there", |_, _| bad(3, ""))];
 
 /// The products whose APIs are known.
@@ -37,7 +38,7 @@ pub(in crate::action) fn names() -> impl Iterator<Item = &'static str> {
     api::PRODUCTS.iter().map(|product| product.name)
 }
 
-/// A request for which there is a way.
+/// A request with a route, not yet sent.
 pub(in crate::action) struct Opened {
     url: String,
     target: Target,
@@ -46,13 +47,13 @@ pub(in crate::action) struct Opened {
 }
 
 enum Way {
-    /// A connection, with the trust by which TLS is spoken on it.
+    /// A forwarded connection, with its TLS settings if any.
     Stream(Box<dyn Stream>, Option<Trust>),
     /// The host sends it.
     There(FromHost),
 }
 
-/// Finds the way of a request. Nothing of it has left before [`Opened::exchange`].
+/// Finds a route for a request. Nothing is sent before [`Opened::exchange`].
 pub(in crate::action) async fn open(
     sending: &Sending,
     look: &dyn HostReader,
@@ -76,7 +77,7 @@ async fn find(sending: &Sending, look: &dyn HostReader, login: &Login, timeout: 
     let headers = found.headers.iter().filter(|(name, _)| !written(name)).chain(&sending.headers);
     let request = exchange::request(sending.method, &target, headers, sending.body.clone());
     let request = request.map_err(|error| failed(error.to_string()))?;
-    // as whom it is sent matters only where files of that user are read
+    // the user matters only for access to TLS files or a socket
     let user = login.user.clone().filter(|_| target.tls || socket.is_some());
     let there = |why: String| FromHost::new(why, &target, socket.as_deref(), &request, &files, user);
     if let Some(socket) = &socket {
@@ -104,7 +105,7 @@ async fn find(sending: &Sending, look: &dyn HostReader, login: &Login, timeout: 
 }
 
 impl Opened {
-    /// The request as claimed work of the host, in these surroundings; none: it goes over a connection from here.
+    /// The request as work for the host to claim; `None` if it goes over a forwarded connection.
     pub(in crate::action) fn as_work(&self, work: &Work) -> Option<Work> {
         match &self.way {
             Way::There(there) => Some(there.work(work.clone())),
@@ -112,7 +113,7 @@ impl Opened {
         }
     }
 
-    /// Sends it, and waits for the whole answer.
+    /// Sends the request, and waits for the whole response.
     pub(in crate::action) async fn exchange(
         self,
         look: &dyn HostReader,
@@ -146,7 +147,7 @@ impl Opened {
         Err(Unanswered { sent: sent.load(Ordering::Relaxed), why: Why::Unasked(format!("{url}: {why}")) })
     }
 
-    /// Reads what the host has fetched.
+    /// Parses the response that the host has fetched.
     pub(in crate::action) async fn heard(
         self,
         heard: HostReply,
@@ -158,7 +159,7 @@ impl Opened {
         let failed = |why: String| Unanswered { sent, why: Why::Unasked(format!("{url}: {why}")) };
         let bytes = match heard.answer(&why) {
             Ok(bytes) => bytes,
-            // a closed port is another answer than a silent one, and who could not connect seldom says which it was
+            // a refused port differs from a silent one, but clients rarely say which it was
             Err(why) if !sent && (why.to_string().contains("refused") || is_refused(look, &target).await) => {
                 let why = Why::Refused(format!("{}: connection refused", target.address()));
                 return Err(Unanswered { sent, why });
@@ -174,13 +175,13 @@ impl Opened {
     }
 }
 
-/// Whether a live machine refuses connections there.
+/// Whether a live host refuses connections to the target.
 async fn is_refused(look: &dyn HostReader, target: &Target) -> bool {
     const PATIENCE: Duration = Duration::from_secs(2);
     matches!(look.port(&target.address(), PATIENCE).await, Ok(Port::Refused))
 }
 
-/// Sends a request from the host and waits for the whole answer.
+/// Sends a request from the host, and waits for the whole response.
 pub(in crate::action) async fn send(
     sending: &Sending,
     look: &dyn HostReader,

@@ -1,5 +1,4 @@
-//! What an author writes of a request, the same in probes and in the action: where it goes, its headers, and the files that TLS
-//! needs.
+//! The keys of a request, shared by the `http` probe and action: its target, headers and TLS files.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use indexmap::IndexMap;
@@ -16,7 +15,7 @@ use crate::text::{self, Node, OneOrMany, Sp, Tree};
 use super::api::{PRODUCTS, Product};
 use super::tls::Files;
 
-/// A request, every text rendered. Headers and body may hold secrets.
+/// A rendered request. Its headers and body may hold secrets.
 pub(in crate::action) struct Sending {
     pub method: &'static str,
     pub to: To,
@@ -31,11 +30,10 @@ impl std::fmt::Debug for Sending {
     }
 }
 
-/// Where a request goes.
 #[derive(Clone, Debug)]
 pub(in crate::action) enum To {
     Url(String),
-    /// To a path of a product, which is found by the product's own variables.
+    /// A path of a product's API, which is located by the product's own variables.
     Api(&'static Product, String),
 }
 
@@ -48,7 +46,7 @@ impl std::fmt::Display for To {
     }
 }
 
-/// A request as it is written.
+/// An unrendered request.
 #[derive(Clone, Debug)]
 pub struct Asked {
     product: Option<&'static Product>,
@@ -62,7 +60,7 @@ pub struct Asked {
     key: Option<Text<Plain>>,
 }
 
-/// Its keys, as they were decoded.
+/// The decoded keys of a request.
 pub(in crate::action) struct Parts {
     pub url: Option<Text<Url>>,
     pub api: Option<Sp<String>>,
@@ -76,7 +74,7 @@ pub(in crate::action) struct Parts {
 }
 
 impl Asked {
-    /// A GET request to a URL and nothing more.
+    /// A request with only a URL.
     pub(in crate::action) fn url(url: Text<Url>) -> Self {
         Self {
             product: None,
@@ -90,8 +88,7 @@ impl Asked {
         }
     }
 
-    /// Puts the keys of a map together, and says what is wrong with them. What is missing has a stand-in, so that the rest is
-    /// checked too.
+    /// Combines and validates the keys. Missing keys get placeholders, so that the rest is checked too.
     pub(in crate::action) fn decode(parts: Parts, tree: &Tree, diags: &Diagnostics) -> Self {
         let Parts { url, api, path, headers, user, password, ca, cert, key } = parts;
         check_headers(&headers, diags);
@@ -145,12 +142,12 @@ impl Asked {
         self.headers.values().chain(&self.ca).chain(&self.cert).chain(&self.key).for_each(|text| visit(text));
     }
 
-    /// Where it goes, as it is written.
+    /// Describes the unrendered target.
     pub(in crate::action) fn describe(&self) -> String {
         self.product.map_or_else(|| written(&self.place), |product| product.words(&written(&self.place)))
     }
 
-    /// Whether it asks a product for one of the secrets that it keeps.
+    /// Whether it reads a secret from a secret store.
     pub fn reads_secret(&self) -> bool {
         let public = self.product.and_then(|product| product.public);
         public.is_some_and(|public| !self.place.source().starts_with(public))
@@ -160,7 +157,7 @@ impl Asked {
         self.product.is_none().then_some(&self.place)
     }
 
-    /// Where it goes, for those who only show it.
+    /// Renders the target for display.
     pub(in crate::action) fn shown(&self, scope: &dyn Scope) -> Result<Rendered, EvalError> {
         let rendered = self.place.render(scope)?;
         let text = self.product.map_or_else(|| rendered.text.clone(), |product| product.words(&rendered.text));
@@ -171,7 +168,7 @@ impl Asked {
         self.to_rendered(visible(self.place.render(scope)?)?)
     }
 
-    /// Where it goes when its place was rendered.
+    /// Builds the target from the rendered URL or path.
     pub(in crate::action) fn to_rendered(&self, place: String) -> Result<To, EvalError> {
         match self.product {
             Some(product) => Ok(To::Api(product, place)),
@@ -184,7 +181,7 @@ impl Asked {
         &self.place
     }
 
-    /// Its headers, without those that are null.
+    /// Renders the headers, and omits those that are null.
     pub(in crate::action) fn headers(&self, scope: &dyn Scope) -> Result<Vec<(String, String)>, EvalError> {
         let mut headers = Vec::new();
         for (name, text) in &self.headers {
@@ -220,7 +217,7 @@ impl Asked {
     }
 }
 
-/// The product of a name; of a wrong one another, for the rest of the checks.
+/// Looks up a product. Reports an unknown name and returns a placeholder, so that the rest is checked too.
 fn product(api: &Sp<String>, path: &Text<Url>, diags: &Diagnostics) -> &'static Product {
     let Sp { value: place, span } = path.source();
     if !place.starts_with('/') && !span.is_nowhere() {
@@ -235,7 +232,7 @@ fn product(api: &Sp<String>, path: &Text<Url>, diags: &Diagnostics) -> &'static 
     })
 }
 
-/// Says which headers no request can have: by their names, and by values that are written out.
+/// Reports invalid header names and invalid literal values.
 fn check_headers(headers: &IndexMap<String, Text<Plain>>, diags: &Diagnostics) {
     for (name, text) in headers {
         let why = if name.parse::<hyper::header::HeaderName>().is_err() {
@@ -249,7 +246,7 @@ fn check_headers(headers: &IndexMap<String, Text<Plain>>, diags: &Diagnostics) {
     }
 }
 
-/// The statuses of `ok_status`; says which of them no answer has.
+/// Returns the statuses of `ok_status`, and reports those out of range.
 pub(in crate::action) fn statuses(written: Option<OneOrMany<Sp<u16>>>, diags: &Diagnostics) -> Vec<u16> {
     let all = written.map(|many| many.0).unwrap_or_default();
     for status in all.iter().filter(|status| !(200..600).contains(&status.value)) {
@@ -259,12 +256,12 @@ pub(in crate::action) fn statuses(written: Option<OneOrMany<Sp<u16>>>, diags: &D
     all.into_iter().map(|status| status.value).collect()
 }
 
-/// Whether a status is one of `ok_status`, or without those a success.
+/// Whether a status is in `ok_status`, or is 2xx if that is empty.
 pub(in crate::action) fn is_ok(status: u16, ok_status: &[u16]) -> bool {
     if ok_status.is_empty() { (200..300).contains(&status) } else { ok_status.contains(&status) }
 }
 
-/// What to add where a server does not know a path that has an encoded `/`.
+/// A hint for a 400 or 404 on a path with an encoded `/`.
 pub(in crate::action) fn slash_hint(to: &To, status: u16) -> &'static str {
     let (To::Url(place) | To::Api(_, place)) = to;
     let is_encoded = place.split('?').next().is_some_and(|path| path.contains("%2F"));
@@ -275,7 +272,7 @@ pub(in crate::action) fn slash_hint(to: &To, status: u16) -> &'static str {
     }
 }
 
-/// A request goes to a URL, or to the path of a product; a key belongs to a certificate.
+/// Makes the schema require `url`, or `api` and `path`. `key` needs `cert`, and `password` needs `user`.
 pub(in crate::action) fn url_or_api(schema: &mut schemars::Schema) {
     text::schema::exactly_one(schema, ["url"], vec![serde_json::json!({ "required": ["api", "path"] })]);
     schema.insert("dependencies".to_owned(), serde_json::json!({ "key": ["cert"], "password": ["user"] }));

@@ -1,4 +1,5 @@
-//! The TLS files of a host. TLS is spoken here, but with the authorities and the identity that a program there would use.
+//! Reads the TLS files of a host. TLS ends in this process, but uses the CAs and client identity that a program on the
+//! host would.
 
 use std::time::Duration;
 
@@ -10,32 +11,32 @@ use crate::transport::{Command, HostReader};
 
 use super::error::Why;
 
-/// Prints the first of its arguments that there is, all files of it if it is a folder, or says why the last cannot be read.
+/// Prints the first existing argument, or all its files if it is a folder. If none exists, fails on the last.
 const READ: &str = "for file; do [ ! -e \"$file\" ] || break; done
 if [ -d \"$file\" ]; then cat -- \"$file\"/*.*; else cat -- \"$file\"; fi";
 
-/// Prints all of its arguments.
+/// Prints the files named in its arguments.
 const IDENTITY: &str = "cat -- \"$@\"";
 
-/// The files on the host that TLS needs, and how it is meant.
+/// TLS settings, and the paths of TLS files on the host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(in crate::action) struct Files {
-    /// With the authorities to trust; none: those that the host trusts by itself.
+    /// The CA file; `None` for the host's system CAs.
     pub ca: Option<String>,
-    /// A folder of such files.
+    /// A folder of CA files.
     pub ca_folder: Option<String>,
-    /// The certificate of the client.
+    /// The client certificate.
     pub cert: Option<String>,
-    /// Its key; none: it is in the same file.
+    /// The client key; `None` if it is in the certificate's file.
     pub key: Option<String>,
-    /// The name that the server's certificate must be for; none: that of the URL.
+    /// The name that the server's certificate must match; `None` for the URL's host.
     pub server_name: Option<String>,
-    /// Whether any certificate will do.
+    /// Whether to accept any certificate.
     pub unverified: bool,
 }
 
 impl Files {
-    /// What an author wrote counts more than what was found.
+    /// Merges settings: those `written` in the runbook override those found on the host.
     pub(super) fn under(self, written: &Self) -> Self {
         let Self { ca, ca_folder, cert, key, server_name, unverified } = written.clone();
         Self {
@@ -50,7 +51,7 @@ impl Files {
     }
 }
 
-/// Reads what there is on a host. Without a file of authorities it is those that the host trusts by itself.
+/// Reads the CAs and the client identity from the host. Without a CA file, it uses the host's system CAs.
 pub(super) async fn trust(
     files: &Files,
     look: &dyn HostReader,
