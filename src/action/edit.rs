@@ -1,5 +1,5 @@
-//! `edit`: one line or one key of a file changes, and no other byte. The controller reads the file and decides, in
-//! [`bytes::edit`]. From there on it is a `file` that is only put in place if the old one is still what was read.
+//! `edit`: changes one line or one key of a file, and no other byte. The controller reads the file and computes the new
+//! content in [`bytes::edit`]. It is then written like a `file`, but only if the file has not changed since the read.
 
 use std::borrow::Cow;
 
@@ -47,7 +47,7 @@ struct Fields {
     value: Option<Tree>,
     /// The `[section]` of an INI file.
     section: Option<Text<Plain>>,
-    /// How to read the file for `key`; by default, by the ending of its name.
+    /// The format of the file, for `key`; by default, its extension decides.
     format: Option<Format>,
     /// `absent` deletes the line or key.
     #[serde(default)]
@@ -60,7 +60,7 @@ struct Fields {
     follow: bool,
 }
 
-/// How a file has its keys.
+/// The format of a file with keys.
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "edit-format")]
@@ -98,7 +98,8 @@ enum What {
         matches: Option<Text<Regex>>,
         absent: bool,
     },
-    /// `listed`: each of `key` is one key, whatever dots it has. `number`: the value, if it is written as one.
+    /// With `listed`, each element of `key` is one key, even if it has dots. `number` is the source text of a literal
+    /// value.
     Key {
         key: Vec<Text<Plain>>,
         listed: bool,
@@ -174,7 +175,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     Some(Box::new(Edit { path, what, section, backup, follow }))
 }
 
-/// That of a document; `None` for lines.
+/// The syntax of a document; `None` for a line-based file.
 fn syntax(format: Option<Format>, path: &str) -> Option<Syntax> {
     match (format, path.rsplit('.').next()) {
         (Some(Format::Json), _) | (None, Some("json")) => Some(Syntax::Json),
@@ -183,7 +184,7 @@ fn syntax(format: Option<Format>, path: &str) -> Option<Syntax> {
     }
 }
 
-/// A text that stays on its line.
+/// Rejects line breaks and NUL.
 fn one_line(what: &str, text: String) -> Result<String, EvalError> {
     if text.contains(['\n', '\r', '\0']) {
         Err(invalid(format!("the {what} has a line break or a NUL")))
@@ -192,7 +193,7 @@ fn one_line(what: &str, text: String) -> Result<String, EvalError> {
     }
 }
 
-/// The name of a key or section.
+/// Validates the name of a key or section.
 fn name(what: &str, text: String, not: &[char]) -> Result<String, EvalError> {
     if text.trim().is_empty() || text.trim() != text || text.starts_with(['#', ';']) || text.contains(not) {
         return Err(invalid(format!("invalid {what} `{text}`")));
@@ -201,7 +202,7 @@ fn name(what: &str, text: String, not: &[char]) -> Result<String, EvalError> {
 }
 
 impl Edit {
-    /// The change, that in words, and whether it has a secret.
+    /// Returns the change, its summary, and whether it contains a secret.
     fn change(&self, path: &str, cx: &Cx<'_>) -> Result<(Change, String, bool), EvalError> {
         let section = self.section.as_ref().map(|text| name("section", cx.render(text)?, &['[', ']'])).transpose()?;
         match &self.what {
@@ -363,16 +364,16 @@ struct Editing {
     secret: bool,
     summary: String,
     makes: Makes,
-    /// What decides the change, for its digest.
+    /// The inputs of the change, for its digest.
     body: Vec<String>,
-    /// The file, whose content is not known before it is read.
+    /// The file, without its content, which is unknown until it is read.
     file: Target,
-    /// The same with the content that this process has staged.
+    /// The file with the content that this process staged.
     staged: Mutex<Option<Target>>,
 }
 
 impl Editing {
-    /// Reads the file. Returns it as it must become, and the difference; or what is in the way.
+    /// Reads the file. Returns the edited file and the diff, or the obstacle.
     async fn decide(&self, look: &dyn HostReader) -> Result<Result<(Target, String), Prediction>, ActionError> {
         let answer = self.file.read(look).await?;
         if answer.exit != 0 {
@@ -383,7 +384,7 @@ impl Editing {
             Err(why) => refused(why.to_string()),
             Ok(edited) if edited.bytes.len() > MAX_STDIN => refused(format!("it would exceed {} MiB", MAX_STDIN >> 20)),
             Ok(bytes::Edited { bytes, diff }) => {
-                // the old value is a secret too, and nobody knows it to mask it
+                // the old value is a secret too, and the redactor does not know it
                 let diff =
                     if self.secret && !diff.is_empty() { "contains a secret: not shown\n".to_owned() } else { diff };
                 Ok(Ok((self.file.edited(&answer.stdout, bytes, &diff), diff)))

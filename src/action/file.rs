@@ -1,6 +1,6 @@
-//! `file`: a file has this content, owner and mode, or is absent. Two phases over all hosts of the step: everywhere a
-//! checksummed copy is staged beside the destination, then everywhere it is renamed into place. So a full disk on the
-//! last host leaves every host as it was, and no reader ever sees half a file. What it holds is [`Content`].
+//! `file`: writes or deletes a file, and sets its owner and mode. It first stages a checksummed copy beside the
+//! destination on all hosts of the step, then renames it on all. So a full disk on the last host leaves every host
+//! unchanged, and no reader sees a partial file. See [`Content`] for the forms of content.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -30,7 +30,6 @@ use super::{Action, ActionError, Applied, Cx, Description, Effect, Holes, Logs, 
 
 mod simulated;
 
-/// A file and what it should be.
 #[derive(Debug)]
 pub struct File {
     path: Text<Plain>,
@@ -135,13 +134,13 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     }))
 }
 
-/// What values are quoted for: what the file must be, or what its name says that it is.
+/// The escaping context for values: from `validate`, or else from the file name.
 fn context(validate: Option<Validate>, name: &str) -> Context {
     validate.map_or_else(|| Context::of_file(name), Validate::context)
 }
 
 impl File {
-    /// A name that is only known now must not say that the file is of a kind for which nothing was quoted.
+    /// Fails if the rendered path implies a format for which the inline values were not escaped.
     fn agrees(&self, path: &str) -> Result<(), EvalError> {
         let Content::Inline(_, text) = &self.content else { return Ok(()) };
         let meant = context(self.validate, path);
@@ -153,7 +152,7 @@ impl File {
 
     fn render(&self, cx: &Cx<'_>) -> Result<Option<(Vec<u8>, bool)>, EvalError> {
         let content = self.content.render(|name| context(self.validate, name), cx)?;
-        // with holes in it, it is for showing
+        // content with holes is only displayed, so skip validation
         if let (Some(validate), Some((bytes, _)), Holes::No) = (self.validate, &content, cx.holes) {
             validate.check(bytes)?;
         }
@@ -242,7 +241,7 @@ impl Action for File {
     }
 }
 
-/// Where the old file goes; empty: nowhere.
+/// The backup path; empty for no backup.
 fn backup_path(path: &str, wanted: bool, cx: &Cx<'_>) -> String {
     if wanted { format!("{path}.before-{}", cx.run) } else { String::new() }
 }
@@ -251,27 +250,27 @@ fn backup_path(path: &str, wanted: bool, cx: &Cx<'_>) -> String {
 #[derive(Clone, Debug)]
 pub(super) struct Target {
     path: String,
-    /// `None`: absent.
+    /// `None` deletes the file.
     content: Option<Vec<u8>>,
-    /// A secret stands in the content.
+    /// Whether the content contains a secret.
     secret: bool,
     digest: Option<Digest>,
     owner: String,
     group: String,
     mode: String,
-    /// Where the old file goes; empty: nowhere.
+    /// The backup path; empty for no backup.
     backup: String,
     follow: &'static str,
     identical: bool,
-    /// If the content was made from the old one: the digest of that, and the difference.
+    /// For an edit: the digest of the old content, and the diff.
     edit_of: Option<(Digest, String)>,
-    /// When it was staged last, the file was as it should be.
+    /// Whether the last staging found the file already correct.
     in_place: Arc<AtomicBool>,
     work: Work,
 }
 
-/// Writes the copy, for [`SETTLE`] to finish. Until then only its owner can read it: a folder's default access list overrides
-/// the umask.
+/// Writes the copy, for [`SETTLE`] to finish. Until then only its owner can read it; `chmod` is needed because a
+/// folder's default ACL overrides the umask.
 const STAGE: &str = r#"
 writable "$dir"
 if same; then echo same; exit 0; fi
@@ -286,8 +285,8 @@ LC_ALL=C cat >"$staged"
 holds "$staged" "$digest" || { echo "the staged copy differs from what was sent; the disk may be full" >&2; exit 7; }
 "#;
 
-/// What is there before anything is changed, in a folder that is there as a whole or not at all: with the file and its
-/// label, which a home may not take, or empty when there was none. Then the backup.
+/// `keep` atomically saves the old state in a folder, then makes the backup. The folder is empty if there was no file.
+/// Otherwise it has the file and, separately, its security label, which the home folder may not accept.
 const KEEP: &str = r#"
 keep() {
   if [ -d "$refloat_kept" ]; then :
@@ -304,8 +303,8 @@ keep() {
 }
 "#;
 
-/// An edit names in `$9` what it has read, and must still find that. It keeps the digest of what it writes, which its undo
-/// cannot render, and prints the difference from its standard input, so that a resumed run has that too.
+/// An edit passes the digest that it read in `$9`, and the file must still have it. The edit records the digest of the
+/// new content, which its undo cannot render. It echoes the diff from stdin, so that a resumed run gets the diff too.
 const COMMIT: &str = r#"
 if same; then rm -f -- "$staged"; echo same; exit 0; fi
 holds "$staged" "$digest" || { echo "the staged copy is missing or was modified" >&2; exit 7; }
@@ -341,8 +340,8 @@ rm -f -- "$path"
 echo changed
 "#;
 
-/// What was kept comes back as it was, with one rename. A file that is neither what was written nor what was there before
-/// is somebody else's. Earlier versions kept no `label`, and their copy has the label of the home, which must not come along.
+/// Restores the kept file with one rename. Fails if the file has neither the written nor the old content. Earlier
+/// versions kept no `label`; their copy has the label of the home folder, which must not be restored.
 const UNDO: &str = r#"
 was=$refloat_kept/was
 [ ! -f "$refloat_kept/written" ] || read -r digest <"$refloat_kept/written"
@@ -369,7 +368,7 @@ sync -- "$dir" 2>/dev/null || sync
 echo changed
 "#;
 
-/// Prints the verb, what is there, and what it holds when that is not too much to be shown.
+/// Prints the verb, the current file's metadata, and its content if it is small enough to show.
 const COMPARE: &str = r#"
 room() {
   writable "$dir"
@@ -388,19 +387,19 @@ elif [ -e "$path" ]; then
 else room; echo create; fi
 "#;
 
-/// The most bytes of a file whose difference is shown.
+/// The size limit for showing a diff, in bytes.
 const SHOWN: usize = 65_536;
 
-/// The exit code of [`COMMIT`] when there is no copy to put into place. It has changed nothing then.
+/// The exit code of [`COMMIT`] when the staged copy is missing. The script has changed nothing.
 const GONE: i32 = 7;
 
-/// A copy goes with the connection over which it came. Where that was lost in between, another one is made, each time
-/// under names of its own: what a host has done under a name it does not do again.
+/// A lost connection removes the staged copy, so it is staged again. Each retry has its own part names, because a host
+/// never runs the same part twice.
 const AGAIN: [(&str, &str); 3] = [("stage-2", "commit-2"), ("stage-3", "commit-3"), ("stage-4", "commit-4")];
 
-/// What stages a file for [`commit`].
+/// Stages a file for [`commit`].
 pub(super) trait Staged: Sync {
-    /// The file as it was staged last.
+    /// The file as last staged.
     fn target(&self) -> Cow<'_, Target>;
     fn stage_as(
         &self,
@@ -411,7 +410,7 @@ pub(super) trait Staged: Sync {
 
 /// Puts the staged copy in place, or deletes the file.
 pub(super) async fn commit(file: &impl Staged, writer: &HostWriter<'_>, logs: Logs) -> Result<Done, ActionError> {
-    // who watches a log needs its position from the claim
+    // a log watcher needs the claim to get its start position
     if logs.noted.is_none() && file.target().in_place.load(Ordering::SeqCst) {
         return Ok(Done::default());
     }
@@ -442,14 +441,14 @@ impl Staged for Target {
         };
         let work = Work { command, part, scratch: vec![staged], ..Work::default() };
         let done = super::succeed(writer.run(&work, None).await?, &work)?;
-        // the record of an edit is that of its commit
+        // an edit always commits, since the commit holds its record
         self.in_place.store(done.stdout == b"same\n" && self.edit_of.is_none(), Ordering::SeqCst);
         Ok(())
     }
 }
 
 impl Target {
-    /// A file that is there, and whose new content is not known yet.
+    /// An existing file whose new content is not known yet.
     pub(super) fn existing(path: &str, backup: bool, follow: bool, cx: &Cx<'_>) -> Self {
         Self {
             path: path.to_owned(),
@@ -464,25 +463,25 @@ impl Target {
             identical: false,
             edit_of: Some((Digest::of(""), String::new())),
             in_place: Arc::default(),
-            // what the file holds besides may have passwords that nobody can mask
+            // the rest of the file may hold passwords that the redactor does not know
             work: Command { secret: true, ..cx.login.command(cx.timeout) }.into(),
         }
     }
 
-    /// What the file holds now, or why it cannot be edited.
+    /// Reads the current content. The answer fails if the file cannot be edited.
     pub(super) async fn read(&self, look: &dyn HostReader) -> Result<Answer, LinkError> {
         let mut script = self.script(("file-read", READ), "");
         script.args.push(MAX_STDIN.to_string());
         look.ask(&script.ask(&self.work)).await
     }
 
-    /// The same file with a content that was made from the one that was `read`.
+    /// This file with new content, derived from the content that was `read`.
     pub(super) fn edited(&self, read: &[u8], content: Vec<u8>, diff: &str) -> Self {
         let edit_of = Some((Digest::of(read), diff.to_owned()));
         Self { digest: Some(Digest::of(&content)), content: Some(content), edit_of, ..self.clone() }
     }
 
-    /// Its body, with what else decides the content.
+    /// The body for the digest, extended by other inputs of the content.
     pub(super) fn body_with(&self, more: &[String]) -> String {
         super::body(&self.work, &[&self.script(("", COMMIT), "").args, more].concat())
     }
@@ -505,7 +504,7 @@ impl Target {
         )
     }
 
-    /// What would change in what the file holds, as far as it is for eyes.
+    /// The diff of the content, or the reason why it is not shown.
     fn difference(&self, before: &[u8], seen: bool) -> String {
         let Some(content) = &self.content else { return String::new() };
         if self.secret {
@@ -633,7 +632,7 @@ impl Ready for Target {
     fn undo_by_hand(&self, _outputs: &serde_json::Value, kept: &str) -> Option<String> {
         let path = &self.path;
         let back = format!("restore {path} from {kept}/was");
-        // without that folder nothing was changed, and then the file is somebody's own
+        // without that folder the step changed nothing, so the file must stay
         Some(match &self.content {
             Some(_) => format!(
                 "{back}; if {kept} exists and is empty, delete {path}; if it does not exist, leave {path} as it is"

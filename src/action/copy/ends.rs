@@ -1,4 +1,4 @@
-//! The two ends of a copy: what each is asked, and what it answers.
+//! The sender and receiver of a copy: their requests and replies.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -19,33 +19,31 @@ use crate::transport::{Answer, Command, HostReader, LinkError};
 
 use super::scripts::{CHECKSUM, GONE, RECEIVER, ROOM, SEND, SOURCE, SUM, TARGET};
 
-/// A host that works on a whole file is expected to get through so many bytes a second.
+/// The lowest expected throughput of a host that processes a whole file, in bytes per second.
 const SLOWEST: u64 = 5 << 20;
 
-/// How long things may take.
+/// The timeouts of a copy.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Patience {
-    /// All of the staging; none: as long as it makes progress.
+    /// For all of the staging; `None`: unlimited while it makes progress.
     pub total: Option<Duration>,
-    /// A transfer in which no byte arrives.
+    /// For a transfer in which no byte arrives.
     pub idle: Duration,
-    /// A request that reads no file.
+    /// For a request that reads no file.
     pub request: Duration,
 }
 
 impl Patience {
-    /// For a request that works on so many bytes, and says nothing meanwhile.
+    /// The timeout of a request that processes `size` bytes without output.
     pub fn for_bytes(self, size: u64) -> Duration {
         self.total.unwrap_or(self.request + Duration::from_secs(size / SLOWEST))
     }
 }
 
-/// Why a copy cannot go on.
 #[derive(Debug)]
 pub(super) enum Fault {
-    /// Something is in the way.
     Blocked(String, Missing<'static>),
-    /// The staged file has gone with a connection.
+    /// The staged file was removed when a connection ended.
     Gone,
     /// The link to the source has failed.
     Source(LinkError),
@@ -67,7 +65,7 @@ impl From<LinkError> for Fault {
     }
 }
 
-/// A kind of checksum. A CRC finds what was damaged on the way, at next to no cost; only SHA-256 says that two files are equal.
+/// A checksum algorithm. A CRC cheaply detects damage in transit; only SHA-256 shows that two files are equal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Kind {
     Crc,
@@ -87,58 +85,56 @@ impl Kind {
     }
 }
 
-/// The source at one moment.
+/// The metadata of the source file at one moment.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Original {
     pub fastest: Kind,
     pub size: u64,
     pub mode: u32,
-    /// Its inode and its times.
+    /// Inode and timestamps.
     stamp: String,
 }
 
-/// What is at the destination.
+/// The state of the destination.
 #[derive(Debug)]
 pub(super) struct Found {
     pub fastest: Kind,
-    /// None: no file.
+    /// `None` if there is no file.
     pub size: Option<u64>,
     pub readable: bool,
-    /// Whether it has the owner, group and mode that are wanted.
+    /// Whether it has the wanted owner, group and mode.
     pub right: bool,
-    /// The absolute path behind links.
+    /// The absolute path, with links resolved.
     pub path: String,
 }
 
-/// A source by its host, its path and its state, and a kind of checksum.
+/// The cache key of a checksum: host, path, metadata and algorithm.
 type Summed = (String, String, Original, Kind);
 
-/// The checksums of sources, each worked out once however many hosts get the file.
+/// Caches source checksums, so that each is computed once for all receivers.
 #[derive(Debug, Default)]
 pub(super) struct Sums(Mutex<HashMap<Summed, Arc<OnceCell<String>>>>);
 
-/// The end that has the file.
 #[derive(Debug)]
 pub(super) struct Sender {
     pub source: Source,
-    /// As it is written: it may be relative to the folder of `command`.
+    /// May be relative to the working directory of `command`.
     pub path: String,
     pub command: Command,
     pub sums: Arc<Sums>,
     pub patience: Patience,
 }
 
-/// The end that gets it.
 #[derive(Debug)]
 pub(super) struct Receiver {
     pub host: String,
     pub subject: String,
-    /// It may be relative to the folder of `command`.
+    /// May be relative to the working directory of `command`.
     pub path: String,
     pub owner: String,
     pub group: String,
     pub mode: String,
-    /// Where the old file goes; empty: nowhere.
+    /// The backup path; empty for no backup.
     pub backup: String,
     pub follow: bool,
     /// Whether the old file is kept for an undo.
@@ -147,7 +143,7 @@ pub(super) struct Receiver {
     pub patience: Patience,
 }
 
-/// A path from `/` on, if it is relative to a folder.
+/// Joins a relative path to its folder, if there is one.
 pub(super) fn whole(folder: Option<&str>, path: &str) -> String {
     folder.map_or_else(|| path.to_owned(), |folder| format!("{folder}/{}", path.trim_start_matches("./")))
 }
@@ -157,7 +153,7 @@ fn text(answer: &Answer) -> String {
     text.strip_suffix('\n').unwrap_or(&text).to_owned()
 }
 
-/// A look that did not come to its end has found nothing.
+/// Turns a timed-out answer into an error.
 fn in_time(answer: Answer, host: &str) -> Result<Answer, Fault> {
     if answer.timed_out {
         Err(ActionError::failed(format!("{host} did not answer in time")).into())
@@ -189,7 +185,7 @@ impl Original {
 }
 
 impl Sender {
-    /// What is wrong with the source, in words that name its host.
+    /// A fault of the source, with its host in the message.
     pub fn blocked(&self, why: &str) -> Fault {
         Fault::Blocked(format!("on {}, {why}", self.source.host), Missing::Source)
     }
@@ -198,7 +194,7 @@ impl Sender {
         self.blocked(&format!("{} changed during the copy; copy a file that nothing writes to", self.source.path))
     }
 
-    /// An answer, if it went well.
+    /// Turns a non-zero exit code into a fault.
     pub fn heard(&self, answer: Answer) -> Result<Answer, Fault> {
         if answer.exit == 0 { Ok(answer) } else { Err(self.blocked(&refusal(&answer, &self.source.path))) }
     }
@@ -232,8 +228,8 @@ impl Receiver {
         whole(self.command.cwd.as_deref(), &self.path)
     }
 
-    /// Where a unit stages its copy in one of its rounds, beside a path. Up to the last dash the name is the same in all runs, so
-    /// that what one has left behind is found by the next.
+    /// The staging path for one round of a unit, in the folder of `beside`. The name is the same in all runs up to the
+    /// last dash, so that a later run finds leftovers.
     pub fn staged(&self, beside: &str, unit: Option<(&UnitKey, usize)>) -> String {
         let folder = beside.rsplit_once('/').map_or(".", |(folder, _)| folder);
         let place = Digest::of_parts([&*self.host, &self.subject, &self.path]).short();
@@ -241,7 +237,7 @@ impl Receiver {
         format!("{folder}/.refloat-{place}-{unit}")
     }
 
-    /// One of its texts, which finds `more` as its arguments.
+    /// Builds a receiver script, which gets `more` as its arguments.
     pub fn script(&self, (call, text): (&'static str, &str), staged: &str, more: &[&str]) -> Script {
         let (follow, keeps) = (if self.follow { "follow" } else { "" }, if self.keeps { "keep" } else { "" });
         let place = [&*self.path, staged, "any", &self.owner, &self.group, &self.mode, follow, &self.backup, keeps];
@@ -249,12 +245,12 @@ impl Receiver {
         Script::new(call, text, &[&place[..], more].concat())
     }
 
-    /// The command of a text that works on so many bytes.
+    /// The command for a script that processes `size` bytes.
     pub fn command(&self, script: Script, size: u64) -> Command {
         Command { timeout: self.patience.for_bytes(size), ..script.ask(&self.command) }
     }
 
-    /// An answer, if it went well.
+    /// Turns a non-zero exit code into a fault.
     pub fn heard(&self, answer: Answer) -> Result<Answer, Fault> {
         match answer.exit {
             0 => Ok(answer),
@@ -276,7 +272,7 @@ impl Receiver {
         Ok(Found { fastest: Kind::named(fastest), size: size.parse().ok(), readable, right, path: path.to_owned() })
     }
 
-    /// Whether it can take a file of this size.
+    /// Fails unless the destination can take a file of this size.
     pub async fn has_room(&self, look: &dyn HostReader, size: u64) -> Result<(), Fault> {
         let script = self.script(("copy-room", ROOM), &self.staged(&self.path, None), &[&size.to_string()]);
         self.ask(look, script, 0).await.map(drop)

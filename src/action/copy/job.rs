@@ -1,8 +1,8 @@
-//! A copy for one host, from the first look to the rename and its undo.
+//! A copy to one host, from the first check to the rename and its undo.
 //!
-//! A claim makes the staged file, and has it removed when the connection ends. A stream fills it. Both ends read their file
-//! for its checksum, and the source must still be as it was. A second claim gives the copy its owner, and the unit's own claim
-//! renames it. So whatever ends before that leaves the destination as it was.
+//! A claim creates the staged file, which is removed when the connection ends. A stream fills it. Both ends checksum
+//! their file, and the source must be unchanged. A second claim sets the owner, and the unit's own claim renames the
+//! file. Any failure before the rename leaves the destination untouched.
 
 use std::fmt::Write as _;
 use std::sync::Arc;
@@ -25,8 +25,8 @@ use super::ends::{self, Fault, Found, Kind, Original, Receiver, Sender};
 use super::scripts::{COMMIT, CREATE, DUPLICATE, FILLING, GONE, RECEIVE, RECEIVER, ROOM, SEAL, SEND, STAMP, UNDO, UNSTAGE, WRITTEN_TO};
 use super::stream::{self, Moved, Relayed};
 
-/// A staged file goes with the connection over which it came. Then another one is made, under names of its own: what a host
-/// has done under a name it does not do again.
+/// A lost connection removes the staged file, and the next round stages it again. Each round has its own part names,
+/// because a host never runs the same part twice.
 const ROUNDS: [Round; 4] = [
     Round { create: "stage", seal: "stage-seal", commit: "commit" },
     Round { create: "stage-2", seal: "stage-seal-2", commit: "commit-2" },
@@ -34,21 +34,21 @@ const ROUNDS: [Round; 4] = [
     Round { create: "stage-4", seal: "stage-seal-4", commit: "commit-4" },
 ];
 
-/// The parts of a unit in one round.
+/// The part names of a unit in one round.
 struct Round {
     create: &'static str,
     seal: &'static str,
     commit: &'static str,
 }
 
-/// What is ready for the rename.
+/// A staged file, ready for the rename.
 #[derive(Clone, Debug, Default)]
 struct Staged {
     round: usize,
-    /// Of the staged file; `same`: the destination is right as it is.
+    /// The stamp of the staged file, or `same` if the destination is already correct.
     stamp: String,
     size: u64,
-    /// That of the replaced file.
+    /// The size of the replaced file.
     old_size: u64,
     kind: &'static str,
     sum: String,
@@ -60,19 +60,19 @@ pub(super) struct Job {
     sender: Sender,
     receiver: Receiver,
     sha256: Option<String>,
-    /// Empty if an earlier process has staged it.
+    /// Empty if an earlier process staged the file.
     staged: Mutex<Staged>,
 }
 
-/// When staging is to end before its time.
+/// Cancellation and timeout of the staging.
 struct Limits<'a> {
     writer: &'a HostWriter<'a>,
-    /// The step's timeout, and when it is over.
+    /// The step's timeout and its deadline.
     total: Option<(Duration, Instant)>,
 }
 
 impl Limits<'_> {
-    /// Awaits what can be given up at any moment: looks and streams, but no claims.
+    /// Awaits `work` until a cancel or the timeout. Only for reads and streams: a claim must not be dropped.
     async fn within<T>(&self, work: impl Future<Output = Result<T, Fault>>) -> Result<T, Fault> {
         let late = async {
             let Some((after, end)) = self.total else { return std::future::pending().await };
@@ -99,7 +99,7 @@ impl Job {
         Self { sender, receiver, sha256, staged: Mutex::default() }
     }
 
-    /// The checksum of the source, which must be the one that the author wrote.
+    /// The checksum of the source. Fails if it differs from the step's `sha256`.
     async fn source_sum(&self, source: &dyn HostReader, original: &Original, kind: Kind) -> Result<String, Fault> {
         let sum = self.sender.sum(source, original, kind).await?;
         match &self.sha256 {
@@ -129,7 +129,7 @@ impl Job {
         let found = self.receiver.look(look).await?;
         let original = match self.sender.look(source).await {
             Ok(original) => original,
-            // an earlier step may make the source, and leave this in the way
+            // report the destination's fault first: an earlier step may still create the source
             Err(fault) => return self.receiver.has_room(look, 0).await.and(Err(fault)),
         };
         let room = self.receiver.has_room(look, original.size).await;
@@ -148,7 +148,7 @@ impl Job {
         }))
     }
 
-    /// Stages the copy in the first round, from this one on, that no lost connection cuts short.
+    /// Stages the copy, starting at round `first` and moving to the next round after each lost connection.
     async fn stage_from(&self, first: usize, writer: &HostWriter<'_>) -> Result<Staged, ActionError> {
         let limits =
             Limits { writer, total: self.receiver.patience.total.map(|total| (total, Instant::now() + total)) };
@@ -170,7 +170,7 @@ impl Job {
         }
         writer.tell(None);
         if !matches!(fault, Fault::Other(ActionError::Link(_))) {
-            // what cannot be removed now goes when the connection ends
+            // if this fails, the file is removed when the connection ends
             let _ = self.unstage(writer).await;
         }
         Err(self.error(fault))
@@ -201,7 +201,7 @@ impl Job {
         let is_here = self.sender.source.host == receiver.host
             && self.sender.command.user == receiver.command.user
             && (self.sender.command.cwd.is_none() || self.sender.command.cwd == receiver.command.cwd);
-        // where only owner or mode differ, nothing is sent
+        // if only the owner or mode differs, copy locally
         let here = if equal { Some(&receiver.path) } else { is_here.then_some(&self.sender.path) };
         let filled = async {
             self.fill(writer, &staged, here.map(String::as_str), size).await?;
@@ -229,11 +229,11 @@ impl Job {
         Ok(Staged { round, stamp, size, old_size, kind: kind.word(), sum })
     }
 
-    /// Fills the staged file: from a path on its own host, or else through this process.
+    /// Fills the staged file from the local path `here`, or else by relaying through this process.
     async fn fill(&self, writer: &HostWriter<'_>, staged: &str, here: Option<&str>, size: u64) -> Result<(), Fault> {
         let (receiver, moved) = (&self.receiver, Moved::default());
         let counter = Arc::clone(&moved);
-        // a task of its own, so that a block does not wake the whole run
+        // a separate task, so that each block does not wake the whole run
         let transfer = if let Some(path) = here {
             let script = receiver.script(("copy-duplicate", &format!("{FILLING}{DUPLICATE}")), staged, &[path]);
             let copier = writer.bulk(&receiver.command(script, size)).await?;
@@ -257,7 +257,7 @@ impl Job {
         }
     }
 
-    /// Renames what is staged, unless the host has claimed this part before.
+    /// Renames the staged file, unless the host has already claimed this part.
     async fn commit(&self, writer: &HostWriter<'_>, part: &'static str, logs: Logs) -> Result<Done, ActionError> {
         let Staged { round, stamp, size, old_size, kind, sum } = self.staged.lock().clone();
         let staged = self.receiver.staged(&self.receiver.path, Some((writer.key(), round)));
@@ -268,7 +268,7 @@ impl Job {
         succeed(writer.run(&work, logs.noted).await?, &work)
     }
 
-    /// What a fault means for the step. It has not touched the destination, so a lost link leaves no doubt.
+    /// Converts a fault to the step's error. The destination is untouched, so a lost link is not an unknown outcome.
     fn error(&self, fault: Fault) -> ActionError {
         let host = &self.sender.source.host;
         let unreachable = |reason| LinkError::Unreachable { reason }.into();
@@ -368,7 +368,7 @@ impl Ready for Job {
         Box::pin(async move {
             let receiver = &self.receiver;
             let script = receiver.script(("copy-unstage", UNSTAGE), &receiver.staged(&receiver.path, None), &[]);
-            // whatever stands at the destination
+            // skip the usual checks, so that this works whatever is at the destination
             let script = Script { text: format!("{PLACE}{RECEIVER}{UNSTAGE}"), ..script };
             claim(writer, Work { part: "unstage", ..receiver.command(script, 0).into() }).await.map(drop)
         })

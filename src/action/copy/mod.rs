@@ -1,5 +1,5 @@
-//! `copy`: a file of any size gets from one place to another, on one host or between two. Like `file` it is staged beside the
-//! destination on all hosts of the step, and then renamed into place on all. The bytes pass through this process in blocks.
+//! `copy`: copies a file of any size, on one host or between two. Like `file`, it stages the copy beside the
+//! destination on all hosts of the step, then renames it on all. The bytes pass through this process in blocks.
 
 use std::sync::{Arc, Weak};
 
@@ -30,15 +30,14 @@ mod stream;
 use ends::{Patience, Receiver, Sender, Sums, whole};
 use job::Job;
 
-/// A file, and where and how its copy is to be.
 #[derive(Debug)]
 pub struct CopyFile {
-    /// The key under which it is written.
+    /// The action's key: `copy`, or `file` for an upload.
     key: &'static str,
     transfer: Transfer,
     target: Target,
     sha256: Option<Text<Plain>>,
-    /// Those of the hosts that get their copies now.
+    /// Source checksums, shared by the hosts that are being copied to.
     sums: Mutex<Weak<Sums>>,
 }
 
@@ -58,10 +57,11 @@ pub(super) struct Target {
 struct Fields {
     /// The file to read. On the controller it may be relative to the project's folder.
     from: Text<Plain>,
-    /// The one host that has it, or `controller`; by default the host that gets the copy.
+    /// The one host that has the file, or `controller`; by default the host that gets the copy.
     #[schemars(with = "Option<Selector>")]
     from_host: Option<Tree>,
-    /// Who reads it: `true` for root, a user, or `false` for the login; by default as the step's `sudo`.
+    /// The user that reads the file: `true` for root, a name, or `false` for the login user; by default as the step's
+    /// `sudo`.
     #[schemars(with = "Option<UserForm>")]
     from_sudo: Option<Tree>,
     /// The path of the copy. On the controller it may be relative to the project's folder.
@@ -146,15 +146,15 @@ fn not_sha256(text: &str) -> String {
 }
 
 impl CopyFile {
-    /// What a `file` is whose `upload` is only known in a run: a copy of a file that the user of the controller reads.
+    /// Implements a `file` whose `upload` is a template: a copy from the controller, read as its login user.
     pub(super) fn upload(key: &'static str, from: Text<Plain>, to: Text<Plain>, target: Target, span: Span) -> Self {
         let host = SourceHost::Named(Selector::controller(span));
         let transfer = Transfer { from, host, user: SourceUser::Login, to };
         Self { key, transfer, target, sha256: None, sums: Mutex::default() }
     }
 
-    /// The path that a text means on a host, and the folder in which it begins if it is relative. It stays so, since a test
-    /// describes it wherever the project is.
+    /// Renders a path on `host`, and returns its base folder if it is relative. The path stays relative, so that a test
+    /// can describe it wherever the project is.
     fn path(&self, text: &Text<Plain>, host: &str, cx: &Cx<'_>) -> Result<(String, Option<String>), EvalError> {
         let path = cx.render(text)?;
         if path.is_empty() || path.ends_with('/') {
@@ -167,7 +167,7 @@ impl CopyFile {
         Ok((path, cx.route.project.clone()))
     }
 
-    /// The checksums of sources, shared with the other hosts for which the step is rendered now.
+    /// The checksum cache, shared with the other hosts for which the step is currently rendered.
     fn sums(&self) -> Arc<Sums> {
         let mut shared = self.sums.lock();
         let sums = shared.upgrade().unwrap_or_default();
@@ -241,7 +241,7 @@ impl Action for CopyFile {
         let sender = Sender {
             source: Source { host: route.source.clone(), path: whole(from_folder.as_deref(), &from) },
             path: from,
-            // the step's folder and variables are meant for the other end
+            // the step's `cwd` and `env` apply only to the receiver
             command: Command { user: route.source_user.clone(), cwd: from_folder, ..Command::default() },
             sums: self.sums(),
             patience,

@@ -1,6 +1,6 @@
-//! The shell texts of `copy`.
+//! The shell scripts of `copy`.
 
-/// The exit code of a text that finds its file gone. It has changed nothing then.
+/// The exit code of a script whose file is gone. The script has changed nothing.
 pub(super) const GONE: i32 = 7;
 
 /// `checksum KIND PATH`. OpenSSL uses the processor's instructions for SHA-256, and most builds of coreutils do not.
@@ -13,7 +13,7 @@ checksum() {
 fastest() { if command -v cksum >/dev/null; then echo crc; else echo sha256; fi; }
 "#;
 
-/// Prints the fastest checksum that the host has, size, mode, and what else differs when the file was written to.
+/// Prints the host's fastest checksum algorithm, then the file's size, mode, inode and timestamps.
 pub(super) const SOURCE: &str = r#"
 no() { echo "$1" >&2; exit 1; }
 near=$1
@@ -33,8 +33,8 @@ checksum "$1" "$2"
 
 pub(super) const SEND: &str = r#"cat <"$1""#;
 
-/// What all texts of the receiver know besides their place. `sweep` removes what earlier attempts have staged, as before a
-/// loss of power; it empties them first, since a writer whose connection is dead may still hold one open.
+/// The prelude of the receiver's scripts. `sweep` removes files that earlier attempts staged, such as before a power
+/// loss. It truncates them first, since a writer with a dead connection may still hold one open.
 pub(super) const RECEIVER: &str = r#"
 keeps=$9
 shift 9
@@ -47,8 +47,8 @@ sweep() {
 present() { [ -f "$staged" ] || { echo "the staged copy is missing" >&2; exit 7; }; }
 "#;
 
-/// Prints the fastest checksum that the host has, the size of what is there and whether owner and mode are right, then the path
-/// behind links.
+/// Prints the host's fastest checksum algorithm, the destination's size and whether its owner and mode are right, then
+/// its resolved path.
 pub(super) const TARGET: &str = r#"
 if [ -f "$path" ]; then
   size=$(stat -c %s -- "$path")
@@ -59,7 +59,8 @@ echo "$(fastest) $size $right"
 case $path in /*) echo "$path";; *) echo "${PWD%/}/$path";; esac
 "#;
 
-/// Ends unless a copy of `$1` bytes can be made, and the replaced file kept. On the file system of the records that is a link.
+/// Fails unless there is room for a copy of `$1` bytes and for keeping the replaced file. On the file system of the
+/// records, keeping needs only a hard link.
 pub(super) const ROOM: &str = r#"
 fits() {
   free=$(df -Pk -- "$1" 2>/dev/null | tail -n 1 | { read -r _ _ _ free _; echo "$free"; }) || free=
@@ -87,14 +88,15 @@ if [ -f "$path" ]; then
 fi
 "#;
 
-/// An empty file that only its owner can read: a folder's default access list overrides the umask.
+/// Creates an empty file that only its owner can read. `chmod` is needed because a folder's default ACL overrides the
+/// umask.
 pub(super) const CREATE: &str = r#"
 (umask 077; set -C; : >"$staged")
 chmod 600 -- "$staged" 2>/dev/null || :
 "#;
 
-/// Before the staged file is filled. It is written to disk meanwhile, so that little is left for the end; and it goes unless
-/// all of it has come.
+/// Precedes the filling of the staged file. Syncs it in the background to shorten the final sync, and removes it on
+/// failure.
 pub(super) const FILLING: &str = r#"
 present
 helpers=
@@ -103,7 +105,7 @@ trap 'exit 1' HUP INT TERM PIPE
 while sleep 1 && [ -f "$staged" ] && sync -d -- "$staged"; do :; done >/dev/null 2>&1 & helpers=$!
 "#;
 
-/// Reads `$1` bytes, and not to the end of its input: the channel stays open until its last words are heard.
+/// Reads exactly `$1` bytes instead of waiting for EOF: the channel stays open until the script's output is read.
 pub(super) const RECEIVE: &str = r#"
 if dd iflag=fullblock,count_bytes count=0 </dev/null >/dev/null 2>&1; then
   said=$(dd iflag=fullblock,count_bytes bs=262144 count="$1" 2>&1 >"$staged") || { echo "$said" | head -n 1 >&2; exit 1; }
@@ -111,13 +113,13 @@ else head -c "$1" >"$staged"; fi
 [ "$(stat -c %s -- "$staged")" = "$1" ] || { echo "the copy is incomplete" >&2; exit 1; }
 "#;
 
-/// Reads the file `$1` of the same host, and prints how far it is.
+/// Copies the local file `$1`, and prints the progress.
 pub(super) const DUPLICATE: &str = r#"
 while sleep 1 && stat -c %s -- "$staged"; do :; done 2>/dev/null & helpers="$helpers $!"
 cat <"$1" >"$staged"
 "#;
 
-/// Before the staged file gets its owner and mode; `$1` is the mode of a new file.
+/// Prepares the arguments for setting the staged file's owner and mode; `$1` is the mode of a new file.
 pub(super) const SEAL: &str = r#"
 present
 new_mode=$1
@@ -126,8 +128,9 @@ set -- $(stat -c '%u %g %a' -- "$staged"; [ ! -f "$path" ] || stat -c '%u %g %a'
 
 pub(super) const STAMP: &str = r#"stat -c '%s %i %y' -- "$staged""#;
 
-/// `$1` is the stamp of the staged file, or `same`; `$2` its size, `$3` and `$4` its checksum. The replaced file is kept by a
-/// link where that can be, since it may be large. Whoever holds it open can still write to it, which its `stamp` shows.
+/// `$1` is the stamp of the staged file, or `same`; `$2` its size, `$3` and `$4` its checksum. The replaced file may be
+/// large, so it is kept as a hard link if possible. A process that holds it open can still write to it, which `stamp`
+/// detects.
 pub(super) const COMMIT: &str = r#"
 if [ "$1" = same ]; then
   sweep
@@ -159,8 +162,7 @@ echo "changed $2"
 
 pub(super) const UNSTAGE: &str = "sweep";
 
-/// What was kept comes back with one rename. A file that is neither what was written nor what was there before is somebody
-/// else's.
+/// Restores the kept file with one rename. Fails if the destination has neither the written nor the old content.
 pub(super) const UNDO: &str = r#"
 was=$refloat_kept/was
 read -r kind written <"$refloat_kept/written"
@@ -189,5 +191,5 @@ fi
 echo changed
 "#;
 
-/// The last words of [`UNDO`] if the file that came back is not as it was kept.
+/// The end of the stderr of [`UNDO`] if the restored file was modified while it was kept.
 pub(super) const WRITTEN_TO: &[u8] = b"written to\n";

@@ -1,11 +1,11 @@
-//! What a simulated host answers to the scripts of `copy`. It has no `cksum`, so all its checksums are SHA-256.
+//! Simulates the scripts of `copy`. A simulated host has no `cksum`, so all its checksums are SHA-256.
 
 use crate::action::simulated::{Call, Content, Item, Kept, Machine, Simulated, bad, good, sha256};
 use crate::transport::Answer;
 
 use super::scripts::GONE;
 
-/// Where the arguments of one script begin, behind those that all scripts of the receiver have.
+/// The index of a script's first own argument, after those that all receiver scripts share.
 const OWN: usize = 9;
 
 pub(super) const CALLS: Simulated = &[
@@ -39,7 +39,7 @@ fn name(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }
 
-/// The path that is written, and what is there.
+/// The destination path and its current item.
 fn place(call: &Call<'_>, host: &Machine) -> (String, Option<Item>) {
     let path = if call.arg(6) == "follow" { host.files.through(call.arg(0)) } else { call.arg(0).to_owned() };
     let now = host.files.get(&path);
@@ -73,7 +73,7 @@ fn target(call: &Call<'_>, host: &mut Machine) -> Answer {
     }
 }
 
-/// Only a disk with nothing free is too small.
+/// Fails only if the disk is completely full.
 fn room(call: &Call<'_>, host: &mut Machine) -> Answer {
     let (path, _) = place(call, host);
     let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);

@@ -1,4 +1,4 @@
-//! Moves the bytes of a copy, and watches them move.
+//! Streams the bytes of a copy, and reports progress.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -11,24 +11,23 @@ use crate::action::ActionError;
 use crate::base::words::bytes;
 use crate::transport::{Answer, Bulk, LinkError};
 
-/// How often progress is looked at.
+/// The interval between progress checks.
 const TICK: Duration = Duration::from_millis(500);
 
-/// How many bytes have arrived.
+/// The number of bytes that have arrived.
 pub(super) type Moved = Arc<AtomicU64>;
 
-/// How a relay has ended.
 #[derive(Debug)]
 pub(super) enum Relayed {
-    /// The receiver has had all bytes, or has stopped taking them.
+    /// The receiver got all bytes, or stopped reading.
     Receiver(Result<Answer, LinkError>),
-    /// The sender has failed, or its file is shorter than it was.
+    /// The sender failed, or its file shrank.
     Sender(Result<Answer, LinkError>),
-    /// The file is longer than it was.
+    /// The file grew.
     Longer,
 }
 
-/// Hands what one command prints to another, which expects `size` bytes. It holds one block at a time, and looks at none.
+/// Pipes the sender's output to the receiver, which expects `size` bytes. Buffers one block at a time, and inspects none.
 pub(super) async fn relay(mut sender: Box<dyn Bulk>, mut receiver: Box<dyn Bulk>, size: u64, moved: Moved) -> Relayed {
     let (mut block, mut sent) = (Vec::new(), 0);
     loop {
@@ -52,7 +51,7 @@ pub(super) async fn relay(mut sender: Box<dyn Bulk>, mut receiver: Box<dyn Bulk>
     }
 }
 
-/// Follows a command that copies by itself, and prints a line with its count of bytes now and then.
+/// Follows a local copy command, which periodically prints its byte count.
 pub(super) async fn count(mut copier: Box<dyn Bulk>, moved: Moved) -> Result<Answer, LinkError> {
     loop {
         let lines = copier.next().await?;
@@ -65,7 +64,7 @@ pub(super) async fn count(mut copier: Box<dyn Bulk>, moved: Moved) -> Result<Ans
     }
 }
 
-/// Awaits a transfer of `size` bytes and tells how far it is. It ends if no byte arrives for `idle`, however long it has taken.
+/// Awaits a transfer of `size` bytes and reports its progress. Times out only if no byte arrives for `idle`.
 pub(super) async fn watch<T>(
     transfer: impl Future<Output = T>,
     (moved, size): (&AtomicU64, u64),

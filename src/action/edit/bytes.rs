@@ -1,4 +1,4 @@
-//! From the bytes of a file to its bytes after a change, and the difference. The encoding stays what it is.
+//! Applies a change to the bytes of a file, preserving its encoding, and computes the diff.
 
 use std::fmt::Write as _;
 use std::sync::LazyLock;
@@ -15,12 +15,11 @@ const UTF8: &[u8] = b"\xef\xbb\xbf";
 const UTF16_LE: &[u8] = b"\xff\xfe";
 const UTF16_BE: &[u8] = b"\xfe\xff";
 
-/// A file after a change.
 #[derive(Debug)]
 pub struct Edited {
     pub bytes: Vec<u8>,
-    /// The lines that go and come, below the number of the first; empty if nothing changes. The lines around them are left
-    /// out, since they may hold passwords.
+    /// The first changed line's number, then the removed and added lines; empty if nothing changes. It has no context
+    /// lines, since they may hold passwords.
     pub diff: String,
 }
 
@@ -49,7 +48,7 @@ fn swapped(text: &[u8], from: u8, to: u8) -> Vec<u8> {
     text.iter().map(|byte| if *byte == from { to } else { *byte }).collect()
 }
 
-/// UTF-16 becomes UTF-8. All else has ASCII where it matters, and stays.
+/// Converts UTF-16 to UTF-8. Other encodings are ASCII-compatible, and pass through.
 fn decode(mark: &[u8], bytes: &[u8]) -> Option<Vec<u8>> {
     let unit = match mark {
         UTF16_LE => u16::from_le_bytes,
@@ -69,7 +68,8 @@ fn encode(mark: &[u8], text: Vec<u8>) -> Vec<u8> {
     String::from_utf8_lossy(&text).encode_utf16().flat_map(pair).collect()
 }
 
-/// An edit changes one stretch of lines. In a document they may hold other entries too, so there it is the entry alone.
+/// An edit changes one contiguous range of lines. In a document those lines may hold other entries, so only the entry
+/// is shown.
 fn diff(before: &[u8], after: &[u8], change: &Change) -> String {
     let texts = [before, after].map(String::from_utf8_lossy);
     let [old, new] = texts.each_ref().map(|text| text.lines().collect::<Vec<_>>());
@@ -91,7 +91,7 @@ fn diff(before: &[u8], after: &[u8], change: &Change) -> String {
     diff
 }
 
-/// A line without what follows the first name that suggests a secret.
+/// Masks the rest of a line after the first name that suggests a secret.
 pub fn masked(line: &str) -> String {
     static NAME: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r#"([\w.\-]+)["'\]]*(?:\s*[=:>]+\s*|\s+)"#).expect("a valid pattern"));

@@ -1,5 +1,5 @@
-//! Edits of JSON and YAML in place. The parser says where each value stands, and only those bytes change. The result is
-//! parsed again, and must be the old document with nothing but that change.
+//! Edits JSON and YAML in place, changing only the bytes of one entry. The result is parsed again, and must equal the
+//! old document plus that change.
 
 use std::ops::Range;
 
@@ -13,7 +13,7 @@ use crate::base::span::SourceId;
 use crate::template::Value;
 use crate::text::{self, Node, Sp, Tree, yaml};
 
-/// The key gets `value`, or is deleted. `end` is the line end for new lines.
+/// Sets the key to `value`, or deletes it. `end` is the line ending for new lines.
 pub fn entry(
     bytes: &[u8],
     end: &str,
@@ -77,7 +77,7 @@ pub fn value(bytes: &[u8], syntax: Syntax, key: &KeyPath) -> Option<String> {
     Some(written.map_or_else(|| data(tree).to_string(), str::to_owned))
 }
 
-/// The text with a letter for each byte that is not UTF-8, so that all places stay.
+/// Replaces each byte that is not UTF-8 with a letter, which preserves offsets.
 fn readable(bytes: &[u8]) -> String {
     bytes.utf8_chunks().map(|chunk| chunk.valid().to_owned() + &"x".repeat(chunk.invalid().len())).collect()
 }
@@ -86,7 +86,7 @@ fn data(tree: &Tree) -> Json {
     Value::from_tree(tree).to_json()
 }
 
-/// YAML without content is null.
+/// Empty YAML parses as null.
 fn parse(text: &str, syntax: Syntax) -> Result<Tree, Refusal> {
     let invalid = |why| Refusal::Invalid { syntax: if syntax == Syntax::Json { "JSON" } else { "YAML" }, why };
     if syntax == Syntax::Json {
@@ -98,7 +98,7 @@ fn parse(text: &str, syntax: Syntax) -> Result<Tree, Refusal> {
     match (tree, diags.into_sorted().into_iter().find(|found| found.severity == Severity::Error)) {
         (Some(tree), None) => Ok(tree),
         (_, Some(error)) if error.code != "empty-text" => {
-            // its message may quote the file
+            // omit the parser's message, which may quote the file
             let at = error.span.map_or(0, |span| span.range().start);
             let line = text.bytes().take(at).filter(|byte| *byte == b'\n').count() + 1;
             Err(invalid(format!("line {line} has a mistake, a tag or a second document; use `line` and `matches`")))
@@ -107,7 +107,7 @@ fn parse(text: &str, syntax: Syntax) -> Result<Tree, Refusal> {
     }
 }
 
-/// One level on the way to a key.
+/// One level of the path to a key.
 struct Step<'a> {
     parent: &'a Tree,
     /// `None` in a list.
@@ -117,15 +117,15 @@ struct Step<'a> {
     value: &'a Tree,
 }
 
-/// How far a document has a key.
+/// The part of a key path that a document has.
 struct Found<'a> {
     steps: Vec<Step<'a>>,
-    /// The keys below that it lacks.
+    /// The remaining keys, which it lacks.
     missing: &'a [String],
 }
 
 impl Found<'_> {
-    /// The last value that was found, or the one so many levels above it, in the data of the document.
+    /// Finds the last matched value in `data`, or its ancestor `above` levels up.
     fn place<'j>(&self, data: &'j mut Json, above: usize) -> Option<&'j mut Json> {
         self.steps[..self.steps.len() - above].iter().try_fold(data, |data, step| match step.key {
             Some(_) => data.get_mut(&step.name),
@@ -168,7 +168,7 @@ fn walk<'a>(root: &'a Tree, key: &'a KeyPath) -> Result<Found<'a>, Refusal> {
     Ok(Found { steps, missing: rest })
 }
 
-/// The bytes that go, and the text that comes.
+/// A byte range and its replacement.
 type Splice = (Range<usize>, String);
 
 struct Document<'a> {
@@ -181,7 +181,7 @@ impl Document<'_> {
         self.text[..at].rfind('\n').map_or(0, |end| end + 1)
     }
 
-    /// Before the line end.
+    /// The offset before the line ending.
     fn line_end(&self, at: usize) -> usize {
         self.text[at..].find(['\r', '\n']).map_or(self.text.len(), |end| at + end)
     }
@@ -195,7 +195,7 @@ impl Document<'_> {
         key.span.range().start - self.line_start(key.span.range().start)
     }
 
-    /// Whether a map or list stands in brackets.
+    /// Whether a map or list is written in brackets.
     fn is_flow(&self, tree: &Tree) -> bool {
         tree.value != Node::Null && self.text[tree.span.range().start..].starts_with(['{', '['])
     }
@@ -218,7 +218,7 @@ impl Document<'_> {
         end
     }
 
-    /// A value on one line. A string keeps the quotes of the `old` text.
+    /// Formats a value on one line. A string keeps the quote style of `old`.
     fn inline(&self, new: &NewValue, old: &str) -> String {
         let is_number =
             |written: &&String| self.syntax == Syntax::Yaml || written.parse::<serde_json::Number>().is_ok();
@@ -237,7 +237,7 @@ impl Document<'_> {
         }
     }
 
-    /// A value in brackets, over several lines if the `neighbour` at that place has a line of its own in JSON.
+    /// Formats a value inside brackets. In JSON it spans several lines if the `neighbour` is on its own line.
     fn in_flow(&self, parent: &Tree, neighbour: usize, new: &NewValue, old: &str) -> String {
         let indent = self.indent(neighbour);
         let step = indent.strip_prefix(self.indent(parent.span.range().start)).unwrap_or_default();
@@ -246,12 +246,12 @@ impl Document<'_> {
         }
         let mut text = Vec::new();
         let formatter = PrettyFormatter::with_indent(step.as_bytes());
-        // a value of JSON can be written to memory
+        // serializing JSON to memory cannot fail
         let _ = new.json.serialize(&mut Serializer::with_formatter(&mut text, formatter));
         String::from_utf8_lossy(&text).replace('\n', &format!("\n{indent}"))
     }
 
-    /// What follows the colon of a key at `column`: on its line before the `comment`, or below.
+    /// Formats the text after the colon of a key at `column`: on the same line before the `comment`, or below it.
     fn in_block(&self, new: &NewValue, column: usize, comment: &str) -> String {
         match yaml::block(&new.json, column + 2).strip_suffix('\n') {
             Some(lines) => format!("{comment}\n{lines}"),

@@ -1,4 +1,4 @@
-//! Edits of files that are read line by line: a whole line, or the value of a line such as `key = value`.
+//! Edits line-based files: a whole line, or the value in a line such as `key = value`.
 
 use std::ops::Range;
 use std::sync::LazyLock;
@@ -7,44 +7,44 @@ use regex::bytes::Regex;
 
 use super::model::Refusal;
 
-/// `[name]`, perhaps before a comment.
+/// `[name]`, with an optional comment.
 static HEADING: LazyLock<Regex> = LazyLock::new(|| pattern(r"^\s*\[+\s*([^\]]*?)\s*\]+\s*(?:[#;].*)?$"));
 
 /// Any setting, for its indentation, separator and final semicolon.
 static SETTING: LazyLock<Regex> =
     LazyLock::new(|| pattern(r"^([ \t]*)(?:export +)?\w[\w.\-/]*([ \t]*[=:][ \t]*|[ \t]+)"));
 
-/// What stands behind a key.
+/// The separator after a key.
 static SEPARATOR: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(?:[ \t]*=[ \t]*|[ \t]*:[ \t]+|[ \t]*:$|[ \t]+|$)"));
 
 /// The rest of a key of several words, as in `max connections = 5`.
 static MORE_WORDS: LazyLock<Regex> = LazyLock::new(|| pattern(r"^[ \t]+\w[\w ]* = "));
 
-/// A value in quotes with nothing but a comment behind it.
+/// A quoted value, followed by at most a comment.
 static QUOTED: LazyLock<Regex> = LazyLock::new(|| pattern(r#"^("(?:[^"\\]|\\.)*"|'(?:[^']|'')*')[ \t]*(?:[#;].*)?$"#));
 
 static COMMENT: LazyLock<Regex> = LazyLock::new(|| pattern(r"[ \t]+[#;]"));
 
-/// The start of a block that only the next one ends, as in the files of SSH.
+/// The start of a block that runs until the next block, as in SSH configuration.
 static BLOCK: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(?:[ \t]*(?:Match|Host)|(?i:match|host))[ \t]+[^=:\s]"));
 
 /// A value in which a shell expands nothing.
 static INERT: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(?:[^$`]*|'[^']*')$"));
 
-/// A pattern for bytes of any encoding.
+/// Compiles a pattern that matches bytes of any encoding.
 fn pattern(text: &str) -> Regex {
     Regex::new(&format!("(?s-u){text}")).expect("the patterns of this file are valid")
 }
 
-/// The lines of a file, and those that an edit is about.
+/// The lines of a file, and the subset that an edit may change.
 struct Lines<'a> {
     text: &'a [u8],
-    /// The line end for new lines.
+    /// The line ending for new lines.
     end: &'a str,
     section: Option<&'a str>,
-    /// Each line without its end.
+    /// Each line without its ending.
     all: Vec<Range<usize>>,
-    /// The lines of the section with its heading, or all.
+    /// The indices of the section's lines, including its heading; without a section, of all lines.
     within: Vec<usize>,
 }
 
@@ -82,7 +82,7 @@ impl<'a> Lines<'a> {
         next.and_then(|next| self.indent(next).strip_prefix(self.indent(n))).is_some_and(|more| !more.is_empty())
     }
 
-    /// The only line that is wanted.
+    /// Finds the only matching line. Fails if several match.
     fn find(&self, wanted: impl Fn(&[u8]) -> bool) -> Result<Option<usize>, Refusal> {
         match self.within.iter().copied().filter(|n| wanted(self.get(*n))).collect::<Vec<_>>()[..] {
             [] => Ok(None),
@@ -99,7 +99,7 @@ impl<'a> Lines<'a> {
         self.splice(self.all[n].clone(), line)
     }
 
-    /// A file without a final line end gets none.
+    /// Deletes a line. A file without a final line ending stays without one.
     fn delete(&self, n: usize) -> Vec<u8> {
         let Range { start, end } = self.all[n];
         let range = match self.all.get(n + 1) {
@@ -110,7 +110,7 @@ impl<'a> Lines<'a> {
         self.splice(range, b"")
     }
 
-    /// At the end of the file, or after the last setting of the section. A missing section is added.
+    /// Appends a line to the file, or after the last setting of the section. Adds the section if it is missing.
     fn append(&self, line: &[u8]) -> Vec<u8> {
         let end = self.end.as_bytes();
         let counts = |n: &&usize| self.section.is_none() || self.has_content(**n);
@@ -128,7 +128,7 @@ impl<'a> Lines<'a> {
         }
     }
 
-    /// A new setting goes before the first block, where it holds for all.
+    /// Adds a setting before the first block, so that it applies globally.
     fn add(&self, line: &[u8]) -> Vec<u8> {
         match self.all.iter().find(|range| self.section.is_none() && BLOCK.is_match(&self.text[(*range).clone()])) {
             Some(block) => self.splice(block.start..block.start, &[line, self.end.as_bytes()].concat()),
@@ -136,8 +136,8 @@ impl<'a> Lines<'a> {
         }
     }
 
-    /// The indentation, the separator and the end of a new setting: those of the last one, best of its section. What is
-    /// indented further than others may be part of a value.
+    /// The indentation, separator and terminator for a new setting, copied from the last setting, preferably of the
+    /// same section. Prefers the least indented line, since deeper ones may be part of a value.
     fn style(&self) -> [&'a [u8]; 3] {
         let settings = self.within.iter().rev().copied().filter(|n| SETTING.is_match(self.get(*n)));
         let nearest = settings.min_by_key(|n| self.indent(*n).len()).into_iter().chain((0..self.all.len()).rev());
@@ -155,7 +155,7 @@ impl<'a> Lines<'a> {
     }
 }
 
-/// The line that `find` matches becomes `line`, or is deleted.
+/// Replaces the line that `find` matches with `line`, or deletes it.
 pub fn line(
     text: &[u8],
     end: &str,
@@ -165,7 +165,7 @@ pub fn line(
 ) -> Result<Vec<u8>, Refusal> {
     let lines = Lines::new(text, end, section);
     let is_it = |old: &[u8]| line.is_some_and(|line| line.as_bytes() == old);
-    // a line that is right already never stands in the way
+    // lines that are already correct never count as ambiguous matches
     let matches = |old: &[u8]| find.is_match(&String::from_utf8_lossy(old));
     let all = || lines.within.iter().map(|n| lines.get(*n));
     if all().any(is_it) && all().all(|old| is_it(old) || !matches(old)) {
@@ -179,7 +179,7 @@ pub fn line(
     })
 }
 
-/// The line of `key` gets `value`, or is deleted.
+/// Sets `key` to `value`, or deletes its line.
 pub fn setting(
     text: &[u8],
     end: &str,
@@ -202,7 +202,7 @@ pub fn setting(
     Ok(found.map_or_else(|| lines.add(&new), |n| lines.replace(n, &new)))
 }
 
-/// A line in its parts.
+/// A parsed setting line.
 struct Setting<'a> {
     /// Up to the end of the key.
     head: &'a [u8],
@@ -239,7 +239,7 @@ impl<'a> Setting<'a> {
         !self.separator.is_empty() && self.separator.trim_ascii().is_empty()
     }
 
-    /// Whether its line ends with a backslash, or inside of quotes or brackets.
+    /// Whether the line ends with a backslash, or inside quotes or brackets.
     fn continues(&self) -> bool {
         let rest = self.value.get(1..).unwrap_or_default();
         match self.value.first() {
@@ -275,7 +275,7 @@ impl<'a> Setting<'a> {
             Some(quote) if !QUOTED.is_match(value.as_bytes()) => format!("{quote}{value}{quote}"),
             _ => value.to_owned(),
         };
-        // a shell may read this file, and any other reader would take a backslash for text
+        // a shell may read this file, but escaping would change the value for other readers
         if separator == b"=" && !is_variable && !INERT.is_match(written.as_bytes()) {
             return Err(Refusal::Expanded);
         }
@@ -286,7 +286,7 @@ impl<'a> Setting<'a> {
     }
 }
 
-/// The value of `NAME=value`, as a shell and systemd both read it.
+/// Quotes the value of `NAME=value` so that a shell and systemd read it alike.
 fn for_a_shell(value: &str, quote: Option<char>) -> String {
     const ACTIVE: [char; 4] = ['"', '\\', '$', '`'];
     let is_word = value.chars().all(|c| c.is_alphanumeric() || "_-.,:/@%+=".contains(c));

@@ -1,8 +1,8 @@
-//! What an edit wants of a file, and why it may be refused.
+//! The changes that an edit can make, and the reasons to refuse one.
 
 use serde_json::Value as Json;
 
-/// One change of a file, every text rendered. Without a `line` or a `value`, what is found is deleted.
+/// One rendered change of a file. Without a `line` or `value`, it deletes the match.
 #[derive(Debug)]
 pub enum Change {
     /// A whole line, found by a pattern or else by its text.
@@ -23,7 +23,7 @@ pub enum Syntax {
 #[derive(Debug)]
 pub struct KeyPath {
     pub parts: Vec<String>,
-    /// Whether they were written with dots, so that several may be one key with dots in it.
+    /// Whether the path was written with dots, so that adjacent parts may form one key that contains dots.
     pub dotted: bool,
 }
 
@@ -34,7 +34,7 @@ pub struct NewValue {
     pub written: Option<String>,
 }
 
-/// Why a file is left as it is. The message fits after its path.
+/// The reason for refusing an edit. The message follows the file's path.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     #[error("it is not a text file")]

@@ -1,4 +1,4 @@
-//! What becomes of the bytes of a file. Every edit here is made twice.
+//! Tests of edits on the bytes of a file. Each edit runs twice, to check idempotence.
 
 use proptest::prelude::*;
 use serde_json::{Value as Json, json};
@@ -8,7 +8,7 @@ use crate::base::secret::MASK;
 use super::bytes::edit;
 use super::model::{Change, KeyPath, NewValue, Refusal, Syntax};
 
-/// The file after the change. A second time must change nothing.
+/// Applies the change, and asserts that applying it again changes nothing.
 fn edited(file: impl AsRef<[u8]>, change: &Change) -> Result<Vec<u8>, Refusal> {
     let once = edit(file.as_ref(), change)?;
     let twice = edit(&once.bytes, change).unwrap_or_else(|why| panic!("{change:?}: {why}"));
@@ -17,7 +17,7 @@ fn edited(file: impl AsRef<[u8]>, change: &Change) -> Result<Vec<u8>, Refusal> {
     Ok(once.bytes)
 }
 
-/// Asserts all rows, and names each that differs.
+/// Checks all rows, and reports each that differs.
 fn all<'a>(rows: impl IntoIterator<Item = (&'a str, Change, &'a str)>) {
     let differs = |(before, change, after): (&str, Change, &str)| {
         let got = edited(before, &change).map(|bytes| String::from_utf8(bytes).expect("text"));

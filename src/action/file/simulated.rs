@@ -1,4 +1,4 @@
-//! What a simulated host answers to the scripts of `file`.
+//! Simulates the scripts of `file`.
 
 use crate::action::simulated::{Call, Content, Item, Kept, Machine, Simulated, bad, good};
 use crate::transport::Answer;
@@ -19,17 +19,16 @@ pub(super) const CALLS: Simulated = &[
     }),
 ];
 
-/// A path, and what is there.
 struct PathState {
     path: String,
     now: Option<Item>,
-    /// Whether that is what is wanted.
+    /// Whether the path is already in the wanted state.
     same: bool,
     /// Whether the file is to be deleted.
     absent: bool,
 }
 
-/// Answers where the file is, or says why nothing can be written there.
+/// Resolves the destination and calls `answer`, or fails if it cannot be written.
 fn at_place(call: &Call<'_>, host: &mut Machine, answer: fn(&Call<'_>, &mut Machine, &PathState) -> Answer) -> Answer {
     match place(call, host) {
         Ok(place) => answer(call, host, &place),
