@@ -1,86 +1,82 @@
-//! What `check` says of one action on one host, and what one action may mean for what is said of another.
+//! Dry-run predictions for one action on one host, and the effect of earlier actions on later predictions.
 
 use crate::base::reason::{Code, Reason};
 
 /// The verdict of a dry run for one unit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Prediction {
-    /// The state is there: applying would change nothing.
+    /// The host is already in the wanted state.
     Holds(String),
-    /// Applying would change this: in one line, and below it the difference as far as it can be shown.
+    /// A one-line summary of the change, followed by the diff if it can be shown.
     WouldChange(String),
-    /// It would be carried out; it has no state to compare.
+    /// The action would run; it has no state to compare.
     WouldRun(String),
-    /// It could not be carried out: why, and what kind of thing is missing.
+    /// The action cannot run: the reason, and the kind of missing resource.
     Blocked(String, Missing<'static>),
 }
 
-/// How much a look is to find out.
+/// Thoroughness of a check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Depth {
     /// Only whether the action is blocked.
     Obstacles,
-    /// Also whether it would change something, which may take long.
+    /// Also whether it would change something, which may be slow.
     Changes,
 }
 
-/// The changes that an action makes on its host. They can invalidate later forecasts.
+/// The changes that an action makes on its host. They can invalidate later predictions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Makes {
-    /// The one thing whose state it decides, by its name; none: it has no such thing.
+    /// The one path or service that it manages, if any.
     pub thing: Option<String>,
-    /// How far what it changes reaches.
     pub reach: Affects,
-    /// Whether what lies below its paths comes with them, as with a link to a folder.
+    /// Whether it also provides everything below its paths, as a link to a folder does.
     pub below: bool,
-    /// What it may bring where that does not follow from its reach.
+    /// The resources it may create, if `reach` does not imply them.
     pub brings: MayCreate,
 }
 
-/// What may be there after an action that was missing before.
+/// Resources that an action may create.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum MayCreate {
-    /// Anything: programs, users, rights.
+    /// Anything, including programs, users and permissions.
     #[default]
     Everything,
-    /// Files and folders, these and others; room.
+    /// Any files and folders, including these, and free space.
     Files(Vec<String>),
-    /// What is at these paths, and below.
+    /// Only these paths and their contents.
     Paths(Vec<String>),
     Nothing,
 }
 
-/// What may be another one on a host afterwards.
+/// The parts of a host that an action may change.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Affects {
-    /// What is at these paths.
     Paths(Vec<String>),
-    /// Files, nobody knows which.
+    /// Files at unknown paths.
     AnyPath,
     #[default]
     Anything,
 }
 
-/// What a host lacks.
+/// A resource that a host lacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Missing<'a> {
-    /// A program of this name.
     Program(&'a str),
-    /// What is wanted at a path.
     Path(&'a str),
-    /// Room for claims, a journal: what no file brings.
+    /// A prerequisite that no file provides, such as space for claims or a journal.
     Host,
-    /// A user or a group, or the right to be that user.
+    /// A user or group, or the permission to become that user.
     User,
     Room,
     /// The file that the action reads, which may be on another host.
     Source,
-    /// Something at the place of the action: a folder, a right.
+    /// Another prerequisite at the action's path, such as a folder or a permission.
     Other,
 }
 
 impl Makes {
-    /// Why the action that makes this is blocked. Space and users are lacking for all actions alike.
+    /// Builds the reason for a blocked action. Missing space and users get no subject, since they block all actions alike.
     pub fn blocked(&self, missing: Missing<'_>, why: String) -> Reason<String> {
         match missing {
             Missing::Room => Reason::new(Code::NoSpace, why),
@@ -89,44 +85,44 @@ impl Makes {
         }
     }
 
-    /// What decides what is at a path, and changes nothing but these.
+    /// An action that manages `thing` and changes only `paths`.
     pub fn paths<'a>(thing: &str, paths: impl IntoIterator<Item = &'a str>) -> Self {
         let reach = Affects::Paths(paths.into_iter().map(str::to_owned).collect());
         Self { thing: Some(normal(thing)), reach, ..Self::default() }
     }
 
-    /// The same through links of somebody else: nobody knows here which paths these are.
+    /// With `follow`, widens the reach to any path, since link targets are unknown here.
     pub fn through_links(self, follow: bool) -> Self {
         if follow { Self { reach: Affects::AnyPath, ..self } } else { self }
     }
 
-    /// The same where whole folders come to these paths.
+    /// Marks the paths as receiving whole folders.
     pub fn with_what_is_below(self) -> Self {
         Self { below: true, ..self }
     }
 
-    /// What decides the state of a service. What one that is started does is anybody's guess, but it makes no users.
+    /// An action that manages a service. A started service may create any file, but no users.
     pub fn service(name: &str, starts: bool) -> Self {
         let brings = if starts { MayCreate::Files(Vec::new()) } else { MayCreate::Nothing };
         Self { thing: Some(format!("service {name}")), brings, ..Self::default() }
     }
 
-    /// Whether what this makes may decide what is found of `other` afterwards.
+    /// Whether this action may change the prediction for `other`.
     pub fn may_decide(&self, other: &Self) -> bool {
         match (&self.reach, &other.reach) {
             (Affects::Paths(own), Affects::Paths(others)) => {
                 own.iter().any(|own| others.iter().any(|other| overlap(own, other)))
             }
-            // a service is in the same state, whatever files are written
+            // writing files does not change the state of a service
             (Affects::Paths(_) | Affects::AnyPath, Affects::Anything) => other.thing.is_none(),
             _ => true,
         }
     }
 
-    /// Whether what was missing may be there afterwards.
+    /// Whether this action may provide the missing resource.
     pub fn may_provide(&self, missing: Missing<'_>) -> bool {
         match (&self.reach, missing) {
-            // it is asked for by its path, of the changes on its host
+            // the caller checks a source by its path, against the changes on the source's host
             (_, Missing::Source) => false,
             (Affects::Anything, _) if self.brings == MayCreate::Everything => true,
             (_, Missing::Host) | (Affects::Anything | Affects::AnyPath, Missing::User) => false,
@@ -138,7 +134,7 @@ impl Makes {
                 (MayCreate::Paths(_), Missing::Room) => false,
                 (brings, _) => *brings != MayCreate::Nothing,
             },
-            // whom a host knows, and who may be whom, stands there
+            // users, groups and sudo rules are in /etc
             (Affects::Paths(paths), Missing::User) => paths.iter().any(|path| overlap(path, "/etc")),
             (Affects::AnyPath, _) | (_, Missing::Other | Missing::Room) => true,
             (Affects::Paths(paths), Missing::Program(name)) => {
@@ -148,7 +144,7 @@ impl Makes {
         }
     }
 
-    /// Whether it names one of these paths, or one around or below it.
+    /// Whether it names one of these paths, an ancestor or a descendant.
     pub fn names(&self, paths: &[String]) -> bool {
         let ((Affects::Paths(own), _) | (Affects::Anything, MayCreate::Paths(own) | MayCreate::Files(own))) =
             (&self.reach, &self.brings)
@@ -158,7 +154,7 @@ impl Makes {
         own.iter().any(|own| paths.iter().any(|path| overlap(own, path)))
     }
 
-    /// Whether what stands in the way of what makes `other` may be gone afterwards.
+    /// Whether this action may remove the obstacle that blocks `other`.
     pub fn may_mend(&self, missing: Missing<'_>, other: &Self) -> bool {
         let there = || match (&self.brings, &other.reach) {
             (MayCreate::Paths(_), Affects::Paths(others)) => self.names(others),
@@ -167,7 +163,7 @@ impl Makes {
         self.may_provide(missing) && (missing != Missing::Other || there())
     }
 
-    /// Whether what this makes may decide what is observed afterwards.
+    /// Whether this action may change the result of a guard or probe.
     pub fn may_show(&self, observes: Observes) -> bool {
         match observes {
             Observes::Nothing => false,
@@ -177,17 +173,17 @@ impl Makes {
     }
 }
 
-/// What a guard or a probe rests on: which changes on a host it may see.
+/// The changes on a host that can affect a guard or probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Observes {
-    /// What is known already: no change on a host.
+    /// None: it reads only known values.
     Nothing,
-    /// What runs there and answers: no change of files alone.
+    /// Changes to processes and services, but not to files alone.
     Running,
     Anything,
 }
 
-/// Links that every Linux has, or may have.
+/// Standard symbolic links on Linux.
 const ALIASES: [(&str, &str); 6] = [
     ("/var/run", "/run"),
     ("/var/lock", "/run/lock"),
@@ -197,7 +193,7 @@ const ALIASES: [(&str, &str); 6] = [
     ("/lib64", "/usr/lib64"),
 ];
 
-/// One of the ways to write a path.
+/// Normalizes a path lexically, and resolves [`ALIASES`].
 fn normal(path: &str) -> String {
     let mut parts: Vec<&str> = Vec::new();
     for part in path.split('/') {
@@ -213,7 +209,7 @@ fn normal(path: &str) -> String {
     found.unwrap_or(path)
 }
 
-/// Whether one path is the other, or lies in it. Links of an author's own between them are not seen.
+/// Whether one path equals or contains the other. Follows no links but [`ALIASES`].
 fn overlap(a: &str, b: &str) -> bool {
     let (a, b) = (&normal(a), &normal(b));
     let inside = |inner: &str, outer: &str| {

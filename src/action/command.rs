@@ -1,4 +1,4 @@
-//! What is wrong with a command, said in the same way for the action `run` and for the probe `command`.
+//! Validation of commands, shared by the `run` action and the `command` probe.
 
 use crate::base::diag::Diagnostics;
 use crate::base::span::Span;
@@ -8,26 +8,24 @@ use crate::text::{self, Sp, Tree};
 
 use super::script_file::{Shebang, Source};
 
-/// What an author has written of a command.
+/// A command as written in the runbook.
 #[derive(Clone, Copy, Debug)]
 pub struct Invoked<'a> {
     pub program: Program<'a>,
     pub shell: Option<&'a Text<Plain>>,
     pub stdin: Option<&'a Text<Plain>>,
-    /// The exit codes that are no failure.
+    /// The exit codes that count as success.
     pub ok_codes: &'a [i32],
 }
 
-/// The forms of a command.
 #[derive(Clone, Copy, Debug)]
 pub enum Program<'a> {
-    /// A shell text.
     Inline(&'a Text<Shell>),
     Argv(&'a [Text<Plain>]),
     Script(&'a Source),
 }
 
-/// Checks the words of an argument vector: an expression in a word that another interpreter would parse.
+/// Reports an empty `argv`, and expressions in words that another interpreter would parse.
 pub fn argv(words: Vec<Text<Plain>>, span: Span, diags: &Diagnostics) -> Vec<Text<Plain>> {
     some(words.first().map_or("", |word| word.source()), span, diags);
     for (n, problem) in crate::template::check_words(&words.iter().collect::<Vec<_>>()) {
@@ -36,14 +34,14 @@ pub fn argv(words: Vec<Text<Plain>>, span: Span, diags: &Diagnostics) -> Vec<Tex
     words
 }
 
-/// Says that a `shell` beside an `argv` has nothing to do.
+/// Reports a `shell` beside an `argv`, where it has no effect.
 pub fn shell_beside_argv(tree: &Tree, diags: &Diagnostics) {
     if let Some(span) = text::key_span(tree, "shell") {
         diags.error("not-together", span, "`shell` needs `command` or `script`").help("no shell reads an `argv`");
     }
 }
 
-/// Says that a map holds no command, or more than one.
+/// Reports a map with no command, or more than one.
 pub fn no_command(tree: &Tree, diags: &Diagnostics) {
     if !diags.has_errors_within(tree.span) {
         diags
@@ -52,13 +50,13 @@ pub fn no_command(tree: &Tree, diags: &Diagnostics) {
     }
 }
 
-/// A command that is a script in place: it is in another language, or has a `#!` line and `args`.
+/// Treats a command as an inline script if it is in another language, or has a `#!` line and `args`.
 pub fn inline_script(text: &Text<Shell>, has_args: bool) -> Option<Source> {
     let shebang = Shebang::of(text.source())?;
     (has_args || shebang.interpreter().is_some()).then(|| Source::Inline(text.source().clone()))
 }
 
-/// Says that `args` without a script have nobody who takes them.
+/// Reports `args` without a script.
 pub fn args_of_script(tree: &Tree, has_script: bool, diags: &Diagnostics) {
     if let (Some(span), false) = (text::key_span(tree, "args"), has_script) {
         diags
@@ -67,7 +65,7 @@ pub fn args_of_script(tree: &Tree, has_script: bool, diags: &Diagnostics) {
     }
 }
 
-/// The words of a shell text that is one plain command; of other ones it is not known who reads what it is given.
+/// Splits a simple command into words. Empty for a compound command, where any program may read stdin.
 pub fn plain_words(text: &Text<Shell>) -> Vec<String> {
     if text.source().contains(['|', ';', '&', '<', '(', '`']) {
         return Vec::new();
@@ -75,7 +73,7 @@ pub fn plain_words(text: &Text<Shell>) -> Vec<String> {
     shlex::split(text.source()).unwrap_or_default()
 }
 
-/// Says which values are in what an interpreter reads as its program.
+/// Reports values in a `stdin` that an interpreter reads as its program.
 pub fn read_as_program(words: &[String], stdin: &Text<Plain>, diags: &Diagnostics) {
     let span = stdin.source().span;
     for problem in check_stdin(words, stdin) {
@@ -83,7 +81,7 @@ pub fn read_as_program(words: &[String], stdin: &Text<Plain>, diags: &Diagnostic
     }
 }
 
-/// Says that a command is none, by its text or first word.
+/// Reports an empty command, given its text or first word.
 pub fn some(text: &str, span: Span, diags: &Diagnostics) {
     if text.trim().is_empty() && !diags.has_errors_within(span) {
         diags.error("no-command", span, "the command is empty");
@@ -96,7 +94,7 @@ pub fn shell_text(tree: &Tree, diags: &Diagnostics) -> Option<Text<Shell>> {
     Some(text)
 }
 
-/// Says that a shell is none that commands can be given to: `sh -e` is what every other one understands.
+/// Reports a known non-POSIX shell. All other shells are assumed to work like `sh -e`.
 pub fn posix(shell: Option<&Text<Plain>>, diags: &Diagnostics) {
     const OTHERS: [&str; 10] = ["fish", "csh", "tcsh", "python", "python3", "perl", "ruby", "node", "pwsh", "nu"];
     let Some(Sp { value, span }) = shell.map(Text::source) else { return };
@@ -107,7 +105,7 @@ pub fn posix(shell: Option<&Text<Plain>>, diags: &Diagnostics) {
     }
 }
 
-/// Says which exit codes there are not.
+/// Reports an empty list of exit codes, and codes out of range.
 pub fn check_codes(codes: Option<&Sp<Vec<Sp<i32>>>>, diags: &Diagnostics) {
     let Some(codes) = codes else { return };
     if codes.is_empty() {

@@ -1,4 +1,4 @@
-//! What a `file` holds, in the ways that an author can write it.
+//! The forms of a `file`'s content.
 
 use std::sync::Arc;
 
@@ -14,10 +14,9 @@ use crate::text::{Sp, Tree};
 use super::probe::Parse;
 use super::{Cx, Holes};
 
-/// What a file holds.
 #[derive(Debug)]
 pub enum Content {
-    /// Written in the runbook, in the context that the destination's ending says.
+    /// Inline text, escaped according to the destination's extension.
     Inline(Sp<String>, Arc<Compiled>),
     /// A template file, by name.
     Template(Sp<String>),
@@ -29,7 +28,7 @@ pub enum Content {
     Absent,
 }
 
-/// The keys of a `file` that say its content: one of them.
+/// The content keys of a `file`. Exactly one must be set.
 pub struct Forms {
     pub template: Option<Sp<String>>,
     pub content: Option<Sp<String>>,
@@ -60,7 +59,7 @@ pub enum Validate {
 }
 
 impl Forms {
-    /// The one form that is written; a content that is written in place has this context.
+    /// Returns the one form that is set, and compiles inline content in `context`.
     pub fn only(self, context: Context, span: Span, diags: &Diagnostics) -> Option<Content> {
         let inline = |text: Sp<String>| {
             let compiled = Arc::new(Compiled::new(&text.value, context));
@@ -86,7 +85,7 @@ impl Forms {
                 diags
                     .error("two-contents", span, "the file has more than one content")
                     .help(format!("keep one of {choices}"));
-                // what is wrong in it is told as well
+                // so that its own errors are reported too
                 return Some(first);
             }
         }
@@ -102,7 +101,7 @@ impl Content {
         }
     }
 
-    /// Of what a file is made, in words that follow "writes the file", and a content that is written in place.
+    /// Returns the phrase that follows "writes the file", and the inline content if any.
     pub fn describe(&self) -> (String, Option<String>) {
         match self {
             Self::Inline(text, _) => ("with this content".to_owned(), Some(text.value.trim_end().to_owned())),
@@ -114,7 +113,7 @@ impl Content {
         }
     }
 
-    /// The bytes, and whether a secret is in them; `None`: no file.
+    /// Returns the bytes and whether they contain a secret; `None` for an absent file.
     pub fn render(&self, context: impl Fn(&str) -> Context, cx: &Cx<'_>) -> Result<Option<(Vec<u8>, bool)>, EvalError> {
         let whole = |rendered: Rendered| {
             let rendered = cx.held(rendered);
@@ -147,7 +146,7 @@ impl Validate {
         }
     }
 
-    /// What values in a text are quoted for that must be this.
+    /// The escaping context for this format.
     pub fn context(self) -> Context {
         match self {
             Self::Json => Context::Json,
@@ -155,7 +154,7 @@ impl Validate {
         }
     }
 
-    /// Whether a content is what it must be.
+    /// Fails unless the content parses in this format.
     pub fn check(self, bytes: &[u8]) -> Result<(), EvalError> {
         let is_not = |what: &str, why: String| invalid(format!("the content is not {what}: {why}"));
         match self {
@@ -171,7 +170,7 @@ impl Validate {
 }
 
 impl Cx<'_> {
-    /// A file beside the runbook.
+    /// Reads a file beside the runbook.
     pub fn file(&self, name: &Sp<String>) -> Result<Arc<[u8]>, EvalError> {
         (self.files)(&name.value).ok_or_else(|| invalid(format!("there is no file `{}`", name.value)))
     }

@@ -1,5 +1,5 @@
-//! Actions of the controller: leaves that touch no host. They compute a value, say something, or let time pass. One that
-//! stands in a step with hosts is carried out once for each of them, with that host's names.
+//! Actions that touch no host: they compute a value, add a note, or pause. In a step with hosts, such an action runs
+//! once per host, in that host's scope.
 
 use std::fmt::Debug;
 use std::time::Duration;
@@ -12,28 +12,27 @@ use super::Description;
 
 /// A leaf that touches no host.
 pub trait ControllerAction: Debug + Send + Sync {
-    /// The key under which an author writes it.
+    /// Its key in a runbook.
     fn key(&self) -> &'static str;
-    /// Every text and expression, for the reference check.
+    /// Visits every template and expression, for the reference check.
     fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText));
-    /// The names of the outputs that a step with it has.
     fn outputs(&self) -> Vec<&str> {
         Vec::new()
     }
-    /// What it does, as it is written, for a reader who has never seen the tool.
+    /// Describes the unrendered action for a reader new to refloat.
     fn describe(&self) -> Description;
-    /// Renders everything; nothing has happened yet.
+    /// Renders the action, without side effects.
     fn render(&self, scope: &dyn Scope) -> Result<ControllerOutcome, EvalError>;
 }
 
-/// What such an action comes to, every text rendered.
+/// A rendered controller action.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ControllerOutcome {
     /// One line for plans and journals. Holds no secret.
     pub summary: String,
     pub outputs: IndexMap<String, Value>,
-    /// What goes into the timeline.
+    /// Text for the timeline.
     pub note: Option<String>,
-    /// How long nothing happens then.
+    /// Time to pause afterwards.
     pub pause: Duration,
 }

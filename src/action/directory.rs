@@ -1,5 +1,5 @@
-//! `directory`: a folder is there, with this owner and mode, or is absent. One level is made or taken away. A folder
-//! that is not empty is refused, unless the author asks for the [`removal`] of the tree.
+//! `directory`: creates or deletes one folder, and sets its owner and mode. Deleting a non-empty folder fails, unless
+//! the step asks for the [`removal`] of the tree.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -36,7 +36,7 @@ pub struct Directory {
     group: Option<Text<Plain>>,
     /// Its permission bits, in quotes: `"0640"`.
     mode: Option<FileMode>,
-    /// With `state: absent`: whether to delete all that is in it. It is set aside, so that an undo can bring it back.
+    /// With `state: absent`: whether to delete its contents too. The folder is set aside, so that an undo can restore it.
     #[serde(default)]
     recursive: bool,
     /// With `recursive`: whether to delete it for good, which frees the space at once and cannot be undone.
@@ -124,7 +124,7 @@ impl Action for Directory {
             return Ok(Box::new(removal::Removal { path, permanent: self.permanent, work }));
         }
         let path = cx.path(&self.path)?;
-        // with a slash at its end the name of a link would be what it leads to
+        // a trailing slash would follow a symbolic link
         let path = match path.trim_end_matches('/') {
             "" => return Err(invalid("`/` can be neither created nor deleted".to_owned())),
             path => path.to_owned(),
@@ -152,9 +152,9 @@ struct Folder {
     work: Work,
 }
 
-/// `look` prints what would be done; `go` does it. Where others can write, somebody else could put another folder in the
-/// place of this one between two looks: there only what nobody else can move is touched. `chmod` leaves the group bit of
-/// a folder as it is, unless the mode has five digits.
+/// `look` prints the planned change; `go` makes it. In a parent that others can write, another user could swap the
+/// folder between two checks, so there the script only touches a folder that others cannot move. `chmod` keeps a
+/// folder's setgid bit unless the mode has five digits.
 const SCRIPT: &str = r#"
 path=$2 state=$3 owner=$4 group=$5 mode=$6
 dir=$(dirname -- "$path")
@@ -205,8 +205,8 @@ else say change; fi
 [ -z "$mode" ] || chmod "0$mode" -- "$path"
 "#;
 
-/// What was kept is what was done, and owner, group and mode before; of a removed folder also its label and a copy, which
-/// earlier versions did not make. A folder that holds something by now stays.
+/// The record has the verb and the old owner, group and mode. For a removed folder it also has the label and a copy,
+/// except in records of earlier versions. A created folder that is no longer empty stays.
 const UNDO: &str = r#"
 path=$2
 { read -r verb u g m; read -r labelled || :; } <"$refloat_kept"

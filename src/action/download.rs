@@ -1,4 +1,4 @@
-//! `download`: a file of a host becomes an artifact of the run, kept beside the journal. It only reads the host.
+//! `download`: stores a file of a host as an artifact of the run, beside the journal. It only reads the host.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -26,10 +26,10 @@ pub struct Download {
     r#as: Text<Plain>,
 }
 
-/// The largest file that is fetched.
+/// The size limit of a download, in bytes.
 pub const MAX_DOWNLOAD: u64 = 256 * 1024 * 1024;
 
-/// So many times a transfer is begun again after the link was lost in its middle.
+/// The number of retries after the link is lost during a transfer.
 const TRIES: u32 = 5;
 
 pub(super) const ENTRY: Entry = Entry {
@@ -122,7 +122,7 @@ impl Ready for Fetch {
             let mut tries = TRIES;
             let (bytes, answer) = loop {
                 match self.transfer(writer).await {
-                    // nothing is changed by reading it once more, over the link that is made anew
+                    // reading again over the new link is safe
                     Err(ActionError::Link(LinkError::Lost { .. } | LinkError::Channel { .. })) if tries > 0 => {
                         tries -= 1;
                     }
@@ -153,9 +153,9 @@ impl Fetch {
         format!("{} is larger than {MAX_DOWNLOAD} bytes; fetch it with `copy` and `hosts: controller`", self.path)
     }
 
-    /// All that the host sends, and how it ended.
+    /// Returns the host's output and exit status.
     async fn transfer(&self, writer: &HostWriter<'_>) -> Result<(Vec<u8>, Answer), ActionError> {
-        // the digest comes after the content and of the same file, so that a torn transfer is noticed
+        // the trailing digest detects a truncated transfer
         let script = Script::new("download", "cat -- \"$1\"; printf '\\n'; sha256sum <\"$1\"", &[&self.path]);
         let mut bulk = writer.bulk(&script.ask(&self.work)).await?;
         let mut bytes = Vec::new();
@@ -172,7 +172,7 @@ impl Fetch {
     }
 }
 
-/// Content and digest, if they belong together.
+/// Splits the output into content and digest, if the digest matches.
 fn apart(bytes: &[u8]) -> Option<(Vec<u8>, String)> {
     let tail = bytes.strip_suffix(b"\n")?;
     let at = tail.iter().rposition(|b| *b == b'\n')?;
@@ -181,7 +181,6 @@ fn apart(bytes: &[u8]) -> Option<(Vec<u8>, String)> {
     (Digest::of(&content).to_string() == said).then_some((content, said))
 }
 
-/// Whether a simulated host has the file.
 fn simulated_check(call: &Call<'_>, host: &mut Machine) -> Answer {
     let (answer, exists) = (cat(call, host), host.files.get(call.arg(0)).is_some());
     match answer.exit {
@@ -191,7 +190,6 @@ fn simulated_check(call: &Call<'_>, host: &mut Machine) -> Answer {
     }
 }
 
-/// The file of a simulated host, and its digest.
 fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
     let mut answer = cat(call, host);
     if answer.exit == 0 {

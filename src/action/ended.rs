@@ -1,4 +1,4 @@
-//! How an action ended on a host: what it did, what it printed, or why it did not end well.
+//! The result of an action on a host: its change and output, or its error.
 
 use std::time::Duration;
 
@@ -10,21 +10,19 @@ use super::check::{Missing, Prediction};
 use super::permissions;
 use super::words::{clip, exit_words, seconds};
 
-/// What an action did.
+/// The result of a successful action.
 #[derive(Debug)]
 pub struct Applied {
-    /// Whether the host is now different.
     pub changed: bool,
     /// `result` for the step's `outputs`.
     pub result: Value,
-    /// What it printed, for the record.
     pub printed: Printed,
-    /// A file of the host to be kept exactly as it is: its name among the run's artifacts, and its bytes.
+    /// A file to store verbatim as an artifact of the run: its name and bytes.
     pub artifact: Option<(String, Vec<u8>)>,
 }
 
 impl Applied {
-    /// Without anything printed or kept.
+    /// A result without output or artifact.
     pub(super) fn new(changed: bool, result: Value) -> Self {
         Self { changed, result, printed: Printed::default(), artifact: None }
     }
@@ -34,15 +32,15 @@ impl Applied {
 pub struct Printed {
     pub stdout: Vec<u8>,
     pub stderr: Vec<u8>,
-    /// How many bytes of each are left out, between the head and the tail of it.
+    /// The number of bytes cut from the middle of stdout and of stderr.
     pub omitted: [u64; 2],
-    /// Something that it started was still running when it ended.
+    /// Whether a process that it started was still running when it ended.
     pub background: bool,
-    /// How it went, without a word of what was said: "status 403". A sensitive step tells only this.
+    /// A summary without any output of the host, such as "status 403". A sensitive step shows only this.
     pub brief: Option<String>,
-    /// A file that it edited, and the lines that went and came.
+    /// The path and diff of an edited file.
     pub diff: Option<(String, Vec<u8>)>,
-    /// What people should know afterwards.
+    /// A note for the operator.
     pub note: Option<String>,
 }
 
@@ -53,28 +51,26 @@ impl From<Done> for Printed {
     }
 }
 
-/// Why an action did not end well.
 #[derive(Debug, thiserror::Error)]
 pub enum ActionError {
-    /// It was carried out and failed; what the host said is there.
+    /// The action ran and failed.
     #[error("{reason}")]
     Failed {
         code: Code,
         reason: String,
-        /// With which code, if it was a command that ended.
+        /// The exit code, if a command ended.
         exit: Option<i32>,
         printed: Box<Printed>,
     },
-    /// It was stopped at its timeout, on the host.
+    /// The host stopped the action at its timeout.
     #[error("stopped after {after:?}: {reason}")]
     TimedOut {
-        /// The timeout.
         after: Duration,
-        /// What was waited for.
+        /// Detail, such as the condition that it waited for.
         reason: String,
         printed: Box<Printed>,
     },
-    /// It was ended before its time: by a person, or since another host could not be made ready.
+    /// The operator cancelled the action, or staging failed on another host.
     #[error("{reason}")]
     Cancelled { reason: String, printed: Box<Printed> },
     #[error(transparent)]
@@ -86,7 +82,7 @@ impl ActionError {
         Self::Failed { code: Code::ActionFailed, reason: reason.into(), exit: None, printed: Box::default() }
     }
 
-    /// The error as a reason. An exit code is what was found.
+    /// Converts the error to a reason, with the exit code as `found`.
     pub fn reason(&self) -> Reason<String> {
         let reason = |code| Reason::new(code, self.to_string());
         match self {
@@ -105,7 +101,7 @@ impl ActionError {
     }
 }
 
-/// What one of our scripts did, or what it said when it failed.
+/// Turns a cancel, timeout or non-zero exit of a built-in script into an error.
 pub(super) fn succeed(done: Done, work: &Work) -> Result<Done, ActionError> {
     let done = stopped(done, work)?;
     if done.exit == 0 {
@@ -119,7 +115,7 @@ pub(super) fn succeed(done: Done, work: &Work) -> Result<Done, ActionError> {
     Err(ActionError::Failed { code: Code::ActionFailed, reason, exit: Some(done.exit), printed: Box::new(done.into()) })
 }
 
-/// Whether it ended by itself: the host stopped it at its timeout, or since somebody asked for it.
+/// Turns a cancel or timeout into an error.
 pub(super) fn stopped(done: Done, work: &Work) -> Result<Done, ActionError> {
     if done.cancelled {
         let reason = "stopped on the host before it finished".to_owned();
@@ -142,7 +138,7 @@ pub(super) fn stopped(done: Done, work: &Work) -> Result<Done, ActionError> {
     })
 }
 
-/// What a look says that found something in the way. One that did not come to its end has found nothing.
+/// The prediction for a check script that failed. A timeout is an error, not an obstacle.
 pub(super) fn blocked(answer: &Answer) -> Result<Prediction, ActionError> {
     let why = clip(&String::from_utf8_lossy(&answer.stderr));
     if answer.timed_out {
@@ -151,7 +147,7 @@ pub(super) fn blocked(answer: &Answer) -> Result<Prediction, ActionError> {
     Ok(Prediction::Blocked(why, missing(answer.exit)))
 }
 
-/// What one of our scripts lacks that ends with this code.
+/// Maps the exit code of a built-in script to the missing resource.
 pub(super) fn missing(exit: i32) -> Missing<'static> {
     match exit {
         permissions::NO_ROOM => Missing::Room,

@@ -1,27 +1,27 @@
-//! Whether `-e` has ended a script. Mostly its text tells: it has a command that may fail before its last one, and no
-//! `exit`. If it has an `exit`, the shell is asked, by a trap that starts no process.
+//! Detects whether `-e` ended a script. Usually its text suffices: a command before the last may fail, and there is no
+//! `exit`. If there is an `exit`, a trap reports the cause without starting a process.
 
 use crate::template::ShellScript;
 
 use super::script_file::is_launch;
 
-/// What follows the reason of such a failure.
+/// Appended to the reason of such a failure.
 pub const NOTE: &str = " (the script runs with `-e`, so it stopped at the first command that failed)";
 
-/// The last line of the standard error of a script with [`PRELUDE`] that failed without `exit`.
+/// The last line of stderr when a script with [`PRELUDE`] fails without `exit`.
 const MARK: &[u8] = b"refloat: stopped by -e\n";
 
-/// The alias still expands to `exit`, and sets a variable on the way. zsh reads a script before its aliases count, so
-/// nothing is said there.
+/// The alias expands to `exit`, and sets a variable as a side effect. zsh parses a script before its aliases take
+/// effect, so the trap prints nothing there.
 const PRELUDE: &str = r#"[ -z "${BASH_VERSION-}" ] || shopt -s expand_aliases; alias exit='"${refloat_exit:=exit}"'
 trap '{ case $?:${refloat_exit-}${ZSH_VERSION-} in 0:*|*:?*) set +e;; esac; set +x; } 2>/dev/null
 case $- in *e*) echo "refloat: stopped by -e" >&2;; esac' EXIT
 "#;
 
-/// How shells say that they end a script for a reason of their own.
+/// Fragments of the messages with which shells abort a script for other reasons.
 const FATAL: &[&str] = &["yntax error", "ad substitution", "parameter not set", "parameter null", "unbound variable"];
 
-/// The exit codes that a script may give by itself; `None` for any.
+/// The exit codes that a script may return deliberately; `None` for any.
 fn own_codes(script: &ShellScript) -> Vec<Option<i32>> {
     let exits = script.calls("exit").map(|words| words.first().and_then(|code| code.parse().ok()));
     let replaced = script.calls("exec").filter(|words| !words.is_empty());
@@ -29,7 +29,7 @@ fn own_codes(script: &ShellScript) -> Vec<Option<i32>> {
     exits.chain(replaced.chain(relaxed).map(|_| None)).filter(|code| *code != Some(0)).collect()
 }
 
-/// What must run before a script, so that [`stopped`] can tell. Nothing, if the script could notice it.
+/// The prelude that [`stopped`] needs for this script. Empty if the script could notice it.
 pub fn prelude(text: &str) -> &'static str {
     if is_launch(text) {
         return "";
@@ -41,7 +41,7 @@ pub fn prelude(text: &str) -> &'static str {
     if script.may_stop_early() && !own_codes(&script).is_empty() && !is_in_the_way { PRELUDE } else { "" }
 }
 
-/// Whether `-e` has ended a script. Takes what the prelude has said out of `stderr`.
+/// Whether `-e` ended a script. Removes the prelude's mark from `stderr`.
 pub fn stopped(text: &str, exit: i32, stderr: &mut Vec<u8>) -> bool {
     if exit == 0 || is_launch(text) {
         return false;
@@ -54,7 +54,7 @@ pub fn stopped(text: &str, exit: i32, stderr: &mut Vec<u8>) -> bool {
     let is_fatal = said.lines().rev().take(2).any(|line| FATAL.iter().any(|words| line.contains(words)));
     let script = ShellScript::new(text);
     let is_own = own_codes(&script).iter().any(|code| code.is_none_or(|code| code == exit));
-    // a signal may have hit the shell itself
+    // a signal may have killed the shell itself
     let is_signal = (129..=159).contains(&exit);
     script.may_stop_early() && !is_fatal && !is_signal && (is_marked || !is_own)
 }

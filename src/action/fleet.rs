@@ -1,5 +1,4 @@
-//! What guards and picks see of a run: the hosts, the links to them, and the names that expressions may use. The
-//! executor implements it.
+//! The view of a run for guards and picks: hosts, links and scopes. The executor implements it.
 
 use std::fmt;
 use std::sync::Arc;
@@ -12,12 +11,12 @@ use crate::transport::{Link, LinkError};
 use super::Login;
 use crate::transport::silences::{Patience, Silences};
 
-/// Where something is done or asked: whom it is about, whose names its texts read, and on which host it happens.
+/// The host that an action or probe is about, and the host on which it runs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Placement {
-    /// Whom it is about.
+    /// The host that it is about, whose scope its templates use.
     pub subject: String,
-    /// Where it happens.
+    /// The host on which it runs.
     pub executor: String,
 }
 
@@ -28,7 +27,7 @@ impl Placement {
         Self { subject: host.clone(), executor: host }
     }
 
-    /// Whether it happens on another host than the one it is about.
+    /// Whether it runs on a host other than its subject.
     pub fn is_elsewhere(&self) -> bool {
         self.subject != self.executor
     }
@@ -44,7 +43,6 @@ impl fmt::Display for Placement {
     }
 }
 
-/// Why a run has no link to a host.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum NoLink {
     #[error(transparent)]
@@ -53,21 +51,21 @@ pub enum NoLink {
     NotConnected,
 }
 
-/// A view of the run that can ask hosts but change none.
+/// A read-only view of the run's hosts.
 pub trait Fleet: Send + Sync {
-    /// The hosts that a selector means now (picks included).
+    /// The hosts that a selector currently matches, including picks.
     fn resolve(&self, selector: &Selector) -> Result<Vec<String>, Diagnostic>;
-    /// The names in the eyes of one host (`None`: of no host), with `result` when a probe gave one.
+    /// The scope of a host, or of no host, with the probe's `result` if there is one.
     fn scope<'a>(&'a self, host: Option<&'a str>, result: Option<Value>) -> Box<dyn Scope + Send + Sync + 'a>;
     fn link(&self, host: &str) -> Result<Arc<dyn Link>, NoLink>;
-    /// The surroundings of the step at a placement.
+    /// The step's user and environment at a placement.
     fn login(&self, placement: &Placement) -> Result<Login, EvalError>;
-    /// The address to connect to, and ssh's port there.
+    /// The address and SSH port of a host.
     fn address(&self, host: &str) -> (String, u16);
-    /// Every host of the inventory, in its order.
+    /// All hosts, in inventory order.
     fn inventory(&self) -> Vec<String>;
     /// The ports that the run has found silent.
     fn silences(&self) -> &Silences;
-    /// How long `down` waits for them in this step.
+    /// The time that `down` waits for silent ports in this step.
     fn patience(&self) -> Patience;
 }

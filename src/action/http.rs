@@ -1,8 +1,9 @@
-//! `http`: a request that changes something, sent from the host as the probe's is ([`reach`]). GET and HEAD only read. Redirects are not followed: they are answers that are not wanted, unless `ok_status` says so.
+//! `http`: sends a request from the host, as the probe does ([`reach`]). GET and HEAD only read. Redirects are not
+//! followed, and fail unless `ok_status` lists them.
 //!
-//! The host claims the unit before the request leaves, and its record of it never says "done": who goes on with a run
-//! that was cut off is told to look. A request that left and was not answered is `unknown`, unless it is `idempotent`. A
-//! person who ends the run waits for the answer or the timeout. Where the host sends the request itself, the claimed work is that.
+//! The host claims the unit before the request is sent, and never records it as done, so a resumed run asks the
+//! operator to check. A request that was sent and not answered is `unknown`, unless it is `idempotent`. A cancel waits
+//! for the response or the timeout. If the host sends the request itself, that request is the claimed work.
 
 use indexmap::IndexMap;
 use schemars::JsonSchema;
@@ -28,7 +29,7 @@ use super::{Action, ActionError, Applied, Cx, Description, Effect, Login, Logs, 
 
 const METHODS: &[&str] = &["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"];
 
-/// A request and which answers are good.
+/// A request and its accepted statuses.
 #[derive(Debug)]
 pub struct Http {
     asked: Asked,
@@ -127,7 +128,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     Some(Box::new(Http { asked, method: found.unwrap_or(&"GET"), body, ok_status, idempotent }))
 }
 
-/// Values in a body of a form that has its own quoting, which a text has not.
+/// Reports unescaped values in a plain `body` that is JSON or a URL-encoded form.
 fn unquoted(body: &Text<Plain>, headers: &IndexMap<String, Text<Plain>>, diags: &Diagnostics) {
     let Sp { value, span } = body.source();
     let says = |word: &str| {
@@ -207,7 +208,7 @@ impl Action for Http {
             once: self.effect() == Effect::Once,
             ok_status: self.ok_status.clone(),
             login: cx.login.clone(),
-            // the claim is the login user's own
+            // the claim runs as the login user
             work: Command { timeout: cx.timeout, ..Command::default() }.into(),
         }))
     }
@@ -228,13 +229,13 @@ struct Request {
 /// The exit code of a request that the host only records: the controller sends it.
 pub const SENT: i32 = 75;
 
-/// What the host keeps of the unit: that it began, and by whose mark.
+/// The claimed script: it records only that the unit began, and the sender's nonce.
 const CLAIM: &str = "echo \"$1\"
 echo 'the controller sent a request; this host does not know its result' >&2; exit 75";
 
 impl Request {
-    /// Sends the request under a claim of the host, which also notes the ends of logs: by the host itself, or from here when it
-    /// was claimed.
+    /// Sends the request under a claim, which also notes the log positions. The host sends it as the claimed work, or
+    /// else the controller sends it after the claim.
     async fn once(
         &self,
         opened: Result<Opened, Why>,
@@ -279,7 +280,7 @@ impl Ready for Request {
         let parts = headers.iter().flat_map(|(name, value)| [name.clone(), Digest::of(value).to_string()]);
         let body = body.as_ref().map(|body| Digest::of(body).to_string()).unwrap_or_default();
         let more = [(*method).to_owned(), to.to_string(), body, files.ca.clone().unwrap_or_default()];
-        // what was stored before there were these is the same without them
+        // added only if set, so that digests from older versions stay valid
         let client = files.cert.iter().chain(&files.key).cloned();
         super::body(&self.work, &more.into_iter().chain(client).chain(parts).collect::<Vec<_>>())
     }
@@ -301,7 +302,7 @@ impl Ready for Request {
                 Ok(answer) => answer,
                 Err(Unanswered { sent: true, why }) if !self.reads => {
                     let reason = format!("{why}; the request was sent, so it may have taken effect");
-                    // what may be sent again has only failed, so that `retry` applies
+                    // an idempotent request counts as failed, so that `retry` applies
                     return Err(if self.once {
                         LinkError::Lost { reason }.into()
                     } else {

@@ -1,4 +1,4 @@
-//! What an action is: the traits that it implements, and what it says of itself in the table.
+//! The traits that an action implements, and its entry in the registry.
 
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -26,96 +26,94 @@ use super::{check, words};
 /// A leaf of a runbook.
 #[derive(Debug)]
 pub enum Leaf {
-    /// One that may change a host.
+    /// May change a host.
     Action(Box<dyn Action>),
-    /// One that touches none.
+    /// Touches no host.
     Controller(Box<dyn ControllerAction>),
 }
 
-/// What an action says of itself.
+/// The registry entry of an action.
 #[derive(Debug)]
 pub struct Entry {
-    /// The key under which an author writes it.
+    /// Its key in a runbook.
     pub key: &'static str,
-    /// What it does, in one line.
+    /// A one-line description.
     pub about: &'static str,
-    /// What it means to do it again.
+    /// The effect of running it again, in words.
     pub effect: &'static str,
-    /// A step with it, which is valid.
+    /// A valid example step.
     pub example: &'static str,
     pub schema: fn(&mut SchemaGenerator) -> Schema,
     pub(super) decode: Decode,
-    /// Its own scripts, and what a simulated host answers to them.
+    /// Simulations of its scripts.
     pub(super) simulated: Simulated,
 }
 
-/// How the value under a key is decoded.
+/// The decoder of an action's value.
 #[derive(Debug)]
 pub(super) enum Decode {
     Action(fn(&Tree, &Diagnostics) -> Option<Box<dyn Action>>),
     Controller(fn(&Tree, &Diagnostics) -> Option<Box<dyn ControllerAction>>),
 }
 
-/// What doing it again would mean.
+/// The effect of running an action again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Nothing changes, ever.
+    /// It never changes anything.
     Reads,
-    /// The second time changes nothing.
+    /// A second run changes nothing.
     Idempotent,
-    /// It has its effect each time.
+    /// Every run has an effect.
     Once,
 }
 
-/// What an action is prepared with, for one host.
+/// The context for preparing an action for one host.
 pub struct Cx<'a> {
-    /// The names that its texts can use.
     pub scope: &'a dyn Scope,
-    /// Who does it and in which surroundings.
     pub login: &'a Login,
     pub timeout: Duration,
-    /// How long a command may print nothing.
+    /// The longest time that a command may go without output.
     pub idle_timeout: Option<Duration>,
     /// The run's id, for names on the host.
     pub run: &'a str,
-    /// Reads a template file by the name that the author wrote.
+    /// Reads a template file by its name in the runbook.
     pub template: &'a (dyn Fn(&str) -> Option<Arc<str>> + Send + Sync),
-    /// Reads a file beside the runbook, likewise.
+    /// Reads a file beside the runbook by its name.
     pub files: &'a (dyn Fn(&str) -> Option<Arc<[u8]>> + Send + Sync),
-    /// Where values may be missing that are not known yet: always [`Holes::No`] for what is carried out.
+    /// Always [`Holes::No`] for an action that will run.
     pub holes: Holes,
-    /// Between whom its [`Transfer`] goes, if it has one.
+    /// The endpoints of its [`Transfer`], if it has one.
     pub route: Route,
 }
 
-/// Where marked holes may stand for values that are not known yet, so that the rest can be shown.
+/// The places where placeholders may stand for unknown values, so that the rest can be shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Holes {
     #[default]
     No,
-    /// In what a file or a standard input holds.
+    /// In file content and stdin.
     Contents,
     Anywhere,
 }
 
 impl Cx<'_> {
-    /// A text that becomes visible on the host: nothing in it may be unknown or secret.
+    /// Renders a text that is visible on the host. It must contain no unknown value or secret.
     pub fn render<C: InContext>(&self, text: &Text<C>) -> Result<String, EvalError> {
         let rendered = text.render(self.scope)?;
         words::visible(if self.holes == Holes::Anywhere { rendered.shown() } else { rendered })
     }
 
-    /// A text that goes to a standard input or into a file: it may hold secrets.
+    /// Renders a text for stdin or a file. It may contain secrets.
     pub fn render_hidden<C: InContext>(&self, text: &Text<C>) -> Result<String, EvalError> {
         words::known(self.held(text.render(self.scope)?))
     }
 
-    /// What a file or a standard input holds.
+    /// Applies `holes` to file content or stdin.
     pub(super) fn held(&self, rendered: Rendered) -> Rendered {
         if self.holes >= Holes::Contents { rendered.shown() } else { rendered }
     }
 
-    /// An absolute path.
+    /// Renders an absolute path.
     pub fn path(&self, text: &Text<Plain>) -> Result<String, EvalError> {
         let path = self.render(text)?;
         words::whole_path(path, text.source())
@@ -124,29 +122,28 @@ impl Cx<'_> {
 
 /// A leaf that may change a host.
 pub trait Action: Debug + Send + Sync {
-    /// The key under which an author writes it.
+    /// Its key in a runbook.
     fn key(&self) -> &'static str;
-    /// What doing it again would mean.
     fn effect(&self) -> Effect;
-    /// Every text and expression, for the reference check.
+    /// Visits every template and expression, for the reference check.
     fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText));
-    /// The words of its command line, if it has one: everybody on the host can read them.
+    /// The words of its command line, if it has one. All users of the host can read them.
     fn argv(&self) -> &[Text<Plain>] {
         &[]
     }
-    /// The command of the author's that it runs, if it does.
+    /// The author's command that it runs, if any.
     fn invoked(&self) -> Option<Invoked<'_>> {
         None
     }
-    /// The file that it reads and writes elsewhere, if it does.
+    /// The file that it copies, if any.
     fn transfer(&self) -> Option<&Transfer> {
         None
     }
-    /// The programs that it starts on the host, as far as its text says so plainly.
+    /// The programs that it certainly starts on the host.
     fn programs(&self) -> Vec<String> {
         Vec::new()
     }
-    /// Whether it knows how to put back what it did: see [`Ready::undo`].
+    /// Whether it implements [`Ready::undo`].
     fn undoes_itself(&self) -> bool {
         false
     }
@@ -154,7 +151,7 @@ pub trait Action: Debug + Send + Sync {
     fn writes_files(&self) -> bool {
         false
     }
-    /// Whether it is known to get a secret as its result.
+    /// Whether its result is known to be a secret.
     fn reads_secret(&self) -> bool {
         false
     }
@@ -162,56 +159,56 @@ pub trait Action: Debug + Send + Sync {
     fn restarts_host(&self) -> bool {
         false
     }
-    /// The names of the outputs that a step with this action has by itself.
+    /// The names of its built-in outputs.
     fn outputs(&self) -> &'static [&'static str] {
         &["changed"]
     }
-    /// A template that is written in place and has a context of its own.
+    /// An inline template with its own escaping context.
     fn inline(&self) -> Option<(&Sp<String>, &Compiled)> {
         None
     }
-    /// The template files that it renders, by the names that the author wrote, with their contexts.
+    /// The names and escaping contexts of the template files that it renders.
     fn templates(&self) -> Vec<(&Sp<String>, Context)> {
         Vec::new()
     }
-    /// The files beside the runbook that it sends as they are, by the names that the author wrote.
+    /// The names of the files beside the runbook that it sends verbatim.
     fn files(&self) -> Vec<&Sp<String>> {
         Vec::new()
     }
-    /// Says what is wrong with such a file.
+    /// Validates one of those files.
     fn inspect(&self, _name: &Sp<String>, _content: &[u8], _diags: &Diagnostics) {}
-    /// What it does, as it is written, for a reader who has never seen the tool.
+    /// Describes the unrendered action for a reader new to refloat.
     fn describe(&self) -> Description;
-    /// Renders everything for one host. Nothing is asked of the host.
+    /// Renders the action for one host, without contacting it.
     fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError>;
 }
 
-/// An action for one host, every text rendered.
+/// An action that is rendered for one host.
 pub trait Ready: Debug + Send + Sync {
     /// One line for plans, journals and screens. Holds no secret.
     fn summary(&self) -> String;
-    /// The same without a cut, in as many lines as it takes.
+    /// The summary without truncation, possibly on several lines.
     fn in_full(&self) -> String {
         self.summary()
     }
-    /// Everything that decides what will happen: its digest is kept with the unit's start, so that a resumed run can
+    /// All inputs that determine its behaviour. Their digest is stored with the unit's start, so that a resumed run can
     /// prove that it does the same.
     fn body(&self) -> String;
-    /// The content that `identical: true` compares over all hosts of the step; `None`: not asked for.
+    /// The digest that `identical: true` compares across the step's hosts; `None` without that option.
     fn identical(&self) -> Option<Digest> {
         None
     }
-    /// Why it could not be sent to any host, whatever earlier steps do there.
+    /// The reason why no host could accept it, regardless of earlier steps.
     fn unsendable(&self) -> Option<String> {
         None
     }
-    /// Whether the state that it makes is there already.
+    /// Predicts the result of `apply`, without changing the host.
     fn check<'a>(&'a self, look: &'a dyn HostReader) -> BoxFuture<'a, Result<check::Prediction, ActionError>>;
-    /// The file that it reads, if it does. [`HostWriter::source`] then leads to that host.
+    /// The file that it reads, if any. [`HostWriter::source`] then leads to that file's host.
     fn source(&self) -> Option<&Source> {
         None
     }
-    /// [`Ready::check`], with a look at the host of its source.
+    /// Like [`Ready::check`], with a reader for the host of its source.
     fn check_with<'a>(
         &'a self,
         look: &'a dyn HostReader,
@@ -220,53 +217,53 @@ pub trait Ready: Debug + Send + Sync {
     ) -> BoxFuture<'a, Result<check::Prediction, ActionError>> {
         self.check(look)
     }
-    /// Refloat's own texts that would be sent, in order; none: the body says all of it.
+    /// The built-in scripts that it would send, in order; empty if the body is all it sends.
     fn sends(&self) -> Vec<String> {
         Vec::new()
     }
-    /// What it makes on its host, for what a dry run says of later steps.
+    /// Its changes on the host, for the dry run's predictions of later steps.
     fn makes(&self) -> check::Makes {
         check::Makes::default()
     }
-    /// Whether it works in two phases: everywhere staged, then everywhere applied.
+    /// Whether it is staged on all hosts before it is applied on any.
     fn two_phase(&self) -> bool {
         false
     }
-    /// The first phase. Must leave the host as it was when the second never comes.
-    fn stage<'a>(&'a self, _hands: &'a HostWriter<'a>) -> BoxFuture<'a, Result<(), ActionError>> {
+    /// The first phase. Must leave the host unchanged if `apply` never follows.
+    fn stage<'a>(&'a self, _writer: &'a HostWriter<'a>) -> BoxFuture<'a, Result<(), ActionError>> {
         Box::pin(async { Ok(()) })
     }
-    /// Takes the first phase back.
-    fn unstage<'a>(&'a self, _hands: &'a HostWriter<'a>) -> BoxFuture<'a, Result<(), ActionError>> {
+    /// Reverts the first phase.
+    fn unstage<'a>(&'a self, _writer: &'a HostWriter<'a>) -> BoxFuture<'a, Result<(), ActionError>> {
         Box::pin(async { Ok(()) })
     }
-    /// What undoing it means, in one line; `None`: it cannot be undone by itself.
+    /// Describes the undo in one line; `None` if there is no automatic undo.
     fn undoes(&self) -> Option<String> {
         None
     }
-    /// Puts back what `apply` did in these units, by what each kept on the host ([`Work::kept`](crate::transport::Work::kept))
-    /// before it changed anything: the oldest record counts, none means that nothing was changed. A second time changes nothing. Somebody else's change since
-    /// is not overwritten: that is a failure.
+    /// Reverts `apply` from the records that these units kept on the host
+    /// ([`Work::kept`](crate::transport::Work::kept)). The oldest record wins; without a record, nothing was changed.
+    /// It is idempotent, and fails rather than overwrite a later change from outside.
     fn undo<'a>(
         &'a self,
-        _hands: &'a HostWriter<'a>,
+        _writer: &'a HostWriter<'a>,
         _applied: &'a [UnitKey],
     ) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async { Err(ActionError::failed("it cannot be undone automatically")) })
     }
-    /// The same for a person at the host, as far as it is known without asking it. `outputs` is what the unit came to,
-    /// `kept` the path of what it kept.
+    /// Instructions for a manual undo, made without contacting the host. `outputs` are the unit's outputs, and `kept`
+    /// is the path of its record.
     fn undo_by_hand(&self, _outputs: &serde_json::Value, _kept: &str) -> Option<String> {
         None
     }
-    /// Does it. `logs` are the logs whose ends are noted in the same request, before anything happens.
+    /// Applies the action. The same request first notes the end positions of `logs`.
     fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>>;
 }
 
-/// The logs to note the ends of, and where to send them.
+/// The logs whose end positions to note, and the channel for those positions.
 #[derive(Debug, Default)]
 pub struct Logs {
     pub sources: Vec<LogSource>,
-    /// Description once, when the host has claimed the step and noted the ends.
+    /// Notified once, when the host has claimed the step and noted the positions.
     pub noted: Option<tokio::sync::oneshot::Sender<Started>>,
 }

@@ -1,5 +1,5 @@
-//! `link`: a symbolic link leads there. It is replaced in one rename, so that whoever opens it finds the old or the new and
-//! never nothing. Only links are replaced: a file or folder in its place is refused.
+//! `link`: creates or replaces a symbolic link. One rename replaces it, so readers always find the old or the new link.
+//! A file or folder at the path is an error.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -106,8 +106,8 @@ struct Symlink {
     work: Work,
 }
 
-/// `look` prints what would be done; `go` does it. The first line is the verb; then comes where it led before, and an `x`
-/// that keeps its line ends.
+/// `look` prints the planned change; `go` makes it. Prints the verb on one line, then the old target and an `x` that
+/// protects its trailing newlines.
 const SCRIPT: &str = r#"
 path=$2 to=$3 staged=$5
 dir=$(dirname -- "$path")
@@ -140,7 +140,7 @@ fi
 printf '%s\n%s' "$verb" "$before"
 "#;
 
-/// What was kept is where the link led, and an `x`; or nothing, when there was none.
+/// The record has the old target and an `x`, or is empty if there was no link.
 const UNDO: &str = r#"
 path=$2 to=$3 staged=$5
 was=$(cat -- "$refloat_kept")
@@ -156,7 +156,7 @@ mv -fT -- "$staged" "$path"
 echo changed
 "#;
 
-/// What the script printed: the verb, and where the link led before.
+/// Parses the script's output into the verb and the old target.
 fn parse(stdout: &[u8]) -> (String, Option<String>) {
     let text = String::from_utf8_lossy(stdout);
     let (verb, before) = text.split_once('\n').unwrap_or((&text, ""));

@@ -1,5 +1,4 @@
-//! Who does something on a host, and in which surroundings: `sudo`, `env`, `cwd`, and what the inventory says of the
-//! host.
+//! The user and environment of a step on a host, from `sudo`, `env`, `cwd` and the inventory.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,25 +8,25 @@ use secrecy::SecretString;
 use crate::base::digest::Digest;
 use crate::transport::{Answer, Command, HostReader, LinkError, Work};
 
-/// The surroundings of one step on one host, rendered.
+/// The rendered user and environment of one step on one host.
 #[derive(Clone, Debug, Default)]
 pub struct Login {
-    /// The user that `sudo` names; `None` is the login itself.
+    /// The user that `sudo` names; `None` for the login user.
     pub user: Option<String>,
-    /// Variables of the environment. Values are treated as secrets everywhere.
+    /// The values are treated as secrets everywhere.
     pub env: BTreeMap<String, SecretString>,
-    /// The working folder; `/` when not written.
+    /// The working directory; `/` by default.
     pub cwd: Option<String>,
-    /// Where the author's commands run instead of `/`: the project's folder, on the controller.
+    /// Replaces `/` as the default for the author's commands: the project's folder, on the controller.
     pub folder: Option<String>,
-    /// The shell of steps; the host's `/bin/sh` when not written.
+    /// The shell of steps; `/bin/sh` by default.
     pub shell: Option<String>,
-    /// What manages services there; found out when not written.
+    /// Detected on the host by default.
     pub service_manager: Option<String>,
 }
 
 impl Login {
-    /// A command in these surroundings, still without text.
+    /// A command with this user and environment, and no script yet.
     pub fn command(&self, timeout: Duration) -> Command {
         Command {
             user: self.user.clone(),
@@ -39,12 +38,12 @@ impl Login {
         }
     }
 
-    /// Work in these surroundings, still without text.
+    /// Work with this user and environment, and no script yet.
     pub fn work(&self, timeout: Duration) -> Work {
         self.command(timeout).into()
     }
 
-    /// Asks one of our own scripts. Values are positional parameters, so they are never part of a shell text.
+    /// Runs a built-in read-only script.
     pub async fn script(
         &self,
         look: &dyn HostReader,
@@ -56,13 +55,12 @@ impl Login {
     }
 }
 
-/// One of our scripts with its positional parameters. Values are parameters, so they are never part of a shell text.
+/// A built-in script with its arguments. Values are passed as arguments, so they never become shell syntax.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Script {
-    /// Its name, by which a simulated host knows it.
+    /// The name by which a simulated host recognizes it.
     pub call: &'static str,
     pub text: String,
-    /// `"$@"`.
     pub args: Vec<String>,
 }
 
@@ -71,18 +69,18 @@ impl Script {
         Self { call, text: text.into(), args: args.iter().map(|arg| (*arg).to_owned()).collect() }
     }
 
-    /// As a question in the surroundings of another command.
+    /// Makes a command with the other settings of `like`.
     pub fn ask(self, like: &Command) -> Command {
         Command { call: self.call, script: self.text, argv: Some(self.args), ..like.clone() }
     }
 
-    /// As work in the surroundings of other work.
+    /// Makes work with the other settings of `like`.
     pub fn work(self, like: &Work) -> Work {
         Work { command: self.ask(like), ..like.clone() }
     }
 }
 
-/// The canonical text of a command, for its digest. Secrets enter by their digests.
+/// The canonical text of a command, for its digest. Secrets appear only as digests.
 pub(super) fn body(command: &Command, more: &[String]) -> String {
     use secrecy::ExposeSecret as _;
     let env: Vec<_> = command.env.iter().map(|(name, value)| (name, Digest::of(value.expose_secret()))).collect();

@@ -1,9 +1,9 @@
-//! What a step can do to or learn of a host: actions (leaves that may change it), probes and guards (which only look).
+//! Actions, which may change a host, and probes and guards, which only read it.
 //!
-//! An action is one file here and one line below: a plain struct of what the author writes, for each host a [`Ready`] body in
-//! which every text has been rendered, and what a [simulated] host answers to its scripts. What touches no host is a
-//! [`controller_action`] instead. Only [`Ready::apply`] and [`Ready::stage`] are handed [`HostWriter`](crate::transport::HostWriter);
-//! everything else sees [`HostReader`](crate::transport::HostReader) at most.
+//! Each action has one file here and one line in the list below. The file has a plain struct of the action's keys, a
+//! [`Ready`] body that is rendered for each host, and the answers of a [simulated] host to its scripts. An action that
+//! touches no host is a [`controller_action`]. Only the methods of [`Ready`] that stage, apply or undo get a
+//! [`HostWriter`](crate::transport::HostWriter); all others get at most a [`HostReader`](crate::transport::HostReader).
 
 pub mod check;
 mod command;
@@ -31,12 +31,11 @@ mod trees;
 mod undo_script;
 mod words;
 
-/// Each action is a file here and a line there.
+/// Declares the module of each action, and lists its entry in `ACTIONS`.
 macro_rules! actions {
     ($($name:ident,)*) => {
         $(mod $name;)*
 
-        /// What each says of itself.
         const ACTIONS: &[leaf::Entry] = &[$($name::ENTRY,)*];
     };
 }

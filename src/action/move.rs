@@ -1,5 +1,5 @@
-//! `move`: a file or folder gets another place on the same host. An existing destination is refused, so that nothing is
-//! ever written over; a source that is gone while the destination is there counts as done.
+//! `move`: moves a file or folder on one host, and never overwrites the destination. If the source is gone and the
+//! destination exists, the move counts as done.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -18,7 +18,7 @@ use super::permissions::{ATTRIBUTES, WRITABLE};
 use super::simulated::{Call, Kept, Machine, bad, good};
 use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready, Script, written};
 
-/// Where from and where to.
+/// The old and the new path.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "move", deny_unknown_fields)]
 pub struct Move {
@@ -50,7 +50,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     Some(Box::new(action))
 }
 
-/// Nothing moves onto or into itself.
+/// Rejects a move onto or into itself.
 fn apart(from: &str, to: &str) -> Result<(), String> {
     let inside =
         to.strip_prefix(from.trim_end_matches('/')).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
@@ -99,9 +99,9 @@ struct Rename {
     work: Work,
 }
 
-/// `relocate FROM TO FOLDER-OF-TO` leaves FROM where it is if TO has appeared. `mv -T` is missing in old busybox, so a folder
-/// at the destination is excluded beforehand and `-n` covers the moment between. To another file system `mv` would drop
-/// what that cannot hold, so there the original only goes after a whole copy.
+/// `relocate FROM TO FOLDER-OF-TO` leaves FROM in place if TO has appeared. Old busybox lacks `mv -T`, so callers first
+/// rule out a folder at the destination, and `-n` covers the race. Across file systems `mv` would drop unsupported
+/// attributes, so there the original is only removed after a complete copy.
 const COMMON: &str = r#"
 from=$2 to=$3
 there() { [ -e "$1" ] || [ -L "$1" ]; }
@@ -124,7 +124,7 @@ relocate() {
 }
 "#;
 
-/// `look` prints what is there; `go` acts.
+/// `look` prints the planned change; `go` makes it.
 const SCRIPT: &str = r#"
 if there "$to"; then
   if there "$from"; then echo "$to already exists" >&2; exit 3; fi

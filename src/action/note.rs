@@ -1,4 +1,4 @@
-//! `note`: a text for the timeline.
+//! `note`: adds a text to the timeline.
 
 use crate::action::words::clip;
 use crate::base::diag::Diagnostics;
@@ -41,7 +41,7 @@ impl ControllerAction for Note {
     }
 
     fn render(&self, scope: &dyn Scope) -> Result<ControllerOutcome, EvalError> {
-        // before a run there may be holes in it: they are shown
+        // before a run, unknown values are shown as placeholders
         let rendered = self.0.render(scope)?;
         let summary = if rendered.secret { MASK.to_owned() } else { clip(&rendered.text) };
         Ok(ControllerOutcome { summary, note: Some(rendered.text), ..ControllerOutcome::default() })

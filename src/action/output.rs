@@ -1,10 +1,10 @@
-//! Bytes from a host as values. Values are text: what is not UTF-8 is unknown, and is never replaced by something else.
+//! Converts bytes from a host to values. Bytes that are not UTF-8 make a value unknown; they are never silently replaced.
 
 use std::borrow::Cow;
 
 use crate::template::{UnknownReason, Value};
 
-/// What a program printed, a file holds or a server sent.
+/// The output of a program, the content of a file, or the body of a response.
 #[derive(Debug)]
 pub struct Output<'a> {
     /// Owned if bytes were replaced.
@@ -16,7 +16,7 @@ impl<'a> Output<'a> {
         Self { text: String::from_utf8_lossy(bytes) }
     }
 
-    /// To search, parse or show; it has U+FFFD for what is not UTF-8.
+    /// The text for searching, parsing or display, with U+FFFD for invalid bytes.
     pub fn text(&self) -> &str {
         &self.text
     }
@@ -26,17 +26,17 @@ impl<'a> Output<'a> {
         matches!(self.text, Cow::Borrowed(_))
     }
 
-    /// All of it.
+    /// The whole output as a value.
     pub fn value(&self) -> Value {
         self.exact(Value::str(self.text()))
     }
 
-    /// A value that was made of [`Output::text`], with those parts unknown in which bytes were replaced.
+    /// Takes a value derived from [`Output::text`], and makes the parts with replaced bytes unknown.
     pub fn exact(&self, value: Value) -> Value {
         if self.is_text() { value } else { Self::unless_replaced(value) }
     }
 
-    /// The same where the bytes are gone, so that every U+FFFD counts as replaced.
+    /// Like [`Output::exact`] without the original bytes, so that every U+FFFD counts as replaced.
     pub fn unless_replaced(value: Value) -> Value {
         const WHY: &str =
             "it has bytes that are not UTF-8; convert text with `iconv`, and pass other data through `base64`";

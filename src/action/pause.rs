@@ -1,5 +1,5 @@
-//! `pause`: time passes. A person who ends the run ends it at once. Where a condition can be asked, `wait` is better: it
-//! goes on as soon as the condition holds, and fails when it never does.
+//! `pause`: waits for a fixed time; a cancel ends it at once. Prefer `wait` if a condition can be checked: it continues
+//! as soon as the condition holds, and fails if it never does.
 
 use crate::action::words::seconds;
 use crate::base::diag::Diagnostics;

@@ -1,9 +1,9 @@
-//! Shell functions for who may do what with a file: shared by the actions on files, folders and links.
+//! Shell functions for ownership, permissions and free space, shared by the actions on files, folders and links.
 
 use crate::transport::HostWriter;
 
-/// `writable FOLDER` is the end of a text whose user may not write there, `holds_more FOLDER` where there is no inode left.
-/// That and `space FOLDER` set `free`, in KiB: 99999 for much, and where it is not told.
+/// `writable FOLDER` exits if the user cannot write there, and `holds_more FOLDER` if no inode is free. `holds_more`
+/// and `space FOLDER` set `free`, in KiB; it is 99999 if the space is large or unknown.
 pub const WRITABLE: &str = r#"
 writable() {
   [ ! -w "$1" ] || return 0
@@ -30,16 +30,17 @@ holds_more() {
 }
 "#;
 
-/// `copy` and its kin, which keep access lists, extended attributes and security labels.
+/// `copy` and related functions, which preserve ACLs, extended attributes and security labels.
 pub const ATTRIBUTES: &str = include_str!("attributes.sh");
 
-/// The exit code of a text that finds no room for what it makes.
+/// The exit code of a script that runs out of disk space.
 pub const NO_ROOM: i32 = 11;
 
-/// The exit code of a text that needs a user or a group that the host does not have, or to whom it may give nothing.
+/// The exit code of a script if a user or group does not exist, or cannot be made the owner.
 pub const NOBODY: i32 = 12;
 
-/// `uid NAME` and `gid NAME` print a number; a number is its own. `modeof PATH` prints four digits. `givable` says why not.
+/// `uid NAME` and `gid NAME` print an ID, and pass numbers through. `modeof PATH` prints four digits. `givable` fails
+/// with a message if the owner or group cannot be set.
 pub const FUNCTIONS: &str = r#"
 uid() { case $1 in *[!0-9]*) id -u -- "$1" 2>/dev/null || { echo "no such user: $1" >&2; return 12; };; *) echo "$1";; esac; }
 gid() { case $1 in *[!0-9]*) awk -F: -v g="$1" '$1 == g { print $3; f = 1 } END { exit !f }' /etc/group || { echo "no such group: $1" >&2; return 12; };; *) echo "$1";; esac; }
@@ -64,7 +65,7 @@ givable() {
 }
 "#;
 
-/// A path for what is made ready: in the destination's folder, so that one rename puts it there, and named by the unit.
+/// A staging path, named after the unit. It is in the destination's folder, so that one rename puts the file in place.
 pub(super) fn staged_path(path: &str, writer: &HostWriter<'_>) -> String {
     let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);
     format!("{folder}/.refloat-{}", &writer.key().to_string()[..16])

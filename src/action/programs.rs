@@ -1,22 +1,22 @@
-//! Which programs a shell text starts for certain, as far as a glance can tell: the first word of each command of each
-//! pipeline that stands by itself. Whatever is decided by something else (`if`, loops, behind `||` and `&&`), made of
-//! values, or behind something that this does not understand, is left out: what is named must be there.
+//! Finds the programs that a shell script certainly starts: the first word of each command in each unconditional
+//! pipeline. It skips commands that are conditional (`if`, loops, after `||` and `&&`), built from values, or after
+//! syntax that it does not understand, so every program it names is required.
 
 use crate::template::{Plain, Text};
 
 use super::check::MayCreate;
 
-/// A text of the shell, read from left to right.
+/// A scanner of shell text.
 struct Scan<'a> {
     rest: &'a str,
     /// The words of the last command, from its program on.
     words: Vec<&'a str>,
 }
 
-/// What ends a command.
+/// The terminator of a command.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum End {
-    /// `;`, a new line, `&`, the end.
+    /// `;`, a newline, `&` or the end of the text.
     Command,
     /// `|`.
     Pipe,
@@ -24,23 +24,23 @@ enum End {
     And,
     /// `||`.
     Or,
-    /// Something that is not understood: nothing is known of what comes.
+    /// Unsupported syntax, which makes the rest unknown.
     Strange,
 }
 
-/// Words that begin something whose commands may not be carried out, or that decide what others find.
+/// Words that start conditional code, or change how later commands are resolved.
 const STRANGE: [&str; 18] = [
     "if", "while", "until", "for", "case", "function", "select", "{", "}", "then", "do", "done", "fi", "alias", ".",
     "source", "eval", "unset",
 ];
 
-/// The first of some words, unless it is made of values.
+/// The first word, unless it contains an expression.
 pub(super) fn first(words: &[Text<Plain>]) -> Vec<String> {
     let first = words.first().map(|word| &word.source().value);
     first.filter(|word| !word.contains("{{")).cloned().into_iter().collect()
 }
 
-/// The programs that a text needs.
+/// The programs that a script requires.
 pub(super) fn of(text: &str) -> Vec<String> {
     let mut scan = Scan { rest: text, words: Vec::new() };
     let (mut all, mut pipeline, mut sure) = (Vec::new(), Vec::new(), true);
@@ -53,7 +53,7 @@ pub(super) fn of(text: &str) -> Vec<String> {
         }
         match end {
             End::Pipe => continue,
-            // whether it is there may be just what is asked
+            // the pipeline may be testing whether the program exists
             End::Or => pipeline.clear(),
             End::And | End::Command | End::Strange => all.append(&mut pipeline),
         }
@@ -68,32 +68,32 @@ pub(super) fn of(text: &str) -> Vec<String> {
     all
 }
 
-/// Programs that change nothing but the files that they are told.
+/// Programs that change only the files named in their arguments.
 const FILES: &str = ": [ basename cat chgrp chmod chown cmp cp cut date dd df diff dirname du echo env expr false grep gunzip \
     gzip head id install ln ls mkdir mktemp mv nice nohup printf ps pwd readlink realpath rm rmdir sed seq setsid sha256sum \
     sleep sort stat sync tail tar tee test timeout touch tr true truncate umask uniq uptime wait wc xxd zcat";
 
-/// Those of them that may make room on a disk, or bring what they do not name.
+/// Those of [`FILES`] that may free disk space, or create paths that they do not name.
 const LOOSE: &str = "chmod cp gunzip gzip install ln mv rm rmdir truncate";
 
-/// Programs that change files, processes and services at most: they install nothing, and make no users.
+/// Programs that change at most files, processes and services. They install nothing, and create no users.
 const TAME: &str = "awk cd consul curl etcdctl etcdutl find hostname journalctl kill logger nomad pgrep pidof pkill service set \
     sv systemctl vault wget";
 
-/// What a text may bring to a host that works in the folder `cwd`.
+/// The resources that a script may create when it runs in `cwd`.
 pub(super) fn brings(text: &str, cwd: &str) -> MayCreate {
     let mut scan = Scan { rest: text, words: Vec::new() };
     let (mut paths, mut all_named) = (Vec::new(), true);
     while !scan.rest.is_empty() {
         let (First::Programs(names), end) = scan.command() else { return MayCreate::Everything };
-        // none: it is made of values, unless there was nothing but a line's end
+        // no names: the program comes from a value, unless the line is empty
         let known = !names.is_empty() || scan.words.is_empty();
         let among = |list: &str, name: &String| list.split_ascii_whitespace().any(|known| known == name);
         if end == End::Strange || !known || !names.iter().all(|name| among(FILES, name) || among(TAME, name)) {
             return MayCreate::Everything;
         }
         let has = |word: &str| scan.words.iter().any(|other| other.contains(word));
-        // what an archive brings, and what `find` starts, is anybody's guess
+        // an archive may contain anything, and `find` may start anything
         let unpacks = names.iter().any(|name| name == "tar") && !scan.words.iter().any(|word| packs(word));
         if unpacks
             || has("-exec")
@@ -115,9 +115,9 @@ pub(super) fn brings(text: &str, cwd: &str) -> MayCreate {
     if all_named { MayCreate::Paths(paths) } else { MayCreate::Files(paths) }
 }
 
-/// The path that a word may name; none: only a shell knows.
+/// The path that a word may name; `None` if it needs shell expansion.
 fn path(word: &str, cwd: &str) -> Option<String> {
-    // `2>file` names a file, and `077` is a word
+    // strip the descriptor from `2>file`, but keep `077`
     let behind = word.trim_start_matches(|c: char| c.is_ascii_digit());
     let word = if behind.starts_with(['<', '>', '&']) { behind.trim_start_matches(['<', '>', '&', '|']) } else { word };
     let word = word.trim_matches(['"', '\'']);
@@ -128,7 +128,7 @@ fn path(word: &str, cwd: &str) -> Option<String> {
     Some(if word.starts_with('/') { word.to_owned() } else { format!("{cwd}/{word}") })
 }
 
-/// Whether a word of tar says that it makes an archive: `-czf`, `czf`, `--create`.
+/// Whether an argument of tar creates an archive: `-czf`, `czf`, `--create`.
 fn packs(word: &str) -> bool {
     let letters = word.strip_prefix('-').unwrap_or(word);
     word == "--create" || (letters.starts_with('c') && letters.chars().all(|c| c.is_ascii_lowercase()))
@@ -136,16 +136,17 @@ fn packs(word: &str) -> bool {
 
 /// The first word of a command.
 enum First {
-    /// None where it is made of values; several where one starts the next.
+    /// Empty if the program comes from a value; several if one starts the next.
     Programs(Vec<String>),
     Strange,
 }
 
-/// Programs that start another one, and how many words of theirs stand before it. Not `sudo`: it has a `PATH` of its own.
+/// Wrapper programs, and the number of their arguments before the wrapped program. Excludes `sudo`, which has its own
+/// `PATH`.
 const STARTERS: [(&str, usize); 5] = [("env", 0), ("nice", 0), ("nohup", 0), ("setsid", 0), ("timeout", 1)];
 
 impl<'a> Scan<'a> {
-    /// Reads a command up to what ends it.
+    /// Reads a command and its terminator.
     fn command(&mut self) -> (First, End) {
         self.words.clear();
         let (mut first, mut named, mut own) = (Vec::new(), false, 0);
@@ -159,7 +160,7 @@ impl<'a> Scan<'a> {
                 self.rest = self.rest.find('\n').map_or("", |at| &self.rest[at..]);
             }
             if self.rest.starts_with('(') {
-                // a function is named there, or others run in a shell of their own
+                // a function definition or a subshell
                 return (First::Strange, End::Strange);
             }
             if let Some(end) = self.end() {
@@ -211,7 +212,7 @@ impl<'a> Scan<'a> {
         Some(end)
     }
 
-    /// A word with its quotes. None: there is something in it that is not understood.
+    /// Reads a word with its quotes; `None` for unsupported syntax.
     fn word(&mut self) -> Option<&'a str> {
         let text = self.rest;
         let mut chars = text.char_indices().peekable();
@@ -237,7 +238,7 @@ impl<'a> Scan<'a> {
                         _ => {}
                     }
                 },
-                // `2>&1` and `>file` belong to no word that counts
+                // the `&` of `2>&1` does not end the command; here-documents are unsupported
                 '<' | '>' if here.starts_with("<<") => return None,
                 '<' | '>' => {
                     chars.next_if(|(_, c)| matches!(c, '&' | '>' | '|'));

@@ -1,9 +1,9 @@
-//! `reboot`: the host restarts. The restart is asked for once, by something that outlives its own step, so that the step's
-//! end is written down before the host goes; then another boot is waited for. Whether it has come is read off the host,
-//! so a run that was cut off in the middle finds it by asking under the same key.
+//! `reboot`: restarts the host, and waits for a new boot. A detached process triggers the restart once, so that the
+//! step's end is recorded before the host goes down. The boot is read from the host, so a resumed run finds the result
+//! under the same key.
 //!
-//! Limit: a host that forgets its claims when it restarts (a home that does not survive it) cannot tell a resumed run that
-//! it was asked before.
+//! Limit: a host that loses its claims on restart, because its home folder is not persistent, cannot tell a resumed run
+//! that it has already restarted.
 
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready, 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "reboot", deny_unknown_fields)]
 pub struct Reboot {
-    /// How long the host may take to be back; 5m by default.
+    /// The time in which the host must be back; 5m by default.
     within: Option<Dur>,
 }
 
@@ -40,10 +40,10 @@ pub(super) const ENTRY: Entry = Entry {
     simulated: &[("boot", |_, host| good(format!("simulated-{}", host.boots))), ("reboot", simulated)],
 };
 
-/// What is waited for when nothing is written.
+/// The default of `within`.
 const WITHIN: Duration = Duration::from_mins(5);
 
-/// Between two looks at a host that still runs or does not answer.
+/// The polling interval.
 const AGAIN: Duration = Duration::from_secs(1);
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
@@ -76,15 +76,14 @@ impl Action for Reboot {
     }
 }
 
-/// A restart of one host.
 #[derive(Debug)]
 struct Restart {
     within: Duration,
     work: Work,
 }
 
-/// Prints the boot on which it began, and the file that gets the error of a failing command. The pause lets the end of this step be written down; the host may go at any moment
-/// after it.
+/// Prints the current boot, and the file that gets the error if the reboot command fails. The pause leaves time to
+/// record the end of this step; the host may go down at any moment after it.
 const SCRIPT: &str = r#"
 before=$1
 [ "$(id -u)" = 0 ] || { echo 'only root can restart a host; add `sudo: true`' >&2; exit 3; }
@@ -105,7 +104,7 @@ echo "$before"
 echo "$error"
 "#;
 
-/// Which boot this is, as the runner has found it when it was started; a link that was made again has a new runner.
+/// The boot ID that the runner read when it started. A reconnected link has a new runner.
 async fn boot(look: &dyn HostReader) -> Result<String, LinkError> {
     let ask = Command { call: "boot", timeout: Duration::from_secs(10), ..Command::script("printf %s \"$_boot\"") };
     let answer = look.ask(&ask).await?;
@@ -121,7 +120,7 @@ async fn failure(look: &dyn HostReader, file: Option<&str>) -> Option<String> {
 }
 
 impl Restart {
-    /// Waits for another boot than `before`, or for an error in `file`.
+    /// Waits for a boot other than `before`, or for an error in `file`.
     async fn another(&self, look: &dyn HostReader, before: &str, file: Option<&str>) -> Result<(), ActionError> {
         let mut last = Ok(());
         let waited = tokio::time::timeout(self.within, async {
@@ -157,7 +156,7 @@ impl Ready for Restart {
     }
 
     fn body(&self) -> String {
-        // journals hold the digest of this spelling
+        // keep this spelling: journals store its digest
         super::body(&self.work, &["reboot".to_owned(), crate::base::words::without_hours(self.within)])
     }
 
@@ -173,7 +172,7 @@ impl Ready for Restart {
         Box::pin(async move {
             let now = boot(writer.look()).await.map_err(|error| LinkError::NotStarted { reason: error.to_string() })?;
             let work = Work { cursors: logs.sources, ..Script::new("reboot", SCRIPT, &[&now]).work(&self.work) };
-            // under the same key a second time, it answers with the boot of the first
+            // a second run under the same key returns the boot of the first
             match writer.run(&work, logs.noted).await {
                 Ok(done) => {
                     let done = succeed(done, &work)?;
@@ -182,7 +181,7 @@ impl Ready for Restart {
                     let (before, file) = (lines.next().unwrap_or_default(), lines.next());
                     self.another(writer.look(), before, file).await?;
                 }
-                // the host has gone since: that is what it is for
+                // the host has restarted, as intended
                 Err(LinkError::Unknown { restarted: true, .. }) => {}
                 Err(LinkError::Unknown { begun: true, .. }) => self.another(writer.look(), &now, None).await?,
                 Err(error) => return Err(error.into()),

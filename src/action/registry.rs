@@ -1,4 +1,4 @@
-//! The table of actions: each says itself how it is written, decoded, explained and simulated.
+//! The registry of actions. Each entry has the action's schema, decoder, documentation and simulation.
 
 use crate::base::diag::Diagnostics;
 use crate::text::Tree;
@@ -18,12 +18,12 @@ pub fn keys() -> impl Iterator<Item = &'static str> {
     ACTIONS.iter().map(|entry| entry.key)
 }
 
-/// Whether a key is an action's that works on a host.
+/// Whether a key names an action that runs on a host.
 pub fn is_on_hosts(key: &str) -> bool {
     ACTIONS.iter().any(|entry| entry.key == key && matches!(entry.decode, Decode::Action(_)))
 }
 
-/// Decodes the action under a key. `None` when a mistake was recorded or the key is no action's.
+/// Decodes the action under a key. `None` after a reported error, or if the key names no action.
 pub fn decode(key: &str, tree: &Tree, diags: &Diagnostics) -> Option<Leaf> {
     let entry = ACTIONS.iter().find(|entry| entry.key == key)?;
     match entry.decode {
@@ -32,7 +32,7 @@ pub fn decode(key: &str, tree: &Tree, diags: &Diagnostics) -> Option<Leaf> {
     }
 }
 
-/// What a simulated host answers to one of the scripts of actions, probes and guards.
+/// Simulates a script of an action, probe or guard.
 pub(crate) fn simulate(call: &Call<'_>, host: &mut Machine) -> Answer {
     let actions = ACTIONS.iter().map(|entry| entry.simulated);
     let mut all = actions.chain([probe::SIMULATED, guard::SIMULATED, reach::SIMULATED]).flatten();

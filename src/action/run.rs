@@ -1,4 +1,5 @@
-//! `run`: a command, a program, or a script that lies beside the runbook. It has its effect each time, so it is claimed on the host before it starts.
+//! `run`: runs a command, a program, or a script beside the runbook. Each run may have an effect, so the host claims it
+//! before it starts.
 
 mod describe;
 
@@ -61,8 +62,8 @@ struct Fields {
     /// Whether running it twice is the same as running it once.
     #[serde(default)]
     idempotent: bool,
-    /// Whether it may restart the host or container in which it runs. Then a step that was started counts as done although
-    /// its end could not be recorded there; `done_when` can check more. A lost connection alone needs nothing here.
+    /// Whether it may restart the host or container in which it runs. A started step then counts as done, even if its
+    /// end could not be recorded there; `done_when` can check more. A lost connection alone does not need this.
     #[serde(default)]
     ends_connection: bool,
 }
@@ -89,7 +90,7 @@ fn long(generator: &mut SchemaGenerator) -> Schema {
     long
 }
 
-/// Text, an argument list, or a map with either, or with the name of a script.
+/// Decodes a string, an argument list, or a map with `command`, `argv` or `script`.
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     let bare = |what| RunCommand {
         what,
@@ -141,7 +142,7 @@ fn fields(tree: &Tree, diags: &Diagnostics) -> Option<RunCommand> {
 }
 
 impl RunCommand {
-    /// The shell that the `#!` line of its text asks for, unless `shell` names one.
+    /// The shell of the `#!` line, unless `shell` is set.
     fn shebang(&self) -> Option<&str> {
         let (What::Shell(text), None) = (&self.what, &self.shell) else { return None };
         Shebang::shell_of(text.source())
@@ -242,11 +243,11 @@ struct Invocation {
     work: Work,
     /// The name of the script, if it is one.
     name: Option<String>,
-    /// Its text, if it is written in place.
+    /// The text of an inline script.
     inline: Option<String>,
-    /// The shell that its text asks for. The text is in the digest of the work, and so this is not.
+    /// The shell of the `#!` line. It is not in the digest, which already covers the text.
     shebang: Option<String>,
-    /// Where it runs without a `cwd`. It is not in the digest, since another controller may resume the run.
+    /// The default for `cwd`. It is not in the digest, since another controller may resume the run.
     folder: Option<String>,
     ok_codes: Vec<i32>,
     ends_connection: bool,
@@ -328,7 +329,7 @@ impl Ready for Invocation {
     }
 }
 
-/// It was begun, and the place in which it ran is another one now.
+/// The result of a command that started, and then restarted its host or container.
 fn gone() -> Applied {
     let nothing = ["exit", "stdout", "stderr", "value"].map(|name| (name.to_owned(), Value::Null));
     Applied::new(true, Value::map(nothing))
@@ -353,8 +354,8 @@ fn applied(done: Done) -> Applied {
     Applied { printed: done.into(), ..Applied::new(true, result) }
 }
 
-/// Runs work that may end the connection, and says whether it is known to have begun: the host said so at
-/// once, or its record does later.
+/// Runs work that may end the connection. Also returns whether it is known to have started, from the host's notice or
+/// its later record.
 async fn until_gone(
     writer: &HostWriter<'_>,
     work: &Work,

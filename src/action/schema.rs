@@ -1,4 +1,4 @@
-//! What editors are told of probes and guards, where one key has several forms.
+//! JSON schemas for the keys of probes and guards that have several forms.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 
@@ -8,15 +8,15 @@ use super::reach;
 use crate::text::schema::{self, forms};
 
 forms! {
-    /// A shell text or its long form.
+    /// A shell command, or its long form.
     ProbeCommand, "command-probe" => |g| either(&g.subschema_for::<probe::CommandFields>());
     /// A URL or its long form.
     ProbeHttp, "http-probe" => |g| either(&g.subschema_for::<probe::RequestFields>());
     /// A product whose API is found by its own variables.
     Api, "api" => |_| json_schema!({ "enum": reach::names().collect::<Vec<_>>() });
-    /// A port or an address with one.
+    /// A port, or `address:port`.
     Port, "port" => |_| json_schema!({ "type": ["integer", "string"], "minimum": 1, "maximum": 65535 });
-    /// How a text becomes a value.
+    /// The format in which to parse a text.
     ParseForm, "parse" => |_| json_schema!({ "anyOf": [
         { "enum": probe::PARSE_WORDS },
         { "type": "object", "properties": { "regex": { "type": "string" } }, "required": ["regex"],
@@ -45,18 +45,18 @@ forms! {
     };
     /// On every host.
     Every, "every-host" => |g| asked::<guard::EveryFields>(g);
-    /// On so many hosts.
+    /// On a number of hosts.
     Count, "count-hosts" => |g| asked::<guard::CountFields>(g);
     /// The values of hosts.
     Values, "compare-hosts" => |g| asked::<guard::ValueFields>(g);
 }
 
-/// A text, or this.
+/// A string, or the `long` form.
 fn either(long: &Schema) -> Schema {
     json_schema!({ "anyOf": [{ "type": "string" }, long] })
 }
 
-/// What is said of several hosts, with a probe beside it or none.
+/// The schema of a guard over several hosts, with an optional probe.
 fn asked<T: JsonSchema>(generator: &mut SchemaGenerator) -> Schema {
     let mut whole = schema::fields::<T>(generator);
     let own = whole.get("properties").and_then(|all| all.get("value")).cloned();

@@ -1,5 +1,5 @@
-//! A script, beside the runbook or written in place. Its first line says which program reads it, as it would on the host.
-//! It travels within the request, so nothing is left on the host and nothing there needs to be executable.
+//! Scripts, beside the runbook or inline. The first line selects the interpreter, as it would on the host. A script is
+//! sent within the request, so nothing stays on the host and nothing there needs to be executable.
 
 use std::sync::Arc;
 
@@ -10,26 +10,25 @@ use crate::template::EvalError;
 use crate::text::{self, Sp};
 use crate::transport::Command;
 
-/// The largest script: it travels in one environment string of the host, in quotes.
+/// The size limit of a script, which must fit, quoted, in one environment string on the host.
 pub const MAX_SCRIPT_FILE: usize = 100_000;
 
 /// A script, ready to be sent.
 #[derive(Debug, PartialEq, Eq)]
 pub struct ScriptFile {
-    /// The text. In its first line the flags of the interpreter have become commands.
+    /// For a shell script, the `#!` line is replaced by a command that sets its flags.
     pub text: String,
-    /// The shell; `None`: the one that all steps have.
+    /// `None` for the default shell.
     pub shell: Option<String>,
-    /// The program that reads it and its options, if that is no shell.
+    /// The interpreter and its options, if it is not a shell.
     pub interpreter: Option<Vec<String>>,
 }
 
-/// Where a script is.
 #[derive(Clone, Debug)]
 pub enum Source {
     /// Beside the runbook, by this name.
     File(Sp<String>),
-    /// In the runbook. It is no template: values reach it as arguments, variables or input.
+    /// In the runbook. It is not a template: values reach it as arguments, variables or stdin.
     Inline(Sp<String>),
 }
 
@@ -38,7 +37,7 @@ impl Source {
         if let Self::File(name) = self { Some(name) } else { None }
     }
 
-    /// The script; `files` reads those beside the runbook.
+    /// Loads the script; `files` reads files beside the runbook.
     pub fn load(&self, files: impl FnOnce(&str) -> Option<Arc<[u8]>>) -> Result<ScriptFile, EvalError> {
         let script = match self {
             Self::Inline(text) => ScriptFile::of(text.as_bytes()),
@@ -49,12 +48,12 @@ impl Source {
         script.map_err(|unfit| invalid(format!("{} {}", self.words(), unfit.why)))
     }
 
-    /// What a message calls it.
+    /// Its name in messages.
     pub fn words(&self) -> String {
         self.name().map_or_else(|| "the script".to_owned(), |name| format!("`{}`", name.value))
     }
 
-    /// Its file, or the program of its first line.
+    /// Its file name, or the program of its `#!` line.
     pub fn label(&self) -> &str {
         match self {
             Self::File(name) => name,
@@ -63,11 +62,11 @@ impl Source {
     }
 }
 
-/// How the text begins that starts a script of another language.
+/// The start of the shell wrapper for a script in another language.
 const HELD: &str = "refloat_script=";
 
-/// The rest of that text, after `refloat_name`. Not every interpreter reads a pipe, so the script gets a private file for as
-/// long as it runs. Nothing executes that file, so it may be on a file system with `noexec`.
+/// The rest of that wrapper, after `refloat_name`. Not every interpreter reads a pipe, so the script gets a private
+/// file while it runs. The file is never executed, so it may be on a `noexec` file system.
 const LAUNCH: &str = r#"
 for refloat_dir in "${TMPDIR:-/tmp}" /dev/shm /var/tmp "${HOME:-/}" ''; do
   [ -n "$refloat_dir" ] || { echo "no room for the script in /tmp, /dev/shm, /var/tmp or the home" >&2; exit 126; }
@@ -79,11 +78,10 @@ for refloat_dir in "${TMPDIR:-/tmp}" /dev/shm /var/tmp "${HOME:-/}" ''; do
 done
 "#;
 
-/// What a script that is sent begins with when it names its file.
+/// The prefix of a first line that names the script's file.
 const NAMED: &str = "# refloat: ";
 
-/// A command as one would type it: its text or its words, of a script that names its file that name. By this simulated
-/// hosts know it.
+/// A command as a user would type it: its text or script name, then its arguments. Simulated hosts match commands by this.
 pub fn typed<'a>(script: &str, words: impl IntoIterator<Item = &'a str>) -> String {
     let first = script.lines().next().and_then(|line| line.strip_prefix(NAMED));
     let words = words.into_iter().map(|word| shlex::try_quote(word).unwrap_or_default());
@@ -94,13 +92,13 @@ pub fn typed<'a>(script: &str, words: impl IntoIterator<Item = &'a str>) -> Stri
 
 #[derive(Debug, PartialEq, Eq)]
 pub struct Unfit {
-    /// What is wrong, behind the name of the file.
+    /// The problem, as a phrase that follows the file name.
     pub why: String,
     pub help: &'static str,
 }
 
 impl ScriptFile {
-    /// Makes a command run it. With `signed`, the name of its file is in the first line, where simulated hosts read it.
+    /// Makes `command` run this script. With `signed`, the first line has the file name, for simulated hosts.
     pub fn put_into(self, command: &mut Command, source: &Source, signed: bool) -> Result<(), EvalError> {
         let name = source.name().filter(|_| signed || self.interpreter.is_some());
         let first = name.map(|name| format!("{NAMED}{}\n", name.value)).unwrap_or_default();
@@ -109,7 +107,7 @@ impl ScriptFile {
             command.shell = self.shell.or(command.shell.take());
             return Ok(());
         };
-        // some interpreters go by the ending of the name
+        // some interpreters depend on the file extension
         let file = source.name().map_or("script", |name| last_segment(name));
         let [text, file] = [self.text.trim_start(), file].map(shlex::try_quote);
         let (text, file) = (text.map_err(invalid)?, file.map_err(invalid)?);
@@ -127,7 +125,7 @@ impl ScriptFile {
         interpreter.map(|shebang| shebang.program().0).or(self.shell.as_deref())
     }
 
-    /// Says where a runbook names it that it cannot be one.
+    /// Reports an unusable script at the place where the runbook names it.
     pub fn inspect(name: &Sp<String>, content: &[u8], diags: &Diagnostics) {
         if let Err(unfit) = Self::of(content) {
             let message = format!("`{}` {}", name.value, unfit.why);
@@ -135,7 +133,7 @@ impl ScriptFile {
         }
     }
 
-    /// Reads the first line.
+    /// Validates a script, and parses its `#!` line.
     pub fn of(content: &[u8]) -> Result<Self, Unfit> {
         let text = text::from_bytes(content).map_err(|why| Unfit {
             why: format!("cannot be read: {why}"),
@@ -171,22 +169,21 @@ fn is_shell(program: &str) -> bool {
     matches!(last_segment(program), "sh" | "bash" | "dash" | "ash" | "ksh" | "mksh" | "zsh")
 }
 
-/// Whether a text starts a script of another language. What a shell does with its own commands is then not its doing.
+/// Whether a text is the wrapper of a script in another language, to which shell behaviour such as `-e` does not apply.
 pub(super) fn is_launch(text: &str) -> bool {
     text.contains(LAUNCH)
 }
 
-/// What follows the `#!` at the start of a script.
+/// The text after `#!` at the start of a script.
 #[derive(Clone, Copy, Debug)]
 pub struct Shebang<'a>(pub &'a str);
 
 impl<'a> Shebang<'a> {
-    /// That of a script, if it has one.
     pub fn of(script: &'a str) -> Option<Self> {
         script.trim_start().lines().next()?.strip_prefix("#!").map(|line| Self(line.trim()))
     }
 
-    /// Its program, and the words after that.
+    /// The program and its arguments, skipping `env`.
     pub fn program(self) -> (&'a str, Vec<&'a str>) {
         let mut words = self.0.split_whitespace();
         let first = words.next().unwrap_or_default();
@@ -198,7 +195,7 @@ impl<'a> Shebang<'a> {
         (program, words.collect())
     }
 
-    /// The words that start its program, if that is no POSIX shell.
+    /// The interpreter's command line, unless it is a POSIX shell.
     pub fn interpreter(self) -> Option<Vec<&'a str>> {
         let program = self.program().0;
         let mut words: Vec<&str> = self.0.split_whitespace().collect();
@@ -212,7 +209,7 @@ impl<'a> Shebang<'a> {
         (!program.is_empty() && !is_shell(program)).then_some(words)
     }
 
-    /// If it names a shell: that shell, unless it is the one that all steps have, and the letters of its flags.
+    /// For a shell: its name (`None` for `sh`) and the letters of its flags.
     pub fn shell(self) -> Option<(Option<&'a str>, &'a str)> {
         let (program, words) = self.program();
         let flags = match words[..] {
@@ -220,12 +217,12 @@ impl<'a> Shebang<'a> {
             [flags] => flags.strip_prefix('-').filter(|flags| flags.bytes().all(|b| b"euxvfaC".contains(&b)))?,
             _ => return None,
         };
-        // what `env` is told besides would be lost
+        // options and variables of `env` would be lost
         let is_plain = self.0.split_whitespace().take(2).any(|word| word == program);
         (is_shell(program) && is_plain).then(|| ((last_segment(program) != "sh").then_some(program), flags))
     }
 
-    /// The shell that a script asks for, if it is not the one that all steps have.
+    /// The shell of a script's `#!` line, unless it is `sh`.
     pub fn shell_of(script: &'a str) -> Option<&'a str> {
         Self::of(script)?.shell()?.0
     }

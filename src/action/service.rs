@@ -1,5 +1,5 @@
-//! `service`: a service is started, stopped, restarted or reloaded, enabled or disabled, and masked. The state that is
-//! read back until it has held for a second is believed, not the exit code of the manager's tool.
+//! `service`: starts, stops, restarts, reloads, enables, disables or masks a service. Success depends on the state that
+//! is read back and holds for a second, not on the exit code of the manager's tool.
 
 use std::time::Duration;
 
@@ -22,7 +22,6 @@ use manager::{State, Wanted};
 pub(super) mod manager;
 mod simulated;
 
-/// A service and what it should be.
 #[derive(Debug)]
 pub struct Service {
     name: Text<Plain>,
@@ -39,12 +38,12 @@ pub struct Service {
 struct Fields {
     /// Its name in the service manager.
     name: Text<Plain>,
-    /// Its state now.
+    /// The state that it should be in.
     state: Option<Sp<Wanted>>,
     /// Whether to wait until the service is ready (systemd's `Type=notify`); true by default.
     /// If false, the step ends once the main process runs.
     wait: Option<Sp<bool>>,
-    /// With `state: stopped`: how long it may take to stop before its processes are killed.
+    /// With `state: stopped`: the time that it gets to stop before its processes are killed.
     kill_after: Option<Sp<Dur>>,
     /// Whether it starts at boot.
     enabled: Option<bool>,
@@ -175,17 +174,17 @@ struct Change {
 /// Prints the state before and after.
 const CHANGE: &str = include_str!("service/change.sh");
 
-/// Prints the state, unless `$3` asks for a mask that the manager does not have.
+/// Prints the state. Fails if `$3` asks for a mask and the manager has none.
 const LOOK: &str = r#"
 manager "$2"
 can_mask "${3-}"
 state "$1"
 "#;
 
-/// In front of [`CHANGE`] for `kill_after`.
+/// Precedes [`CHANGE`] for `kill_after`.
 const KILL: &str = include_str!("service/kill.sh");
 
-/// In front of [`CHANGE`] to undo it: the wish is the state that was kept.
+/// Precedes [`CHANGE`] for an undo, and makes the kept state the wanted one.
 const UNDO: &str = r#"
 if [ ! -e "$refloat_kept" ]; then manager "$2"; s=$(state "$1"); echo "$s"; echo "$s"; exit 0; fi
 read -r was_run was_enabled _ _ _ was_mask <"$refloat_kept"
@@ -198,12 +197,12 @@ set -- "$1" "$2" "$w" "$was_enabled" "$5" '' '' "$was_mask"
 "#;
 
 impl Change {
-    /// How many seconds there are: a little less than the step's timeout, so that the script can still say why.
+    /// The script's time limit in seconds: just under the step's timeout, so that it can still report the cause.
     fn limit(&self) -> u64 {
         self.work.timeout.as_secs().saturating_sub(3).max(1)
     }
 
-    /// `first` stands in front of the change.
+    /// The change script, preceded by `first`.
     fn text(&self, first: &str) -> String {
         manager::script(&format!("limit={}\n{first}{CHANGE}", self.limit()))
     }
@@ -215,7 +214,7 @@ impl Change {
         let patience = limit.min(120 + self.kill_after.map_or(0, |after| after.as_secs())).to_string();
         let kill_after = self.kill_after.map(|after| after.as_millis().to_string());
         let mut args: Vec<&str> = vec![&self.name, &self.manager, wanted, enabled, &patience];
-        // what is sent is compared when a run goes on, so it is as it always was where nothing is new
+        // `resume` compares the arguments, so newer options add theirs only when they are set
         match &kill_after {
             Some(millis) => args.extend(["", millis.as_str()]),
             None if self.wait => {}
@@ -228,7 +227,7 @@ impl Change {
         Script::new("service", self.text(if kill_after.is_some() { KILL } else { "" }), &args)
     }
 
-    /// What is wanted.
+    /// Describes the wanted state.
     fn words(&self) -> String {
         let enabled = self.enabled.map(|enabled| if enabled { "enabled" } else { "disabled" });
         let soon = (!self.wait).then_some("not waited for");
@@ -237,7 +236,7 @@ impl Change {
         words.chain(self.masked.map(|masked| if masked { "masked" } else { "unmasked" })).collect::<Vec<_>>().join(", ")
     }
 
-    /// The state before and after.
+    /// Parses the states before and after the change.
     fn states(&self, done: &Done) -> Result<(State, State), ActionError> {
         let text = String::from_utf8_lossy(&done.stdout);
         let mut states = text.lines().filter_map(manager::parse);
@@ -247,7 +246,7 @@ impl Change {
         }
     }
 
-    /// Whether a state is what is wanted; restarts and reloads never are.
+    /// Whether `state` is the wanted one. Always false for a restart or reload.
     fn is(&self, state: &State) -> bool {
         let runs = match self.state {
             None => true,

@@ -1,5 +1,4 @@
-//! `set`: values are computed once and become outputs of the step, so that what several steps need is written, and
-//! worked out, in one place.
+//! `set`: computes values once, and makes them outputs of the step for later steps to share.
 
 use indexmap::IndexMap;
 use schemars::json_schema;
@@ -13,7 +12,6 @@ use super::Description;
 use super::controller_action::{ControllerAction, ControllerOutcome};
 use super::leaf::{Decode, Entry};
 
-/// Names and what they are to be.
 #[derive(Debug)]
 pub struct Set(IndexMap<String, Data>);
 

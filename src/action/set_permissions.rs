@@ -1,5 +1,5 @@
-//! `permissions`: what is at a path, or a whole tree, has this owner, group and mode. Only entries that differ are touched,
-//! and what each had is kept for an undo.
+//! `permissions`: sets the owner, group and mode of a path or a whole tree. It touches only entries that differ, and
+//! keeps their old values for an undo.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -32,7 +32,7 @@ pub struct Permissions {
     group: Option<Text<Plain>>,
     /// Its permission bits, in quotes: `"0640"`.
     mode: Option<FileMode>,
-    /// Whether to change all that is in it too.
+    /// Whether to change its contents too.
     #[serde(default)]
     recursive: bool,
     /// With `recursive`: the permission bits of the files.
@@ -104,7 +104,7 @@ impl Action for Permissions {
         let name = |text: &Option<Text<Plain>>| text.as_ref().map_or(Ok(String::new()), |text| cx.render(text));
         let mode = |own: Option<FileMode>| own.or(self.mode).map(|mode| mode.to_string()).unwrap_or_default();
         Ok(Box::new(Wanted {
-            // with a slash at its end the name of a link would be what it leads to
+            // a trailing slash would follow a symbolic link
             path: format!("/{}", path.trim_matches('/')),
             recursive: self.recursive,
             owner: name(&self.owner)?,
@@ -116,7 +116,7 @@ impl Action for Permissions {
     }
 }
 
-/// Rendered permissions; what is empty stays as it is.
+/// Rendered permissions. An empty field means no change.
 #[derive(Debug)]
 struct Wanted {
     path: String,
@@ -204,7 +204,7 @@ impl Ready for Wanted {
     }
 }
 
-/// An item with the permissions of a call.
+/// Applies the permissions of a call to an item.
 fn given(call: &Call<'_>, mut item: Item) -> Item {
     let mode = match item.kind {
         Content::File(_) => call.arg(5),
@@ -243,7 +243,7 @@ fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
     good("changed\n")
 }
 
-/// The same for its undo.
+/// A simulated host's answer to the undo.
 fn simulated_undo(call: &Call<'_>, host: &mut Machine) -> Answer {
     let Some(Kept::Items(entries)) = call.record(host) else { return good("same\n") };
     let access = |item: &Item| [item.owner.clone(), item.group.clone(), item.mode.clone()];

@@ -1,6 +1,6 @@
-//! A simulated host as far as actions and probes see it: files, services, processes and disks. Each action answers its own
-//! scripts on it, in [`Entry::simulated`](super::leaf::Entry); probes and guards do likewise. The answers must be those of a
-//! real host in the same state: `tests/actions/conformance` compares them.
+//! The state of a simulated host: files, services, processes and disks. Each action simulates its own scripts on it, in
+//! [`Entry::simulated`](super::leaf::Entry), as do probes and guards. The answers must match those of a real host in
+//! the same state; `tests/actions/conformance` compares them.
 
 mod files;
 
@@ -14,26 +14,25 @@ use crate::transport::Answer;
 
 pub use files::{Content, Files, Item, ItemForm, sha256};
 
-/// The scripts that a file of ours sends to hosts, by name, with what a simulated host answers.
+/// Script names, each with the function that simulates it.
 pub type Simulated = &'static [(&'static str, fn(&Call<'_>, &mut Machine) -> Answer)];
 
-/// What actions and probes see of a simulated host.
+/// The state of a simulated host.
 #[derive(Debug, Default)]
 pub struct Machine {
     pub files: Files,
     pub services: IndexMap<String, Service>,
-    /// How many processes of a name run, where that is described.
+    /// Process counts by name, where the test describes them.
     pub processes: IndexMap<String, u32>,
-    /// How many percent of a disk are free, by a path on it.
+    /// The free percentage of each disk, by a path on it.
     pub disks: IndexMap<String, u8>,
-    /// The ports on which it listens; `None`: not all are described.
+    /// The listening ports; `None` if the test does not describe all of them.
     pub listening: Option<Vec<u16>>,
     pub staged: HashMap<String, Item>,
-    /// How often it has restarted.
+    /// The number of restarts.
     pub boots: u32,
-    /// What it was asked for and nobody has described.
+    /// Subjects that were requested, but that the test does not describe.
     pub unknown: IndexSet<String>,
-    /// The state before the change of a unit.
     kept: HashMap<UnitKey, Kept>,
 }
 
@@ -44,43 +43,42 @@ pub struct Service {
     pub masked: bool,
 }
 
-/// The state before the change of a unit.
+/// The state before a unit's change, for its undo.
 #[derive(Clone, Debug)]
 pub enum Kept {
-    /// What was at the path.
+    /// The old item at the path.
     Item(Option<Item>),
-    /// The same, and the SHA-256 of the file that took its place.
+    /// The old item, and the SHA-256 of its replacement.
     Replaced {
         was: Option<Item>,
         by: String,
     },
-    /// The file, and the digest of what an edit made of it.
+    /// The old file, and the digest of the edited content.
     Edited(Item, String),
-    /// What was at these paths.
+    /// The old items at these paths.
     Items(Vec<(String, Item)>),
     Service(Service),
-    /// It was not moved yet.
+    /// Marks a move, which has no old state to keep.
     Moved,
 }
 
-/// A call of one of our scripts.
+/// A call of a built-in script.
 pub struct Call<'a> {
     pub name: &'a str,
     pub args: Vec<&'a str>,
     pub stdin: &'a [u8],
     pub user: &'a str,
-    /// The units whose records it can read; it writes to that of the first one.
+    /// The units whose records it can read. It writes to the first unit's record.
     pub kept: &'a [UnitKey],
     /// In seconds since the epoch.
     pub now: i64,
 }
 
-/// An answer with exit code 0.
 pub fn good(stdout: impl Into<Vec<u8>>) -> Answer {
     Answer { stdout: stdout.into(), ..Answer::default() }
 }
 
-/// A failure, and what it says on standard error.
+/// A failed answer with a message on stderr.
 pub fn bad(exit: i32, stderr: impl std::fmt::Display) -> Answer {
     Answer { exit, stderr: format!("{stderr}\n").into_bytes(), ..Answer::default() }
 }
@@ -99,12 +97,12 @@ pub fn cat(call: &Call<'_>, host: &mut Machine) -> Answer {
 }
 
 impl Call<'_> {
-    /// An argument; empty where there is none.
+    /// Argument `n`, or an empty string.
     pub fn arg(&self, n: usize) -> &str {
         self.args.get(n).copied().unwrap_or_default()
     }
 
-    /// The owner, group and mode in the arguments, from this one on.
+    /// The owner, group and mode in the three arguments from `at`.
     pub fn access(&self, at: usize) -> [&str; 3] {
         [self.arg(at), self.arg(at + 1), self.arg(at + 2)]
     }
@@ -142,7 +140,7 @@ impl Machine {
         }
     }
 
-    /// The processes with a name: as described, else that of the service.
+    /// The PIDs for a name: as many as the test describes, or else one for a running service.
     pub fn pids(&self, name: &str) -> Vec<u32> {
         let service = self.services.get_index_of(name);
         let running = service.is_some_and(|n| self.services[n].running);
@@ -151,7 +149,7 @@ impl Machine {
         (first..first + count).collect()
     }
 
-    /// How many percent are free on the disk that holds a path: the nearest one that is described.
+    /// The free percentage of the nearest described disk above a path; 90 by default.
     pub fn free(&self, path: &str) -> u8 {
         let described = Path::new(path).ancestors().find_map(|folder| self.disks.get(folder.to_str()?));
         described.copied().unwrap_or(90).min(100)

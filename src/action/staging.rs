@@ -1,6 +1,6 @@
-//! Shell texts of the actions that stage a file beside its destination, and then rename it into place.
+//! Shell scripts for the actions that stage a file beside its destination, and then rename it into place.
 
-/// Where it is, and where the staged copy lies. Whoever writes through a link means what it leads to: that is replaced.
+/// Reads the arguments. With `follow`, it resolves a link, so that the link's target is replaced.
 pub const PLACE: &str = r#"
 path=$1 staged=$2 digest=$3 owner=$4 group=$5 mode=$6 follow=$7 backup=$8
 if [ "$follow" = follow ] && [ -n "$digest" ] && [ -L "$path" ]; then
@@ -10,9 +10,9 @@ if [ "$follow" = follow ] && [ -n "$digest" ] && [ -L "$path" ]; then
 fi
 "#;
 
-/// What the scripts that read or write the file know. A symbolic link or a folder that others can write would let somebody
-/// else decide what is written where. `found` has a line with owner, group and mode for the folder, and one for the file
-/// if that exists. A program starts faster with `LC_ALL=C`.
+/// Checks and functions for the scripts that read or write the file. A symbolic link, or a folder that others can
+/// write, would let another user redirect the write. `found` has a line with the folder's owner, group and mode, and
+/// another for the file if it exists. Programs start faster with `LC_ALL=C`.
 pub const COMMON: &str = r#"
 case $path in /?*/*[!/]) dir=${path%/*};; *) dir=$(dirname -- "$path");; esac
 [ -d "$dir" ] || { echo "$dir is not a folder" >&2; exit 3; }
@@ -33,8 +33,8 @@ same() {
 }
 "#;
 
-/// `back_up` copies the file to its backup, whole or not at all. The first backup of a run stays: it has what was there before
-/// the run. It is no link, which would change with whatever else is one.
+/// `back_up` atomically copies the file to its backup. The first backup of a run stays, since it has the content from
+/// before the run. It is not a hard link, which would change along with the file's other links.
 pub const BACKUP: &str = r#"
 back_up() {
   [ -n "$backup" ] && [ -f "$path" ] || return 0
@@ -45,10 +45,10 @@ back_up() {
 }
 "#;
 
-/// Gives the staged copy its owner, mode and attributes, and writes it to disk. The arguments are owner, group and mode of the
-/// copy, then those of the file that it replaces, which are kept where none are written. Attributes come last, since writing
-/// and `chown` drop capabilities. The copy is never open to more users than it ends up: another mode is first put on an empty
-/// file.
+/// Sets the owner, mode and attributes of the staged copy, and syncs it. The arguments are the owner, group and mode of
+/// the copy, then those of the replaced file, which are the defaults. Attributes come last, since writing and `chown`
+/// drop capabilities. A changed mode is first applied to an empty file, so that the copy is never open to more users
+/// than in the end.
 pub const SETTLE: &str = r#"
 u=${4-$1} g=${5-$2}
 [ -z "$owner" ] || u=$(uid "$owner")

@@ -1,9 +1,9 @@
-//! A file that goes from one place to another: as it is written, and between whom it goes at one placement.
+//! The source and destination of a file transfer, both unrendered and resolved for one placement.
 
 use crate::inventory::{HostName, Selector};
 use crate::template::{Plain, Text};
 
-/// The two ends, as they are written.
+/// The unrendered source and destination.
 #[derive(Debug)]
 pub struct Transfer {
     pub from: Text<Plain>,
@@ -12,17 +12,17 @@ pub struct Transfer {
     pub to: Text<Plain>,
 }
 
-/// Which host has the file.
+/// The host that has the file.
 #[derive(Debug)]
 pub enum SourceHost {
-    /// The one that gets the copy.
+    /// The host that gets the copy.
     Receiver,
-    /// The one that the step is about, also with `run_on`.
+    /// The host that the step is about, even with `run_on`.
     Subject,
     Named(Selector),
 }
 
-/// Who reads it there.
+/// The user that reads the file.
 #[derive(Debug)]
 pub enum SourceUser {
     /// The user of the step.
@@ -32,7 +32,7 @@ pub enum SourceUser {
 }
 
 impl Transfer {
-    /// The host that has the file, if it is another one than those of the step.
+    /// The selector of the source host, if the step names one.
     pub fn selector(&self) -> Option<&Selector> {
         if let SourceHost::Named(selector) = &self.host { Some(selector) } else { None }
     }
@@ -50,16 +50,16 @@ impl Transfer {
     }
 }
 
-/// What the plan knows of a transfer at one placement.
+/// A transfer as the plan resolves it for one placement.
 #[derive(Clone, Debug, Default)]
 pub struct Route {
-    /// Whom the step is about.
+    /// The host that the step is about.
     pub subject: String,
     pub receiver: String,
     pub source: String,
-    /// Who reads there; none: the login user.
+    /// The user that reads the source; `None` for the login user.
     pub source_user: Option<String>,
-    /// Where relative paths of the controller begin.
+    /// The base of relative paths on the controller.
     pub project: Option<String>,
     /// Whether the author wrote the step's `timeout`.
     pub timeout_is_set: bool,

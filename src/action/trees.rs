@@ -1,4 +1,4 @@
-//! What actions on whole trees share: which folders they leave alone.
+//! Guards against recursive actions on system folders and mount points.
 
 use crate::action::words::invalid;
 use crate::base::diag::Diagnostics;
@@ -6,15 +6,15 @@ use crate::template::{EvalError, Plain, Text};
 
 use super::Cx;
 
-/// Folders of the system.
+/// System folders, which cannot be the root of a recursive action.
 const PROTECTED: &str = "/ /bin /boot /dev /dev/shm /etc /home /lib /lib32 /lib64 /media /mnt /opt /proc /root /run /sbin /srv \
     /sys /tmp /usr /usr/bin /usr/lib /usr/lib64 /usr/libexec /usr/local /usr/sbin /usr/share /var /var/cache /var/lib \
     /var/lock /var/log /var/run /var/spool /var/tmp";
 
 const WHY: &str = "is a folder of the system; name a folder in it";
 
-/// `bounded PATH` ends unless a tree may be walked: links above it may lead to a folder of the system, and a mount in it
-/// is not part of it. It leaves the path without links in `real`, and in `mounted` whether that is a mount point itself.
+/// `bounded PATH` exits if the path resolves to a system folder, or contains a mount. It sets `real` to the resolved
+/// path, and `mounted` if that is itself a mount point.
 const BOUNDED: &str = r#"
 bounded() {
   real=$(cd -P -- "$(dirname -- "$1")" && pwd) mounted=
@@ -30,17 +30,16 @@ bounded() {
 }
 "#;
 
-/// The shell function `bounded`.
 pub(super) fn functions() -> String {
     format!("protected='{PROTECTED}' protected_why='{WHY}'{BOUNDED}")
 }
 
-/// A path in its shortest form, if it may be the top of a tree. An empty value would make it the folder above.
+/// Normalizes and validates the root of a tree. Rejects empty values, which would select the parent folder.
 fn top(path: &str, written: &str) -> Result<String, EvalError> {
     let parts = |path: &str| path.split('/').filter(|part| matches!(*part, "" | ".")).count();
     let names: Vec<&str> = path.split('/').filter(|part| !matches!(*part, "" | ".")).collect();
     let short = format!("/{}", names.join("/"));
-    // a value at the start brings the first slash
+    // a leading value supplies the first slash
     let is_hollow = parts(path) > parts(written) + usize::from(written.starts_with("{{"));
     if PROTECTED.split_whitespace().any(|folder| folder == short) {
         Err(invalid(format!("`{short}` {WHY}")))
@@ -53,7 +52,7 @@ fn top(path: &str, written: &str) -> Result<String, EvalError> {
     }
 }
 
-/// The top of a tree, rendered.
+/// Renders and validates the root of a tree.
 pub(super) fn path(text: &Text<Plain>, cx: &Cx<'_>) -> Result<String, EvalError> {
     let (path, written) = (cx.path(text)?, text.source().as_str());
     let is_empty = |value: &&str| cx.render(&Text::<Plain>::from(*value)).is_ok_and(|text| text.is_empty());
@@ -63,7 +62,7 @@ pub(super) fn path(text: &Text<Plain>, cx: &Cx<'_>) -> Result<String, EvalError>
     }
 }
 
-/// Reports a path that is written out and cannot be the top of a tree.
+/// Reports a literal path that cannot be the root of a tree.
 pub(super) fn check(text: &Text<Plain>, diags: &Diagnostics) {
     let source = text.source();
     if let (true, Err(why)) = (text.is_literal() && source.starts_with('/'), top(source, source)) {

@@ -1,4 +1,4 @@
-//! What actions have in common that put things in their place by a script, and back again.
+//! Runs the undo scripts of actions.
 
 use crate::base::ids::UnitKey;
 use crate::template::Value;
@@ -6,11 +6,10 @@ use crate::transport::{HostWriter, Work};
 
 use super::{ActionError, Applied, Printed, Script, succeed};
 
-/// Where nothing was kept, nothing was begun: whatever is there is somebody's own.
+/// Without a record the action never started, so there is nothing to undo.
 const BEGUN: &str = "[ -e \"$refloat_kept\" ] || { echo same; exit 0; }\n";
 
-/// Runs a script that puts something back, and prints `same` when there was nothing to do. It runs only where something was
-/// kept of what was there before.
+/// Runs an undo script, only if the units kept a record. The script prints `same` if there was nothing to do.
 pub(super) async fn put_back(
     writer: &HostWriter<'_>,
     applied: &[UnitKey],

@@ -1,4 +1,4 @@
-//! Small words that all actions, probes and guards share.
+//! Validation and message helpers for actions, probes and guards.
 
 use std::fmt::Display;
 
@@ -8,7 +8,7 @@ use crate::template::{EvalError, EvalErrorKind, Plain, Rendered, Text};
 use crate::text::Sp;
 use crate::transport::Answer;
 
-/// The text of what was rendered, in which nothing may be unknown.
+/// The rendered text. Fails if it contains an unknown value.
 pub fn known(rendered: Rendered) -> Result<String, EvalError> {
     match rendered.unknown.first() {
         None => Ok(rendered.text),
@@ -16,7 +16,7 @@ pub fn known(rendered: Rendered) -> Result<String, EvalError> {
     }
 }
 
-/// The same, for what becomes visible on a host: command lines, paths, names.
+/// Like [`known`], but also rejects secrets. For text that is visible on a host: command lines, paths and names.
 pub fn visible(rendered: Rendered) -> Result<String, EvalError> {
     if rendered.secret {
         return Err(invalid(
@@ -26,12 +26,12 @@ pub fn visible(rendered: Rendered) -> Result<String, EvalError> {
     known(rendered)
 }
 
-/// A value that was rendered well and cannot be used for what it is meant for.
+/// The error for a value that renders, but is invalid for its purpose.
 pub fn invalid(reason: impl Display) -> EvalError {
     EvalError::new(0..0, EvalErrorKind::Convert { reason: reason.to_string() })
 }
 
-/// Says which of these texts cannot become an absolute path: they begin with something else than `/` or a value.
+/// Reports paths that start with neither `/` nor a value, and so cannot be absolute.
 pub fn absolute<'a>(paths: impl IntoIterator<Item = &'a Text<Plain>>, diags: &Diagnostics) {
     for path in paths.into_iter().filter(|path| is_relative(path)) {
         let Sp { value, span } = path.source();
@@ -41,13 +41,13 @@ pub fn absolute<'a>(paths: impl IntoIterator<Item = &'a Text<Plain>>, diags: &Di
     }
 }
 
-/// Whether a text begins with something else than `/` or a value.
+/// Whether a path starts with neither `/` nor a value.
 pub fn is_relative(path: &Text<Plain>) -> bool {
     let open = path.insertions().first().is_some_and(|value| value.start == 0);
     !open && !path.source().value.starts_with('/') && path.problems().is_empty()
 }
 
-/// Says which of these texts cannot be the name of a user or group.
+/// Reports invalid literal user and group names.
 pub fn owners<'a>(names: impl IntoIterator<Item = &'a Text<Plain>>, diags: &Diagnostics) {
     for name in names {
         let Sp { value, span } = name.source();
@@ -58,7 +58,7 @@ pub fn owners<'a>(names: impl IntoIterator<Item = &'a Text<Plain>>, diags: &Diag
     }
 }
 
-/// A path as it was rendered, when it is one from `/` on, and no value leads out of the folder that the author wrote.
+/// Checks that a rendered path is absolute, and that no value escapes the written folder with `..`.
 pub fn whole_path(path: String, written: &str) -> Result<String, EvalError> {
     let leaves = |path: &str| path.split('/').any(|part| part == "..");
     if !path.starts_with('/') || path.contains('\0') {
@@ -70,7 +70,7 @@ pub fn whole_path(path: String, written: &str) -> Result<String, EvalError> {
     Ok(path)
 }
 
-/// The name or path of a shell: one word, and no option of the program that starts it.
+/// Validates the name or path of a shell: one word that does not look like an option.
 pub fn shell_name(name: String) -> Result<String, EvalError> {
     if name.is_empty() || name.starts_with('-') || name.contains(|c: char| c.is_whitespace() || c.is_control()) {
         return Err(invalid(format!("invalid shell name `{name}`")));
@@ -78,7 +78,7 @@ pub fn shell_name(name: String) -> Result<String, EvalError> {
     Ok(name)
 }
 
-/// An exit code in words: a shell reports a signal as 128 and its number.
+/// Explains an exit code. A shell reports a signal as 128 plus its number.
 pub fn exit_words(code: i32) -> String {
     match code {
         126 => "126 (found, but cannot be executed)".to_owned(),
@@ -88,7 +88,7 @@ pub fn exit_words(code: i32) -> String {
     }
 }
 
-/// Why a script about a path failed, in the host's own words.
+/// The message for a failed script about a path, from its stderr if there is any.
 pub fn refusal(answer: &Answer, path: &str) -> String {
     if answer.timed_out {
         return format!("{path}: no answer in time");

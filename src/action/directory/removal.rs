@@ -1,5 +1,5 @@
-//! A folder is deleted with all that is in it. One rename sets it aside, into a private folder beside it, and another brings
-//! it back. The runner deletes what was set aside together with the records of the run (`rf_purge`).
+//! Deletes a folder with its contents. One rename sets it aside in a private sibling folder, and another restores it.
+//! The runner deletes the tree later, together with the records of the run (`rf_purge`).
 
 use crate::action::check::{Makes, Prediction};
 use crate::action::permissions::WRITABLE;
@@ -18,8 +18,8 @@ pub(super) struct Removal {
     pub(super) work: Work,
 }
 
-/// `look` prints what would be done; `go` does it. The link to the place aside is made first, so that nothing is ever there
-/// without one. `moved` says that the tree has left its place, until an undo brings it back.
+/// `look` prints the planned change; `go` makes it. The link to the private folder is created first, so that no tree is
+/// set aside without a record. `moved` marks the tree as moved until an undo restores it.
 const SCRIPT: &str = r#"
 path=$2 permanent=$3 aside=$4
 [ ! -L "$path" ] || { echo "$path is a symbolic link; name the folder itself" >&2; exit 3; }

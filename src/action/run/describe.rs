@@ -1,11 +1,11 @@
-//! The words of `run`, as they are written.
+//! Describes an unrendered `run` action.
 
 use crate::action::{Description, Source, written};
 use crate::template::{Plain, Text};
 
 use super::{RunCommand, What};
 
-/// Words as a person reads them; what a shell would split is in quotes.
+/// Joins words for display, and quotes those that a shell would split.
 fn line(words: &[Text<Plain>]) -> String {
     let word = |text: &Text<Plain>| {
         let word = &text.source().value;
@@ -16,7 +16,7 @@ fn line(words: &[Text<Plain>]) -> String {
 }
 
 impl What {
-    /// The words of its command line, as far as they are plain.
+    /// The words of its command line; empty for a script or a compound command.
     pub(super) fn words(&self) -> Vec<String> {
         match self {
             Self::Shell(text) => crate::action::command::plain_words(text),
@@ -27,7 +27,6 @@ impl What {
 }
 
 impl RunCommand {
-    /// The command, the program or the script.
     pub(super) fn description(&self) -> Description {
         let stdin = self.stdin.as_ref().map_or("", |_| ", with input on stdin");
         match &self.what {

@@ -1,34 +1,33 @@
-//! The service managers, and what they say of a service in one form. One is a line in [`MANAGERS`] and a file with shell
-//! functions: how it is asked, how it is given orders, and where its logs are. Nothing else knows which one a host has.
+//! A common interface to service managers. Each manager has a line in [`MANAGERS`], and a file of shell functions that
+//! query it, control it and find its logs. No other code knows which manager a host has.
 
 use std::fmt;
 
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-/// A service manager.
 struct Manager {
     /// Its name in the inventory.
     name: &'static str,
-    /// Its shell functions; `manager.sh` says which.
+    /// Its shell functions, as `manager.sh` specifies them.
     functions: &'static str,
-    /// Its own words for a service that runs, and for one that does not.
+    /// Its own terms for a running and a stopped service.
     words: [&'static str; 2],
 }
 
-/// All service managers. A host has the first one that says so.
+/// In order of detection: a host uses the first that matches.
 const MANAGERS: &[Manager] = &[
     Manager { name: "systemd", functions: include_str!("systemd.sh"), words: ["active running", "inactive dead"] },
     Manager { name: "runit", functions: include_str!("runit.sh"), words: ["run -", "down -"] },
     Manager { name: "openrc", functions: include_str!("openrc.sh"), words: ["started -", "stopped -"] },
 ];
 
-/// The manager of this name; without a name, the first.
+/// Looks up a manager; defaults to the first.
 fn named(name: &str) -> &'static Manager {
     MANAGERS.iter().find(|manager| manager.name == name).unwrap_or(&MANAGERS[0])
 }
 
-/// What a simulated host calls its manager.
+/// The name of a simulated host's manager.
 pub(super) fn name(given: &str) -> &'static str {
     named(given).name
 }
@@ -38,15 +37,15 @@ pub(super) fn has_masks(given: &str) -> bool {
     named(given).functions.contains("set_mask()")
 }
 
-/// The manager's own words for a service that runs, or does not.
+/// The manager's own terms for a running or stopped service.
 pub(super) fn words(given: &str, running: bool) -> &'static str {
     named(given).words[usize::from(!running)]
 }
 
-/// The functions of all managers, and those that choose one.
+/// The functions that all managers share, and those that select a manager.
 const FUNCTIONS: &str = include_str!("manager.sh");
 
-/// A script about services: `manager NAME`, and then what the manager's file defines.
+/// Prepends the manager functions to a script. The script calls `manager NAME` before it uses them.
 pub fn script(text: &str) -> String {
     let names = MANAGERS.iter().map(|manager| manager.name).collect::<Vec<_>>().join(" ");
     let each = MANAGERS.iter().map(|manager| format!("{}() {{\n{}}}\n", manager.name, manager.functions));
@@ -69,7 +68,7 @@ pub enum Wanted {
 }
 
 impl Wanted {
-    /// The word that authors write.
+    /// Its spelling in runbooks.
     pub fn word(self) -> &'static str {
         match self {
             Self::Started => "started",
@@ -80,29 +79,24 @@ impl Wanted {
     }
 }
 
-/// Whether a service runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RunStatus {
-    /// It does.
     Running,
-    /// It does not.
     Stopped,
-    /// It is between the two: starting, stopping, or pausing before a restart.
+    /// Starting, stopping, or waiting to restart.
     Changing,
-    /// The manager does not know it.
+    /// Unknown to the manager.
     Absent,
 }
 
-/// The state of a service.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct State {
-    /// Whether it runs.
     pub run: RunStatus,
-    /// Whether it starts with the machine; `None` where the manager cannot say.
+    /// Whether it starts at boot; `None` if the manager cannot say.
     pub enabled: Option<bool>,
     /// Its main process.
     pub pid: Option<u32>,
-    /// In the manager's own word: systemd's `ActiveState`; `run`, `down` or `finish` of runit; what `rc-service` calls it.
+    /// The manager's own term: systemd's `ActiveState`, runit's `run`, `down` or `finish`, or the status from `rc-service`.
     pub active: Option<String>,
     /// systemd's `SubState`.
     pub sub: Option<String>,
@@ -110,7 +104,7 @@ pub struct State {
     pub mask: Option<String>,
 }
 
-/// What else is known of a service.
+/// Further details of a service.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Facts {
     /// systemd's `Type`, which says when it is ready.
@@ -122,17 +116,17 @@ pub struct Facts {
 }
 
 impl State {
-    /// Whether it runs and stays.
+    /// Whether it runs, and is not changing state.
     pub fn running(&self) -> bool {
         self.run == RunStatus::Running
     }
 
-    /// Whether its main process runs, though the manager may still wait until it is ready.
+    /// Whether its main process runs, even if it is not ready yet.
     pub fn has_begun(&self) -> bool {
         self.running() || (self.active.as_deref() == Some("activating") && self.pid.is_some())
     }
 
-    /// The word that expressions compare with.
+    /// The state as expressions see it.
     pub fn word(&self) -> &'static str {
         match self.run {
             RunStatus::Running => "running",
@@ -161,7 +155,7 @@ impl fmt::Display for State {
     }
 }
 
-/// Reads the line that `state` prints.
+/// Parses the output of `state`.
 pub fn parse(line: &str) -> Option<State> {
     let mut words = line.split_whitespace();
     let run = match words.next()? {
@@ -181,7 +175,7 @@ pub fn parse(line: &str) -> Option<State> {
     Some(State { run, enabled, pid, active, sub, mask: words.next().and_then(word) })
 }
 
-/// Reads what `facts` prints.
+/// Parses the output of `facts`.
 pub fn parse_facts(text: &str) -> Facts {
     let (line, command) = text.split_once('\n').unwrap_or((text, ""));
     let mut words = line.split_whitespace();
@@ -191,7 +185,7 @@ pub fn parse_facts(text: &str) -> Facts {
     Facts { kind, user, command }
 }
 
-/// A word, where there is one.
+/// Maps `-` to `None`.
 fn word(word: &str) -> Option<String> {
     (word != "-").then(|| word.to_owned())
 }

@@ -1,4 +1,4 @@
-//! What a simulated host answers to scripts about services.
+//! Simulates the service scripts.
 
 use crate::action::simulated::{Call, Kept, Machine, Service, Simulated, bad, good};
 use crate::transport::Answer;
@@ -17,7 +17,6 @@ pub(super) const CALLS: Simulated = &[
     }),
 ];
 
-/// The refusal of a manager without masks.
 fn cannot_mask(call: &Call<'_>, mask: &str) -> Option<Answer> {
     let manager = manager::name(call.arg(1));
     let why = "cannot mask a service; write state: stopped and enabled: false";

@@ -23,7 +23,6 @@ pub struct Item {
     pub age: i64,
 }
 
-/// Its kind and content.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Content {
     File(Vec<u8>),
@@ -48,7 +47,8 @@ enum Word {
 /// The maximum `size`, in bytes.
 const MOST: usize = 16 << 20;
 
-/// How the content of a file begins of which only the SHA-256 is known. That follows, so it goes wherever the content does.
+/// The prefix of placeholder content for a file with only a known SHA-256. The digest follows it, so copies keep the
+/// digest.
 const KNOWN_BY: &str = "\0sha256:";
 
 /// The SHA-256 of a simulated file.
@@ -59,7 +59,7 @@ pub fn sha256(content: &[u8]) -> String {
     }
 }
 
-/// The form with more than a string.
+/// A file, folder or link in its long form.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 struct Fields {
@@ -86,7 +86,7 @@ struct Fields {
 }
 
 forms! {
-    /// The forms in which an author can write it.
+    /// A simulated file: its content, null for no file, or the long form.
     ItemForm, "simulated-file" => |g| {
         let fields = fields::<Fields>(g);
         json_schema!({ "anyOf": [{ "type": ["string", "null"] }, fields] })
@@ -94,7 +94,7 @@ forms! {
 }
 
 impl Item {
-    /// A file of root.
+    /// A file owned by root.
     pub fn file(content: impl Into<Vec<u8>>) -> Self {
         Self::new(Content::File(content.into()))
     }
@@ -109,7 +109,7 @@ impl Item {
         Self { kind, owner: "root".to_owned(), group: "root".to_owned(), mode, age: 60 }
     }
 
-    /// Decodes a path. The outer `None` is a mistake, the inner one means that nothing exists there.
+    /// Decodes the item at a path. The outer `None` is a reported error; the inner one means that nothing exists there.
     #[expect(clippy::option_option, reason = "a mistake is not the same as an absent file")]
     pub fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Option<Self>> {
         if let Some(text) = tree.value.text() {
@@ -147,12 +147,10 @@ impl Item {
         Some(Some(item))
     }
 
-    /// Its content, if it is a file.
     pub fn content(&self) -> Option<&[u8]> {
         if let Content::File(content) = &self.kind { Some(content) } else { None }
     }
 
-    /// Its target, if it is a link.
     pub fn target(&self) -> Option<&str> {
         if let Content::Link(target) = &self.kind { Some(target) } else { None }
     }
@@ -182,7 +180,7 @@ impl Item {
 pub struct Files(BTreeMap<String, Item>);
 
 impl Files {
-    /// What exists at a path, also a folder that exists only because something is in it.
+    /// The item at a path, including a folder that only its contents imply.
     pub fn get(&self, path: &str) -> Option<Item> {
         let path = path.trim_end_matches('/');
         let inside = || self.below(path).next().is_some() || path.is_empty();
@@ -210,7 +208,7 @@ impl Files {
         self.0.insert(path.trim_end_matches('/').to_owned(), item);
     }
 
-    /// Sets or removes what is at a path. Its parent folder stays, even if it is empty.
+    /// Sets or removes the item at a path. Its parent folder stays, even if it is empty.
     pub fn set(&mut self, path: &str, item: Option<Item>) {
         if let Some((folder, _)) = path.rsplit_once('/').filter(|(folder, _)| !folder.is_empty()) {
             self.0.entry(folder.to_owned()).or_insert_with(|| Item::new(Content::Folder));
@@ -244,7 +242,7 @@ impl Files {
         }
     }
 
-    /// A path with everything in it, also the folders that exist only because something is in them.
+    /// Lists a path and its descendants, including implied folders.
     pub fn entries(&self, path: &str) -> Vec<(String, Item)> {
         let tree = self.tree(path);
         let above = tree.iter().flat_map(|one| one.match_indices('/').map(|(at, _)| &one[..at]).chain([one.as_str()]));
