@@ -1,4 +1,4 @@
-//! Where a run waits for approvers, so that its preview can say what is over and what comes.
+//! Position of a run that waits for approvers, so that its preview can tell finished steps from remaining ones.
 
 use crate::runbook::{Body, Step};
 use crate::view::StepView;
@@ -6,42 +6,41 @@ use crate::view::StepView;
 use super::describe::named;
 use super::{Items, RunScope};
 
-/// The place of a gate in its run.
 pub struct AtGate<'a> {
     /// The path of the gate.
     pub step: &'a str,
-    /// The items of the loop around it.
+    /// The current items of the enclosing loop.
     pub items: Option<&'a Items>,
-    /// The hosts of the batch around it.
+    /// The hosts of the enclosing batch.
     pub batch: Option<&'a [String]>,
-    /// Whether a step has ended before the gate, or is skipped.
+    /// Whether a step ended before the gate, or is skipped.
     pub is_over: &'a dyn Fn(&Step) -> bool,
 }
 
 impl AtGate<'_> {
-    /// Whether a step is the gate, or holds it.
+    /// Whether a step is the gate or contains it.
     pub(super) fn is_in(&self, step: &Step) -> bool {
         step.path == self.step || step.encloses(self.step)
     }
 
-    /// The items that are approved now, if a step goes over items with the gate.
+    /// The items under approval, if the step is a loop that contains the gate.
     pub(super) fn items_of(&self, step: &Step) -> Option<&Items> {
         self.items.filter(|_| step.flow.has_items() && self.is_in(step))
     }
 
-    /// The hosts that are approved now, if a step goes over batches with the gate.
+    /// The hosts under approval, if the step is a rolling group that contains the gate.
     pub(super) fn batch_of(&self, step: &Step) -> Option<&[String]> {
         self.batch.filter(|_| step.flow.rolling.is_some() && self.is_in(step))
     }
 
-    /// Says that only one pass of a loop is shown.
+    /// The note that only one pass of a loop is shown.
     pub(super) fn pass_of(&self, step: &Step) -> Option<String> {
         let item = self.items_of(step).map(|items| if items.round_of.is_some() { "round" } else { "item" });
         item.or(self.batch_of(step).map(|_| "batch")).map(|pass| format!("only this {pass} is shown"))
     }
 }
 
-/// Lists a step that is over, and all in it.
+/// Lists a finished step and its nested steps.
 pub(super) fn list_as_done(step: &Step, outer: &str, n: usize, into: &mut Vec<StepView>) {
     let view = StepView { done: true, ..named(step, outer, n) };
     let number = view.number.clone();
@@ -52,7 +51,7 @@ pub(super) fn list_as_done(step: &Step, outer: &str, n: usize, into: &mut Vec<St
     }
 }
 
-/// Visits a step and those in it whose names its neighbours can read.
+/// Visits a step and its nested steps, except those of parts, which have their own namespace.
 pub(super) fn with_members(step: &Step, scope: &RunScope, visit: fn(&RunScope, &Step)) {
     visit(scope, step);
     for inner in members(step).iter().chain(&step.flow.always) {

@@ -1,5 +1,5 @@
-//! How far a runbook reaches: whose hosts it may change, and what of that cannot be taken back. One function for whoever
-//! reads about a runbook and for whoever is asked to agree to a run of it.
+//! Computes the blast radius of a runbook: the hosts that it may change, and the changes that cannot be undone.
+//! Descriptions and confirmation prompts share this code.
 
 use crate::action::guard::Guard;
 use crate::inventory::Selector;
@@ -18,7 +18,6 @@ fn add(affected: &mut Affected, step: &Step, selector: &Selector, targets: &dyn 
     }
 }
 
-/// How far the steps of a runbook reach.
 pub fn blast_radius<'a>(steps: &'a [Step], targets: &mut dyn TargetResolver<'a>) -> BlastRadius {
     let mut walk = Walk { blast: BlastRadius::default(), from: None };
     walk.steps(steps, targets);
@@ -26,7 +25,7 @@ pub fn blast_radius<'a>(steps: &'a [Step], targets: &mut dyn TargetResolver<'a>)
 }
 
 impl RunScope {
-    /// How far the steps reach that come after one of them; in a loop, all that go round with it.
+    /// The blast radius from step `path` on. Inside a loop, the whole outermost loop counts.
     pub fn blast_after(&self, path: &str) -> BlastRadius {
         let runbook = &self.plan().runbook;
         let loops = |step: &&Step| step.flow.rolling.is_some() || step.flow.has_items();
@@ -40,7 +39,7 @@ impl RunScope {
 
 struct Walk {
     blast: BlastRadius,
-    /// The step before which nothing counts.
+    /// Steps before this path are ignored.
     from: Option<String>,
 }
 
@@ -108,7 +107,7 @@ impl Walk {
     }
 }
 
-/// The point of no return of a step, if it has one: in its author's words, or by a line of its log.
+/// Describes a step's point of no return, if any, by its guards' messages or its log lines.
 fn no_return_words(step: &Step) -> Option<String> {
     let entries = step.watch.iter().flat_map(|watch| watch.expect.iter().chain(&watch.never));
     let patterns: Vec<&Pattern> = entries.filter(|entry| entry.no_return).map(|entry| &entry.pattern).collect();
@@ -121,18 +120,17 @@ fn no_return_words(step: &Step) -> Option<String> {
         Pattern::Matches(_) => None,
     });
     let path = &step.path;
-    // each of them ends the undo, so none may be left out
+    // any one of them rules out an undo, so list all or none
     let plain: Option<Vec<String>> = messages.chain(lines).map(|words| words.filter(|w| !w.contains("{{"))).collect();
     Some(plain.map_or_else(|| format!("{path} takes effect"), |all| format!("{} ({path})", all.join(", or "))))
 }
 
-/// Whether what a step changed can be undone, when something asks for that.
 pub(super) fn can_be_undone(step: &Step) -> bool {
     let itself = || matches!(&step.body, Body::Action(action) if action.undoes_itself());
     matches!(step.undo, Undo::List(_)) && (!step.undo.has_auto() || itself())
 }
 
-/// Whether a failure is answered with an undo, by itself or when a person wants it.
+/// Whether a failure leads to an undo, automatically or after a prompt.
 pub(super) fn asks_for_undo(on_failure: OnFailure) -> bool {
     matches!(on_failure, OnFailure::Undo | OnFailure::Ask)
 }

@@ -1,4 +1,4 @@
-//! Building a plan.
+//! Builds a plan from a runbook, an inventory and params.
 
 use std::sync::{Arc, Mutex};
 
@@ -11,7 +11,7 @@ use crate::runbook::{Runbook, Templates};
 
 use super::{Given, Limit, Plan, Stored, external_values, hosts, params, unsupported, vault};
 
-/// Resolves params and targets and fixes everything. `None` when a mistake was recorded.
+/// Resolves params and targets into a plan. Returns `None` after reporting an error to `diags`.
 pub fn build(
     runbook: Runbook,
     mut inventory: Inventory,

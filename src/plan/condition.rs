@@ -1,23 +1,22 @@
-//! Whether a step is carried out at all, as far as that is known before a run.
+//! Evaluates a step's `when` conditions as far as possible before the step runs.
 
 use crate::runbook::Step;
 use crate::template::Value;
 
 use super::{RunScope, View};
 
-/// What `when` says now, in the words of the one that decides.
+/// The result of `when`, with the text of the deciding condition.
 pub(super) enum Condition {
     Holds,
     Fails(String),
-    /// A step before it decides.
+    /// Depends on an earlier step, or on the run itself.
     Unknown(String),
 }
 
-/// Whether a step is carried out, for a host or for none.
 pub(super) fn condition(step: &Step, host: Option<&str>, scope: &RunScope) -> Condition {
     let mut later = None;
     for when in &step.when {
-        // a run has facts of its own
+        // `run.*` has only placeholders before the run
         if when.references().iter().any(|read| read.path.first().is_some_and(|first| first == "run")) {
             later = later.or_else(|| Some(when.words()));
             continue;
@@ -25,20 +24,20 @@ pub(super) fn condition(step: &Step, host: Option<&str>, scope: &RunScope) -> Co
         match when.eval(&View::new(scope, host, None)) {
             Ok(Value::Bool(true)) => {}
             Ok(Value::Bool(false)) => return Condition::Fails(when.words()),
-            // what can never be worked out is told by the run
+            // the run reports evaluation errors
             _ => later = later.or_else(|| Some(when.words())),
         }
     }
     later.map_or(Condition::Holds, Condition::Unknown)
 }
 
-/// The hosts for which a group is certainly not carried out.
+/// The hosts that a group's `when` certainly excludes.
 pub(super) fn excluded_hosts(step: &Step, hosts: &[String], scope: &RunScope) -> Vec<String> {
     let excluded = |host: &&String| matches!(condition(step, Some(host), scope), Condition::Fails(_));
     hosts.iter().filter(excluded).cloned().collect()
 }
 
-/// On what it depends whether a step is carried out, if that is not known yet.
+/// An "only when" note for the first condition that is still unknown, if any.
 pub(super) fn unknown_condition(step: &Step, hosts: &[String], scope: &RunScope) -> Vec<String> {
     let eyes: Vec<Option<&str>> =
         if hosts.is_empty() { vec![None] } else { hosts.iter().map(|h| Some(h.as_str())).collect() };

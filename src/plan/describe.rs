@@ -1,5 +1,4 @@
-//! A runbook for readers who have never seen the tool: what it is for, whom it touches, what it asks, what can be undone,
-//! and each step with its commands and guards. Pure.
+//! Describes a runbook for newcomers: its purpose, hosts, prompts, undo, and each step's commands and guards. Pure.
 
 mod step;
 
@@ -16,7 +15,7 @@ use super::target_resolver::{TargetResolver, names};
 
 pub(super) use step::{how, named, set_by_params};
 
-/// Describes a runbook, with hosts by name where they are known.
+/// Describes a runbook, naming hosts where they are known.
 pub fn describe<'a>(book: &'a Runbook, targets: &mut dyn TargetResolver<'a>) -> RunbookView {
     let reach = blast_radius(&book.steps, targets);
     let hosts = book.targets.iter().map(|(name, target)| {
@@ -66,7 +65,7 @@ fn is_required(param: &Param) -> bool {
     param.default.is_none() && hosts.is_none() && !param.limits.optional
 }
 
-/// A param: what it may be, where it comes from, what it is for.
+/// Describes a param: its type, limits, sources and purpose.
 fn value(param: &Param, targets: &dyn TargetResolver<'_>) -> String {
     let limits = &param.limits;
     let kind = match (limits.kind.value, &limits.values) {
@@ -91,7 +90,7 @@ fn value(param: &Param, targets: &dyn TargetResolver<'_>) -> String {
     format!("{kind}{of}{min}{max}; {default}{env}{from}{about}{example}")
 }
 
-/// What a gate expects of a person, in a few words.
+/// Summarizes the input that a gate expects from the operator.
 fn expected(gate: &Gate) -> String {
     let what = match &gate.wants {
         Wants::Consent(None) => "type `yes` to confirm".to_owned(),
@@ -107,7 +106,7 @@ fn expected(gate: &Gate) -> String {
     format!("{}{}", gate.and_approvers(&what), deadline.unwrap_or_default())
 }
 
-/// What is undone, when, and what is not.
+/// Lists the steps that a failure undoes, and those that it does not.
 fn undo(book: &Runbook) -> Vec<String> {
     let all = book.all_steps();
     let mut left: Vec<&Step> = all.iter().copied().filter(|step| step.changes_hosts()).collect();

@@ -1,4 +1,4 @@
-//! What the files say now that a stored plan was made of, where that is something else than what is stored. Pure.
+//! Detects drift between a stored plan and the current contents of its source files. Pure.
 
 use std::collections::BTreeSet;
 
@@ -14,15 +14,15 @@ use crate::base::span::Sources;
 use crate::inventory::{InVault, Inventory};
 use crate::runbook::{Runbook, Templates};
 
-/// At most so many lines are told of one text.
+/// Maximum number of diff lines shown for one text.
 const SHOWN: usize = 12;
 
-/// The files as they are now. What cannot be read as what it was is none.
+/// The current source files. A file that no longer loads is `None`.
 #[derive(Clone, Copy)]
 pub struct Now<'a> {
     /// The text of the runbook.
     pub text: &'a str,
-    /// The runbook and what lies beside it.
+    /// The runbook, with its templates and files.
     pub runbook: Option<(&'a Runbook, &'a Templates)>,
     pub inventory: Option<&'a Inventory>,
 }
@@ -30,11 +30,11 @@ pub struct Now<'a> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Drift {
     pub what: String,
-    /// The lines that went, after a `-`, and those that came, after a `+`.
+    /// Removed lines start with `-`, added lines with `+`.
     pub lines: Vec<String>,
 }
 
-/// What is another text now than what is stored.
+/// Lists the texts that differ from the stored plan.
 pub fn drift(plan: &Plan, now: Now<'_>, sources: &Sources) -> Vec<Drift> {
     let then = plan.kept();
     let hosts = now.inventory.map(|inventory| changed_hosts(plan, &then, inventory)).unwrap_or_default();
@@ -49,7 +49,7 @@ pub fn drift(plan: &Plan, now: Now<'_>, sources: &Sources) -> Vec<Drift> {
     both.chain(new.map(|(what, new)| Drift { what: what.clone(), lines: shown("", new) })).collect()
 }
 
-/// The texts of a plan, each under what it is.
+/// The texts of a plan, by label.
 type Texts = IndexMap<String, String>;
 
 fn stored(then: &Stored, hosts: Texts) -> Texts {
@@ -63,7 +63,7 @@ fn stored(then: &Stored, hosts: Texts) -> Texts {
     texts
 }
 
-/// The same of the files. What they do not say any more is not named, since the text that named it shows that.
+/// The texts of the current files. Removed ones are omitted: the diff of the text that named them shows the removal.
 fn current(plan: &Plan, then: &Stored, now: Now<'_>, hosts: Texts, sources: &Sources) -> Texts {
     let mut texts = Texts::from([(runbook(&then.runbook), now.text.to_owned())]);
     if let Some((book, templates)) = now.runbook {
@@ -89,14 +89,14 @@ fn current(plan: &Plan, then: &Stored, now: Now<'_>, hosts: Texts, sources: &Sou
     texts
 }
 
-/// The hosts of which the inventory says something else now, each with its text then and now.
+/// The hosts whose inventory entry changed, as (label, old text, new text).
 fn changed_hosts(plan: &Plan, then: &Stored, inventory: &Inventory) -> Vec<(String, String, String)> {
     let mut values = Values::default();
     let changed = then.hosts.iter().filter(|(_, stored)| !stored.only_named).filter_map(|(name, stored)| {
         let old = stored.with(&then.shared).comparable();
         let new = inventory.host(name).map(|host| {
             let mut new = StoredHost::new(host, &plan.runbook, &mut values);
-            // nothing is decrypted only to be compared
+            // never decrypt just to compare
             let encrypted = old.secrets().filter(|name| host.vars.vault(name) != InVault::No);
             new.vars.extend(encrypted.map(|name| (name.clone(), old.vars[name].clone())));
             new.comparable()
@@ -131,13 +131,13 @@ fn target(name: &str) -> String {
     format!("the hosts of {name}")
 }
 
-/// A file as text; of what is none, its digest.
+/// A file's text, or its size and digest if it is not UTF-8.
 pub(super) fn content(bytes: &[u8]) -> String {
     std::str::from_utf8(bytes)
         .map_or_else(|_| format!("{} bytes, {}", bytes.len(), Digest::of(bytes).short()), str::to_owned)
 }
 
-/// What is known of a host, each value in a line.
+/// Formats a host as sorted `key: value` lines.
 pub(super) fn flattened(host: &StoredHost) -> String {
     let mut lines = BTreeSet::new();
     flatten("", &serde_json::to_value(host).unwrap_or_default(), &mut lines);
@@ -160,7 +160,7 @@ pub(super) fn shown(old: &str, new: &str) -> Vec<String> {
     let mut lines = diff(old, new);
     let more = lines.len().saturating_sub(SHOWN);
     if more > 0 {
-        // of both sides, since one alone says nothing
+        // keep lines of both sides: one side alone does not show the change
         let went = lines.iter().filter(|line| line.starts_with('-')).count();
         let came = lines.len() - went;
         let mut went = went.min(SHOWN - came.min(SHOWN / 2));
@@ -176,7 +176,7 @@ pub(super) fn shown(old: &str, new: &str) -> Vec<String> {
     lines
 }
 
-/// The lines that went and those that came, in order.
+/// Removed and added lines, in order.
 fn diff(old: &str, new: &str) -> Vec<String> {
     let [old, new] = [old, new].map(|text| text.lines().collect::<Vec<_>>());
     let changes = capture_diff_slices(Algorithm::Myers, &old, &new);

@@ -1,5 +1,5 @@
-//! Values that nobody gives by hand: from the environment, from files and programs of the controller, and those that a
-//! part has by itself.
+//! Resolves values that the operator does not type: from the environment, from files and programs of the controller, and
+//! from the defaults of parts.
 
 use indexmap::IndexMap;
 
@@ -10,7 +10,7 @@ use crate::text::{Node, Sp, Tree};
 
 use super::Given;
 
-/// The values of the params of parts that whoever uses them does not give.
+/// Resolves the params of parts that their `use` step does not set.
 pub(super) fn of_parts(
     runbook: &Runbook,
     given: &Given<'_>,
@@ -46,17 +46,17 @@ pub(super) fn of_parts(
     parts
 }
 
-/// The value that the surroundings of this program give.
+/// Reads a param from its `env` variable, or else from its `from`.
 pub(super) fn external_value(param: &Param, given: &Given<'_>, diags: &Diagnostics) -> Option<Value> {
     let from_env = || (given.env)(param.env.as_ref()?).filter(|text| !text.is_empty());
     match from_env() {
-        // one that is set and empty gives nothing, as most programs have it
+        // an empty variable counts as unset, as in most programs
         Some(text) => Some(said(text, &param.limits, &param.name, diags)),
         None => secret(param.from.as_ref()?, &param.limits, &param.name, given, diags),
     }
 }
 
-/// A secret from where it comes. What is not asked now stands for what it would be.
+/// Fetches a secret from its source. Returns a placeholder if the lookup is deferred.
 fn secret(
     from: &SecretFrom,
     limits: &Limits,
@@ -72,7 +72,7 @@ fn secret(
             Err(why) => {
                 let message = format!("cannot get the secret `{}`: {why}", name.value);
                 diags.error("no-secret", name.span, message);
-                // it is said
+                // already reported
                 return Some(Value::Null);
             }
         },
@@ -80,13 +80,13 @@ fn secret(
     Some(said(text, limits, name, diags))
 }
 
-/// What was given as text; of what was wrong with it everything is said.
+/// Converts text to the declared type. Reports errors to `diags` and returns null for them.
 fn said(text: String, limits: &Limits, name: &Sp<String>, diags: &Diagnostics) -> Value {
     limits.typed_or_say(&Tree::new(Node::Str(text), name.span), diags).unwrap_or(Value::Null)
 }
 
-/// The vars of a runbook that come from elsewhere, for hosts of which the inventory says nothing. `secrets`: only those,
-/// since the others are kept with a run.
+/// Resolves the vars with `env` or `from`, for hosts that have no value in the inventory. With `secrets`, resolves only
+/// secret vars, since a stored plan has the others.
 pub(super) fn of_vars(book: &Runbook, secrets: bool, given: &Given<'_>, diags: &Diagnostics) -> Vec<(VarName, Value)> {
     let from = |(name, var): (&String, &Var)| {
         let value = match var.env.as_deref().and_then(given.env).filter(|text| !text.is_empty()) {
@@ -99,5 +99,5 @@ pub(super) fn of_vars(book: &Runbook, secrets: bool, given: &Given<'_>, diags: &
     book.vars.iter().filter(wanted).filter_map(from).collect()
 }
 
-/// The name of a runbook, and that of a var in it.
+/// Runbook name and var name.
 pub(super) type VarName = (String, String);

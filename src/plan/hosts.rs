@@ -1,5 +1,4 @@
-//! Which hosts a run may touch: every host that a step, a guard or a probe names, what is picked later standing for all
-//! that it may be picked from.
+//! Finds the hosts that a run may touch: all that a step, guard or probe names. A pending pick counts as all its candidates.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -18,12 +17,12 @@ use super::model::Plan;
 use super::params::Static;
 use super::part::default_hosts;
 
-/// The hosts, in the order of the inventory; the controller first when it is one of them.
+/// The hosts that a plan may touch, in inventory order, with the controller first if included.
 pub fn touched(plan: &Plan) -> Vec<HostName> {
     in_order(&plan.inventory, &found(&plan.runbook, &plan.inventory, &plan.targets, &plan.limit).touched)
 }
 
-/// All hosts that the steps of a plan speak of.
+/// Collects all hosts that the steps of a plan refer to.
 pub(super) fn found(
     runbook: &Runbook,
     inventory: &Inventory,
@@ -36,7 +35,7 @@ pub(super) fn found(
     walk.found()
 }
 
-/// Whether a runbook speaks of hosts other than the controller.
+/// Whether a runbook refers to hosts other than the controller.
 pub fn needs_inventory(runbook: &Runbook) -> bool {
     let (none, limit) = (Inventory::default(), Limit::default());
     let mut walk = Walk::new(&none, IndexMap::new(), Some(&limit));
@@ -48,8 +47,8 @@ pub fn needs_inventory(runbook: &Runbook) -> bool {
     walk.found.names_nobody || runbook.params.values().any(|param| param.limits.kind.value.is_target())
 }
 
-/// The hosts that guards and probes of these steps ask, without those that the steps are about. `targets` are then also
-/// those that were picked before.
+/// The hosts that these steps' guards and probes query, not counting the steps' own `hosts`. `targets` must include
+/// earlier picks.
 pub fn asked_by<'a>(
     steps: impl IntoIterator<Item = &'a Step>,
     inventory: &Inventory,
@@ -66,27 +65,27 @@ fn in_order(inventory: &Inventory, hosts: &IndexSet<HostName>) -> Vec<HostName> 
     controller.chain(rest).collect()
 }
 
-/// The hosts that steps speak of.
+/// The hosts that steps refer to.
 #[derive(Debug, Default)]
 pub(super) struct Found {
-    /// They may be touched.
+    /// Hosts that the run may touch.
     pub(super) touched: IndexSet<HostName>,
-    /// They are in targets, so that texts may read what the inventory says of them.
+    /// Members of targets: templates may read their inventory data.
     pub(super) read: IndexSet<HostName>,
-    /// Selectors name them, if only to leave them out.
+    /// Hosts that selectors name, even if only to exclude them.
     pub(super) named: IndexSet<HostName>,
-    /// Groups without hosts that selectors name.
+    /// Empty groups that selectors name.
     pub(super) empty: BTreeSet<String>,
     /// Whether a step is about a host of the inventory, within the limit.
     has_work: bool,
-    /// Whether a selector comes to no host.
+    /// Whether any selector matches no host.
     names_nobody: bool,
-    /// What needs hosts that the limit leaves out.
+    /// Errors for guards, picks, watches and approvals that need hosts outside the limit.
     refused: Vec<Diagnostic>,
 }
 
 impl Found {
-    /// Why the runbook cannot run with its limit.
+    /// The errors that keep the runbook from running under this limit.
     pub(super) fn refusals(&self, limit: &Limit) -> impl Iterator<Item = Diagnostic> {
         let idle = !limit.is_none() && !self.has_work && self.refused.is_empty();
         self.refused.iter().cloned().chain(idle.then(limit::no_hosts))
@@ -96,12 +95,12 @@ impl Found {
 struct Walk<'a> {
     inventory: &'a Inventory,
     targets: IndexMap<String, Vec<HostName>>,
-    /// Those of them that picks decide: they have all candidates.
+    /// Targets that depend on a pick, and so hold all its candidates.
     open: HashSet<String>,
     found: Found,
-    /// Which of the hosts that a step is about count; `None`: only those that it asks do.
+    /// The limit on the steps' own hosts. With `None`, only queried hosts are collected.
     about: Option<&'a Limit>,
-    /// Whether logs are watched that may be those of containers.
+    /// Whether a watch may read a container's log.
     container_logs: bool,
 }
 
@@ -124,7 +123,7 @@ impl<'a> Walk<'a> {
         self.found.named.extend(selector.mentions(&names));
         let is_empty = |name: &Sp<String>| self.inventory.group(name).is_some_and(|group| group.hosts.is_empty());
         self.found.empty.extend(selector.names().into_iter().filter(is_empty).map(|name| name.value));
-        // a selector that cannot be resolved was reported by `validate`
+        // `validate` has reported selectors that do not resolve
         let hosts = selector.candidates(&names, &|name| self.open.contains(name)).unwrap_or_default();
         self.found.names_nobody |= hosts.is_empty();
         hosts
@@ -139,7 +138,7 @@ impl<'a> Walk<'a> {
         self.found.touched.extend(hosts);
     }
 
-    /// The hosts that a part may touch, in its own names.
+    /// Collects the hosts that a part may touch, resolving names in its namespace.
     fn part(&mut self, step: &Step, uses: &Use) {
         let Some(book) = &uses.book else { return };
         let (mut targets, mut open) = (IndexMap::new(), HashSet::new());
@@ -179,7 +178,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// The hosts that a guard judges together: those that it names, but not those that it only asks from.
+    /// The hosts that a guard judges as a set: those that it names, except those that it only probes from.
     fn judged(&mut self, guard: &GuardKind) -> Vec<HostName> {
         match guard {
             GuardKind::That(that) | GuardKind::Here(_, that) => {
@@ -204,11 +203,11 @@ impl<'a> Walk<'a> {
         self.found.refused.extend(self.about.and_then(|limit| limit.refusal(what, at, hosts)));
     }
 
-    /// The hosts that a step is about.
+    /// Collects a step's own hosts, within the limit.
     fn subjects(&mut self, step: &Step, selector: &Selector, limit: &Limit) {
         let all = self.resolve(selector);
         let admitted: Vec<HostName> = all.iter().filter(|host| limit.admits(host)).cloned().collect();
-        // a guard of each host may lose some of them, but without any it would hold unasked
+        // the limit may drop some hosts of a per-host guard, but with none left it would pass unchecked
         if let (Body::Judge(_, guards) | Body::Wait(Wait { until: guards, .. }), []) = (&step.body, &admitted[..]) {
             for guard in guards {
                 self.needs("guard", guard.span, &all);
@@ -236,7 +235,7 @@ impl<'a> Walk<'a> {
             let hosts = watch.hosts.as_ref().map(|selector| self.resolve(selector)).unwrap_or_default();
             self.needs("watch", watch.span, &hosts);
             self.found.touched.extend(hosts);
-            // the logs of containers are read here
+            // container logs are read on the controller
             if !watch.log.is_literal() || watch.log.source().value == LogName::CONTAINER {
                 self.container_logs = true;
             }

@@ -1,4 +1,4 @@
-//! The items of a `for_each`, and the rounds of a `repeat`.
+//! Computes the items of a `for_each` and the rounds of a `repeat`.
 
 use std::collections::HashSet;
 
@@ -7,13 +7,13 @@ use crate::template::{UnknownReason, Value};
 
 use super::{Items, RunScope, View};
 
-/// Why a `for_each` gives no items, and on which host.
+/// A `for_each` did not evaluate to a list.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("`for_each: {list}` {why}")]
 pub struct NoItems {
     list: String,
     why: String,
-    /// The host in whose eyes.
+    /// The host for which it was evaluated.
     pub host: Option<String>,
 }
 
@@ -25,7 +25,7 @@ impl Items {
         Self { index: 0, of, round_of: Some(step.path.clone()) }
     }
 
-    /// The round after this one, for those of its hosts that go on.
+    /// The next round, restricted to the hosts in `going_on`.
     pub fn next_round(&self, going_on: impl IntoIterator<Item = String>) -> Self {
         let going_on: HashSet<String> = going_on.into_iter().collect();
         let mut next = Self { index: self.index + 1, ..self.clone() };
@@ -33,7 +33,7 @@ impl Items {
         next
     }
 
-    /// The items of a step, in order; `None`: it has no `for_each`. What is not known yet is one unknown item.
+    /// The items of a step in order, or `None` without `for_each`. A list that is not known yet gives one unknown item.
     pub fn of(step: &Step, hosts: &[String], scope: &RunScope) -> Result<Option<Vec<Self>>, NoItems> {
         let Some(expression) = &step.flow.for_each else { return Ok(None) };
         let places: Vec<Option<&str>> =

@@ -1,5 +1,5 @@
-//! `--limit`: steps are about fewer hosts, and all names keep their meaning. A limit never changes what a guard or a pick
-//! judges: where it would, it is refused.
+//! Implements `--limit`, which narrows the hosts of steps without changing the meaning of any name.
+//! A limit that would change the hosts judged by a guard or pick is refused.
 
 use indexmap::IndexSet;
 use serde::{Deserialize, Serialize};
@@ -16,7 +16,7 @@ use crate::text::Sp;
 pub struct Limit(Option<IndexSet<HostName>>);
 
 impl Limit {
-    /// Resolves what the user typed.
+    /// Resolves the argument of `--limit`.
     pub(super) fn parse(
         typed: &str,
         runbook: &Runbook,
@@ -36,17 +36,16 @@ impl Limit {
         Self(hosts.ok().map(IndexSet::from_iter))
     }
 
-    /// Whether there is no limit.
     pub const fn is_none(&self) -> bool {
         self.0.is_none()
     }
 
-    /// Whether steps may be about a host. Those on the controller always run.
+    /// Whether steps may be about a host. The controller is always admitted.
     pub fn admits(&self, host: &str) -> bool {
         host == HostName::CONTROLLER || self.0.as_ref().is_none_or(|hosts| hosts.contains(host))
     }
 
-    /// The error for something that needs all of `hosts`, if the limit leaves some out.
+    /// Returns an error if the limit excludes any of `hosts`. `what` names the construct that needs them all.
     pub(super) fn refusal(&self, what: &str, at: Span, hosts: &[HostName]) -> Option<Diagnostic> {
         const NAMED: usize = 5;
         let out: IndexSet<&str> = hosts.iter().map(HostName::as_str).filter(|host| !self.admits(host)).collect();

@@ -1,6 +1,6 @@
-//! From a runbook, an inventory and parameters to a plan: everything that can be known before anything connects. Pure.
+//! Turns a runbook, an inventory and params into a plan: everything that is known before connecting. Pure.
 //!
-//! [`Plan`] holds what is fixed for the run; [`RunScope`] is what is known while it runs, and what expressions read.
+//! [`Plan`] is fixed for the whole run. [`RunScope`] holds the changing state that expressions read.
 
 mod at_gate;
 mod blast_radius;

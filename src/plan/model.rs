@@ -1,4 +1,4 @@
-//! What is given for a run, and what is fixed for it.
+//! Inputs and plan of a run.
 
 use std::sync::{Arc, Mutex};
 
@@ -14,50 +14,50 @@ use crate::text::{Sp, Tree};
 
 use super::limit::Limit;
 
-/// Where secrets come from that nobody gives. `Ok(None)`: it is not asked now, since nothing may be started.
+/// Fetches a secret from its `from` source. `Ok(None)` defers the lookup, when the caller must not start programs.
 pub type Secrets<'a> = dyn Fn(&SecretFrom) -> Result<Option<String>, SecretError> + 'a;
 
-/// What a person gave for this run.
+/// The operator's inputs for a run.
 pub struct Given<'a> {
-    /// `-p name=value`, each name once; of a plan that is restored only its secrets, those of hosts as `HOST/NAME`.
+    /// `-p name=value`, each name once. For a restored plan only its secrets, with those of hosts as `HOST/NAME`.
     pub params: &'a [(String, String)],
-    /// What a text says under `params:`, and where a param that it lacks would be missed: a drill's.
+    /// A drill's `params:`, and the span at which to report a missing param.
     pub written: Option<(&'a IndexMap<Sp<String>, Tree>, Span)>,
-    /// `--limit`; a plan that is restored keeps its own.
+    /// `--limit`. A restored plan keeps its own.
     pub limit: Option<&'a str>,
-    /// Reads a variable of the environment.
+    /// Reads an environment variable.
     pub env: &'a dyn Fn(&str) -> Option<String>,
-    /// Reads a file or asks a program for a secret.
+    /// Reads a secret from a file or a program.
     pub secrets: &'a Secrets<'a>,
 }
 
-/// What a run works on: fixed when it begins, stored with it, never made anew.
+/// The plan of a run: fixed at the start, stored with the run, and never rebuilt.
 #[derive(Debug)]
 pub struct Plan {
     pub runbook: Runbook,
-    /// The file that it was read from; a restored plan has none.
+    /// The runbook's file; `None` for a restored plan.
     pub file: Option<String>,
     pub inventory: Inventory,
-    /// The values of the params that are no targets.
+    /// The values of params other than targets.
     pub params: IndexMap<String, Value>,
-    /// The values of a part's params that whoever uses it does not give, by the path of the step that uses it.
+    /// The params of parts that their `use` step does not set, by that step's path.
     pub parts: IndexMap<String, IndexMap<String, Value>>,
-    /// The vars that come from elsewhere than the inventory, by the name of their runbook and their own.
+    /// Vars from outside the inventory, by runbook name and var name.
     pub vars: IndexMap<(String, String), Value>,
-    /// What a drill gives by name: only its own steps read it, and all runs mask its secrets. It is not stored.
+    /// Named values of a drill. Only the drill's own steps read them, but all runs mask their secrets. Not stored.
     pub of_drill: IndexMap<String, Value>,
-    /// The static targets, params of type host(s) among them.
+    /// The static targets, including params of type `host` or `hosts`.
     pub targets: IndexMap<String, Vec<HostName>>,
     /// The hosts that steps may be about.
     pub limit: Limit,
     /// The template files, by the names that the author wrote.
     pub templates: IndexMap<String, Arc<str>>,
-    /// The files that are sent as they are, likewise.
+    /// Files that are sent verbatim, keyed like `templates`.
     pub files: IndexMap<String, Arc<[u8]>>,
-    /// What is stored, as bytes.
+    /// The serialized form.
     pub stored: Vec<u8>,
-    /// Its digest: the plan's name.
+    /// The digest that identifies the plan.
     pub digest: Digest,
-    /// The redactors that know its secrets, and are told of each that is made of them.
+    /// The redactors that know the plan's secrets. Each also learns every value derived from a secret.
     pub(super) redactors: Mutex<Vec<Redactor>>,
 }

@@ -1,5 +1,6 @@
-//! What the steps that are still to come need to find on hosts, as far as that is known: before a run by their texts alone,
-//! in a run by all that it has read. Where it is picked later whom a step is about, everybody counts who may be picked.
+//! Collects the requirements of the remaining steps on their hosts.
+//!
+//! Before a run it uses only the steps' text; during a run, also the results so far. A pending pick counts as all its candidates.
 
 use std::collections::{HashMap, HashSet};
 use std::net::IpAddr;
@@ -20,80 +21,80 @@ use super::condition::{Condition, condition};
 use super::render::{below, cwd, log_of, prepare, project_folder, source_user, sources, user};
 use super::{Items, Plan, RunScope};
 
-/// What a step needs on a host.
+/// A requirement of a step on a host.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Need {
     /// The step's path.
     pub step: String,
-    /// The host on which it is needed.
+    /// The host that must meet it.
     pub on: String,
-    /// As which user; none: the login user.
+    /// `None` means the login user.
     pub user: Option<String>,
     pub what: Needed,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Needed {
-    /// To be that user.
+    /// Permission to become the user.
     User,
-    /// A place for claims and output: it may change the host.
+    /// A folder for claims and output, since the step may change the host.
     Spool,
-    /// That no other run has locked the host.
+    /// No other run holds the host's lock.
     Unlocked,
-    /// The folder in which the step works.
+    /// The step's working directory.
     Folder(String),
-    /// A program in PATH, or by its path.
+    /// A program, by name in PATH or by path.
     Program(String),
-    /// A log that can be read.
+    /// A readable log.
     Log(LogSource),
-    /// The same, where guards decide and its lines are evidence: the step goes on without it.
+    /// A log that is only evidence: guards decide, so the step continues without it.
     Evidence(LogSource),
-    /// A session for a follower, beside those of the steps.
+    /// An extra session for a log follower.
     Session,
-    /// That the host itself has the address by which the inventory knows it.
+    /// The host itself has the address that the inventory gives it.
     Address(IpAddr),
-    /// That secrets reach that user without being recorded on the way.
+    /// Secrets reach this user without being recorded on the way.
     Unrecorded(String),
 }
 
-/// Of a loop so many items are looked at: what the others need is mostly the same.
+/// Maximum number of loop items to inspect; the rest mostly have the same needs.
 const ITEMS: usize = 20;
 
 /// A step at one of its placements.
 #[derive(Debug)]
 pub struct PlacedStep<'a> {
     pub step: &'a Step,
-    /// For which items, inside a `for_each`.
+    /// The current items, inside a `for_each`.
     pub items: Option<Items>,
     pub placement: Placement,
-    /// As which user; none: the login user.
+    /// `None` means the login user.
     pub user: Option<String>,
-    /// It will be carried out there unless a `done_when` holds, and the run ends where it fails.
+    /// Whether it runs there unless a `done_when` holds, and its failure ends the run.
     pub certain: bool,
-    /// The same holds if a `pick` that is still to come chooses this host.
+    /// The pending `pick` that makes the step `certain` if it chooses this host.
     pub if_picked: Option<Arc<Choice>>,
-    /// Why it cannot be sent to any host.
+    /// The reason why it cannot be sent to any host.
     pub unsendable: Option<String>,
-    /// The steps whose `done_when` says whether there is anything to do.
+    /// The steps whose `done_when` can skip it.
     pub unless: Vec<&'a Step>,
     pub needs: Vec<Needed>,
-    /// What it would do there, where all of it is known.
+    /// The rendered action, if all its values are known.
     pub action: Option<Box<dyn Ready>>,
     pub reads: bool,
 }
 
-/// A `pick` to come, which chooses at least one of these hosts or ends the run.
+/// A pending `pick`, which chooses at least one of these hosts or ends the run.
 #[derive(Debug, PartialEq, Eq, Hash)]
 pub struct Choice {
-    /// The target's name, with that of its part.
+    /// The target's name, qualified by its part.
     pub name: String,
     /// The candidates.
     pub hosts: Vec<String>,
-    /// Whether it passes over those that are unreachable.
+    /// Whether it skips unreachable hosts.
     pub only_reachable: bool,
 }
 
-/// Everything that is needed, in the order of the steps.
+/// All requirements of the given steps, in step order.
 pub fn needs<'a>(plan: &Plan, coming: impl Iterator<Item = &'a PlacedStep<'a>>) -> Vec<Need> {
     let mut all: Vec<Need> = coming.flat_map(each).collect();
     all.extend(unlocked(&all));
@@ -101,7 +102,7 @@ pub fn needs<'a>(plan: &Plan, coming: impl Iterator<Item = &'a PlacedStep<'a>>) 
     all
 }
 
-/// What only the login user can see of a host.
+/// The requirements that only the login user can check.
 fn of_the_login(plan: &Plan, all: &[Need]) -> Vec<Need> {
     let mut seen = HashSet::new();
     let secrets = plan.params.values().chain(plan.parts.values().flat_map(IndexMap::values));
@@ -127,21 +128,21 @@ fn each(one: &PlacedStep<'_>) -> Vec<Need> {
     one.needs.iter().map(need).collect()
 }
 
-/// A host is locked by the login user, at the first step that may change it.
+/// One `Unlocked` need for each host: the login user takes the lock at the first step that may change the host.
 fn unlocked(all: &[Need]) -> Vec<Need> {
     let mut locked = HashSet::new();
     let first = all.iter().filter(|need| need.what == Needed::Spool && locked.insert(need.on.as_str()));
     first.map(|need| Need { user: None, what: Needed::Unlocked, ..need.clone() }).collect()
 }
 
-/// The steps as `world` knows them, from the first one on; `left_out` are not carried out.
+/// Places the steps on their hosts, as far as `scope` knows them. Skips steps that match `left_out`.
 pub fn coming<'a>(steps: &'a [Step], scope: &mut RunScope, left_out: &dyn Fn(&Step) -> bool) -> Vec<PlacedStep<'a>> {
     let mut walk = Walk { scope, left_out, renders: true, guessed: HashMap::new(), all: Vec::new() };
     walk.steps(steps, &Around { certain: true, unless: Vec::new() });
     walk.all
 }
 
-/// The steps that run as another user than the login, and again for each such user of their `undo`.
+/// The steps that run as a user other than the login user, with an extra entry for each such user of their `undo`.
 pub fn as_other_users<'a>(
     steps: &'a [Step],
     scope: &mut RunScope,
@@ -160,7 +161,7 @@ pub fn as_other_users<'a>(
     walk.all.into_iter().chain(undos).filter(|one| one.user.is_some()).collect()
 }
 
-/// What a step that is carried out next needs for these hosts, and the items that are done now.
+/// The requirements of the next step on these hosts, for the current items.
 pub fn needs_now(step: &Step, hosts: &[String], scope: &mut RunScope) -> Vec<Need> {
     let mut walk = Walk { scope, left_out: &|_| false, renders: false, guessed: HashMap::new(), all: Vec::new() };
     let around = Around { certain: true, unless: Vec::new() };
@@ -169,7 +170,7 @@ pub fn needs_now(step: &Step, hosts: &[String], scope: &mut RunScope) -> Vec<Nee
     walk.all.iter().flat_map(each).collect()
 }
 
-/// What the steps around a step say of it.
+/// Context inherited from enclosing steps.
 #[derive(Clone)]
 struct Around<'a> {
     certain: bool,
@@ -179,9 +180,9 @@ struct Around<'a> {
 struct Walk<'a, 'w> {
     scope: &'w mut RunScope,
     left_out: &'w dyn Fn(&Step) -> bool,
-    /// Whether it is worked out what actions would do.
+    /// Whether to render actions.
     renders: bool,
-    /// Targets that are picked later, as the world tells them apart: all hosts that can be picked stand for them.
+    /// Pending picks, by qualified name. The scope has all their candidates in their place.
     guessed: HashMap<String, Option<Arc<Choice>>>,
     all: Vec<PlacedStep<'a>>,
 }
@@ -224,7 +225,7 @@ impl<'a> Walk<'a, '_> {
 
     fn part(&mut self, step: &Step, uses: &'a Use, around: &Around<'a>) {
         let hosts = uses.hosts.and(step.hosts.as_ref()).map(|hosts| self.scope.subjects(hosts).unwrap_or_default());
-        // what cannot be worked out yet is unknown in it
+        // values that cannot be evaluated yet are unknown inside the part
         let _ = self.scope.begin(&step.path, hosts);
         let before = self.scope.enter(&step.path);
         self.steps(uses.steps(), around);
@@ -232,14 +233,14 @@ impl<'a> Walk<'a, '_> {
         let _ = self.scope.end(&step.path, &step.id.value);
     }
 
-    /// All candidates stand for a target that is not picked yet.
+    /// Substitutes all candidates for a target that is not picked yet.
     fn guess(&mut self, pick: &Pick, certain: bool) {
         if self.scope.target(&pick.name.value).is_some_and(|known| known.is_ok()) {
             return;
         }
         let (name, hosts) = (self.scope.qualified(&pick.name.value), self.resolve(&pick.from));
         self.scope.pick(&pick.name.value, hosts.iter().map(|host| host.as_str().into()).collect());
-        // a share of hosts that are guessed themselves may be none
+        // if the candidates are themselves guessed, a share of them may be zero hosts
         let fewest = if self.is_guessed(&pick.from) { 0 } else { hosts.len() };
         let some = certain && !pick.amount.holds(0, fewest);
         self.guessed.insert(
@@ -264,7 +265,7 @@ impl<'a> Walk<'a, '_> {
             Ok(None) => vec![self.scope.items().cloned()],
             Ok(Some(items)) => items.into_iter().map(Some).collect(),
             Err(_) if self.renders => return,
-            // its user may be known though its items are not
+            // its user may be known even if its items are not
             Err(_) => return self.at(step, &about, &Around { certain: false, ..around.clone() }),
         };
         let target = step.hosts.as_ref().and_then(Selector::single_name).filter(|_| step.flow.run_on.is_none());
@@ -283,7 +284,7 @@ impl<'a> Walk<'a, '_> {
         }
     }
 
-    /// A step at all placements of these hosts, for the items that are done now.
+    /// Adds a step at every placement of these hosts, for the current items.
     fn at(&mut self, step: &'a Step, about: &[String], around: &Around<'a>) {
         let elsewhere = step.flow.run_on.as_ref().map(|selector| self.resolve(selector));
         for host in about {
@@ -302,7 +303,7 @@ impl<'a> Walk<'a, '_> {
         }
     }
 
-    /// A step on the host of its source, if it reads there as another user than the login.
+    /// Places a transfer on its source host, if it reads there as a user other than the login user.
     fn readers(&self, step: &'a Step, placement: &Placement, around: &Around<'a>) -> Vec<PlacedStep<'a>> {
         let Some(transfer) = step.transfer() else { return Vec::new() };
         let certain = around.certain && !transfer.selector().is_some_and(|host| self.is_guessed(host));
@@ -335,7 +336,7 @@ impl<'a> Walk<'a, '_> {
         if !reads {
             needs.push(Needed::Spool);
         }
-        // with another PATH it is not known what is found
+        // a custom PATH makes the lookup of programs unpredictable
         if !step.surroundings.env.contains_key("PATH") {
             let folder = cwd.or_else(|| project_folder(&placement, user.as_deref(), self.scope));
             let programs = action.map(Action::programs).unwrap_or_default().into_iter().chain(self.interpreters(step));
@@ -355,7 +356,7 @@ impl<'a> Walk<'a, '_> {
             Some(Err(error)) if matches!(*error.kind, EvalErrorKind::TooLarge { .. }) => {
                 (None, Some(error.to_string()))
             }
-            // what is too large without the values of later steps is too large with them
+            // a request that is too large with holes is also too large with their values
             Some(Err(_)) => (None, render(Holes::Anywhere).and_then(|ready| ready.ok()?.unsendable())),
             None => (None, None),
         };
@@ -365,8 +366,8 @@ impl<'a> Walk<'a, '_> {
         PlacedStep { step, items, placement, user, certain, if_picked: None, unsendable, unless, needs, action, reads }
     }
 
-    /// The programs that read the scripts of a step: of its action, and of the probes that it asks on its own host before it
-    /// can have installed them.
+    /// The interpreters of a step's scripts: for its action, and for probes that run on its own host before the step could
+    /// install them.
     fn interpreters(&self, step: &Step) -> Vec<String> {
         let (action, probes): (_, Vec<&Probe>) = match &step.body {
             Body::Action(action) => (action.invoked(), Vec::new()),
@@ -386,7 +387,7 @@ impl<'a> Walk<'a, '_> {
         action.into_iter().chain(probes.filter_map(Probe::invoked)).filter_map(program).collect()
     }
 
-    /// The log of a step's watch, on each host where it is followed.
+    /// Adds the log of a step's watch on each host that it follows.
     fn log(&mut self, step: &'a Step, about: &[String], around: &Around<'a>) {
         let Some(watch) = &step.watch else { return };
         let wishes: Vec<Condition> = about.iter().map(|host| condition(step, Some(host), self.scope)).collect();
@@ -421,7 +422,7 @@ impl<'a> Walk<'a, '_> {
     }
 }
 
-/// Why a command that a step asks, and that is written out, cannot be sent.
+/// Returns an error message if a literal probe command is too long to send.
 fn oversized_probe(step: &Step) -> Option<String> {
     let mut longest = 0;
     for probe in step.probes() {

@@ -1,11 +1,10 @@
-//! A plan for programs and pages.
+//! Converts a plan into the view used by JSON output and web pages.
 
 use std::collections::HashMap;
 
 use super::model::Plan;
 use crate::view::{HostState, HostView, PlanHost, PlanStep, PlanView, StepView, is_group};
 
-/// The view of a plan with this preview.
 pub fn outline(plan: &Plan, preview: Vec<StepView>) -> PlanView {
     let counted = plan.runbook.all_steps().into_iter().filter(|step| !is_group(step.body.key()));
     let counted: HashMap<_, _> =

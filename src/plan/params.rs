@@ -1,4 +1,4 @@
-//! The values of params: from the command line, else the environment, else the default.
+//! Resolves params: from the command line, else the environment, else the default.
 
 use std::sync::Arc;
 
@@ -21,15 +21,15 @@ pub(super) struct Resolved {
     pub(super) targets: IndexMap<String, Vec<HostName>>,
 }
 
-/// What somebody gave for a param, and where its name stands.
+/// A supplied param value, with the span of its name.
 pub(super) struct GivenValue {
     value: Tree,
     name: Span,
-    /// How it is given: for help.
+    /// Formats a param name in the syntax that supplied it, for help messages.
     how: fn(&str) -> String,
 }
 
-/// Gives each text of the command line a place, so that a diagnostic can point into it.
+/// Registers each `-p` value as a source, so that diagnostics can point into it.
 pub(super) fn place(given: &Given<'_>, sources: &mut Sources) -> IndexMap<String, GivenValue> {
     let written = given.written.iter().flat_map(|(params, _)| *params).map(|(name, value)| {
         (name.value.clone(), GivenValue { value: value.clone(), name: name.span, how: |name| format!("`{name}`") })
@@ -109,7 +109,7 @@ pub(super) fn resolve(
     resolved
 }
 
-/// The hosts of a selector. What is wrong is reported, unless it follows from a param or target that has an error itself.
+/// Resolves a selector. Reports errors, except those caused by a param or target that has already failed.
 fn hosts(
     selector: &Selector,
     runbook: &Runbook,
@@ -145,7 +145,7 @@ fn missing(param: &Param, given: &Given<'_>) -> Diagnostic {
     Diagnostic::error("missing-param", param.name.span, message).help(help)
 }
 
-/// Hosts as they are typed, with commas: a file of params and the API hand over a list as JSON.
+/// Converts a JSON list of hosts, as sent by param files and the API, to comma-separated text. Other text is unchanged.
 pub fn listed(text: &str) -> String {
     serde_json::from_str::<Vec<String>>(text).map_or_else(|_| text.to_owned(), |names| names.join(","))
 }
@@ -163,9 +163,9 @@ fn hosts_of(
             let tree = Tree::new(Node::Str(listed(text)), tree.span);
             return hosts_of(param, &tree, runbook, inventory, resolved, diags);
         }
-        // what the shell hands over may list names with commas, as people do
+        // command-line values may be comma-separated lists
         Node::Str(text) if text.contains(',') => {
-            // a given text is a source of its own, so each part has its place
+            // a `-p` value is its own source, so each element gets an exact span
             let exact = (tree.span.end - tree.span.start) as usize == text.len();
             let mut at = tree.span.start as usize;
             let mut parts = Vec::new();
@@ -182,7 +182,7 @@ fn hosts_of(
     };
     let resolve = |selector: &Selector| hosts(selector, runbook, inventory, resolved, diags);
     let hosts = if text.value.text().is_some_and(|text| text.trim().is_empty()) {
-        // nothing is no host
+        // an empty string means no hosts
         Vec::new()
     } else {
         resolve(&Selector::decode(&text, diags)?)?
@@ -214,7 +214,7 @@ fn hosts_of(
     Some(hosts)
 }
 
-/// Names before anything was picked.
+/// Name lookup before any pick.
 pub(super) struct Static<'a> {
     pub(super) inventory: &'a Inventory,
     pub(super) targets: &'a IndexMap<String, Vec<HostName>>,
@@ -242,11 +242,11 @@ pub(super) fn check_vars(runbook: &Runbook, inventory: &Inventory, hosts: &[Host
         let mut last = None;
         // the message would quote a password
         for tree in found.filter(|var| !var.is_secret()).filter_map(|var| var.value.ok()) {
-            // as a rule, the next host shares it
+            // consecutive hosts usually share the value
             if last.replace(Arc::clone(&tree)).is_some_and(|last| Arc::ptr_eq(&last, &tree)) {
                 continue;
             }
-            // one with expressions has its type when it is read
+            // a value with expressions is type-checked when it is read
             match VarValue::new(&tree) {
                 VarValue::Value(_) => drop(limits.typed_or_say(&limits.converted(&tree), diags)),
                 VarValue::Data(_) => limits.refuse_secrets(&Value::as_written(&tree), diags),

@@ -1,6 +1,7 @@
-//! Parts: runbooks that a runbook uses. Each has names of its own, which are fixed when its step begins: params and
-//! `hosts` are worked out in the names of whoever uses it, its targets in its own. What it gives is worked out when it has
-//! ended, for each of the step's own hosts.
+//! Scopes for parts: runbooks that another runbook uses.
+//!
+//! Each part has its own namespace, fixed when its step begins. Its params and `hosts` are evaluated in the caller's namespace,
+//! and its targets in its own. Its outputs are evaluated when it ends, for each host of the calling step.
 
 use std::sync::Arc;
 
@@ -25,7 +26,7 @@ pub enum PartError {
     HostOutput { name: String, host: String, why: EvalError },
 }
 
-/// Why an argument does not fit the param of a part.
+/// An argument does not fit the param of a part.
 #[derive(Debug, thiserror::Error)]
 pub enum ArgumentError {
     #[error(transparent)]
@@ -40,54 +41,54 @@ pub enum ArgumentError {
     Count(usize),
 }
 
-/// What a part was given.
+/// The resolved params and targets of a part.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Part {
     pub(super) params: IndexMap<String, Value>,
     pub(super) targets: IndexMap<String, Vec<HostName>>,
-    /// The hosts of the step that uses it, when it says so itself.
+    /// The hosts of the `use` step, if it sets `hosts` itself.
     about: Vec<String>,
 }
 
 impl RunScope {
-    /// Before any run, with every part begun as far as it can be.
+    /// An offline scope in which every part has begun, as far as its arguments are known.
     pub fn offline_parts(plan: &Arc<Plan>) -> Self {
         let mut scope = Self::offline(Arc::clone(plan));
         for (step, uses, _) in plan.runbook.parts() {
             let before = scope.enter(&scope.part_of(&step.path));
             let hosts = uses.hosts.and(step.hosts.as_ref()).and_then(|hosts| scope.subjects(hosts).ok());
-            // what is wrong with it is told where the plan is shown
+            // the preview reports any error
             let _ = scope.begin(&step.path, hosts);
             scope.enter(&before);
         }
         scope
     }
 
-    /// The runbook whose names are read: that of the part that was entered, or of the run.
+    /// The current part's runbook, or else the top-level runbook.
     pub fn book(&self) -> &Runbook {
         self.book.as_deref().unwrap_or(&self.plan().runbook)
     }
 
-    /// The targets that are known now, those of the part that was entered.
+    /// The current part's targets that are known so far.
     pub fn known_targets(&self) -> IndexMap<String, Vec<HostName>> {
         let picks = self.book().picks().map(|(_, pick)| pick);
         let picked = picks.filter_map(|pick| Some((pick.name.value.clone(), self.target(&pick.name.value)?.ok()?)));
         self.static_targets().clone().into_iter().chain(picked).collect()
     }
 
-    /// The place in a part, by the path of the step that uses it; "" is the run's own runbook.
+    /// A scope inside the part that step `part` uses; `""` is the top-level runbook.
     pub fn inside(&self, part: &str) -> Self {
         let mut inside = self.same();
         inside.enter(part);
         inside
     }
 
-    /// The place in the part that a step belongs to, by its path.
+    /// A scope inside the part that contains step `path`.
     pub fn around(&self, path: &str) -> Self {
         self.inside(&self.part_of(path))
     }
 
-    /// From here on names are those of a part. Gives the one that was left.
+    /// Switches to a part's namespace. Returns the previous part.
     pub fn enter(&mut self, part: &str) -> String {
         let plan = Arc::clone(self.plan());
         let used = plan.runbook.parts().find(|(step, ..)| step.path == part);
@@ -97,19 +98,19 @@ impl RunScope {
         std::mem::replace(&mut self.part, part.to_owned())
     }
 
-    /// The innermost part that a step belongs to.
+    /// The innermost part that contains a step.
     fn part_of(&self, path: &str) -> String {
         let around = self.plan().runbook.parts().filter(|(step, ..)| step.encloses(path));
         around.map(|(step, ..)| step.path.as_str()).max_by_key(|part| part.len()).unwrap_or_default().to_owned()
     }
 
-    /// A name, as it is told apart from the same name of another part.
+    /// Prefixes a name with the current part, making it unique across parts.
     pub fn qualified(&self, name: &str) -> String {
         if self.part.is_empty() { name.to_owned() } else { format!("{}/{name}", self.part) }
     }
 
-    /// Fixes the params and targets of a part. `hosts`: the hosts of the step that uses it, when it says so itself. The
-    /// error names what cannot be worked out; before a run, what is chosen later is left open instead.
+    /// Fixes the params and targets of a part. `hosts` are those of the `use` step, if it sets them itself.
+    /// Before a run, targets that depend on a pick stay unresolved and are not an error.
     pub fn begin(&self, path: &str, hosts: Option<Vec<String>>) -> Result<(), PartError> {
         let plan = Arc::clone(self.plan());
         let Some((_, uses, book)) = plan.runbook.parts().find(|(step, ..)| step.path == path) else { return Ok(()) };
@@ -150,7 +151,7 @@ impl RunScope {
         if value.gap().is_some() { Ok(value) } else { Ok(param.limits.typed(&value)?) }
     }
 
-    /// The hosts of a selector; `None`: before a run, some of them are chosen later.
+    /// Resolves a selector. Returns `None` before a run if it depends on a pick.
     fn settled(&self, selector: &Selector) -> Result<Option<Vec<HostName>>, Diagnostic> {
         match selector.resolve(self) {
             Ok(hosts) => Ok(Some(hosts)),
@@ -180,7 +181,7 @@ impl RunScope {
         Ok(hosts)
     }
 
-    /// The targets that the part declares, one after the other.
+    /// Resolves the targets that the part declares, in order.
     fn own_targets(&self, path: &str, book: &Runbook, part: &mut Part) -> Result<(), PartError> {
         let mut inside = self.inside(path);
         for (name, target) in &book.targets {
@@ -189,7 +190,7 @@ impl RunScope {
             }
             let named =
                 |why| PartError::Target { name: name.clone(), runbook: book.name.value.clone(), why: Box::new(why) };
-            // each may name those before it
+            // a target may refer to earlier ones
             inside.given = Some(Arc::new(part.clone()));
             if let Some(hosts) = inside.settled(&target.selector).map_err(named)? {
                 part.targets.insert(name.clone(), hosts);
@@ -198,8 +199,8 @@ impl RunScope {
         Ok(())
     }
 
-    /// Works out the outputs of a part that has ended, and gives them to whoever used it: to each host of its step those
-    /// in its eyes, and once those that are about no host.
+    /// Evaluates the outputs of a finished part and stores them in the caller's scope: once for each host of the step, and
+    /// once without a host where possible.
     pub fn end(&self, path: &str, id: &str) -> Result<(), PartError> {
         let inside = self.inside(path);
         let about = inside.given.as_ref().map(|part| part.about.clone()).unwrap_or_default();
@@ -210,7 +211,7 @@ impl RunScope {
         Ok(())
     }
 
-    /// The outputs of the part that was entered, by host (`""`: of none) and name.
+    /// The current part's outputs as (host, name, value); the host is `""` for none.
     fn outputs_of(&self, about: &[String]) -> Result<Vec<(String, String, Value)>, PartError> {
         let mut all = Vec::new();
         for (name, expression) in &self.book().outputs {
@@ -223,7 +224,7 @@ impl RunScope {
             match (about, of(about.first().filter(|_| about.len() == 1).map(String::as_str))) {
                 (_, Ok(value)) => put("", value),
                 ([], Err(why)) => return Err(PartError::Output { name: name.clone(), why }),
-                // it is one of each host
+                // the output exists only per host
                 (_, Err(_)) => {}
             }
         }
@@ -238,12 +239,12 @@ impl RunScope {
         self.given.as_ref().map_or(&self.plan().targets, |part| &part.targets)
     }
 
-    /// A template file, by the name that the author wrote.
+    /// Looks up a template file by the name that the author wrote.
     pub fn template(&self, name: &str) -> Option<Arc<str>> {
         self.plan().templates.get(&self.beside(name)).cloned()
     }
 
-    /// A file that is sent as it is, likewise.
+    /// Looks up a verbatim file by the name that the author wrote.
     pub fn file(&self, name: &str) -> Option<Arc<[u8]>> {
         self.plan().files.get(&self.beside(name)).cloned()
     }
@@ -253,11 +254,11 @@ impl RunScope {
     }
 }
 
-/// The hosts of a param that nobody sets.
+/// The hosts of a param that is not set.
 pub(super) fn default_hosts(param: &Param) -> Option<Selector> {
     if param.limits.optional {
         return Some(Selector::nobody(param.name.span));
     }
-    // what is wrong with it was said when it was read
+    // errors were reported when the runbook was loaded
     Selector::decode(param.default.as_ref()?, &Diagnostics::new())
 }

@@ -1,9 +1,8 @@
-//! What another plan would do otherwise, in lines that can be compared: whom it is about and how they are reached, and each
-//! step with every text as it would be for each host. What is only for readers does not count: comments, titles, names of
-//! what is used, values that nothing uses. Pure.
+//! Compares the effects of two plans: their hosts, connection settings, and each step as rendered for each host. Pure.
 //!
-//! A text whose values are all known is told by what it comes to, so that two ways of writing the same are the same. One
-//! that waits for what a step finds, or holds a secret, is told as it is written, with the values in it that are known.
+//! Comments, titles, the names of referenced values, and unused values do not count. A text whose values are all known is
+//! compared by its result, so equivalent spellings are equal. A text that depends on a step or holds a secret is compared as
+//! written, along with its known values.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -22,18 +21,18 @@ use super::rendered_fields::{Fields, Hosts, hosts, prefixed};
 use super::target_resolver::enter_part;
 use super::{Plan, RunScope};
 
-/// Keys of a step that are for readers, or told otherwise.
+/// Step keys that are only documentation, or are compared separately.
 const NOT_OF_A_STEP: [&str; 7] = ["id", "title", "why", "hosts", "run_on", "steps", "always"];
 
-/// Keys of a runbook that are done, besides its steps.
+/// Runbook keys other than `steps` that affect a run.
 const OF_A_BOOK: [&str; 5] = ["risk", "lock", "defaults", "on_failure", "outputs"];
 
-/// What would be done otherwise by `now` than by `then`.
+/// Lists the differences in effect between two plans.
 pub fn differences(then: &Arc<Plan>, now: &Arc<Plan>) -> Vec<Drift> {
     let redactor = then.redactor();
     now.register_secrets(&redactor);
     let (before, after) = (Effects::of(then), Effects::of(now));
-    // who is no longer touched, or is now, is told by the targets and steps
+    // added and removed hosts show up in the targets and steps
     let reached = before.reached.keys().filter(|name| after.reached.contains_key(*name));
     let mut all: Vec<Drift> = reached.filter_map(|name| differ(name, &before.reached, &after.reached)).collect();
     let new = after.done.keys().filter(|name| !before.done.contains_key(*name));
@@ -50,7 +49,7 @@ pub fn differences(then: &Arc<Plan>, now: &Arc<Plan>) -> Vec<Drift> {
     all.into_iter().map(|one| Drift { lines: one.lines.into_iter().map(clean).collect(), ..one }).collect()
 }
 
-/// Lines, by what they are of.
+/// Multi-line texts, by label.
 type Lines = IndexMap<String, String>;
 
 fn differ(name: &String, before: &Lines, after: &Lines) -> Option<Drift> {
@@ -66,9 +65,9 @@ fn differ(name: &String, before: &Lines, after: &Lines) -> Option<Drift> {
 }
 
 struct Effects {
-    /// How hosts are reached.
+    /// The connection settings of each host.
     reached: Lines,
-    /// The targets, the head of each runbook, the steps in order.
+    /// The targets, the top-level keys of each runbook, and the steps in order.
     done: Lines,
 }
 
@@ -84,7 +83,7 @@ impl Effects {
             let names: Vec<&str> = hosts.iter().map(HostName::as_str).collect();
             (format!("the hosts of {name}"), names.join("\n"))
         });
-        // in which order they are declared makes no difference, and a plan does not keep it
+        // sort the targets: declaration order has no effect, and a stored plan does not keep it
         let limit = touched.iter().map(HostName::as_str).filter(|host| plan.limit.admits(host));
         let limit =
             (!plan.limit.is_none()).then(|| ("the hosts of --limit".to_owned(), limit.collect::<Vec<_>>().join("\n")));
@@ -97,7 +96,7 @@ impl Effects {
         let done = walk.done;
         let reached = stored.hosts.into_iter().filter(|(name, _)| touched.iter().any(|host| host.as_str() == name));
         let reached = reached.map(|(name, mut host)| {
-            // these count where something reads them
+            // these are compared where a step reads them
             host.vars.clear();
             host.shared.clear();
             host.groups.clear();
@@ -108,7 +107,7 @@ impl Effects {
     }
 }
 
-/// Every map of a text by its place.
+/// Indexes every map in a tree by its span.
 fn index<'a>(tree: &'a Tree, maps: &mut HashMap<Span, &'a Tree>) {
     match &tree.value {
         Node::Map(entries) => {
@@ -139,7 +138,7 @@ impl Walk<'_> {
         self.done.insert(name.to_owned(), lines);
     }
 
-    /// `each`: the list of a group around them over whose items they are done.
+    /// `each` is the `for_each` list of an enclosing group.
     fn steps(&mut self, steps: &[Step], each: Option<&Expr>) {
         for step in steps {
             let each = step.flow.for_each.as_ref().or(each);
@@ -169,10 +168,10 @@ impl Walk<'_> {
         self.done.insert(format!("step {}", step.path), lines);
     }
 
-    /// The steps of a part, in its own names.
+    /// Walks the steps of a part in its own namespace.
     fn part(&mut self, step: &Step, uses: &Use) {
         let Some(book) = &uses.book else { return };
-        // what is wrong with it is told where the plan is made
+        // planning reports any error
         let (before, _) = enter_part(&mut self.scope, step, uses);
         self.book(book, &format!("the runbook {} at {}", book.name.value, step.path));
         self.steps(uses.steps(), None);
@@ -180,7 +179,7 @@ impl Walk<'_> {
     }
 }
 
-/// A text as it would be carried out, line by line.
+/// Collects the rendered lines of a step or runbook.
 struct Text<'a, 'w> {
     fields: Fields<'a>,
     scope: &'w RunScope,
@@ -204,7 +203,7 @@ impl Text<'_, '_> {
                     self.add(&format!("{key}.{}", name.value), value);
                 }
             }
-            // one and a list of one are the same
+            // a single value equals a list of one
             Node::List(items) if items.len() == 1 => self.add(key, &items[0]),
             Node::List(items) => {
                 for (n, item) in items.iter().enumerate() {

@@ -1,5 +1,5 @@
-//! A plan as one file that a person keeps, looks at, hands on and has carried out: what a run needs, what it was made of,
-//! and digests that show whether somebody changed it.
+//! Reads and writes plan files, which an operator can keep, review, share and run.
+//! A file has the stored plan, its origin, and digests that reveal edits.
 //!
 //! ```text
 //! { "refloat_plan": 1, "version": "…", "plan": "the name of the plan",
@@ -17,10 +17,10 @@ use crate::base::digest::Digest;
 use crate::event::Origin;
 use crate::runbook::{Runbook, SecretFrom, ValueType};
 
-/// The form that is written and read.
+/// The version of the file format.
 const FORM: u64 = 1;
 
-/// The key that says what the file is, and in which form.
+/// The key that marks a plan file and holds its format version.
 const TITLE: &str = "refloat_plan";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,36 +28,32 @@ pub struct PlanFile {
     refloat_plan: u64,
     /// The version of refloat that made it.
     pub version: String,
-    /// Its name.
+    /// The plan's digest.
     pub plan: Digest,
-    /// The files that it was made of.
+    /// The plan's source files.
     pub origin: Origin,
-    /// What was given for it, without secrets.
+    /// The supplied params, without secrets.
     pub params: BTreeMap<String, String>,
-    /// The variables of the environment that counted, without secrets; those that were not set, too.
+    /// The environment variables that the runbook reads, including unset ones, without secrets.
     pub env: BTreeMap<String, Option<String>>,
     pub stored: Stored,
     sum: Digest,
 }
 
-/// Why a file is no plan that can be carried out.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PlanFileError {
-    /// Something else.
     #[error("not a plan of refloat, or truncated")]
     Other,
-    /// Of another version.
     #[error(
         "refloat {version} wrote it in a format that this version cannot read; make the plan again with this version, or run it with refloat {version}"
     )]
     Form { version: String },
-    /// Not what was written.
     #[error("it was edited or damaged: its digest does not match; make the plan again")]
     Damaged,
 }
 
 impl PlanFile {
-    /// A plan for a file. Secrets that were given are left out.
+    /// Omits secret params and variables.
     pub fn new(
         plan: &Plan,
         origin: Origin,
@@ -83,22 +79,22 @@ impl PlanFile {
         this
     }
 
-    /// The file.
+    /// Serializes the file.
     ///
     /// # Panics
-    /// Never: texts, numbers and maps of them are JSON.
+    /// Never: strings, numbers and maps of them always serialize.
     pub fn bytes(&self) -> Vec<u8> {
         let mut bytes = serde_json::to_vec_pretty(self).expect("texts, numbers and maps of them are JSON");
         bytes.push(b'\n');
         bytes
     }
 
-    /// Whether a file is a plan of refloat, of whatever form and in whatever state.
+    /// Whether the bytes are a plan file, even a damaged one or one in another format.
     pub fn is_one(bytes: &[u8]) -> bool {
         !matches!(Self::read(bytes), Err(PlanFileError::Other))
     }
 
-    /// Reads a file back. Nothing in it is believed.
+    /// Parses an untrusted file and verifies its digests.
     pub fn read(bytes: &[u8]) -> Result<Self, PlanFileError> {
         let written: serde_json::Value = serde_json::from_slice(bytes).map_err(|_| PlanFileError::Other)?;
         let form = written.get(TITLE).and_then(serde_json::Value::as_u64).ok_or(PlanFileError::Other)?;
@@ -108,7 +104,7 @@ impl PlanFile {
             return Err(PlanFileError::Form { version: version.to_owned() });
         }
         let this: Self = serde_json::from_value(written.clone()).map_err(|_| PlanFileError::Damaged)?;
-        // what was added to it would not be seen otherwise
+        // a round trip detects added keys, which deserializing ignores
         let whole = serde_json::to_value(&this).is_ok_and(|again| again == written);
         if whole && this.sum == this.digest() && this.plan == this.stored.name() {
             Ok(this)
@@ -122,7 +118,7 @@ impl PlanFile {
     }
 }
 
-/// The variables of the environment that a runbook takes values from. One that gives a secret, too, is none of them.
+/// The environment variables that a runbook reads, except any that supplies a secret.
 fn variables(runbook: &Runbook) -> Vec<&str> {
     let params = runbook.books().flat_map(|book| book.params.values().map(|p| (&p.limits, &p.env, &p.from)));
     let vars = runbook.books().flat_map(|book| book.vars.values().map(|v| (&v.limits, &v.env, &v.from)));

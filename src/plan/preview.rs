@@ -1,5 +1,5 @@
-//! What a plan would do, resolved offline: every step, host and rendered command, with marked holes where a value is not
-//! known before a step has run. At a gate, the same with what the run has found so far.
+//! Previews a plan offline: every step, host and rendered command, with marked holes for values that depend on a step.
+//! A preview at a gate also uses the run's results so far.
 
 use std::sync::Arc;
 
@@ -19,13 +19,12 @@ use super::render::{hole, in_full, log_of, picked_later, sent_along, user, watch
 use super::target_resolver::enter_part;
 use super::{Items, Plan, RunScope, View};
 
-/// The steps of a plan, in order.
 pub fn preview(plan: &Arc<Plan>) -> Vec<StepView> {
     let redactor = plan.redactor();
     all_steps(RunScope::offline(Arc::clone(plan)), None, &redactor)
 }
 
-/// The same with all that a run knows at a gate, and with whole commands. Steps that are over have no hosts.
+/// Previews a run that waits at a gate, using its results and showing full commands. Finished steps list no hosts.
 pub fn preview_at(gate: &AtGate<'_>, scope: &RunScope, redactor: &Redactor) -> Vec<StepView> {
     all_steps(scope.ahead(), Some(gate), redactor)
 }
@@ -47,7 +46,7 @@ fn all_steps(mut scope: RunScope, gate: Option<&AtGate<'_>>, redactor: &Redactor
     steps
 }
 
-/// Records the steps that can never be carried out, so that nothing begins.
+/// Reports an error for each step that can never run, so that the run does not start.
 pub fn refuse(steps: &[StepView], diags: &Diagnostics) {
     for step in steps {
         let broken: Vec<&HostView> = step.hosts.iter().filter(|host| host.state == HostState::Impossible).collect();
@@ -58,28 +57,28 @@ pub fn refuse(steps: &[StepView], diags: &Diagnostics) {
     }
 }
 
-/// What is around a step.
+/// Context inherited from enclosing steps.
 #[derive(Clone, Copy)]
 struct Around<'a> {
     number: &'a str,
-    /// Whether it is carried out is not known yet.
+    /// Whether an enclosing step may be skipped.
     perhaps: bool,
-    /// The items of a group.
+    /// The items of the enclosing group.
     each: &'a [Option<Items>],
-    /// The hosts for which a group is not carried out.
+    /// The hosts that enclosing groups exclude.
     without: &'a [String],
-    /// Where the run waits; none: it has not begun.
+    /// The gate at which the run waits; `None` before the run.
     gate: Option<&'a AtGate<'a>>,
 }
 
 impl Around<'_> {
-    /// Whether a step would make a secret of what the run has found.
+    /// Whether to hide a step because it would mark the run's results as sensitive.
     fn hides(&self, step: &Step) -> bool {
         self.gate.is_some() && step.sensitive && matches!(step.body, Body::Controller(_))
     }
 }
 
-/// `first`: the number of the first step in what is around them.
+/// Previews sibling steps, numbering them from `first`.
 fn walk(steps: &[Step], first: usize, around: Around<'_>, scope: &mut RunScope, into: &mut Vec<StepView>) {
     for (at, step) in (first..).zip(steps) {
         match around.gate {
@@ -103,13 +102,13 @@ fn walk(steps: &[Step], first: usize, around: Around<'_>, scope: &mut RunScope, 
     }
 }
 
-/// A step, and then those in it.
+/// Previews a step and then its nested steps.
 fn visit(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope, into: &mut Vec<StepView>) {
     let perhaps = around.perhaps || !step.when.is_empty() || !step.done_when.is_empty();
     let (mut shown, own) = one(step, at, around, scope);
     let each = own.as_deref().unwrap_or(around.each);
     let has_nobody = without_hosts(step, scope).is_some();
-    // its hosts are found before its own `when` is asked
+    // a step's hosts are resolved before its own `when` is evaluated
     if around.perhaps || (perhaps && !has_nobody) {
         let broken = shown.hosts.iter_mut().filter(|host| host.state == HostState::Impossible);
         broken.for_each(|host| host.state = HostState::Planned);
@@ -122,7 +121,7 @@ fn visit(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope, into:
     if let (Body::Controller(action), false, [None]) = (&step.body, perhaps || around.hides(step), each) {
         foresee(&**action, step, scope);
     }
-    // what is around a gate that waits has begun
+    // steps that enclose the waiting gate have already begun
     let has_begun = around.gate.is_some_and(|gate| gate.is_in(step));
     let mut inner = Around { number: &number, perhaps: perhaps && !has_begun, each, ..around };
     let without;
@@ -132,7 +131,7 @@ fn visit(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope, into:
         let mut skipped = excluded_hosts(step, &hosts, scope);
         let nobody = !hosts.is_empty() && skipped.len() == hosts.len();
         if !has_begun && (nobody || matches!(condition(step, None, scope), Condition::Fails(_))) {
-            // nothing of it is carried out
+            // all nested steps are skipped
             return;
         }
         if let Some(batch) = around.gate.and_then(|gate| gate.batch_of(step)) {
@@ -152,7 +151,7 @@ fn visit(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope, into:
     walk(&step.flow.always, members + 1, inner, scope, into);
 }
 
-/// The steps of a part, in its own names. What is not known yet when it begins is not known in it.
+/// Previews the steps of a part in its own namespace. Arguments that are unknown at its start stay unknown.
 fn part(step: &Step, uses: &Use, inner: Around<'_>, scope: &mut RunScope, into: &mut Vec<StepView>) {
     let (before, begun) = match inner.gate {
         Some(gate) if gate.is_in(step) => (scope.enter(&step.path), Ok(())),
@@ -166,12 +165,12 @@ fn part(step: &Step, uses: &Use, inner: Around<'_>, scope: &mut RunScope, into: 
     }
     walk(uses.steps(), 1, inner, scope, into);
     scope.enter(&before);
-    // what is not known yet is unknown in it, and what cannot be worked out is told by the run
+    // unknown outputs stay unknown, and the run reports evaluation errors
     let _ = scope.end(&step.path, &step.id.value);
 }
 
-/// What an action sets is known now where all that it is made of is, so that the plan shows it in later steps. Only for one
-/// that is certainly carried out: a skipped one sets nothing.
+/// Records the outputs of a controller action whose inputs are all known, so that later steps show them.
+/// Call it only for a step that certainly runs: a skipped step sets nothing.
 fn foresee(action: &dyn ControllerAction, step: &Step, scope: &mut RunScope) {
     let Ok(hosts) = step.hosts.as_ref().map_or(Ok(Vec::new()), |hosts| scope.subjects(hosts)) else { return };
     let places: Vec<Option<&str>> = match hosts.as_slice() {
@@ -188,7 +187,7 @@ fn foresee(action: &dyn ControllerAction, step: &Step, scope: &mut RunScope) {
     }
 }
 
-/// A step, and the items that it goes over itself.
+/// Returns the view of a step, and its own items if it loops.
 fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (StepView, Option<Vec<Option<Items>>>) {
     let (mut hosts, later) = match &step.hosts {
         None => (Vec::new(), None),
@@ -250,7 +249,7 @@ fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (Ste
     (shown, own)
 }
 
-/// Why a step has no hosts, where no pick can change that.
+/// A row that explains why a step has no hosts, unless a pick could still change that.
 fn without_hosts(step: &Step, scope: &RunScope) -> Option<HostView> {
     let selector = step.hosts.as_ref().filter(|selector| scope.waits_for(selector).is_none())?;
     match scope.resolve(selector) {
@@ -260,7 +259,7 @@ fn without_hosts(step: &Step, scope: &RunScope) -> Option<HostView> {
     }
 }
 
-/// What is done on a host, or that nothing of it can be done.
+/// A row for a host. `broken` marks the step as impossible there.
 fn on(host: Option<&str>, what: String, broken: bool) -> HostView {
     let state = if broken { HostState::Impossible } else { HostState::Planned };
     HostView { host: host.map(str::to_owned), state, mark: state.mark(), what, ..HostView::default() }
@@ -270,7 +269,7 @@ fn left_out(host: Option<&str>, why: String) -> HostView {
     HostView { state: HostState::Skipped, ..on(host, why, false) }
 }
 
-/// Why the logs of a watch can never be read, or what is watched for is nothing that can be.
+/// An error row if a watch's log or patterns can never be rendered.
 fn unwatchable(step: &Step, about: &[String], scope: &RunScope) -> Option<HostView> {
     let watch = step.watch.as_ref()?;
     let hosts = watch.hosts.as_ref().map_or_else(|| Ok(about.to_vec()), |selector| scope.resolve(selector)).ok()?;
@@ -284,7 +283,7 @@ fn unwatchable(step: &Step, about: &[String], scope: &RunScope) -> Option<HostVi
     broken.then(|| on(host.as_deref(), format!("watches a log: {what}"), true))
 }
 
-/// What is known to be skipped.
+/// A "skipped" row if `when` is known to be false.
 fn skipped(step: &Step, host: Option<&str>, scope: &RunScope) -> Option<HostView> {
     let Condition::Fails(when) = condition(step, host, scope) else { return None };
     Some(left_out(host, format!("skipped: `{when}` is false")))

@@ -1,4 +1,4 @@
-//! A step with its values, for one host: its surroundings, what it would do, that in one line, and the logs of its watch.
+//! Renders a step for one host: its surroundings, action, one-line summary and watched logs.
 
 use secrecy::SecretString;
 
@@ -31,12 +31,12 @@ pub(super) fn user(step: &Step, placement: &Placement, scope: &RunScope) -> Opti
     }
 }
 
-/// The user of a step without `sudo`, by `become` of the host on which it runs.
+/// The user of a step without `sudo`, from the `become` setting of the host on which it runs.
 fn default_user(placement: &Placement, scope: &RunScope) -> Option<String> {
     scope.plan().inventory.host(&placement.executor)?.connect.privilege.default_user().map(str::to_owned)
 }
 
-/// The `cwd` of a step, if it has one that is known.
+/// The `cwd` of a step, if set and known.
 pub(super) fn cwd(step: &Step, placement: &Placement, scope: &RunScope) -> Option<String> {
     let view = View::new(scope, Some(&placement.subject), None);
     let written = step.surroundings.cwd.as_ref()?.render(&view).ok()?.text;
@@ -49,7 +49,7 @@ pub(super) fn project_folder(placement: &Placement, user: Option<&str>, scope: &
     scope.run().folder.clone().filter(|_| is_ours)
 }
 
-/// A path that may be relative to a folder.
+/// Resolves a relative path against `folder`, if given.
 pub(super) fn below(folder: Option<&str>, path: String) -> String {
     match folder {
         Some(folder) if !path.starts_with('/') => format!("{folder}/{}", path.trim_start_matches("./")),
@@ -57,8 +57,8 @@ pub(super) fn below(folder: Option<&str>, path: String) -> String {
     }
 }
 
-/// The surroundings of a step at a placement: texts in the eyes of the host it is about, what the inventory says of the one on
-/// which it happens.
+/// Renders the surroundings of a step. Templates are evaluated for the subject host; inventory settings come from the
+/// executing host.
 pub fn surroundings(step: &Step, placement: &Placement, scope: &RunScope) -> Result<Login, EvalError> {
     let view = View::new(scope, Some(&placement.subject), None);
     let text = |text: &Text| known(text.render(&view)?);
@@ -84,7 +84,7 @@ pub fn surroundings(step: &Step, placement: &Placement, scope: &RunScope) -> Res
     Ok(login)
 }
 
-/// An action at a placement, every text rendered.
+/// Renders an action for a placement.
 pub fn prepare(
     action: &dyn Action,
     step: &Step,
@@ -96,7 +96,7 @@ pub fn prepare(
     ready(action, step, Some(placement), &login, scope, holes)
 }
 
-/// The hosts that a transfer would read at a placement. A run wants exactly one.
+/// The source hosts of a transfer at a placement. A run requires exactly one.
 pub(super) fn sources(transfer: &Transfer, placement: &Placement, scope: &RunScope) -> Result<Vec<String>, EvalError> {
     match &transfer.host {
         SourceHost::Receiver => Ok(vec![placement.executor.clone()]),
@@ -108,7 +108,7 @@ pub(super) fn sources(transfer: &Transfer, placement: &Placement, scope: &RunSco
     }
 }
 
-/// Who reads the source of a transfer, at a placement on the host of that source; none: the login user.
+/// The user that reads a transfer's source; `None` means the login user. `placement` must be on the source host.
 pub(super) fn source_user(
     transfer: &Transfer,
     step: &Step,
@@ -179,7 +179,7 @@ fn first_placement(step: &Step, host: &str, scope: &RunScope) -> Placement {
     Placement { subject: host.to_owned(), executor: elsewhere.unwrap_or_else(|| host.to_owned()) }
 }
 
-/// What an action does on a host, uncut, with marked holes for what is not known. Failing that, as it is written.
+/// The full text of an action on a host, with marked holes for unknown values. Falls back to the text as written.
 pub(super) fn in_full(action: &dyn Action, step: &Step, host: Option<&str>, scope: &RunScope) -> String {
     let placement = host.map(|host| first_placement(step, host, scope));
     if let Ok(ready) = ready(action, step, placement.as_ref(), &Login::default(), scope, Holes::Anywhere) {
@@ -192,7 +192,7 @@ pub(super) fn in_full(action: &dyn Action, step: &Step, host: Option<&str>, scop
     )
 }
 
-/// The folder, variables and input of a command. A text with a secret stays as it is written.
+/// Formats the cwd, environment and stdin of a command. Text with a secret is shown as written.
 pub(super) fn sent_along(action: &dyn Action, step: &Step, host: Option<&str>, scope: &RunScope) -> Option<String> {
     let (stdin, view) = (action.invoked()?.stdin, View::new(scope, host, None));
     let line = |(label, text): (String, &Text)| {
@@ -210,7 +210,7 @@ pub(super) fn sent_along(action: &dyn Action, step: &Step, host: Option<&str>, s
     (!lines.is_empty()).then(|| lines.join("\n"))
 }
 
-/// What a step does on a host, in one line.
+/// A one-line summary of a step on a host.
 pub(super) fn what(step: &Step, host: Option<&str>, scope: &RunScope) -> Result<String, EvalError> {
     let view = View::new(scope, host, None);
     Ok(match &step.body {
@@ -251,7 +251,7 @@ pub(super) fn what(step: &Step, host: Option<&str>, scope: &RunScope) -> Result<
     })
 }
 
-/// Why something cannot be shown yet, or never can, which is true.
+/// Explains why a text cannot be rendered. The flag is true if it never can be.
 pub(super) fn hole(error: &EvalError, later: bool) -> (String, bool) {
     match error.waits_for() {
         Some(step) => (format!("unknown until `{step}`"), false),
@@ -260,7 +260,7 @@ pub(super) fn hole(error: &EvalError, later: bool) -> (String, bool) {
     }
 }
 
-/// The log of a host: what it is called, and where it is read.
+/// The name and source of the watched log on a host.
 pub fn log_of(watch: &Watch, host: &str, scope: &RunScope) -> Result<(String, LogSource), EvalError> {
     let text = watch.log.render(&View::new(scope, Some(host), None)).and_then(known)?;
     let enter = scope.plan().inventory.host(&HostName::new(host)).map(|host| host.connect.command.as_slice());
@@ -268,9 +268,9 @@ pub fn log_of(watch: &Watch, host: &str, scope: &RunScope) -> Result<(String, Lo
     Ok((text, source.map_err(invalid)?))
 }
 
-/// What is watched for on these hosts.
+/// Renders the patterns and amounts of a watch for these hosts.
 pub fn watch_spec(watch: &Watch, hosts: &[String], scope: &RunScope) -> Result<matcher::Spec, EvalError> {
-    // patterns are the same for all hosts, so they are rendered in the eyes of the first
+    // patterns are the same for all hosts, so render them for the first
     let view = View::new(scope, hosts.first().map(String::as_str), None);
     let some = |pattern: String| {
         if pattern.is_empty() { Err(invalid("a line to watch for is empty".to_owned())) } else { Ok(pattern) }

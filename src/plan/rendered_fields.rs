@@ -1,5 +1,5 @@
-//! What is written in a step and has a value when it is carried out (texts, expressions, selectors, templates and files),
-//! and for which hosts each is rendered.
+//! Finds the fields of a step that are rendered at run time (texts, expressions, selectors, templates and files), and the
+//! hosts for which each is rendered.
 
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -19,31 +19,30 @@ use crate::text::Sp;
 use super::drift::content;
 use super::{RunScope, View};
 
-/// The hosts for which something is rendered, or none.
+/// The hosts for which a field is rendered; `None` stands for no host.
 pub(super) type Hosts = Rc<[Option<String>]>;
 
-/// What is rendered once, for no host.
+/// For a field that is rendered once, without a host.
 pub(super) fn no_host() -> Hosts {
     Rc::new([None])
 }
 
-/// What can be known of a path before a run; what others lead to is known when it goes on.
+/// Path roots whose values are known before a run.
 const KNOWN: [&str; 4] = ["params", "vars", "host", "targets"];
 
-/// The same of a path that starts from hosts.
+/// Fields of a host that are known before a run.
 const KNOWN_OF_HOSTS: [&str; 4] = ["name", "address", "groups", "vars"];
 
-/// Something that is written.
 enum Field<'a> {
     Text(&'a dyn AnyText),
-    /// A template that is written in place.
+    /// An inline template.
     Inline(&'a Sp<String>, &'a Compiled),
-    /// The name of a template file, and the file.
+    /// The name and contents of a template file.
     Template(&'a Sp<String>, Compiled),
-    /// The name of a file that is sent as it is.
+    /// The name of a file that is sent verbatim.
     File(&'a Sp<String>),
     Hosts(&'a Selector),
-    /// What is said when a guard does not hold: it does nothing.
+    /// A guard's failure message, which has no effect on the run.
     Message(&'a dyn AnyText),
 }
 
@@ -65,7 +64,7 @@ impl Field<'_> {
         }
     }
 
-    /// What it is for a host, for items of `each`.
+    /// Renders the field for a host and the items of `each`.
     fn render(&self, scope: &RunScope, host: Option<&str>, each: Option<&Expr>) -> String {
         let view = View::new(scope, host, None);
         let reads = || read(self.references(), each, &view);
@@ -83,14 +82,14 @@ impl Field<'_> {
         }
     }
 
-    /// Whether it may be another thing for another host.
+    /// Whether the value may differ between hosts.
     fn is_of_a_host(&self) -> bool {
         let of_a_host = |read: &Reference| matches!(read.path.first().map(String::as_str), Some("vars" | "host"));
         self.references().iter().any(of_a_host)
     }
 }
 
-/// The hosts of a selector; as it is written, where they are chosen later.
+/// The hosts of a selector, or its text if they are picked later.
 pub(super) fn hosts(selector: &Selector, scope: &RunScope) -> String {
     match scope.resolve(selector) {
         Ok(hosts) if hosts.is_empty() => "none".to_owned(),
@@ -99,14 +98,14 @@ pub(super) fn hosts(selector: &Selector, scope: &RunScope) -> String {
     }
 }
 
-/// What is read, with the values that are known before a run. `Err`: something is not known, or is a secret.
+/// The references that are known before a run, as `path = value`. `Err` if any reference is unknown or secret.
 type Reads = Result<IndexSet<String>, IndexSet<String>>;
 
 fn read(references: &[Reference], each: Option<&Expr>, view: &View<'_>) -> Reads {
     let (mut known, mut open) = (IndexSet::new(), false);
     for reference in references {
         let root = reference.path.first().map_or("", String::as_str);
-        // an element of a list that is read as well
+        // skip an element of a list that is itself referenced
         let Some(expression) = reference.expression() else { continue };
         let known_roots = if reference.base == RefBase::Root { KNOWN } else { KNOWN_OF_HOSTS };
         let (expression, value) = match each {
@@ -134,7 +133,7 @@ fn read(references: &[Reference], each: Option<&Expr>, view: &View<'_>) -> Reads
     if open { Err(known) } else { Ok(known) }
 }
 
-/// A text with its values. While one of them is not known, or is a secret, as it is written, and below it the others.
+/// Renders a text. If it uses an unknown value, a secret or the time, returns its source followed by the known values.
 fn value_or_source(
     source: &str,
     reads: Reads,
@@ -152,7 +151,7 @@ fn value_or_source(
     }
 }
 
-/// Notices whether the time is asked for: what comes of that is another thing each time.
+/// Detects reads of the current time, which would make every rendering differ.
 struct Timed<'a> {
     view: &'a View<'a>,
     asked: AtomicBool,
@@ -176,24 +175,24 @@ fn shown(value: &Value) -> String {
     }
 }
 
-/// Everything that is written in a step, and stands in its text or around it.
+/// The fields of a step, both its own and inherited ones.
 pub(super) struct Fields<'a> {
     all: Vec<(Field<'a>, Hosts)>,
     at: HashMap<Span, Vec<usize>>,
     used: Vec<bool>,
-    /// The list over whose items the step is done, or a group around it.
+    /// The `for_each` list of the step or of an enclosing group.
     each: Option<&'a Expr>,
 }
 
 impl<'a> Fields<'a> {
-    /// Those of a step. `touched`: for whom what is about hosts is rendered that are chosen later.
+    /// Collects the fields of a step. `touched` is the fallback for hosts that are picked later.
     pub(super) fn of_step(step: &'a Step, each: Option<&'a Expr>, scope: &RunScope, touched: &Hosts) -> Self {
         let mut finder = Finder { scope, touched, all: Vec::new() };
         finder.step(step);
         Self::new(finder.all, each)
     }
 
-    /// Those of a runbook that are not in its steps.
+    /// Collects the fields of a runbook outside its steps.
     pub(super) fn of_book(book: &'a Runbook) -> Self {
         let locks = book.lock.iter().map(|text| text as &dyn AnyText);
         let outputs = book.outputs.values().map(|expression| expression as &dyn AnyText);
@@ -208,19 +207,18 @@ impl<'a> Fields<'a> {
         Self { used: vec![false; all.len()], all, at, each }
     }
 
-    /// What all of it reads.
+    /// The references of all fields.
     pub(super) fn reads(&self) -> impl Iterator<Item = &Reference> {
         self.all.iter().flat_map(|(field, _)| field.references())
     }
 
-    /// Whom it names.
     pub(super) fn selectors(&self) -> impl Iterator<Item = &Selector> {
         self.all.iter().filter_map(|(field, _)| if let Field::Hosts(selector) = field { Some(*selector) } else { None })
     }
 
-    /// The lines of what stands at a place. None: nothing that has a value of its own.
+    /// Renders the fields at a span and marks them as used. Returns `None` if there are none.
     pub(super) fn take(&mut self, place: Span, key: &str, scope: &RunScope) -> Option<Vec<String>> {
-        // what an alias repeats has the place of its definition, and need not be a message here
+        // a YAML alias has the span of its anchor, so a message may be reused here as something else
         let counts = |n: &usize| key.ends_with("message") || !matches!(self.all[*n].0, Field::Message(_));
         let found: Vec<usize> = self.at.get(&place)?.iter().copied().filter(counts).collect();
         for n in &found {
@@ -229,7 +227,7 @@ impl<'a> Fields<'a> {
         (!found.is_empty()).then(|| found.into_iter().flat_map(|n| self.lines(n, key, scope)).collect())
     }
 
-    /// The lines of what stands elsewhere and counts here as well.
+    /// Renders the inherited fields: those that `take` has not used.
     pub(super) fn rest(&self, scope: &RunScope) -> Vec<String> {
         let rest = (0..self.all.len()).filter(|n| !self.used[*n] && !self.all[*n].0.span().is_nowhere());
         rest.flat_map(|n| self.lines(n, "from around it", scope)).collect()
@@ -253,12 +251,12 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// Each line of a text behind its key.
+/// Prefixes each line of a text with its key.
 pub(super) fn prefixed(key: &str, text: &str) -> Vec<String> {
     text.split('\n').map(|line| format!("{key}: {line}")).collect()
 }
 
-/// Finds what is written in a step.
+/// Collects the fields of a step.
 struct Finder<'a, 'w> {
     scope: &'w RunScope,
     touched: &'w Hosts,
@@ -266,8 +264,8 @@ struct Finder<'a, 'w> {
 }
 
 impl<'a> Finder<'a, '_> {
-    /// The hosts of a selector; of those that are chosen later, whoever may be chosen. Where that is not all that a
-    /// selector says, whoever may be touched.
+    /// The hosts of a selector, or the candidates if it names only pending picks. Any other unresolved selector gives all
+    /// touched hosts.
     fn whom(&self, selector: &Selector) -> Hosts {
         if let Ok(hosts) = self.scope.resolve(selector) {
             return hosts.into_iter().map(Some).collect();
@@ -279,7 +277,7 @@ impl<'a> Finder<'a, '_> {
         from.map_or_else(|| Rc::clone(self.touched), |hosts| hosts.collect::<IndexSet<_>>().into_iter().collect())
     }
 
-    /// What reads nothing is what is written.
+    /// Adds a text, unless it has no references and so renders as written.
     fn text(&mut self, text: &'a dyn AnyText, hosts: &Hosts) {
         if !text.references().is_empty() {
             self.all.push((Field::Text(text), Rc::clone(hosts)));
@@ -306,7 +304,7 @@ impl<'a> Finder<'a, '_> {
         }
         self.body(&step.body, &own);
         step.undo.steps().for_each(|entry| self.body(&entry.body, &own));
-        // these are of each host that anything is asked of
+        // the surroundings apply to every host that the step queries
         let asked = self.all[before..].iter().filter_map(|(field, _)| match field {
             Field::Hosts(selector) => Some(self.whom(selector)),
             _ => None,

@@ -1,5 +1,4 @@
-//! From what was stored of a plan to the plan itself: a run that goes on works on what was fixed when it began, not on
-//! what the files say now.
+//! Restores a stored plan, so that a resumed run uses the plan it began with and not the current files.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -20,7 +19,7 @@ use super::stored::VERSIONS;
 use super::stored_hosts::StoredHost;
 use super::{Given, Plan, Stored};
 
-/// Reads a stored plan back. Secrets are not kept, so they are given again. `None` when a mistake was recorded.
+/// Restores a plan. Secrets are not stored, so `given` must supply them. Returns `None` after reporting an error to `diags`.
 pub fn restore(
     bytes: &[u8],
     digest: Digest,
@@ -109,7 +108,7 @@ pub fn restore(
     })
 }
 
-/// The same to be looked at: what stands for a secret in it is no secret.
+/// Restores a plan for display only, with placeholders for its secrets.
 pub fn restore_shown(bytes: &[u8], digest: Digest) -> Option<Plan> {
     const INSTEAD: &str = "a secret";
     let stored: Stored = serde_json::from_slice(bytes).ok()?;
@@ -124,7 +123,7 @@ pub fn restore_shown(bytes: &[u8], digest: Digest) -> Option<Plan> {
     restore(bytes, digest, &given, &mut Sources::default(), &Diagnostics::new())
 }
 
-/// Whether `-p NAME=TEXT` agrees with a restored plan: it gives a secret again, or the value that the plan has.
+/// Whether `-p NAME=TEXT` agrees with a restored plan: it supplies a secret again, or repeats the plan's value.
 pub fn keeps_param(plan: &Plan, name: &str, text: &str) -> bool {
     if let Some((_, var)) = name.split_once('/') {
         return plan.runbook.var_is_secret(var) == Some(true);
@@ -154,7 +153,7 @@ fn params(
     let mut params = IndexMap::new();
     for (name, param) in &runbook.params {
         let Some(kept) = stored.get(name) else { continue };
-        // an optional one that nobody gave was kept as null
+        // an optional secret that was not set is stored as null
         let value = if param.limits.kind.value == runbook::ValueType::Secret && !kept.is_null() {
             let written = given.params.iter().find(|(of, _)| of == name).map(|(_, text)| Value::str(text.as_str()));
             let Some(value) = written.or_else(|| external_value(param, given, diags)) else {
@@ -180,7 +179,7 @@ fn params(
     params
 }
 
-/// The values of a host; a secret is given again, as `-p HOST/NAME=…`.
+/// Restores the vars of a host. Secrets must be passed again as `-p HOST/NAME=…`.
 fn vars(
     runbook: &Runbook,
     host: &str,
@@ -214,7 +213,7 @@ fn vars(
     vars.into_iter().collect()
 }
 
-/// A stored value as the inventory had it. Numbers keep their kind.
+/// Converts a stored value back to an inventory tree, keeping integers and floats distinct.
 fn tree(json: &serde_json::Value, at: Span) -> Tree {
     use serde_json::Value as Json;
     let node = match json {
@@ -291,7 +290,7 @@ groups: { servers: { hosts: "b-*" }, all_of_them: { children: servers } }
         for hidden in ["s3cret", "h1dden", "password", "SIGN-1"] {
             assert!(!String::from_utf8_lossy(&plan.stored).contains(hidden), "{hidden}");
         }
-        // what was not given then is not given now
+        // an optional secret that was unset stays unset
         let env = |name: &str| Some(if name == "TOKEN" { "s3cret" } else { "others" }.to_owned());
         let back = again(&plan.stored, &env).expect("a plan");
         assert_eq!(back.params, plan.params);
@@ -310,7 +309,7 @@ groups: { servers: { hosts: "b-*" }, all_of_them: { children: servers } }
             assert_eq!(values(back), values(kept));
             assert!(back.vars.get("password").is_none());
         }
-        // the order of the inventory, not of the names; hosts that the plan does not touch are not kept
+        // inventory order, not name order; hosts that the plan does not touch are not stored
         let names: Vec<String> = back.inventory.hosts().map(|host| host.name.to_string()).collect();
         assert_eq!(names, ["b-10", "b-9"]);
         assert_eq!(back.inventory.group("all_of_them").expect("kept").hosts.len(), 2);

@@ -1,6 +1,6 @@
-//! What is known while a run goes on: picks, outputs, outcomes. Expressions read it through a [`View`](super::View).
+//! Holds the picks, outputs and outcomes of a run. Expressions read them through a [`View`](super::View).
 //!
-//! A [`RunScope`] is a place to read from: the names of a part, and an item. All places of a run share what it knows.
+//! A [`RunScope`] adds a position to that state: the current part and items. All scopes of a run share the state.
 
 mod foresight;
 
@@ -17,56 +17,54 @@ use crate::template::Value;
 use super::Plan;
 use super::part::Part;
 
-/// A target has no hosts yet.
+/// A target that has not been picked yet.
 pub(super) struct NotPicked {
-    /// The step that picks them.
+    /// The step that picks it.
     pub(super) step: String,
 }
 
-/// What `run.*` is.
+/// The values of `run.*`.
 #[derive(Clone, Debug, Default)]
 pub struct RunFacts {
     pub id: String,
-    /// When it began, RFC 3339.
+    /// Start time in RFC 3339.
     pub started_at: String,
     /// `run` or `check`.
     pub mode: &'static str,
-    /// Who runs it.
     pub operator: String,
-    /// The project's folder on the controller; none: its commands run in `/`.
+    /// The project's folder on the controller. With `None`, its commands run in `/`.
     pub folder: Option<String>,
 }
 
 #[derive(Clone, Debug, Default)]
 pub struct Results {
-    /// The hosts that it ran on; empty for a step without hosts.
+    /// The hosts that the step ran on; empty for a step without hosts.
     hosts: Vec<String>,
-    /// The outputs of each host; under "" those of a step without hosts.
+    /// Outputs by host; a step without hosts uses the key `""`.
     outputs: HashMap<String, IndexMap<String, Value>>,
     outcomes: HashMap<String, Value>,
-    /// The hosts whose outputs were found by a process before this one and are kept nowhere.
+    /// Hosts whose outputs are unknown: an earlier process did not store them, or a dry run cannot predict them.
     forgotten: HashSet<String>,
-    /// The hosts on which it failed, or that it could not reach, and why: nothing is known of them.
+    /// Hosts that failed or were unreachable, with the reason. Their outputs are unknown.
     lost: HashMap<String, Arc<str>>,
-    /// The hosts and outputs that are null because a query got no answer.
+    /// The (host, output) pairs that are null because a query got no answer.
     unanswered: HashSet<(String, String)>,
-    /// Of a step that is done for items: those of the items so far.
+    /// The results of finished items, for a step in a `for_each`.
     past: Past,
-    /// Of a step that is done in rounds: those of each round, by the step with `repeat` and the round's index. The other
-    /// fields have the latest.
+    /// The results of each round, by the path of the `repeat` step and the round's index. The other fields hold the latest.
     rounds: HashMap<(String, u32), Results>,
 }
 
-/// What the steps of a `for_each` found, item by item.
+/// The results of a step in a `for_each`, by item index.
 #[derive(Clone, Debug, Default)]
 struct Past {
     outputs: HashMap<String, IndexMap<String, Vec<Value>>>,
     outcomes: HashMap<String, Vec<Value>>,
 }
 
-/// The steps of a runbook that pick targets, by the target's name.
+/// Maps each picked target to the ID of the step that picks it.
 fn pickers(book: &Runbook) -> HashMap<String, String> {
-    // of two the first one, as they are read
+    // the first pick of a name wins
     let mut by_name = HashMap::new();
     for (step, pick) in book.picks() {
         by_name.entry(pick.name.value.clone()).or_insert_with(|| step.id.value.clone());
@@ -74,7 +72,7 @@ fn pickers(book: &Runbook) -> HashMap<String, String> {
     by_name
 }
 
-/// Puts a value at a place of a list; what is missing before it is null.
+/// Sets `list[at]`, padding with nulls.
 fn put(list: &mut Vec<Value>, at: u32, value: Value) {
     let at = at as usize;
     if list.len() <= at {
@@ -83,19 +81,19 @@ fn put(list: &mut Vec<Value>, at: u32, value: Value) {
     list[at] = value;
 }
 
-/// The items that are done now: one for each host, since lists may differ from host to host.
+/// The current item of each host. Lists may differ between hosts.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Items {
-    /// Their place in the lists, from 0.
+    /// Zero-based position in the lists.
     pub index: u32,
-    /// By host; under "" that of a step without hosts.
+    /// Items by host; a step without hosts uses the key `""`.
     pub of: IndexMap<String, Value>,
-    /// The path of the step with `repeat`, if they are a round of it. They have no values then.
+    /// The path of the `repeat` step, if this is a round. The items of a round are null.
     pub round_of: Option<String>,
 }
 
 impl Items {
-    /// The item in the eyes of a host; of another one, the item if it is the same for all.
+    /// The host's own item, or else the item that all hosts share.
     fn read(&self, host: Option<&str>) -> Option<Value> {
         let own = self.of.get(host.unwrap_or_default());
         let mut all = self.of.values();
@@ -104,38 +102,38 @@ impl Items {
     }
 }
 
-/// What a run has come to know.
+/// The state shared by all scopes of a run.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Known {
     picks: IndexMap<String, Vec<HostName>>,
     /// The picks that a dry run cannot make.
     left_open: HashSet<String>,
     results: HashMap<String, Results>,
-    /// The steps that will find nothing more, in a look ahead.
+    /// In a look-ahead, the steps that have finished.
     over: HashSet<String>,
     /// The parts that have begun.
     pub(super) parts: HashMap<String, Arc<Part>>,
 }
 
-/// What expressions can read at a place.
+/// The values that expressions can read at one position in a run.
 #[derive(Debug)]
 pub struct RunScope {
     plan: Arc<Plan>,
     run: Arc<RunFacts>,
     /// The steps that pick targets, by the part and the target's name.
     pickers: Arc<HashMap<String, HashMap<String, String>>>,
-    /// Before a run, what a step would find is unknown; in one, a step that has not run has found nothing.
+    /// Whether a step without results reads as unknown (before a run) rather than null (during one).
     offline: bool,
     known: Arc<Mutex<Known>>,
-    /// The part whose names are read: the path of the step that uses it.
+    /// The current part, as the path of the step that uses it.
     pub(super) part: String,
     pub(super) book: Option<Arc<Runbook>>,
-    /// What it was given.
+    /// The current part's params and targets.
     pub(super) given: Option<Arc<Part>>,
     items: Option<Items>,
 }
 
-/// A copy knows what the world knows now, and learns for itself.
+/// A clone copies the state, so later changes are not shared.
 impl Clone for RunScope {
     fn clone(&self) -> Self {
         let known = self.lock().clone();
@@ -144,7 +142,6 @@ impl Clone for RunScope {
 }
 
 impl RunScope {
-    /// At the start of a run.
     pub fn new(plan: Arc<Plan>, run: RunFacts) -> Self {
         let parts = plan.runbook.parts().map(|(step, _, book)| (step.path.clone(), pickers(book)));
         let pickers = std::iter::once((String::new(), pickers(&plan.runbook))).chain(parts).collect();
@@ -161,7 +158,7 @@ impl RunScope {
         }
     }
 
-    /// The same place, with the same knowledge.
+    /// Another handle with the same position and shared state.
     pub fn same(&self) -> Self {
         Self {
             plan: Arc::clone(&self.plan),
@@ -176,7 +173,7 @@ impl RunScope {
         }
     }
 
-    /// The place of these items; `None`: outside of a `for_each`.
+    /// A scope for these items; `None` outside a `for_each`.
     pub fn of_items(&self, items: Option<Items>) -> Self {
         Self { items, ..self.same() }
     }
@@ -185,7 +182,7 @@ impl RunScope {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Changes what is known of a step.
+    /// Updates a step's results, and those of the current round.
     fn learn<T>(&self, step: &str, change: impl Fn(&mut Results) -> T) -> T {
         let mut known = self.lock();
         let results = known.results.entry(self.qualified(step)).or_default();
@@ -199,8 +196,7 @@ impl RunScope {
         self.items.as_ref().and_then(|items| Some((items.round_of.clone()?, items.index)))
     }
 
-    /// What is known of a step, in the eyes of a host. In a round, that is what the round found, unless the host was done
-    /// before it.
+    /// A step's results as seen by a host. Inside a round these are that round's, unless the host finished earlier.
     fn results<'k>(&self, known: &'k Known, step: &str, host: Option<&str>) -> Option<&'k Results> {
         let latest = known.results.get(&self.qualified(step))?;
         let ran_on = |results: &Results| results.hosts.iter().any(|one| Some(one.as_str()) == host);
@@ -208,14 +204,14 @@ impl RunScope {
         Some(round.filter(|round| round.hosts.is_empty() || ran_on(round) || !ran_on(latest)).unwrap_or(latest))
     }
 
-    /// Before any run: what steps would find is unknown.
+    /// A scope for use before a run, in which all step results are unknown.
     pub fn offline(plan: Arc<Plan>) -> Self {
         let run =
             RunFacts { id: "RUN".to_owned(), started_at: "START".to_owned(), mode: "plan", ..RunFacts::default() };
         Self { offline: true, ..Self::new(plan, run) }
     }
 
-    /// The same before the next step: what steps would find that have found nothing yet is unknown.
+    /// A top-level snapshot for looking ahead, in which steps without results read as unknown.
     pub fn ahead(&self) -> Self {
         Self { offline: true, items: None, part: String::new(), book: None, given: None, ..self.clone() }
     }
@@ -228,12 +224,12 @@ impl RunScope {
         &self.run
     }
 
-    /// Keeps what was picked.
+    /// Records a pick.
     pub fn pick(&self, name: &str, hosts: Vec<HostName>) {
         self.lock().picks.insert(self.qualified(name), hosts);
     }
 
-    /// Says whom a step is about, before it has results; in a rolling group, once for each batch.
+    /// Registers a step's hosts before it has results. A rolling group calls this once per batch.
     pub fn open(&self, step: &str, hosts: &[String]) {
         self.learn(step, |results| {
             let new: Vec<String> = hosts.iter().filter(|host| !results.hosts.contains(host)).cloned().collect();
@@ -241,17 +237,16 @@ impl RunScope {
         });
     }
 
-    /// The items that are done from here on; `None`: outside of a `for_each`.
+    /// Sets the current items; `None` outside a `for_each`.
     pub fn each(&mut self, items: Option<Items>) {
         self.items = items;
     }
 
-    /// The items that are done now.
     pub fn items(&self) -> Option<&Items> {
         self.items.as_ref()
     }
 
-    /// The place of the items that are done now.
+    /// The index of the current items.
     pub fn index(&self) -> Option<u32> {
         self.items.as_ref().map(|items| items.index)
     }
@@ -260,7 +255,7 @@ impl RunScope {
         self.items.as_ref().and_then(|items| items.read(host))
     }
 
-    /// An item of a step is done. What was found for it is no longer read by itself, but in [`RunScope::end_items`].
+    /// Archives the results of a finished item. They are unreadable until [`RunScope::end_items`].
     pub fn end_item(&self, step: &str, index: u32) {
         self.learn(step, |results| {
             for (host, values) in std::mem::take(&mut results.outputs) {
@@ -273,7 +268,7 @@ impl RunScope {
         });
     }
 
-    /// All items of a step are done: its outputs and outcomes are lists, null where an item has none.
+    /// Turns a step's outputs and outcomes into lists after its last item, padded with nulls.
     pub fn end_items(&self, step: &str) {
         let lists = |values: IndexMap<String, Vec<Value>>| {
             values.into_iter().map(|(name, list)| (name, Value::from(list))).collect()
@@ -285,14 +280,14 @@ impl RunScope {
         });
     }
 
-    /// Keeps an output of a step on a host (`""`: of no host).
+    /// Records an output of a step on a host (`""` for no host).
     pub fn output(&self, step: &str, host: &str, name: &str, value: &Value) {
         self.learn(step, |results| {
             results.outputs.entry(host.to_owned()).or_default().insert(name.to_owned(), value.clone());
         });
     }
 
-    /// Notes whether the query for an output got no answer on a host.
+    /// Records whether the query for an output got no answer on a host.
     pub fn set_unanswered(&self, step: &str, host: &str, name: &str, unanswered: bool) {
         let key = (host.to_owned(), name.to_owned());
         self.learn(
@@ -301,31 +296,30 @@ impl RunScope {
         );
     }
 
-    /// Whether it got none.
+    /// Whether the query for an output got no answer on a host.
     pub fn is_unanswered(&self, step: &str, host: &str, name: &str) -> bool {
         let key = (host.to_owned(), name.to_owned());
         self.results(&self.lock(), step, Some(host)).is_some_and(|results| results.unanswered.contains(&key))
     }
 
-    /// What a step found on a host is known no more: whoever reads it is told so.
+    /// Marks a step's outputs on a host as unknown.
     pub fn forget(&self, step: &str, host: &str) {
         self.learn(step, |results| results.forgotten.insert(host.to_owned()));
     }
 
-    /// A step found nothing on a host: whoever reads its outputs is told why.
+    /// Records that a step has no outputs on a host. Reading them gives an unknown value with the reason `why`.
     pub fn lose(&self, step: &str, host: &str, why: &str) {
         self.learn(step, |results| {
             results.lost.entry(host.to_owned()).or_insert_with(|| why.into());
         });
     }
 
-    /// A step failed on a host.
     pub fn failed(&self, step: &str, host: &str, why: &str) {
         self.outcome(step, host, "failed");
         self.lose(step, host, why);
     }
 
-    /// Keeps the outcome of a step on a host.
+    /// Records the outcome of a step on a host.
     pub fn outcome(&self, step: &str, host: &str, outcome: &'static str) {
         self.learn(step, |results| {
             results.outcomes.insert(host.to_owned(), Value::str(outcome));
@@ -335,19 +329,19 @@ impl RunScope {
         });
     }
 
-    /// The hosts that a selector means now.
+    /// Resolves a selector with the current picks.
     pub fn resolve(&self, selector: &Selector) -> Result<Vec<String>, Diagnostic> {
         Ok(selector.resolve(self)?.iter().map(ToString::to_string).collect())
     }
 
-    /// The same for the `hosts` of a step, within the limit.
+    /// Resolves the `hosts` of a step, within the limit.
     pub fn subjects(&self, selector: &Selector) -> Result<Vec<String>, Diagnostic> {
         let mut hosts = self.resolve(selector)?;
         hosts.retain(|host| self.plan.limit.admits(host));
         Ok(hosts)
     }
 
-    /// What stands for the results of a step, where they would come from a host that the limit leaves out.
+    /// An unknown value, if the step's results would come from a host outside the limit.
     fn left_out(&self, step: &str, reader: Option<&str>) -> Option<Value> {
         if self.plan.limit.is_none() {
             return None;
@@ -358,7 +352,7 @@ impl RunScope {
         read.find(|host| !self.plan.limit.admits(host)).map(|host| Value::unasked(format!("--limit leaves out {host}")))
     }
 
-    /// A target's hosts: static, or picked.
+    /// The hosts of a static or picked target.
     pub(super) fn target(&self, name: &str) -> Option<Result<Vec<HostName>, NotPicked>> {
         let picked = self.lock().picks.get(&self.qualified(name)).cloned();
         if let Some(hosts) = picked.or_else(|| self.static_targets().get(name).cloned()) {
@@ -367,7 +361,7 @@ impl RunScope {
         let book = self.book();
         let is_target = |param: &Param| param.limits.kind.value.is_target();
         if !self.part.is_empty() && (book.targets.contains_key(name) || book.params.get(name).is_some_and(is_target)) {
-            // it rests on what is picked around the part
+            // it depends on a pick outside the part
             return Some(Err(NotPicked { step: self.part.clone() }));
         }
         Some(Err(NotPicked { step: self.pickers.get(&self.part)?.get(name)?.clone() }))
@@ -377,7 +371,7 @@ impl RunScope {
         self.offline
     }
 
-    /// An output, in the eyes of a host.
+    /// Reads an output as seen by a host, or all outputs if `name` is `None`.
     pub(super) fn read_output(&self, step: &str, host: Option<&str>, name: Option<&str>) -> Value {
         if let Some(unknown) = self.left_out(step, host) {
             return unknown;
@@ -386,7 +380,7 @@ impl RunScope {
         let Some(results) = self.results(&known, step, host) else { return self.nothing(&known, step) };
         let place = match host {
             Some(host) if results.outputs.contains_key(host) || results.lost.contains_key(host) => host,
-            // a step that ran on one host is read from everywhere
+            // any host can read the outputs of a step that ran on a single host
             _ => match results.hosts.as_slice() {
                 [] => "",
                 [one] => one,
@@ -409,7 +403,7 @@ impl RunScope {
         }
     }
 
-    /// An outcome, in the eyes of a host.
+    /// Reads an outcome as seen by a host.
     pub(super) fn read_outcome(&self, step: &str, host: Option<&str>) -> Value {
         if let Some(unknown) = self.left_out(step, host) {
             return unknown;

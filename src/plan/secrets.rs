@@ -1,4 +1,4 @@
-//! The secrets of a plan: params, vars of hosts, and what expressions make of them.
+//! Registers a plan's secrets with redactors: params, host vars, and values derived from them.
 
 use std::sync::{Arc, PoisonError};
 
@@ -18,7 +18,7 @@ impl Plan {
         redactor
     }
 
-    /// Teaches a redactor every secret of this plan, its parts, and what is made of one from now on.
+    /// Registers every secret of the plan and its parts with a redactor, and subscribes it to derived values.
     pub fn register_secrets(self: &Arc<Self>, redactor: &Redactor) {
         let secrets = self.secrets();
         for secret in &secrets {
@@ -54,7 +54,7 @@ impl Plan {
             for (name, _) in scope.book().vars.iter().filter(secret) {
                 for host in self.inventory.hosts() {
                     let view = View::new(&scope, Some(host.name.as_str()), None);
-                    // a host that has no such value has nothing to hide
+                    // a host without this var has nothing to mask
                     if let Ok(read) = view.read(Base::Root, &["vars", name]) {
                         learn(&read.value);
                     }
@@ -64,7 +64,7 @@ impl Plan {
         secrets
     }
 
-    /// Hides what an expression has made of a secret.
+    /// Masks a value that an expression derived from a secret.
     pub(super) fn derived(&self, value: &Value) {
         let part = match value {
             Value::List(list) => return list.iter().for_each(|value| self.derived(value)),

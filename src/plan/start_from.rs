@@ -1,6 +1,7 @@
-//! Beginning in the middle: `run --from STEP`. What stands before the step is left out, but for the gates at which a
-//! person agrees: these are asked wherever a run begins. It is refused where something that is carried out needs what is
-//! left out. Pure.
+//! Implements `run --from STEP`. Pure.
+//!
+//! Earlier steps are skipped, except confirmations and approvals, which are always asked. The start is refused if a remaining
+//! step depends on a skipped one.
 
 use std::sync::Arc;
 
@@ -14,21 +15,19 @@ use crate::template::RefBase;
 use super::rendered_fields::{Fields, no_host};
 use super::{Plan, RunScope};
 
-/// Why a run cannot begin there.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StartStepError {
-    /// There is no such step.
     #[error("there is no step `{wanted}`{}", near.as_ref().map_or_else(String::new, |near| format!("; did you mean `{near}`?")))]
     NoStep { wanted: String, near: Option<String> },
-    /// It is a piece of something that is carried out as a whole.
+    /// The step is nested in another that only runs as a whole.
     #[error("`{wanted}` is inside `{whole}`, which {why}; start at `{whole}`")]
     Piece { wanted: String, whole: String, why: &'static str },
-    /// Something that is carried out needs what is left out.
+    /// A remaining step depends on a skipped one.
     #[error("cannot start at `{wanted}`: {}", needs.join("; "))]
     Needs { wanted: String, needs: Vec<String> },
 }
 
-/// The paths of the steps that are left out when a run begins at this one, by its path or its id.
+/// The paths of the steps to skip when a run starts at `wanted`, a path or an ID.
 pub fn from(plan: &Arc<Plan>, wanted: &str) -> Result<IndexSet<String>, StartStepError> {
     let steps = &plan.runbook.steps;
     let Some(chain) = chain(steps, wanted) else { return Err(elsewhere(plan, wanted)) };
@@ -49,7 +48,7 @@ pub fn from(plan: &Arc<Plan>, wanted: &str) -> Result<IndexSet<String>, StartSte
     }
 }
 
-/// The groups around a step, and the step itself.
+/// The groups that enclose a step, followed by the step itself.
 fn chain<'a>(steps: &'a [Step], wanted: &str) -> Option<Vec<&'a Step>> {
     for step in steps {
         if step.path == wanted || step.id.value == wanted {
@@ -65,7 +64,7 @@ fn chain<'a>(steps: &'a [Step], wanted: &str) -> Option<Vec<&'a Step>> {
     None
 }
 
-/// A step that is none of the run's own, or none at all.
+/// The error for a step that is inside a part or an `always`, or does not exist.
 fn elsewhere(plan: &Plan, wanted: &str) -> StartStepError {
     let all = plan.runbook.all_steps();
     let Some(step) = all.iter().find(|step| step.path == wanted || step.id.value == wanted) else {
@@ -88,7 +87,7 @@ struct Walk<'a> {
     before: bool,
     left_out: Vec<&'a Step>,
     kept: Vec<&'a Step>,
-    /// Other runbooks before the target that ask a person.
+    /// The `use` steps before the target that contain a confirmation or approval.
     asking: Vec<&'a Step>,
 }
 
@@ -104,7 +103,7 @@ impl<'a> Walk<'a> {
                 self.asking.push(step);
             }
             self.kept.push(step);
-            // the steps of a part have names of their own, and what it is given stands in its own step
+            // skip the steps of a part: it has its own namespace, and its arguments are in the `use` step
             if let Body::Group(members) = &step.body {
                 self.steps(members, around);
             }
@@ -112,7 +111,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Who of those that are carried out needs what is left out.
+    /// Describes each dependency of a remaining step on a skipped one.
     fn needs(&self, plan: &Arc<Plan>) -> Vec<String> {
         let mut gone = Vec::new();
         self.left_out.iter().for_each(|step| step.walk(false, &mut gone));
@@ -124,7 +123,7 @@ impl<'a> Walk<'a> {
         let asked_again = self.kept.iter().flat_map(|step| &step.still).filter_map(|id| plan.runbook.step(&id.value));
         for step in self.kept.iter().copied().chain(asked_again) {
             let words = Fields::of_step(step, step.flow.for_each.as_ref(), &scope, &no_host());
-            // what is left out is null, and some can do with that
+            // skipped results read as null, which some references allow
             for read in words.reads().filter(|read| !read.allows_null) {
                 let path = match &read.base {
                     RefBase::HostsOf(hosts) => hosts,
@@ -159,7 +158,7 @@ impl<'a> Walk<'a> {
     }
 }
 
-/// The steps of the same runbook that read an output of this one and cannot do without it, by their paths.
+/// The paths of the steps in the same runbook that require an output of `step`.
 pub fn readers(scope: &RunScope, step: &Step) -> Vec<String> {
     let holds = |other: &Step| other.path == step.path || other.encloses(&step.path);
     let reads = |other: &&Step| {
@@ -173,7 +172,7 @@ pub fn readers(scope: &RunScope, step: &Step) -> Vec<String> {
     others.filter(reads).map(|other| other.path.clone()).collect()
 }
 
-/// Whether a person agrees somewhere in it.
+/// Whether a step is or contains a confirmation or approval.
 fn asks(step: &Step) -> bool {
     let consents = |step: &&Step| matches!(&step.body, Body::Gate(Gate { wants: Wants::Consent(_), .. }));
     step.needs_approval() || step.and_inside().iter().any(consents)

@@ -1,4 +1,4 @@
-//! What is stored of a plan: enough to go on with it on another machine, and to prove that it is the same.
+//! Defines the stored form of a plan: enough to resume it on another machine and to verify that it is unchanged.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -20,32 +20,32 @@ use super::limit::Limit;
 use super::params::Resolved;
 use super::stored_hosts::{StoredHost, Values};
 
-/// The forms of this struct. A plan has the later one only if it has `shared`, which earlier versions would overlook.
+/// The supported format versions. A plan uses the later one only if it has `shared`, which older releases would ignore.
 pub(super) const VERSIONS: [u32; 2] = [2, 3];
 
-/// A plan as it is kept. Secrets are there as references only.
+/// The serialized form of a plan. Secrets appear only as references.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stored {
-    /// The form of this struct.
+    /// The format version.
     pub version: u32,
     pub runbook: String,
-    /// Its whole text.
+    /// The runbook's full text.
     pub text: String,
-    /// The texts of the runbooks that are parts of it, by name.
+    /// The texts of the runbooks that it uses, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub parts: BTreeMap<String, String>,
-    /// The texts that each of these runbooks includes, by the names of the runbook and of the part.
+    /// Included texts, by the name of the including runbook and of the part.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub included: BTreeMap<String, BTreeMap<String, String>>,
-    /// What those parts have that nobody around them gives: by the path of the step that uses one, and the param.
+    /// The params of parts that their `use` step does not set, by that step's path and the param.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub part_params: BTreeMap<String, BTreeMap<String, serde_json::Value>>,
-    /// The vars that came from the environment, by the runbook and the var; a secret is read again.
+    /// Vars from the environment, by runbook and var. Secrets are omitted and read again on restore.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub vars: BTreeMap<String, BTreeMap<String, serde_json::Value>>,
     /// The template files, by name.
     pub templates: BTreeMap<String, String>,
-    /// The files that are sent as they are, by name.
+    /// The files that are sent verbatim, by name.
     #[serde(default)]
     pub files: BTreeMap<String, StoredFile>,
     pub params: BTreeMap<String, serde_json::Value>,
@@ -54,13 +54,12 @@ pub struct Stored {
     #[serde(default, skip_serializing_if = "Limit::is_none")]
     pub limit: Limit,
     pub inventory: String,
-    /// What the inventory says of the hosts that the plan may touch or read, in its order; and that there are those which
-    /// selectors name.
+    /// The hosts that the plan may touch or read, in inventory order, plus stubs for hosts that selectors only name.
     pub hosts: IndexMap<String, StoredHost>,
-    /// Values of vars that many hosts have.
+    /// Var values that many hosts share.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shared: Vec<Arc<serde_json::Value>>,
-    /// Groups without hosts that selectors name.
+    /// Empty groups that selectors name.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub empty: Vec<String>,
 }
@@ -68,11 +67,11 @@ pub struct Stored {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum StoredFile {
-    /// Text, as it is.
+    /// Valid UTF-8.
     Text(String),
-    /// Anything else.
+    /// Any other content.
     Bytes {
-        /// Two digits for each byte.
+        /// Two hex digits per byte.
         hex: String,
     },
 }
@@ -82,7 +81,7 @@ impl StoredFile {
         std::str::from_utf8(bytes).map_or_else(|_| Self::Bytes { hex: hex(bytes) }, |text| Self::Text(text.to_owned()))
     }
 
-    /// The bytes again. `None`: they are not what was stored.
+    /// Decodes the content. Returns `None` if the hex is invalid.
     pub fn bytes(&self) -> Option<Vec<u8>> {
         match self {
             Self::Text(text) => Some(text.clone().into_bytes()),
@@ -94,10 +93,10 @@ impl StoredFile {
     }
 }
 
-/// What params of parts have by themselves, by the path of the step and the param.
+/// The params of parts, by step path and param name.
 type PartParams = IndexMap<String, IndexMap<String, Value>>;
 type Texts = IndexMap<String, Arc<str>>;
-/// Files that are sent as they are, by name.
+/// Files that are sent verbatim, by name.
 type Files = IndexMap<String, Arc<[u8]>>;
 
 impl Stored {
@@ -151,8 +150,7 @@ impl Stored {
         }
     }
 
-    /// The plan's name: the digest of everything but the folders in which files for ssh lie, which differ from one
-    /// machine to another.
+    /// The plan's digest. It ignores the folders of SSH config and identity files, which differ between machines.
     pub fn name(&self) -> Digest {
         let mut same = self.clone();
         let settings = same.hosts.values_mut().map(|host| &mut host.connect);
@@ -162,10 +160,10 @@ impl Stored {
         Digest::of(same.bytes())
     }
 
-    /// The bytes that are stored. Maps are sorted or in the order of the inventory, so equal plans give equal bytes.
+    /// Serializes the plan. Maps are sorted or in inventory order, so equal plans give equal bytes.
     ///
     /// # Panics
-    /// Never: texts, numbers and maps of them are JSON.
+    /// Never: strings, numbers and maps of them always serialize.
     pub fn bytes(&self) -> Vec<u8> {
         serde_json::to_vec_pretty(self).expect("texts, numbers and maps of them are JSON")
     }
@@ -177,7 +175,7 @@ impl Plan {
     }
 }
 
-/// The texts that a runbook and those that it uses include.
+/// The texts included by a runbook and by the runbooks that it uses.
 pub(super) fn included(runbook: &Runbook, sources: &Sources) -> BTreeMap<String, BTreeMap<String, String>> {
     let texts = |book: &Runbook| {
         book.included.iter().map(|(name, source)| (name.clone(), sources.get(*source).text.to_string())).collect()
@@ -189,7 +187,7 @@ pub(super) fn included(runbook: &Runbook, sources: &Sources) -> BTreeMap<String,
         .collect()
 }
 
-/// Values as they are kept: of a secret its name only.
+/// Converts values to JSON, replacing each secret with its name.
 fn kept(values: &IndexMap<String, Value>) -> BTreeMap<String, serde_json::Value> {
     let kept = |(name, value): (&String, &Value)| {
         let kept = match value {

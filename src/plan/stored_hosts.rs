@@ -1,4 +1,4 @@
-//! The hosts of a stored plan. A value that many of them have is stored once.
+//! Defines the hosts of a stored plan. A value that many hosts share is stored once.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -12,10 +12,10 @@ use crate::runbook::Runbook;
 use crate::template::Value;
 use crate::text::{Node, Tree};
 
-/// Up to so many bytes of copies, each host has its own: so a small plan keeps its digest and its format.
+/// A value is shared only if its copies exceed this many bytes, so small plans keep their digest and format.
 const MAX_COPIES: usize = 64 << 10;
 
-/// A host as the inventory had it.
+/// A snapshot of an inventory host.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredHost {
     pub address: String,
@@ -25,17 +25,17 @@ pub struct StoredHost {
     pub groups: Vec<String>,
     /// Its values of the vars that the runbook declares.
     pub vars: BTreeMap<String, Arc<Json>>,
-    /// More of them, as positions in the plan's `shared`.
+    /// Further vars, as indices into the plan's `shared`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub shared: BTreeMap<String, usize>,
-    /// Selectors name it, so that its groups count; nobody touches it or reads anything of it.
+    /// Whether only selectors name the host. Its groups matter, but it is never touched or read.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub only_named: bool,
 }
 
 impl StoredHost {
     pub(super) fn new(host: &Host, runbook: &Runbook, values: &mut Values) -> Self {
-        // what no runbook here declares cannot be read, and whether it is a secret nobody says
+        // skip undeclared vars: no step can read them, and they might be secrets
         let vars = runbook.books().flat_map(|book| book.vars.keys()).filter_map(|name| {
             let var = host.vars.get(name)?;
             let is_secret = runbook.var_is_secret(name)? || var.is_secret();
@@ -61,18 +61,18 @@ impl StoredHost {
         Self { address, user: None, port: None, connect, groups, vars, shared, only_named: true }
     }
 
-    /// The vars whose values are not stored.
+    /// The names of the vars whose values are withheld.
     pub fn secrets(&self) -> impl Iterator<Item = &String> {
         self.vars.iter().filter(|(name, kept)| ***kept == json!({ "secret": name })).map(|(name, _)| name)
     }
 
-    /// The same without what only says that the inventory has a password, or may have one.
+    /// Drops the marker that only says the inventory has, or may have, a password.
     pub(super) fn comparable(mut self) -> Self {
         self.connect.privilege.password.take_if(|password| matches!(password, Password::Literal(_)));
         self
     }
 
-    /// The same with its shared values among its own.
+    /// A copy with its shared values inlined.
     pub(super) fn with(&self, shared: &[Arc<Json>]) -> Self {
         let mut whole = Self { shared: BTreeMap::new(), ..self.clone() };
         let values = self.shared.iter().filter_map(|(name, at)| Some((name.clone(), Arc::clone(shared.get(*at)?))));
@@ -81,11 +81,11 @@ impl StoredHost {
     }
 }
 
-/// Makes one JSON of equal values.
+/// Interns JSON values.
 #[derive(Default)]
 pub(super) struct Values {
     by_text: HashMap<String, Arc<Json>>,
-    /// The last value of each var, which the next host has as a rule.
+    /// The last value of each var, which the next host usually shares.
     last: HashMap<String, (Arc<Tree>, Arc<Json>)>,
 }
 
@@ -100,11 +100,11 @@ impl Values {
         json
     }
 
-    /// Takes the values of which there would be too many copies out of the hosts, and returns them.
+    /// Moves values whose copies exceed `MAX_COPIES` out of the hosts, and returns them.
     pub(super) fn share<'a>(self, hosts: impl Iterator<Item = &'a mut StoredHost>) -> Vec<Arc<Json>> {
         let Self { by_text, last } = self;
         drop(last);
-        // besides the copies, this table and the first host have the value
+        // two references are not copies: this table's and the first host's
         let is_large =
             |(text, json): &(&String, &Arc<Json>)| text.len() * Arc::strong_count(json).saturating_sub(2) > MAX_COPIES;
         let mut positions: HashMap<_, _> =

@@ -1,5 +1,5 @@
-//! Whom selectors mean, as far as it is known: before anything is planned, from an inventory or none, or while a run goes
-//! on. What is not known yet is said in words.
+//! Resolves selectors as far as possible, either before planning (with or without an inventory) or during a run.
+//! Hosts that are not known yet are described in words.
 
 use indexmap::IndexMap;
 
@@ -10,18 +10,18 @@ use super::RunScope;
 use super::params::Static;
 use super::part::{PartError, default_hosts};
 
-/// Whom selectors mean.
+/// Resolves selectors to hosts, or to descriptions of them.
 pub trait TargetResolver<'a> {
-    /// The hosts of a selector; `None`: they are not known yet.
+    /// The hosts of a selector, or `None` if they are not known yet.
     fn hosts(&self, selector: &Selector) -> Option<Vec<String>>;
-    /// The runbook whose names are read.
+    /// The runbook of the current namespace.
     fn book(&self) -> &Runbook;
-    /// From here on names are those of a part.
+    /// Switches to a part's namespace.
     fn enter(&mut self, step: &'a Step, uses: &'a Use);
-    /// And from here on those of whoever uses it.
+    /// Returns to the caller's namespace.
     fn leave(&mut self);
 
-    /// In words, the hosts that were given to the part that was entered.
+    /// Describes the hosts that were passed to the current part.
     fn given(&self) -> Option<&str>;
 
     /// Whether steps may be about a host.
@@ -29,12 +29,12 @@ pub trait TargetResolver<'a> {
         true
     }
 
-    /// Whom a selector means, in words: by name, or as it is said and when it will be known.
+    /// Describes a selector: by host names if known, otherwise by its text and the step that picks it.
     fn whom(&self, selector: &Selector) -> String {
         self.hosts(selector).map_or_else(|| self.later(selector), |hosts| names(&hosts))
     }
 
-    /// The same of one whose hosts are not known.
+    /// Describes a selector whose hosts are not known yet.
     fn later(&self, selector: &Selector) -> String {
         let words = selector.words();
         if words == HOSTS {
@@ -50,7 +50,7 @@ pub trait TargetResolver<'a> {
     }
 }
 
-/// The hosts that a step gives to its part, in the words of whoever uses it.
+/// Describes the hosts that a step passes to its part, in the caller's namespace.
 fn given_words(step: &Step, uses: &Use, targets: &dyn TargetResolver<'_>) -> Option<String> {
     let argument = uses.params.get(HOSTS).and_then(|argument| argument.hosts.as_ref());
     uses.hosts.and(step.hosts.as_ref()).or(argument).map(|hosts| targets.later(hosts))
@@ -60,14 +60,14 @@ pub(super) fn names(hosts: &[String]) -> String {
     if hosts.is_empty() { "no host".to_owned() } else { hosts.join(", ") }
 }
 
-/// The hosts that a runbook names, by an inventory or none.
+/// Resolves a runbook's selectors against an optional inventory.
 pub struct InventoryTargets<'a> {
     inventory: Option<&'a Inventory>,
     book: &'a Runbook,
     targets: Targets,
-    /// The parts that were entered, and their targets.
+    /// The stack of entered parts, with their targets.
     parts: Vec<(&'a Runbook, Targets)>,
-    /// The hosts that each of them was given, in words.
+    /// A description of the hosts passed to each entered part.
     given: Vec<Option<String>>,
 }
 
@@ -75,7 +75,7 @@ pub struct InventoryTargets<'a> {
 type Targets = IndexMap<String, Vec<HostName>>;
 
 impl<'a> InventoryTargets<'a> {
-    /// `given`: the params of hosts that somebody gave.
+    /// `given` has the host params that the operator supplied.
     pub fn new(book: &'a Runbook, inventory: Option<&'a Inventory>, given: &IndexMap<String, Selector>) -> Self {
         let mut this = Self { inventory, book, targets: Targets::new(), parts: Vec::new(), given: Vec::new() };
         this.targets = this.begin(book, &|name| given.get(name).cloned(), None);
@@ -90,7 +90,7 @@ impl<'a> InventoryTargets<'a> {
         selector.resolve(&Static { inventory: self.inventory?, targets }).ok()
     }
 
-    /// The targets of a runbook. What is given is read in the names of whoever uses it.
+    /// Resolves the targets of a runbook. Its arguments are resolved in the caller's namespace.
     fn begin(
         &self,
         book: &Runbook,
@@ -141,17 +141,16 @@ impl<'a> TargetResolver<'a> for InventoryTargets<'a> {
     }
 }
 
-/// The hosts that a run knows now.
+/// Resolves selectors against the current state of a run.
 pub struct RunTargets {
     scope: RunScope,
-    /// The parts around the one whose names are read, and whether what it was given is known.
+    /// For each entered part: the previous part, and whether its arguments resolved.
     around: Vec<(String, bool)>,
-    /// The hosts that each of them was given, in words.
+    /// A description of the hosts passed to each entered part.
     given: Vec<Option<String>>,
 }
 
 impl RunTargets {
-    /// As a run sees it.
     pub fn new(scope: &RunScope) -> Self {
         let mut scope = scope.clone();
         scope.enter("");
@@ -192,7 +191,7 @@ impl TargetResolver<'_> for RunTargets {
     }
 }
 
-/// From here on names are those of a part. Returns whose they were before, and why the part cannot start.
+/// Begins a part and switches to its namespace. Returns the previous part, and an error if this one cannot start.
 pub(super) fn enter_part(scope: &mut RunScope, step: &Step, uses: &Use) -> (String, Result<(), PartError>) {
     let hosts = uses.hosts.and(step.hosts.as_ref()).and_then(|hosts| scope.subjects(hosts).ok());
     let begun = scope.begin(&step.path, hosts);

@@ -1,4 +1,4 @@
-//! Reports what refloat cannot use of an Ansible inventory, as far as a runbook needs it.
+//! Reports unsupported features of an Ansible inventory, where a runbook depends on them.
 
 use std::collections::{HashMap, HashSet};
 
@@ -10,7 +10,7 @@ use crate::text::{Node, Scalar, Tree};
 
 const UNSUPPORTED: &str = "inventory-unsupported";
 
-/// What stands in the way of connecting to these hosts in one run.
+/// Reports the problems with connecting to these hosts in one run.
 pub fn connections<'a>(hosts: impl Iterator<Item = &'a Host>) -> Vec<Diagnostic> {
     let (mut found, mut machines) = (Vec::new(), HashMap::new());
     for host in hosts {
@@ -29,14 +29,14 @@ pub fn connections<'a>(hosts: impl Iterator<Item = &'a Host>) -> Vec<Diagnostic>
     once_for_each_place(found)
 }
 
-/// The vars of a runbook that these hosts have and refloat cannot use. `is_given`: it has a value from the environment.
+/// Reports the runbook's vars that are unusable on these hosts. `is_given` says whether a var is set by the environment.
 pub fn vars<'a>(
     book: &Runbook,
     hosts: impl Iterator<Item = &'a Host>,
     is_given: impl Fn(&str) -> bool,
 ) -> Vec<Diagnostic> {
     let of_host = |host| book.vars.values().map(move |var| (host, var));
-    // what is still to be decrypted is not judged
+    // skip vars that still await decryption
     let open = |(host, var): &(&Host, &Var)| vault::need(host, var, is_given(&var.name)).is_none();
     let found = hosts.flat_map(of_host).filter(open).filter_map(|(host, one)| var(host, one, is_given(&one.name)));
     once_for_each_place(found)
@@ -88,7 +88,7 @@ fn is_octal(value: &Tree) -> bool {
     matches!((literal.scalar(), literal.written().parse::<i128>()), (Scalar::Int(there), Ok(here)) if there != here)
 }
 
-/// One line may be about thousands of hosts.
+/// Keeps one diagnostic per span and code, since one line may affect thousands of hosts.
 pub fn once_for_each_place(found: impl IntoIterator<Item = Diagnostic>) -> Vec<Diagnostic> {
     let mut seen = HashSet::new();
     found.into_iter().filter(|finding| seen.insert((finding.span, finding.code))).collect()

@@ -1,18 +1,18 @@
-//! Which values of Ansible Vault a runbook needs. Only those are decrypted.
+//! Decrypts only the Ansible Vault values that a runbook needs.
 
 use crate::base::diag::Diagnostic;
 use crate::inventory::{Host, InVault, Need, VaultError, Via};
 use crate::runbook::{Runbook, ValueType, Var};
 
-/// Decrypts what the vars of a runbook need on a host. Returns findings on files that stay encrypted. `is_given`: the var has a
-/// value from the environment.
+/// Decrypts the runbook's vars on a host, and returns diagnostics for files that stay encrypted. `is_given` says whether a
+/// var is set by the environment.
 pub(super) fn decrypt(book: &Runbook, host: &mut Host, is_given: impl Fn(&str) -> bool) -> Vec<Diagnostic> {
     let mut findings = Vec::new();
     for (name, var) in &book.vars {
         let Some(need) = need(host, var, is_given(name)) else { continue };
         if let (Err(why), InVault::Maybe(file)) = (host.vars.decrypt(name, need), host.vars.vault(name)) {
             let message = format!("cannot tell whether this encrypted file sets the secret `{name}`");
-            // with a wrong password Ansible stops, too
+            // Ansible also stops on a wrong password
             let finding = match why {
                 VaultError::NoPassword | VaultError::NotInstalled => {
                     Diagnostic::warning("inventory-ignored", file, message)
@@ -27,12 +27,12 @@ pub(super) fn decrypt(book: &Runbook, host: &mut Host, is_given: impl Fn(&str) -
     findings
 }
 
-/// Replaces the clear values that the opened files show to be wrong. It comes after [`decrypt`] for all hosts, which share
-/// files. Returns a warning if they have another address, port or user: those cannot be kept secret.
+/// Replaces plain values that decrypted files override. Call it after [`decrypt`] has run for all hosts, since they share
+/// files. An overridden address, port or user only gives a warning: those cannot be kept secret.
 pub(super) fn correct(book: &Runbook, host: &mut Host, is_given: impl Fn(&str) -> bool) -> Option<Diagnostic> {
     for name in book.vars.keys().filter(|name| !is_given(name)) {
         if host.vars.overridden(name).is_some() {
-            // a failure shows as the reason why it has no value
+            // a failure surfaces later, as the reason why the var has no value
             let _ = host.vars.decrypt(name, Need::Required);
         }
     }
@@ -44,7 +44,7 @@ pub(super) fn correct(book: &Runbook, host: &mut Host, is_given: impl Fn(&str) -
     })
 }
 
-/// How much a var needs what is still encrypted. Only a secret can have a value from there.
+/// Whether a var requires, wants or can skip decryption. Only a secret may take its value from the vault.
 pub(super) fn need(host: &Host, var: &Var, is_given: bool) -> Option<Need> {
     let vault = Some(host.vars.vault(&var.name)).filter(|vault| *vault != InVault::No)?;
     let is_secret = var.limits.kind.value == ValueType::Secret;
@@ -52,7 +52,7 @@ pub(super) fn need(host: &Host, var: &Var, is_given: bool) -> Option<Need> {
         // an encrypted file may override it
         Some(true) => is_secret.then_some(Need::Wanted),
         _ if is_given => None,
-        // if no encrypted file has what it refers to, its `default` counts
+        // if no encrypted file defines the referenced var, its `default` applies
         Some(false) => (is_secret || vault != InVault::Yes).then_some(Need::Required),
         None if var.default.is_some() || var.limits.optional => is_secret.then_some(Need::Wanted),
         None => is_secret.then_some(Need::Required),

@@ -1,4 +1,4 @@
-//! The names that expressions use (LANGUAGE section 6), read lazily out of a [`RunScope`].
+//! Resolves the names in expressions lazily against a [`RunScope`].
 
 use std::sync::Arc;
 
@@ -7,17 +7,17 @@ use crate::template::{Base, Read, ReadError, Scope, Value};
 
 use super::RunScope;
 
-/// A world in the eyes of one host (or none), perhaps with a result.
+/// A run's values as seen by one host (or none), with an optional `result`.
 #[derive(Debug)]
 pub struct View<'a> {
     scope: &'a RunScope,
     host: Option<&'a str>,
     result: Option<Value>,
-    /// The var that this is read for.
+    /// The var being evaluated, if any.
     reader: Option<&'a Reader<'a>>,
 }
 
-/// A var of a host that is worked out, and the one for which it is.
+/// A link in the chain of vars being evaluated, used to detect cycles.
 #[derive(Debug)]
 struct Reader<'a> {
     host: &'a str,
@@ -63,7 +63,7 @@ impl<'a> View<'a> {
     fn output(&self, host: Option<&str>, path: &[&str]) -> Read {
         let step = path.first().copied().unwrap_or_default();
         let name = path.get(1).copied();
-        // `outputs` itself is one part, the step one, the name one if it is there
+        // path segments used: `outputs`, the step, and the name if present
         Read::new(self.scope.read_output(step, host, name), 2 + usize::from(name.is_some()))
     }
 
@@ -87,7 +87,7 @@ impl<'a> View<'a> {
                 return Err(wrong(&"it refers to itself"));
             }
             Some(VarValue::Data(data)) => {
-                // it may use the host, other vars and what steps found, in the eyes of its own host
+                // evaluate it for its own host; it may use `host`, other vars and step results
                 let reader = Reader { host, name, around: self.reader };
                 let view = View { reader: Some(&reader), ..View::new(self.scope, Some(host), None) };
                 let value = data.value(&view).map_err(|error| wrong(&error))?;

@@ -1,4 +1,4 @@
-//! The steps of a runbook in sentences.
+//! Describes the steps of a runbook in sentences.
 
 use crate::action::guard::Guard;
 use crate::action::{Description, seconds, written};
@@ -13,8 +13,8 @@ use crate::view::{Line, StepView};
 use super::super::blast_radius::can_be_undone;
 use super::super::target_resolver::TargetResolver;
 
-/// Describes steps, groups before their members and those of parts with them. `around`: the number of what holds these
-/// steps, and the group that it is. `first`: the number of the first one in it.
+/// Describes steps depth-first, including those of parts. `around` has the parent's number and the enclosing group;
+/// numbering starts at `first`.
 pub(super) fn describe<'a>(
     steps: &'a [Step],
     around: (&str, Option<&Step>),
@@ -48,7 +48,7 @@ pub(super) fn describe<'a>(
     }
 }
 
-/// A step with its names, as the nth of what is around it.
+/// A view with only the names of a step, numbered as the `n`th child of `outer`.
 pub(in crate::plan) fn named(step: &Step, outer: &str, n: usize) -> StepView {
     StepView {
         number: if outer.is_empty() { n.to_string() } else { format!("{outer}.{n}") },
@@ -65,7 +65,6 @@ fn say(words: impl Into<String>) -> Line {
     Line::Say(words.into())
 }
 
-/// With a capital letter.
 fn capital(words: &str) -> String {
     let mut rest = words.chars();
     rest.next().into_iter().flat_map(char::to_uppercase).collect::<String>() + rest.as_str()
@@ -120,7 +119,7 @@ fn lines(step: &Step, group: Option<&Step>, targets: &dyn TargetResolver<'_>) ->
     lines
 }
 
-/// A duration or count that params decide, with its value.
+/// Describes a duration or count that comes from params, with its value.
 pub(in crate::plan) fn set_by_params(setting: &Setting) -> String {
     let Setting { key, text, value, is_known, .. } = setting;
     let value = match value {
@@ -131,7 +130,7 @@ pub(in crate::plan) fn set_by_params(setting: &Setting) -> String {
     format!("`{key}` is {value}, from `{}`", text.source().value)
 }
 
-/// Guards behind a sentence; nothing when there are none.
+/// Adds a heading and a list of guards, unless there are none.
 fn guards(words: &str, guards: &[Guard], lines: &mut Vec<Line>) {
     if !guards.is_empty() {
         lines.push(say(words));
@@ -139,7 +138,6 @@ fn guards(words: &str, guards: &[Guard], lines: &mut Vec<Line>) {
     }
 }
 
-/// What a step does.
 fn body(step: &Step, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line>) {
     match &step.body {
         Body::Action(action) => told(action.describe(), lines),
@@ -244,8 +242,8 @@ fn watched(watch: &Watch, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line
     lines.extend(watch.never.iter().map(|entry| Line::Point(said(&entry.pattern))));
 }
 
-/// How a step goes over its hosts: where it runs, in which batches, how many at once, how many may fail, how often it is
-/// tried. `hosts`: how many they are, 0 where that is known later.
+/// Describes a step's flow: `run_on`, batches, concurrency, tolerated failures and retries. `hosts` is the number of
+/// hosts, or 0 if not known yet.
 pub(in crate::plan) fn how(step: &Step, hosts: usize, whom: &dyn Fn(&Selector) -> String) -> Vec<String> {
     let flow = &step.flow;
     let run_on = flow.run_on.as_ref().filter(|_| !matches!(step.body, Body::Group(_)));
@@ -253,7 +251,7 @@ pub(in crate::plan) fn how(step: &Step, hosts: usize, whom: &dyn Fn(&Selector) -
     if let Some(rolling) = &flow.rolling {
         let known: Vec<String> = rolling.sizes(hosts).iter().map(ToString::to_string).collect();
         let written = || rolling.batches.iter().map(ToString::to_string).collect();
-        // nobody to count: the hosts are picked later
+        // the hosts are picked later, so show the sizes as written
         let sizes = if known.is_empty() { written() } else { known };
         how.push(format!("in batches of {}", sizes.join(", ")));
         if !rolling.pause.is_zero() {
@@ -270,7 +268,7 @@ pub(in crate::plan) fn how(step: &Step, hosts: usize, whom: &dyn Fn(&Selector) -
     how
 }
 
-/// What an unreachable host, a failure and a secret output mean; what its group says already is not said again.
+/// Notes on unreachable hosts, failures and sensitive output. Omits a `reach` that the group already has.
 fn ends(step: &Step, group: Option<&Step>) -> impl Iterator<Item = &'static str> {
     let reach = match step.reach {
         reach if group.is_some_and(|group| group.reach == reach) => None,
@@ -288,7 +286,6 @@ fn ends(step: &Step, group: Option<&Step>) -> impl Iterator<Item = &'static str>
     reach.into_iter().chain(failure).chain(hidden)
 }
 
-/// How it can be undone.
 fn undo(step: &Step, lines: &mut Vec<Line>) {
     if !step.changes_hosts() {
         return;

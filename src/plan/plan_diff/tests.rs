@@ -1,4 +1,4 @@
-//! Every line of this runbook but those for readers is changed once, and so is what it reads.
+//! Tests the plan diff by changing each effective line of a runbook, and each of its inputs, once.
 
 use super::*;
 use crate::base::diag::Diagnostics;
@@ -123,7 +123,7 @@ fn plan() -> Arc<Plan> {
     planned(FILES, "s3cret").expect("a plan")
 }
 
-/// What differs from a plan once a text is another one; none: nothing can be planned then.
+/// The differences after replacing `from` with `to` in one file; `None` if planning fails.
 fn after(then: &Arc<Plan>, file: usize, from: &str, to: &str) -> Option<Vec<Drift>> {
     let mut files = FILES;
     assert_eq!(files[file].matches(from).count(), 1, "{from}");
@@ -132,7 +132,7 @@ fn after(then: &Arc<Plan>, file: usize, from: &str, to: &str) -> Option<Vec<Drif
     Some(differences(then, &planned(files, "s3cret")?))
 }
 
-/// What is told to differ, in a few words; a plan that cannot be made is told as such.
+/// The labels of the differences, or "no plan" if planning fails.
 fn told(then: &Arc<Plan>, file: usize, from: &str, to: &str) -> Vec<String> {
     match after(then, file, from, to) {
         Some(all) => all.into_iter().map(|one| one.what).collect(),
@@ -146,7 +146,7 @@ fn whatever_is_done_otherwise_is_told_and_nothing_else() {
     let see = "step see";
     let (then, mut wrong) = (plan(), Vec::new());
     for (file, from, to, expected) in [
-        // for readers, or nothing that is used
+        // documentation and unused values
         (b, "title: Effects", "title: Others", vec![]),
         (b, "owner: me", "# me\nowner: you", vec![]),
         (b, "title: Look", "title: Look twice # well", vec![]),
@@ -156,7 +156,7 @@ fn whatever_is_done_otherwise_is_told_and_nothing_else() {
         (b, "description: a word", "description: some word, example: x", vec![]),
         (b, "    still: [ safe ]", "    still: safe", vec![]),
         (b, "  - id: see\n", "  - id: see\n    # a comment\n\n", vec![]),
-        // the same in other words
+        // equivalent spellings
         (b, "cat {{vars.place}}/load", "cat /srv/{{host.name}}/load", vec![]),
         (b, "hosts: \"lost\"", "hosts: web-3", vec![]),
         (b, "{{join targets.rest}}?", "web-1, web-2?", vec![]),
@@ -168,7 +168,7 @@ fn whatever_is_done_otherwise_is_told_and_nothing_else() {
             vec![],
         ),
         (i, "groups: {", "groups: { new: { hosts: other },", vec![]),
-        // each thing by itself
+        // one change at a time
         (b, "risk: reversible", "risk: destructive", vec!["the runbook"]),
         (b, "deeds-{{", "others-{{", vec!["the runbook"]),
         (b, "timeout: 4m", "timeout: 5m", vec!["the runbook"]),
@@ -203,7 +203,7 @@ fn whatever_is_done_otherwise_is_told_and_nothing_else() {
         (b, "state: started", "state: stopped", vec!["step both/one"]),
         (b, "        still: [ safe ]\n", "", vec!["step both/two"]),
         (b, "done with", "did", vec!["step both/last"]),
-        // what is read in more than one place
+        // values read in several places
         (b, "default: 7", "default: 8", vec!["step safe", "step both/one"]),
         (i, "lag: 9", "lag: 8", vec![]),
         (i, "port: 81", "port: 82", vec!["step safe", "step write", "step both/every"]),
@@ -214,7 +214,7 @@ fn whatever_is_done_otherwise_is_told_and_nothing_else() {
         (b, "; test\\n", "; test", vec!["step quick"]),
         (i, "10.0.0.2", "10.0.0.4", vec!["how web-2 is reached"]),
         (i, "user: ops", "user: root", vec!["how web-1 is reached", "how web-2 is reached", "how web-3 is reached"]),
-        // steps that come, go and change places
+        // added and removed steps
         (b, "  - id: choose\n", "  - { id: new, note: x }\n  - id: choose\n", vec!["step new (it is new)"]),
         (
             b,

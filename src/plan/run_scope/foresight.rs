@@ -1,4 +1,4 @@
-//! What a dry run or a look ahead does not know yet.
+//! Tracks the values that a dry run or a look-ahead cannot know yet.
 
 use super::RunScope;
 use crate::inventory::Selector;
@@ -6,13 +6,13 @@ use crate::runbook::{Body, Step};
 use crate::template::Value;
 
 impl RunScope {
-    /// A step would act on a host (`""`: on none): what it finds and what becomes of it are unknown until then.
+    /// Marks the outputs and outcome of a step that would act on a host (`""` for none) as unknown.
     pub fn foresee(&self, step: &str, host: &str) {
         self.forget(step, host);
         self.learn(step, |results| results.outcomes.insert(host.to_owned(), Value::unknown(step)));
     }
 
-    /// A step may run in further rounds: what the first one would find is not what later steps read.
+    /// Marks a repeated step's results as unknown, since later rounds may replace those of the first.
     pub fn foresee_rounds(&self, step: &str) {
         let hosts = self.learn(step, |results| {
             results.outputs.clear();
@@ -21,12 +21,12 @@ impl RunScope {
         hosts.iter().map(String::as_str).chain([""]).for_each(|host| self.foresee(step, host));
     }
 
-    /// A step is over: where it found nothing, later steps read null.
+    /// Marks a step as finished, so that its missing results read as null.
     pub(in crate::plan) fn settle(&self, step: &Step) {
         self.lock().over.insert(self.qualified(&step.id.value));
     }
 
-    /// A step is still to come: what it found in an earlier pass says nothing.
+    /// Clears the results and picks that an upcoming step has from an earlier pass.
     pub(in crate::plan) fn unlearn(&self, step: &Step) {
         let (id, mut known) = (self.qualified(&step.id.value), self.lock());
         known.results.remove(&id);
@@ -38,17 +38,17 @@ impl RunScope {
         }
     }
 
-    /// Whom a dry run would pick is not known.
+    /// Marks a target that a dry run cannot pick as unknown.
     pub fn leave_open(&self, name: &str) {
         self.lock().left_open.insert(self.qualified(name));
     }
 
-    /// The step that picks whom a selector means, where that is not known yet.
+    /// The step whose pending pick a selector depends on, if any.
     pub fn waits_for(&self, selector: &Selector) -> Option<String> {
         selector.names().into_iter().find_map(|name| self.target(&name.value)?.err()).map(|open| open.step)
     }
 
-    /// Whether it is not known whom a target means, which is picked.
+    /// Whether a target that is not picked yet reads as unknown rather than empty.
     pub(in crate::plan) fn is_open(&self, target: &str) -> bool {
         self.offline || self.lock().left_open.contains(&self.qualified(target))
     }
