@@ -1,5 +1,5 @@
-//! Output beside the frames: a channel of its own, whose stream is the command's. It ends when it is dropped: the
-//! command then sees the end of the channel and is killed.
+//! Streams a command's input or output over a dedicated channel, outside the frame protocol.
+//! Dropping the stream closes the channel, which kills the command.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,20 +19,20 @@ use crate::base::{BoxFuture, crash, ids};
 
 const PRELUDE: &str = include_str!("assets/bulk.sh");
 
-/// The most of standard error that is kept, in bytes.
+/// Maximum bytes of stderr to keep.
 const ERRORS_CAP: usize = 256 << 10;
 
-/// A running command with a channel of its own.
+/// A running command on its own channel.
 pub(super) struct Streaming {
     output: Reader,
     errors: Reader,
     kept: Kept,
     nonce: String,
-    /// What ends its output. It begins with what no line ends in, so that none waits for the next one.
+    /// Marks the end of stdout. Its first byte is not a newline, so a complete line is never held back as a partial match.
     mark: Vec<u8>,
-    /// Open as long as the command is wanted; with input that is known beforehand, closed behind it.
+    /// Stays open while the command should run. Input known in advance is written and then closed instead.
     input: Option<Box<dyn AsyncWrite + Send + Unpin>>,
-    /// Its mark has not come yet.
+    /// Whether the end mark of stdout is still to come.
     output_open: bool,
     errors_open: bool,
     _guard: Box<dyn Send + Sync>,
@@ -62,13 +62,13 @@ impl Streaming {
             crash::point("after a bulk request");
             loop {
                 match output.line().await {
-                    // a login may have printed half a line before
+                    // the login may have printed a partial line first
                     Ok(line) if line.ends_with(nonce.as_bytes()) => break,
                     Ok(_) => {}
                     Err(_) => return false,
                 }
             }
-            // what the login said on standard error is not the command's either
+            // discard the login's stderr too
             errors.until(format!("{nonce}\n").as_bytes(), &mut Kept::new(0)).await.is_ok()
         };
         let begun = timeout(patience, begin).await;
@@ -104,7 +104,7 @@ impl Streaming {
         })
     }
 
-    /// The next bytes of standard output; empty at its end. Standard error is kept meanwhile. Cancel-safe.
+    /// The next bytes of stdout, or empty at its end. Collects stderr meanwhile. Cancel-safe.
     async fn more(&mut self) -> Result<Vec<u8>, LinkError> {
         while self.output_open {
             let (bytes, ended) = self.output.before(&self.mark);
@@ -129,11 +129,11 @@ impl Streaming {
         Ok(())
     }
 
-    /// Waits for more of either stream, unless the output has ended. Cancel-safe.
+    /// Waits for more data on either stream, unless stdout has ended. Cancel-safe.
     async fn read(&mut self) -> Result<(), LinkError> {
         if self.output_open {
             tokio::select! {
-                // without its mark it is not whole
+                // output that ends without its mark is incomplete
                 more = self.output.fill() => if !more? { return Err(LinkError::lost("the connection ended")) },
                 more = self.errors.fill(), if self.errors_open => self.keep(more.unwrap_or(false)),
             }
@@ -141,7 +141,7 @@ impl Streaming {
         Ok(())
     }
 
-    /// Writes input, and listens meanwhile: a command that has failed reads no more of it.
+    /// Writes input while watching for the end of stdout, since a failed command stops reading.
     async fn write(&mut self, bytes: &[u8]) -> bool {
         let Some(mut input) = self.input.take() else { return false };
         let ended = async { while self.more().await.is_ok_and(|output| !output.is_empty()) {} };
@@ -154,7 +154,7 @@ impl Streaming {
         written
     }
 
-    /// Keeps what was read of standard error, up to its mark.
+    /// Collects buffered stderr, up to its end mark.
     fn keep(&mut self, more: bool) {
         let (bytes, ended) = self.errors.before(format!("\n{} ", self.nonce).as_bytes());
         self.kept.push(&bytes);
@@ -167,7 +167,7 @@ impl Streaming {
             let more = self.errors.fill().await.unwrap_or(false);
             self.keep(more);
         }
-        // behind the mark
+        // the exit code follows the mark
         let code = self.errors.line().await?;
         let exit = std::str::from_utf8(&code).ok().and_then(|code| code.parse().ok());
         let exit = exit.ok_or_else(|| LinkError::lost("the connection ended"))?;

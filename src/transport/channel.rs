@@ -1,4 +1,4 @@
-//! A channel to a host: the three streams of a program there. What opens channels is all in which the transports differ.
+//! Opens channels: the stdin, stdout and stderr of a program on a host. Transports differ only in their `Opener`.
 
 use std::time::Duration;
 
@@ -9,12 +9,11 @@ use super::host_reader::Dialed;
 use crate::base::BoxFuture;
 use crate::base::privilege::Method;
 
-/// The streams of a program on a host.
 pub(super) struct Channel {
     pub input: Box<dyn AsyncWrite + Send + Unpin>,
     pub output: Box<dyn AsyncRead + Send + Unpin>,
     pub errors: Box<dyn AsyncRead + Send + Unpin>,
-    /// What must live as long as the streams.
+    /// Resources that must live as long as the streams.
     pub guard: Box<dyn Send + Sync>,
 }
 
@@ -31,27 +30,27 @@ impl Channel {
 
 /// Opens channels on one connection.
 pub(super) trait Opener: Send + Sync {
-    /// Starts a command line of the login shell.
+    /// Runs a command line in the login shell.
     fn open(&self, command: String) -> BoxFuture<'_, Result<Channel, LinkError>>;
 
-    /// What opens channels without logging in again, if this opener may log in again.
+    /// An opener that never logs in again, if this one might.
     fn without_login(&self) -> Option<&dyn Opener> {
         None
     }
 
-    /// A TCP connection from the host.
+    /// Opens a TCP connection from the host.
     fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>>;
 
-    /// Ends the connection and waits for what carried it.
+    /// Closes the connection and waits for its process to exit.
     fn close(&self) -> BoxFuture<'_, ()>;
 }
 
-/// Why the far end of a channel did not answer.
+/// The far end of a channel did not answer the greeting.
 pub(super) struct NoGreeting {
     pub stderr: String,
-    /// Nothing came within the time.
+    /// Whether it timed out.
     pub silent: bool,
-    /// Why it cannot be used, however often it is tried.
+    /// The reason, if the host is unusable and a retry cannot help.
     pub unfit: Option<String>,
 }
 
@@ -60,7 +59,7 @@ impl NoGreeting {
         Self { stderr: String::new(), silent: false, unfit: Some(reason) }
     }
 
-    /// It ended with these words, or stayed silent.
+    /// The program exited with this stderr, or timed out if `silent`.
     pub(super) fn ended(stderr: String, silent: bool) -> Self {
         // cmd.exe and PowerShell
         let is_windows = stderr.contains("'exec' is not recognized");
@@ -68,22 +67,22 @@ impl NoGreeting {
     }
 }
 
-/// Why a host of this system, as `uname -s` names it, cannot be used.
+/// The error message for a host that does not run Linux. `system` is the output of `uname -s`.
 pub(super) fn not_linux(system: &str) -> String {
     let name: String = system.chars().filter(char::is_ascii_graphic).take(40).collect();
     let name = if name == "Darwin" { "macOS (Darwin)" } else { &name };
     format!("the host runs {name}, and refloat needs Linux; run its steps on a Linux host beside it, with `run_on`")
 }
 
-/// Why a login cannot be used whose streams are not apart: of what a command prints nobody could say which is which.
+/// The error message for a login that merges stderr into stdout, so that the two cannot be told apart.
 pub(super) const MIXED: &str = "standard error is mixed into standard output: a startup file such as ~/.bashrc redirects it \
      (`exec … 2>&1`), or the command that enters the host asks for a terminal. Redirect it in interactive shells only: \
      case $- in *i*) …;; esac";
 
-/// The refusal of a program that has said nothing.
+/// The error message for sudo, doas or su failing without output.
 pub(super) const NO_MESSAGE: &str = "no message, and no shell answered in time";
 
-/// How many shells may end without a word before that is an answer: a host that goes down ends them before its connections.
+/// How many shells may exit silently before giving up. A host that shuts down kills its shells before its connections.
 const SHELLS: usize = 3;
 
 /// Opens a shell of the login user and greets it.
@@ -95,8 +94,8 @@ pub(super) async fn login<T, F: Future<Output = Result<T, NoGreeting>>>(
     answering(opener, None, || opener.open(command(shell)), greet).await
 }
 
-/// What answers a greeting on a further channel, whose shell is started by `method`; none: by the login. Nothing was asked
-/// of it yet, so it may be tried again; and where it died of its connection, the next channel says so.
+/// Opens a channel and greets its shell, which `method` starts (`None`: the login shell). No request has been sent yet, so
+/// a retry is safe; if the connection died, the next open reports it.
 pub(super) async fn answering<T, O, F>(
     opener: &dyn Opener,
     method: Option<Method>,
@@ -126,14 +125,14 @@ where
     }
 }
 
-/// The command line of a shell that runs a text from its standard input; every login shell agrees on it. Some shells
-/// read in blocks and lose what follows the text, so nothing may follow until the text has said that it runs.
+/// The command line of a shell that reads its script from stdin; valid in every login shell. Some shells read in blocks
+/// and lose input after the script, so send nothing more until the script has answered.
 pub(super) fn command(shell: &str) -> String {
-    // `refloat` is for those who look at the host's processes
+    // `refloat` labels the process in the host's process list
     format!("exec {shell} -s refloat")
 }
 
-/// Why a program ended with this text: it is a refusal, or what each login prints, and the connection was lost.
+/// Classifies a program's early exit. Its stderr is either a refusal, or mere login noise before a lost connection.
 pub(super) async fn refused_or_lost(opener: &dyn Opener, method: Option<Method>, stderr: String) -> LinkError {
     match opener.open("exit".to_owned()).await {
         Err(lost @ LinkError::Lost { .. }) => lost,
@@ -141,10 +140,10 @@ pub(super) async fn refused_or_lost(opener: &dyn Opener, method: Option<Method>,
     }
 }
 
-/// Why a program on an open connection did not answer: nothing was asked of it yet, so nothing has happened.
+/// The error for a program that did not answer on an open connection. No request was sent, so nothing has happened.
 pub(super) fn refused(method: Option<Method>, stderr: String) -> LinkError {
     match method {
-        // Sudo refuses in words. Where there are none, it let us in and the shell behind it did not come up in time.
+        // sudo always prints a refusal, so silence means that it succeeded and the shell did not start in time
         Some(method) if stderr.is_empty() => LinkError::SudoRefused { method, stderr: NO_MESSAGE.to_owned() },
         Some(method) => LinkError::SudoRefused { method, stderr },
         None if stderr.is_empty() => LinkError::Channel { reason: "no answer from the host's shell".to_owned() },

@@ -1,6 +1,7 @@
-//! All connections to a host. One carries everything, as long as its sshd allows a further session on it (`MaxSessions`);
-//! beyond that each session has a connection of its own, so that a step, the log that is followed meanwhile and what ends
-//! the step never wait for each other.
+//! Manages the SSH connections to one host.
+//!
+//! One connection carries all sessions up to sshd's `MaxSessions`. Each further session gets its own connection, so that a
+//! step, its log follower and its cancellation never wait for each other.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,23 +19,22 @@ use super::ssh_errors::{Retry, interpret, is_failed_login};
 use super::{HostAddr, LinkError, retry};
 use crate::base::BoxFuture;
 
-/// A host's connections.
 pub(super) struct Connections {
     first: Master,
     host: HostAddr,
     options: Options,
     control: Arc<ControlDir>,
-    /// The last further login that sshd has counted against us. Held during a login, so that only one fails.
+    /// The last extra login that sshd counted as failed. Held during a login, so that only one can fail.
     failed: Mutex<Option<(Instant, LinkError)>>,
 }
 
 impl Connections {
-    /// Those of a host that has let the first one in.
+    /// `first` must already be logged in.
     pub(super) fn new(first: Master, host: HostAddr, options: Options, control: Arc<ControlDir>) -> Self {
         Self { first, host, options, control, failed: Mutex::default() }
     }
 
-    /// A session on a connection of its own, which ends with it. A failed login stands for a while.
+    /// Opens a session on a new connection, which closes with it. A failed login is cached for a while.
     async fn another(&self, command: &str) -> Result<Channel, (LinkError, Retry)> {
         let mut failed = self.failed.lock().await;
         if let Some((_, error)) = failed.as_ref().filter(|(at, _)| at.elapsed() < AFTER_FAILED_LOGIN) {

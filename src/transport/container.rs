@@ -1,34 +1,34 @@
-//! The log of a container: what its engine keeps of all that the container writes, read by the engine's own command on
-//! the controller (`podman logs`, `docker logs`, `kubectl logs`). The command follows from the one that enters it.
+//! Reads a container's log on the controller, with `podman logs`, `docker logs` or `kubectl logs`.
+//! The log command is derived from the command that enters the container.
 //!
-//! Lines carry the engine's timestamps: the one of the last line is the place in the log. It survives restarts of the
-//! container, as far as its engine keeps what was before (Kubernetes does not).
+//! The engine's timestamp of the last line serves as the log position. It survives container restarts if the engine keeps
+//! earlier lines, which Kubernetes does not.
 
 use super::LinkError;
 use super::host_reader::{Command, HostReader};
 
-/// Options of an engine that stay in its log command, with a word behind them.
+/// Options with a value that carry over to the log command.
 const PLACE: &[&str] = &["-n", "--namespace", "-c", "--container", "--context", "--kubeconfig", "--cluster"];
 
-/// Options of `exec` with a word behind them that a log has no use for.
+/// Options of `exec` with a value that the log command drops.
 const ENTRY: &[&str] = &["-u", "--user", "-w", "--workdir", "-e", "--env", "--env-file", "--detach-keys"];
 
-/// Options of `exec` without one.
+/// Options of `exec` without a value.
 const FLAGS: &[&str] =
     &["-i", "-t", "-it", "-ti", "-q", "--interactive", "--tty", "--stdin", "--quiet", "--privileged"];
 
-/// An engine's log command.
+/// A container engine's log command.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 pub struct LogCommand {
-    /// The program and its arguments, to which options can be added.
+    /// The program and its arguments; further options may be appended.
     words: Vec<String>,
-    /// The container, which comes last: podman takes options behind it for more names.
+    /// The container's name. It must come last, since podman reads later options as more names.
     name: String,
-    /// The option that names the place from which lines are wanted.
+    /// The option that sets the start time.
     since: String,
 }
 
-/// Why no log command follows from the command that enters a container.
+/// No log command can be derived from the command that enters a container.
 #[derive(Debug, thiserror::Error)]
 pub enum LogCommandError {
     #[error("it uses none of podman, docker, nerdctl, kubectl and oc")]
@@ -46,7 +46,7 @@ pub enum LogCommandError {
 }
 
 impl LogCommand {
-    /// From the command that enters the container, as `podman exec -i NAME`.
+    /// Derives the log command from one that enters the container, such as `podman exec -i NAME`.
     pub fn beside(enter: &[String]) -> Result<Self, LogCommandError> {
         let program = |word: &String| word.rsplit('/').next().unwrap_or_default().to_owned();
         let engine = |word: &String| matches!(&*program(word), "podman" | "docker" | "nerdctl" | "kubectl" | "oc");
@@ -72,7 +72,7 @@ impl LogCommand {
                 _ => name = Some(word.clone()),
             }
         }
-        // `env HOME=/data`: what refloat keeps on the host then lies on a volume, and outlives the container
+        // allow `env HOME=/data`, which puts refloat's files on a volume that outlives the container
         let mut inside = rest.skip_while(|word| *word == "env" || word.contains('='));
         if inside.next().is_some() {
             return Err(LogCommandError::ExtraCommand);
@@ -82,7 +82,7 @@ impl LogCommand {
         Ok(Self { words, name, since: since.to_owned() })
     }
 
-    /// The arguments of the script that follows it: the mark, the option with the place or nothing, the container, the command.
+    /// The arguments of the follower script: the mark, the `since` option (or empty), the container, and the command.
     pub fn argv(&self, mark: &str, from: &str) -> Vec<String> {
         let since = if from.is_empty() { String::new() } else { format!("{}={from}", self.since) };
         [mark.to_owned(), since, self.name.clone()].into_iter().chain(self.words.iter().cloned()).collect()

@@ -1,8 +1,8 @@
-//! The folder of the control sockets: private, short, named after its owner, so that a later process can prove that a
-//! leftover is ours and its owner is dead.
+//! Manages the private folder of SSH control sockets.
 //!
-//! A reaper, a small process that sleeps on a pipe of ours, ends what is left of the masters and removes the folder when
-//! we die, however we die. Where it cannot do its work, the next start removes the folder.
+//! The folder is named after its owner process, so a later process can prove that a leftover is ours and its owner is dead.
+//! A reaper process waits on a pipe; however we die, it ends the remaining masters and removes the folder. If the reaper
+//! fails, the next start removes the folder.
 
 use std::io;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
@@ -15,11 +15,11 @@ use crate::base::process;
 
 static MADE: AtomicU32 = AtomicU32::new(0);
 
-/// The longest path of a folder under which ssh can still bind: a socket's path has at most 107 bytes, our names take 6,
-/// and ssh appends 17 while it binds.
+/// The longest folder path in which ssh can bind: a socket path has at most 107 bytes, our names take 6, and ssh appends
+/// 17 while it binds.
 const LONGEST: usize = 80;
 
-/// A folder that is removed with its last user.
+/// The folder of control sockets, removed on drop.
 #[derive(Debug)]
 pub(super) struct ControlDir {
     path: PathBuf,
@@ -30,7 +30,7 @@ pub(super) struct ControlDir {
 const REAPER: &str = include_str!("assets/reaper.sh");
 
 impl ControlDir {
-    /// A new folder below `parent`, after dead owners' folders were removed. `ssh` ends masters.
+    /// Creates a folder below `parent`, after removing those of dead owners. The reaper runs `ssh` to end masters.
     pub(super) fn create(parent: &Path, ssh: &Path) -> io::Result<Self> {
         let (namespace, pid) = (namespace()?, std::process::id());
         let start = started(pid).ok_or_else(|| io::Error::other("no start time in /proc/self/stat"))?;
@@ -56,34 +56,34 @@ impl Drop for ControlDir {
             tracing::debug!(path = %self.path.display(), %error, "the control folder stays");
         }
         if let Some(mut reaper) = self.reaper.take() {
-            // its input ends, and there is nothing left for it
+            // closing stdin wakes the reaper, which finds nothing left to do
             drop(reaper.stdin.take());
             let _ = reaper.wait();
         }
     }
 }
 
-/// Starts the reaper. Its pipe is closed in all that we start, so it ends with this process. A group of its own: the
-/// terminal's Ctrl-C is not for it.
+/// Starts the reaper. No other child inherits its pipe, so the pipe closes when this process dies. It has its own process
+/// group, so that Ctrl-C does not reach it.
 fn reaper(folder: &Path, ssh: &Path) -> io::Result<Child> {
     let mut command = process::blocking("/bin/sh");
     command.arg("-c").arg(REAPER).arg("refloat").arg(folder).arg(ssh).process_group(0);
     command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()
 }
 
-/// The process id namespace, without which a process id says nothing.
+/// The ID of our PID namespace. A PID is only meaningful within it.
 fn namespace() -> io::Result<String> {
     let link = std::fs::read_link("/proc/self/ns/pid")?;
     Ok(link.to_string_lossy().chars().filter(char::is_ascii_digit).collect())
 }
 
-/// When a process started, in ticks since the boot; `None` when there is no such process.
+/// The start time of a process in ticks since boot, or `None` if it does not exist.
 fn started(pid: u32) -> Option<u64> {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     stat.rsplit(") ").next()?.split(' ').nth(19)?.parse().ok()
 }
 
-/// Removes what dead owners left, and nothing of which that is not certain.
+/// Removes the folders that certainly belong to dead owners.
 fn reap(parent: &Path, namespace: &str) {
     let Ok(entries) = std::fs::read_dir(parent) else { return };
     let uid = rustix::process::geteuid().as_raw();

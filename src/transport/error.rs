@@ -1,6 +1,7 @@
-//! Why a request to a host has no answer. The distinction that matters: what is *proved* not to have started
-//! ([`LinkError::NotStarted`] and all that fails while connecting) may be tried again; [`LinkError::Lost`] may have
-//! happened, and only the host can tell; after [`LinkError::Unknown`] not even the host can.
+//! Errors of requests to a host, classified by whether the request may have run.
+//!
+//! [`LinkError::NotStarted`] and all errors while connecting prove that it did not, so a retry is safe. After
+//! [`LinkError::Lost`] only the host can tell; after [`LinkError::Unknown`] not even the host can.
 
 use std::fmt::Display;
 use std::time::Duration;
@@ -8,60 +9,59 @@ use std::time::Duration;
 use crate::base::privilege::Method;
 use crate::base::reason::{Code, Reason};
 
-/// A request to a host that was not answered.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum LinkError {
-    /// Refused, timed out, no route, unknown name.
+    /// The connection was refused or timed out, there is no route, or the name does not resolve.
     #[error("unreachable: {reason}")]
     Unreachable {
-        /// In ssh's words.
+        /// The message from ssh.
         reason: String,
     },
     /// The host did not accept our keys.
     #[error("login refused: {reason}")]
     Auth {
-        /// In ssh's words.
+        /// The message from ssh.
         reason: String,
     },
     /// The host's key is unknown or has changed.
     #[error("host key not accepted: {text}")]
     HostKey {
-        /// All that ssh says about it: file, line, fingerprint.
+        /// The full message from ssh, with file, line and fingerprint.
         text: String,
     },
-    /// The login works, and what it answers cannot be relied on.
+    /// The login works, but its answers are unreliable.
     #[error("login unusable: {reason}")]
     Unfit {
-        /// Why, and what to change.
+        /// The cause and the fix.
         reason: String,
     },
     /// sudo, doas or su did not start the runner of another user.
     #[error("{method} refused: {stderr}")]
     SudoRefused { method: Method, stderr: String },
-    /// The same, for want of a password that works.
+    /// sudo, doas or su needs a password, and none works.
     #[error("{method} refused: {reason}")]
     Password { method: Method, reason: String },
-    /// The connection stands, but no further channel or no runner could be opened on it.
+    /// The connection is up, but no further channel or runner could be opened on it.
     #[error("no channel: {reason}")]
     Channel { reason: String },
-    /// The link was lost while it was asked: the outcome is unknown.
+    /// The link was lost during the request, so the outcome is unknown.
     #[error("connection lost: {reason}")]
     Lost { reason: String },
-    /// The host answered, and cannot tell either: the work may have happened.
+    /// The host answered but cannot tell whether the work ran.
     #[error("{reason}")]
     Unknown {
         reason: String,
-        /// Its record says that the work was begun.
+        /// Whether the host's record shows that the work began.
         begun: bool,
         restarted: bool,
     },
-    /// Proved not to have started.
+    /// The request certainly did not start.
     #[error("not started: {reason}")]
     NotStarted {
-        /// What the host, or we, refused.
+        /// The refusal, by the host or by this process.
         reason: String,
     },
-    /// Something on this machine.
+    /// A failure on the controller.
     #[error("{reason}")]
     Local { reason: String },
 }
@@ -92,13 +92,13 @@ impl LinkError {
         Reason::new(code, self.to_string())
     }
 
-    /// Proved not to have happened: it may be tried again.
+    /// Whether the request certainly did not run, so that a retry is safe.
     pub fn not_started(&self) -> bool {
         !matches!(self, Self::Lost { .. } | Self::Unknown { .. })
     }
 }
 
-/// A duration for people: `4s`, `3m 10s`.
+/// Formats a duration as `4s` or `3m 10s`.
 pub(super) fn words(time: Duration) -> String {
     let seconds = time.as_secs();
     if seconds < 60 { format!("{seconds}s") } else { format!("{}m {}s", seconds / 60, seconds % 60) }

@@ -1,24 +1,25 @@
-//! The frames between the controller and the runner, and the reader that takes them apart.
+//! Defines and parses the frame protocol between the controller and the runner.
 //!
-//! Requests, on the runner's standard input. A header line, sections of an announced length (each ends in a newline,
-//! which is not part of it), a trailer `. Q`. An incomplete or torn request is never started.
-//! - `ask Q TOKEN TIMEOUT LEN LENI`: text, standard input (in the form of `printf %b`)
-//! - `run Q KEY BOOT DEADLINE TIMEOUT GRACE TELL LEN LENI LINES IDLE`: the same, then lines `W PATH` (scratch), `T TOKEN
-//!   PATH` (the lock that must be ours, also of all later requests), `F PATH` or `J UNIT` (logs whose cursors are wanted);
-//!   TELL asks for an `S` frame; BOOT is `=` for the one of the greeting
-//! - `lock Q TOKEN OVER LEN`: the owner; OVER is the run whose lock may be taken over, or `-`; `+` is `-` for a
-//!   disk with room, and refused at once on others. Only a `lock` may have the next request behind it in the same write
-//! - `cancel Q KEY GRACE`, `fence Q KEY`, `state Q KEY`, `forget Q [TOKEN]`, `leave Q [TOKEN]`, `reap Q [TOKEN]`: the lock of TOKEN is freed
+//! Requests go to the runner's stdin: a header line, sections of announced length (each ends in a newline that is not part
+//! of its content), and a trailer `. Q`. An incomplete or torn request never starts.
+//! - `ask Q TOKEN TIMEOUT LEN LENI`: the sections are the script and its stdin (encoded for `printf %b`)
+//! - `run Q KEY BOOT DEADLINE TIMEOUT GRACE TELL LEN LENI LINES IDLE`: the same sections, then lines `W PATH` (scratch),
+//!   `T TOKEN PATH` (the lock that this and all later requests must hold), `F PATH` or `J UNIT` (logs to take cursors of).
+//!   TELL requests an `S` frame; BOOT `=` means the boot in the greeting
+//! - `lock Q TOKEN OVER LEN`: the section is the owner. OVER is the run whose lock may be taken over, or `-`; `+` is like `-`
+//!   but refused at once unless the disk has room. Only a `lock` may be followed by another request in the same write
+//! - `cancel Q KEY GRACE`, `fence Q KEY`, `state Q KEY`
+//! - `forget Q [TOKEN]`, `leave Q [TOKEN]`, `reap Q [TOKEN]`: these also free the lock of TOKEN
 //!
-//! Frames, on its standard output, each one write of at most 4,000 bytes that begins with the nonce `N`:
-//! - `N K …` the greeting, or `N O SYSTEM` where that is not Linux · `N S Q LEN` + cursors · `N R Q REASON`
-//!   refused, nothing has run · `N U Q L|B ALIVE` it may have run
+//! Frames come from its stdout, each as one write of at most 4,000 bytes that begins with the nonce `N`:
+//! - `N K …` the greeting, or `N O SYSTEM` if the host is not Linux · `N S Q LEN` + cursors
+//! - `N R Q REASON` refused, nothing has run · `N U Q L|B ALIVE` it may have run
 //! - `N X Q RC T0 T1 OUT ERR FLAGS INLINE` the end; with INLINE 1 the OUT + ERR bytes follow
 //! - `N F Q STATE` · `N C Q LEFT` cancelled · `N D Q` done
-//! - `N L Q taken|over|held RUN NUMBER RESTARTED LEN` + owner: the lock; NUMBER is what still runs, or since when
-//! - an `ask`: `N B Q`, the raw bytes, a newline, `N TOKEN E Q RC FLAGS`; on standard error likewise
+//! - `N L Q taken|over|held RUN NUMBER RESTARTED LEN` + owner: NUMBER counts running steps (`over`) or the lock's age (`held`)
+//! - for an `ask`: `N B Q`, the raw bytes, a newline, `N TOKEN E Q RC FLAGS`; likewise on stderr
 //!
-//! Times are hundredths of a second of the host's uptime. A line that is none of these is a lost link, never a guess.
+//! Times are hundredths of a second of the host's uptime. Any other line counts as a lost link; the parser never guesses.
 
 use std::time::Duration;
 
@@ -41,7 +42,7 @@ pub(super) enum Frame {
     Lock { locked: Locked, len: usize },
 }
 
-/// The end of claimed work.
+/// The exit frame of claimed work.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "they are the frame's flags, each on its own")]
 pub(super) struct WorkExit {
@@ -57,7 +58,7 @@ pub(super) struct WorkExit {
     pub inline: bool,
 }
 
-/// Takes a line apart. It must bear the nonce and the number of the request that was asked.
+/// Parses a frame, which must carry the nonce and the number of the current request.
 pub(super) fn parse(line: &[u8], nonce: &str, number: u64) -> Result<Frame, LinkError> {
     read(line, nonce, number).ok_or_else(|| {
         let shown: String = String::from_utf8_lossy(line).chars().take(80).collect();
@@ -147,7 +148,7 @@ impl Kept {
         }
     }
 
-    /// What was kept; a line with an ellipsis stands where something was cut.
+    /// The kept bytes, with an ellipsis line where the middle was cut.
     pub(super) fn bytes(mut self) -> Vec<u8> {
         if self.truncated {
             self.head.extend("\n…\n".bytes());
@@ -157,10 +158,10 @@ impl Kept {
     }
 }
 
-/// The room for one read of bulk data, in bytes.
+/// The buffer size for one read of bulk data, in bytes.
 const BLOCK: usize = 256 << 10;
 
-/// A byte stream with a look ahead.
+/// A byte stream with lookahead.
 pub(super) struct Reader {
     inner: Box<dyn AsyncRead + Send + Unpin>,
     buffer: Vec<u8>,
@@ -171,13 +172,13 @@ impl Reader {
         Self { inner, buffer: Vec::new() }
     }
 
-    /// More bytes; `false` at the end of the stream. Cancel-safe.
+    /// Reads more bytes into the buffer. Returns `false` at the end of the stream. Cancel-safe.
     pub(super) async fn fill(&mut self) -> Result<bool, LinkError> {
         let read = self.inner.read_buf(&mut self.buffer).await;
         Ok(read.map_err(|e| LinkError::lost(format!("reading from the host: {e}")))? > 0)
     }
 
-    /// What was read and not taken.
+    /// The buffered bytes that are not consumed yet.
     pub(super) fn rest(&self) -> &[u8] {
         &self.buffer
     }
@@ -186,7 +187,7 @@ impl Reader {
         std::mem::take(&mut self.buffer)
     }
 
-    /// The next line, without its newline. A line that does not end within 4,096 bytes is no frame.
+    /// The next line, without its newline. Fails if no newline comes within 4,096 bytes.
     pub(super) async fn line(&mut self) -> Result<Vec<u8>, LinkError> {
         loop {
             if let Some(end) = self.buffer.iter().position(|b| *b == b'\n') {
@@ -208,7 +209,7 @@ impl Reader {
         Ok(self.buffer.drain(..len).collect())
     }
 
-    /// All bytes up to the mark, which begins with a newline and is taken away.
+    /// Reads into `kept` up to the mark, and consumes the mark.
     pub(super) async fn until(&mut self, mark: &[u8], kept: &mut Kept) -> Result<(), LinkError> {
         loop {
             let (bytes, found) = self.before(mark);
@@ -220,7 +221,7 @@ impl Reader {
         }
     }
 
-    /// What was read and stands before the mark for certain, and whether the mark is there, which is taken away.
+    /// Takes the buffered bytes that certainly precede the mark, and the mark if present. Returns them and whether it was found.
     pub(super) fn before(&mut self, mark: &[u8]) -> (Vec<u8>, bool) {
         let (at, found) = find(&self.buffer, mark);
         let bytes = self.buffer.drain(..at).collect();
@@ -230,8 +231,8 @@ impl Reader {
         (bytes, found)
     }
 
-    /// The same for a mark behind which nothing comes, so that only the last bytes are looked at. The bytes take the place of
-    /// those in `block`, whose memory serves the next read.
+    /// Like `before` for a mark that ends the stream, so that only the last bytes are searched. Swaps the bytes into `block`,
+    /// and reuses its allocation for the next read.
     pub(super) fn before_last(&mut self, mark: &[u8], block: &mut Vec<u8>) -> bool {
         let from = self.buffer.len().saturating_sub(mark.len());
         let (at, found) = find(&self.buffer[from..], mark);
@@ -250,7 +251,7 @@ impl Reader {
     }
 }
 
-/// Where the mark is; when it is not there, the place from which it might still come.
+/// Returns the mark's offset and `true`, or else the earliest offset at which it could still begin and `false`.
 fn find(text: &[u8], mark: &[u8]) -> (usize, bool) {
     let mut from = 0;
     while let Some(at) = text[from..].iter().position(|b| *b == mark[0]).map(|i| i + from) {

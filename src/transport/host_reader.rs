@@ -7,33 +7,33 @@ use secrecy::SecretString;
 use super::LinkError;
 use crate::base::{BoxFuture, Stream};
 
-/// A text or a program to be run on a host. Asked by [`HostReader::ask`] it only looks: it leaves no file on the host, and is asked
-/// again after a lost link. What changes something is [`Work`](super::Work).
+/// A script or program to run on a host. With [`HostReader::ask`] it must be read-only: it leaves no file on the host and is
+/// retried after a lost link. Changes use [`Work`](super::Work).
 #[derive(Clone, Debug)]
 pub struct Command {
-    /// Which of refloat's own texts it is; empty: what an author wrote. A simulated host answers by it.
+    /// The name of a built-in script, or empty for an author's command. Simulated hosts dispatch on it.
     pub call: &'static str,
     /// Shell text, run with `-e`.
     pub script: String,
     /// Lines that the shell runs before the script.
     pub prelude: &'static str,
-    /// With an empty script: the program to run instead, and its arguments. With a script: its `"$@"`.
+    /// With an empty script, the program to run and its arguments. Otherwise the script's `"$@"`.
     pub argv: Option<Vec<String>>,
-    /// Standard input; empty: `/dev/null`.
+    /// Empty means `/dev/null`.
     pub stdin: Vec<u8>,
-    /// Its standard input comes by [`Bulk::feed`](super::Bulk::feed) instead.
+    /// Whether stdin comes from [`Bulk::feed`](super::Bulk::feed) instead.
     pub fed: bool,
-    /// As whom, through `sudo -n -u`; none: the login user.
+    /// The user to become by sudo, doas or su; `None` means the login user.
     pub user: Option<String>,
-    /// Variables. They travel on standard input, never in an argument vector.
+    /// Environment variables. They are sent over stdin, never as arguments.
     pub env: Vec<(String, SecretString)>,
-    /// The working folder; none: `/`.
+    /// The working directory; `None` means `/`.
     pub cwd: Option<String>,
-    /// The shell; none: the host's.
+    /// `None` means the host's shell.
     pub shell: Option<String>,
-    /// After this the host ends it, with its whole process group.
+    /// After this time the host kills the command's whole process group.
     pub timeout: Duration,
-    /// What it answers is a secret, and nobody writes it down.
+    /// Whether the output is secret and must not be recorded.
     pub secret: bool,
 }
 
@@ -57,18 +57,17 @@ impl Default for Command {
 }
 
 impl Command {
-    /// Its name in the log.
+    /// The command's name in the log.
     pub(super) fn label(&self) -> &'static str {
         if self.call.is_empty() { "command" } else { self.call }
     }
 
-    /// A script with the defaults for all else.
     pub fn script(text: impl Into<String>) -> Self {
         Self { script: text.into(), ..Self::default() }
     }
 }
 
-/// What a [`Command`] ended with.
+/// The result of a [`Command`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Answer {
     /// The exit code, 128 + signal when it was killed.
@@ -76,29 +75,27 @@ pub struct Answer {
     pub stdout: Vec<u8>,
     pub stderr: Vec<u8>,
     pub timed_out: bool,
-    /// Some of the middle of its standard output was left out.
+    /// Whether the middle of stdout was cut.
     pub cut_stdout: bool,
-    /// Some of the middle of its standard error was left out.
+    /// Whether the middle of stderr was cut.
     pub cut_stderr: bool,
 }
 
-/// What a TCP connection from a host came to.
+/// The result of a TCP connection attempt from a host.
 pub enum Dialed {
-    /// It is open.
     Open(Box<dyn Stream>),
     /// A live machine refused it.
     Refused,
-    /// Nothing answered in time, or the network says that nobody is there.
+    /// It timed out, or the network reports the host as unreachable.
     Silent,
-    /// The host makes no connections for us: its sshd forbids forwarding, or it is entered by a command. The reason is
-    /// for people.
+    /// The host cannot forward connections: its sshd forbids it, or the host is entered by a command. Holds a message.
     Forbidden(String),
     /// Anything else, such as a name that does not resolve.
     Failed(String),
 }
 
 impl Dialed {
-    /// What a system's words for a connection that was not made mean: those of glibc, musl and OpenSSH.
+    /// Classifies a connect error by its message, as worded by glibc, musl or OpenSSH.
     pub(super) fn of(reason: &str) -> Self {
         let has = |words: &[&str]| words.iter().any(|word| reason.contains(word));
         let reason = reason.strip_prefix("connect failed: ").unwrap_or(reason);
@@ -123,23 +120,23 @@ pub enum Port {
     Refused,
     /// Nothing answers.
     Silent,
-    /// It could not be asked, and why: forwarding is forbidden and the host has nothing to ask with, a name does not
-    /// resolve.
+    /// The port could not be checked, for this reason: for example, the name does not resolve, or forwarding is forbidden
+    /// and the host has no program to check with.
     Unasked(String),
 }
 
 /// Read-only access to a host.
 pub trait HostReader: Send + Sync {
-    /// Runs a text in a subshell of the runner: no claim, no file on the host.
+    /// Runs a command in a subshell of the runner, without a claim or any file on the host.
     fn ask<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>>;
 
-    /// A TCP connection from the host to `host:port` as seen from there. Needs no program on the host.
+    /// Opens a TCP connection from the host to `host:port`. Needs no program on the host.
     fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>>;
 
-    /// Says what was answered over such a connection, for those who write down what hosts say.
+    /// Reports an HTTP response received over a dialed connection, for recorders.
     fn page(&self, _url: &str, _status: u16, _body: &str) {}
 
-    /// Whether it is a host of a test. Its connections never leave this process, and speak no TLS.
+    /// Whether this is a simulated host, whose connections stay in this process and use no TLS.
     fn is_simulated(&self) -> bool {
         false
     }

@@ -1,4 +1,4 @@
-//! What can change a host: made from a link and a permit, so that work that was not written down first does not compile.
+//! Write access to a host. A writer needs a link and a permit, so work that was not journaled first does not compile.
 
 use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
@@ -10,7 +10,7 @@ use super::work::{Done, Started, Work};
 use crate::base::ids::UnitKey;
 use crate::base::permit::Permit;
 
-/// Hears how far long work is; none: it is over.
+/// Receives progress messages of long work; `None` means finished.
 type Listener<'a> = Box<dyn Fn(Option<&str>) + Send + Sync + 'a>;
 
 /// Another host, which a unit only reads.
@@ -21,7 +21,7 @@ impl<'a> SourceHost<'a> {
         self.0.look()
     }
 
-    /// Reads beside the control channel.
+    /// Streams a command's output over a bulk channel.
     pub async fn bulk(&self, ask: &Command) -> Result<Box<dyn Bulk>, LinkError> {
         self.0.bulk(ask).await
     }
@@ -38,7 +38,7 @@ pub struct HostWriter<'a> {
 }
 
 impl<'a> HostWriter<'a> {
-    /// A writer for the unit whose start is durable.
+    /// Creates a writer for a unit whose start is durable.
     pub fn new(link: &'a dyn Link, permit: Permit) -> Self {
         Self {
             link,
@@ -50,42 +50,42 @@ impl<'a> HostWriter<'a> {
         }
     }
 
-    /// The same for a unit that may have been started on this boot of the host: it is started on no other.
+    /// Pins the unit to the host boot on which it may already have started, so that it starts on no other.
     pub fn of_boot(self, boot: Option<String>) -> Self {
         Self { boot, ..self }
     }
 
-    /// The same for a unit that reads another host, or cannot reach it.
+    /// Sets the source host that the unit reads, or the error from connecting to it.
     pub fn reading(self, source: Result<&'a dyn Link, LinkError>) -> Self {
         Self { source, ..self }
     }
 
-    /// The same with somebody who hears of its progress.
+    /// Sets the progress listener.
     pub fn telling(self, listener: impl Fn(Option<&str>) + Send + Sync + 'a) -> Self {
         Self { listener: Box::new(listener), ..self }
     }
 
-    /// The host that the unit reads: its own, unless it was given another.
+    /// The host that the unit reads; its own by default.
     pub fn source(&self) -> Result<SourceHost<'a>, LinkError> {
         self.source.clone().map(SourceHost)
     }
 
-    /// Says in a line how far long work is; none: it is over.
+    /// Reports one line of progress; `None` means finished.
     pub fn tell(&self, progress: Option<&str>) {
         (self.listener)(progress);
     }
 
-    /// Asks the unit to give up what this process does for it. What the host has claimed is ended by [`Link::cancel`].
+    /// Asks the unit to stop its work in this process. Use [`Link::cancel`] to end claimed work on the host.
     pub fn interrupt(&self) {
         self.interrupt.cancel();
     }
 
-    /// Waits until that is asked.
+    /// Waits until `interrupt` is called.
     pub async fn interrupted(&self) {
         self.interrupt.cancelled().await;
     }
 
-    /// Eyes only.
+    /// Read-only access to the same host.
     pub fn look(&self) -> &'a dyn HostReader {
         self.link.look()
     }
@@ -99,7 +99,7 @@ impl<'a> HostWriter<'a> {
         self.permit.key()
     }
 
-    /// Does the work, once: see [`Work`].
+    /// Runs the work at most once; see [`Work`].
     pub async fn run(&self, work: &Work, started: Option<oneshot::Sender<Started>>) -> Result<Done, LinkError> {
         match &self.boot {
             None => self.link.claim(&self.permit, work, started).await,
@@ -107,7 +107,7 @@ impl<'a> HostWriter<'a> {
         }
     }
 
-    /// Reads or writes beside the control channel: for what is too much for it.
+    /// Opens a bulk channel, for data that is too large for the control channel.
     pub async fn bulk(&self, ask: &Command) -> Result<Box<dyn Bulk>, LinkError> {
         self.link.bulk(ask).await
     }

@@ -1,8 +1,8 @@
-//! Paces connections that are made to an sshd only to see whether it answers.
+//! Rate-limits knocks: connections that only check whether an sshd answers.
 //!
-//! Since OpenSSH 9.8, sshd charges an address a second for each connection without a login and five for a failed login,
-//! forgives a second each second, and bans at 15 (`PerSourcePenalties`). A knock waits for its turn rather than reuse an
-//! earlier answer, so what it finds is always fresh.
+//! Since OpenSSH 9.8, sshd penalizes an address by one second for each connection without a login and by five for a failed
+//! login. The penalty decays in real time, and sshd bans at 15 (`PerSourcePenalties`). A knock waits for its turn instead of
+//! reusing an earlier answer, so results are always fresh.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -13,11 +13,11 @@ use tokio::time::{Instant, sleep_until};
 use super::{HostAddr, Via};
 use crate::base::sync::Mutex;
 
-/// So many answered knocks may come at once, and after them one in [`EVERY`].
+/// The number of answered knocks allowed in a burst. After that, one is allowed per [`EVERY`].
 const BURST: u32 = 4;
 const EVERY: Duration = Duration::from_secs(3);
 
-/// The pause between failed logins to a host. With the knocks, that stays below what sshd forgives.
+/// The pause between failed logins to a host. Together with knocks, this keeps the penalty below sshd's decay.
 pub(super) const AFTER_FAILED_LOGIN: Duration = Duration::from_secs(10);
 
 /// The pause after a connection that ended before the login.
@@ -25,7 +25,7 @@ pub(super) const AFTER_NO_LOGIN: Duration = EVERY;
 
 const SSH_PORT: u16 = 22;
 
-/// When the knocks so far are paid off, by the address that knocks and the one that is knocked at.
+/// The time at which past knocks are paid off, by source and target address.
 pub(super) type Debts = Arc<Mutex<HashMap<(String, String), Instant>>>;
 
 pub(super) struct Knocks {
@@ -51,14 +51,14 @@ impl Knocks {
         }
     }
 
-    /// Takes back a knock that no sshd has seen.
+    /// Refunds a knock that reached no sshd.
     pub(super) fn unanswered(&self, address: &str) {
         if let Some(paid) = self.debts.lock().get_mut(&self.key(address)) {
             *paid -= EVERY;
         }
     }
 
-    /// Counts a knock, or says when there is room for one.
+    /// Counts a knock, or returns the time at which the next one is allowed.
     fn take(&self, address: &str) -> Option<Instant> {
         let (now, mut debts) = (Instant::now(), self.debts.lock());
         let paid = debts.entry(self.key(address)).or_insert(now);

@@ -1,4 +1,4 @@
-//! What this process may use.
+//! Budgets this process's file descriptors among connections.
 
 use std::sync::Once;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -7,16 +7,16 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use super::LinkError;
 
-/// The open files that we want to be allowed: some ten for each of several thousand hosts.
+/// The desired limit of open files: about ten for each of several thousand hosts.
 const FILES: u64 = 65_536;
 
-/// What a child keeps open here: three streams, and its process.
+/// Descriptors per child: three streams and the process handle.
 pub(super) const OF_CHILD: u64 = 4;
 
-/// An ssh also has both ends of its log.
+/// Descriptors per ssh: a child, plus both ends of its log pipe.
 pub(super) const OF_SSH: u64 = OF_CHILD + 2;
 
-/// What connections leave to the journal and to everything else.
+/// Descriptors reserved for the journal and everything else.
 const SPARE: u64 = 64;
 
 static TAKEN: AtomicU64 = AtomicU64::new(0);
@@ -25,7 +25,7 @@ static TAKEN: AtomicU64 = AtomicU64::new(0);
 pub(super) struct Files(u64);
 
 impl Files {
-    /// Refuses a connection that would leave the journal without files. The first one raises the limit.
+    /// Reserves descriptors, or fails if that would leave the journal without any. The first call raises the limit.
     pub(super) fn take(each: u64) -> Result<Self, LinkError> {
         static RAISED: Once = Once::new();
         RAISED.call_once(raise);
@@ -49,7 +49,7 @@ impl Drop for Files {
     }
 }
 
-/// Raises the soft limit of open files towards the hard one. A refusal is not an error: fewer hosts then fit.
+/// Raises the soft limit of open files towards the hard limit. A failure only means that fewer hosts fit.
 fn raise() {
     let limit = getrlimit(Resource::Nofile);
     let wanted = limit.maximum.unwrap_or(u64::MAX).min(FILES);

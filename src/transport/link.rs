@@ -1,4 +1,4 @@
-//! A connection to a host.
+//! Defines `Link`, a connection to a host, and the types of its requests.
 
 use std::time::Duration;
 
@@ -12,55 +12,54 @@ use crate::base::BoxFuture;
 use crate::base::ids::UnitKey;
 use crate::base::permit::Permit;
 
-/// What the host says about itself when the link is made.
+/// Facts that the host reports when the link is made.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Facts {
-    /// The id of this boot: another one means that the host was restarted.
+    /// Changes when the host restarts.
     pub boot_id: String,
-    /// The id of the installation, by which one machine under two names is found. Empty when it has none.
+    /// Identifies the installation, to detect one machine under two names. Empty if the host has none.
     pub machine_id: String,
     /// The login user's name.
     pub login: String,
-    /// Since the boot, when the link was made.
+    /// The host's uptime when the link was made.
     pub uptime: Duration,
-    /// What `/bin/sh` is: `dash`, `bash`, `busybox`, or its path.
+    /// The implementation of `/bin/sh`: `dash`, `bash`, `busybox`, or its path.
     pub shell: String,
 }
 
-/// What becomes of a run's claims on the host when the run is finished.
+/// The cleanup of a run's claims and lock on a host when the run finishes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Claims {
-    /// They stay, so that `resume` can ask for what happened, and so does the host's lock.
+    /// Keeps the claims and the lock, so that `resume` can query the outcomes.
     Keep,
-    /// They stay for what they keep of what was there before; nothing may happen any more, so the lock is freed.
+    /// Keeps the claims for their backups, and frees the lock, since no more work can start.
     Free,
-    /// Only what they keep of what was there before stays, until another run has acted there and is over; the lock is
-    /// freed.
+    /// Keeps only the backups, until another run has acted on the host and ended. Frees the lock.
     Leave,
-    /// They are removed, and the lock is freed: all outcomes are known and durable.
+    /// Removes the claims and frees the lock: all outcomes are known and durable.
     Remove,
 }
 
-/// What a host knows of a key that was never to start from now on.
+/// The state of a key on a host after it was fenced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Record {
     /// It never ran, and never will.
     Never,
-    /// It runs.
+    /// It is still running.
     Running,
-    /// It has ended.
+    /// It ended, and its exit code was recorded.
     Ended { exit: i32 },
-    /// It was begun, and its end is not written down.
+    /// It began, but its end was not recorded.
     Lost,
 }
 
-/// Output as it comes, over a channel of its own.
+/// Streaming output over a dedicated channel.
 pub trait Bulk: Send {
-    /// The next bytes of standard output; empty at its end.
+    /// The next bytes of stdout, or empty at its end.
     fn next(&mut self) -> BoxFuture<'_, Result<Vec<u8>, LinkError>>;
 
-    /// The same in place of what `block` holds, at no cost for each byte. Only for a command that leaves nothing behind
-    /// that prints.
+    /// Like `next`, but replaces the contents of `block` without scanning each byte. Only for commands that leave no
+    /// background process that prints.
     fn next_block<'a>(&'a mut self, block: &'a mut Vec<u8>) -> BoxFuture<'a, Result<(), LinkError>> {
         Box::pin(async move {
             *block = self.next().await?;
@@ -68,41 +67,41 @@ pub trait Bulk: Send {
         })
     }
 
-    /// Sends input to a command that is [fed](Command::fed), and drops its output. `false`: it takes no more, and `end` says
-    /// why.
+    /// Sends input to a [fed](Command::fed) command and discards its output. Returns `false` if the command accepts no more;
+    /// `end` then gives the reason.
     fn feed<'a>(&'a mut self, _bytes: &'a [u8]) -> BoxFuture<'a, bool> {
         Box::pin(async { false })
     }
 
-    /// Waits for the end, without further output: exit code and standard error.
+    /// Discards the remaining output, and waits for the exit code and stderr.
     fn end(self: Box<Self>) -> BoxFuture<'static, Result<Answer, LinkError>>;
 }
 
-/// What an operator is to hear of a link.
+/// A change in a link's state, to be shown to the operator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Notice {
-    /// It was lost, and the host is connected to again.
+    /// The link was lost and is reconnecting.
     Lost { why: String },
-    /// It is not back yet, and somebody's work waits for it.
+    /// The link is still down, and work is waiting for it.
     Still {
-        /// What is known of the outage, and how much longer it is waited for.
+        /// The state of the outage and the remaining wait.
         how: String,
     },
-    /// It stands again.
+    /// The link is up again.
     Back,
-    /// No connections are made there for us, so ports and http are asked on the host itself.
+    /// The host does not forward connections, so port and HTTP probes run on the host itself.
     Forbidden { why: String },
 }
 
-/// Hears of a host's link.
+/// Receives a host's name and a notice about its link.
 pub type Tell = Box<dyn Fn(&str, Notice) + Send + Sync>;
 
-/// The end of what a running command has printed.
+/// The latest output of a running command.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tail {
     pub stdout: Vec<u8>,
     pub stderr: Vec<u8>,
-    /// Whether it wrote to standard error last.
+    /// Whether it wrote to stderr last.
     pub stderr_is_newer: bool,
 }
 
@@ -111,13 +110,12 @@ pub trait Link: HostReader {
     /// The host's name in the inventory.
     fn host(&self) -> &str;
 
-    /// What the host said about itself.
     fn facts(&self) -> &Facts;
 
-    /// This link as something that can only look.
+    /// A read-only view of this link.
     fn look(&self) -> &dyn HostReader;
 
-    /// Starts work under the permit's key, or answers what the same key came to before.
+    /// Starts work under the permit's key, or returns the earlier result for that key.
     fn claim<'a>(
         &'a self,
         permit: &'a Permit,
@@ -125,47 +123,47 @@ pub trait Link: HostReader {
         started: Option<oneshot::Sender<Started>>,
     ) -> BoxFuture<'a, Result<Done, LinkError>>;
 
-    /// The last bytes that an author's command has printed while it runs under this key; empty if none is running.
+    /// The last bytes printed by the author's command that runs under this key; empty if none is running.
     fn tail<'a>(&'a self, _key: &'a UnitKey, _bytes: usize) -> BoxFuture<'a, Result<Tail, LinkError>> {
         Box::pin(async { Ok(Tail::default()) })
     }
 
-    /// Opens a shell as this user for later requests. Unlike them, it may ask a person for a password.
+    /// Opens a shell as this user for later requests. Unlike those, it may prompt the operator for a password.
     fn become_user<'a>(&'a self, _user: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
         Box::pin(async { Ok(()) })
     }
 
-    /// Says that earlier links of this run have worked as this user, so that `cancel` and `finish` look there too.
+    /// Records that earlier links of this run worked as this user, so that `cancel` and `finish` cover that user too.
     fn worked_as(&self, user: Option<&str>);
 
-    /// Takes the lock of the host, which everything that is claimed from then on needs; it is freed by [`Link::finish`].
-    /// Asked again it says the same. A link that is healed takes one that could not be asked for before it claims.
+    /// Takes the host's lock, which all later claims need and [`Link::finish`] frees. Idempotent. If the request fails, a
+    /// reconnecting link retries it before its next claim.
     fn lock<'a>(&'a self, ticket: &'a Ticket) -> BoxFuture<'a, Result<Locked, LinkError>>;
 
-    /// Tries the lock and sends `ask` in one round trip. What comes of either is told when [`Link::lock`] and
-    /// [`HostReader::ask`] are called; they ask the host for what is missing. Takes no lock over.
+    /// Tries the lock and sends `ask` in one round trip. The next [`Link::lock`] and [`HostReader::ask`] return the results,
+    /// or query the host if a result is missing. Never takes over a lock.
     fn lock_ahead<'a>(&'a self, _ticket: &'a Ticket, _ask: &'a Command) -> BoxFuture<'a, Result<(), LinkError>> {
         Box::pin(async { Ok(()) })
     }
 
-    /// Says that an earlier link of this run may have taken the lock, with this token or one of an earlier session.
+    /// Records that an earlier link of this run may hold the lock, with this token or that of an earlier session.
     fn holds(&self, token: &str);
 
-    /// Says who hears of losses. Only a link that is healed has anything to tell.
+    /// Sets the listener for notices. Only a reconnecting link sends any.
     fn told(&self, _tell: Tell) {}
 
-    /// Ends the process groups of a key's work (all its parts, as the login user and any user that this link has worked
-    /// as; see [`Link::worked_as`]) over another channel: SIGTERM, after `grace` SIGKILL. `Ok` means that none of them is left.
+    /// Kills the process groups of all parts of a key's work, over another channel: SIGTERM, then SIGKILL after `grace`.
+    /// Covers the login user and every user this link has worked as (see [`Link::worked_as`]). `Ok` means that none is left.
     fn cancel<'a>(&'a self, key: &'a UnitKey, grace: Duration) -> BoxFuture<'a, Result<(), LinkError>>;
 
-    /// Sees to it that what has not begun under a key never will, and says what became of what has. As the user whose work
-    /// it was; none: the login user.
+    /// Ensures that work that has not begun under a key never will, and returns the key's state. `user` is the work's user;
+    /// `None` means the login user.
     fn fence<'a>(&'a self, key: &'a UnitKey, user: Option<&'a str>) -> BoxFuture<'a, Result<Record, LinkError>>;
 
-    /// Like `ask`, with its output as it comes, over a channel of its own. Dropping it ends the command.
+    /// Like `ask`, but streams the output over a dedicated channel. Dropping the stream ends the command.
     fn bulk<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Box<dyn Bulk>, LinkError>>;
 
-    /// The end of the run: scratch is removed, claims as asked, the runners and the connection end. `false`: the host
-    /// could not be told of it.
+    /// Ends the run on this host: removes scratch files, handles the claims as requested, and closes the runners and the
+    /// connection. Returns `false` if the host could not be reached.
     fn finish(&self, claims: Claims) -> BoxFuture<'_, bool>;
 }

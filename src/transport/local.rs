@@ -1,5 +1,5 @@
-//! This machine as a host, or what a command of it enters (`podman exec -i NAME`): the same runner, as a child of ours in
-//! a process group of its own.
+//! The transport for this machine and for hosts entered by a command, such as `podman exec -i NAME`.
+//! The runner is a child process in its own process group.
 
 use std::process::Stdio;
 use std::sync::Arc;
@@ -15,14 +15,13 @@ use super::ssh::Options;
 use super::{HostAddr, Link, LinkError, Transport};
 use crate::base::{BoxFuture, process};
 
-/// So long a command that enters a host may take: it may have to log in somewhere first, as kubectl does.
+/// The timeout for a command that enters a host. It may have to log in first, as kubectl does.
 const ENTERING: Duration = Duration::from_secs(15);
 
-/// Links to this machine.
 pub struct LocalTransport {
     options: Options,
     shell: String,
-    /// The program, and its first arguments, that enters the host; empty: this machine is it.
+    /// The command that enters the host; empty for this machine.
     enter: Vec<String>,
 }
 
@@ -31,12 +30,12 @@ impl LocalTransport {
         Self { options, shell: "/bin/sh".to_owned(), enter: Vec::new() }
     }
 
-    /// The same with another shell (a program and its first arguments) in the place of `/bin/sh`.
+    /// Like `new`, with another shell (a program and its first arguments) instead of `/bin/sh`.
     pub fn with_shell(options: Options, shell: &str) -> Self {
         Self { options, shell: shell.to_owned(), enter: Vec::new() }
     }
 
-    /// Links to what a command enters. It must hand on its standard streams and end when its input does.
+    /// Enters the host by a command, which must pass on its standard streams and exit when stdin closes.
     pub fn through(options: Options, enter: &[String]) -> Self {
         Self { enter: enter.to_vec(), ..Self::new(options) }
     }
@@ -49,7 +48,7 @@ impl LocalTransport {
         let first = channel::login(&*opener, &self.shell, greet).await?;
         let link =
             RunnerLink::new(Access::new(host, &self.options.passwords), opener, first, terms, self.shell.clone());
-        // whom the command enters as is all that a container without sudo has
+        // a container without sudo has only the user that the command enters as
         let link = if self.enter.is_empty() { link } else { link.of_a_container().await? };
         Ok(Arc::new(link))
     }
@@ -71,7 +70,7 @@ impl Opener for Children {
             let files = Files::take(OF_CHILD)?;
             let words = self.enter.iter().map(String::as_str).chain(["/bin/sh", "-c", &command]).collect::<Vec<_>>();
             let mut child = process::piped(words[0]);
-            // Not killed on drop: it ends at the end of its input, after it has recorded what its step came to.
+            // Not killed on drop: it exits when stdin closes, after recording its step's result.
             child.args(&words[1..]).process_group(0).kill_on_drop(false).stderr(Stdio::piped());
             let mut child = child.spawn().map_err(|e| LinkError::local(format!("start {}", words[0]), e))?;
             let channel = Channel::of(&mut child)?;

@@ -1,6 +1,7 @@
-//! The lock of a host: at most one run may change it. It lies in the login user's folder for claims, and lasts until it
-//! is freed or taken over; no clock frees it, since a lock that ends while its owner still works is no lock. Each request
-//! to change something shows the token of its run, and the runner refuses it when that is not the lock's any more.
+//! The host lock, which lets at most one run change a host.
+//!
+//! The lock is in the login user's claims folder, and lasts until it is freed or taken over. It never expires, since its owner
+//! may still be working. Each changing request carries its run's token, and the runner refuses it if the lock has another.
 //!
 //! Limit: runs that log in as different users do not see each other's locks.
 
@@ -10,53 +11,51 @@ use std::time::Duration;
 use super::error::words;
 use super::quote::word;
 
-/// What a lock is asked for with.
+/// A request for a lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ticket {
-    /// `RUN.SESSION`: what requests show from then on. A later session of a run takes the lock of an earlier one over.
+    /// `RUN.SESSION`, carried by all later requests. A later session of a run takes over the lock of an earlier one.
     pub token: String,
-    /// Who asks and from where, for the one who is refused.
+    /// The requesting user and machine, shown to any run that is refused.
     pub owner: String,
-    /// The run whose lock is taken over, if it has it.
+    /// The run whose lock to take over, if it holds it.
     pub over: Option<String>,
 }
 
-/// What came of it.
+/// The result of a lock request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Locked {
-    /// It is ours.
     Taken,
-    /// It is ours, and was another run's, which can start nothing here any more.
+    /// Taken over from another run, which can start nothing more on this host.
     Over {
         run: String,
-        /// How many steps it had started that still run.
+        /// The number of that run's steps that are still running.
         running: u64,
     },
-    /// Somebody else has it.
+    /// Held by another run.
     Held(Holder),
 }
 
-/// Who has a lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Holder {
     pub run: String,
-    /// Who, and from where.
+    /// The holder's user and machine.
     pub owner: String,
-    /// For how long, by the host's clock; none: the host was restarted since.
+    /// The lock's age by the host's clock; `None` if the host has restarted since.
     pub since: Option<Duration>,
 }
 
-/// Where the lock of a host is, by the folder for claims of the login user.
+/// The path of the lock file, given the login user's claims folder.
 pub(super) fn file(root: &str) -> String {
     format!("{root}/lock")
 }
 
-/// The line of a request by which the runner knows it.
+/// The request line that tells the runner which lock to check.
 pub(super) fn line(root: &str, token: &str) -> String {
     format!("T {token} {}", file(root))
 }
 
-/// A text that fails unless the token is the lock's.
+/// A script that fails unless the lock has this token.
 pub(super) fn check(root: &str, token: &str) -> String {
     format!("IFS=' ' read -r t rest <{} && [ \"$t\" = {} ]", word(&file(root)), word(token))
 }

@@ -1,4 +1,4 @@
-//! Places in logs: taken in the same request as a step's start, so that nothing is missed between the two.
+//! Log positions, taken in the same request that starts a step so that no line is missed in between.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,41 +12,39 @@ use super::host_reader::{Command, HostReader};
 pub enum LogSource {
     /// A file, by its absolute path.
     File(String),
-    /// What a systemd unit writes to the journal.
+    /// The journal of a systemd unit.
     Journal(String),
-    /// What a container writes, by its engine. Asked at the controller.
+    /// A container's output, read through its engine on the controller.
     Container(LogCommand),
 }
 
-/// A place in a log: what lies before it never counts.
+/// A position in a log. Earlier lines never count.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Cursor {
     pub source: LogSource,
     pub at: LogPosition,
 }
 
-/// Where in a log a [`Cursor`] stands.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum LogPosition {
-    /// In a file.
     File {
         inode: u64,
-        /// Its size at that moment: the offset from which lines count.
+        /// The file's size at that moment, which is the offset of the first line that counts.
         size: u64,
-        /// A checksum of its first bytes, at most 256, and their number: `CKSUM:N`.
+        /// `CKSUM:N`: a checksum of the first N bytes, at most 256.
         fingerprint: String,
     },
-    /// A file that did not exist: all of it will count.
+    /// The file did not exist, so all of it will count.
     Absent,
     /// journald's own cursor; empty when the journal was empty.
     Journal(String),
-    /// The timestamp that a container's engine gave to the last line; empty when there was none.
+    /// The container engine's timestamp of the last line; empty if there was none.
     Container(String),
 }
 
-/// Where logs stand now, as a user that may read them. Where a step is started, [`super::Work::cursors`] takes them in the
-/// same request; that of a container is asked at the controller before.
+/// The current positions of logs, read as `user`. When a step starts, [`super::Work::cursors`] takes them in the same request
+/// instead, except that a container's is read on the controller beforehand.
 pub async fn cursors(
     look: &dyn HostReader,
     user: Option<&str>,
@@ -56,7 +54,7 @@ pub async fn cursors(
         let at = LogPosition::Container(command.last(look).await?);
         return Ok(vec![Cursor { source: source.clone(), at }]);
     }
-    // what only looks runs in a part of the runner, which has the functions
+    // an `ask` runs in a subshell of the runner, so it can call the runner's functions
     let script = "_C=$1 _cur=; rf_cursors; printf '%s' \"$_cur\"".to_owned();
     let lines = sources.iter().map(line).collect::<Result<Vec<_>, _>>()?;
     let argv = Some(vec![lines.join("\n")]);
@@ -67,7 +65,7 @@ pub async fn cursors(
     cursors.ok_or_else(|| LinkError::lost("unexpected reply from the host: no log position"))
 }
 
-/// How the runner is told of a log.
+/// The request line that names a log for the runner.
 pub(super) fn line(source: &LogSource) -> Result<String, LinkError> {
     let (kind, text) = match source {
         LogSource::File(path) => ('F', path),
@@ -86,7 +84,7 @@ pub(super) fn line(source: &LogSource) -> Result<String, LinkError> {
     }
 }
 
-/// The cursors as the runner writes them, one line for each source.
+/// Parses the runner's cursors, one line per source.
 pub(super) fn parse(sources: &[LogSource], text: &str) -> Option<Vec<Cursor>> {
     let lines: Vec<&str> = text.lines().collect();
     if lines.len() != sources.len() {

@@ -1,5 +1,7 @@
-//! The master: an `ssh -M` that we start, whose own session is the first runner. When we die, that runner's input ends,
-//! so it ends, so the master ends and removes its socket. Only a stream that gets no answer can keep it: see `control`.
+//! Runs the SSH master: an `ssh -M` whose own session is the first runner.
+//!
+//! When this process dies, the runner's stdin closes, so the runner and then the master exit, and the socket is removed. Only
+//! an unanswered stream can keep the master alive; see `control`.
 
 use std::fmt::Write as _;
 use std::os::fd::AsRawFd as _;
@@ -22,25 +24,24 @@ use super::ssh_log::{self, SshLog};
 use super::{HostAddr, LinkError};
 use crate::base::{BoxFuture, crash, process};
 
-/// How often a stream is asked for again, one at a time, when it is not certain why it could not be opened.
+/// The number of serialized retries of a stream whose failure reason is ambiguous.
 const AGAIN: usize = 8;
 
-/// A master that we started.
 pub(super) struct Master {
     child: tokio::sync::Mutex<Child>,
     socket: PathBuf,
     pub(super) log: Arc<SshLog>,
     session: Arc<openssh::Session>,
-    /// Held while a stream is asked for again.
+    /// Held while a stream is retried.
     alone: tokio::sync::Mutex<()>,
-    /// ssh opens our pipe by its path below `/proc`, so it must be there until then.
+    /// ssh opens the log pipe by its path in `/proc`, so it must stay open until then.
     _pipe: std::io::PipeWriter,
     _control: Arc<ControlDir>,
     _files: Files,
 }
 
 impl Master {
-    /// Starts ssh with a command line as its own session.
+    /// Starts ssh with `command` as its own session.
     pub(super) fn start(
         host: &HostAddr,
         options: &Options,
@@ -76,9 +77,9 @@ impl Master {
         ] {
             ssh.arg("-o").arg(option);
         }
-        // ssh takes the first value of an option, so those above stand
+        // ssh uses the first value of an option, so those above win
         ssh.args(host.ssh_options());
-        // A group of its own: the terminal's Ctrl-C is ours to handle.
+        // Its own process group keeps the terminal's Ctrl-C from reaching it.
         ssh.arg("--").arg(&host.address).arg(command).stderr(Stdio::piped()).process_group(0);
         let mut child = ssh.spawn().map_err(|e| LinkError::local("start ssh", e))?;
         let channel = Channel::of(&mut child)?;
@@ -87,14 +88,14 @@ impl Master {
         Ok((Self { child, socket, log, session, alone, _pipe: writer, _control: control, _files: files }, channel))
     }
 
-    /// Whether the host has let it in by now.
+    /// Whether the login has succeeded.
     pub(super) fn listens(&self) -> bool {
         self.socket.exists()
     }
 
-    /// Waits until the host has let it in, or ssh has ended.
+    /// Waits until the login succeeds (`true`) or ssh exits (`false`).
     pub(super) async fn is_let_in(&self) -> bool {
-        // it listens from then on, and it ends by itself when it is not let in
+        // ssh listens on the socket after the login, and exits if the login fails
         while self.session.check().await.is_err() {
             let ended = self.child.lock().await.try_wait().is_ok_and(|status| status.is_none());
             if !ended {
@@ -105,7 +106,7 @@ impl Master {
         true
     }
 
-    /// Waits a moment for the end of a master that failed, so that it has said everything.
+    /// Waits briefly for a failed master to exit, and returns its complete log.
     pub(super) async fn post_mortem(&self) -> String {
         let mut child = self.child.lock().await;
         if timeout(Duration::from_secs(1), child.wait()).await.is_err() {
@@ -134,8 +135,8 @@ impl Master {
         Ok(Dialed::Failed("the host could not open the stream, and ssh gave more than one reason".to_owned()))
     }
 
-    /// `None`: it is not certain why the stream could not be opened. Streams are opened beside each other, and one that
-    /// was given up may fail later; so a reason is ours only if all that were given meanwhile are the same.
+    /// Returns `None` if the failure reason is ambiguous. Streams open concurrently and an abandoned one may fail late, so a
+    /// logged reason applies only if all reasons logged meanwhile agree.
     async fn dial_once(&self, host: &str, port: u16, patience: Duration) -> Result<Option<Dialed>, LinkError> {
         let before = self.log.reasons();
         crash::point("before a stream");
@@ -148,7 +149,7 @@ impl Master {
         Ok(match forwarded {
             Forwarded::Open(stream) => Some(Dialed::Open(Box::new(stream))),
             Forwarded::Denied(reason) => Some(Dialed::Failed(reason)),
-            // ssh says the reason before it answers
+            // ssh logs the reason before it answers
             Forwarded::Failed => self.log.reasons_since(before).and_then(|reasons| meaning(&reasons)),
         })
     }
@@ -158,7 +159,7 @@ impl Master {
         command.stdin(openssh::Stdio::piped()).stdout(openssh::Stdio::piped()).stderr(openssh::Stdio::piped());
         let mut child = match command.spawn().await {
             Ok(child) => child,
-            // Nothing was sent to a program yet. Whether the connection still stands decides what this is.
+            // Nothing was sent yet, so the error depends only on whether the connection is still up.
             Err(error) => {
                 let reason = error_text(&error);
                 return Err(match self.session.check().await {
@@ -209,7 +210,7 @@ impl Drop for Master {
     }
 }
 
-/// A polite end. The process id is still the child's: it has not been waited for.
+/// Sends SIGTERM. The PID still belongs to the child, which has not been reaped.
 fn terminate(child: &Child) {
     let pid = child.id().and_then(|pid| i32::try_from(pid).ok()).and_then(rustix::process::Pid::from_raw);
     if let Some(pid) = pid {
@@ -227,7 +228,7 @@ fn error_text(error: &openssh::Error) -> String {
     text
 }
 
-/// What reasons mean, one of which is ours; `None` when that depends on which.
+/// Classifies the logged reasons, one of which is ours. Returns `None` if they differ.
 fn meaning(reasons: &[String]) -> Option<Dialed> {
     let Some((reason, others)) = reasons.split_first() else {
         return Some(Dialed::Failed("the host could not open the stream".to_owned()));

@@ -1,13 +1,13 @@
-//! How a host is reached, looked at and changed.
+//! Connects to hosts, reads them and changes them.
 //!
-//! One connection a host: a [`Link`]. What only looks sees a [`HostReader`]; what changes a host needs a link and a permit and
-//! is called [`HostWriter`]. The transports are ssh ([`ssh::SshTransport`]) and this machine ([`local::LocalTransport`]); both
-//! talk to the same program on the host, the runner (`assets/runner.sh`), over the same frames ([`frame`]).
+//! Each host has one [`Link`]. Read-only code gets a [`HostReader`]; changes need a [`HostWriter`], made from a link and a
+//! permit. The transports are ssh ([`ssh::SshTransport`]) and this machine ([`local::LocalTransport`]). Both talk to the same
+//! program on the host, the runner (`assets/runner.sh`), with the same protocol ([`frame`]).
 //!
 //! The links that exec gets restore a lost connection and repeat the request ([`reconnecting`]).
 //!
-//! Promises: an answer is never made up from a lost link ([`LinkError`]); a claimed key has at most one effect, however
-//! often it is sent; secrets travel on standard input only; when this process dies, nothing of it stays on the host.
+//! Guarantees: a lost link never yields an invented answer ([`LinkError`]); a claimed key has at most one effect, however
+//! often it is sent; secrets travel only on stdin; when this process dies, nothing of it stays on the host.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -66,16 +66,16 @@ pub use session::ASK_CAP;
 pub use ssh_errors::help;
 pub use work::{Done, Started, Work};
 
-/// A host as the transports need it.
+/// The address and connection settings of a host.
 #[derive(Clone, Debug)]
 pub struct HostAddr {
     /// The name in the inventory.
     pub name: String,
-    /// Where it is: a name or an address, or a `Host` of the ssh configuration.
+    /// A host name, an IP address, or a `Host` of the ssh configuration.
     pub address: String,
-    /// The login user; none: what ssh chooses.
+    /// The login user; `None` leaves it to ssh.
     pub user: Option<String>,
-    /// The port; none: what ssh chooses.
+    /// `None` leaves it to ssh.
     pub port: Option<u16>,
     pub connect: Connect,
 }
@@ -89,7 +89,7 @@ impl HostAddr {
             ("-l", self.user.clone().map(Into::into)),
         ];
         let named = named.into_iter().filter_map(|(flag, value)| Some([flag.into(), value?])).flatten();
-        // a terminal would garble the protocol, and ssh's log is read at its usual level
+        // a terminal would garble the protocol, and `-q` or `-v` would change the log that we parse
         let disturbs =
             |word: &str| word.strip_prefix('-').is_some_and(|flags| flags.chars().all(|c| "tqv".contains(c)));
         named.chain(self.connect.ssh_options.iter().filter(|word| !disturbs(word)).map(Into::into)).collect()
@@ -99,18 +99,18 @@ impl HostAddr {
 #[derive(Clone, Debug, Default)]
 pub struct Connect {
     pub via: Via,
-    /// A configuration for ssh in place of the user's (`ssh -F`).
+    /// An ssh configuration to use instead of the user's (`ssh -F`).
     pub ssh_config: Option<PathBuf>,
     /// The key to log in with (`ssh -i`).
     pub identity: Option<PathBuf>,
     pub ssh_options: Vec<String>,
-    /// The ports besides 22 on which hosts of the inventory have an sshd, which bans whoever connects too often.
+    /// The inventory's SSH ports other than 22. Knocks on them are rate-limited, since sshd bans frequent callers.
     pub ssh_ports: Vec<u16>,
-    /// `PATH` on the host; none: the login's, with the sbin folders.
+    /// `PATH` on the host; `None` means the login's, plus the sbin folders.
     pub path: Option<String>,
-    /// The shell of steps on the host; none: `/bin/sh`.
+    /// The shell for steps; `None` means `/bin/sh`.
     pub shell: Option<String>,
-    /// How the login becomes another user.
+    /// Settings for becoming another user.
     pub privilege: Privilege,
 }
 
@@ -126,7 +126,7 @@ pub enum Via {
     },
 }
 
-/// The seam: opens links.
+/// Opens links to hosts.
 pub trait Transport: Send + Sync {
     /// Connects, within the transport's own deadline.
     fn connect<'a>(&'a self, host: &'a HostAddr) -> BoxFuture<'a, Result<Arc<dyn Link>, LinkError>>;

@@ -1,5 +1,5 @@
-//! One request of the control socket's protocol that the `openssh` crate does not have: a stream to `host:port` as seen
-//! from the far end (`ssh -W`), here without a process for each. See `PROTOCOL.mux` of OpenSSH.
+//! Forwards a stream to `host:port` through the SSH control socket, like `ssh -W` but without a process per stream.
+//! The `openssh` crate lacks this request. See `PROTOCOL.mux` in OpenSSH.
 
 use std::io::{self, IoSlice};
 use std::mem::MaybeUninit;
@@ -19,22 +19,22 @@ const DENIED: u32 = 0x8000_0002;
 const FAILURE: u32 = 0x8000_0003;
 const SESSION_OPENED: u32 = 0x8000_0006;
 
-/// The largest answer that makes sense, in bytes.
+/// The maximum size of a reply, in bytes.
 const LARGEST: usize = 64 << 10;
 
-/// What the master answered.
+/// The master's reply.
 pub(super) enum Forwarded {
     Open(Forward),
-    /// The far end could not open it; the reason stands in the master's log.
+    /// The host could not open the stream; the reason is in the master's log.
     Failed,
-    /// The master did not want to.
+    /// The master refused the request.
     Denied(String),
 }
 
 /// A stream through the master.
 pub(super) struct Forward {
     stream: UnixStream,
-    /// Keeps the stream.
+    /// Keeps the stream open.
     _control: UnixStream,
 }
 
@@ -91,7 +91,7 @@ pub(super) async fn forward(socket: &Path, host: &str, port: u16) -> io::Result<
     }
 }
 
-/// One descriptor travels with one byte.
+/// Sends a descriptor, along with the one byte that the protocol requires.
 fn pass(control: &UnixStream, fd: &OwnedFd) -> io::Result<()> {
     let fds = [fd.as_fd()];
     let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(1))];

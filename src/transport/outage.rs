@@ -1,7 +1,7 @@
-//! The times without a link: who waits, who connects again, and what is known meanwhile.
+//! Tracks the outages of a host's link, and reconnects.
 //!
-//! One task for each host connects again, as long as somebody waits for it. It belongs to no request: a request that is
-//! not looked at for a while (its caller waits for something else) holds up nobody.
+//! One task per host reconnects for as long as any request waits. The task belongs to no request, so a request that is not
+//! being polled blocks no other.
 
 use std::fmt;
 use std::sync::Arc;
@@ -17,36 +17,34 @@ use super::{HostAddr, Link, LinkError, Transport, retry};
 use crate::base::sync::Mutex;
 use crate::base::task;
 
-/// How long the task goes on when nobody waits: who asks every second finds it still there.
+/// How long the task continues without waiters, so that a caller that polls every second keeps it alive.
 const LINGER: Duration = Duration::from_secs(10);
 
-/// A link that was lost sooner than this was not worth much: the next one is not made at once.
+/// A link that is lost sooner than this counts as unstable, and reconnecting backs off.
 const STEADY: Duration = Duration::from_secs(5);
 
-/// What is known of a link.
 #[derive(Clone)]
 pub(super) enum State {
-    /// It stands, as far as anybody knows.
+    /// The link is not known to be lost.
     Up(Arc<dyn Link>),
-    /// It does not.
     Down(Outage),
 }
 
-/// A time without a link.
+/// A period without a link.
 #[derive(Clone, Debug)]
 pub(super) struct Outage {
     pub since: Instant,
     pub why: String,
-    /// How often the host was connected to again, in vain.
+    /// The number of failed reconnection attempts.
     tries: u32,
-    /// What the last of them said.
+    /// The error of the last attempt.
     last: Option<LinkError>,
-    /// Nobody tries again: what was said will be said again.
+    /// Whether reconnecting has stopped because the error is permanent.
     pub hopeless: bool,
 }
 
 impl Outage {
-    /// Whether nothing says yet that the host is gone: there was no attempt, or the last one was cut off.
+    /// Whether the host may still be there: no attempt has finished yet, or the last one was cut off.
     pub(super) fn may_pass(&self) -> bool {
         self.last.as_ref().is_none_or(was_cut_off)
     }
@@ -63,7 +61,7 @@ impl fmt::Display for Outage {
     }
 }
 
-/// The connection to one host, through all its outages.
+/// The connection to one host, across outages.
 pub(super) struct HostConnection {
     transport: Arc<dyn Transport>,
     host: HostAddr,
@@ -71,24 +69,24 @@ pub(super) struct HostConnection {
     wanted: Mutex<Wanted>,
 }
 
-/// Who wants the link back.
+/// The waiters for a link, and the state needed to reconnect it.
 struct Wanted {
     waiting: usize,
     last: Instant,
-    /// The link that was lost last was made then.
+    /// The time at which the latest link was made.
     made: Instant,
-    /// How many links in a row were lost so soon.
+    /// The number of consecutive links lost within `STEADY`.
     short: u32,
-    /// No attempt before then: sshd has counted the last one against us.
+    /// The earliest time for the next attempt, after sshd penalized the last one.
     earliest: Instant,
     task: Option<tokio::task::AbortHandle>,
-    /// As whom links of this run have worked.
+    /// The users that this run's links have worked as.
     users: Vec<Option<String>>,
-    /// With what they have locked the host.
+    /// The token with which they locked the host.
     token: Option<String>,
 }
 
-/// Somebody who waits. Dropped, he waits no more.
+/// Counts as a waiter until dropped.
 pub(super) struct Waiter<'a>(&'a HostConnection);
 
 impl Drop for Waiter<'_> {
@@ -123,7 +121,7 @@ impl HostConnection {
         self.state.subscribe()
     }
 
-    /// Says that a link is lost. `true` for the first one who says so.
+    /// Marks a link as lost. Returns `true` only for the first report.
     pub(super) fn lost(&self, link: &Arc<dyn Link>, why: String) -> bool {
         self.state.send_if_modified(|state| {
             let new = matches!(state, State::Up(up) if Arc::ptr_eq(up, link));
@@ -136,7 +134,7 @@ impl HostConnection {
         })
     }
 
-    /// Has the link made again, as long as the waiter is there.
+    /// Keeps reconnecting for as long as the returned waiter lives.
     pub(super) fn wait(self: &Arc<Self>) -> Waiter<'_> {
         let mut wanted = self.wanted.lock();
         wanted.waiting += 1;
@@ -148,7 +146,7 @@ impl HostConnection {
         Waiter(self)
     }
 
-    /// Nobody tries any more.
+    /// Stops reconnecting.
     pub(super) fn end(&self) {
         if let Some(task) = self.wanted.lock().task.take() {
             task.abort();
@@ -200,14 +198,14 @@ impl HostConnection {
                     wanted.users.iter().for_each(|user| link.worked_as(user.as_deref()));
                     wanted.token.iter().for_each(|token| link.holds(token));
                     wanted.task = None;
-                    // under the lock, or who comes between the two would have it made once more
+                    // publish under the lock, or a waiter arriving in between would start another reconnect
                     self.state.send_replace(State::Up(link));
                     return;
                 }
                 Err(error) => error,
             };
             tracing::debug!(host = self.host.name, tries, %error, "not reconnected yet");
-            // another key is for a person to look at, not to be tried again
+            // a changed host key needs the operator, not a retry
             let hopeless = matches!(error, LinkError::HostKey { .. });
             if hopeless {
                 wanted.earliest = Instant::now() + AFTER_NO_LOGIN;

@@ -1,5 +1,5 @@
-//! One start of sudo, doas or su that may prompt for a password (`assets/become.sh`). Nothing is written to the program
-//! until it prompts, and then one line.
+//! Drives one invocation of sudo, doas or su that may prompt for a password (`assets/become.sh`).
+//! Nothing is written to the program until it prompts, and then only one line.
 
 use std::time::Duration;
 
@@ -16,16 +16,16 @@ use crate::base::secret::MASK;
 
 const SCRIPT: &str = include_str!("assets/become.sh");
 
-/// How long the program may take to prompt, and to check a password with a slow directory server.
+/// The time that the program may take to prompt, or to check a password against a slow directory server.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The most that is read of a banner or a refusal, in bytes.
+/// Maximum bytes to read of a banner or a refusal.
 const MAX_TEXT: usize = 64 << 10;
 
-/// What the program did next.
+/// The program's next action.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Reaction {
-    /// The shell runs.
+    /// The shell is running.
     Ready,
     /// It waits for a password.
     Prompt,
@@ -35,18 +35,18 @@ pub(super) enum Reaction {
     Failed(String),
 }
 
-/// A program that was started and has not let us in yet.
+/// A started program that has not granted access yet.
 pub(super) struct Dialog {
     channel: Channel,
     mark: String,
-    /// The program's process; none while the login's startup files run, whose output is never a prompt.
+    /// The program's PID. `None` while the login's startup files run, whose output is never a prompt.
     pid: Option<u32>,
-    /// Standard error since the last answer.
+    /// The stderr since the last answer.
     text: String,
 }
 
 impl Dialog {
-    /// Starts the program in a shell of the login. `user` is a valid name.
+    /// Starts the program in a login shell. `user` must be a valid name.
     pub(super) async fn start(mut channel: Channel, method: Method, user: &str, shell: &str) -> Self {
         let mark = ids::nonce();
         let script = format!("{SCRIPT}rf_become {method} {} {} {mark}; exit\n", word(user), word(shell));
@@ -54,7 +54,6 @@ impl Dialog {
         Self { channel, mark, pid: None, text: String::new() }
     }
 
-    /// Waits for what the program does next.
     pub(super) async fn next(&mut self) -> Reaction {
         timeout(TIMEOUT, self.read()).await.unwrap_or_else(|_| {
             let last = self.text.lines().last().map(|line| format!(" after `{}`", line.trim())).unwrap_or_default();
@@ -81,7 +80,7 @@ impl Dialog {
 
     pub(super) async fn answer(&mut self, password: &SecretString) -> Reaction {
         self.text.clear();
-        // in one piece: su takes what one read gives it
+        // write it in one piece, since su reads only once
         let line = SecretString::from([password.expose_secret(), "\n"].concat());
         send(&mut self.channel, line.expose_secret()).await;
         match self.next().await {
@@ -100,7 +99,7 @@ impl Dialog {
     pub(super) async fn abandon(self, opener: &dyn Opener) {
         let (Some(pid), mark) = (self.pid.filter(|_| self.is_waiting()), &self.mark) else { return };
         let kill = async {
-            // 1: the number is another process's by now. 2: it is gone, or `hidepid` hides it
+            // grep exits with 1 if the PID was reused, and with 2 if the process is gone or hidden by `hidepid`
             let command =
                 format!("exec /bin/sh -c 'grep -qs {mark} /proc/{pid}/cmdline; [ $? = 1 ] || kill -KILL {pid}'");
             let mut channel = opener.open(command).await?;
@@ -110,19 +109,19 @@ impl Dialog {
         let _ = timeout(TIMEOUT, kill).await;
     }
 
-    /// The channel, once the shell runs.
+    /// Returns the channel. Call this once the shell is running.
     pub(super) fn into_channel(self) -> Channel {
         self.channel
     }
 }
 
-/// A program that has ended cannot be written to; what it printed says why.
+/// Ignores write errors: if the program has exited, its stderr explains why.
 async fn send(channel: &mut Channel, text: &str) {
     let _ = channel.input.write_all(text.as_bytes()).await;
     let _ = channel.input.flush().await;
 }
 
-/// What the program's standard error means so far; none: wait for more.
+/// Interprets the program's stderr so far. `None` means that more is needed.
 fn reaction(text: &str, mark: &str) -> Option<Reaction> {
     if text.contains(&format!("{mark} ready\n")) {
         return Some(Reaction::Ready);
@@ -143,7 +142,7 @@ pub(super) fn is_forbidden(text: &str) -> bool {
         .any(|words| text.contains(words))
 }
 
-/// What sudo, sudo-rs, doas and su say to a wrong password. Behind `pam_faillock` it can be a denied permission.
+/// The messages of sudo, sudo-rs, doas and su for a wrong password. With `pam_faillock` it can be "permission denied".
 const REJECTIONS: [&str; 6] = [
     "authentication fail",
     "authorization failed",
@@ -158,7 +157,7 @@ fn ended(text: &str, mark: &str) -> Reaction {
     if REJECTIONS.iter().any(|words| lower.contains(words)) && !is_forbidden(text) {
         return Reaction::Rejected;
     }
-    // sudo quotes the command that it refuses; with the mark, no two checks would have the same result
+    // sudo quotes the refused command; remove the random mark so that repeated checks give the same result
     Reaction::Failed(text.replace(mark, "…").trim().to_owned())
 }
 

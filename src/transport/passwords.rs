@@ -1,5 +1,5 @@
-//! The passwords for sudo, doas and su, in memory for as long as the process runs: which one to try for an account, and
-//! when to stop trying so that no account gets locked.
+//! Chooses the sudo, doas or su password to try for an account, and stops before the account gets locked.
+//! Passwords stay in memory for the life of the process.
 
 use std::collections::{HashMap, HashSet};
 use std::fmt;
@@ -14,11 +14,11 @@ use crate::base::privilege::{Method, Password};
 use crate::base::secret::SecretError;
 use crate::base::sync;
 
-/// How many wrong passwords an account gets, and how many accounts a password that none has accepted. `pam_faillock` locks
-/// an account at the third failure, and hosts may share their accounts through a directory.
+/// The limit on wrong passwords per account, and on rejections of a password that no host has accepted. `pam_faillock` locks
+/// an account at the third failure, and hosts may share accounts through a directory.
 const MAX_FAILURES: usize = 2;
 
-/// Whose password a host wants: the login's for sudo and doas, the other user's for su.
+/// The account whose password a host wants: the login user for sudo and doas, the target user for su.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Account {
     /// The host's name in the inventory.
@@ -28,13 +28,13 @@ pub struct Account {
     pub method: Method,
 }
 
-/// A question for a password.
+/// A prompt for a password.
 #[derive(Debug)]
 pub struct Request<'a> {
     pub account: &'a Account,
-    /// The host has rejected a password.
+    /// Whether the host has already rejected a password.
     pub after_rejection: bool,
-    /// [`Typed::Previous`] is an answer.
+    /// Whether [`Typed::Previous`] is a valid answer.
     pub has_previous: bool,
 }
 
@@ -42,17 +42,17 @@ pub struct Request<'a> {
 #[derive(Debug)]
 pub enum Typed {
     Password(SecretString),
-    /// The previous password, for this host and all others.
+    /// Use the previous password, for this host and all others.
     Previous,
     Nothing,
 }
 
-/// Where passwords come from.
+/// A source of passwords.
 pub trait Provider: Send + Sync {
     /// Reads the password that an inventory names.
     fn read<'a>(&'a self, source: &'a Password) -> BoxFuture<'a, Result<SecretString, SecretError>>;
 
-    /// Asks a person.
+    /// Prompts the operator.
     fn ask<'a>(&'a self, request: &'a Request<'a>) -> BoxFuture<'a, Typed>;
 }
 
@@ -70,7 +70,7 @@ pub(super) enum NoPassword {
     RejectedTwice { user: String },
 }
 
-/// A password, and what hosts have answered to it. There is one for each text.
+/// A distinct password, with the hosts' responses to it.
 pub(super) struct Candidate {
     pub(super) text: SecretString,
     trials: Mutex<Trials>,
@@ -92,7 +92,7 @@ impl Trials {
 }
 
 impl Candidate {
-    /// The permission to send it. Until a host has accepted it, one host tries at a time, and writes down the result.
+    /// Permits sending the password. Until a host accepts it, only one host at a time may try, and must record the result.
     pub(super) async fn trial(&self) -> Result<Option<MutexGuard<'_, Trials>>, NoPassword> {
         let trials = self.trials.lock().await;
         if !trials.accepted && trials.rejected_by.len() >= MAX_FAILURES {
@@ -102,16 +102,16 @@ impl Candidate {
     }
 }
 
-/// What is known of an account. The maps are by the user to become: sudo may treat each differently.
+/// The login history of an account. The maps are keyed by target user, since sudo may treat each differently.
 #[derive(Default)]
 pub(super) struct History {
     /// The users for whom the host prompts.
     pub(super) prompts: HashSet<String>,
-    /// The program cannot be asked whether it wants a password: `-n` counts as a failed login.
+    /// Whether to avoid `-n`, because it counts as a failed login with this program.
     pub(super) always_prompt: bool,
     pub(super) accepted: IndexMap<String, Arc<Candidate>>,
     pub(super) rejected: Vec<Arc<Candidate>>,
-    /// Why the attempts failed that were neither accepted nor rejected. The host may have counted them.
+    /// The errors of attempts that were neither accepted nor rejected. The host may have counted them as failures.
     pub(super) failed: HashMap<String, Vec<String>>,
     typed: Option<Arc<Candidate>>,
 }
@@ -121,7 +121,7 @@ impl History {
         self.failed.entry(user.to_owned()).or_default().push(why);
     }
 
-    /// A failure, if the account has had too many to try again. What has worked for a user goes on until it fails too.
+    /// Returns an error once the account has failed too often. A user that has worked stays allowed until it fails too.
     pub(super) fn given_up(&self, user: &str) -> Option<&String> {
         let own = self.failed.get(user).and_then(|failures| failures.last());
         let failures = self.rejected.len() + self.failed.values().flatten().count();
@@ -138,24 +138,24 @@ impl History {
 struct Known {
     candidates: Vec<Arc<Candidate>>,
     accounts: HashMap<Account, Arc<Mutex<History>>>,
-    /// What was typed last, by its owner.
+    /// The last typed password, by its owner.
     previous: HashMap<String, Arc<Candidate>>,
-    /// What a person has chosen for all hosts, by its owner.
+    /// The password that the operator chose for all hosts, by its owner.
     shared: HashMap<String, Arc<Candidate>>,
 }
 
 type Read = Result<Arc<Candidate>, Arc<SecretError>>;
 
-/// The passwords of a process. The default has none, and nobody to ask.
+/// The passwords of this process. The default has none and never prompts.
 #[derive(Default)]
 pub struct Passwords {
     provider: Option<Box<dyn Provider>>,
-    /// For all hosts, from the command line.
+    /// The password for all hosts, from the command line.
     given: Option<SecretString>,
     known: sync::Mutex<Known>,
-    /// Each source is read once, when a host first wants it.
+    /// Each source is read once, when a host first needs it.
     sources: Mutex<Vec<(Password, Read)>>,
-    /// Held from a question until its answer was tried.
+    /// Held from a prompt until its answer has been tried.
     turn: Mutex<()>,
 }
 
@@ -166,18 +166,18 @@ impl fmt::Debug for Passwords {
 }
 
 impl Passwords {
-    /// `given` is for all hosts for which the inventory has no password that works.
+    /// `given` is the fallback for hosts without a working password in the inventory.
     pub fn new(provider: Box<dyn Provider>, given: Option<SecretString>) -> Self {
         Self { provider: Some(provider), given, ..Self::default() }
     }
 
-    /// The history of an account, to be held during an attempt.
+    /// Locks an account's history. Hold the guard during an attempt.
     pub(super) async fn history(&self, account: &Account) -> OwnedMutexGuard<History> {
         let history = Arc::clone(self.known.lock().accounts.entry(account.clone()).or_default());
         history.lock_owned().await
     }
 
-    /// The password to try for becoming `user`, or why there is none. Asks nobody.
+    /// Chooses the password to try for becoming `user`. Never prompts.
     pub(super) async fn choose(
         &self,
         account: &Account,
@@ -209,12 +209,12 @@ impl Passwords {
         Err(if history.rejected.is_empty() { why } else { NoPassword::Rejected { user: account.user.clone() } })
     }
 
-    /// Waits for the turn to ask.
+    /// Waits for the turn to prompt.
     pub(super) async fn turn(&self) -> MutexGuard<'_, ()> {
         self.turn.lock().await
     }
 
-    /// Asks a person for the password of an account. Returns whether there was an answer.
+    /// Prompts the operator for an account's password. Returns whether there was an answer.
     pub(super) async fn ask(&self, account: &Account) -> bool {
         let mut history = self.history(account).await;
         let Some(provider) = self.provider.as_ref().filter(|_| history.rejected.len() < MAX_FAILURES) else {
@@ -230,7 +230,7 @@ impl Passwords {
         match (provider.ask(&request).await, previous) {
             (Typed::Password(text), _) => {
                 let typed = self.candidate(text);
-                // a person may know better than the hosts that rejected it
+                // a retyped password gets one more try, even if other hosts rejected it
                 typed.trials.lock().await.rejected_by.truncate(MAX_FAILURES - 1);
                 self.known.lock().previous.insert(account.user.clone(), Arc::clone(&typed));
                 history.typed = Some(typed);

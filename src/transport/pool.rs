@@ -1,5 +1,7 @@
-//! The runners of one connection. A runner serves one request at a time and none while its step runs, so what is asked
-//! meanwhile goes to another one. At most [`RUNNERS`] for each user; sshd allows ten channels by default.
+//! Pools the runners of one connection.
+//!
+//! A runner serves one request at a time and none while its step runs, so concurrent requests need more runners. Each user has
+//! at most [`RUNNERS`]; sshd allows ten channels by default.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -13,7 +15,7 @@ use super::session::{RunnerOptions, Session};
 use super::shells::Shells;
 use crate::base::sync::Mutex;
 
-/// Runners of one user that work at the same time.
+/// The maximum number of concurrent runners per user.
 const RUNNERS: usize = 3;
 
 type User = Option<String>;
@@ -36,19 +38,18 @@ pub(super) struct Pool {
     terms: RunnerOptions,
     pub(super) shells: Shells,
     patience: Duration,
-    /// Which boot of which machine it is.
+    /// The boot ID that every runner must report.
     boot: String,
 }
 
-/// A runner that is ours until it is given back. Dropped, it is ended: after an error, or when the request was given up,
-/// nobody knows where in its stream it stands.
+/// A borrowed runner. Dropping it ends the runner, since after an error or an abandoned request its stream position is unknown.
 pub(super) struct Lease {
     pub(super) session: Session,
     _permit: Option<OwnedSemaphorePermit>,
     _freed: Freed,
 }
 
-/// Tells who waits for a runner that one has come back, or is gone.
+/// Wakes a waiter when a runner is returned or dropped.
 struct Freed(Arc<Notify>);
 
 impl Drop for Freed {
@@ -69,7 +70,7 @@ impl Pool {
         &self.terms.run
     }
 
-    /// A runner, as soon as one is free or may be opened.
+    /// Leases a runner as soon as one is idle or may be opened.
     pub(super) async fn lease(&self, opener: &dyn Opener, user: &User) -> Result<Lease, LinkError> {
         let (permits, freed) = self.place(user);
         let permit =
@@ -81,8 +82,8 @@ impl Pool {
             };
             match session {
                 Ok(session) => return Ok(Lease { session, _permit: Some(permit), _freed: Freed(freed) }),
-                // A server may allow fewer channels than we would use: then take a runner that has come back meanwhile, or
-                // wait for one that is in use.
+                // The server may allow fewer channels than the pool does. Take a runner that was returned meanwhile, or wait
+                // for a busy one.
                 Err(LinkError::Channel { .. }) if self.has_idle(user) => {}
                 Err(LinkError::Channel { .. }) if permits.available_permits() + 1 < RUNNERS => freed.notified().await,
                 Err(error) => return Err(error),
@@ -90,7 +91,7 @@ impl Pool {
         }
     }
 
-    /// A runner at once, above the limit: to cancel what the others do.
+    /// Leases a runner at once, ignoring the limit, for example to cancel the work of the others.
     pub(super) async fn extra(&self, opener: &dyn Opener, user: &User) -> Result<Lease, LinkError> {
         let session = match self.idle(user) {
             Some(session) => session,
@@ -99,8 +100,8 @@ impl Pool {
         Ok(Lease { session, _permit: None, _freed: Freed(self.place(user).1) })
     }
 
-    /// A runner for what a run can do without. It costs no login and no password: either may need a person, and a
-    /// password that is rejected once is not tried again.
+    /// Leases a runner for optional requests. Never logs in or sends a password: either may need the operator, and a password
+    /// that is rejected once is not tried again.
     pub(super) async fn spare(&self, opener: &dyn Opener, user: &User) -> Result<Lease, LinkError> {
         if let Some(name) = user
             && self.shells.prompts(name).await
@@ -111,16 +112,16 @@ impl Pool {
         self.extra(opener.without_login().unwrap_or(opener), user).await
     }
 
-    /// Gives a runner back for the next request. One that is not where we think it is ends here.
+    /// Returns a runner to the pool, or ends it if its stream is out of sync.
     pub(super) fn put(&self, user: &User, lease: Lease) {
-        // The permit is released after the runner is there, so that whoever waits for it finds it.
+        // Release the permit only after the runner is back, so that the next waiter finds it.
         let Lease { session, _permit, _freed } = lease;
         if session.in_step {
             self.users.lock().entry(user.clone()).or_default().idle.push(session);
         }
     }
 
-    /// All idle runners, for the end.
+    /// Takes all idle runners, for shutdown.
     pub(super) fn drain(&self) -> Vec<(User, Session)> {
         let mut users = self.users.lock();
         users
@@ -147,14 +148,14 @@ impl Pool {
         let greet = |channel| Session::greet(channel, &self.terms, self.patience);
         let session = self.shells.open(opener, user.as_deref(), greet).await?;
         if boot(&session) != self.boot {
-            // a further session may have a connection of its own, and an address may lead elsewhere the next time
+            // a further session may have its own connection, and the address may now lead to another machine
             return Err(LinkError::lost("the host was restarted, or its address now leads to another machine"));
         }
         Ok(session)
     }
 }
 
-/// The machine's boot, without what only some users see of it.
+/// The boot ID, without the suffix that only some users can see.
 fn boot(session: &Session) -> String {
     let id = &session.hello.facts.boot_id;
     id.split_once('.').map_or(id.as_str(), |(boot, _)| boot).to_owned()

@@ -1,5 +1,4 @@
-//! Ports as they are seen from a host: over its own connection, and where no connection is made there for us, asked on the
-//! host itself, in the session that is there already.
+//! Checks ports from a host: by forwarding over its connection or, where that is forbidden, with a script on the host.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -13,10 +12,10 @@ use crate::base::BoxFuture;
 use crate::base::address::with_port;
 use crate::base::sync::Mutex;
 
-/// Ports that one host is asked for at the same time.
+/// The maximum number of ports checked concurrently from one host.
 const AT_ONCE: usize = 32;
 
-/// Asks on the host itself.
+/// The script that checks ports on the host itself.
 const ASK: &str = include_str!("assets/ports.sh");
 
 impl dyn HostReader + '_ {
@@ -26,7 +25,7 @@ impl dyn HostReader + '_ {
         Ok(all.into_iter().next().unwrap_or(Port::Silent))
     }
 
-    /// The states of ports as seen from the host, each by its `address:port`.
+    /// The states of `address:port` pairs as seen from the host, in the same order.
     pub async fn ports(&self, addresses: &[String], patience: Duration) -> Result<Vec<Port>, LinkError> {
         let dials = addresses.iter().enumerate().map(|(n, address)| -> BoxFuture<'_, _> {
             Box::pin(async move { (n, self.dial(address, patience).await) })
@@ -64,7 +63,7 @@ impl dyn HostReader + '_ {
         Ok(states)
     }
 
-    /// The same, asked on the host itself; none: it has nothing to ask with.
+    /// Checks ports with a script on the host. `None` means that the host has no program to check with.
     async fn ports_there(&self, addresses: &[&str], patience: Duration) -> Result<Vec<Option<Port>>, LinkError> {
         let words = addresses.iter().flat_map(|address| {
             let (host, port) = address.rsplit_once(':').unwrap_or((address, ""));
@@ -81,13 +80,13 @@ impl dyn HostReader + '_ {
     }
 }
 
-/// The ports that a command asks for on the host itself; most ask for none.
+/// The addresses that a command checks; empty unless it is the port script.
 pub(super) fn asked(ask: &Command) -> Vec<String> {
     let words: &[String] = if ask.call == "ports" { ask.argv.as_deref().unwrap_or_default() } else { &[] };
     words.chunks(2).map(|pair| with_port(&pair[0], pair.get(1).map_or("", String::as_str))).collect()
 }
 
-/// What a host has answered of ports.
+/// The port states in the answer to the port script.
 pub(super) fn told(ask: &Command, answer: &Answer) -> Vec<(String, Port)> {
     let places = asked(ask);
     let states = if places.is_empty() { Vec::new() } else { read(places.len(), answer) };
@@ -95,7 +94,7 @@ pub(super) fn told(ask: &Command, answer: &Answer) -> Vec<(String, Port)> {
     places.into_iter().zip(states).map(|(place, state)| (place, state.unwrap_or_else(unasked))).collect()
 }
 
-/// What the host's own text has said of so many ports. Whoever has no line was silent until the end.
+/// Parses the script's output for `count` ports. A port without a line was silent until the timeout.
 fn read(count: usize, answer: &Answer) -> Vec<Option<Port>> {
     let mut states = vec![Some(Port::Silent); count];
     for line in String::from_utf8_lossy(&answer.stdout).lines() {
@@ -112,30 +111,30 @@ fn read(count: usize, answer: &Answer) -> Vec<Option<Port>> {
     states
 }
 
-/// What a shell says, without its own name and the line.
+/// Strips the shell's name and line number from an error message.
 fn plain(said: &str) -> &str {
     let said = said.split(" refloat: ").next().unwrap_or(said);
     let said = said.strip_prefix("refloat: ").unwrap_or(said);
     said.strip_prefix("line 1: ").unwrap_or(said)
 }
 
-/// The answers, in whatever order they come.
+/// Runs checks concurrently, yielding results as they complete.
 fn at_once<T>(looks: Vec<BoxFuture<'_, T>>) -> impl Stream<Item = T> + Unpin {
     stream::iter(looks).buffer_unordered(AT_ONCE)
 }
 
-/// The places to which a server makes no connections for us. That stays so for as long as ours lasts, and each attempt is a
-/// line in its log.
+/// The addresses to which a server refuses to forward. Cached for the life of the connection, since the refusal is permanent
+/// and each attempt adds a line to the server's log.
 #[derive(Default)]
 pub(super) struct Forbidden(Mutex<HashMap<String, String>>);
 
 impl Forbidden {
-    /// Why no connection is made to this place, if that is known.
+    /// The cached reason for refusing this address, if any.
     pub(super) fn why(&self, address: &str) -> Option<String> {
         self.0.lock().get(address).cloned()
     }
 
-    /// Learns of what came of a connection to there.
+    /// Caches the result of a dial if it was forbidden.
     pub(super) fn learn(&self, address: &str, dialed: &Dialed) {
         if let Dialed::Forbidden(why) = dialed {
             self.0.lock().insert(address.to_owned(), why.clone());
@@ -152,7 +151,7 @@ mod tests {
 
     use super::*;
 
-    /// Nobody is answered before 32 have asked, so with fewer at the same time this would not end.
+    /// No check completes until 32 have started, so lower concurrency would hang.
     #[tokio::test]
     async fn silence_is_waited_for_all_at_once_and_of_so_many() {
         let (barrier, asking, most) = (&Barrier::new(32), &AtomicUsize::new(0), &AtomicUsize::new(0));
@@ -169,7 +168,7 @@ mod tests {
         assert_eq!((answers, most.load(Relaxed)), (Ok((0..64).collect()), 32));
     }
 
-    /// What bash, OpenBSD's nc, busybox's and curl say.
+    /// Messages from bash, OpenBSD's nc, busybox's nc and curl.
     #[test]
     fn what_the_host_says() {
         let unasked = |why: &str| Some(Port::Unasked(why.to_owned()));

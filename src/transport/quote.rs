@@ -1,4 +1,4 @@
-//! Texts for a shell: the only place where values become shell text.
+//! Quotes values and builds scripts. This is the only place where values become shell text.
 
 use std::fmt::Write as _;
 
@@ -7,17 +7,17 @@ use secrecy::ExposeSecret as _;
 use super::LinkError;
 use super::host_reader::Command;
 
-/// The largest script: it travels in one environment string, which Linux limits to 128 KiB.
+/// The maximum script size. A script travels in one environment string, which Linux limits to 128 KiB.
 pub const MAX_SCRIPT: usize = 120_000;
-/// The largest standard input.
+/// The maximum size of stdin.
 pub const MAX_STDIN: usize = 4 << 20;
 
 pub(super) fn word(text: &str) -> String {
     format!("'{}'", text.replace('\'', r"'\''"))
 }
 
-/// Bytes in the form that `printf %b` turns back into them. Only printable ASCII stays as it is: no byte then depends on
-/// how a shell treats bytes that are not text, and the whole is one line.
+/// Encodes bytes for `printf %b`. The result is one line of printable ASCII, so it does not depend on how a shell handles
+/// binary data.
 pub(super) fn percent_b(bytes: &[u8]) -> String {
     let mut out = String::with_capacity(bytes.len() + bytes.len() / 8);
     for &byte in bytes {
@@ -33,12 +33,11 @@ pub(super) fn percent_b(bytes: &[u8]) -> String {
     out
 }
 
-/// Our own scripts say names and paths of the host as they are: `echo` of some shells makes other characters of what
-/// follows a backslash.
+/// Makes `echo` in built-in scripts print names and paths verbatim; some shells' `echo` interprets backslashes.
 const ECHO: &str = "echo() { printf '%s\\n' \"$*\"; }\n";
 
 impl Command {
-    /// Why no host could be sent it: it is too large, say.
+    /// The reason why the command cannot be sent to any host, such as its size.
     pub fn unsendable(&self) -> Option<String> {
         match self.text("").and_then(|_| stdin(&self.stdin)) {
             Err(LinkError::NotStarted { reason }) => Some(reason),
@@ -46,7 +45,7 @@ impl Command {
         }
     }
 
-    /// The whole as one text for `/bin/sh -e`; `before` stands in front of its script.
+    /// Renders the command as one script for `/bin/sh -e`, with `before` in front of its own script.
     pub(super) fn text(&self, before: &str) -> Result<String, LinkError> {
         let echo = if self.call.is_empty() || self.script.is_empty() { "" } else { ECHO };
         let script = [echo, before, self.prelude, &self.script].concat();
@@ -91,7 +90,7 @@ impl Command {
     }
 }
 
-/// Standard input as it travels.
+/// Encodes stdin for the wire.
 pub(super) fn stdin(bytes: &[u8]) -> Result<String, LinkError> {
     if bytes.len() > MAX_STDIN {
         return Err(refused(format!("{} bytes of standard input; the limit is {MAX_STDIN}", bytes.len())));

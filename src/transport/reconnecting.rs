@@ -1,12 +1,11 @@
-//! A link that outlives its connection.
+//! A link that reconnects and repeats requests after a lost connection.
 //!
-//! When a connection is lost, the host is connected to again and the same request is sent under the same key: the host
-//! starts what it never started and attaches to what it did, so the answer is exact. What cannot be had until the work's
-//! own deadline is [`LinkError::Lost`], and says since when and what was tried. Requests that only look are asked again,
-//! for a short while: who waits for a state asks again anyway.
+//! A request is resent under the same key. The host starts it if it never started and attaches to it otherwise, so the result
+//! is exact. If the host is not back by the work's deadline, the request fails with [`LinkError::Lost`], which describes the
+//! outage. Read-only requests are retried only briefly, since callers that wait for a state poll anyway.
 //!
-//! Deadlines are measured on a clock that stands still while this machine sleeps; the timeout of a step is the host's to
-//! keep, by its own uptime. So a laptop that was closed is not a step that was too slow.
+//! Deadlines use a clock that stops while this machine sleeps, and the host enforces a step's timeout by its own uptime. So
+//! closing a laptop does not time out a step.
 
 mod ends;
 mod patience;
@@ -33,10 +32,10 @@ use crate::base::sync::Mutex;
 
 use patience::Until;
 
-/// When its own time is up, work gets so long to be reached again: a loss is noticed late.
+/// Extra time to reconnect after the work's timeout, since a loss is detected late.
 const RETURN: Duration = Duration::from_mins(1);
 
-/// On how many links a look is tried: it could be what ends them.
+/// The maximum number of links on which a read is tried, since the read itself may be killing them.
 const LINKS: usize = 5;
 
 /// A transport whose links reconnect.
@@ -57,7 +56,7 @@ impl Transport for Reconnecting {
             let (back, awaited, ended) = (AtomicBool::new(true), AtomicBool::new(false), AtomicBool::new(false));
             let told = OnceLock::new();
             let (name, hurried, unlocked) = (host.name.clone(), watch::Sender::default(), Mutex::new(None));
-            // what a command enters makes none for anybody, and nobody expects it to
+            // hosts entered by a command never forward, so that needs no notice
             let forbids = AtomicBool::new(host.connect.via != Via::Ssh);
             let knocks = Knocks::new(host, &self.1);
             let healed =
@@ -71,17 +70,17 @@ struct ReconnectingLink {
     name: String,
     facts: Facts,
     line: Arc<HostConnection>,
-    /// Keys whose work is to end: nobody waits long for their hosts.
+    /// The keys of work being cancelled, which waits only briefly for the link.
     hurried: watch::Sender<BTreeSet<String>>,
-    /// It was told that the link is back.
+    /// Whether `Notice::Back` was sent, or no loss has happened.
     back: AtomicBool,
-    /// It was told how long it is waited for.
+    /// Whether `Notice::Still` was sent for this outage.
     awaited: AtomicBool,
     told: OnceLock<Tell>,
-    /// The lock that it still has to take before it claims anything.
+    /// A lock that must still be taken before the next claim.
     unlocked: Mutex<Option<Ticket>>,
     ended: AtomicBool,
-    /// It was told that no connections are made there.
+    /// Whether `Notice::Forbidden` was sent, or is not needed.
     forbids: AtomicBool,
     knocks: Knocks,
 }
@@ -93,7 +92,7 @@ impl ReconnectingLink {
         }
     }
 
-    /// The link, when it stands or stands again in time.
+    /// Returns the link, waiting for it to reconnect if it is down.
     async fn link(&self, until: Until<'_>) -> Result<Arc<dyn Link>, LinkError> {
         let mut states = self.line.watch();
         let _waiter = match self.line.state() {
@@ -114,7 +113,7 @@ impl ReconnectingLink {
         }
     }
 
-    /// It stands, and the operator hears of it.
+    /// Notifies the operator once that the link is back.
     fn up(&self, link: Arc<dyn Link>) -> Arc<dyn Link> {
         if !self.back.swap(true, Ordering::SeqCst) {
             self.tell(Notice::Back);
@@ -140,7 +139,7 @@ impl ReconnectingLink {
         let end = Instant::now() + work.timeout.saturating_add(work.grace).saturating_add(RETURN);
         let mut sent = false;
         if let Some(user) = &work.user {
-            // whoever cancels it over another link has to look there
+            // a cancellation over a later link must cover this user
             self.line.worked_as(Some(user));
         }
         loop {
@@ -160,10 +159,10 @@ impl ReconnectingLink {
             }
             sent = true;
             let may_have_begun = work.boot.is_some();
-            // what may have been started on one boot of the host is not started on the next
+            // work that may have started on one boot of the host must not start on the next
             work.boot.get_or_insert_with(|| link.facts().boot_id.clone());
             match once(&*link, permit, &work, &mut started).await {
-                // only a runner of that user can tell what became of it
+                // only a runner of that user can report the outcome
                 Err(error @ (LinkError::SudoRefused { .. } | LinkError::Password { .. })) if may_have_begun => {
                     return Err(LinkError::lost(format!("after reconnecting, {error}")));
                 }
@@ -173,7 +172,7 @@ impl ReconnectingLink {
         }
     }
 
-    /// What only looks, again on the next link when this one was lost under it.
+    /// Runs a read-only request, retrying on the next link after a loss.
     async fn looks<'a, T>(
         &'a self,
         ask: impl Fn(Arc<dyn Link>) -> BoxFuture<'a, Result<T, LinkError>>,
@@ -185,12 +184,12 @@ impl ReconnectingLink {
                 answer => return answer,
             }
         }
-        // that this one is lost, too, is found out by whoever asks next
+        // if this link is lost too, the next request notices
         ask(self.link(Until::Look).await?).await
     }
 }
 
-/// One request on one link. `started` is told once, by whichever link hears it first.
+/// Sends one request on one link. `started` fires once, from the first link that reports the start.
 async fn once(
     link: &dyn Link,
     permit: &Permit,
@@ -265,7 +264,7 @@ impl Link for ReconnectingLink {
 
     fn tail<'a>(&'a self, key: &'a UnitKey, bytes: usize) -> BoxFuture<'a, Result<Tail, LinkError>> {
         Box::pin(async move {
-            // a loss is for the work itself to notice and heal
+            // leave it to the work itself to notice a loss and reconnect
             let State::Up(link) = self.line.state() else { return Ok(Tail::default()) };
             match link.tail(key, bytes).await {
                 Err(LinkError::Lost { .. }) => Ok(Tail::default()),

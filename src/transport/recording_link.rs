@@ -1,4 +1,4 @@
-//! A link that records what is asked, before it is sent, and what is answered.
+//! A link that records each request before sending it, and each answer.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,27 +15,26 @@ use crate::base::BoxFuture;
 use crate::base::ids::UnitKey;
 use crate::base::permit::Permit;
 
-/// What is sent to a host, and what comes of it.
+/// A request to a host, or its result.
 #[derive(Clone, Copy, Debug)]
 pub enum Request<'a> {
-    /// A text or a program is sent.
+    /// A command is about to be sent.
     Ask(&'a Command),
-    /// A connection from there is wanted, by its address.
+    /// A connection from the host to this address is about to be opened.
     Dial(&'a str),
-    /// It has said this.
     Answer(&'a Command, &'a Answer),
-    /// The port at that address is so, seen from there.
+    /// The state of the port at an address, as seen from the host.
     Port(&'a str, &'a Port),
-    /// This was answered over such a connection: the status and the body.
+    /// An HTTP response over a dialed connection: URL, status and body.
     Page(&'a str, u16, &'a str),
-    /// What a unit did has ended so.
+    /// The result of a unit's work.
     Done(&'a UnitKey, &'a Work, &'a Done),
 }
 
 /// Records a request to a host.
 pub type Recorder = Arc<dyn Fn(&str, Request<'_>) + Send + Sync>;
 
-/// The same link, of which `recorder` gets everything that is asked and answered.
+/// Wraps a link so that `recorder` sees its requests and answers.
 pub fn recording(link: Arc<dyn Link>, recorder: &Recorder) -> Arc<dyn Link> {
     Arc::new(RecordingLink { link, recorder: Arc::clone(recorder) })
 }
@@ -72,7 +71,7 @@ impl HostReader for RecordingLink {
                 Dialed::Open(_) => Some(Port::Open),
                 Dialed::Refused => Some(Port::Refused),
                 Dialed::Silent => Some(Port::Silent),
-                // what is asked there instead tells
+                // the fallback check on the host records the state
                 Dialed::Forbidden(_) | Dialed::Failed(_) => None,
             };
             if let Some(port) = &port {

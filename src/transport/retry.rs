@@ -1,4 +1,4 @@
-//! When to try again to connect: with jitter, so that hundreds of hosts behind one gate do not come back in step.
+//! Retries connections with jitter, so that hundreds of hosts behind one gateway do not retry in lockstep.
 
 use std::time::Duration;
 
@@ -8,10 +8,10 @@ use super::LinkError;
 use super::ssh_errors::Retry;
 use crate::base::ids;
 
-/// How often a refused connection is tried in all.
+/// The total number of attempts for a refused connection.
 const REFUSED: u32 = 3;
 
-/// Tries to connect until it works, until trying again makes no sense, or until the deadline.
+/// Retries until success, a permanent error, or the deadline.
 pub(super) async fn until<T, F>(deadline: Duration, connect: impl Fn() -> F) -> Result<T, LinkError>
 where
     F: Future<Output = Result<T, (LinkError, Retry)>>,
@@ -34,7 +34,7 @@ where
     }
 }
 
-/// The pause before the next attempt; `None` when there is to be none. `attempt` counts from 1, `random` is in 0..=65535.
+/// The pause before the next attempt, or `None` to give up. `attempt` counts from 1; `random` is in 0..=65535.
 pub(super) fn pause(again: Retry, attempt: u32, random: u16) -> Option<Duration> {
     let longest = match again {
         Retry::No => return None,
@@ -42,7 +42,7 @@ pub(super) fn pause(again: Retry, attempt: u32, random: u16) -> Option<Duration>
         Retry::Refused => 200,
         Retry::Busy => 100 << attempt.min(5),
     };
-    // Between half and the whole.
+    // Between half and all of `longest`.
     Some(Duration::from_millis(longest / 2 + longest / 2 * u64::from(random) / 65_535))
 }
 

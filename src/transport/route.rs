@@ -1,4 +1,4 @@
-//! One transport for all hosts of an inventory: each by the way that it asks for, and healed.
+//! Routes each host of an inventory to its transport, with reconnection.
 
 use std::sync::{Arc, OnceLock};
 
@@ -11,7 +11,7 @@ use crate::base::BoxFuture;
 /// All transports of a run.
 pub struct Routes(Reconnecting);
 
-/// Chooses by [`Via`]. A host that is known to be out of reach is not tried. ssh is set up when the first host wants it.
+/// Chooses a transport by [`Via`]. Barred hosts are not tried, and ssh is set up on first use.
 struct Transports {
     options: Options,
     local: LocalTransport,

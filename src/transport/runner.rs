@@ -1,4 +1,4 @@
-//! A link whose far end is the runner, whatever carries the channels.
+//! Implements `Link` on top of runners, for any kind of channel.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -29,17 +29,16 @@ use crate::base::permit::Permit;
 use crate::base::privilege::Method;
 use crate::base::sync::Mutex;
 
-/// Channels for bulk output at the same time, and as many for bulk input.
+/// The maximum number of concurrent bulk channels in each direction.
 const BULKS: usize = 3;
 
-/// How late a request may reach the host and still start something.
+/// How late a request may reach the host and still start work.
 const LATENESS: Duration = Duration::from_mins(1);
 
-/// How long a further shell may take to come up on a connection that stands. A host in trouble is slow, which is no
-/// refusal; a connection that is dead is noticed by what carries it.
+/// The time allowed for a further shell to start on an open connection. A struggling host is slow, which is not a refusal;
+/// the transport itself detects dead connections.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// A connection with runners at its far end.
 pub(super) struct RunnerLink {
     name: String,
     facts: Facts,
@@ -47,24 +46,24 @@ pub(super) struct RunnerLink {
     opener: Arc<dyn Opener>,
     pool: Pool,
     path: Option<String>,
-    /// Where the claims and the lock of the login user are.
+    /// The login user's folder for claims and the lock.
     root: String,
     /// The token with which this run has locked the host.
     token: OnceLock<String>,
-    /// It was locked ahead, and nobody has heard of it yet.
+    /// Whether `lock_ahead` took the lock, and `lock` has not reported that yet.
     locked_ahead: AtomicBool,
     bulks: Arc<Semaphore>,
-    /// Apart from those, so that copies that hold one of each cannot wait for each other.
+    /// Separate from `bulks`, so that copies, which hold one permit of each, cannot deadlock.
     feeds: Arc<Semaphore>,
-    /// The users that may have had claimed work: the login user, and all others that this link has worked as.
+    /// The users that may have claimed work: the login user, and all others that this link has worked as.
     workers: Mutex<BTreeSet<Option<String>>>,
-    /// The running commands of authors, by key: the user, and the path of the record.
+    /// The authors' commands that are running, by key, each with its user and the path of its record.
     running: Mutex<HashMap<String, (Option<String>, String)>>,
-    /// Their output is read in turn, so that they share a runner.
+    /// Serializes `tail` requests, so that they share one runner.
     tailing: tokio::sync::Mutex<()>,
     finished: AtomicBool,
     forbidden: Forbidden,
-    /// There is no sudo: what is for root is done as the login user.
+    /// Whether the host lacks sudo, so that work for root runs as the login user.
     no_sudo: bool,
 }
 
@@ -101,14 +100,14 @@ impl RunnerLink {
         }
     }
 
-    /// The same into a container, which often has no sudo.
+    /// Adapts the link to a container, which often has no sudo.
     pub(super) async fn of_a_container(mut self) -> Result<Self, LinkError> {
         let ask = Command { call: "sudo", ..Command::script("command -v sudo >/dev/null") };
         self.no_sudo = self.pool.shells.method() == Method::Sudo && self.do_ask(&ask).await?.exit != 0;
         Ok(self)
     }
 
-    /// No sudo where the login is that user already, or stands for root.
+    /// The user to become; `None` if that is the login user, or root on a host without sudo.
     fn user(&self, user: Option<&str>) -> Option<String> {
         user.filter(|user| *user != self.facts.login && !(self.no_sudo && *user == "root")).map(str::to_owned)
     }
@@ -180,14 +179,14 @@ impl RunnerLink {
             *omitted = omitted.saturating_sub(kept.len() as u64);
         }
         if cut && omitted == [0, 0] {
-            // on a full disk nobody counts; its errors are seldom the long ones
+            // a full disk prevents counting; assume that stdout was cut, since stderr is seldom long
             omitted[0] = 1;
         }
         let truncated = omitted != [0, 0];
         Ok(Done { exit, stdout, stderr, timed_out, idle, cancelled, truncated, omitted, background, millis })
     }
 
-    /// The end of the stream that was written last.
+    /// The last bytes of both streams of a running command.
     async fn do_tail(&self, key: &UnitKey, bytes: usize) -> Result<Tail, LinkError> {
         let running = self.running.lock().get(&key.to_string()).cloned();
         let Some((user, record)) = running else { return Ok(Tail::default()) };
@@ -206,13 +205,13 @@ impl RunnerLink {
         Ok(Tail { stdout: answer.stdout, stderr: answer.stderr, stderr_is_newer: answer.exit == 0 })
     }
 
-    /// What the runner of this user is to find in the host's lock, if this run has one.
+    /// The token that this user's runner must find in the host's lock, if this run holds it.
     async fn fence(&self, user: Option<&str>) -> Result<Option<&str>, LinkError> {
         let Some(token) = self.token.get() else { return Ok(None) };
         if matches!(user, None | Some("root")) {
             return Ok(Some(token));
         }
-        // no other user looks into that folder, so the login user is asked
+        // other users cannot read the lock's folder, so check as the login user
         let ask = Command { script: lock::check(&self.root, token), ..Command::default() };
         if self.do_ask(&ask).await?.exit != 0 {
             return Err(LinkError::NotStarted { reason: session::explain("taken") });
@@ -257,7 +256,7 @@ impl RunnerLink {
         record
     }
 
-    /// Output that was too much for the end frame, over a channel of its own.
+    /// Fetches output that was too large for the exit frame, over a bulk channel.
     async fn fetch(
         &self,
         user: Option<&String>,
@@ -280,7 +279,7 @@ impl RunnerLink {
             );
             let ask = Command { script, user: user.cloned(), ..Command::default() };
             let (end, bytes) = match self.whole(&ask).await {
-                // A server that allows no further channel: beside nothing else, then.
+                // The server allows no further channel, so fall back to a runner.
                 Err(LinkError::Channel { .. }) => self.do_ask(&ask).await.map(|mut end| {
                     let bytes = std::mem::take(&mut end.stdout);
                     (end, bytes)
@@ -301,7 +300,7 @@ impl RunnerLink {
         Ok((streams.pop().unwrap_or_default(), err))
     }
 
-    /// All output of a bulk channel.
+    /// Reads a bulk channel to its end.
     async fn whole(&self, ask: &Command) -> Result<(Answer, Vec<u8>), LinkError> {
         let mut bulk = self.do_bulk(ask).await?;
         let mut bytes = Vec::new();
@@ -345,7 +344,7 @@ impl RunnerLink {
         Ok(())
     }
 
-    /// A runner's last request; whether it was heard.
+    /// Sends a runner's last request. Returns whether it was answered.
     async fn last(&self, session: Result<Session, LinkError>, op: &str, token: &str) -> bool {
         let done = match session {
             Ok(mut session) => session.plain(op, token, Duration::ZERO).await.map(drop),
@@ -363,7 +362,7 @@ impl RunnerLink {
         let mut sessions = self.pool.drain();
         let (op, users) = match claims {
             Claims::Keep => ("forget", Vec::new()),
-            // the lock is the login user's
+            // the lock belongs to the login user
             Claims::Free => ("forget", self.token.get().map(|_| None).into_iter().collect()),
             Claims::Leave => ("leave", workers.into_iter().collect()),
             Claims::Remove => ("reap", workers.into_iter().collect()),
@@ -377,7 +376,7 @@ impl RunnerLink {
             };
             let token = self.token.get().filter(|_| user.is_none());
             let told = self.last(ready, op, token.map_or("", String::as_str)).await;
-            // the lock is the login user's; whom sudo does not let in has nothing to tidy
+            // only the login user, who owns the lock, must answer; a user that sudo refuses has nothing to clean up
             heard &= told || user.is_some();
         }
         for (_, session) in sessions {
@@ -481,7 +480,7 @@ impl Link for RunnerLink {
     }
 }
 
-/// The variable for what units keep, as shell text; empty when none does.
+/// Shell text that sets `$refloat_kept` to the backup path of these units; empty if there are none.
 fn kept(spool: &str, units: &[UnitKey]) -> String {
     if units.is_empty() {
         return String::new();
@@ -490,7 +489,7 @@ fn kept(spool: &str, units: &[UnitKey]) -> String {
     format!("for refloat_kept in {}; do [ ! -e \"$refloat_kept\" ] || break; done\n", paths.join(" "))
 }
 
-/// Scratch and log sources as the runner reads them.
+/// The request lines for scratch paths and log sources.
 fn lines(work: &Work) -> Result<Vec<String>, LinkError> {
     let scratch = work.scratch.iter().map(|path| {
         if path.starts_with('/') && !path.contains(['\n', '\0']) {

@@ -1,5 +1,6 @@
-//! One runner: the controller's end of its frames. A session serves one request at a time; after an error it is not to
-//! be used again, since nobody knows where in the stream it stands.
+//! The controller's end of the protocol with one runner.
+//!
+//! A session serves one request at a time. Do not reuse it after an error: its position in the stream is unknown.
 
 use std::fmt::Write as _;
 use std::sync::LazyLock;
@@ -18,8 +19,8 @@ use super::work::Started;
 use super::{Connect, Facts, LinkError, Record, log};
 use crate::base::{crash, ids};
 
-/// The host side's text, as it is sent: each host reads it with every connection, so without indentation and comments.
-/// ` # ` stands in it only before one.
+/// The runner script, stripped of indentation and comments, since it is sent with every connection.
+/// The script may contain ` # ` only before a comment.
 static RUNNER: LazyLock<String> = LazyLock::new(|| {
     let text = concat!(include_str!("assets/ready.sh"), include_str!("assets/runner.sh"));
     let lines = text.lines().map(str::trim_start).filter(|line| !line.starts_with('#'));
@@ -27,20 +28,20 @@ static RUNNER: LazyLock<String> = LazyLock::new(|| {
     code.filter(|line| !line.is_empty()).collect::<Vec<_>>().join("\n")
 });
 
-/// What the controller keeps of an `ask`'s output, for each stream, in bytes.
+/// Maximum bytes to keep of each output stream of an `ask`.
 pub const ASK_CAP: usize = 16 << 20;
 
-/// How long a host may be silent after a request's own time is up, before the link is given up.
+/// How long a host may stay silent after a request's timeout before the link counts as lost.
 const SLACK: Duration = Duration::from_secs(30);
 
-/// What was written to standard error before the greeting arrives at most so long behind it.
+/// The longest that stderr written before the greeting may lag behind it.
 const APART: Duration = Duration::from_secs(5);
 
-/// What a runner says in its greeting.
+/// A runner's greeting.
 #[derive(Clone, Debug)]
 pub(super) struct Hello {
     pub facts: Facts,
-    /// Where claims are, whether or not that exists.
+    /// The folder for claims, which may not exist yet.
     pub spool: String,
 }
 
@@ -52,17 +53,17 @@ pub(super) struct RunnerOptions {
 }
 
 impl RunnerOptions {
-    /// The terms of a run on a host; steps use the runner's own shell if no other is wanted.
+    /// Steps use the runner's own shell unless the host sets another.
     pub(super) fn new(run: &ids::RunId, connect: &Connect, shell: &str) -> Self {
         let shell = connect.shell.clone().or_else(|| Some(shell.to_owned()));
         Self { run: run.to_string(), shell, path: connect.path.clone() }
     }
 }
 
-/// A request for claimed work, rendered.
+/// A rendered request for claimed work.
 pub(super) struct Order<'a> {
     pub key: &'a str,
-    /// Which boot of the host it is for; none: the one that the runner has greeted from.
+    /// The host boot that it may start on; `None` means the boot in the runner's greeting.
     pub boot: Option<&'a str>,
     pub deadline: u64,
     pub timeout: Duration,
@@ -72,37 +73,37 @@ pub(super) struct Order<'a> {
     pub stdin: String,
     /// `W PATH`, `F PATH`, `J UNIT`.
     pub lines: Vec<String>,
-    /// The lock that must be ours, as [`lock::line`] says it.
+    /// The lock that we must hold, formatted by [`lock::line`].
     pub fence: Option<String>,
     pub sources: &'a [log::LogSource],
 }
 
-/// An `ask` that is sent, and whose answer is not read yet.
+/// An `ask` that was sent, but whose answer is not read yet.
 struct Asked {
     text: String,
     token: String,
     limit: Duration,
 }
 
-/// A living runner.
+/// A running runner.
 pub(super) struct Session {
     input: Box<dyn AsyncWrite + Send + Unpin>,
     output: Reader,
     errors: Reader,
     nonce: String,
     number: u64,
-    /// The last request was answered to its end, so the next one may follow.
+    /// Whether the last answer was read in full, so that another request may follow.
     pub(super) in_step: bool,
     pub(super) hello: Hello,
-    /// The lock that the runner holds open already, and looks after by itself.
+    /// The lock that the runner already has open and checks by itself.
     fence: Option<String>,
-    /// What was sent behind a lock, for the next [`Session::ask`].
+    /// An `ask` pipelined after a lock, for the next [`Session::ask`].
     ahead: Option<Asked>,
     _guard: Box<dyn Send + Sync>,
 }
 
 impl Session {
-    /// Sends the runner and waits for its greeting. What the login shell says before is discarded.
+    /// Sends the runner script and waits for its greeting. Discards earlier output of the login shell.
     pub(super) async fn greet(channel: Channel, terms: &RunnerOptions, patience: Duration) -> Result<Self, NoGreeting> {
         let Channel { mut input, output, errors, guard } = channel;
         let nonce = ids::nonce();
@@ -116,14 +117,14 @@ impl Session {
         );
         let greeting = async {
             crash::point("before a runner");
-            // A login that ends at once closes its input; what it said is what matters.
+            // Ignore write errors: a login that exits at once closes stdin, and its output explains why.
             let _ = input.write_all(head.as_bytes()).await;
             let _ = input.flush().await;
             crash::point("after a runner");
             let mut mixed = false;
             loop {
                 let line = output.line().await.ok()?;
-                // what it says on standard error comes first
+                // the runner writes the nonce to stderr first, so seeing it here means that the streams are merged
                 mixed |= line.ends_with(nonce.as_bytes());
                 if let Some(hello) = greeting(&line, &nonce) {
                     return Some(if mixed { Err(MIXED.to_owned()) } else { Ok(hello) });
@@ -151,14 +152,14 @@ impl Session {
             hello => {
                 let more = async { while errors.rest().len() < 64 << 10 && errors.fill().await.unwrap_or(false) {} };
                 let _ = timeout(Duration::from_millis(500), more).await;
-                // its own mark is no word of the host
+                // the nonce is not part of the host's message
                 let stderr = String::from_utf8_lossy(errors.rest()).replace(&nonce, "").trim().to_owned();
                 Err(NoGreeting::ended(stderr, hello.is_err()))
             }
         }
     }
 
-    /// Runs a text that only looks.
+    /// Runs a read-only script.
     pub(super) async fn ask(&mut self, text: &str, stdin: &str, limit: Duration) -> Result<Answer, LinkError> {
         if let Some(asked) = self.ahead.take_if(|asked| asked.text == text && stdin.is_empty()) {
             return self.answer(asked).await;
@@ -168,14 +169,14 @@ impl Session {
         self.answer(asked).await
     }
 
-    /// The next request, as an `ask`.
+    /// Builds the next request as an `ask`.
     async fn asking(&mut self, text: &str, stdin: &str, limit: Duration) -> Result<(String, Asked), LinkError> {
         let (number, token) = (self.next().await?, ids::nonce());
         let header = format!("ask {number} {token} {} {} {}", centis(limit), section(text), section(stdin));
         Ok((request(number, &header, &[text, stdin], ""), Asked { text: text.to_owned(), token, limit }))
     }
 
-    /// The number of the next request. An answer that nobody has wanted is read first.
+    /// The number of the next request. Drains any unread pipelined answer first.
     async fn next(&mut self) -> Result<u64, LinkError> {
         if let Some(asked) = self.ahead.take() {
             self.answer(asked).await?;
@@ -218,7 +219,7 @@ impl Session {
         Ok(Answer { exit, stdout: out.bytes(), stderr: err.bytes(), timed_out, cut_stdout, cut_stderr })
     }
 
-    /// Starts claimed work or attaches to it. The second part of the answer is the output, if it came with the end.
+    /// Starts claimed work or attaches to it. Also returns stdout and stderr if they came inline with the exit frame.
     pub(super) async fn run(
         &mut self,
         order: Order<'_>,
@@ -227,7 +228,7 @@ impl Session {
         self.next().await?;
         let news = order.fence.filter(|fence| self.fence.as_ref() != Some(fence));
         let lines: Vec<&String> = news.iter().chain(&order.lines).collect();
-        // its own boot need not be said to a runner: it reads byte by byte
+        // omit the runner's own boot ID, since the shell reads byte by byte
         let other_boot = order.boot.filter(|boot| *boot != self.hello.facts.boot_id);
         let header = format!(
             "run {} {} {} {} {} {} {} {} {} {} {}",
@@ -269,7 +270,7 @@ impl Session {
                     self.in_step = true;
                     return Ok((ended, None));
                 }
-                // A refusal is an answer like any other, unless the runner could not read the request: then it ends.
+                // The session survives a refusal, unless the runner could not read the request and exits.
                 Frame::Refused { reason } => {
                     self.in_step = reason != "body";
                     return Err(refusal(&reason, order.boot.is_some()));
@@ -287,7 +288,7 @@ impl Session {
         }
     }
 
-    /// Takes the lock of the host, or says who has it.
+    /// Takes the host's lock, or reports its holder.
     pub(super) async fn lock(&mut self, ticket: &Ticket) -> Result<Locked, LinkError> {
         let request = self.locking(ticket, ticket.over.as_deref().unwrap_or("-")).await?;
         self.write(&request).await?;
@@ -295,7 +296,7 @@ impl Session {
         self.locked(ticket, frame).await
     }
 
-    /// The same if the host's disk has room, and in the same write a text that [`Session::ask`] will be asked next.
+    /// Takes the lock if the host's disk has room, and pipelines the script of the next [`Session::ask`] in the same write.
     pub(super) async fn lock_ahead(
         &mut self,
         ticket: &Ticket,
@@ -306,12 +307,12 @@ impl Session {
         let (ask, asked) = self.asking(text, "", limit).await?;
         self.write(&(lock + &ask)).await?;
         self.ahead = Some(asked);
-        // standard error belongs to the answer that follows
+        // leave stderr unread: it belongs to the pipelined answer
         let line = timeout(SLACK, self.output.line()).await.map_err(|_| silent())??;
         self.locked(ticket, frame::parse(&line, &self.nonce, number)?).await
     }
 
-    /// The next request, as a `lock`.
+    /// Builds the next request as a `lock`.
     async fn locking(&mut self, ticket: &Ticket, over: &str) -> Result<String, LinkError> {
         let (number, owner) = (self.next().await?, ticket.owner.replace(|c: char| c.is_control(), " "));
         Ok(request(number, &format!("lock {number} {} {over} {}", ticket.token, section(&owner)), &[&owner], ""))
@@ -336,7 +337,7 @@ impl Session {
         }
     }
 
-    /// Sees to it that a key that has not begun never will, and says what became of one that has.
+    /// Ensures that a key that has not begun never will, and returns the key's state.
     pub(super) async fn fence(&mut self, key: &str) -> Result<Record, LinkError> {
         match self.plain("fence", key, Duration::ZERO).await? {
             Frame::State { state } if state == "X" => {}
@@ -355,7 +356,7 @@ impl Session {
         Ok(Record::Ended { exit: ended.exit })
     }
 
-    /// A request without sections.
+    /// Sends a request without sections, and reads one frame.
     pub(super) async fn plain(&mut self, op: &str, words: &str, limit: Duration) -> Result<Frame, LinkError> {
         self.next().await?;
         self.send(format!("{op} {} {words}", self.number).trim_end(), &[], "").await?;
@@ -364,7 +365,7 @@ impl Session {
         Ok(frame)
     }
 
-    /// The next frame. Standard error is read meanwhile, so that nothing there can hold up the host.
+    /// Reads the next frame. Drains stderr meanwhile, so that a full pipe cannot block the host.
     async fn frame(&mut self) -> Result<Frame, LinkError> {
         let drain = async {
             while self.errors.fill().await.unwrap_or(false) {
@@ -396,7 +397,7 @@ impl Session {
     }
 }
 
-/// A request as it travels.
+/// Encodes a request for the wire.
 fn request(number: u64, header: &str, sections: &[&str], lines: &str) -> String {
     let mut text = String::with_capacity(header.len() + sections.iter().map(|s| s.len() + 1).sum::<usize>() + 32);
     text.push_str(header);
@@ -412,11 +413,11 @@ fn request(number: u64, header: &str, sections: &[&str], lines: &str) -> String 
 
 fn greeting(line: &[u8], nonce: &str) -> Option<Hello> {
     let line = String::from_utf8_lossy(line);
-    // a login may have printed half a line before
+    // the login may have printed a partial line first
     let (_, rest) = line.split_once(&format!("{nonce} K "))?;
     let words: Vec<&str> = rest.splitn(5, ' ').collect();
     let [boot, machine, up, shell, names] = words.as_slice() else { return None };
-    // a name may have a space in it, and no slash
+    // a login name may contain spaces, but no slash
     let at = names.find(" /")?;
     let (login, spool) = (&names[..at], &names[at + 1..]);
     let facts = Facts {
@@ -429,12 +430,12 @@ fn greeting(line: &[u8], nonce: &str) -> Option<Hello> {
     Some(Hello { facts, spool: spool.to_owned() })
 }
 
-/// Hundredths of a second, at least one; at most some hundred years, which every shell can add up.
+/// Converts to hundredths of a second, clamped between 1 and a few centuries so that no shell's arithmetic overflows.
 fn centis(time: Duration) -> u64 {
     u64::try_from(time.as_millis() / 10).unwrap_or(u64::MAX).clamp(1, 1_000_000_000_000)
 }
 
-/// The length of a section on the wire: with its newline, or nothing.
+/// The length of a section on the wire: including its newline, or 0 if empty.
 fn section(text: &str) -> usize {
     if text.is_empty() { 0 } else { text.len() + 1 }
 }
@@ -443,10 +444,10 @@ fn silent() -> LinkError {
     LinkError::lost("the host stopped responding")
 }
 
-/// What a refusal means. `again`: the same was sent before, and may have been carried out then.
+/// Converts a refusal to an error. `again` means that the request was sent before and may have run then.
 fn refusal(reason: &str, again: bool) -> LinkError {
     match reason {
-        // by the clock of a link that was made before this machine slept: another link has another clock
+        // the deadline came from a link made before this machine slept; a new link resyncs the clock
         "expired" => LinkError::lost("the request arrived too late"),
         "rebooted" if again => {
             let reason = "the host was restarted, and has no record of this step".to_owned();

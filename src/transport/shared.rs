@@ -1,5 +1,5 @@
-//! A transport whose links several runs use, one after the other: each host is connected to once. They have to be runs
-//! that only look, since a link knows of one run's claims alone.
+//! A transport that connects to each host once and shares the link among consecutive runs.
+//! The runs must be read-only, since a link tracks the claims of only one run.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use crate::base::sync::Mutex;
 
 type Tried = Arc<OnceCell<Result<Arc<dyn Link>, LinkError>>>;
 
-/// Links by what the inventory says of their hosts. That a host cannot be reached is found out once, too.
+/// Caches links, and connection errors too, by the host's settings.
 pub struct Shared {
     routes: Routes,
     links: Mutex<HashMap<String, Tried>>,
@@ -24,7 +24,7 @@ pub struct Shared {
 }
 
 impl Shared {
-    /// No links yet. `recorder` gets every request.
+    /// `recorder` receives every request.
     pub fn new(options: Options, recorder: Option<Recorder>) -> Self {
         Self { routes: Routes::new(options), links: Mutex::default(), recorder }
     }

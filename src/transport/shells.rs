@@ -1,8 +1,8 @@
-//! Opens shells on a connection: as the login, or as another user by sudo, doas or su.
+//! Opens shells on a connection, as the login user or as another user through sudo, doas or su.
 //!
-//! sudo and doas are first started with `-n`, which does not count as a failed login. Only if they then want a password are
-//! they started so that they prompt. su has no such option, and that of sudo-rs before 0.2.9 counts: these are started so
-//! that they prompt, and killed if they do.
+//! sudo and doas first run with `-n`, which does not count as a failed login, and run interactively only if they need a
+//! password. su has no such option, and in sudo-rs before 0.2.9 it does count. These run interactively from the start, and are
+//! killed if they prompt.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -16,10 +16,10 @@ use super::{HostAddr, LinkError};
 use crate::base::privilege::{Method, Privilege, is_user};
 use crate::base::sync::Mutex;
 
-/// What [`without_prompt`] says instead of starting a sudo-rs before 0.2.9.
+/// The message that [`without_prompt`] prints instead of starting a sudo-rs older than 0.2.9.
 const OLD_SUDO_RS: &str = "this sudo-rs counts -n as a failed login";
 
-/// How the login of a host becomes other users.
+/// A host's settings and passwords for becoming other users.
 #[derive(Clone, Debug)]
 pub(super) struct Access {
     pub(super) host: String,
@@ -38,11 +38,11 @@ pub(super) struct Shells {
     access: Access,
     login: String,
     shell: String,
-    /// The login is root and the host has no sudo, so su takes its place.
+    /// Whether su replaces sudo, because the login user is root and the host has no sudo.
     su_instead: AtomicBool,
-    /// What came of becoming each user. A refusal stands until something has changed on the host.
+    /// The result of becoming each user. A refusal is cached until a step has run on the host.
     became: Mutex<HashMap<String, Result<(), LinkError>>>,
-    /// Held while a user is tried for the first time, so that what one attempt finds out holds for the next.
+    /// Held during the first attempt for a user, so that later attempts can use its result.
     trying: tokio::sync::Mutex<()>,
 }
 
@@ -56,7 +56,7 @@ impl Shells {
         if self.su_instead.load(Ordering::SeqCst) { Method::Su } else { self.access.privilege.method }
     }
 
-    /// Opens a shell as this user (none: the login) and greets it. Asks nobody for a password.
+    /// Opens a shell as `user` (`None`: the login user) and greets it. Never prompts for a password.
     pub(super) async fn open<T, F: Future<Output = Result<T, NoGreeting>>>(
         &self,
         opener: &dyn Opener,
@@ -83,12 +83,12 @@ impl Shells {
         opened
     }
 
-    /// Forgets refusals: a step has run, and may have changed the rules.
+    /// Clears cached refusals after a step, which may have changed the rules.
     pub(super) fn changed(&self) {
         self.became.lock().retain(|_, outcome| outcome.is_ok());
     }
 
-    /// Tries once, and again if the refusal names another way.
+    /// Tries to become `user`, and retries once if the refusal points to another method.
     async fn open_as<T, F: Future<Output = Result<T, NoGreeting>>>(
         &self,
         opener: &dyn Opener,
@@ -118,7 +118,7 @@ impl Shells {
         channel::answering(opener, Some(self.method()), &open, &greet).await
     }
 
-    /// Repeats `open` for as long as it lacks the password for `user` and a person types one.
+    /// Repeats `open` while it lacks the password for `user` and the operator types one.
     pub(super) async fn asking<T, F: Future<Output = Result<T, LinkError>>>(
         &self,
         user: &str,
@@ -133,7 +133,7 @@ impl Shells {
             if turn.is_none() {
                 turn = Some(passwords.turn().await);
             }
-            // an answer for another host or user may be for this one, too
+            // a password typed for another host or user may work here too
             let history = passwords.history(&self.account(user)).await;
             let has_one = self.password(user, &history).await.is_ok();
             drop(history);
@@ -162,7 +162,7 @@ impl Shells {
         chosen.map_err(|why| LinkError::Password { method: self.method(), reason: why.to_string() })
     }
 
-    /// A channel on which the next thing to read standard input is the shell of `user`.
+    /// Opens a channel whose stdin goes to a shell of `user`.
     async fn channel(&self, opener: &dyn Opener, user: &str) -> Result<Channel, LinkError> {
         let method = self.method();
         let mut history = self.access.passwords.history(&self.account(user)).await;
@@ -181,7 +181,7 @@ impl Shells {
         }
     }
 
-    /// None: it prompts.
+    /// Starts the program without a password. Returns `None` if it prompts.
     async fn without_password(
         &self,
         opener: &dyn Opener,
@@ -197,7 +197,7 @@ impl Shells {
         Ok(None)
     }
 
-    /// Tries one password. None: the history has changed, and says what to try next.
+    /// Tries one password. `None` means that the caller should retry with the updated history.
     async fn with_password(
         &self,
         opener: &dyn Opener,
@@ -210,10 +210,10 @@ impl Shells {
         let (mut dialog, reaction) = self.start(opener, user, history).await?;
         if reaction == Reaction::Ready {
             history.prompts.remove(user);
-            // the terminal of doas would take the first line that is meant for the shell
+            // the terminal of doas would swallow the first line meant for the shell
             return Ok((method != Method::Doas).then(|| dialog.into_channel()));
         }
-        // written down first, in case nobody waits for the answer
+        // record a failure in advance, in case this future is dropped before the answer
         let is_new = !history.accepted.contains_key(user);
         if is_new {
             history.fail(user, String::new());
@@ -223,7 +223,7 @@ impl Shells {
             history.failed.get_mut(user).and_then(Vec::pop);
         }
         if let Reaction::Failed(text) = reaction {
-            // who is told that a command is forbidden has given the right password
+            // a "forbidden" message means that the password was right
             let counts = !is_forbidden(&text);
             dialog.abandon(opener).await;
             let error = channel::refused_or_lost(opener, Some(method), text.clone()).await;
@@ -264,7 +264,7 @@ impl Shells {
         let login = opener.open(channel::command(&self.shell)).await?;
         let mut dialog = Dialog::start(login, method, user, &self.shell).await;
         let (text, counts) = match dialog.next().await {
-            // it may ask for something else, such as a one-time code, and will do so again
+            // it may be prompting for something else, such as a one-time code, and would do so again
             Reaction::Failed(text) => (text, dialog.is_waiting()),
             Reaction::Rejected => {
                 ("authentication failed without a prompt; the account may be locked".to_owned(), true)
@@ -279,7 +279,7 @@ impl Shells {
     }
 }
 
-/// The command line of sudo or doas that never prompts, and refuses in English. It has no `!`, which csh would expand.
+/// The command line for sudo or doas that never prompts and reports errors in English. It avoids `!`, which csh would expand.
 fn without_prompt(method: Method, user: &str, shell: &str) -> String {
     let start =
         |options: &str, user: &str| format!("exec env LC_ALL=C {method} {options} -u {user} -- {shell} -s refloat");
@@ -291,12 +291,12 @@ fn without_prompt(method: Method, user: &str, shell: &str) -> String {
     format!("exec {shell} -c '{refuse}; {}' {}", start("-n -H", r#""$0""#), word(user))
 }
 
-/// Whether a refusal may end by itself, and is no failed login: the host is slow, or the user does not exist yet.
+/// Whether a refusal is transient and not a failed login: the host is slow, or the user does not exist yet.
 fn may_pass(stderr: &str) -> bool {
     [channel::NO_MESSAGE, "unknown user", "' not found", "does not exist"].iter().any(|words| stderr.contains(words))
 }
 
-/// Whether sudo, sudo-rs or doas refused `-n` for want of a password.
+/// Whether sudo, sudo-rs or doas refused `-n` because it needs a password.
 fn wants_password(stderr: &str) -> bool {
     ["a password is required", "authentication is required", "Authentication required", "Authorization required"]
         .iter()

@@ -1,7 +1,7 @@
-//! Shares the wait for silent ports between the looks of a run.
+//! Shortens repeated waits for silent ports within a run.
 //!
-//! An answer takes milliseconds, and only silence takes seconds. So every look connects anew, and no result is reused;
-//! but a port that was just silent for the full time may get a short one. A short look renews nothing.
+//! An answer takes milliseconds; only silence takes seconds. So every check connects anew and reuses no result, but a port
+//! that was just silent for the full timeout may get a short one. A short check does not extend that period.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -12,25 +12,25 @@ use super::error::LinkError;
 use super::host_reader::{HostReader, Port};
 use crate::base::sync::Mutex;
 
-/// How long a connection may take before the port counts as silent.
+/// The timeout after which a port counts as silent.
 pub const PATIENCE: Duration = Duration::from_secs(2);
 
-/// The same, for a port that was just silent for that long.
+/// The timeout for a port that was recently silent for the full timeout.
 const SHORT: Duration = Duration::from_millis(300);
 
-/// How long after its start a full look allows short ones.
+/// How long after its start a full check allows short ones.
 const VALID_FOR: Duration = Duration::from_secs(10);
 
-/// How long a look waits for an answer.
+/// The timeout policy of a port check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Patience {
-    /// The full time for every port.
+    /// The full timeout for every port.
     Full,
-    /// A short time for ports that were just silent.
+    /// A short timeout for recently silent ports.
     Shared,
 }
 
-/// The ports that full looks have found silent.
+/// The ports that full checks have found silent.
 #[derive(Debug, Default)]
 pub struct Silences(Mutex<Known>);
 
@@ -38,11 +38,11 @@ pub struct Silences(Mutex<Known>);
 struct Known {
     /// By vantage and address.
     silent: HashMap<(String, String), Silence>,
-    /// When a person last answered. A look that began earlier, in another branch, is not noted.
+    /// The time of the operator's last answer. Checks that began earlier, in another branch, are not recorded.
     forgotten: Option<Instant>,
 }
 
-/// A full look that got no answer.
+/// A full check that got no answer.
 #[derive(Clone, Copy, Debug)]
 struct Silence {
     began: Instant,
@@ -50,21 +50,21 @@ struct Silence {
     witnessed: bool,
 }
 
-/// What a vantage sees.
+/// The result of checking ports from a vantage.
 pub struct Look {
     /// By address.
     pub ports: HashMap<String, Port>,
-    /// The other host that answered it afterwards.
+    /// Another host that answered the vantage afterwards.
     pub witness: Option<String>,
 }
 
 impl Silences {
-    /// Makes the next look at every port a full one. Called when a person has answered a question.
+    /// Makes the next check of every port a full one. Called when the operator has answered a question.
     pub fn forget(&self) {
         *self.0.lock() = Known { silent: HashMap::new(), forgotten: Some(Instant::now()) };
     }
 
-    /// Looks at all ports at once, and then asks for a witness: an answer from before the network died proves nothing.
+    /// Checks all ports concurrently, and only then finds a witness: an answer from before a network failure proves nothing.
     pub async fn look<F: Future<Output = Option<String>>>(
         &self,
         vantage: &str,
@@ -93,7 +93,7 @@ impl Silences {
                 self.note(vantage, began, &full, &look);
                 return Ok(look);
             }
-            // the vantage counts now, but the earlier silence may have been that of its own network
+            // the vantage has a witness now, but the earlier silence may have been its own network's fault
             patience = Patience::Full;
         }
     }
@@ -129,7 +129,7 @@ mod tests {
     #[derive(Default)]
     struct Dead {
         is_back: AtomicBool,
-        /// Nobody else answers the vantage either.
+        /// Whether no other host answers the vantage either.
         is_alone: AtomicBool,
         timeouts: Mutex<Vec<Duration>>,
         silences: Silences,
@@ -153,7 +153,7 @@ mod tests {
     }
 
     impl Dead {
-        /// What one look sees, and how long it would wait.
+        /// The result of one check, and the timeout that it used.
         async fn look(&self, vantage: &str, address: &str, patience: Patience) -> (Port, Duration) {
             let witness = || std::future::ready((!self.is_alone.load(Relaxed)).then(|| "other".to_owned()));
             let addresses = [address.to_owned()];

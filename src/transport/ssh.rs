@@ -1,6 +1,7 @@
-//! OpenSSH as the carrier, so that the user's configuration, agent, jump hosts, certificates and known hosts all count.
-//! Host keys are always strict. Connections are opened a bounded number at a time; only what a busy or restarting server
-//! answers is tried again.
+//! The OpenSSH transport, which honours the user's configuration, agent, jump hosts, certificates and known hosts.
+//!
+//! Host key checking is always strict. Concurrent connection attempts are bounded, and only errors from a busy or restarting
+//! server are retried.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -21,31 +22,31 @@ use super::{HostAddr, Link, LinkError, Transport, retry};
 use crate::base::BoxFuture;
 use crate::base::ids::RunId;
 
-/// What runs the runner on a host.
+/// The shell that executes the runner.
 const SHELL: &str = "/bin/sh";
 
-/// So many connections that have not logged in yet does each sshd allow, unless it is told otherwise.
+/// The number of unauthenticated connections that sshd always allows by default (`MaxStartups`).
 const STARTUPS: usize = 9;
 
-/// What a transport needs to know about the run.
+/// A run's settings for its transports.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// The run, whose claims on a host are kept together.
+    /// Groups the run's claims on each host.
     pub run: RunId,
-    /// The folder in which the control sockets' folder is made: private and short (`XDG_RUNTIME_DIR`, or `/tmp`).
+    /// The parent of the control socket folder. Must be private and short (`XDG_RUNTIME_DIR`, or `/tmp`).
     pub control_dir: PathBuf,
     pub ssh: PathBuf,
-    /// `SHELL` runs no commands, so ssh must not run a `ProxyCommand` or `ProxyJump` by it.
+    /// Whether `SHELL` cannot run commands, so that ssh must not use it for `ProxyCommand` or `ProxyJump`.
     pub no_shell: bool,
-    /// For one attempt to connect, up to the runner's greeting.
+    /// The timeout of one connection attempt, up to the runner's greeting.
     pub connect_timeout: Duration,
-    /// For all attempts to connect to a host together.
+    /// The total time for all attempts to connect to a host.
     pub connect_deadline: Duration,
-    /// A silent link is asked for a sign of life this often, and is lost after three unanswered ones.
+    /// The keepalive interval. A link is lost after three unanswered keepalives.
     pub keepalive: Duration,
-    /// Connections being opened at the same time.
+    /// The maximum number of concurrent connection attempts.
     pub parallel: usize,
-    /// Why a host cannot be reached from this process, if that is known without trying.
+    /// Returns a reason if a host is known to be unreachable from this process without trying.
     pub barred: fn(&HostAddr) -> Option<String>,
     /// The passwords for sudo, doas and su, which outlive a connection.
     pub passwords: Arc<Passwords>,
@@ -68,18 +69,17 @@ impl Options {
     }
 }
 
-/// Links over OpenSSH.
 pub struct SshTransport {
     options: Options,
     control: Arc<ControlDir>,
-    /// One for each connection that may be opened at the same time.
+    /// One permit for each concurrent connection attempt.
     places: Semaphore,
-    /// How many of them may be given up.
+    /// The number of `places` that may still be given up to back off.
     spare: Semaphore,
 }
 
 impl SshTransport {
-    /// A transport. Removes what dead owners left in the control folder.
+    /// Also removes control folders left by dead processes.
     pub fn new(options: Options) -> Result<Self, LinkError> {
         let control = ControlDir::create(&options.control_dir, &options.ssh)
             .map_err(|e| LinkError::local(format!("make a folder in {}", options.control_dir.display()), e))?;
@@ -88,8 +88,8 @@ impl SshTransport {
         Ok(Self { options, control: Arc::new(control), places, spare })
     }
 
-    /// One attempt, when there is a place for it. A server that was too busy gets fewer at the same time from then on, down
-    /// to what each sshd lets begin (`MaxStartups`): all hosts may be behind one jump host.
+    /// Makes one attempt when a permit is free. Each busy error lowers the concurrency for good, down to `STARTUPS`, since all
+    /// hosts may be behind one jump host.
     async fn attempt(&self, host: &HostAddr) -> Result<Arc<dyn Link>, (LinkError, Retry)> {
         if self.places.available_permits() == 0 {
             tracing::debug!("waiting for other hosts to connect");
@@ -124,7 +124,7 @@ impl SshTransport {
             }
             Err(NoGreeting { unfit: Some(reason), .. }) => Err(no(LinkError::Unfit { reason })),
             Err(missing) => {
-                // what ssh has said before it was let in are warnings
+                // if the login succeeded, ssh's earlier messages are only warnings
                 let is_in = master.listens();
                 let said = master.post_mortem().await;
                 let text = format!("{}\n{said}", missing.stderr);

@@ -1,19 +1,19 @@
-//! What ssh says when it fails. Its exit code is 255 for everything, so the words decide; this is the only place that
-//! reads them.
+//! Classifies ssh's error messages and suggests fixes. ssh exits with 255 for every failure, so only the text tells them apart.
+//! No other module parses these messages.
 
 use super::{HostAddr, LinkError, Via};
 
-/// What a failure to connect means, and whether the same may succeed a moment later.
+/// Whether a failed connection is worth retrying.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Retry {
     No,
-    /// The server was too busy to begin (`MaxStartups`, a restart): until the deadline.
+    /// The server was too busy (`MaxStartups`, a restart): retry until the deadline.
     Busy,
-    /// Nothing listens: a few times, for a server that is being restarted.
+    /// Nothing is listening: retry a few times, in case the server is restarting.
     Refused,
 }
 
-/// So many of the last lines are shown of a text that is not known here.
+/// The number of trailing lines to show of an unrecognized message.
 const SAID: usize = 8;
 
 const CHANGED: &str = "REMOTE HOST IDENTIFICATION HAS CHANGED";
@@ -22,15 +22,15 @@ const NO_NAME: [&str; 3] = ["Could not resolve hostname", "Name or service not k
 const REFUSED: [&str; 1] = ["Connection refused"];
 const SILENT: [&str; 4] = ["timed out", "No route to host", "Network is unreachable", "not responding"];
 const BUSY: [&str; 3] = ["kex_exchange_identification", "banner exchange: Connection", "ssh_exchange_identification"];
-/// All that newer versions of ssh say when a jump host drops the connection.
+/// The only message from newer versions of ssh when a jump host drops the connection.
 const PROXY_CLOSED: &str = "Connection closed by UNKNOWN";
 const CLOSED: [&str; 4] = ["Connection closed by", "Connection reset by", "Received disconnect", "without a message"];
 const MISCONFIGURED: [&str; 4] = ["Unable to negotiate", "Bad configuration", "Bad owner", "open user config file"];
 const FORBIDDEN: [&str; 1] = ["administratively prohibited"];
-/// What does not pass by itself, whatever else is said.
+/// Messages that rule out a retry, even if the server also looks busy.
 const HOPELESS: [&str; 4] = ["invalid format", "Invalid SSH identification string", "not found", "No such file"];
 
-/// Reads the text of a failed connection to a host.
+/// Classifies ssh's output after a failed connection.
 pub(super) fn interpret(text: &str, host: &HostAddr) -> (LinkError, Retry) {
     let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
     let find = |words: &[&str]| lines.iter().rev().copied().find(|line| words.iter().any(|word| line.contains(word)));
@@ -47,7 +47,7 @@ pub(super) fn interpret(text: &str, host: &HostAddr) -> (LinkError, Retry) {
     if let Some(line) = find(&NO_NAME).or_else(|| find(&SILENT)).or_else(|| find(&FORBIDDEN)) {
         return (unreachable(line), Retry::No);
     }
-    // what a jump host or a ProxyCommand says stands before the line that only tells of the end
+    // keep several lines: the cause from a jump host or ProxyCommand precedes ssh's generic last line
     let reason = if lines.is_empty() {
         "ssh ended without a message".to_owned()
     } else {
@@ -74,7 +74,7 @@ pub(super) fn was_cut_off(error: &LinkError) -> bool {
     matches!(error, LinkError::Unreachable { reason } if CLOSED.iter().any(|words| reason.contains(words)))
 }
 
-/// What to do about a failure to connect by ssh.
+/// Suggests a fix for an SSH connection error.
 pub fn help(error: &LinkError, host: &HostAddr) -> Option<String> {
     let reason = match error {
         LinkError::Auth { reason } => return Some(let_me_in(reason, host)),
@@ -100,7 +100,7 @@ pub fn help(error: &LinkError, host: &HostAddr) -> Option<String> {
     Some(format!("{mend} Then try: {}", typed("-v", host)))
 }
 
-/// A line of ssh; that of a jump host says so.
+/// Returns a line of ssh's output, reworded if the error came from a jump host.
 fn plain(line: &str, host: &HostAddr) -> String {
     if let Some((_, why)) = line.split_once("open failed: ") {
         let why = why.trim_start_matches("connect failed: ");
@@ -117,22 +117,22 @@ pub(super) fn typed(option: &str, host: &HostAddr) -> String {
     shlex::try_join(words.iter().map(String::as_str)).unwrap_or_default()
 }
 
-/// What to do about a login that is refused.
+/// Suggests a fix for a refused login.
 fn let_me_in(line: &str, host: &HostAddr) -> String {
     if line.contains(NO_LOGIN[1]) {
         return "Name one key for it in ssh_config: IdentityFile with IdentitiesOnly yes.".to_owned();
     }
-    // a jump host refuses in its own name
+    // the refusal may come from a jump host, and then names that host
     let login = line.split_once(": ").map_or("", |(login, _)| login);
     let here = login.rsplit('@').next() == Some(host.address.as_str());
     let port = host.port.filter(|_| here).map(|port| format!("-p {port} ")).unwrap_or_default();
     format!("Load a key that it accepts (ssh-add FILE), or add yours there: ssh-copy-id {port}{login}")
 }
 
-/// What ssh says of a host's key, without the frame of its great warning, and what to do.
+/// Formats ssh's host key message without its banner frame, and adds the fix.
 fn host_key(lines: &[&str]) -> String {
     let bare = lines.iter().map(|line| line.trim_matches(|c: char| c == '@' || c.is_whitespace()));
-    // some builds of ssh add a command, which ends before the new key is there
+    // some builds of ssh suggest a command that removes the old key but does not add the new one
     let bare =
         bare.filter(|line| !line.is_empty() && !line.starts_with("remove with") && !line.starts_with("ssh-keygen"));
     let text = bare.collect::<Vec<_>>().join("\n");
@@ -158,7 +158,7 @@ fn host_key(lines: &[&str]) -> String {
     )
 }
 
-/// The command that adds the key of a host, which is written as in `known_hosts`.
+/// The command that adds a host's key. `host` is in `known_hosts` syntax.
 fn scan(host: &str) -> String {
     let at = host.strip_prefix('[').and_then(|host| host.split_once("]:"));
     let host = at.map_or_else(|| host.to_owned(), |(host, port)| format!("-p {port} {host}"));
@@ -169,7 +169,7 @@ fn scan(host: &str) -> String {
 mod tests {
     use super::*;
 
-    /// Texts of OpenSSH 9.2 as it printed them.
+    /// Verbatim messages of OpenSSH 9.2.
     #[test]
     fn real_texts() {
         let cases: [(&str, &str, Retry); 12] = [

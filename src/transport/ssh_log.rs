@@ -1,5 +1,7 @@
-//! What ssh itself says, apart from what comes from the host: `ssh -E` into a pipe of ours, which needs no file that
-//! could be left behind. Why a stream could not be opened stands only here, without a word on which stream it was.
+//! Captures ssh's own log, separately from the host's output.
+//!
+//! `ssh -E` writes to a pipe, so no file can be left behind. Only this log says why a stream failed to open, and it does not
+//! say which stream.
 
 use std::collections::VecDeque;
 use std::fmt::Write as _;
@@ -17,10 +19,10 @@ use crate::base::clock::{Clock as _, SystemClock, millis};
 use crate::base::sync::Mutex;
 use crate::base::task;
 
-/// Reasons that are kept. Who asks for older ones is told that they are not known.
+/// The number of failure reasons to keep. Older ones are reported as unknown.
 const KEPT: usize = 1024;
 
-/// How the lines begin with which ssh ends a phase of connecting, at [`level`] `DEBUG1`.
+/// Prefixes of the lines that end each connection phase, at [`level`] `DEBUG1`.
 const PHASES: [(&str, &str); 6] = [
     ("debug1: Executing proxy command", "proxy started"),
     ("debug1: Connecting to ", "name resolved"),
@@ -30,15 +32,15 @@ const PHASES: [(&str, &str); 6] = [
     ("Authenticated to ", "logged in"),
 ];
 
-/// How the other lines begin that only this level adds. They are dropped: they may quote variables and commands.
+/// Prefixes of the other lines that `DEBUG1` adds. They are dropped, since they may quote variables and commands.
 const CHATTER: [&str; 4] = ["debug1: ", "Authenticated ", "Transferred: ", "Bytes per second: "];
 
-/// ssh's `LogLevel`: it tells its phases only if they are logged.
+/// ssh's `LogLevel`: verbose only if the connection phases will be logged.
 pub(super) fn level() -> &'static str {
     if tracing::enabled!(tracing::Level::DEBUG) { "DEBUG1" } else { "INFO" }
 }
 
-/// The log of one ssh.
+/// The log of one ssh process.
 pub(super) struct SshLog {
     pipe: Receiver,
     said: Mutex<Said>,
@@ -47,12 +49,12 @@ pub(super) struct SshLog {
 
 #[derive(Default)]
 struct Said {
-    /// Since ssh was started.
+    /// Measures the time since ssh started.
     clock: SystemClock,
     text: String,
-    /// The line that is not complete yet.
+    /// The incomplete last line.
     rest: Vec<u8>,
-    /// Why streams could not be opened, oldest first.
+    /// The reasons why streams failed to open, oldest first.
     reasons: VecDeque<String>,
     count: usize,
 }
@@ -75,7 +77,7 @@ impl SshLog {
         Ok(log)
     }
 
-    /// Takes in all that can be read now. An error: there will be nothing more.
+    /// Reads all available data. An error means that no more will come.
     fn take_in(&self, mut read: impl FnMut(&mut [u8]) -> io::Result<usize>) -> io::Result<()> {
         let mut said = self.said.lock();
         let mut bytes = [0; 4096];
@@ -90,21 +92,21 @@ impl SshLog {
         }
     }
 
-    /// All that ssh has said, when it has ended: the reader of the pipe may be a moment behind.
+    /// The whole log after ssh has exited. Waits briefly for the pipe's reader to catch up.
     pub(super) async fn last_words(&self) -> String {
         while timeout(Duration::from_millis(50), self.news.notified()).await.is_ok() {}
         self.said.lock().text.clone()
     }
 
-    /// How many reasons there were until now.
+    /// The number of failure reasons so far.
     pub(super) fn reasons(&self) -> usize {
         self.said.lock().count
     }
 
-    /// The reasons since there were `count`, with all that ssh has written until now: what it wrote before it answered
-    /// us is in the pipe. `None`: too many to know.
+    /// The reasons after the first `count`, or `None` if some were already discarded. Drains the pipe first, since ssh logs
+    /// a reason before it answers.
     pub(super) fn reasons_since(&self, count: usize) -> Option<Vec<String>> {
-        // past tokio, which would only read after it was told that there is something
+        // bypass tokio, which reads only after a readiness event
         let _ = self.take_in(|bytes| Ok(rustix::io::read(&self.pipe, bytes)?));
         let said = self.said.lock();
         let new = said.count - count;
@@ -132,7 +134,7 @@ impl Said {
             return;
         }
         tracing::debug!(millis, "ssh said: {line}");
-        // from 10.1 on it warns so of each server without a post-quantum key exchange, which explains no failure
+        // since 10.1, ssh warns about every server without post-quantum key exchange; that explains no failure
         if line.starts_with("** ") {
             return;
         }

@@ -12,12 +12,12 @@ use super::LinkError;
 use crate::base::BoxFuture;
 use crate::base::clock::millis;
 
-/// How often a connection that is not up yet is logged.
+/// The interval between log lines for a pending connection.
 const REMINDER: Duration = Duration::from_secs(2);
 
 type Pending<'a, T> = BoxFuture<'a, Result<T, LinkError>>;
 
-/// Logs how long a connection takes, and how it ends.
+/// Logs the duration and result of a connection attempt.
 pub(super) fn connection<'a, T: 'a>(host: &str, mut connecting: Pending<'a, T>) -> Pending<'a, T> {
     let logged = async move {
         let started = Instant::now();
@@ -36,7 +36,7 @@ pub(super) fn connection<'a, T: 'a>(host: &str, mut connecting: Pending<'a, T>) 
     Box::pin(logged.instrument(debug_span!("host", name = %host)))
 }
 
-/// Logs a request, and its answer as `summary` words it.
+/// Logs a request, and the `summary` of its answer.
 pub(super) fn request<'a, T: 'a>(
     host: &str,
     (kind, what): (&str, &str),

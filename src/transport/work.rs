@@ -1,4 +1,4 @@
-//! What changes a host: a unit's work, claimed on the host under the unit's key.
+//! Defines work: a command that changes a host, claimed there under its unit's key.
 
 use std::ops::Deref;
 use std::time::Duration;
@@ -7,29 +7,27 @@ use super::host_reader::Command;
 use super::log::{Cursor, LogSource};
 use crate::base::ids::UnitKey;
 
-/// A command for one unit on one host. Sent again with the same key and part it never runs twice: it answers what the first
-/// one came to.
+/// A command for one unit on one host. Resending it with the same key and part never runs it twice, but returns the first result.
 #[derive(Clone, Debug)]
 pub struct Work {
     pub command: Command,
-    /// It is ended likewise when it has printed nothing for so long.
+    /// Kills the command after this long without output.
     pub idle: Option<Duration>,
     /// `""`, or the name of a part of the unit such as `stage`: the claim is `KEY` or `KEY-part`.
     pub part: &'static str,
-    /// Absolute paths that the runner removes when its standard input ends, or at the end of the run, if they exist.
+    /// Absolute paths that the runner removes when its stdin closes or the run ends.
     pub scratch: Vec<String>,
-    /// Cursors to take in the same request, before the action.
+    /// Logs whose cursors to take in the same request, before the command starts.
     pub cursors: Vec<LogSource>,
-    /// Units of this run and user of which the script keeps something, or reads what they kept: `$refloat_kept` is a path
-    /// for the first of them that kept anything, else for the last. What is kept is removed with the run's claims. Not
-    /// for programs without a script.
+    /// Units of this run and user whose backup the script writes or reads. `$refloat_kept` is the backup path of the first
+    /// that has one, or else of the last. Backups are removed with the run's claims. Requires a script.
     pub kept: Vec<UnitKey>,
-    /// From the first signal to SIGKILL, at the timeout.
+    /// The time between the first signal and SIGKILL after a timeout.
     pub grace: Duration,
-    /// Start it on no other boot of the host than this one; none: the one on which the link was made. On another boot the
-    /// host only says what it knows.
+    /// The only host boot on which the work may start; `None` means the link's boot. On any other, the host only reports its
+    /// record.
     pub boot: Option<String>,
-    /// The most bytes of each stream that are brought back; beyond it the middle is left out.
+    /// Maximum bytes to fetch of each stream; beyond that the middle is cut.
     pub cap: u64,
 }
 
@@ -55,7 +53,6 @@ impl From<Command> for Work {
     }
 }
 
-/// Work is read as the command that it runs.
 impl Deref for Work {
     type Target = Command;
 
@@ -65,7 +62,6 @@ impl Deref for Work {
 }
 
 impl Work {
-    /// A script with the defaults for all else.
     pub fn script(text: impl Into<String>) -> Self {
         let Self { command, .. } = Self::default();
         Command { script: text.into(), ..command }.into()
@@ -79,7 +75,7 @@ pub struct Started {
     pub cursors: Vec<Cursor>,
 }
 
-/// What work ended with, exactly.
+/// The result of work.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "each says something of its own about the end")]
 pub struct Done {
@@ -88,16 +84,16 @@ pub struct Done {
     pub stdout: Vec<u8>,
     pub stderr: Vec<u8>,
     pub timed_out: bool,
-    /// Namely since it had printed nothing for [`Work::idle`].
+    /// Whether the timeout was that of [`Work::idle`].
     pub idle: bool,
-    /// It was asked to end before its time, by this process or by one before it.
+    /// Whether this process or an earlier one cancelled it.
     pub cancelled: bool,
-    /// Some of the middle of a stream was left out.
+    /// Whether the middle of a stream was cut.
     pub truncated: bool,
-    /// How many bytes of standard output and of standard error; at least so many where the host could not count them.
+    /// The bytes cut from stdout and stderr; a lower bound if the host could not count them.
     pub omitted: [u64; 2],
-    /// Something that it started was still running when it ended.
+    /// Whether it left a process running.
     pub background: bool,
-    /// How long it ran, by the host's clock.
+    /// The duration by the host's clock.
     pub millis: u64,
 }

@@ -1,4 +1,4 @@
-//! What a healed link does once: at the first change of its host, and at the end of the run.
+//! Locking, cancellation and shutdown of a reconnecting link.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -12,7 +12,7 @@ use super::ReconnectingLink;
 use super::patience::{HURRY, Until};
 use crate::base::ids::UnitKey;
 
-/// How long a cancellation may take on the host beside its grace, on a busy machine.
+/// The time that a cancellation may take on a busy host, on top of its grace period.
 const ENDING: Duration = Duration::from_secs(20);
 
 impl ReconnectingLink {
@@ -25,7 +25,7 @@ impl ReconnectingLink {
         Ok(locked)
     }
 
-    /// Takes the lock, if it could not be had when it was asked for.
+    /// Takes the lock if an earlier attempt failed.
     pub(super) async fn lock_first(&self, link: &Arc<dyn Link>) -> Result<(), LinkError> {
         let Some(ticket) = self.unlocked.lock().clone() else { return Ok(()) };
         match link.lock(&ticket).await? {
@@ -54,7 +54,7 @@ impl ReconnectingLink {
         }
     }
 
-    /// What is to be removed or freed is so over a new link, if there is one soon.
+    /// Finishes the link. If it is down and there is anything to remove or free, waits briefly for a new one.
     pub(super) async fn do_finish(&self, claims: Claims) -> bool {
         self.ended.store(true, Ordering::SeqCst);
         let mut told = false;

@@ -1,4 +1,4 @@
-//! How long a request waits for a link that is lost, and what is told meanwhile.
+//! Decides how long a request waits for a lost link, and notifies the operator meanwhile.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -11,30 +11,30 @@ use super::super::outage::{Outage, State};
 use super::ReconnectingLink;
 use crate::base::ids::UnitKey;
 
-/// For what only looks, from the beginning of the outage; later it waits a moment only.
+/// The wait of a read-only request, from the start of the outage. Later reads wait only for `MOMENT`.
 const LOOK: Duration = Duration::from_secs(10);
 const MOMENT: Duration = Duration::from_secs(1);
 
-/// The same while the host answers and cuts logins off: the pauses between attempts alone take longer than [`LOOK`].
+/// The longer wait while the host answers but cuts off logins: the pauses between attempts alone exceed [`LOOK`].
 const CUT_OFF: Duration = Duration::from_secs(40);
 
-/// After a person has asked for the end of the work, and at the end of the run.
+/// The wait after a cancellation, and at the end of the run.
 pub(super) const HURRY: Duration = Duration::from_secs(5);
 
-/// After so long an operator wants to know how much longer it may take.
+/// The delay before the operator is notified of the remaining wait.
 const LONG: Duration = Duration::from_secs(10);
 
-/// How long a request waits for the link.
+/// The deadline for waiting on a link.
 #[derive(Clone, Copy)]
 pub(super) enum Until<'a> {
-    /// Of the work under a key.
+    /// The deadline and key of claimed work.
     Work(Instant, &'a UnitKey),
     Look,
     At(Instant),
 }
 
 impl ReconnectingLink {
-    /// Ends when the link is not waited for any more.
+    /// Returns when it is time to stop waiting for the link.
     pub(super) async fn patience(&self, until: Until<'_>) {
         match until {
             Until::At(end) => sleep_until(end).await,
