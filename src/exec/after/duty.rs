@@ -1,7 +1,7 @@
-//! Duties: what is owed to a host that could not be reached (`reach: later`) is carried out when it is back, under the
-//! run's own plan and unit keys, so that nothing of it happens twice; or a person closes it with a reason.
+//! Runs or closes duties: steps with `reach: later` that were deferred because their host was unreachable.
 //!
-//! The world has moved on since the run. So [`super::late_guards`] looks first, and [`super::proof`] afterwards.
+//! A duty uses the run's own plan and unit keys, so no unit runs twice. Hosts may have changed since the run, so
+//! [`super::late_guards`] checks them before the duties, and [`super::proof`] afterwards.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -30,17 +30,17 @@ use crate::transport::Claims;
 
 use super::proof::{Proof, unproved};
 
-/// What has happened to an interrupted run.
+/// Ends the closing reason of an interrupted run; see [`as_before`].
 const SERVED: &str = "only duties were served";
 
-/// What became of a duty.
+/// Result of a duty.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Served {
-    /// It is done, and closed.
+    /// The duty succeeded and is closed.
     Done,
-    /// The host still cannot be reached: it stays open.
+    /// The host is still unreachable. The duty stays open.
     Unreachable(String),
-    /// It was begun and did not end well, or was refused: it stays open.
+    /// The duty failed or was refused, and stays open.
     Stopped(Verdict, String),
 }
 
@@ -54,18 +54,19 @@ impl Served {
     }
 }
 
-/// Which duties to carry out, and for whom.
+/// A request to run duties.
 pub struct Service {
-    /// They may be none, so that only the proof is repeated.
+    /// May be empty, to repeat only the proof.
     pub duties: Vec<Duty>,
-    /// How the run itself ended, if it did.
+    /// The run's own end; `None` if it was interrupted.
     pub before: Option<Closed>,
-    /// Whether a question would get an answer.
+    /// Whether an operator can answer questions.
     pub attended: bool,
 }
 
-/// Carries duties out, one after the other: one that fails holds up only those of its host. `setup.log` is the run's, taken
-/// over. Gives what became of each, and whether the run's proof is in doubt afterwards.
+/// Runs duties in order. A failure blocks only the later duties of the same host. `setup.log` is the run's reopened journal.
+///
+/// Returns the result of each duty, and whether the run's proof is in doubt afterwards.
 pub async fn serve_duties(setup: Setup, service: Service) -> Result<(Vec<(Duty, Served)>, bool), Broken> {
     let plan = Arc::clone(&setup.plan);
     let (log, by, duties) = (setup.log.clone(), setup.facts.operator.clone(), &service.duties);
@@ -76,7 +77,7 @@ pub async fn serve_duties(setup: Setup, service: Service) -> Result<(Vec<(Duty, 
     run.connect(&at, &hosts).await.map_err(|error| Broken { error, changed: false })?;
     let cancel = run.cancel.clone();
     let result = tokio::select! {
-        // first: who leaves stops nothing on the hosts any more
+        // detach takes priority: it must not stop work on the hosts
         biased;
         () = cancel.reached(CancelLevel::Leave) => None,
         result = run.serve(&at, &service, &proof, &by) => Some(result),
@@ -97,7 +98,7 @@ pub async fn serve_duties(setup: Setup, service: Service) -> Result<(Vec<(Duty, 
     result.map(|served| (served, in_doubt)).map_err(|error| Broken { error, changed })
 }
 
-/// Closes duties without carrying them out.
+/// Closes duties without running them.
 pub async fn close_duties(
     log: &RunLog,
     duties: &[Duty],
@@ -153,7 +154,7 @@ impl Run {
     ) -> Result<Vec<(Duty, Served)>, JournalError> {
         let denied = match self.preflight().become_users(at).await {
             Ok(denied) => denied,
-            // cancelled, which each duty notices
+            // cancelled; each duty checks for that below
             Err(Halt::Stop(_)) => Vec::new(),
             Err(Halt::Journal(error)) => return Err(error),
         };
@@ -186,7 +187,7 @@ impl Run {
                 let waits = Served::Stopped(*verdict, format!("not started: it comes after `{}`", duty.step));
                 held_up.entry(duty.host.clone()).or_insert(waits);
             }
-            // nobody reads what a server's process prints
+            // the output of a server's job is not shown, so record a note
             if served != Served::Done && self.operator.is_served() {
                 let text = self.redactor().redact(format!("{}: {}", duty.name(), served.words()));
                 self.record([Note::Setback.in_step(None, text)]).await?;
@@ -202,14 +203,14 @@ impl Run {
         Ok(all)
     }
 
-    /// All that a person is asked before the duties begin.
+    /// Asks for confirmation and for sensitive values before the duties start.
     async fn prepare(&self, at: &Place, due: &[(&Duty, &Step)], attended: bool) -> Result<(), Halt> {
         self.may_serve(at, due, attended).await?;
         let steps: Vec<&Step> = due.iter().map(|(_, step)| *step).collect();
         self.ask_for_secrets(at, &steps).await.map_err(|(_, halt)| halt)
     }
 
-    /// What became of duties that this process left.
+    /// Returns the results of the duties after a detach.
     fn unserved(&self, duties: &[Duty]) -> Vec<(Duty, Served)> {
         let done = |duty: &&Duty| self.log.with_state(|state| !state.open_duties().any(|open| open == *duty));
         let left = || Served::Stopped(Verdict::Detached, "detached".to_owned());
@@ -244,7 +245,7 @@ impl Run {
             Err((path, Halt::Stop(stop))) => {
                 let verdict =
                     stop.verdict(!changed().is_subset(&before), self.progress.no_return.lock().contains(&duty.host));
-                // only a person can say what became of it
+                // only the operator can resolve an unknown outcome, so add the commands for that
                 let ways = stop.next.iter().filter(|_| stop.kind == StopKind::Unknown);
                 let ways = ways.filter(|way| !(self.operator.is_served() && needs_terminal(way)));
                 let why = ways.fold(format!("{path}: {}", stop.reason), |why, way| format!("{why}; {way}"));
@@ -254,7 +255,7 @@ impl Run {
         }
     }
 
-    /// A step in each pass of the loops around it in which it was begun for a host. Gives why nothing was done in any.
+    /// Runs a step in each pass of its enclosing loops that was opened for `host`. Returns the reason if all were skipped.
     async fn each_pass(&self, at: &Place, step: &Step, host: &str) -> Result<Option<String>, (String, Halt)> {
         let (plan, state) = (Arc::clone(&self.plan), self.log.state());
         let openings = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
@@ -266,7 +267,7 @@ impl Run {
             let mut here = at.in_pass(pass.to_vec());
             if let Some((group, depth)) = around {
                 here.scope = here.scope.of_items(self.progress.loops.items_of(group, pass.get(depth).copied()));
-                // in a loop its steps read what was found for the same item
+                // steps in a loop read the outputs of the same item
                 self.replay(&here, &state, group.members());
             }
             let left = self.log.with_state(|state| state.left().len());
@@ -288,7 +289,7 @@ impl Run {
         Ok(skipped.filter(|_| !done))
     }
 
-    /// Asks again for the sensitive values that steps inside of these read.
+    /// Asks again for the sensitive values that the `late` steps or their members read.
     async fn ask_for_secrets(&self, at: &Place, late: &[&Step]) -> Result<(), Failed> {
         let is_late = |step: &Step| late.iter().any(|late| late.path == step.path || late.encloses(&step.path));
         for source in self.plan.runbook.all_steps() {
@@ -300,14 +301,15 @@ impl Run {
     }
 }
 
-/// The group with a `for_each` or `repeat` around a step, and which number of a pass is its item.
+/// Returns the `for_each` or `repeat` group around a step, and the position of its item index in a pass.
 fn loop_around<'a>(book: &'a Runbook, step: &Step) -> Option<(&'a Step, usize)> {
     let around = book.around(step);
     let at = around.iter().position(|group| group.flow.has_items())?;
     Some((around[at], around[..at].iter().filter(|group| group.flow.rolling.is_some()).count()))
 }
 
-/// How a run stands that was looked at again: as it ended before; `since` says what for one that had no end.
+/// Returns the closing event of a reopened run: its earlier end, unless its proof is in doubt. For an interrupted run, `since`
+/// describes the work after the interruption.
 pub(crate) fn as_before(log: &RunLog, before: Option<Closed>, since: &str) -> Closed {
     if let Some(recovery) = log.with_state(|state| state.unproved().cloned()) {
         let unasked = || unproved(log, None, "a duty has changed hosts, and the proof of this run was not repeated");
@@ -322,7 +324,7 @@ pub(crate) fn as_before(log: &RunLog, before: Option<Closed>, since: &str) -> Cl
     })
 }
 
-/// How the run stands after its duties were looked at: as `end` says, unless something about a duty is unknown.
+/// Updates the run's `end` after its duties. A duty that needs attention overrides the verdict.
 fn end(log: &RunLog, mut end: Closed, served: &[(Duty, Served)]) -> Closed {
     if end.verdict == Verdict::Recovered {
         end.reason = log.redactor().reason(Code::Done, log.with_state(what_is_done));

@@ -1,7 +1,7 @@
-//! Before duties change anything: the guards that they stand under are asked again, and a person decides.
+//! Rechecks earlier guards, and asks the operator, before duties change hosts.
 //!
-//! The guards of a duty itself (steps of its group, and `require` steps in its `still`) refuse it, in the walk. The guards
-//! here were written for the outage, and the recovery may be why they fail. So they do not refuse: they call for a person.
+//! A duty's own guards (steps of its group, and `require` steps in its `still`) refuse it during the walk. The guards here
+//! describe the outage, and may fail because of the recovery. So a failure asks for confirmation instead of refusing.
 
 use indexmap::IndexSet;
 
@@ -16,18 +16,19 @@ use crate::exec::walk::halt::Halt;
 use crate::exec::walk::place::Place;
 use crate::runbook::{Body, Judge, Reach, Risk, Step};
 
-/// What is typed, so that duties are carried out.
+/// The word that confirms duties.
 const DUTY: &str = "duty";
 
-/// An earlier `require` or `symptom` step that a duty stands under.
+/// An earlier `require` or `symptom` step that applies to a duty.
 pub(crate) struct Earlier<'a> {
     pub(crate) step: &'a Step,
-    /// Whether it counts whatever it is about, and not only by what it sees on the duty's host.
+    /// Whether a failure on any host counts, not only on the duty's host.
     whole: bool,
 }
 
 impl Run {
-    /// The guards that a late step stands under: by `still`, and if it has none of its own, all that came before it.
+    /// Returns the guards that apply to a late step: those named by `still`, plus all earlier `require` steps if it has no guard
+    /// of its own.
     pub(crate) fn earlier_guards(&self, at: &Place, late: &Step) -> Vec<Earlier<'_>> {
         let book = &self.plan.runbook;
         let mut named = IndexSet::new();
@@ -47,7 +48,7 @@ impl Run {
         let was_asked = |step: &Step| {
             let stage = self.log.with_state(|state| Some(state.step(&step.path, Phase::Apply)?.stage.clone()));
             let skipped = stage.as_ref().and_then(Stage::skipped).is_some();
-            // one in a loop is about its item, and one in another duty about that duty
+            // a guard in a loop or in another duty applies only to that item or duty
             let is_apart = book.around(step).iter().any(|it| it.flow.has_items() || it.is_late());
             stage.is_some() && !is_apart && !step.flow.has_items() && (!skipped || step.reach != Reach::Required)
         };
@@ -61,8 +62,8 @@ impl Run {
         counts.collect()
     }
 
-    /// Asks a person before duties change hosts: for a destructive run if somebody is there, and always where an earlier
-    /// guard no longer holds.
+    /// Asks for confirmation before duties change hosts: if an earlier guard no longer holds, or if the run is destructive and
+    /// attended.
     pub(crate) async fn may_serve(&self, at: &Place, duties: &[(&Duty, &Step)], attended: bool) -> Result<(), Halt> {
         let (mut changes, mut doubts) = (IndexSet::new(), IndexSet::new());
         for &(duty, late) in duties {
@@ -93,7 +94,7 @@ impl Run {
         })
     }
 
-    /// The earlier guards of a duty that no longer hold, in words.
+    /// Describes the earlier guards of a duty that no longer hold.
     async fn doubts(&self, at: &Place, duty: &Duty, late: &Step) -> Result<Vec<String>, Halt> {
         let mut doubts = Vec::new();
         for Earlier { step, whole } in self.earlier_guards(at, late) {
@@ -110,7 +111,7 @@ impl Run {
         Ok(doubts)
     }
 
-    /// Where a duty is carried out: as in a batch of its host alone. Steps about other hosts than its own run there.
+    /// Returns the place of a duty, like a batch of its host alone. Inner steps that target other hosts still run on those.
     pub(crate) fn place_of_duty(&self, at: &Place, duty: &Duty, step: &Step) -> Place {
         let at = at.later_at(step);
         let mut others = step.hosts.as_ref().and_then(|hosts| at.scope.subjects(hosts).ok()).unwrap_or_default();
@@ -119,7 +120,7 @@ impl Run {
     }
 }
 
-/// What a late step may change, one line for each step and host.
+/// Describes the changes that a late step may make, one line for each step and host.
 fn changes_of(at: &Place, late: &Step) -> Vec<String> {
     let mut lines = Vec::new();
     for step in late.and_inside().into_iter().filter(|step| step.changes_hosts()) {
@@ -130,7 +131,7 @@ fn changes_of(at: &Place, late: &Step) -> Vec<String> {
             continue;
         };
         for host in hosts.iter().filter(|host| at.includes(host)) {
-            // it may read what the duty finds out first
+            // rendering fails if the action reads outputs of the duty's earlier steps
             let ready = at.prepare(&**action, step, [&Placement::at(host.as_str())]).ok().and_then(|mut all| all.pop());
             let what = ready.map_or_else(|| action.describe().what, |ready| ready.summary());
             lines.push(format!("{} on {host}: {what}", step.path));

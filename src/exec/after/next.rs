@@ -1,4 +1,4 @@
-//! What to type after a run has stopped: only commands that can work, the best first.
+//! Suggests commands after a run has stopped: only those that can work, the best first.
 
 use crate::event::{Outcome, Phase, RunState, Stage, StepOutcome, UnitState};
 use crate::exec::run::Run;
@@ -8,13 +8,13 @@ use crate::plan;
 use crate::runbook::{Body, Step};
 
 impl Run {
-    /// The lines of `next` for a run that has stopped at a step. A stop that names commands knows best.
+    /// Builds the `next` lines of a stopped run. Commands that the stop itself names come first.
     pub(crate) async fn next(&self, at: &Place, path: &str, stop: &Stop) -> Vec<String> {
         let (run, state) = (self.log.run(), self.log.state());
         let names = |command: &str| stop.next.iter().any(|line| line.contains(command));
         let (resume, undo) = (format!("refloat resume {run}"), format!("refloat undo {run}"));
         let mut commands = Vec::new();
-        // `resume` refuses to go on behind an undo that may have run
+        // `resume` refuses to continue after an undo with an unknown outcome
         if !names(&resume) && state.doubtful_undos().next().is_none() {
             let retry = if has_to_retry(&state) || stop.kind == StopKind::Failed { " --retry-failed" } else { "" };
             let open: Vec<String> = state.open_units().map(name).collect();
@@ -25,7 +25,7 @@ impl Run {
                 _ if stop.kind == StopKind::Unknown || self.has_changed_hosts() => {
                     Some("fix the cause, then".to_owned())
                 }
-                // nothing has happened: the same command starts a new run
+                // nothing was changed, so the original command can start a new run
                 _ => None,
             };
             commands.extend(when.map(|when| format!("{when}: {resume}{retry}")));
@@ -43,8 +43,8 @@ impl Run {
         if names("refloat ") { [stop.next.clone(), commands].concat() } else { [commands, stop.next.clone()].concat() }
     }
 
-    /// Whether the run can end well without this step: an action that alone has failed, and whose outputs nobody reads.
-    /// Skipping a guard or a proof is never suggested.
+    /// Whether the run can succeed without this step: it is an action, the only failure, and no step reads its outputs. Skipping
+    /// a guard or a proof is never suggested.
     fn can_skip(&self, at: &Place, state: &RunState, path: &str) -> bool {
         let has_failed = |step: &&Step| {
             let stage = state.step(&step.path, Phase::Apply).map(|known| &known.stage);
@@ -64,7 +64,7 @@ fn name(unit: &UnitState) -> String {
     format!("`{}` on {}", unit.start.unit.step, unit.start.unit.host())
 }
 
-/// Whether a plain `resume` would stop again: at a unit that has failed or was stopped, or at what was undone.
+/// Whether a plain `resume` would stop again, at a unit that failed, was cancelled or was undone.
 pub(crate) fn has_to_retry(state: &RunState) -> bool {
     let stands_failed = |unit: &UnitState| {
         let of = &unit.start.unit;

@@ -1,4 +1,4 @@
-//! What a person can do with a run that no process executes, as far as the journal tells. Pure.
+//! Derives from the journal which actions an idle run allows: resume, skip, mark, undo and duty. Pure.
 
 use indexmap::IndexMap;
 use schemars::JsonSchema;
@@ -15,10 +15,10 @@ use crate::transport::Claims;
 
 use super::next::has_to_retry;
 
-/// What can be done with a run now. The hosts have the last word.
+/// The actions that a run allows now, according to the journal. The state of the hosts may still prevent them.
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
 pub struct Options {
-    /// What a resume does by default; null if there is nothing to resume.
+    /// The default mode of a resume; null if there is nothing to resume.
     pub resume: Option<Resumes>,
     /// The failed steps that a resume can skip.
     pub skip: Vec<FailedStep>,
@@ -30,27 +30,27 @@ pub struct Options {
     pub no_undo: Option<String>,
     /// Whether duties are open, or the proof after them has to be repeated.
     pub duties: bool,
-    /// If every host needs its backups for an undo: those that still have them, with the time of the last change.
+    /// If the undo needs backups on every host: the hosts that still have them, with the time of their last change.
     #[serde(skip)]
     backups: IndexMap<String, Timestamp>,
 }
 
-/// How a run continues.
+/// The mode of a resume.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Resumes {
-    /// Where it stopped.
+    /// Continues where the run stopped.
     Continue,
-    /// It runs the failed steps again.
+    /// Runs the failed steps again.
     Retry,
 }
 
 /// A step that can be skipped.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct FailedStep {
-    /// Its path.
+    /// The path of the step.
     pub step: String,
-    /// Whether it only reads, as a guard or a proof does.
+    /// Whether the step only reads, like a guard or a proof.
     pub guard: bool,
 }
 
@@ -60,7 +60,7 @@ pub struct UnknownStep {
     pub key: String,
     /// `STEP@HOST`; the items of a loop share it.
     pub name: String,
-    /// What it does.
+    /// A summary of the action.
     pub summary: String,
 }
 
@@ -72,7 +72,7 @@ impl Options {
         let unknown = unknown(state);
         let is_done = state.recovery().is_some() && unknown.is_empty();
         if !is_done && !state.was_undone() && state.doubtful_undos().next().is_none() {
-            // an undo that was interrupted has to end first
+            // an interrupted undo must finish first
             let is_free = state.open_units().all(|unit| unit.start.unit.phase == Phase::Apply);
             let failed =
                 state.steps().any(|step| matches!(outcome(state, &step.step), Some(StepOutcome::Failed { .. })));
@@ -99,12 +99,12 @@ impl Options {
         }
     }
 
-    /// From when on other runs can have removed the backups that an undo needs. None if they cannot.
+    /// Returns the time after which other runs may have removed the backups that an undo needs; `None` if they cannot have.
     pub fn backups_since(&self) -> Option<Timestamp> {
         self.backups.values().min().copied()
     }
 
-    /// Takes into account another run on the same inventory: a host keeps only the backups of the last run that changed it.
+    /// Accounts for another run on the same inventory: a host keeps only the backups of the last run that changed it.
     pub fn consider(&mut self, other: &RunState) {
         if self.backups.is_empty() || !(is_tidied(other) || other.was_undone()) {
             return;
@@ -118,7 +118,7 @@ impl Options {
     }
 }
 
-/// Whether the end of a run has left only its backups on the hosts, and removed those of the run before.
+/// Whether the run's cleanup left only its backups on the hosts, and removed those of the previous run.
 fn is_tidied(state: &RunState) -> bool {
     state.closed().is_some_and(|(_, closed)| claims(state, closed.verdict, true) == Claims::Leave)
 }
@@ -137,8 +137,8 @@ fn outcome<'a>(state: &'a RunState, step: &str) -> Option<&'a StepOutcome> {
     }
 }
 
-/// The innermost steps that ended badly. A gate is answered, never skipped. Neither is a guard that has refused the run
-/// before its first change: that is what it is there for.
+/// Returns the innermost failed steps. Excludes gates, which must be answered, and guards that refused the run before its first
+/// change, since that is their purpose.
 fn skippable(plan: &Plan, state: &RunState) -> Vec<FailedStep> {
     if plan.runbook.all_steps().into_iter().any(|step| may_be_left_out(plan, state, step)) {
         return Vec::new();
@@ -161,7 +161,7 @@ fn skippable(plan: &Plan, state: &RunState) -> Vec<FailedStep> {
     plan.runbook.all_steps().into_iter().filter(can_skip).map(failed).collect()
 }
 
-/// Whether a step is a gate with approvers that is still to come, and only under a condition. A skip could decide that.
+/// Whether a step is a pending, conditional gate with approvers. Skipping another step could change the condition and bypass it.
 fn may_be_left_out(plan: &Plan, state: &RunState, gate: &Step) -> bool {
     if !matches!(gate.body, Body::Gate(_)) || !gate.needs_approval() {
         return false;
@@ -176,7 +176,7 @@ fn may_be_left_out(plan: &Plan, state: &RunState, gate: &Step) -> bool {
     is_to_come && steps.iter().any(|step| has_condition(step))
 }
 
-/// The units that only a person can decide. Those of an interrupted run are not among them: a resume asks the hosts.
+/// Returns the units whose outcome the operator must set. An interrupted run has none: a resume asks the hosts.
 fn unknown(state: &RunState) -> Vec<UnknownStep> {
     let has_asked = state.closed().is_some_and(|(_, closed)| closed.verdict == Verdict::NeedsAttention);
     let is_open = |unit: &&UnitState| {

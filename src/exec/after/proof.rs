@@ -1,8 +1,7 @@
-//! The proof of a run: what it asked to show that it had worked. A duty changes hosts after that, so it is asked again.
+//! Repeats the proof of a run, the checks that showed its success, after a duty has changed hosts.
 //!
-//! The proof is the steps that only read and come after the last change. An earlier `wait` or `verify` may be a result as
-//! well ("there is a leader", before a test write), or only a stage ("it has stopped"). It counts if it holds right before
-//! the duty.
+//! The proof is the read-only steps after the last change. An earlier `wait` or `verify` may check a result ("there is a leader",
+//! before a test write), or only a passing state ("it has stopped"). It counts if it holds right before the duty.
 
 use std::time::Duration;
 
@@ -19,10 +18,10 @@ use crate::exec::walk::place::{Place, Redo};
 use crate::journal::{JournalError, RunLog};
 use crate::runbook::{Body, Judge, Reach, Runbook, Step};
 
-/// How long an earlier guard may take to show that it holds.
+/// Timeout for judging an earlier guard.
 const GLANCE: Duration = Duration::from_secs(15);
 
-/// The steps that a run's result rests on.
+/// The steps that prove a run's result.
 #[derive(Default)]
 pub(crate) struct Proof<'a> {
     /// The steps after the last change, in order.
@@ -56,7 +55,7 @@ impl<'a> Proof<'a> {
                 proof.last.push(step);
             }
         }
-        // what is read after the last guard proves nothing
+        // reads after the last guard prove nothing
         let judges = |step: &&Step| matches!(step.body, Body::Judge(..) | Body::Wait(_));
         let needed = proof.last.iter().rposition(|step| step.and_inside().iter().any(judges));
         proof.last.truncate(needed.map_or(0, |last| last + 1));
@@ -71,7 +70,7 @@ impl<'a> Proof<'a> {
     }
 }
 
-/// Whether doing it again changes nothing, asks nobody, and keeps the targets.
+/// Whether repeating a step changes nothing, asks no question and keeps the targets.
 fn only_reads(step: &Step) -> bool {
     step.reach != Reach::Later
         && match step.body {
@@ -81,7 +80,7 @@ fn only_reads(step: &Step) -> bool {
         }
 }
 
-/// What a step of [`Proof::earlier`] has shown.
+/// Returns the guards of a step in [`Proof::earlier`].
 fn result(step: &Step) -> &[Guard] {
     if let Body::Wait(wait) = &step.body { &wait.until } else { &step.verify }
 }
@@ -99,7 +98,7 @@ impl Run {
         join_all(asked.collect::<Vec<_>>()).await.into_iter().flatten().collect()
     }
 
-    /// Repeats the proof, with the `earlier` results, if a duty has changed a host since. Gives the run's end if it fails.
+    /// Repeats the proof and the `earlier` checks if a duty has changed a host since. Returns the run's new end if that fails.
     pub(crate) async fn prove_again(&self, at: &Place, earlier: &[String]) -> Result<Option<Closed>, JournalError> {
         let Some(recovery) = self.log.with_state(|state| state.unproved().cloned()) else { return Ok(None) };
         let mut proof = self.log.with_state(|state| Proof::of(&self.plan.runbook, state));
@@ -134,7 +133,7 @@ impl Run {
             }
             let steps = step.and_inside().iter().map(|inner| inner.path.clone()).collect();
             let at = at.later_at(step).doing_again(Redo { steps, ..Redo::default() }).without(self.set_aside());
-            // who was left out by a group around it stays so
+            // hosts that an enclosing group excluded stay excluded
             let hosts = step.hosts.as_ref().and_then(|hosts| at.scope.subjects(hosts).ok()).unwrap_or_default();
             let proved = self.proved_on(step).unwrap_or_default();
             let at = at.without(hosts.into_iter().filter(|host| !proved.contains(host)));
@@ -145,7 +144,7 @@ impl Run {
         Ok(())
     }
 
-    /// The hosts that the run's result is not about: those with duties, and those that failed as tolerated.
+    /// Returns the hosts that the proof ignores: those with duties or tolerated failures.
     fn set_aside(&self) -> Vec<String> {
         self.log.with_state(|state| {
             let owed = state.duties().iter().map(|duty| duty.host.clone());
@@ -153,7 +152,7 @@ impl Run {
         })
     }
 
-    /// The hosts on which a step has shown its result; none if it is about hosts, and none of them is left.
+    /// Returns the hosts on which a step proved its result; `None` if it has `hosts` and none of them remains.
     fn proved_on(&self, step: &Step) -> Option<Vec<String>> {
         let mut hosts = self.log.with_state(|state| Some(state.step(&step.path, Phase::Apply)?.hosts.clone()))?;
         let aside = self.set_aside();
@@ -161,11 +160,11 @@ impl Run {
         (step.hosts.is_none() || !hosts.is_empty()).then_some(hosts)
     }
 
-    /// A step after the end of the run. Gives why it was skipped, if it was.
+    /// Runs a step after the end of the run. Returns the reason if it was skipped.
     pub(crate) async fn step_again(&self, at: &Place, step: &Step) -> Result<Option<(SkipReason, String)>, Failed> {
         let went_on = self.progress.went_on.lock().len();
         Box::pin(self.step(at, step)).instrument(debug_span!("step", path = %step.path)).await?;
-        // a run goes on over some failures, but nothing is done or proved by them
+        // a run continues after some failures, but here they still count
         if let Some((path, stop)) = self.progress.went_on.lock().drain(went_on..).next() {
             return Err((path, stop.into()));
         }
