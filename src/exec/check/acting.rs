@@ -1,4 +1,4 @@
-//! Steps that would act: what each would do on each host, found out by looking.
+//! Predicts the effect of actions on each host, by reading only.
 
 use std::fmt::Write as _;
 
@@ -20,13 +20,13 @@ use crate::template::{EvalError, Value};
 use super::asking::Asked;
 use super::{Change, Check};
 
-/// An action at a placement, as far as it can be rendered.
+/// The result of rendering an action at a placement.
 enum Rendered {
-    /// As a run would carry it out, or with holes in what a file holds and the step that fills them.
+    /// Fully rendered, or with holes in a file's content and the step that fills them.
     Ready(Box<dyn Ready>, Option<String>),
-    /// Only to be shown.
+    /// Rendered for display only: the step that it waits for, and a summary.
     Shown(String, String),
-    /// Not even that.
+    /// Rendering failed.
     Wrong(EvalError),
 }
 
@@ -69,7 +69,7 @@ impl Check<'_> {
         self.check_guards(&step.verify, step, &[done, held].concat(), Asked::Afterwards).await
     }
 
-    /// A host on which `done_when` holds.
+    /// Records the forecast for a host on which `done_when` holds.
     async fn check_done(&self, step: &Step, host: &str, effect: Effect) -> Result<(), Halt> {
         let placement = Placement::at(host);
         let observes = step.done_when.iter().map(crate::action::guard::Guard::observes).max();
@@ -106,7 +106,7 @@ impl Check<'_> {
         }
     }
 
-    /// Whether the state is there for certain.
+    /// Records the forecast for one placement. Returns whether the desired state certainly holds.
     async fn check_spot(
         &self,
         step: &Step,
@@ -171,7 +171,7 @@ impl Check<'_> {
         Ok(holds)
     }
 
-    /// A verdict of now, in the light of the steps before.
+    /// Adjusts a prediction from the host's current state for the changes of earlier steps.
     fn forecast(
         &self,
         step: &Step,
@@ -228,7 +228,7 @@ impl Check<'_> {
         }
     }
 
-    /// Whether it is not known before another step whether one is wanted.
+    /// Whether the step's `when` is still unknown.
     fn is_perhaps(&self, step: &Step, host: &str) -> bool {
         self.dry.known().perhaps(&step.path, Some(host)).is_some()
     }
@@ -238,7 +238,7 @@ impl Check<'_> {
         self.run.preflight().is_root(user.as_deref(), &placement.executor)
     }
 
-    /// Its state is there: nothing would be done.
+    /// Sets the outputs of a step whose desired state already holds.
     fn held(&self, step: &Step, host: &str) {
         let id = &step.id.value;
         self.at.scope.foresee(id, host);
@@ -248,7 +248,7 @@ impl Check<'_> {
         }
     }
 
-    /// It would be carried out: what it finds is unknown, and so is what is seen there from then on.
+    /// Notes that a step would run: its outputs become unknown, and so do later observations of the host.
     fn would_act(&self, placement: &Placement, change: &Change, effect: Effect) {
         self.at.scope.foresee(&change.step, &placement.subject);
         if effect != Effect::Reads {
@@ -256,7 +256,7 @@ impl Check<'_> {
         }
     }
 
-    /// A watch whose log or lines can never be rendered would stop a run before the action.
+    /// Fails if the log or the patterns of a watch can never be rendered, which would stop a run before the action.
     fn check_log(&self, step: &Step, about: &[String]) -> Result<(), Halt> {
         let Some(watch) = &step.watch else { return Ok(()) };
         let hosts = match &watch.hosts {
@@ -290,9 +290,8 @@ impl Check<'_> {
     }
 }
 
-/// The body of an action as people read it: as whom, where, and the text or the program with its arguments. `own`:
-/// refloat's own texts, where the author wrote none. What goes to standard input, and the values of variables, are not in
-/// it.
+/// Formats the body of an action for display: the user, the folder, and the script or the program with its arguments. Omits stdin
+/// and the values of variables. `own` are refloat's built-in scripts, shown if the author wrote none.
 fn request(body: &str, own: &[String]) -> String {
     let Ok(serde_json::Value::Object(body)) = serde_json::from_str(body) else { return body.to_owned() };
     let text = |name: &str| body.get(name).and_then(serde_json::Value::as_str).filter(|text| !text.is_empty());

@@ -1,5 +1,7 @@
-//! Steps that only ask: guards, probes, picks. They are carried out as in a run, and where a step before them would change
-//! what they ask about, their answer is unknown until that step.
+//! Checks guards and probes in a dry run.
+//!
+//! They execute as in a real run. If an earlier step would change the state that they read, the result is unknown until that
+//! step.
 
 use std::time::Duration;
 
@@ -22,21 +24,21 @@ use crate::template::Value;
 use super::super::{outputs, show};
 use super::Check;
 
-/// For what guards are asked.
+/// The context in which guards are judged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Asked {
     /// `require`, `symptom`.
     Judge(Judge),
-    /// `wait`, so long at most: a single round.
+    /// `wait`, with its timeout. A dry run polls once.
     Wait(Duration),
-    /// `verify`, where nothing would be done.
+    /// `verify`, on hosts that need no change.
     Afterwards,
     /// `repeat`, before its first round.
     Until,
 }
 
 impl Check<'_> {
-    /// Guards of a step, each judged now.
+    /// Judges the guards of a step now, and records the forecasts.
     pub(super) async fn check_guards(
         &self,
         guards: &[Guard],
@@ -58,7 +60,7 @@ impl Check<'_> {
                 judgements.iter().flat_map(|judgement| self.judged(step, guard, judgement, asked)).collect()
             };
             let mut judgements = guards.judge_once(self.at, one, step, hosts).await?;
-            // `within` is waited for only where the answer counts, and not for what an earlier step would bring about
+            // wait for `within` only if the result counts, not if it depends on an earlier step
             let counts = |(_, forecast): &(_, Forecast)| !matches!(forecast, Forecast::UnknownUntil { .. });
             if !guard.within.is_zero() && foreseen(&judgements).iter().any(counts) {
                 judgements = guards.judge(self.at, one, step, hosts).await?;
@@ -70,7 +72,7 @@ impl Check<'_> {
         let symptom = asked == Asked::Judge(Judge::Symptom);
         let absent = found.iter().position(|(_, forecast)| matches!(forecast, Forecast::Absent { .. }));
         if let (true, Some(absent)) = (symptom, absent) {
-            // one that says no is enough
+            // one absent symptom is enough
             found = vec![found.swap_remove(absent)];
         }
         if found.is_empty() && !matches!(asked, Asked::Afterwards | Asked::Until) {
@@ -82,7 +84,7 @@ impl Check<'_> {
         Ok(())
     }
 
-    /// What speaks against a guard, or may do so when it is asked in a run.
+    /// Returns a forecast for each finding that fails the guard now, or may fail it in a run.
     fn judged(
         &self,
         step: &Step,
@@ -101,11 +103,11 @@ impl Check<'_> {
         let one = |seen: &Seen| {
             let hosts = seen.host.as_deref().map_or_else(|| all.clone(), |host| vec![host]);
             let until = seen.until.as_ref().map(ToString::to_string);
-            // what fails now may be mended from afar: a server that is started elsewhere is a leader here
+            // a change on another host may fix this: a server started there can become the leader here
             let afar = || self.decided_afar().filter(|_| judgement.others);
             let changed = || self.decided_by(hosts, judgement.observes).or_else(afar);
             let why = match &judgement.message {
-                // the author's words are for what was found
+                // the author's message describes a finding, not a missing answer
                 Some(message) if !seen.unheard && until.is_none() => led(message, &seen.what.to_string()),
                 _ => seen.what.to_string(),
             };
@@ -142,7 +144,7 @@ impl Check<'_> {
         against.map(one).collect()
     }
 
-    /// A runbook that only requires its outage is never ready while all is well.
+    /// Suggests `symptom` for a guard that describes the outage: with `require`, a healthy system is never ready.
     fn symptom_hint(&self, guard: &Guard) -> &'static str {
         let is_outage = matches!(guard.kind, GuardKind::Down(_) | GuardKind::NoQuorum(..));
         let has_symptom = || self.run.plan.runbook.all_steps().iter().any(|step| step.body.key() == "symptom");
@@ -160,7 +162,7 @@ impl Check<'_> {
             (Some(_), false) => false,
             // a count, or another verdict on several hosts
             (None, false) => is_unheard(host),
-            // it reads what earlier steps could not find out
+            // the guard reads outputs that earlier steps could not get
             (None, true) if asked.is_empty() => true,
             (_, true) => asked.contains(host),
         });
@@ -178,7 +180,7 @@ impl Check<'_> {
         let found = join_all(placements.iter().map(|placement| {
             join_all(probes.iter().map(async move |(name, probe)| {
                 let hosts = [placement.subject.as_str(), placement.executor.as_str()];
-                // an answer of now is none
+                // the current value is useless if an earlier step changes it
                 let until = run.decided_by(hosts, probe.kind.observes());
                 let value = match &until {
                     Some(_) => None,
@@ -199,7 +201,7 @@ impl Check<'_> {
                 self.go_on_after(step, placement, &why).await?;
                 continue;
             }
-            // of several hosts that were asked about one, the first one's values count
+            // with several executors for one host, the first one's values count
             let counts = kept.replace(host) != Some(host);
             let (mut read, mut against) = (Vec::new(), Vec::new());
             if counts {
@@ -248,7 +250,7 @@ impl Check<'_> {
         Ok(())
     }
 
-    /// As in a run, a `gather` has failed on this host, and later steps can read that.
+    /// Records a `gather` that failed on a host with `on_failure: continue`, so that later steps can read the failure.
     async fn go_on_after(&self, step: &Step, placement: &Placement, why: &Reason<String>) -> Result<(), Halt> {
         let redact = |text: &str| self.run.redactor().redact(text);
         self.at.scope.failed(&step.id.value, &placement.subject, redact(&why.text).as_str());
@@ -256,7 +258,7 @@ impl Check<'_> {
         Ok(self.foresee(step, Some(placement), Forecast::Known { what }).await?)
     }
 
-    /// Hosts of a step on which something is observed that an earlier step would change.
+    /// Returns the earlier step that would change the state that a gate's guards observe on these hosts.
     pub(super) fn gate_decided_by(&self, guards: &[Guard], hosts: &[String]) -> Option<String> {
         let observes = guards.iter().map(Guard::observes).max().unwrap_or(Observes::Nothing);
         self.decided_by(hosts.iter().map(String::as_str), observes)

@@ -1,4 +1,4 @@
-//! Steps at the controller: picks are made, asides are worked out, gates are shown and not asked.
+//! Checks controller steps in a dry run: makes picks, evaluates controller actions, and shows gates without asking.
 
 use crate::action::fleet::Placement;
 use crate::action::{ControllerAction, Holes};
@@ -47,7 +47,7 @@ impl Check<'_> {
         Ok(())
     }
 
-    /// The step before which nobody can choose.
+    /// Returns the step whose results a pick waits for.
     fn picked_later(&self, pick: &Pick) -> Option<String> {
         if let Some(step) = self.at.scope.waits_for(&pick.from) {
             return Some(step);
@@ -113,7 +113,7 @@ impl Check<'_> {
         }
         let text = |text: String| self.run.redactor().redact(text);
         let expects = match gate.wants.as_written() {
-            // a list that is not known yet is named
+            // show a list that is still unknown as it is written
             Some((values, None)) if question.expects.choices().is_empty() => values,
             Some((values, Some(default))) if question.expects.choices().is_empty() => {
                 format!("{values}; default {default}")

@@ -1,4 +1,4 @@
-//! What hosts lack of what the steps need: found out before the first step, and for what is known later then.
+//! Finds unmet requirements in a dry run: before the first step, and again when a step's requirements become known.
 
 use std::collections::BTreeSet;
 
@@ -15,20 +15,20 @@ use crate::runbook::Step;
 use super::Check;
 
 impl Check<'_> {
-    /// What is lacking is known from then on.
+    /// Checks the requirements that are known before the first step.
     pub(super) async fn look_around(&self) -> Result<(), Halt> {
         let plan = &self.run.plan;
         let coming = plan::coming(&plan.runbook.steps, &mut self.at.scope.ahead(), &|_| false);
         self.find_out(plan::needs(plan, coming.iter())).await
     }
 
-    /// The same for what a step needs that is only known now, from what steps before it have read.
+    /// Checks the requirements of a step that depend on the outputs of earlier steps.
     pub(super) async fn look_closer(&self, step: &Step, hosts: &[String]) -> Result<(), Halt> {
         let needs = plan::needs_now(step, hosts, &mut self.at.scope.same());
         self.find_out(needs).await
     }
 
-    /// Asks for what was not asked for yet.
+    /// Asks the hosts about the requirements that are not yet checked.
     async fn find_out(&self, mut needs: Vec<Need>) -> Result<(), Halt> {
         needs.retain(|need| self.dry.known().asked.insert(need.clone()));
         if needs.is_empty() {
@@ -44,7 +44,7 @@ impl Check<'_> {
         Ok(())
     }
 
-    /// What a step lacks on a host. It may be there by then where a step before it may bring it.
+    /// Returns the forecast for a step's unmet requirements on a host: unknown if earlier steps may provide all, else blocked.
     pub(super) fn lacking(&self, step: &Step, on: &str) -> Option<Forecast> {
         let known = self.dry.known();
         let lacks = known.lacks.get(&(step.path.clone(), on.to_owned()))?;
@@ -52,7 +52,7 @@ impl Check<'_> {
         let (open, blocked): (Vec<_>, Vec<_>) =
             lacks.iter().map(|(need, why)| (provided(need), why)).partition(|(by, _)| by.is_some());
         let reason = |all: &[(_, &Reason<String>)]| {
-            // two needs may be lacking in the same words
+            // two requirements may fail with the same message
             let distinct: IndexMap<_, _> = all.iter().map(|&(_, why)| (&why.text, why)).collect();
             let subjects: Vec<&str> = distinct.values().filter_map(|why| why.subject.as_deref()).collect();
             let subject = (!subjects.is_empty()).then(|| subjects.join(", "));
@@ -68,7 +68,7 @@ impl Check<'_> {
         })
     }
 
-    /// What is lacking on hosts on which a step only watches a log.
+    /// Records unmet requirements on hosts where a step only watches a log.
     pub(super) async fn check_elsewhere(&self, step: &Step, acting: &[String]) -> Result<(), Halt> {
         let here = |(path, on): &&(String, String)| *path == step.path && !acting.contains(on);
         let hosts: BTreeSet<String> = self.dry.known().lacks.keys().filter(here).map(|(_, on)| on.clone()).collect();

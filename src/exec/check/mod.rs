@@ -1,8 +1,9 @@
-//! A dry run: the same walk over the same steps, and where a run would act, what it would come to. Hosts are only looked
-//! at: nothing here is ever granted a permit, and the journal of a run of this mode refuses to write a start down.
+//! The dry run: walks the same steps as a run, and predicts each action instead of applying it.
 //!
-//! Nothing ends the walk, so that every reason comes in one go. What a step would find is unknown from then on, by the
-//! step's id, and so is what is seen of a host behind a step that would change it: an answer from before says nothing.
+//! Hosts are only read. No code here gets a permit, and the journal of a dry run refuses to record a start.
+//!
+//! Failures do not end the walk, so one pass reports every obstacle. The outputs of a step that would act are unknown until that
+//! step, and so are later observations of the state that it would change.
 
 mod acting;
 mod asking;
@@ -36,17 +37,17 @@ use super::walk::halt::{Failed, Halt, Stop, StopKind};
 use super::walk::place::{Place, is_within};
 use super::walk::{Wanted, ids_within};
 
-/// The codes whose subject is the step, unless they have another.
+/// Codes whose subject defaults to the step.
 const OF_ONE_STEP: [Code; 5] =
     [Code::BadExpression, Code::Unsendable, Code::NotIdentical, Code::ActionBlocked, Code::ActionFailed];
 
-/// What a dry run has foreseen so far, as far as it decides what is said of later steps.
+/// The predictions so far that affect the forecasts of later steps.
 #[derive(Debug, Default)]
 pub(super) struct Foresight {
     changes: Changes,
-    /// Steps of which it is not known whether they are wanted, for which host (`""`: none), and until which step.
+    /// Maps a step and host (`""`: no host) with an unknown `when` to the step that decides it.
     perhaps: HashMap<(String, String), String>,
-    /// What steps need, as far as it was asked for, and what hosts lack of it.
+    /// The requirements checked so far; `lacks` has the unmet ones.
     asked: HashSet<Need>,
     lacks: Lacks,
     /// Why a run would be refused on this machine.
@@ -54,12 +55,12 @@ pub(super) struct Foresight {
 }
 
 impl Foresight {
-    /// The last step that would change what is observed on a host.
+    /// Returns the last step that would change the observed state of a host.
     fn decides(&self, host: &str, observes: Observes) -> Option<&str> {
         self.changes.about(host).find(|change| change.makes.may_show(observes)).map(|change| change.step.as_str())
     }
 
-    /// The step before which it is not known whether another one is wanted, itself or with a group around it.
+    /// Returns the step that decides the unknown `when` of `step` or of a group around it.
     fn perhaps(&self, step: &str, host: Option<&str>) -> Option<&str> {
         let of = |(path, about): &(String, String)| {
             is_within(step, path) && (about.is_empty() || Some(about.as_str()) == host)
@@ -68,7 +69,7 @@ impl Foresight {
     }
 }
 
-/// A run that only looks.
+/// The driver that predicts steps.
 pub(super) struct DryRun {
     now: bool,
     explain: bool,
@@ -122,7 +123,7 @@ impl Driver for DryRun {
         Box::pin(async move { self.check(run, at).step(step, hosts).await })
     }
 
-    /// What stops a step stops nothing else, and what is not wanted is said.
+    /// Records a failure or skip as a forecast, and continues.
     fn end<'a>(
         &'a self,
         run: &'a Run,
@@ -149,7 +150,7 @@ impl Driver for DryRun {
         })
     }
 
-    /// What becomes of what would act as a whole is not known; nor of what holds such steps.
+    /// Marks the overall result of an action, group or part as unknown.
     fn keep(&self, at: &Place, step: &Step, hosts: &[String], outcome: &StepOutcome) {
         let id = &step.id.value;
         at.scope.outcome(id, "", outcome.name());
@@ -188,7 +189,7 @@ impl Driver for DryRun {
         })
     }
 
-    /// What is not known yet is looked at as if it were wanted.
+    /// Treats an unknown `when` as true, and remembers which step decides it.
     fn wanted(&self, step: &Step, host: Option<&str>, unknown: Option<&UnknownReason>) -> Result<(), Stop> {
         let key = (step.path.clone(), host.unwrap_or_default().to_owned());
         let perhaps = &mut self.known().perhaps;
@@ -221,16 +222,16 @@ impl Driver for DryRun {
         check.closed()
     }
 
-    /// Who only looks has nothing to free or remove, and others may look over the same links.
+    /// A dry run holds no claims, and other dry runs may share its links.
     fn claims(&self, _claims: Claims) -> Option<Claims> {
         None
     }
 }
 
 impl Check<'_> {
-    /// A step that is no group. Only a person who ends it, or the journal, ends the walk.
+    /// Checks a leaf step. Only a cancel or a journal error ends the walk.
     async fn step(&self, step: &Step, hosts: Vec<String>) -> Result<Ended, Halt> {
-        // it would not even come to its first step
+        // report the reasons that would refuse a run before its first step
         let refused = std::mem::take(&mut self.dry.known().refused);
         for reason in refused {
             self.foresee(step, None, self.blocked(&reason)).await?;
@@ -276,7 +277,7 @@ impl Check<'_> {
         outputs::restore(json.as_value(), "", &unknown)
     }
 
-    /// Whether a run could start now, or everything that stands in its way.
+    /// Builds the closing event: ready, or every obstacle to a run.
     fn closed(&self) -> Closed {
         let done = self.run.done(self.at);
         let now = self.dry.now;
@@ -308,7 +309,7 @@ impl Check<'_> {
         })
     }
 
-    /// What would stop a run at a step does not stop the walk.
+    /// Records a stop as a forecast, so that the walk continues. Cancels and journal errors pass through.
     async fn obstructed(&self, step: &Step, halt: Halt) -> Result<(), Halt> {
         let Halt::Stop(stop) = halt else { return Err(halt) };
         if stop.kind == StopKind::Cancelled {
@@ -334,7 +335,7 @@ impl Check<'_> {
         Ok(())
     }
 
-    /// Writes down what is foreseen of a step at a placement, or as a whole.
+    /// Records the forecast of a step, for one placement or as a whole.
     pub(super) async fn foresee(
         &self,
         step: &Step,
@@ -344,7 +345,7 @@ impl Check<'_> {
         self.foresee_sent(step, placement, forecast, None).await
     }
 
-    /// The same, with what would be sent.
+    /// Like [`Self::foresee`], with the request that a run would send.
     async fn foresee_sent(
         &self,
         step: &Step,
@@ -368,12 +369,12 @@ impl Check<'_> {
         };
         let perhaps = self.dry.known().perhaps(&step.path, unit.about.as_deref()).map(str::to_owned);
         let forecast = match (forecast, &perhaps) {
-            // what is perhaps not wanted stops nobody yet
+            // a step that may be skipped does not block the run yet
             (Forecast::Blocked { reason }, Some(until)) => Forecast::UnknownUntil {
                 step: until.clone(),
                 reason: self.run.redactor().redact(format!("not possible now: {reason}")),
             },
-            // no cause that other steps share
+            // other steps do not share this cause
             (Forecast::Blocked { mut reason }, None) if reason.code.is_some_and(|code| OF_ONE_STEP.contains(&code)) => {
                 reason.subject.get_or_insert_with(|| self.run.redactor().redact(&step.path));
                 Forecast::Blocked { reason }
@@ -387,7 +388,7 @@ impl Check<'_> {
         Forecast::Blocked { reason: reason.redact(self.run.redactor()) }
     }
 
-    /// A host that cannot be reached, by what that means for the step.
+    /// Builds the forecast for an unreachable host, according to the step's `reach`.
     pub(super) fn foreseen_unreachable(&self, step: &Step, host: &str, why: &Reason<String>) -> EventKind {
         let text = |words: &str| self.run.redactor().redact(format!("{words}{why}"));
         let forecast = match self.run.reach(step) {
@@ -401,13 +402,13 @@ impl Check<'_> {
         self.foreseen(step, Some(&Placement::at(host)), forecast, None)
     }
 
-    /// The last step that would change what is observed on one of these hosts.
+    /// Returns the last step that would change the observed state of one of these hosts.
     fn decided_by<'a>(&self, hosts: impl IntoIterator<Item = &'a str>, observes: Observes) -> Option<String> {
         let known = self.dry.known();
         hosts.into_iter().filter_map(|host| known.decides(host, observes)).last().map(str::to_owned)
     }
 
-    /// The last step that would change what runs on any host.
+    /// Returns the last step that would change the running processes of any host.
     fn decided_afar(&self) -> Option<String> {
         let known = self.dry.known();
         let runs = |change: &&Change| !change.blocked && change.makes.may_show(Observes::Running);
@@ -415,7 +416,7 @@ impl Check<'_> {
     }
 }
 
-/// A stop of a check, for what cannot even be asked.
+/// Returns the stop for an expression that cannot be evaluated.
 fn stop(reason: impl Into<String>) -> Halt {
     Stop::new(StopKind::Refused, Code::BadExpression, reason).into()
 }

@@ -1,5 +1,6 @@
-//! Runs a survey: a dry run whose outputs are all that counts. It has a journal of its own, in memory, so it works when
-//! the real one does not, and leaves no run in it.
+//! Runs a survey: a dry run of which only the outputs matter.
+//!
+//! It has its own journal in memory, so it works when the real journal does not, and leaves no run there.
 
 use std::sync::Arc;
 
@@ -21,7 +22,7 @@ use crate::runbook::Approvers;
 use crate::template::Value;
 use crate::transport::Transport;
 
-/// What a survey has read.
+/// Result of a survey.
 pub struct Surveyed {
     /// A map of its outputs, without secrets; null if it did not reach its end.
     pub outputs: Value,
@@ -40,7 +41,6 @@ pub enum SurveyError {
     Broken(#[from] Broken),
 }
 
-/// Runs the plan of a survey.
 pub async fn survey(plan: Arc<Plan>, transport: Arc<dyn Transport>, cancel: Cancel) -> Result<Surveyed, SurveyError> {
     let mut temporary = tempfile::Builder::new();
     temporary.prefix("refloat-survey-");
