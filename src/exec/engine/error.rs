@@ -1,4 +1,4 @@
-//! Why the engine does not start or continue a run.
+//! Errors that keep the engine from starting or continuing a run.
 
 use crate::base::exit::Exit;
 use crate::base::ids::{RunId, UnitKey};

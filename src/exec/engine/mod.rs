@@ -58,7 +58,7 @@ pub struct NewRun<'a> {
 pub struct StoredRun {
     pub id: RunId,
     pub state: RunState,
-    /// How it ended, apart from later duties.
+    /// The run's own end, ignoring later duties.
     end: Option<Closed>,
 }
 
@@ -133,7 +133,7 @@ impl Engine {
     ) -> Result<Session<Undone>, EngineError> {
         let StoredRun { state, end, .. } = run;
         let claimed = self.reopen(plan, state, Resumed::UNDO, reason, false).await?;
-        // retries what an earlier undo could not undo
+        // retry the steps that an earlier undo could not undo
         let again = Some(ResumeOptions { retry_failed: true, ..ResumeOptions::default() });
         Ok(claimed.session(Resumed::UNDO, |setup| Box::pin(undo_run(Setup { again, takeover, ..setup }, end))))
     }
@@ -160,7 +160,7 @@ impl Engine {
         Ok(close_duties(&log, duties, &controller::operator(), reason, run.end).await?)
     }
 
-    /// Reads a run, by its ID or number.
+    /// Reads a run by its ID or number.
     pub async fn load(&self, run: &str) -> Result<StoredRun, EngineError> {
         self.read(self.journal.find(run).await?).await
     }
@@ -211,7 +211,7 @@ impl Engine {
             Some(id) => id,
             None => self.journal.new_run().await?,
         };
-        // before the first event, so that a run that is refused here leaves none
+        // lock before the first event, so that a refused run leaves no trace
         let lock = if mode == Mode::Run { self.lock(&plan, &run).await? } else { None };
         let file = plan.file.as_deref().or(origin.as_ref().map(|origin| origin.runbook.as_str()));
         let folder = file.and_then(project::folder_of).and_then(project::here);
@@ -294,7 +294,7 @@ impl Engine {
     }
 }
 
-/// How the run itself ended, before `refloat duty` resumed it.
+/// Returns the run's own end, ignoring the sessions of `refloat duty`.
 fn own_end(events: &[Event]) -> Option<Closed> {
     let mut duty = false;
     let mut end = None;

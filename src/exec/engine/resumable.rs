@@ -1,5 +1,4 @@
-//! Chooses the run to resume: the given one, or the newest one that can be resumed, if no later
-//! run has changed its hosts.
+//! Chooses the run to resume: the named run, or else the newest resumable run, unless a later run has changed its hosts.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -11,9 +10,9 @@ use crate::journal::{Journal, RunStatus, RunSummary};
 
 use super::error::EngineError;
 
-/// Why a run can be resumed.
+/// The end of a resumable run, and the hosts that other runs have changed since.
 pub struct Resumable {
-    /// How it ended; none if it was interrupted.
+    /// `None` if the run was interrupted.
     pub verdict: Option<Verdict>,
     pub(super) changed: Changed,
 }
@@ -96,7 +95,7 @@ fn changed(state: &RunState) -> HashMap<&str, Timestamp> {
     hosts.filter(|(host, _)| *host != HostName::CONTROLLER).collect()
 }
 
-/// The verdict of a run that can be resumed, if it has one.
+/// Checks that a run can be resumed. Returns its verdict, if it has one.
 fn can_resume(summary: &RunSummary) -> Result<Option<Verdict>, EngineError> {
     let state = &summary.state;
     let error = match summary.status {

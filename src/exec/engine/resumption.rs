@@ -19,14 +19,14 @@ use super::resumable::Resumable;
 #[serde(rename_all = "snake_case")]
 #[schemars(rename = "MarkedOutcome")]
 pub enum Mark {
-    /// It took effect.
+    /// The step took effect.
     Ok,
-    /// It had no effect, and nothing of it still runs.
+    /// The step had no effect, and none of its processes still runs.
     Failed,
 }
 
 impl Mark {
-    /// As `--mark` takes it.
+    /// The spelling for `--mark`.
     pub fn word(self) -> &'static str {
         match self {
             Self::Ok => "ok",
@@ -35,7 +35,7 @@ impl Mark {
     }
 }
 
-/// How the user wants a run to continue.
+/// The operator's options for a resume.
 pub struct ResumeRequest<'a> {
     pub retry_failed: bool,
     /// The paths of steps to skip.

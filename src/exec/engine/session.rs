@@ -1,4 +1,4 @@
-//! A run that this process has opened and locked, and its execution.
+//! Executes a run that this process has opened and locked.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,13 +21,12 @@ use crate::journal::RunLog;
 use crate::plan::{Plan, RunFacts};
 use crate::transport::Transport;
 
-/// How long the answer to a request may take after the run has ended.
+/// Timeout for answering a pending request after the run has ended.
 const LAST_ANSWER: Duration = Duration::from_secs(5);
 
 /// The hosts and people that a session talks to.
 pub struct Wiring {
     pub transport: Arc<dyn Transport>,
-    /// Answers questions.
     pub operator: Arc<dyn Operator>,
     pub cancel: Cancel,
     /// Awaited before and after each step.
@@ -103,7 +102,7 @@ impl<T> Session<T> {
         let setup = Setup { plan, log, transport, operator, clock, cancel, facts, hook, again, takeover, dry, asking };
         let ended = (self.work)(setup).instrument(span).await;
         done.cancel();
-        // until it has released the journal
+        // wait until the task has released the journal
         if let Some(mut answering) = answering
             && tokio::time::timeout(LAST_ANSWER, &mut answering).await.is_err()
         {
