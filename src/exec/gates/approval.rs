@@ -1,7 +1,8 @@
 //! Waits until enough other people have approved a gate.
 //!
-//! [`Operator::approvers`](crate::exec::Operator::approvers) says who calls. Here is decided whether a vote counts, so every
-//! way to vote has the same rules: nobody who executed the run, nobody twice, and only for the question that was read.
+//! [`Operator::approvers`](crate::exec::Operator::approvers) identifies callers. This module alone decides whether a vote counts,
+//! so every channel has the same rules: no operator of the run approves, no person approves twice, and a vote applies only to the
+//! question that the voter read.
 
 use std::sync::Arc;
 
@@ -30,7 +31,7 @@ use crate::view::ApprovalView;
 
 use super::briefing::Briefing;
 
-/// What approvers are asked.
+/// A request for approval.
 pub(crate) struct Request<'a> {
     pub(crate) step: &'a Step,
     pub(crate) approvers: &'a Approvers,
@@ -38,18 +39,18 @@ pub(crate) struct Request<'a> {
     pub(crate) asked: Question,
     /// The operator's answer to an `ask`.
     pub(crate) answer: Option<&'a str>,
-    /// The same as later steps read it.
+    /// The answer as the value that later steps read.
     pub(crate) value: Option<&'a Value>,
     pub(crate) deadline: Option<Instant>,
 }
 
-/// A request as it is shown, without secrets.
+/// A request as approvers see it, without secrets.
 struct Poll<'a> {
     request: &'a Request<'a>,
     facts: IndexMap<String, String>,
     /// The digest of the question's key, the facts and the run.
     question: Digest,
-    /// The same as earlier versions made it, whose votes still count.
+    /// The digest in the format of earlier versions, whose votes still count.
     earlier: Option<Digest>,
 }
 
@@ -102,7 +103,7 @@ impl Approvals<'_> {
         Ok(())
     }
 
-    /// Answers a call. A vote that counts is durable before the caller hears so.
+    /// Answers a call. A valid vote is durable before the reply.
     async fn handle_call(&self, poll: &Poll<'_>, briefing: &Briefing, call: Call) -> Result<Option<Vote>, Halt> {
         let Call { person, question, ballot, reply } = call;
         let objection = |ballot| self.log.with_state(|state| poll.objection(state, &person, ballot));
@@ -125,7 +126,7 @@ impl Approvals<'_> {
         Ok(vote)
     }
 
-    /// By this process or by an earlier one.
+    /// Whether the operator skipped a step, in this process or an earlier one.
     fn is_skipped_by_user(&self, step: &Step) -> bool {
         let by_user = |opening: &Opening| {
             matches!(&opening.outcome, Some(StepOutcome::Skipped { code: SkipReason::ByOperator, .. }))
@@ -159,7 +160,7 @@ impl Approvals<'_> {
             Some((name.to_owned(), self.log.redactor().redact(words.filter(|words| !words.is_empty())?).to_string()))
         };
         let facts: IndexMap<String, String> = facts.into_iter().filter_map(known).collect();
-        // a hidden answer must stay out of the digest, so no later question can be told to be the same
+        // a hidden answer must stay out of the digest; the nonce keeps a later question from matching this one
         let once = (step.sensitive && answer.is_some()).then(crate::base::ids::nonce);
         let shown = facts.iter().filter(|(name, _)| !(step.sensitive && matches!(name.as_str(), "item" | "answer")));
         let (run, shown) = (self.log.run().as_str(), shown.collect::<Vec<_>>());
@@ -196,7 +197,7 @@ impl Poll<'_> {
         if is_operator(state, name, person.uid) {
             return Some(VoteError::Operator(name.clone()));
         }
-        // through a server, others than the operator can answer
+        // on a server, users other than the operator can answer
         let asked = state.questions().iter().rfind(|asked| asked.step == self.request.step.path);
         if asked.and_then(|asked| asked.answer.as_ref()).is_some_and(|(by, ..)| is_same_person(by, name)) {
             return Some(VoteError::Answered(name.clone()));
@@ -205,7 +206,7 @@ impl Poll<'_> {
         twice.then(|| VoteError::Twice(name.clone()))
     }
 
-    /// Why a ballot does not count. Whoever has approved may still refuse.
+    /// Returns why a ballot does not count. An approver may still refuse after approving.
     fn objection(&self, state: &RunState, person: &Person, ballot: &Ballot) -> Option<VoteError> {
         let barred = || self.cannot_approve(state, person).filter(|_| ballot.approved);
         Ballot::check_reason(&ballot.reason).err().or_else(barred)
@@ -260,7 +261,7 @@ impl Poll<'_> {
     }
 }
 
-/// Who started or resumed the run.
+/// Returns the users who started or resumed the run.
 fn operators(state: &RunState) -> IndexSet<&str> {
     let later = state.sessions().iter().map(|(_, session)| session.operator.as_str());
     std::iter::once(state.header().operator.as_str()).chain(later).collect()
@@ -271,7 +272,7 @@ fn controller(state: &RunState) -> &str {
     state.sessions().last().map_or(&state.header().controller, |(_, session)| &session.controller)
 }
 
-/// Whether somebody started or resumed the run. The user IDs of another machine mean nothing here; its names may.
+/// Whether a user started or resumed the run. Names match on any machine, user IDs only on this one.
 fn is_operator(state: &RunState, name: &str, uid: Option<u32>) -> bool {
     let header = state.header();
     let later = state.sessions().iter().map(|(_, session)| (&session.controller, &session.uids));

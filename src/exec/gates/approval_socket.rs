@@ -1,8 +1,8 @@
-//! How other users of this machine reach a gate that waits for them, without access to the journal.
+//! The socket through which other users of this machine vote on a gate, without access to the journal.
 //!
-//! Each question has an abstract Unix socket, `refloat/approve/RUN/NONCE`, so a vote can reach no other question than the
-//! one that was read. It needs no shared folder and vanishes with its process. The kernel tells each side who the other is.
-//! A connection carries one JSON document each way: a [`Ballot`] or null, then a [`Waiting`] or an error.
+//! Each question has an abstract Unix socket, `refloat/approve/RUN/NONCE`, so a vote reaches only the question that the voter
+//! read. The socket needs no shared folder and vanishes with its process. The kernel identifies each side to the other. A
+//! connection carries one JSON document each way: a [`Ballot`] or null, then a [`Waiting`] or an error.
 
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -24,15 +24,15 @@ use crate::runbook::Approvers;
 use crate::view::{ApprovalView, StepView};
 
 const PREFIX: &str = "refloat/approve/";
-/// How long a run waits for a caller to send or to read, and a caller for the run.
+/// Timeout for a caller to send or read. [`RUN_TIMEOUT`] limits the caller's wait for the run.
 const CALLER_TIMEOUT: Duration = Duration::from_secs(10);
 const RUN_TIMEOUT: Duration = Duration::from_secs(30);
-/// How many callers are identified at once.
+/// Maximum number of callers that are identified concurrently.
 const MAX_CALLERS: usize = 32;
 const MAX_BALLOT: u64 = 16 << 10;
 const MAX_REPLY: u64 = 256 << 20;
 
-/// A gate that waits, with the plan of its run as text.
+/// A pending gate, with the plan of its run as text.
 #[derive(Serialize, Deserialize)]
 pub struct Waiting {
     #[serde(flatten)]
@@ -40,7 +40,7 @@ pub struct Waiting {
     pub plan: String,
 }
 
-/// Lays out the steps of a run.
+/// Formats the steps of a run.
 pub type PlanText = Arc<dyn Fn(&[StepView]) -> String + Send + Sync>;
 
 /// Listens until the stream is dropped.
@@ -56,7 +56,7 @@ pub fn listen<'a>(run: &RunId, approvers: &'a Approvers, plan: PlanText) -> Call
     calls.buffer_unordered(MAX_CALLERS).map(Result::transpose).filter_map(std::future::ready).boxed()
 }
 
-/// The call on a connection. Whoever may not make it is told why, and nothing else.
+/// Turns a connection into a call. An unauthorized caller gets only the reason for the rejection.
 async fn admit(mut stream: UnixStream, approvers: &Approvers, plan: PlanText) -> Option<Call> {
     let (person, ballot) = match identify(&mut stream, approvers).await {
         Ok(caller) => caller,
@@ -92,7 +92,7 @@ async fn identify(
 }
 
 async fn respond(mut stream: UnixStream, reply: Result<Waiting, String>) {
-    // a caller who has left does not concern the run
+    // a caller that has disconnected does not affect the run
     let _ = timeout(CALLER_TIMEOUT, send(&mut stream, &reply)).await;
 }
 
@@ -107,7 +107,7 @@ async fn receive<T: DeserializeOwned>(stream: &mut UnixStream, most: u64, within
     Ok(serde_json::from_slice(&bytes)?)
 }
 
-/// The socket of a gate that waits.
+/// The socket of a pending gate.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub struct Socket {
     pub run: RunId,
@@ -126,7 +126,7 @@ pub enum CallError {
 }
 
 impl Socket {
-    /// All on this machine, the oldest run first.
+    /// Lists the sockets on this machine, the oldest run first.
     pub fn all() -> io::Result<BTreeSet<Self>> {
         let table = std::fs::read("/proc/self/net/unix")?;
         let socket = |line: &str| {
@@ -136,7 +136,7 @@ impl Socket {
         Ok(String::from_utf8_lossy(&table).lines().filter_map(socket).collect())
     }
 
-    /// Votes, or without a ballot only reads.
+    /// Casts a vote, or only reads the gate if there is no ballot.
     pub async fn call(&self, ballot: Option<&Ballot>) -> Result<Waiting, CallError> {
         let mut stream = match UnixStream::connect(format!("\0{PREFIX}{}/{}", self.run, self.nonce)).await {
             Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => return Err(CallError::Gone),
@@ -146,7 +146,7 @@ impl Socket {
         send(&mut stream, &ballot).await?;
         let reply: Result<Waiting, String> = receive(&mut stream, MAX_REPLY, RUN_TIMEOUT).await?;
         let mut waiting = reply.map_err(CallError::Refused)?;
-        // all other facts are what that process says
+        // the kernel vouches only for the account; all other facts come from that process
         let name = Account::find(uid).await.map_or_else(|_| "unknown".to_owned(), |account| account.name);
         waiting.view.facts.shift_insert(0, "account".to_owned(), format!("{name} (uid {uid})"));
         Ok(waiting)

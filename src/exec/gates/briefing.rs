@@ -1,4 +1,4 @@
-//! What approvers read beside the question: the params, what may be lost, and the steps as they are known at the gate.
+//! Context for approvers: the params, the possible losses, and the steps as known at the gate.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::runbook::{ANSWER, Step, as_typed};
 use crate::template::Value;
 use crate::view::{HostState, HostView, StepView};
 
-/// It holds no secret.
+/// The context of one gate. It holds no secrets.
 pub(crate) struct Briefing {
     pub(crate) params: IndexMap<String, String>,
     pub(crate) losses: Vec<String>,
@@ -24,7 +24,7 @@ pub(crate) struct Briefing {
 }
 
 impl Briefing {
-    /// `answer` is the operator's to an `ask` about these `hosts`, which later steps will read.
+    /// `answer` is the operator's reply to an `ask` about `hosts`, which later steps will read.
     pub(crate) fn new(
         at: &Place,
         gate: &Step,
@@ -41,7 +41,7 @@ impl Briefing {
         }
         let all = plan.runbook.all_steps();
         let before: HashSet<&str> = all.iter().map(|step| &*step.path).take_while(|path| *path != gate.path).collect();
-        // with `parallel_steps`, a step before the gate may still be to come
+        // with `parallel_steps`, a step before the gate may still be pending
         let has_ended = |path: &str| state.step(path, Phase::Apply).is_some_and(|step| step.stage.is_closed());
         let is_over =
             |step: &Step| skips.reason(step).is_some() || before.contains(&*step.path) && has_ended(&step.path);
@@ -78,7 +78,7 @@ fn params(plan: &Plan) -> impl Iterator<Item = (&String, String)> {
     })
 }
 
-/// What a step did on each host, the last time.
+/// Returns the last result of a step on each host.
 fn done(path: &str, state: &RunState) -> Vec<HostView> {
     let keys = state.step(path, Phase::Apply).into_iter().flat_map(|step| &step.units);
     let mut last = IndexMap::new();
@@ -95,7 +95,7 @@ fn done(path: &str, state: &RunState) -> Vec<HostView> {
     last.into_values().collect()
 }
 
-/// The questions of other gates, each with its last answer. They may be what says which data is lost.
+/// Returns the questions of other gates with their last answers. They may explain which data is lost.
 fn earlier(gate: &str, state: &RunState) -> IndexMap<String, String> {
     let gates =
         state.questions().iter().filter(|asked| asked.key.as_ref().is_none_or(|key| key.kind == QuestionKind::Gate));

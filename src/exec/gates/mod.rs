@@ -1,4 +1,5 @@
-//! Gates: a person agrees, answers, or does something by hand, and it is written down who, and what was read.
+//! Runs gates, where the operator confirms, answers or does a manual task. The journal records the question, the answer and its
+//! author.
 
 pub(super) mod approval;
 pub mod approval_socket;
@@ -28,30 +29,30 @@ use super::walk::progress::HostSet;
 
 use approval::{Approvals, Request};
 
-/// How often `done_when` is asked while a person does something.
+/// Polling interval of `done_when` while a gate waits for the operator.
 const SEEN_EVERY: Duration = Duration::from_secs(1);
 
-/// What ended the waiting.
+/// The event that ended the wait at a gate.
 enum Opened {
     By(Reply),
     Itself(Vec<Judgement>),
     Expired,
 }
 
-/// What was decided.
+/// The decision at a gate.
 struct Decided {
     answer: Answer,
     by: String,
     text: String,
-    /// Why it is not opened; or the value that it was opened with.
+    /// The accepted value, or the reason for the refusal.
     value: Result<Option<Value>, String>,
 }
 
-/// The answer with which the run goes on.
+/// An answer that lets the run continue.
 struct Accepted {
     text: String,
     value: Option<Value>,
-    /// `done_when` gave it, not a person.
+    /// Whether `done_when` opened the gate, not a person.
     itself: bool,
 }
 
@@ -114,7 +115,7 @@ impl Gates<'_> {
     ) -> Result<Accepted, Halt> {
         let ask = self.ask(at, question, Some(gate), step, hosts);
         let Some(kept) = self.recorded_answer(at, step, hosts) else { return ask.await };
-        // in a batch, the question also holds the batch back
+        // in a batch, ask anyway: the question also pauses the batch
         if step.flow.has_items() && at.batch.is_none() {
             self.silent.lock().clear();
             return Ok(kept);
@@ -155,7 +156,7 @@ impl Gates<'_> {
         let redact = |text: &str| self.log.redactor().redact(text);
         let mut due = question.stored(&at.pass, self.log.redactor());
         due.sensitive = step.sensitive && matches!(question.expects, Expects::Answer { .. });
-        // the journal does not have a sensitive answer
+        // the journal does not store sensitive answers
         let before = self.memory.filter(|_| !step.sensitive).and_then(|memory| memory.answered(at, step, &due));
         if let Some((text, Ok(value))) = before.map(|text| (text.to_owned(), question.expects.accepts(text))) {
             self.silent.lock().clear();
@@ -197,7 +198,7 @@ impl Gates<'_> {
         value: Option<Value>,
     ) -> Result<(), Halt> {
         let Some(value) = value else { return Ok(()) };
-        // among outputs only strings become secrets, but a number that is typed so is a PIN
+        // only string outputs become secrets, but a sensitive number is a PIN, so mask it too
         if step.sensitive && matches!(value, Value::Int(_) | Value::Float(_)) {
             outputs::mask(self.log.redactor(), &Value::secret(as_typed(&value)));
         }
@@ -232,7 +233,7 @@ impl Gates<'_> {
         };
         tokio::pin!(itself);
         let watched = gate.is_some() && !step.done_when.is_empty();
-        // what nobody watches and nobody may answer would be waited for without an end
+        // without an operator or a deadline, the wait for `done_when` would never end
         let unattended = deadline.unwrap_or_else(|| step.surroundings.timeout());
         let opened = async {
             let reply = tokio::select! {
