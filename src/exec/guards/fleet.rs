@@ -1,4 +1,4 @@
-//! The run as guards and picks see it.
+//! Gives guards and probes access to the hosts of a run.
 
 use std::sync::Arc;
 
@@ -14,7 +14,6 @@ use crate::template::{EvalError, Scope, Value};
 use crate::transport::Link;
 use crate::transport::silences::{Patience, Silences};
 
-/// The port of ssh when nobody says another.
 const SSH_PORT: u16 = 22;
 
 /// The hosts of a run, seen from one step.
@@ -58,7 +57,7 @@ impl Fleet for Surface<'_> {
         &self.hosts.silences
     }
 
-    /// `still` judges in the step that it names. What waits for a change or verifies one takes the full time.
+    /// `still` judges in the step that it names. Guards that wait for a change or verify one take the full timeout.
     fn patience(&self) -> Patience {
         if matches!(self.step.body, Body::Judge(..)) { Patience::Shared } else { Patience::Full }
     }

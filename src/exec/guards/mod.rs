@@ -1,4 +1,4 @@
-//! Asking guards: each judgement is written down, and what fails is put into words.
+//! Judges guards, records each judgement, and describes failures.
 
 pub(super) mod fleet;
 pub(super) mod symptom;
@@ -28,13 +28,13 @@ use super::walk::when;
 
 use fleet::Surface;
 
-/// How often a guard with a `within` is asked.
+/// Polling interval of a guard with `within`.
 const AGAIN_EVERY: Duration = Duration::from_millis(500);
 
-/// Instead of what was seen in a step that is sensitive.
+/// Placeholder for the output of a sensitive step.
 pub(super) const NOT_SHOWN: &str = "(sensitive: not shown)";
 
-/// The same behind what can be told without quoting the host: "status 403".
+/// Appends [`NOT_SHOWN`] to a summary that quotes no host output, such as "status 403".
 pub(super) fn not_shown(brief: Option<&str>) -> String {
     brief.map_or_else(|| NOT_SHOWN.to_owned(), |brief| format!("{brief} {NOT_SHOWN}"))
 }
@@ -55,8 +55,8 @@ impl<'a> Guards<'a> {
         Surface { inventory: &self.plan.inventory, hosts: self.hosts, at, step }
     }
 
-    /// Judges guards in the surroundings of `step`: those that speak of "this host" for each of `hosts`, the others
-    /// once. Cancelling ends this too; what is sensitive is judged and not told.
+    /// Judges guards in the surroundings of `step`: per-host guards on each of `hosts`, the others once. A cancel interrupts it.
+    /// The observations of a sensitive step are hidden.
     pub(super) async fn judge(
         &self,
         at: &Place,
@@ -67,7 +67,7 @@ impl<'a> Guards<'a> {
         self.judge_within(at, guards, step, hosts, |guard| guard.within).await
     }
 
-    /// The same without waiting for a guard's `within`.
+    /// Like [`Self::judge`], but ignores `within`.
     pub(super) async fn judge_once(
         &self,
         at: &Place,
@@ -126,12 +126,12 @@ impl<'a> Guards<'a> {
         Ok(judgements)
     }
 
-    /// Writes judgements down, one event for each thing seen that speaks against, or one for all when none does.
+    /// Records judgements: one event for each observation against a guard, or for every observation if none is against it.
     pub(super) async fn write_judgements(&self, step: &str, judgements: &[Judgement]) -> Result<(), JournalError> {
         let redact = |text: &str| self.log.redactor().redact(text);
         let mut events = Vec::new();
         for judgement in judgements {
-            // once for the judgement, though what was seen may be many events
+            // only the first event of a judgement lists the silent hosts
             let mut silent = judgement.silent.clone();
             for seen in decisive(judgement) {
                 let (said, values) = match &seen.what {
@@ -159,7 +159,7 @@ impl<'a> Guards<'a> {
         self.log.write(events).await
     }
 
-    /// A `require` or `symptom` step.
+    /// Runs a `require` or `symptom` step.
     pub(super) async fn require(
         &self,
         at: &Place,
@@ -176,18 +176,18 @@ impl<'a> Guards<'a> {
         }
     }
 
-    /// Hosts that were only silent are named in the next question to a person.
+    /// Remembers silent hosts, so that the next question to the operator names them.
     pub(super) fn note_silent(&self, judgements: &[Judgement]) {
         self.silent.lock().extend(judgements.iter().flat_map(|judgement| judgement.silent.iter().cloned()));
     }
 
-    /// Asks the guards of `still` again, immediately before an action: all of them, so that all failures are shown. A
-    /// step that `when` leaves out was not asked before either.
+    /// Judges the guards of `still` again, right before an action. Judges all of them, to report every failure. Skips steps whose
+    /// `when` is false, as the walk did.
     pub(super) async fn recheck_still(&self, at: &Place, step: &Step) -> Result<(), Halt> {
         let mut failed = Vec::new();
         for id in &step.still {
             let Some(earlier) = at.scope.book().step(&id.value) else { continue };
-            // the recovery has ended the symptom; a duty has said so before it began
+            // the recovery has ended the symptom; the duty reported that before it started
             if at.late && matches!(earlier.body, Body::Judge(Judge::Symptom, _)) {
                 continue;
             }
@@ -225,13 +225,13 @@ impl<'a> Guards<'a> {
     }
 }
 
-/// What decided a judgement: all that speaks against it, else all that was seen.
+/// Returns the observations against a guard, or all observations if there are none.
 fn decisive(judgement: &Judgement) -> Vec<&Seen> {
     let against: Vec<_> = judgement.seen.iter().filter(|seen| seen.verdict != Truth::Holds).collect();
     if against.is_empty() { judgement.seen.iter().collect() } else { against }
 }
 
-/// The hosts that speak against; empty when a failure is not about single hosts.
+/// Returns the hosts on which guards do not hold; empty if a failure is not specific to a host.
 pub(super) fn against(judgements: &[Judgement]) -> Vec<String> {
     let failed = judgements.iter().filter(|judgement| judgement.verdict != Truth::Holds).flat_map(decisive);
     failed.map(|seen| seen.host.clone()).collect::<Option<Vec<String>>>().unwrap_or_default()
@@ -242,13 +242,13 @@ pub(super) fn unmet_code(step: &Step) -> Code {
     if matches!(step.body, Body::Judge(Judge::Symptom, _)) { Code::SymptomAbsent } else { Code::GuardFailed }
 }
 
-/// Every failure in one sentence, with the time of day; `None`: all hold. The cause is the first guard that was found
-/// not to hold, with the code `unmet`, or else the first that could not be judged.
+/// Describes all failures in one sentence, with the time of day; `None` if all guards hold. The cause is the first guard that
+/// failed, with the code `unmet`, or else the first that could not be judged.
 pub(super) fn failures(judgements: &[Judgement], unmet: Code, at: Timestamp) -> Option<Reason<String>> {
     let failed = || judgements.iter().filter(|judgement| judgement.verdict != Truth::Holds);
     let causes = failed().flat_map(|judgement| decisive(judgement).into_iter().map(move |seen| (judgement, seen)));
     let (cause, first) = causes.min_by_key(|(_, seen)| !seen.speaks())?;
-    // what is said of several hosts is said once
+    // group by message, so that a message for several hosts appears once
     let mut all: IndexMap<Lead<'_>, Vec<&Seen>> = IndexMap::new();
     for judgement in failed() {
         let seen = decisive(judgement);
@@ -263,18 +263,18 @@ pub(super) fn failures(judgements: &[Judgement], unmet: Code, at: Timestamp) -> 
 /// Prefix of the guard's message.
 #[derive(PartialEq, Eq, Hash)]
 enum Lead<'a> {
-    /// It could not be asked.
+    /// The guard could not be judged.
     CannotTell,
-    /// The author's words.
+    /// The author's message.
     Message(&'a str),
-    /// Nothing: what was seen says all.
+    /// No prefix: the observation is enough.
     Nothing,
 }
 
 impl<'a> Lead<'a> {
     fn of(judgement: &'a Judgement, seen: &[&Seen]) -> Self {
         match &judgement.message {
-            // the author's words are for what was found, and nothing was
+            // the author's message describes a finding, and there is none
             _ if seen.iter().all(|seen| !seen.speaks()) => Self::CannotTell,
             Some(message) => Self::Message(message),
             None => Self::Nothing,
@@ -290,7 +290,7 @@ impl<'a> Lead<'a> {
     }
 }
 
-/// The author's words, then what was found.
+/// Formats the author's message, followed by the observation.
 pub(super) fn led(message: &str, seen: &str) -> String {
     format!("{} ({seen})", message.trim())
 }

@@ -1,4 +1,4 @@
-//! A symptom that nobody could be asked about is unknown: neither absent, which would call an outage healthy, nor present.
+//! Makes a symptom unknown if no host could be asked. Treating it as absent would report an outage as healthy.
 
 use crate::action::guard::{Guard, GuardKind, Judgement, Seen, Truth, What};
 use crate::base::reason::{Code, Reason};
@@ -52,7 +52,7 @@ impl Guards<'_> {
             (seen.verdict, seen.unheard) = (Truth::Unknown, true);
         }
         judged.verdict = judged.seen.iter().map(|seen| seen.verdict).max().unwrap_or(judged.verdict);
-        // the author's words may say what to look at
+        // the author's message may hint at the cause
         if let Some(message) = judged.message.as_deref().filter(|_| judged.verdict == Truth::Unknown)
             && let Some(last) = judged.seen.iter_mut().rfind(|seen| seen.unheard)
         {
@@ -60,13 +60,13 @@ impl Guards<'_> {
         }
     }
 
-    /// Whether a selector has no host, and would have some if they could be reached.
+    /// Whether a selector is empty only because hosts are unreachable.
     fn is_silenced(&self, at: &Place, selector: &Selector) -> bool {
         at.scope.resolve(selector).is_ok_and(|hosts| hosts.is_empty())
             && selector.names().iter().any(|name| self.is_silent_pick(at, &name.value))
     }
 
-    /// Whether a target was picked from hosts that are all unreachable, and is empty for that.
+    /// Whether a picked target is empty because all its candidates are unreachable.
     fn is_silent_pick(&self, at: &Place, name: &str) -> bool {
         let mut picks = at.scope.book().own_steps().into_iter().flat_map(|step| match &step.body {
             Body::Pick(picks) => picks.as_slice(),

@@ -1,4 +1,4 @@
-//! Waiting until guards hold: for `wait` steps, and for `done_when` after an action.
+//! Waits until guards hold: for `wait` steps, and for `done_when` after an action.
 
 use std::time::Duration;
 
@@ -15,10 +15,10 @@ use crate::runbook::{Step, Wait};
 
 use super::{Guards, against, failures};
 
-/// How often `done_when` is asked after an action.
+/// Polling interval of `done_when` after an action.
 const DONE_EVERY: Duration = Duration::from_millis(500);
 
-/// How long guards are waited for, how often they are asked, and for how long they must hold.
+/// The timeout and interval of a poll, and the time for which the guards must hold.
 struct Patience {
     within: Duration,
     every: Duration,
@@ -118,7 +118,7 @@ impl Guards<'_> {
         self.verify(at, step, &[done, hosts].concat()).await
     }
 
-    /// The last judgements, and whether the guards held in time.
+    /// Polls guards. Returns the last judgements, and whether the guards held in time.
     async fn poll(
         &self,
         at: &Place,
@@ -137,7 +137,7 @@ impl Guards<'_> {
             let asked = Instant::now();
             let judgements = self.judge(at, guards, step, hosts).await.map_err(|_| cancelled())?;
             if judgements.iter().all(|j| j.verdict == Truth::Holds) {
-                // it is known to hold from the moment of the answer, not of the question
+                // count from the answer, not from the request
                 let held_since = *since.get_or_insert_with(Instant::now);
                 if asked.saturating_duration_since(held_since) >= hold || hold.is_zero() {
                     return Ok((judgements, true));
@@ -150,7 +150,7 @@ impl Guards<'_> {
             }
             let next = (asked + self.clock.interval(every, asked - began)).min(deadline).max(asked + every);
             let next = since.map_or(next, |held_since| next.min(held_since + hold));
-            // a question that is asked after the deadline proves nothing within it
+            // a poll that starts after the deadline cannot show that the guards held in time
             if next.max(Instant::now()) > deadline {
                 return Ok((judgements, false));
             }
@@ -161,7 +161,7 @@ impl Guards<'_> {
         }
     }
 
-    /// Notes what the run waits for. A journal error shows with the next event.
+    /// Notes why the run waits. A journal error surfaces at the next event.
     async fn note_waiting(&self, step: &Step, within: Duration, judgements: &[Judgement]) {
         let why = failures(judgements, Code::WaitUnmet, self.clock.now()).unwrap_or_default();
         let _ = self.log.note(Some(&step.path), format!("waiting up to {}: {why}", seconds(within))).await;
