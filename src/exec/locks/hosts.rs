@@ -1,5 +1,6 @@
-//! The locks of the hosts: taken all or none before the first step that changes something, freed at the end, unless
-//! something of the run may still happen there.
+//! Locks the hosts of a run, all or none, before its first change.
+//!
+//! The locks are released at the end, unless work of the run may still execute there.
 
 use std::fmt::Write as _;
 use std::sync::atomic::Ordering;
@@ -18,19 +19,19 @@ use crate::journal::{JournalError, RunLog};
 use crate::plan::Plan;
 use crate::transport::{Claims, Holder, Link, LinkError, Locked, Ticket};
 
-/// What becomes of what a run has claimed on its hosts, and of what it has kept there of what was before, when it ends so.
+/// Decides the cleanup of a run's claims and backups on its hosts, given its verdict.
 pub(crate) fn claims(state: &RunState, verdict: Verdict, changed: bool) -> Claims {
     let stands = || {
         let mut applied = state.units().filter(|unit| unit.start.unit.phase == Phase::Apply);
         applied.any(|unit| unit.may_have_had_an_effect() && !state.is_undone(&unit.start.unit))
     };
     match verdict {
-        // whoever goes on asks the hosts what became of it
+        // a resume asks the hosts for the missing outcomes
         _ if state.units().any(UnitState::is_unresolved) => Claims::Keep,
-        // or puts back by hand what is kept there
+        // the operator may restore the backups by hand
         Verdict::NeedsAttention | Verdict::Detached => Claims::Free,
         Verdict::Cancelled if changed && stands() => Claims::Free,
-        // or wants it as it was before, by `refloat undo`, or by hand where guards refused that
+        // `refloat undo` needs the backups, as does a manual undo if guards refuse it
         _ if state.no_return().values().all(Option::is_some) && stands() => Claims::Leave,
         _ => Claims::Remove,
     }
@@ -46,8 +47,8 @@ pub(crate) struct HostLocks<'a> {
 }
 
 impl HostLocks<'_> {
-    /// Locks every host of the inventory that the run has reached, once. A host that is silent
-    /// just now is locked before anything is claimed there.
+    /// Locks every inventory host that the run has reached, once. A host that does not answer now is locked before its first
+    /// claim.
     pub(crate) async fn acquire(&self, at: &Place, step: &str) -> Result<(), Halt> {
         self.hosts.locked.get_or_try_init(|| self.lock_all(at, step)).await.copied()
     }
@@ -63,7 +64,7 @@ impl HostLocks<'_> {
                 Some(run) if self.prompts.take_over(at, step, &run, &hosts).await? => {
                     ticket.over = Some(run.to_string());
                 }
-                // all or none: what was locked is freed at the end, which this is
+                // all or none: this stop ends the run, which frees the locks already taken
                 _ => return Err(refusal(host, holder).into()),
             }
             held = self.lock_with(&ticket).await?;
@@ -114,12 +115,12 @@ impl HostLocks<'_> {
         Ok(held)
     }
 
-    /// Ends the connections, and with them the locks, unless something of the run may still happen on a host.
+    /// Closes the connections and frees the locks, unless work of the run may still execute on a host.
     pub(crate) async fn release(&self, claims: Claims) -> Result<(), JournalError> {
         // once the run is lost, the locks and claims are those of its successor
         self.log.confirm().await?;
         let open: Vec<_> = self.hosts.links.values().filter_map(|link| link.as_ref().ok()).collect();
-        // a process before this one may have locked it, and nothing was left to be changed
+        // an earlier process may hold the lock, even if this one had nothing left to change
         for link in &open {
             link.holds(&self.hosts.ticket.token);
         }
@@ -139,7 +140,7 @@ impl HostLocks<'_> {
         self.log.note(None, text).await
     }
 
-    /// The controller itself is not locked: what a run does there is not about it.
+    /// The controller is not locked: steps that run there are about other hosts.
     fn is_lockable(&self, host: &str) -> bool {
         self.plan.inventory.host(host).is_some()
     }

@@ -1,5 +1,6 @@
-//! `lock:` at most one run of a journal holds each name, until its process ends. Locks on the hosts themselves come with
-//! takeover and fencing.
+//! Named locks (`lock:`): at most one run of a journal holds each name, until its process ends.
+//!
+//! Takeover and fencing belong to the locks on the hosts, in [`super::hosts`].
 
 use std::sync::Arc;
 
@@ -11,12 +12,12 @@ use crate::journal::{Journal, JournalError, Lock, LockName};
 use crate::plan::{Plan, RunScope, View};
 use crate::template::EvalError;
 
-/// The locks of a run. Dropped, they are free.
+/// The named locks of a run, released on drop.
 pub struct RunbookLock {
     _locks: Vec<Lock>,
 }
 
-/// Takes every lock that the runbook names, or says who has one.
+/// Takes every lock that the runbook names. The error names the holder.
 pub async fn lock(plan: &Arc<Plan>, journal: &Journal, run: &RunId) -> Result<RunbookLock, Box<Reason<String>>> {
     let mut locks = Vec::new();
     for name in names(plan).map_err(|why| Reason::new(Code::BadExpression, format!("lock: {why}")))? {
@@ -32,7 +33,7 @@ pub async fn lock(plan: &Arc<Plan>, journal: &Journal, run: &RunId) -> Result<Ru
     Ok(RunbookLock { _locks: locks })
 }
 
-/// Says which of its locks another run has, and takes none.
+/// Reports which of the runbook's locks other runs hold, without taking any.
 pub async fn locked(plan: &Arc<Plan>, journal: &Journal) -> Vec<Reason<String>> {
     let names = match names(plan) {
         Ok(names) => names,
