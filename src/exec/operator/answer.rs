@@ -1,4 +1,4 @@
-//! Answering what other processes ask of a run that this one executes.
+//! Answers requests that other processes send to the running run.
 
 use std::sync::Arc;
 
@@ -12,8 +12,8 @@ use crate::journal::{Answer, JournalError, Request, RunLog, Want};
 use super::Ballot;
 use super::remote::{Remote, RemoteError};
 
-/// Answers requests until the run is `done` or its journal is broken. A request that ends the run still gets its answer.
-/// Where none can be heard nobody is answered, which is no reason not to run.
+/// Answers requests until the run is `done` or its journal is broken. A request that ends the run still gets its answer. If
+/// requests cannot be received, the run continues without them.
 pub async fn answer(log: RunLog, canceller: Canceller, remote: Arc<Remote>, done: CancellationToken) {
     let mut requests = match log.requests() {
         Ok(requests) => requests,
@@ -52,7 +52,7 @@ async fn one(log: &RunLog, canceller: &Canceller, remote: &Remote, request: &Req
                 CancelLevel::NoNewWork => "no new step starts; running steps may finish",
                 _ => "running steps are stopped on the hosts; no new step starts",
             };
-            // the end itself does not wait for the disk
+            // the cancel already applies; only the reply waits for the journal
             let note = noted(log, request, Note::CancelRequested, format!("{}: {words}", Note::CANCEL_TEXT)).await;
             note.map_or_else(|error| refused(&error), |()| Answer::Accepted(words.to_owned()))
         }

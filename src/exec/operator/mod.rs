@@ -1,4 +1,4 @@
-//! The person at the gates, a seam: a terminal, options of the command line, a test.
+//! The interface to the person who answers questions. Terminals, command-line options and tests implement it.
 
 pub(super) mod answer;
 pub(super) mod prompts;
@@ -17,25 +17,24 @@ use crate::runbook::{Approvers, Limits, Runbook, ValueError, as_typed};
 use crate::template::Value;
 use crate::view::{ApprovalView, StepView};
 
-/// Where a person is asked.
+/// The points at which a run asks the operator.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Asking {
-    /// Where the runbook says so.
+    /// Only where the runbook asks.
     #[default]
     AtGates,
-    /// And before each step that would change something.
+    /// Also before each step that would make a change.
     AtEachChange,
 }
 
-/// What a person is asked.
+/// A question to the operator.
 #[derive(Clone, Debug)]
 pub struct Question {
     pub step: String,
     pub kind: QuestionKind,
-    /// The values that the answer rests on, without any wording of refloat's. If they change, it is asked again.
+    /// The values that the answer depends on, without refloat's wording. If they change, the question is asked again.
     pub values: serde_json::Value,
     pub message: String,
-    /// Which answers go on.
     pub expects: Expects,
 }
 
@@ -61,38 +60,37 @@ impl Question {
     }
 }
 
-/// Which answers to a question go on.
+/// The answers that a question accepts.
 #[derive(Clone, Debug)]
 pub enum Expects {
-    /// This text.
+    /// Exactly this text.
     Consent(String),
-    /// A value that fits.
+    /// A value within limits.
     Answer {
-        /// What it may be.
         limits: Box<Limits>,
-        /// What counts when there is nobody, or nothing is typed.
+        /// The answer for empty input, or if there is no operator.
         default: Option<String>,
     },
-    /// That it was done.
+    /// Confirmation of a manual task.
     Deed,
-    /// Which way it goes with a step: it is done, left out where that is possible, or the run ends before it.
+    /// A choice to run a step, skip it, or stop the run before it.
     Way {
-        /// Whether it can be left out.
+        /// Whether the step can be skipped.
         skip: bool,
     },
 }
 
 impl Expects {
-    /// What is typed when something was done by hand.
+    /// Confirms a manual task.
     pub const DONE: &str = "done";
-    /// What is typed when a step is to be done.
+    /// Runs the step.
     pub const GO: &str = "go";
-    /// What is typed when it is to be left out.
+    /// Skips the step.
     pub const SKIP: &str = "skip";
-    /// What is typed when the run is to end before it.
+    /// Stops the run before the step.
     pub const STOP: &str = "stop";
 
-    /// What to type, or what fits, in words.
+    /// Describes the accepted answers.
     pub fn words(&self) -> String {
         match self {
             Self::Consent(text) => text.clone(),
@@ -104,13 +102,13 @@ impl Expects {
         }
     }
 
-    /// The answers to choose from, as they are typed; none unless it has a closed list.
+    /// Returns the allowed answers as typed; empty unless they are a closed list.
     pub fn choices(&self) -> Vec<String> {
         let Self::Answer { limits, .. } = self else { return Vec::new() };
         limits.values.iter().flatten().map(as_typed).collect()
     }
 
-    /// The value of an answer that goes on, if it has one. The error says why another does not.
+    /// Validates an answer, and returns its value if it has one.
     pub fn accepts(&self, text: &str) -> Result<Option<Value>, AnswerError> {
         let unexpected = |expected| AnswerError::Unexpected { expected, got: text.to_owned() };
         let exactly = |wanted: &str| if text == wanted { Ok(None) } else { Err(unexpected(format!("`{wanted}`"))) };
@@ -127,8 +125,8 @@ impl Expects {
         }
     }
 
-    /// The reply that a person means by what they typed. The error says what is wrong with a text that neither continues
-    /// nor stops the run: a typo must not end a recovery.
+    /// Interprets typed text as a reply. Text that neither continues nor stops the run is an error, because a typo must not end a
+    /// recovery.
     pub fn typed(&self, text: &str) -> Result<String, AnswerError> {
         let is_no = ["no", "n", Self::STOP].iter().any(|word| text.trim().eq_ignore_ascii_case(word));
         match (self, self.accepts(text)) {
@@ -142,7 +140,7 @@ impl Expects {
         }
     }
 
-    /// How a gate that stays shut is called.
+    /// Returns the phrase for a gate that was not passed.
     pub fn refused(&self) -> &'static str {
         match self {
             Self::Consent(_) | Self::Way { .. } => "not confirmed",
@@ -163,18 +161,18 @@ pub enum AnswerError {
     Limits(#[from] ValueError),
 }
 
-/// What came back.
+/// The reply to a question.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
-    /// This was typed, by this person.
+    /// The typed text and its author.
     Typed { text: String, by: String },
-    /// There is nobody to ask; why, and what to do.
+    /// No operator is available. Holds the reason and a hint.
     Nobody(String),
 }
 
-/// Somebody who can be asked.
+/// A source of answers and votes.
 pub trait Operator: Send + Sync {
-    /// Asks. A refusal is a text that is not the expected one. The question is withdrawn when the future is dropped.
+    /// Asks a question. Any text but the expected one is a refusal. Dropping the future withdraws the question.
     fn ask<'a>(&'a self, question: &'a Question) -> BoxFuture<'a, Reply>;
 
     /// Whether the answer was given before the run began, so that no person is asked.
@@ -182,8 +180,8 @@ pub trait Operator: Send + Sync {
         false
     }
 
-    /// Lets the approvers of a gate call about one question, until the stream is dropped. It must establish who they are,
-    /// and pass on no ballot of anybody else.
+    /// Receives the calls of a gate's approvers about one question, until the stream is dropped. Implementations must
+    /// authenticate callers, and forward ballots only from approvers.
     fn approvers<'a>(&'a self, step: &'a str, approvers: &'a Approvers) -> Calls<'a>;
 
     /// Whether a person sits at a terminal.
@@ -210,18 +208,18 @@ pub enum NoApprovers {
     TooFewSimulated { file: String, step: String },
 }
 
-/// An approver wants to read the question, or to vote on it.
+/// An approver's request to read the question or to vote on it.
 pub struct Call {
     pub person: Person,
-    /// The ID of the question that they have read. None if the call can reach no other.
+    /// The ID of the question that the caller read; `None` if the call can reach only this question.
     pub question: Option<String>,
-    /// Their vote, if they cast one.
+    /// `None` if the caller only reads.
     pub ballot: Option<Ballot>,
-    /// Tells them how the question stands now, or why their vote does not count.
+    /// Sends back the current state of the gate, or why the vote does not count.
     pub reply: Respond,
 }
 
-/// What an approver reads.
+/// The gate and plan as an approver sees them.
 pub struct Reading {
     pub gate: ApprovalView,
     /// The steps of the run, as they are known at the gate.
@@ -245,10 +243,10 @@ pub enum VoteError {
     Twice(String),
 }
 
-/// Somebody whose identity is established.
+/// An authenticated user.
 #[derive(Debug)]
 pub struct Person {
-    /// The name, which no other person has.
+    /// A unique name.
     pub name: String,
     /// The user ID on this machine.
     pub uid: Option<u32>,
@@ -262,7 +260,7 @@ pub struct Ballot {
 }
 
 impl Ballot {
-    /// The most characters of a reason.
+    /// Maximum length of a reason, in characters.
     pub const MAX_REASON: usize = 1000;
 
     /// Refuses a reason that is empty or too long.

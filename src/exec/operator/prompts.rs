@@ -1,6 +1,6 @@
-//! Questions that no step of the runbook asks: whether a step is to run (`run --step`), what a failure does
-//! (`on_failure: ask`), and whether to take hosts over. They are written down with their answers. A process that resumes the
-//! run does not ask the first two again.
+//! Asks the questions that belong to no gate: `run --step`, `on_failure: ask`, and the takeover of hosts.
+//!
+//! The journal records them with their answers. A resumed run does not repeat the first two.
 
 use std::collections::BTreeSet;
 
@@ -27,19 +27,17 @@ use crate::transport::silences::Silences;
 
 use super::{Asking, Expects, Operator, Question, Reply};
 
-/// At most so many commands are shown; the report has them all.
+/// Maximum number of commands in a question. The report has them all.
 const SHOWN: usize = 12;
 
 const UNDO: &str = "undo";
 const STOP: &str = "stop";
 const CONTINUE: &str = "continue";
 
-/// Which way it goes with a step.
+/// The operator's decision on a step.
 #[derive(Debug)]
 pub(crate) enum Way {
-    /// It is done.
     Go,
-    /// It is left out, and why.
     Skip(Skip),
 }
 
@@ -54,7 +52,7 @@ pub(crate) struct Prompts<'a> {
 }
 
 impl Prompts<'_> {
-    /// Asks whether to start these attempts. `whole`: the step has begun nowhere else, so it can still be skipped.
+    /// Asks whether to start these attempts. `whole`: the step has not started on any host, so it can still be skipped.
     pub(crate) async fn confirm_step(
         &self,
         at: &Place,
@@ -64,7 +62,7 @@ impl Prompts<'_> {
         whole: bool,
     ) -> Result<Way, Halt> {
         let by_step = self.asking == Asking::AtEachChange;
-        // what was answered counts, also when this process was not told to ask
+        // an earlier answer counts, even if this process runs without `--step`
         let asked = self.memory.is_some_and(|memory| memory.was_asked(&step.path));
         if fresh.is_empty() || action.effect() == Effect::Reads || !(by_step || asked) || self.is_retry(fresh) {
             return Ok(Way::Go);
@@ -84,7 +82,7 @@ impl Prompts<'_> {
         })
     }
 
-    /// Asks a person, at a terminal or a server, whether to take hosts over from a run of this journal that has ended without freeing them.
+    /// Asks the operator, at a terminal or a server, whether to take over hosts that a finished run of this journal still locks.
     pub(crate) async fn take_over(&self, at: &Place, step: &str, run: &RunId, hosts: &[&str]) -> Result<bool, Halt> {
         if !(self.operator.is_present() || self.operator.is_served()) || !self.has_ended(run).await? {
             return Ok(false);
@@ -100,7 +98,7 @@ impl Prompts<'_> {
             ),
             expects: Expects::Way { skip: false },
         };
-        // somebody may have resumed it meanwhile
+        // the other run may have been resumed meanwhile
         Ok(self.ask_way(at, &question).await?.is_ok() && self.has_ended(run).await?)
     }
 
@@ -108,7 +106,7 @@ impl Prompts<'_> {
         Ok(self.log.end_of(run).await?.is_some_and(|verdict| verdict != Verdict::Detached))
     }
 
-    /// Asks which way to go, and records the answer. The inner error names who said to stop.
+    /// Asks whether to run, skip or stop, and records the answer. The inner error names the user who chose to stop.
     async fn ask_way(&self, at: &Place, question: &Question) -> Result<Result<Way, String>, Halt> {
         self.log.write([question.stored(&at.pass, self.log.redactor()).into()]).await?;
         let reply = tokio::select! {
@@ -133,15 +131,16 @@ impl Prompts<'_> {
         })
     }
 
-    /// Whether these attempts retry what this process has begun.
+    /// Whether these attempts retry units that this process started.
     fn is_retry(&self, fresh: &[Attempt]) -> bool {
         let before = |unit: &Unit| self.memory.is_some_and(|memory| memory.state.unit(&unit.key()).is_some());
         fresh.iter().all(|attempt| attempt.unit.previous_attempt().is_some_and(|former| !before(&former)))
     }
 
-    /// Asks what a failure does, where that is wanted. Without an answer the run stops. `last`: the user cannot choose to
-    /// continue, since nothing follows, or since that would go around approvers. `owner` is the step that has the
-    /// `on_failure`, and none for the runbook's.
+    /// Resolves `on_failure: ask` by asking the operator. Without an answer the run stops.
+    ///
+    /// `owner` is the step that has the `on_failure`, or `None` for the runbook. `last` removes the choice to continue, because
+    /// no step follows or because that would bypass approvers.
     pub(crate) async fn ask_on_failure(
         &self,
         at: &Place,
@@ -166,7 +165,7 @@ impl Prompts<'_> {
             expects: Expects::Answer { limits, default: Some(STOP.to_owned()) },
         };
         let due = question.stored(&at.pass, self.log.redactor());
-        // A resumed run judges guards again, and may find more than the person saw. Who stopped may want something else now.
+        // Ask again after failed guards, which may now find more than the operator saw, and after an earlier `stop`.
         let is_judged = matches!(stop.reason.code, Some(Code::GuardFailed | Code::GuardUnknown | Code::SymptomAbsent));
         match self.memory.filter(|_| !is_judged).and_then(|memory| memory.decided(&due)) {
             Some(UNDO) => return Ok(Some(OnFailure::Undo)),
@@ -224,7 +223,7 @@ fn shall_it(at: &Place, action: &dyn Action, step: &Step, fresh: &[Attempt], who
     })
 }
 
-/// What a failure of a step does: what is written on it, else on the runbook that it uses.
+/// Returns the `on_failure` of a step, or else of the runbook that it uses.
 pub(crate) fn on_failure(step: &Step) -> Option<OnFailure> {
     let of_part = || match &step.body {
         Body::Use(uses) => uses.book.as_ref().map(|book| book.on_failure),

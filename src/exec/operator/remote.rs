@@ -1,5 +1,7 @@
-//! People who reach a run through a server. The server establishes who they are, and puts their requests into the journal.
-//! A sensitive answer passes through it encrypted, with a key that only this process has.
+//! Receives answers and votes from the users of a server.
+//!
+//! The server authenticates them and puts their requests into the journal. A sensitive answer passes through the journal
+//! encrypted, with a key that only this process has.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -19,7 +21,7 @@ use crate::view::PendingApproval;
 
 use super::{Ballot, Call, Calls, Expects, Operator, Person, Question, Reading, Reply, VoteError};
 
-/// How many people can be sending a secret at the same moment.
+/// Maximum number of users who can be sending a secret at once.
 const SENDERS: usize = 16;
 
 /// Adds the approvers of a server to those of another operator. If a server started the run, questions go there too.
@@ -69,7 +71,7 @@ impl Remote {
         Self { local, served, plan, asked: Mutex::default(), gate: Mutex::default() }
     }
 
-    /// Works on the open question, if it has this number.
+    /// Calls `work` on the open question, if it has this number.
     fn at_question<T>(
         &self,
         log: &RunLog,
@@ -211,7 +213,7 @@ impl Operator for Remote {
         let (sender, mut calls) = mpsc::unbounded_channel();
         *self.gate.lock() = Some((approvers.clone(), sender));
         let remote = stream::poll_fn(move |context| calls.poll_recv(context)).map(Ok);
-        // accounts of the server's machine have none of its roles
+        // local accounts on the server's machine have no roles in the server
         if self.served { remote.boxed() } else { stream::select(remote, self.local.approvers(step, approvers)).boxed() }
     }
 }
