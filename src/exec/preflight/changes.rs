@@ -20,7 +20,7 @@ pub struct Change {
     pub blocked: bool,
     /// The step's `when` is still unknown.
     pub perhaps: bool,
-    /// The step runs as root, who alone can add users.
+    /// The step runs as root, so it can add users.
     pub root: bool,
 }
 

@@ -1,6 +1,7 @@
-//! Before the first change: whether the hosts have what the later steps need. What can be read now is no reason to fail half
-//! way. A run is refused only for what is certain: the step will be carried out, its host lacks something, and no step before
-//! it may bring that. The rest is a note.
+//! Checks before the first change that the hosts meet the requirements of later steps, so that a run does not fail halfway.
+//!
+//! Only a certain obstacle refuses the run: the step will run, its host lacks something, and no earlier step may provide it.
+//! Other findings become notes.
 
 use std::collections::HashMap;
 
@@ -20,22 +21,22 @@ use super::Preflight;
 use super::changes::{Change, Changes};
 use super::requirements::{Said, missing};
 
-/// Behind a note on a step that may not run there.
+/// Suffix of a note about a step that may not run on that host.
 const IF_IT_RUNS: &str = "; it matters only if the step runs there";
 
-/// What stands in the way of a step on a host.
+/// An obstacle to a step on a host.
 struct Lack<'a> {
     of: &'a PlacedStep<'a>,
     why: Reason<String>,
     unless: Unless,
 }
 
-/// Whether it may be gone by then.
+/// Whether an earlier step may remove an obstacle.
 enum Unless {
     No,
-    /// This step may happen to change that.
+    /// This step may remove it as a side effect.
     Perhaps(String),
-    /// An earlier step is about just that.
+    /// An earlier step names the missing path.
     Expected,
 }
 
@@ -50,7 +51,7 @@ fn unless<'a>(providing: impl Iterator<Item = &'a Change>, at: &[String]) -> Unl
 }
 
 impl Preflight<'_> {
-    /// Refuses the run before its first change if a later step cannot work. A second call checks only what has become
+    /// Refuses the run before its first change if a later step cannot work. A second call checks only the steps that have become
     /// known since. `lock` is the ticket of a run that is about to lock its hosts.
     pub(crate) async fn look_ahead(&self, at: &Place, lock: Option<&Ticket>) -> Result<(), Halt> {
         if self.log.with_state(|state| changes(self.plan, state).next().is_some()) {
@@ -65,7 +66,7 @@ impl Preflight<'_> {
         *self.looked_at.lock() = Some(looked_at);
         let (against, notes) = found?;
         for note in notes {
-            // a step is looked at again when it has become certain
+            // a step is checked again once it is certain to run; do not repeat its notes
             if !self.looked_at.lock().as_mut().is_some_and(|seen| seen.insert(note.clone())) {
                 continue;
             }
@@ -107,7 +108,7 @@ impl Preflight<'_> {
             if let Some(Prediction::Blocked(why, missing)) = verdicts.remove(&n) {
                 let at = if let Affects::Paths(paths) = &own.reach { paths.clone() } else { Vec::new() };
                 let mut mended = unless(before.mending(on, missing, &own), &at);
-                // the source may be there by then, or have another size
+                // an earlier step may create the source, or change its size
                 if let (Unless::No, Missing::Source | Missing::Room, Some(source)) =
                     (&mended, missing, one.action.as_ref().and_then(|action| action.source()))
                 {
@@ -153,7 +154,7 @@ impl Preflight<'_> {
         }
         let cannot = |choice: &Choice, host: &str| choice.only_reachable && self.hosts.link(host).is_none();
         for (choice, blocked) in candidates {
-            // whoever is picked
+            // every candidate is blocked, so the obstacle is certain
             if choice.hosts.iter().all(|host| blocked.contains_key(host.as_str()) || cannot(choice, host)) {
                 for why in blocked.into_values() {
                     perhaps.shift_remove(&format!("{why}{IF_IT_RUNS}"));
@@ -182,7 +183,7 @@ impl Preflight<'_> {
                 let Ok(source) = self.hosts.source(action, &**link) else { continue };
                 match action.check_with(link.look(), source.look(), Depth::Obstacles).await {
                     Ok(verdict) => verdicts.push((n, verdict)),
-                    // who may not be that user is told by what the step needs
+                    // stop at a lost link; the check of requirements reports other errors, such as a refused user
                     Err(ActionError::Link(LinkError::Lost { .. })) => break,
                     Err(_) => {}
                 }
@@ -192,7 +193,7 @@ impl Preflight<'_> {
         Ok(self.cancel.unless_stopped(asked).await?.into_iter().flatten().collect())
     }
 
-    /// Whether that user (none: the login) is root there, who alone makes users and gives rights.
+    /// Whether `user` (`None`: the login user) is root on a host. Only root creates users and grants rights.
     pub(crate) fn is_root(&self, user: Option<&str>, on: &str) -> bool {
         let login = || Some(self.hosts.links.get(on)?.as_ref().ok()?.facts().login.as_str());
         user.or_else(login).is_none_or(|user| user == "root")
@@ -201,7 +202,7 @@ impl Preflight<'_> {
     /// Whether a `done_when` makes the step unnecessary.
     async fn is_done_now(&self, at: &Place, of: &PlacedStep<'_>) -> Result<bool, Halt> {
         for step in &of.unless {
-            // guards of steps in other parts are read in their names
+            // evaluate the guards of another part in that part's scope
             let at = &at.with(at.scope.around(&step.path).of_items(of.items.clone()));
             let done = self.guards.done_on(at, step, &of.placement.subject).await;
             if done?.is_some() {
@@ -211,9 +212,9 @@ impl Preflight<'_> {
         Ok(false)
     }
 
-    /// Looks ahead before the first change. What one branch finds missing refuses the others as well.
+    /// Looks ahead before the first change. An obstacle that one branch finds refuses all branches.
     pub(crate) async fn look_ahead_for_all(&self, at: &Place) -> Result<(), Halt> {
-        // a run that may still be refused takes nothing over
+        // do not take over hosts while the run may still be refused
         let lock = Some(&self.hosts.ticket).filter(|ticket| ticket.over.is_none());
         let Some(branch) = at.branches.first() else { return self.look_ahead(at, lock).await };
         if let Some(stop) = branch.fork.unready.get() {
@@ -226,7 +227,7 @@ impl Preflight<'_> {
     }
 }
 
-/// A step at a placement, with all that is known of it.
+/// Builds a key from a placed step and all that is known of it, to detect steps that need another check.
 fn name(one: &PlacedStep<'_>) -> String {
     let body = one.action.as_ref().map(|action| action.body()).unwrap_or_default();
     format!(

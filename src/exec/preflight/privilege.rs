@@ -1,4 +1,4 @@
-//! Before the first step: becomes each user that steps run as, which is the only time that a password is asked for.
+//! Becomes each user that steps run as, before the first step. Passwords are asked for only here.
 
 use std::collections::HashMap;
 
@@ -22,8 +22,8 @@ pub(crate) struct Denied<'a> {
 }
 
 impl<'a> Preflight<'a> {
-    /// Becomes the users of all steps on the hosts that are connected. Other failures than those of passwords are left to
-    /// the steps: an earlier one may create the user.
+    /// Becomes the users of all steps on the connected hosts. Returns only password failures: after other errors, an earlier step
+    /// may still create the user.
     pub(crate) async fn become_users(&self, at: &Place) -> Result<Vec<Denied<'a>>, Halt> {
         let skipped = |step: &_| self.skips.reason(step).is_some();
         let steps = plan::as_other_users(&self.plan.runbook.steps, &mut at.scope.ahead(), &skipped);
@@ -44,15 +44,14 @@ impl<'a> Preflight<'a> {
         Ok(steps.into_iter().filter_map(|of| Some(Denied { error: errors.get(&key(&of))?.clone(), of })).collect())
     }
 
-    /// Refuses a run that lacks a password for a change that is still to come, or for a host that has to say what became
-    /// of one.
+    /// Refuses a run that lacks a password for a pending change, or for asking a host about an unresolved unit.
     pub(crate) fn require_passwords(&self, at: &Place, denied: &[Denied<'_>]) -> Result<(), Stop> {
         let is_needed = |of: &PlacedStep<'_>| {
             let is_it = |unit: &UnitState| {
                 unit.start.unit.step == of.step.path && unit.start.unit.on.as_ref() == Some(&of.placement.executor)
             };
             let is_open = |state: &RunState| state.units().filter(|unit| unit.is_unresolved()).any(is_it);
-            // a copy changes nothing on the host of its source, and cannot do without it
+            // a copy only reads on its source host, but still needs access there
             let acts = !of.reads || of.step.transfer().is_some();
             let comes = of.certain && of.unless.is_empty() && acts && !self.is_over(at, of.step);
             comes || self.log.with_state(is_open)

@@ -1,4 +1,4 @@
-//! Whether hosts have what the steps need: asked once a host and user, all at the same time.
+//! Checks the requirements of steps: one request for each host and user, all concurrently.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -18,44 +18,44 @@ use super::Preflight;
 /// A function of the runner, in `transport/assets/ready.sh`.
 const SCRIPT: &str = r#"rf_ready "$@""#;
 
-/// A host's clock may be so far from this machine's before somebody is told.
+/// Clock skew, in seconds, above which a host gets a note.
 const SKEW: u64 = 30;
 
-/// Which step lacks what, by its path and the host on which it is carried out.
+/// Unmet requirements, by step path and executing host.
 pub(crate) type Lacks = HashMap<(String, String), IndexMap<Needed, Reason<String>>>;
 
-/// What one host says of everything that is needed there as one user.
+/// A host's answer about the requirements of one user.
 struct Asked {
     host: String,
-    /// What was asked for, and by which steps.
+    /// The requirements, each with the steps that have it.
     needs: IndexMap<Needed, Vec<String>>,
-    /// Lines in the order of the needs, or why there are none.
+    /// One line for each requirement, in order.
     said: Result<Vec<String>, Unheard>,
-    /// How far the host's clock is ahead, in seconds.
+    /// The lead of the host's clock, in seconds.
     ahead: Option<i64>,
-    /// Why no follower could be started beside the steps.
+    /// Why the host refuses an extra session for a log follower.
     session: Option<String>,
 }
 
-/// What hosts said of what is needed there.
+/// Result of a check of requirements.
 pub(crate) struct Said {
     pub(crate) lacks: Lacks,
-    /// What may do all the same, and what is worth knowing.
+    /// Warnings that do not block a step.
     pub(crate) notes: IndexSet<String>,
-    /// Hosts that did not answer: what they lack is not known.
+    /// Hosts that did not answer, so their requirements are unchecked.
     pub(crate) silent: HashSet<String>,
 }
 
-/// Why a host did not say what it has.
+/// Why a host gave no answer.
 struct Unheard {
     why: Reason<String>,
-    /// It will say so again: that user may not log in.
+    /// Whether the failure is permanent: the user cannot log in.
     refused: bool,
 }
 
 impl Preflight<'_> {
-    /// Asks all hosts that answer whether they have what is needed: once for each user. With a ticket, the hosts that will
-    /// change are locked in the same round trip.
+    /// Checks the requirements on all connected hosts, once for each user. With a ticket, also locks the hosts that will change,
+    /// in the same round trip.
     pub(crate) async fn check_requirements(&self, needs: Vec<Need>, lock: Option<&Ticket>) -> Result<Said, Stop> {
         let mut wanted: IndexMap<(String, Option<String>), IndexMap<Needed, Vec<String>>> = IndexMap::new();
         for need in needs {
@@ -65,7 +65,7 @@ impl Preflight<'_> {
             }
         }
         let links = &self.hosts.links;
-        // the logs of containers are read there
+        // container logs are read on the controller
         let controller = links.get(HostName::CONTROLLER).and_then(|link| link.as_ref().ok());
         let (clock, began) = (&self.clock, self.clock.now());
         let locking = wanted.iter().filter_map(|((host, _), needs)| {
@@ -73,9 +73,9 @@ impl Preflight<'_> {
             let will_change = needs.contains_key(&Needed::Unlocked) && self.plan.inventory.host(host).is_some();
             will_change.then_some(async move { link.lock_ahead(ticket, &question(None, needs)).await })
         });
-        // never cancelled on its way: the lock could arrive after the last word of the run
+        // cancel only before locking: a dropped lock request could arrive after the run's cleanup
         self.cancel.unless_stopped(async {}).await?;
-        // what fails here is asked again
+        // failed requests are repeated below
         drop(join_all(locking).await);
         let asked = join_all(wanted.into_iter().filter_map(|((host, user), needs)| {
             let link = links.get(&host)?.as_ref().ok()?;
@@ -134,7 +134,6 @@ impl Preflight<'_> {
     }
 }
 
-/// The reason for a need that is not met.
 fn unmet(need: &Needed, text: &str) -> Reason<String> {
     let (code, subject) = match need {
         Needed::Program(name) => (Code::MissingProgram, Some(name)),
@@ -150,7 +149,7 @@ fn unmet(need: &Needed, text: &str) -> Reason<String> {
     Reason { subject: subject.cloned(), ..Reason::new(code, text) }
 }
 
-/// What it means that a need is not met; none: nothing that a step does on the host changes it.
+/// Classifies an unmet requirement; `None` if no step on the host can fix it.
 pub(crate) fn missing(need: &Needed) -> Option<Missing<'_>> {
     Some(match need {
         Needed::Program(path) if path.contains('/') => Missing::Path(path),
@@ -183,7 +182,7 @@ async fn unreadable(controller: &dyn HostReader, need: &Needed) -> Option<String
     }
 }
 
-/// Why a user can have no session beside those that are open by now; what else is wrong is told by what is asked in them.
+/// Returns why a user cannot open an additional session. The other checks report all other errors.
 async fn no_session(link: &dyn Link, user: Option<String>) -> Option<String> {
     let ask = Command { call: "session", user, ..Command::script("true") };
     match link.bulk(&ask).await {
@@ -204,7 +203,7 @@ fn question(user: Option<String>, needs: &IndexMap<Needed, Vec<String>>) -> Comm
             Needed::Log(log) | Needed::Evidence(log) => match log {
                 LogSource::File(path) => ("log", path.as_str()),
                 LogSource::Journal(unit) => ("journal", unit.as_str()),
-                // the controller is asked
+                // checked on the controller
                 LogSource::Container(_) => ("container", "."),
             },
             Needed::Session => ("session", "."),
@@ -222,7 +221,7 @@ fn question(user: Option<String>, needs: &IndexMap<Needed, Vec<String>>) -> Comm
     }
 }
 
-/// The host's time and a line for each need.
+/// Returns the host's time and one line for each requirement.
 async fn ask(
     link: &dyn Link,
     user: Option<String>,
@@ -247,7 +246,7 @@ async fn ask(
     Ok((time, lines))
 }
 
-/// How far a clock is ahead that showed `theirs` at some time in the last `took`, when that is worth telling.
+/// Returns the lead of a clock that showed `theirs` during the last `took`, if its skew certainly exceeds [`SKEW`].
 fn ahead(theirs: i64, ours: i64, took: Duration) -> Option<i64> {
     let slack = i64::try_from(took.as_secs()).unwrap_or(i64::MAX).saturating_add(1);
     let ahead = theirs.saturating_sub(ours);
