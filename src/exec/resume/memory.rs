@@ -1,8 +1,7 @@
-//! What a process that takes a run over knows of the one before it, by the journal.
+//! Queries on the state that earlier processes left in the journal of a resumed run.
 //!
-//! A run that goes on walks through its steps from the first again. Where an opening of a step was closed well before (the
-//! same path, in the same pass of the loops around it, for the same hosts), [`super::replay`] brings back what it found. A
-//! step that was not closed well is opened again, and each of its units goes by [`crate::exec::units`].
+//! A resumed run walks its steps from the first again. If an opening of a step (the same path, loop pass and hosts) ended well,
+//! [`super::replay`] restores its outputs. Any other step is opened again, and [`crate::exec::units`] decides on each unit.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -21,27 +20,26 @@ use crate::watch::Match;
 
 use super::outputs::{self, HIDDEN};
 
-/// How a run goes on.
 #[derive(Clone, Debug, Default)]
 pub struct ResumeOptions {
-    /// What failed is begun anew; else it stays failed.
+    /// Whether failed units start again. Otherwise they stay failed.
     pub retry_failed: bool,
-    /// Steps, by path, that a person wants to be skipped.
+    /// Paths of the steps to skip.
     pub skip: IndexSet<String>,
-    /// Who and why, for the report.
+    /// The operator and the reason for the skip, for the report.
     pub skipped_by: String,
-    /// The hosts that another run has changed since: when it began to, the last time, and which.
+    /// Hosts that another run has changed since, with the start of its last change and its ID.
     pub changed: HashMap<String, (Timestamp, RunId)>,
 }
 
 impl ResumeOptions {
-    /// Whether it is to go on behind what failed, so that what was put back is wanted again.
+    /// Whether the run continues past its failure, so that undone steps must run again.
     pub(crate) fn goes_on(&self) -> bool {
         self.retry_failed || !self.skip.is_empty()
     }
 }
 
-/// The run as the process before left it.
+/// The run as the previous process left it.
 #[derive(Debug)]
 pub(crate) struct Memory {
     pub(crate) state: RunState,
@@ -49,12 +47,12 @@ pub(crate) struct Memory {
 }
 
 impl Memory {
-    /// The opening of a step that was left, however it ended.
+    /// Returns the earlier opening of a step, whatever its outcome.
     pub(crate) fn opening(&self, step: &str, pass: &[u32], hosts: &[String]) -> Option<&Opening> {
         self.state.step(step, Phase::Apply)?.opening(pass, hosts)
     }
 
-    /// Whether it ended well and nothing of it is to be done anew.
+    /// Whether an opening ended well and no part of it must run again.
     fn ended_well(&self, step: &str, pass: &[u32], hosts: &[String]) -> bool {
         let outcome = self.opening(step, pass, hosts).and_then(|opening| opening.outcome.as_ref());
         outcome.is_some_and(StepOutcome::is_good)
@@ -62,13 +60,13 @@ impl Memory {
             && !(self.again.retry_failed && self.has_failed_inside(step, pass))
     }
 
-    /// Whether something of a step was put back, and the run is to go on behind it.
+    /// Whether a step was at least partly undone, and the run continues past it.
     pub(crate) fn is_wanted_again(&self, step: &str) -> bool {
         self.again.goes_on() && self.is_undone(step)
     }
 
-    /// Whether the run went on over something that failed in a step; or over a host that left it, where that was too much
-    /// for the group around it. Who left a group that ended well all the same is left alone.
+    /// Whether the run continued after a failure inside a step, or a host left this nested step. Hosts that left a group which
+    /// still ended well are not retried.
     fn has_failed_inside(&self, step: &str, pass: &[u32]) -> bool {
         let failed = |opening: &Opening| {
             opening.pass.starts_with(pass) && opening.outcome.as_ref().is_some_and(|outcome| !outcome.is_good())
@@ -78,7 +76,7 @@ impl Memory {
         inside.flat_map(|known| &known.openings).any(failed) || left.any(|left| left.pass.starts_with(pass))
     }
 
-    /// Whether something that a step, or one inside of it, did was put back, but for hosts that have left it since.
+    /// Whether a change of a step or its members was undone, ignoring hosts that have left the step.
     fn is_undone(&self, step: &str) -> bool {
         let left = |host: &str| self.state.left().iter().any(|left| left.host == host && is_within(&left.step, step));
         let is_undone = |unit: &UnitState| self.state.is_undone(&unit.start.unit);
@@ -86,14 +84,14 @@ impl Memory {
         undos.into_iter().any(|done| self.state.last_attempt(done).is_some_and(is_undone))
     }
 
-    /// What a person decided after a step had failed, unless it is begun anew.
+    /// Returns the operator's earlier decision after a failure, unless failed steps are retried.
     pub(crate) fn decided(&self, due: &Question) -> Option<&str> {
         let asked =
             self.state.questions().iter().rfind(|asked| asked.is_same(due)).filter(|_| !self.again.retry_failed)?;
         asked.accepted().map(|(_, text)| text)
     }
 
-    /// Whether a person was asked something at a step.
+    /// Whether a step has asked a question.
     pub(crate) fn was_asked(&self, step: &str) -> bool {
         self.state.questions().iter().any(|asked| asked.step == step)
     }
@@ -103,12 +101,12 @@ impl Memory {
     }
 }
 
-/// The items of a list as it was written down, and whether all of each is known.
+/// Returns the recorded items of an opening, and whether all are fully known.
 fn items_of(opening: &Opening) -> Option<(Vec<Items>, bool)> {
     let mut whole = opening.unknown.as_ref().is_none_or(BTreeMap::is_empty);
     let mut item = |index: u32, host: &String, item: &serde_json::Value| match &opening.unknown {
         Some(unknown) => outputs::restore(item, &outputs::below(&format!("/{index}"), host), unknown),
-        // earlier versions did not say what was hidden, so the mask alone tells
+        // earlier versions did not record which values were hidden, so look for the mask
         None if item.to_string().contains(MASK) => {
             whole = false;
             Value::unasked(HIDDEN)
@@ -124,26 +122,25 @@ fn items_of(opening: &Opening) -> Option<(Vec<Items>, bool)> {
     Some((items, whole))
 }
 
-/// Whether a step has one at `path` inside it, with no group between them that counts its own failed hosts.
+/// Whether `step` contains the step at `path`, with no group between them that counts its own failed hosts.
 fn passes_failure_on(step: &Step, path: &str) -> bool {
     let mut inside = step.members().iter().chain(&step.flow.always);
     !Group::is_of_hosts(step) && inside.any(|inner| inner.path == path || passes_failure_on(inner, path))
 }
 
-/// A host that left a step, as if it left it now.
+/// Rebuilds the stop with which a host left a step.
 pub(crate) fn again(left: &Left) -> Stop {
     Stop::of(StopKind::Failed, left.reason.draft()).on([&left.host])
 }
 
-/// The items of a step, as they were fixed when it was opened. Where a secret stands in them, they are those that the
-/// step has now, if they can be told.
+/// Returns the items of a step as recorded at its opening. If they hold secrets, evaluates them again where possible.
 pub(crate) fn listed_in(at: &Place, opening: &Opening, step: &Step) -> Option<Vec<Items>> {
     let (items, whole) = items_of(opening)?;
     let now = || Items::of(step, &opening.hosts, &at.scope).ok().flatten();
     Some(if whole { items } else { now().filter(|now| now.len() == items.len()).unwrap_or(items) })
 }
 
-/// The units of a step for hosts and the item of a place, each in its last attempt.
+/// Returns the last attempt of each unit of a step, for these hosts and the current item.
 pub(crate) fn last_units<'a>(state: &'a RunState, at: &Place, step: &Step, hosts: &[String]) -> Vec<&'a UnitState> {
     let Some(known) = state.step(&step.path, Phase::Apply) else { return Vec::new() };
     let meant = |unit: &&UnitState| unit.start.unit.about.as_ref().is_none_or(|about| hosts.contains(about));
@@ -155,23 +152,21 @@ pub(crate) fn last_units<'a>(state: &'a RunState, at: &Place, step: &Step, hosts
     units.filter(meant).filter(last).collect()
 }
 
-/// What is known of a step at a place.
 impl Memory {
-    /// Whether it ended well, and that is to stand.
+    /// Whether a step ended well and must not run again.
     pub(crate) fn stands(&self, at: &Place, step: &Step, hosts: &[String]) -> bool {
         let anew = self.again.skip.contains(&step.path) || at.redo.steps.contains(&step.path);
         !anew && !self.retries_inside(at, step) && self.ended_well(&step.path, &at.pass, hosts)
     }
 
-    /// Whether it has ended well in every pass within this place, and that is to stand.
+    /// Whether a step ended well in every pass within this place, and must not run again.
     pub(crate) fn is_finished(&self, at: &Place, step: &Step) -> bool {
         let openings = self.state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
         let mut here = openings.filter(|it| it.pass.starts_with(&at.pass) || at.pass.starts_with(&it.pass)).peekable();
         here.peek().is_some() && here.all(|opening| self.ended_well(&step.path, &opening.pass, &opening.hosts))
     }
 
-    /// Whether the round of this place has work left although it has ended: a unit without an outcome, or a failure that
-    /// the run went on over, and that is now retried or skipped.
+    /// Whether a finished round has work left: a unit without an outcome, or a tolerated failure that is now retried or skipped.
     pub(crate) fn reopens_round(&self, at: &Place, step: &Step) -> bool {
         let mut open = self.state.open_units().map(|unit| &unit.start.unit).filter(|unit| unit.phase == Phase::Apply);
         open.any(|unit| is_within(&unit.step, &step.path) && unit.item == at.scope.index())
@@ -188,18 +183,18 @@ impl Memory {
         self.again.retry_failed && self.state.left().iter().any(retried)
     }
 
-    /// Its items, as they were fixed when it was opened.
+    /// Returns the items of a step as recorded at its opening.
     pub(crate) fn items(&self, at: &Place, step: &Step, hosts: &[String]) -> Option<Vec<Items>> {
         listed_in(at, self.opening(&step.path, &at.pass, hosts)?, step)
     }
 
-    /// Who left it in this pass. Who failed is asked anew, when that is wanted.
+    /// Returns the stops of the hosts that left a step in this pass; none if failures are retried.
     pub(crate) fn left(&self, at: &Place, step: &Step) -> Vec<Stop> {
         let left = self.state.left().iter().filter(|_| !self.again.retry_failed);
         left.filter(|left| left.step == step.path && left.pass == at.pass).map(again).collect()
     }
 
-    /// Whether something of a batch was begun: in a batch of these hosts, or by its number.
+    /// Whether a batch has started, judged by its number or by the units of its hosts.
     pub(crate) fn has_begun(&self, at: &Place, step: &Step, batch: &[String], number: usize) -> bool {
         let around = [&at.pass[..], &[u32::try_from(number).unwrap_or(u32::MAX)]].concat();
         let inside = |path: &str| path != step.path && is_within(path, &step.path);
@@ -209,30 +204,29 @@ impl Memory {
             || !batch.is_empty() && !last_units(&self.state, at, step, batch).is_empty()
     }
 
-    /// What a person answered to a question of it in this pass, which went on; of each item of a `for_each` it is asked
-    /// anew.
+    /// Returns the accepted answer to a question in this pass. A step with `for_each` asks again for each item.
     pub(crate) fn answered(&self, at: &Place, step: &Step, due: &Question) -> Option<&str> {
         self.said(at, due).filter(|_| step.flow.for_each.is_none()).map(|(_, text)| text)
     }
 
-    /// The same of a question that names the item, and who answered.
+    /// Returns the author and text of the accepted answer, for a question that identifies its item.
     pub(crate) fn said(&self, at: &Place, due: &Question) -> Option<(&str, &str)> {
         let openings = &self.state.step(&due.step, Phase::Apply)?.openings;
         let here = openings.iter().filter(|opening| at.pass.starts_with(&opening.pass) && opening.outcome.is_none());
         here.flat_map(|opening| &opening.answers).rev().filter(|asked| asked.is_same(due)).find_map(Question::accepted)
     }
 
-    /// The hosts that were picked in its opening, which was interrupted.
+    /// Returns the hosts that an interrupted opening of the step picked.
     pub(crate) fn picked(&self, at: &Place, step: &Step, name: &str) -> Option<Vec<String>> {
         let openings = &self.state.step(&step.path, Phase::Apply)?.openings;
         let opening = openings.iter().rev().find(|opening| at.pass.starts_with(&opening.pass))?;
-        // one that failed is looked at anew
+        // a failed pick is evaluated again
         let open = opening.outcome.is_none() && step.flow.for_each.is_none();
         let name = at.scope.qualified(name);
         opening.picked.iter().filter(|_| open).find(|(of, _)| *of == name).map(|(_, hosts)| hosts.clone())
     }
 
-    /// Whether a line of its log was written down.
+    /// Whether the journal already has this log match.
     pub(crate) fn has_matched(&self, step: &Step, entry: &Redacted, line: &Redacted, found: &Match) -> bool {
         let same = |before: &Matched| {
             before.step == step.path
@@ -244,7 +238,7 @@ impl Memory {
         self.state.matched().iter().any(same)
     }
 
-    /// Whether the runbook made this note in it, in this pass.
+    /// Whether the step already wrote this note in this pass.
     pub(crate) fn has_noted(&self, at: &Place, step: &Step, text: &Redacted) -> bool {
         let known = self.state.step(&step.path, Phase::Apply);
         let mut openings = known.into_iter().flat_map(|known| &known.openings);

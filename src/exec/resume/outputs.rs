@@ -1,5 +1,6 @@
-//! What steps found, as the journal keeps it: values as JSON, and beside them why some are not known. A text in which a
-//! secret stood is not known any more, since only the rest of it is kept.
+//! Converts step outputs to and from the journal's form: JSON, plus a reason for each unknown value.
+//!
+//! A string that held a secret is unknown after a reload, since the journal keeps only its masked form.
 
 use std::collections::BTreeMap;
 
@@ -14,25 +15,25 @@ use crate::exec::walk::place::Place;
 use crate::runbook::{Body, Step};
 use crate::template::{UnknownReason, Value};
 
-/// Why a value cannot be read by a process that takes the run over.
+/// The reason why a resumed run cannot read a value.
 pub(crate) const HIDDEN: &str = "it holds a secret, and secrets are not kept";
 
-/// Shorter texts would be masked in ordinary words.
+/// Minimum length of a masked secret. Shorter ones would match inside ordinary words.
 const SHORTEST: usize = 4;
 
-/// The outputs of a unit that found nothing.
+/// Returns empty outputs.
 pub(crate) fn none(redactor: &Redactor) -> RedactedJson {
     redactor.redact_json(serde_json::json!({}))
 }
 
-/// All that a unit found, for the journal.
+/// Converts the outputs of a unit for the journal.
 pub(crate) fn written<'a>(values: impl IntoIterator<Item = (&'a String, &'a Value)>, redactor: &Redactor) -> Outputs {
     let values = Value::map(values.into_iter().map(|(name, value)| (name.clone(), value.clone())));
     let (values, unknown) = kept(&values, redactor);
     Outputs { values, unknown, whole: true, untouched: false }
 }
 
-/// A value for the journal, and why some of it is not known, by its JSON pointers.
+/// Converts a value for the journal. Also returns the reason for each unknown part, by JSON pointer.
 pub(crate) fn kept(value: &Value, redactor: &Redactor) -> (RedactedJson, BTreeMap<String, Redacted>) {
     let mut unknown = BTreeMap::new();
     let json = write(value, "", redactor, &mut unknown);
@@ -43,12 +44,12 @@ pub(crate) fn kept(value: &Value, redactor: &Redactor) -> (RedactedJson, BTreeMa
     (json, unknown)
 }
 
-/// A unit did its work, and what it found cannot be told.
+/// Returns the outputs of a unit that succeeded, but whose outputs could not be evaluated.
 pub(crate) fn untold(why: &str, redactor: &Redactor) -> Outputs {
     Outputs { unknown: BTreeMap::from([(String::new(), redactor.redact(why))]), ..written([], redactor) }
 }
 
-/// A value as JSON; what is not known stands in `unknown`, by its JSON pointer.
+/// Converts a value to JSON, and adds its unknown parts to `unknown` by JSON pointer.
 fn write(value: &Value, place: &str, redactor: &Redactor, unknown: &mut BTreeMap<String, Redacted>) -> Json {
     let mut note = |reason: &str| unknown.insert(place.to_owned(), redactor.redact(reason));
     match value {
@@ -76,23 +77,23 @@ fn write(value: &Value, place: &str, redactor: &Redactor, unknown: &mut BTreeMap
     }
 }
 
-/// Why none of the values of a unit can be told, if that is so.
+/// Returns the reason if the outputs of a unit could not be evaluated.
 pub(crate) fn why_untold(end: &UnitEnd) -> Option<&str> {
     Some(end.unknown.get("")?.as_str())
 }
 
-/// The named values that a unit found, as they were.
+/// Restores the outputs of a unit.
 pub(crate) fn read(end: &UnitEnd) -> IndexMap<String, Value> {
     let values = end.outputs.as_value().as_object().into_iter().flatten();
     let restore = |name: &String, json: &Json| match restore(json, &below("", name), &end.unknown) {
-        // earlier versions did not say what was hidden, so the mask alone tells
+        // earlier versions did not record which values were hidden, so look for the mask
         _ if !end.whole && json.to_string().contains(MASK) => Value::unasked(HIDDEN),
         value => value,
     };
     values.map(|(name, json)| (name.clone(), restore(name, json))).collect()
 }
 
-/// A value of the journal as it was; `place` is its JSON pointer.
+/// Restores a value from the journal. `place` is its JSON pointer.
 pub(crate) fn restore(json: &Json, place: &str, unknown: &BTreeMap<String, Redacted>) -> Value {
     if let Some(reason) = unknown.get(place) {
         let reason: std::sync::Arc<str> = reason.as_str().into();
@@ -118,7 +119,7 @@ pub(crate) fn below(place: &str, key: &str) -> String {
     format!("{place}/{}", key.replace('~', "~0").replace('/', "~1"))
 }
 
-/// What a step found on a host is an output; of a sensitive one a secret, which is masked wherever it comes up.
+/// Sets an output of a step on a host. The output of a sensitive step becomes a secret, masked everywhere.
 pub(crate) fn found(redactor: &Redactor, at: &Place, step: &Step, host: &str, name: &str, value: Value) {
     let value = if step.sensitive { value.concealed() } else { value };
     mask(redactor, &value);
@@ -135,7 +136,7 @@ pub(crate) fn mask(redactor: &Redactor, value: &Value) {
     });
 }
 
-/// Later steps read that a step failed on its hosts.
+/// Makes the failure of a step on its hosts readable for later steps.
 pub(crate) fn keep_failure(redactor: &Redactor, at: &Place, step: &Step, stop: &Stop) {
     let why = redactor.redact(&stop.reason.text);
     for host in &stop.hosts {
@@ -143,7 +144,7 @@ pub(crate) fn keep_failure(redactor: &Redactor, at: &Place, step: &Step, stop: &
     }
 }
 
-/// Nothing is known of what a step, or one inside of it, finds on a host.
+/// Marks the outputs of a step and its members as unknown on a host.
 pub(crate) fn lose(at: &Place, step: &Step, host: &str, why: &str) {
     at.scope.lose(&step.id.value, host, why);
     for member in if let Body::Group(members) = &step.body { &members[..] } else { &[] } {

@@ -1,9 +1,9 @@
-//! What a run knew, brought back from its events: what steps found, what was picked, whose turn it was, who left. Nothing
-//! is asked and nothing is decided a second time: the events say what was done, for whom and for which items.
+//! Restores a run's scope from its events: outputs, picks, items, batches, and the hosts that left.
 //!
-//! `resume` brings back each step that it does not do again, `duty` and `undo` all of them at once.
+//! A replay asks no host and decides nothing again. `resume` replays each step that it does not repeat; `duty` and `undo` replay
+//! all steps at once.
 //!
-//! Not in the journal, and so unknown from here on: secrets, and the outputs of sensitive steps.
+//! Secrets and the outputs of sensitive steps are not in the journal, so they are unknown afterwards.
 
 use std::collections::BTreeSet;
 
@@ -29,14 +29,14 @@ use super::memory::{again, last_units, listed_in};
 use super::outputs::{self, HIDDEN};
 
 impl Run {
-    /// What steps came to, in order, since each may read what those before it found.
+    /// Replays steps in order, since each may read the outputs of earlier ones.
     pub(crate) fn replay(&self, at: &Place, state: &RunState, steps: &[Step]) {
         for step in steps {
             self.replay_step(at, state, step);
         }
     }
 
-    /// What a step came to in this pass of the loops around it; nothing, when it was not reached.
+    /// Replays a step in the current loop pass. Does nothing if the run never reached it.
     pub(crate) fn replay_step(&self, at: &Place, state: &RunState, step: &Step) {
         let Some(known) = state.step(&step.path, Phase::Apply) else { return };
         let openings: Vec<&Opening> = known.openings_in(&at.pass).collect();
@@ -44,7 +44,7 @@ impl Run {
         let hosts: IndexSet<&String> = openings.iter().flat_map(|opening| &opening.hosts).collect();
         let hosts: Vec<String> = hosts.into_iter().cloned().collect();
         let id = &step.id.value;
-        // what a part gives is the same for every host
+        // the outputs of a part are the same for every host
         at.scope.open(id, if matches!(step.body, Body::Use(_)) { &[] } else { &hosts });
         let away = openings.iter().flat_map(|opening| left_out(opening));
         let owed = state.open_duties().filter(|duty| duty.step == step.path);
@@ -82,7 +82,7 @@ impl Run {
         }
     }
 
-    /// A step for one item, or without.
+    /// Replays a step for one item, or a step without items.
     pub(crate) fn replay_batches(&self, at: &Place, state: &RunState, step: &Step, hosts: &[String]) {
         let mut tally = Tally::new(step.flow.tolerate, hosts.len());
         let here = state.left().iter().filter(|left| left.step == step.path && left.pass.starts_with(&at.pass));
@@ -107,19 +107,19 @@ impl Run {
     }
 
     fn replay_part(&self, at: &Place, state: &RunState, step: &Step, uses: &Use, hosts: &[String]) {
-        // one that cannot be told any more was told then
+        // keep a host whose `when` can no longer be evaluated: it could be in the original run
         let meant = |host: &&String| self.when(at, step, Some(host)).unwrap_or(true);
         let meant: Vec<String> = hosts.iter().filter(meant).cloned().collect();
-        // what cannot be worked out now could not be then
+        // an error here also occurred in the original run
         let _ = at.scope.begin(&step.path, uses.hosts.map(|_| meant));
         self.replay(&at.with(at.scope.inside(&step.path)), state, uses.steps());
         let _ = at.scope.end(&step.path, &step.id.value);
     }
 
-    /// A step that is no group, for the item that is done now.
+    /// Replays a leaf step for the current item.
     fn replay_units(&self, at: &Place, state: &RunState, step: &Step, hosts: &[String]) {
         let id = &step.id.value;
-        // of several hosts that did it for one, the first one's outputs count
+        // with several executors for one host, the first one's outputs count
         for unit in last_units(state, at, step, hosts).into_iter().rev() {
             if let Err(stop) = replay_unit(at, step, unit) {
                 let host = unit.start.unit.about.as_deref().unwrap_or_default();
@@ -150,7 +150,7 @@ impl Run {
         }
     }
 
-    /// How the attempt of a unit that failed before this process stands as a stop: as if it had failed now.
+    /// Rebuilds the stop for an attempt that failed in an earlier process.
     pub(crate) fn failed_before(&self, step: &Step, unit: &UnitState, outcome: &Outcome) -> Stop {
         let of = &unit.start.unit;
         let cancelled = || Reason::new(Code::Cancelled, outcome.reason().map_or("it failed", Redacted::as_str));
@@ -163,14 +163,14 @@ impl Run {
         let interrupted = self.memory.as_ref().is_some_and(|memory| memory.is_open(&step.path));
         Stop {
             exits: vec![exit.and_then(|exit| i32::try_from(exit).ok())],
-            // a step that was closed had all of its tries
+            // a closed step has used all its attempts
             tried: if interrupted { of.attempt } else { u32::MAX },
             ..Stop::of(StopKind::Failed, why.prefixed(placement))
         }
         .on([of.host()])
     }
 
-    /// Hosts that left a step before leave it again, and nothing is written down.
+    /// Removes the hosts that left a step earlier, without recording new events.
     pub(crate) fn leave_again(&self, at: &Place, step: &Step, tally: &mut Tally, left: &[Stop]) {
         for stop in left {
             if at.tolerates(step, tally, &stop.hosts, &stop.reason.text) {
@@ -180,11 +180,11 @@ impl Run {
     }
 }
 
-/// What a unit came to: its outcome, and what later steps read. The error is why that cannot be told.
+/// Restores the outcome and outputs of a unit. Fails if its outputs could not be evaluated.
 pub(crate) fn replay_unit(at: &Place, step: &Step, unit: &UnitState) -> Result<(), Stop> {
     let (of, Some(end)) = (&unit.start.unit, &unit.end) else { return Ok(()) };
     let id = &step.id.value;
-    // what is about no host is kept under no name
+    // a unit without a host uses the empty name
     let host = of.about.clone().unwrap_or_default();
     if !end.outcome.is_good() {
         let why = end.outcome.reason().map_or("the step failed there", Redacted::as_str);
@@ -201,7 +201,7 @@ pub(crate) fn replay_unit(at: &Place, step: &Step, unit: &UnitState) -> Result<(
         return Err(Stop::new(StopKind::Failed, Code::BadOutput, why).on([host.as_str()]));
     }
     let mut found = outputs::read(end);
-    // earlier versions kept neither this nor what the author named
+    // earlier versions stored neither `changed` nor the named outputs
     if let (Body::Action(_), false) = (&step.body, end.whole) {
         if let (true, Some(by)) = (found.is_empty() && step.done_when.is_empty(), &end.marked_by) {
             at.scope.lose(id, &host, &format!("{by} set its outcome, so its outputs are unknown"));
@@ -217,7 +217,7 @@ pub(crate) fn replay_unit(at: &Place, step: &Step, unit: &UnitState) -> Result<(
     Ok(())
 }
 
-/// The items of a step: those of a later opening are for other hosts.
+/// Merges the items of a step's openings. Later openings add those of other hosts.
 fn lists_of(at: &Place, openings: &[&Opening], step: &Step) -> Option<Vec<Items>> {
     let mut all: Option<Vec<Items>> = None;
     for lists in openings.iter().filter_map(|opening| listed_in(at, opening, step)) {
@@ -232,7 +232,7 @@ fn lists_of(at: &Place, openings: &[&Opening], step: &Step) -> Option<Vec<Items>
     all
 }
 
-/// The batches of a group of which something was opened; one without a number, where it is not rolling.
+/// Returns the numbers of a group's started batches; a single `None` if the group is not rolling.
 fn batches(state: &RunState, step: &Step, around: &[u32]) -> BTreeSet<Option<u32>> {
     if step.flow.rolling.is_none() {
         return BTreeSet::from([None]);
@@ -242,7 +242,7 @@ fn batches(state: &RunState, step: &Step, around: &[u32]) -> BTreeSet<Option<u32
     passes.filter_map(|pass| pass.strip_prefix(around)?.first().copied()).map(Some).collect()
 }
 
-/// The hosts that an opening went on without, since they could not be reached, and why.
+/// Returns the unreachable hosts that an opening skipped, with the reasons.
 fn left_out(opening: &Opening) -> impl Iterator<Item = (&str, &str)> {
     opening.notes.iter().filter_map(|(note, _)| match note {
         Note::HostSkipped { host, reason } if opening.hosts.contains(host) => Some((host.as_str(), reason.as_str())),

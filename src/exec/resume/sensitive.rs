@@ -1,4 +1,4 @@
-//! The journal does not have sensitive answers. A process that takes a run over asks for them again, if a step still needs them.
+//! Finds the sensitive values that a resumed run must ask for again, since the journal does not store them.
 
 use crate::event::Phase;
 use crate::exec::run::Run;
@@ -7,7 +7,7 @@ use crate::plan;
 use crate::runbook::{Body, Gate, Step, Wants};
 
 impl Run {
-    /// Whether a finished step has a sensitive value in it that a step to come reads.
+    /// Whether a finished step provides a sensitive value that a pending step reads.
     pub(crate) fn is_needed_again(&self, at: &Place, step: &Step) -> bool {
         let Some(memory) = &self.memory else { return false };
         step.and_inside().into_iter().any(|source| {
@@ -21,7 +21,7 @@ impl Run {
         })
     }
 
-    /// Whether a step has had a sensitive value that a wanted step reads, directly or through a sensitive `set`.
+    /// Whether `source` provided a sensitive value that a `wanted` step reads, directly or through a sensitive `set`.
     pub(crate) fn is_read(&self, at: &Place, source: &Step, wanted: &(dyn Fn(&Step) -> bool + Sync)) -> bool {
         let gives = matches!(source.body, Body::Controller(_) | Body::Gate(Gate { wants: Wants::Answer { .. }, .. }));
         if !(source.sensitive && gives) {
