@@ -1,4 +1,4 @@
-//! A step that may change hosts: rendered for all of them, written down, then carried out on all at once.
+//! Runs an action step: renders it for all hosts, records its start, then applies it on all hosts at once.
 
 use futures_util::future::join_all;
 use indexmap::IndexMap;
@@ -29,7 +29,7 @@ impl Run {
     ) -> Result<Ended, Halt> {
         let placements = at.placements(step, &hosts)?;
         let Turns { fresh, asked, changed, mut failed } = self.turns(at, step, placements, action.effect()).await?;
-        // whether it is done already is asked where nothing was begun
+        // judge `done_when` only on hosts where the step has not started
         let begun = |host: &String| !fresh.iter().any(|attempt| attempt.placement.subject == *host);
         let (begun, new): (Vec<String>, Vec<String>) = hosts.into_iter().partition(begun);
         let (done, new) = self.guards().partition_done(at, step, new).await?;
@@ -47,7 +47,7 @@ impl Run {
         let mut attempts = [fresh, asked].concat();
         let ended = if changed { Ended::Changed } else { Ended::Ok };
         if attempts.is_empty() && (step.watch.is_none() || failed.is_some() || hosts.is_empty()) {
-            // what was carried out before, by this process or another one, is asked about all the same
+            // still verify the work that this or an earlier process did
             return match failed {
                 Some(stop) => Err(stop.into()),
                 None => self.guards().follow_up(at, step, done, hosts).await.map(|()| ended),
@@ -61,7 +61,7 @@ impl Run {
         let mut watching = self.watch(at, step, &hosts, &acting.collect::<Vec<_>>()).await?;
         let parts = self.units().begin(at, action, step, &attempts, ready, begun).await?;
         let logs: Vec<Logs> = parts.iter().map(|part| watching.logs(&part.placement.subject)).collect();
-        // what only waits for a state has nothing to wait for when the log says that it will not come
+        // an action that waits for a state can stop early when its log shows a forbidden line
         let waits = action.effect() == Effect::Idempotent;
         let cuts: Cuts = hosts.iter().filter(|_| waits).map(|host| (host.clone(), CancellationToken::new())).collect();
         let work = join_all(parts.iter().zip(logs).map(|(part, logs)| {
@@ -72,14 +72,14 @@ impl Run {
                 self.units().perform(at, step, part, Box::pin(work), cut).await
             }
         }));
-        // lines are followed from the moment that a host has noted the end of its log
+        // a log is followed as soon as its host has noted its end
         let worked: Vec<Result<Done, JournalError>> = watching.beside(self, step, work, &cuts).await?;
         let mut outcomes: IndexMap<&str, &'static str> = IndexMap::new();
         for (attempt, done) in attempts.iter().zip(worked) {
             let host = attempt.placement.subject.as_str();
             match done? {
                 Ok(applied) => {
-                    // of several hosts that did it for one, the first one's outputs count
+                    // with several executors for one host, the first one's outputs count
                     if !outcomes.contains_key(host) {
                         keep_outputs(self.redactor(), at, step, host, &applied)?;
                     }
@@ -119,7 +119,7 @@ impl Run {
         Ok(if changed { Ended::Changed } else { ended })
     }
 
-    /// The hosts are locked and the guards asked again; which of those to ask have begun.
+    /// Locks the hosts and rechecks `still`. Returns whether each `asked` attempt has started on its host.
     async fn before_it_acts(
         &self,
         at: &Place,
@@ -133,7 +133,7 @@ impl Run {
             self.locks().acquire(at, &step.path).await?;
             self.units().check_marked_attempts(at, step, fresh).await?;
         }
-        // a guard says nothing against what has begun on its host: it may see its effect
+        // skip the guards if every attempt has started: they might see its effect
         let claimed = self.units().claimed(at, step, asked).await;
         if !fresh.is_empty() || claimed.contains(&false) {
             self.guards().recheck_still(at, step).await?;
@@ -142,7 +142,7 @@ impl Run {
     }
 }
 
-/// `identical: true`: what would be written is compared before anything is.
+/// Enforces `identical: true` by comparing the contents before any write.
 pub(crate) fn identical<'a>(ready: impl Iterator<Item = (&'a Placement, &'a dyn Ready)>) -> Result<(), Halt> {
     let digests: Vec<_> = ready.filter_map(|(placement, ready)| Some((placement, ready.identical()?))).collect();
     let Some(((first, wanted), rest)) = digests.split_first() else { return Ok(()) };

@@ -1,5 +1,6 @@
-//! Actions of the controller: `set`, `note`, `pause`. Values that one sets are a unit, so that they stand in the
-//! journal and a resumed run has the same.
+//! Runs the controller actions `set`, `note` and `pause`.
+//!
+//! Values from `set` are recorded as a unit, so that a resumed run has the same values.
 
 use indexmap::IndexMap;
 
@@ -19,7 +20,7 @@ use crate::runbook::{Body, Step};
 use crate::template::Value;
 
 impl Run {
-    /// An action of a step: once, or once for each of its hosts.
+    /// Runs a controller action once, or once for each host of its step.
     pub(crate) async fn controller(
         &self,
         at: &Place,
@@ -49,7 +50,7 @@ impl Run {
         }
     }
 
-    /// Notes that are the same for every host are one.
+    /// Records the notes of a step, merging hosts with the same text.
     async fn say(&self, at: &Place, step: &Step, all: &[(Option<&str>, ControllerOutcome)]) -> Result<(), Halt> {
         let mut notes: IndexMap<&str, Vec<&str>> = IndexMap::new();
         for (place, said) in all {
@@ -69,7 +70,7 @@ impl Run {
     }
 }
 
-/// Keeps what was set, as a unit of each place.
+/// Sets the outputs of a controller step, and records them as one unit for each host.
 pub(crate) async fn set_outputs(
     log: &RunLog,
     at: &Place,
@@ -82,7 +83,7 @@ pub(crate) async fn set_outputs(
     }
     let starts = setting.iter().map(|(place, said)| {
         let unit = Unit { about: place.map(str::to_owned), on: None, ..at.unit(log.run(), step, &Placement::at("")) };
-        // the journal does not have what is sensitive, and late work rests on what is so now
+        // start a new attempt for sensitive values, which the journal lacks, and for duties, which need current values
         let anew = step.sensitive || at.late && matches!(step.body, Body::Controller(_));
         let attempt = log.with_state(|state| {
             let last = state.last_attempt(&unit);
@@ -97,11 +98,11 @@ pub(crate) async fn set_outputs(
     });
     let starts: Vec<UnitStart> = starts.collect();
     let keys: Vec<_> = starts.iter().map(|start| start.key).collect();
-    // what a process before this one began to set is set now, what it has set stays
+    // finish the units that an earlier process started, and keep the values of those that it ended
     let known = |key| log.with_state(|state| state.unit(key).cloned());
     let before: Vec<_> = keys.iter().map(known).collect();
     let new = starts.into_iter().zip(&before).filter(|(_, before)| before.is_none()).map(|(start, _)| start);
-    // no host is touched: the permits are let go
+    // no host is touched, so drop the permits
     drop(log.start(new.collect()).await?);
     for ((key, before), (place, said)) in keys.into_iter().zip(before).zip(setting) {
         if let Some(unit) = before.filter(|unit| unit.end.is_some()) {
@@ -111,7 +112,7 @@ pub(crate) async fn set_outputs(
         let outputs = said.outputs.iter().filter(|_| !step.sensitive);
         log.end(key, Outcome::Ok, outputs::written(outputs, log.redactor()), 0).await?;
         for (name, value) in &said.outputs {
-            // masked, but still a text: released versions let command lines read it
+            // masked, but still a string: released versions let command lines read it
             if step.sensitive {
                 outputs::mask(log.redactor(), &value.clone().concealed());
             }
@@ -124,7 +125,7 @@ pub(crate) async fn set_outputs(
     Ok(())
 }
 
-/// For whom the outputs of a step are kept: each of its hosts, or nobody.
+/// Returns the hosts under which a step's outputs are stored; a single `None` if it has no `hosts`.
 fn places<'a>(step: &Step, hosts: &'a [String]) -> Vec<Option<&'a str>> {
     if step.hosts.is_none() { vec![None] } else { hosts.iter().map(|host| Some(host.as_str())).collect() }
 }

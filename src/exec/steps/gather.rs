@@ -1,4 +1,4 @@
-//! `gather`: probes whose values are kept. Each host is a unit, so that what later steps rest on stands in the journal.
+//! Runs `gather` steps. Each host is a unit, so the journal has the values that later steps depend on.
 
 use futures_util::future::join_all;
 use indexmap::IndexMap;
@@ -46,10 +46,10 @@ impl Run {
             .collect();
         let keys: Vec<_> = starts.iter().map(|start| start.key).collect();
         let new = self.log.with_state(|state| {
-            // what a process before this one began to read is read again
+            // reuse the starts of an earlier process, and read again
             starts.into_iter().filter(|start| state.unit(&start.key).is_none()).collect()
         });
-        // reading needs no writer: the permits are let go
+        // reading needs no writer, so drop the permits
         drop(self.log.start(new).await?);
         let ended = join_all(placements.iter().zip(keys).map(|(placement, key)| async move {
             let began = self.clock.elapsed();
@@ -85,7 +85,7 @@ impl Run {
             let host = placement.subject.as_str();
             match found? {
                 Ok(values) => {
-                    // of several hosts that were asked about one, the first one's values count
+                    // with several executors for one host, the first one's values count
                     if kept.replace(host) == Some(host) {
                         continue;
                     }
@@ -131,15 +131,15 @@ impl Run {
     }
 }
 
-/// Why a probe gave nothing.
+/// Why a probe returned no value.
 struct NoValue {
     why: Box<Reason<String>>,
-    /// Whether its host has gone.
+    /// Whether the connection to the host failed.
     is_lost: bool,
 }
 
 impl Surface<'_> {
-    /// The reason for a probe that gave nothing on a host.
+    /// Builds the reason for a probe that returned no value on a host.
     pub(crate) fn failure(&self, probe: &Probe, error: &ProbeError, host: &str) -> Reason<String> {
         let mut why = error.reason();
         if error.is_of_the_link() {

@@ -1,4 +1,4 @@
-//! A run: its steps are carried out.
+//! The driver of a real run.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +22,7 @@ use crate::runbook::{Body, Reach, Step};
 use crate::template::UnknownReason;
 use crate::transport::Claims;
 
-/// Steps are carried out.
+/// Executes steps on the hosts.
 pub(crate) struct Live;
 
 impl Driver for Live {
@@ -114,7 +114,7 @@ impl Driver for Live {
 }
 
 impl Run {
-    /// Between two batches: the pause, and the person who looks at what the first ones came to.
+    /// Asks for the confirmation of `confirm_after`, and pauses between two batches.
     async fn between_batches(&self, at: &Place, step: &Step, batches: Batches<'_>) -> Result<(), Halt> {
         let Some(rolling) = &step.flow.rolling else { return Ok(()) };
         let Batches { done, all, rest } = batches;
@@ -139,7 +139,8 @@ impl Run {
         }
     }
 
-    /// The `reach` of a step. What looks at other hosts for a late group cannot be put off: its changes would go ahead.
+    /// Returns the effective `reach` of a step. Guards and probes inside a late group cannot be deferred: the group's changes
+    /// would run without them.
     pub(crate) fn reach(&self, step: &Step) -> Reach {
         let for_group = || step.reach == Reach::Later && self.plan.runbook.around(step).iter().any(|it| it.is_late());
         match step.body {
@@ -149,7 +150,7 @@ impl Run {
         }
     }
 
-    /// What hosts that cannot be reached mean for a step: it fails, goes on without them, or is owed to them.
+    /// Handles unreachable hosts by the step's `reach`: fails, skips them, or opens duties.
     async fn go_on_without(&self, at: &Place, step: &Step, missing: &Unreachable) -> Result<(), Halt> {
         let whys: IndexMap<&String, Reason<String>> =
             missing.iter().map(|(host, on)| (host, self.hosts.why_not(host, on))).collect();
@@ -168,7 +169,7 @@ impl Run {
                 whys.iter().map(noted).collect()
             }
             Reach::Later => {
-                // a step of a group that is a duty as a whole is a part of it
+                // the duty of an enclosing group already covers this step
                 let new = self.log.with_state(|state| {
                     let owed = |host: &str| state.open_duties().any(|duty| duty.covers(&step.path, host));
                     whys.iter().filter(|(host, _)| !owed(host)).collect::<Vec<_>>()
@@ -186,7 +187,7 @@ impl Run {
         Ok(())
     }
 
-    /// Nothing is known of what a step finds on hosts that cannot be reached.
+    /// Marks the outputs of a step as unknown on unreachable hosts.
     pub(crate) fn lose_unreachable(&self, at: &Place, step: &Step, whys: &IndexMap<&String, Reason<String>>) {
         for (host, why) in whys {
             outputs::lose(at, step, host, self.redactor().redact(&why.text).as_str());

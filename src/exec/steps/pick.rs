@@ -1,4 +1,4 @@
-//! `pick`: choosing targets, in the order written; a later entry may use an earlier one.
+//! Runs `pick` steps, which choose targets in the written order. A later entry may use an earlier one.
 
 use std::cmp::Ordering;
 
@@ -37,7 +37,7 @@ impl Run {
         Ok(())
     }
 
-    /// The hosts, and why they are these.
+    /// Returns the picked hosts and an explanation of the choice.
     pub(crate) fn choose(&self, at: &Place, pick: &Pick) -> Result<(Vec<String>, String), Stop> {
         self.candidates(at, pick).map_err(|why| {
             let (from, mut unreachable) = (at.scope.resolve(&pick.from).unwrap_or_default(), self.hosts.unreachable());
@@ -96,7 +96,7 @@ fn all_true(at: &Place, pick: &Pick, host: &str) -> Result<bool, String> {
     Ok(true)
 }
 
-/// The one that ranks first; of equals, the first in the order of the inventory, and it is said.
+/// Returns the best host. A tie goes to the first in the inventory, and the explanation mentions it.
 fn rank(
     at: &Place,
     ranking: &Ranking,

@@ -1,4 +1,6 @@
-//! What a step shows on screen and in the report. It is masked first, then cut; the whole lies beside the journal.
+//! Records the output that a step shows on screen and in the report.
+//!
+//! Output is masked first, then truncated. The full text is stored beside the journal.
 
 use crate::action::Printed;
 use crate::base::words::{count, shorten};
@@ -7,13 +9,13 @@ use crate::journal::{JournalError, RunLog};
 use crate::runbook::Step;
 use crate::template::{UnknownReason, Value};
 
-/// So many lines are shown of the start of a long text, and of its end.
+/// Lines shown from each end of a long text.
 const LINES: usize = 25;
 
-/// And so many characters of a line.
+/// Characters shown of each line.
 const WIDTH: usize = 400;
 
-/// Records what an action has to show on a host.
+/// Records the diff and the output of an action on a host.
 pub(crate) async fn printed(log: &RunLog, step: &Step, host: &str, printed: &Printed) -> Result<(), JournalError> {
     if let Some((path, diff)) = printed.diff.as_ref().filter(|_| !step.sensitive) {
         record(log, step, host, (path, diff), true).await?;
@@ -44,7 +46,7 @@ pub(crate) async fn value(
     record(log, step, host, (name, text.as_bytes()), false).await
 }
 
-/// A list of lines as these lines, and other data as JSON.
+/// Formats a list of single-line strings as lines, and other data as JSON.
 fn written(data: &serde_json::Value) -> String {
     let items = data.as_array().filter(|items| !items.is_empty());
     let lines: Option<Vec<&str>> =
@@ -71,7 +73,7 @@ async fn record(
     log.write([Note::Shown(shown).in_step(Some(&step.path), log.redactor().redact(text))]).await
 }
 
-/// Both ends of a text that is too long to show.
+/// Shortens a long text to its two ends; `None` if it fits.
 fn cut(text: &str) -> Option<String> {
     let lines: Vec<&str> = text.trim_end().lines().collect();
     let more = lines.len().saturating_sub(2 * LINES);

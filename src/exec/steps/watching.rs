@@ -1,5 +1,7 @@
-//! The log watch around an action: the end of each log is noted in the same request that starts the action, its lines
-//! are followed from there while the action runs, and judged until they have settled.
+//! Watches logs around an action.
+//!
+//! The request that starts the action also notes the end of each log. Lines are followed from there while the action runs, and
+//! matched until they have settled.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -36,38 +38,38 @@ use crate::watch::{Followed, Follower};
 
 mod until;
 
-/// How many lines of a log are shown when a watch fails.
+/// Number of log lines shown when a watch fails.
 const LAST_LINES: usize = 4;
 
-/// Before a log whose link was lost is followed again.
+/// Delay before following a log again after a lost link.
 const AGAIN: Duration = Duration::from_millis(500);
 
-/// Lines that wait to be judged. The follower on the host waits when there are more: the file is the buffer.
+/// Capacity of the queue of lines. When it is full, the follower on the host waits, so the file is the buffer.
 const QUEUE: usize = 1024;
 
-/// What ends the work of a host before its own end.
+/// Tokens that stop the work on each host early.
 pub(crate) type Cuts = HashMap<String, CancellationToken>;
 
-/// A watch that goes on; nothing, when the step has none.
+/// A running watch; empty if the step has none.
 #[derive(Default)]
 pub(crate) struct Watching(Option<Active>);
 
 struct Active {
     hosts: Vec<String>,
     matcher: Matcher,
-    /// What each expectation is called in reports, and whether undo ends with it.
+    /// The name of each expectation in reports, and whether it is a point of no return.
     entries: Vec<(String, bool)>,
     log: HashMap<String, String>,
     logs: HashMap<String, Logs>,
     lines: mpsc::Receiver<(String, Followed)>,
     /// Keeps `lines` open.
     _sender: mpsc::Sender<(String, Followed)>,
-    /// The followers. Dropped, they end.
+    /// The followers, aborted on drop.
     _tasks: JoinSet<()>,
-    /// How many matches of each expectation stand in the journal.
+    /// The number of recorded matches of each expectation.
     written: Vec<usize>,
     last: HashMap<String, VecDeque<String>>,
-    /// Why a log cannot be read now, where that was said.
+    /// The last reported reason for each unreadable log.
     blind: HashMap<String, String>,
     no_return: Vec<String>,
 }
@@ -76,14 +78,14 @@ struct Active {
 struct Log {
     text: String,
     source: LogSource,
-    /// The host that is asked.
+    /// The host that reads the log.
     at: String,
     user: Option<String>,
 }
 
 impl Run {
-    /// Makes a step's watch ready; `about` are the hosts of the step. Where an action will be `acting`, the end of the log
-    /// is noted with it; elsewhere it was when the action began or the step of `since` did, or is now.
+    /// Starts the watch of a step whose hosts are `about`. On `acting` hosts, the action's request notes the end of the log.
+    /// Elsewhere the watch starts at the position from when the action or the `since` step began, or at the current end.
     pub(crate) async fn watch(
         &self,
         at: &Place,
@@ -113,7 +115,7 @@ impl Run {
                 }
             };
             let (noted, told) = oneshot::channel();
-            // in the same request where the same host is asked
+            // the action's request can note the position only on its own host
             if acting.contains(host) && from.at == *host {
                 logs.insert(host.clone(), Logs { sources: vec![from.source], noted: Some(noted) });
             } else {
@@ -157,7 +159,7 @@ impl Run {
         Ok(Watching(Some(active)))
     }
 
-    /// Where a host's log stood when the action began there, if that is over.
+    /// Returns the log position recorded at the start of the action on a host, if any.
     fn taken(&self, at: &Place, step: &Step, host: &str) -> Option<Result<Cursor, CursorError>> {
         let unit = at.unit(self.log.run(), step, &Placement::at(host));
         let cursor =
@@ -165,7 +167,7 @@ impl Run {
         Some(serde_json::from_value(cursor.as_value().clone()).map_err(CursorError::Stored))
     }
 
-    /// The run that has changed a host since a watch began there, before this process.
+    /// Returns the run that has changed a host since an earlier process began the watch there.
     fn changed_by(&self, at: &Place, step: &Step, watch: &Watch, host: &str) -> Option<&RunId> {
         let Memory { state, again } = self.memory.as_ref()?;
         let (changed, run) = again.changed.get(host)?;
@@ -176,7 +178,7 @@ impl Run {
         (*changed > began).then_some(run)
     }
 
-    /// Where a log stood when its watch began: before this process, or now, which is written down.
+    /// Returns the log position at the start of a watch: from an earlier process, or else the current one, which it records.
     async fn stood(
         &self,
         at: &Place,
@@ -192,7 +194,7 @@ impl Run {
             return Ok(serde_json::from_value(before.as_value().clone()).map_err(CursorError::Stored));
         }
         let cursor = match (memory.and_then(|_| self.began_before(at, step, host)), from.source.clone()) {
-            // it could not be read when the step began, and its engine finds the place by the time
+            // the log was unreadable when the step began, but a container engine can seek by time
             (Some(began), source @ LogSource::Container(_)) => {
                 Ok(Cursor { source, at: log::LogPosition::Container(began) })
             }
@@ -206,13 +208,13 @@ impl Run {
         Ok(cursor)
     }
 
-    /// When a process before this one began the step on a host.
+    /// Returns the time at which an earlier process started the step on a host.
     fn began_before(&self, at: &Place, step: &Step, host: &str) -> Option<String> {
         let unit = at.unit(self.log.run(), step, &Placement::at(host));
         Some(self.memory.as_ref()?.state.last_attempt(&unit)?.started.rfc3339())
     }
 
-    /// Notes where logs stand for the watches whose `since` is this step, which begins now.
+    /// Notes the log positions for the watches whose `since` is the step that now begins.
     pub(crate) async fn mark_logs(&self, at: &Place, began: &Step) -> Result<(), Halt> {
         let since = |step: &&Step| {
             let since = step.watch.as_ref().and_then(|watch| watch.since.as_ref());
@@ -244,14 +246,14 @@ impl Run {
         Ok(())
     }
 
-    /// A watch that is a step of its own.
+    /// Runs a watch that has no action.
     pub(crate) async fn watch_alone(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Halt> {
         let watching = self.watch(at, step, hosts, &[]).await?;
         watching.until_settled(self, at, step, hosts).await
     }
 
-    /// The logs of a part with their ends written down before anybody reads on from there: whatever happens to this
-    /// process, they are known when the part has ended.
+    /// Wraps `logs` so that their positions are recorded before any follower reads from them. The positions then survive a crash
+    /// of this process.
     pub(crate) fn noting<'a>(&'a self, part: &Part<'_>, logs: Logs) -> (Logs, BoxFuture<'a, ()>) {
         let Logs { sources, noted: Some(reader) } = logs else { return (logs, Box::pin(std::future::ready(()))) };
         let (noted, told) = oneshot::channel::<Started>();
@@ -264,7 +266,7 @@ impl Run {
                 log: redactor.redact(LogName::written(&cursor.source)),
                 cursor: redactor.redact_json(serde_json::to_value(cursor).unwrap_or_default()),
             });
-            // a journal that cannot be written shows with the part's end; nobody reads on from what is not written
+            // a journal error surfaces when the part ends; never follow from an unrecorded position
             if self.record(taken).await.is_ok() {
                 let _ = reader.send(started);
             }
@@ -279,12 +281,12 @@ impl Run {
 }
 
 impl Watching {
-    /// The logs that the action on a host must note the ends of.
+    /// Takes the logs whose ends the action on a host must note.
     pub(crate) fn logs(&mut self, host: &str) -> Logs {
         self.0.as_mut().and_then(|active| active.logs.remove(host)).unwrap_or_default()
     }
 
-    /// Does `work` and judges lines beside it.
+    /// Awaits `work` while matching log lines.
     pub(crate) async fn beside<T>(
         &mut self,
         run: &Run,
@@ -307,13 +309,14 @@ impl Watching {
         }
     }
 
-    /// What a host has said that it must never say.
+    /// Describes the forbidden line in a host's log, if there is one.
     pub(crate) fn never(&self, host: &str) -> Option<String> {
         let found = self.0.as_ref()?.matcher.never().find(|(_, found)| found.host == host);
         found.map(|(_, found)| found.forbidden())
     }
 
-    /// Judges until everything has held for `settle`, or the time is over. Named groups become outputs of the step.
+    /// Matches lines until all expectations have held for `settle`, or until the timeout. Named groups become outputs of the
+    /// step.
     pub(crate) async fn until_settled(
         mut self,
         run: &Run,
@@ -355,8 +358,8 @@ impl Watching {
         decided
     }
 
-    /// Lets the watch go: the action has failed, so no expectation is waited for. On the hosts where it has not failed
-    /// it goes on, and must not be undone before it is known whether they are past a point of no return.
+    /// Ends the watch after a failed action, without waiting for expectations. The action continues on the `started` hosts, so
+    /// this first learns whether they pass a point of no return, which an undo must know.
     pub(crate) async fn end(mut self, run: &Run, step: &Step, started: Vec<String>) -> Result<(), JournalError> {
         let (Some(active), Some(watch)) = (&mut self.0, &step.watch) else { return Ok(()) };
         while let Ok((host, message)) = active.lines.try_recv() {
@@ -370,7 +373,7 @@ impl Watching {
 }
 
 impl Active {
-    /// The lines decide.
+    /// Waits until the log lines pass or fail the watch.
     async fn by_lines(
         &mut self,
         run: &Run,
@@ -418,8 +421,8 @@ impl Active {
         Err(Stop::new(kind, code, why).into())
     }
 
-    /// Reads on, until every host of these is past a point of no return, or has said what it must never say, or the time
-    /// is over. At once, where the watch has no such point.
+    /// Reads until each host has passed a point of no return or logged a forbidden line, or until the deadline. Returns at once
+    /// if the watch has no such point.
     async fn no_way_back(
         &mut self,
         run: &Run,
@@ -475,7 +478,7 @@ impl Active {
         Ok(())
     }
 
-    /// Writes down the matches that are not there yet.
+    /// Records new matches.
     async fn write(&mut self, run: &Run, step: &Step) -> Result<(), JournalError> {
         let mut events = Vec::new();
         for (n, (name, no_return)) in self.entries.iter().enumerate() {
@@ -531,7 +534,7 @@ fn watched(at: &Place, watch: &Watch, about: &[String]) -> Result<Vec<String>, S
     at.scope.resolve(selector).map_err(|why| why.message)
 }
 
-/// The named groups of a step's watch, from lines that were written down before.
+/// Restores the named groups of a step's watch from recorded lines.
 pub(crate) fn groups_of<'a>(at: &Place, step: &Step, lines: impl IntoIterator<Item = &'a Matched>) {
     let Some(watch) = &step.watch else { return };
     for matched in lines {
@@ -544,7 +547,7 @@ pub(crate) fn groups_of<'a>(at: &Place, step: &Step, lines: impl IntoIterator<It
         let Some(found) = regex.captures(matched.line.as_str()) else { continue };
         for group in regex.capture_names().flatten() {
             let Some(value) = found.name(group) else { continue };
-            // a line is redacted as a whole, and does not say where
+            // a line is redacted as a whole, so only the mask shows where a secret was
             let hidden = value.as_str().contains(MASK);
             let value = if hidden { Value::unasked(HIDDEN) } else { Output::unless_replaced(value.as_str().into()) };
             at.scope.output(&step.id.value, &matched.host, group, &value);
@@ -552,14 +555,14 @@ pub(crate) fn groups_of<'a>(at: &Place, step: &Step, lines: impl IntoIterator<It
     }
 }
 
-/// Where a log stands now.
+/// Returns the current end of a log.
 async fn stands(look: &dyn HostReader, user: Option<&str>, source: LogSource) -> Result<Cursor, CursorError> {
     let cursors = transport::log::cursors(look, user, &[source]).await?;
     cursors.into_iter().next().ok_or(CursorError::Missing)
 }
 
-/// Follows one log, from the place that the host has noted, until nobody listens. After a lost link it goes on where it
-/// was, so nothing is missed.
+/// Follows one log from the noted position until the receiver is dropped. After a lost link it resumes at the same position, so
+/// no line is missed.
 async fn follow(
     host: String,
     link: Arc<dyn Link>,

@@ -1,5 +1,5 @@
-//! `until`: guards decide when a watch has passed. The lines of the log are evidence beside them, but for those that must
-//! never come.
+//! Watches with `until`, where guards decide the result. Log lines are only evidence, except that a forbidden line fails the
+//! watch.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -13,14 +13,14 @@ use crate::watch::Followed;
 
 use super::{Active, Halt, Place, Run, Stop, StopKind};
 
-/// How long the logs have to show what was written before the guards held.
+/// Timeout for reading the lines that were logged before the guards held.
 const LAG: Duration = Duration::from_secs(3);
 
-/// A log is read up to a moment when it was seen so often since: the first time may have been before.
+/// Polls needed to be sure that a log is read up to now: the first may have started earlier.
 const LOOKS: u8 = 2;
 
 impl Active {
-    /// Waits until the guards hold, and ends at once when a log says what it must never say.
+    /// Waits until the guards hold. Fails at once on a forbidden line.
     pub(super) async fn beside_guards(
         &mut self,
         run: &Run,
@@ -46,7 +46,7 @@ impl Active {
         if matches!(&judgements, Err(Halt::Stop(stop)) if stop.kind == StopKind::Cancelled) {
             return judgements.map(|_| ());
         }
-        // what the log says explains a failure, too
+        // read the logs after a failure too, since they may explain it
         self.catch_up(run, step).await?;
         self.said_never()?;
         run.guards().note_silent(&judgements?);
@@ -61,7 +61,7 @@ impl Active {
         Err(Stop::new(StopKind::Failed, Code::LogForbidden, format!("{}: {}", found.host, found.forbidden())).into())
     }
 
-    /// Reads on until the logs that can be read have shown all that they had at this moment.
+    /// Reads until every readable log is caught up to this moment.
     async fn catch_up(&mut self, run: &Run, step: &Step) -> Result<(), JournalError> {
         if self.matcher.open().is_none() && !self.matcher.forbids() {
             return Ok(());
