@@ -1,5 +1,7 @@
-//! Before a run goes on behind a failure: an undo that did not come to its end leaves hosts neither as they were before nor
-//! as the next steps want them. So it is carried to its end first, and what it puts back is done again.
+//! Finishes an incomplete undo before a run continues past a failure.
+//!
+//! A partial undo leaves hosts in neither the old state nor the state that the next steps expect. So the undo is completed first,
+//! and the undone steps then run again.
 
 use std::sync::Arc;
 
@@ -12,7 +14,7 @@ use crate::runbook::Step;
 
 use super::order::{UndoBatch, unwind};
 
-/// What was put back in part, and where.
+/// Returns the batches that are partly undone.
 fn half_way<'a>(state: &RunState, steps: &[&'a Step]) -> Vec<UndoBatch<'a>> {
     let mut backs = unwind(state, steps, None);
     for back in &mut backs {
@@ -25,7 +27,7 @@ fn half_way<'a>(state: &RunState, steps: &[&'a Step]) -> Vec<UndoBatch<'a>> {
 }
 
 impl Run {
-    /// Puts back what an undo has left half way, when a person wants the run to go on; or says why that cannot be.
+    /// Completes partial undos if the operator wants the run to continue. Stops the run if that fails.
     pub(crate) async fn finish_undo(&mut self, at: &Place) -> Result<(), Halt> {
         let Some(memory) = self.memory.as_ref().filter(|memory| memory.again.goes_on()) else { return Ok(()) };
         let plan = Arc::clone(&self.plan);
@@ -34,7 +36,7 @@ impl Run {
         if backs.is_empty() {
             return Ok(());
         }
-        // its texts may read what steps have found; the walk finds that for itself
+        // undo templates may read step outputs; replay into a copy, since the walk restores its own scope
         let there = at.with(at.scope.clone());
         self.replay(&there, &memory.state, &plan.runbook.steps);
         self.progress.went_on.lock().clear();

@@ -1,4 +1,4 @@
-//! What a person would do to put back what a run left.
+//! Writes instructions for undoing a run by hand.
 
 use crate::action::fleet::Placement;
 use crate::base::ids::UnitKey;
@@ -35,7 +35,7 @@ impl Undoer<'_> {
         stop: &mut Stop,
     ) {
         let gone = past.hosts().join(", ");
-        // a group inside was refused before, and now all around it is
+        // replace the refusal of an inner group with that of the enclosing steps
         match stop.not_undone.take().filter(|lines| lines.end <= stop.next.len()) {
             Some(lines) => drop(stop.next.drain(lines)),
             None => stop.reason.text = format!("{}; {}", stop.reason, past.words()),
@@ -84,7 +84,7 @@ impl Undoer<'_> {
             |unit: &&UnitState| unit.start.unit.host() == placement.subject && unit.start.unit.item == at.scope.index();
         let applied: Vec<&UnitState> = units.filter(here).collect();
         let keys: Vec<UnitKey> = applied.iter().map(|unit| unit.start.key).collect();
-        // what was put back has no copy any more: who looked for it would remove what is right
+        // skip undone entries: their backup is gone, so the instruction would remove a restored file
         let open = numbered(entries).filter(|(number, _)| !self.is_undone(at, step, placement, *number, &keys));
         let lines = open.filter_map(|(_, entry)| match entry {
             UndoEntry::Auto => self.manual_action(at, applied.last()?, step, placement),
@@ -113,7 +113,7 @@ impl Undoer<'_> {
     }
 }
 
-/// What does not come back with the hosts.
+/// Warns about the writes that an undo does not revert.
 fn behind(gone: &str) -> String {
     format!("{gone}: writes accepted since then can only be reverted from this run's backup")
 }

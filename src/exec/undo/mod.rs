@@ -1,8 +1,7 @@
-//! `on_failure: undo`: what it is written on is put back, newest first; what cannot be put back is told, with what a
-//! person can do.
+//! Undoes steps, newest first, for `on_failure: undo`. Reports the changes that it cannot undo, with manual instructions.
 //!
-//! Undoing is work like any other: its units are written down before a host hears of them, in the phase `undo`. On a host
-//! where a step could not be put back nothing older is put back either: it rests on what is newer.
+//! Like all work, undo units are recorded (in the phase `undo`) before a host is contacted. If a step cannot be undone on a host,
+//! older steps are not undone there either: their undo depends on the newer one.
 
 mod finish;
 mod manual;
@@ -40,7 +39,7 @@ use order::{UndoBatch, named, undone, unwind};
 
 pub use requested::{Undone, can_be_undone, undo_run};
 
-/// Hosts on which something is left, and why.
+/// Hosts whose changes cannot be undone, with the reasons.
 pub(super) type Left = IndexMap<String, String>;
 
 /// The hosts on which an undo would change something, and whether it needs the run's backups there.
@@ -104,7 +103,7 @@ impl Undoer<'_> {
         let state = self.log.state();
         let meant = |unit: &&UnitState| !left.contains_key(unit.start.unit.host());
         if state.open_units().filter(meant).any(|unit| unit.start.unit.phase == Phase::Apply) {
-            // it may run at this moment
+            // a unit may still be running
             return Ok(stop);
         }
         let past = self.check_no_return(at, steps).await?;
@@ -113,7 +112,7 @@ impl Undoer<'_> {
             return Ok(stop);
         }
         let backs = unwind(&state, steps, only);
-        // what a process before this one has put back is told as well
+        // also report the steps that an earlier process undid
         let before = if self.memory.is_some() { undone(&state, steps, only) } else { Vec::new() };
         if backs.is_empty() && before.is_empty() {
             return Ok(stop);
@@ -137,7 +136,7 @@ impl Undoer<'_> {
             let none = |back: &&UndoBatch<'_>| matches!(back.step.undo, Undo::None);
             let (kept, backs): (Vec<&UndoBatch<'_>>, Vec<_>) = before.iter().chain(&backs).partition(none);
             if stop.kind == StopKind::Unknown && kept.is_empty() {
-                // whatever it was, it is as it was before
+                // the unknown outcome no longer matters: everything is undone
                 stop.kind = StopKind::Failed;
             }
             let mut told = Vec::new();
@@ -349,12 +348,12 @@ impl Undoer<'_> {
     }
 }
 
-/// The entries of an `undo`, each with the number that its units carry; one that is alone has none.
+/// Pairs the entries of an `undo` with the numbers that their units carry. A single entry has no number.
 pub(super) fn numbered(entries: &[UndoEntry]) -> impl Iterator<Item = (Option<u32>, &UndoEntry)> {
     (0..).map(|n| (entries.len() > 1).then_some(n)).zip(entries)
 }
 
-/// The hosts that placements are about, each once.
+/// Returns the distinct subjects of placements.
 fn abouts<'a>(placements: impl IntoIterator<Item = &'a Placement>) -> Vec<String> {
     let hosts: IndexSet<&String> = placements.into_iter().map(|placement| &placement.subject).collect();
     hosts.into_iter().cloned().collect()

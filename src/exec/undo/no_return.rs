@@ -1,5 +1,4 @@
-//! The point of no return: before anything is undone, the `no_return` guards of what has begun are asked. What they find
-//! on the hosts decides, beside the log lines that were matched before.
+//! Checks for a point of no return before an undo, by the `no_return` guards of started steps and by earlier log matches.
 
 use indexmap::IndexMap;
 
@@ -12,17 +11,17 @@ use crate::runbook::{Body, Step};
 use super::Undoer;
 use super::order::{Point, UndoBatch, past, points};
 
-/// Why nothing can be undone, by host.
+/// The hosts that prevent an undo.
 #[derive(Debug, Default)]
 pub(super) struct Past {
-    /// Hosts past a point of no return, and what was found there; nothing, where a log said it.
+    /// Hosts past a point of no return, with the finding; an empty string for a log match.
     gone: IndexMap<String, String>,
-    /// Hosts that may be past it, and why that is not known.
+    /// Hosts that may be past it, with the reason for the doubt.
     unknown: IndexMap<String, String>,
 }
 
 impl Past {
-    /// By the journal alone.
+    /// Reads the hosts from the journal, without judging guards.
     pub(super) fn known(state: &RunState, steps: &[&Step]) -> Self {
         Self { gone: past(state, steps), unknown: IndexMap::new() }
     }
@@ -51,8 +50,8 @@ impl Past {
 }
 
 impl Undoer<'_> {
-    /// Judges the `no_return` guards of the steps that have begun. A host that is past the point stays so, also for a
-    /// later `refloat undo`.
+    /// Judges the `no_return` guards of the started steps. A host that is past the point stays so, even for a later `refloat
+    /// undo`.
     pub(super) async fn check_no_return(&self, at: &Place, steps: &[&Step]) -> Result<Past, JournalError> {
         let state = self.log.state();
         let mut found = Past::known(&state, steps);
@@ -63,7 +62,7 @@ impl Undoer<'_> {
         Ok(found)
     }
 
-    /// Whether an undo of these steps would be refused now at a point of no return. Nothing is written down.
+    /// Whether a point of no return would refuse an undo of these steps now. Records nothing.
     pub(super) async fn seems_past_return(&self, at: &Place, state: &RunState, steps: &[&Step]) -> bool {
         if !Past::known(state, steps).is_empty() {
             return true;
@@ -78,14 +77,14 @@ impl Undoer<'_> {
         futures_util::future::join_all(asked.collect::<Vec<_>>()).await.contains(&true)
     }
 
-    /// Judges the guards again after a service was stopped, since it ran on after the first check.
+    /// Judges the guards again after a service was stopped, since it kept running after the first check.
     pub(super) async fn recheck_no_return(&self, at: &Place, back: &UndoBatch<'_>) -> Result<Past, JournalError> {
         let mut found = Past::default();
         let stopped = matches!(&back.step.body, Body::Action(action) if action.key() == "service");
         if stopped && back.step.undo.is_auto() && !back.step.no_return.is_empty() {
             let hosts = back.hosts().into_iter().map(str::to_owned).collect();
             self.judge_point(at, &Point { step: back.step, item: back.item, hosts }, &mut found).await?;
-            // it was answered before; what is silent now was stopped
+            // the first check got an answer; silence now comes from the stopped service
             found.unknown.clear();
             self.no_return.lock().extend(found.hosts());
         }
@@ -111,7 +110,7 @@ impl Undoer<'_> {
                 self.guards.write_judgements(&step.path, &judgements).await?;
             }
             match worst(&judgements) {
-                // good news, and the author's message would say the opposite
+                // write a plain note: the author's message would say the opposite
                 Truth::Fails => {
                     self.log.note(Some(&step.path), format!("{host}: not past the point of no return")).await?;
                 }
@@ -129,12 +128,12 @@ impl Undoer<'_> {
     }
 }
 
-/// All must hold: one that does not decides, also beside one that is unknown.
+/// Combines verdicts with a logical AND: a failure outweighs an unknown.
 fn worst(judgements: &[Judgement]) -> Truth {
     judgements.iter().map(|judgement| judgement.verdict).max().unwrap_or(Truth::Fails)
 }
 
-/// What was seen that came to this verdict; first the author's words for what holds.
+/// Describes the observations with this verdict. For guards that hold, the author's message comes first.
 fn seen(judgements: &[Judgement], verdict: Truth) -> String {
     let judged = judgements.iter().filter(|judgement| judgement.verdict == verdict);
     let words = judged.map(|judgement| {

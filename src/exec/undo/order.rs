@@ -1,8 +1,8 @@
-//! What is put back after a failure, and in which order. Pure.
+//! Selects the steps to undo after a failure, and their order. Pure.
 //!
-//! Newest first, on each host: where a step was done by some hosts before and by others after another one, as in batches, it
-//! is put back in as many parts. A host's part of a step is put back when it may have had an effect and was not put back
-//! since; what was skipped, was so already or never started stays as it is.
+//! Each host is undone newest first. A step that hosts ran at different times, as in batches, is undone in as many parts. A
+//! host's part is undone if it may have had an effect and was not undone since. Units that were skipped, changed nothing or never
+//! started are left alone.
 
 use std::collections::HashMap;
 
@@ -14,12 +14,12 @@ use crate::event::{Phase, RunState, UnitState};
 use crate::exec::walk::place::is_within;
 use crate::runbook::{Body, Step};
 
-/// A step to be put back, for one item or without, on hosts that did it one after the other.
+/// A step to undo for one item, on hosts that ran it consecutively.
 #[derive(Debug)]
 pub(super) struct UndoBatch<'a> {
     pub(super) step: &'a Step,
     pub(super) item: Option<u32>,
-    /// Where: the attempts that count there, the oldest first.
+    /// The attempts to undo at each placement, oldest first.
     pub(super) placements: IndexMap<Placement, Vec<UnitKey>>,
 }
 
@@ -29,12 +29,12 @@ impl UndoBatch<'_> {
     }
 }
 
-/// What is to be put back of these steps, on all hosts or only on some.
+/// Returns the batches of these steps that remain to undo, on all hosts or `only` on some.
 pub(super) fn unwind<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>) -> Vec<UndoBatch<'a>> {
     going_back(state, steps, only, false)
 }
 
-/// What was put back of them.
+/// Returns the batches of these steps that are already undone.
 pub(super) fn undone<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>) -> Vec<UndoBatch<'a>> {
     going_back(state, steps, only, true)
 }
@@ -48,7 +48,7 @@ fn going_back<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>,
     let mut backs: Vec<UndoBatch<'a>> = Vec::new();
     for Part { step, item, placement, keys } in parts {
         match backs.last_mut().filter(|back| std::ptr::eq(back.step, step) && back.item == item) {
-            // in the order in which it was done
+            // keep placements in the order in which they ran
             Some(back) => drop(back.placements.shift_insert(0, placement, keys)),
             None => backs.push(UndoBatch { step, item, placements: IndexMap::from([(placement, keys)]) }),
         }
@@ -56,7 +56,7 @@ fn going_back<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>,
     backs
 }
 
-/// The steps, and the hosts, each once.
+/// Lists the distinct step IDs and hosts of batches.
 pub(super) fn named(backs: &[&UndoBatch<'_>]) -> (String, String) {
     let steps: IndexSet<&str> = backs.iter().map(|back| back.step.id.value.as_str()).collect();
     let mut hosts: Vec<&str> = backs.iter().flat_map(|back| back.hosts()).collect();
@@ -65,7 +65,7 @@ pub(super) fn named(backs: &[&UndoBatch<'_>]) -> (String, String) {
     (steps.into_iter().collect::<Vec<_>>().join(", "), hosts.join(", "))
 }
 
-/// The hosts of these steps that are known to be past a point of no return, and what was found there.
+/// Returns the hosts of these steps that are known to be past a point of no return, with the findings.
 pub(super) fn past(state: &RunState, steps: &[&Step]) -> IndexMap<String, String> {
     let of = |path: &String| steps.iter().any(|step| is_within(path, &step.path));
     let gone = state.no_return().iter().filter(|((step, _), _)| of(step));
@@ -122,7 +122,7 @@ fn parts<'a>(state: &RunState, step: &'a Step, only: Option<&[String]>, undone: 
     places.into_iter().map(part).collect()
 }
 
-/// The steps that act, in order.
+/// Returns the action steps, in order.
 fn leaves<'a>(steps: &[&'a Step]) -> Vec<&'a Step> {
     let mut found = Vec::new();
     for &step in steps {
@@ -170,10 +170,9 @@ steps:
         T::default()
     }
 
-    /// A step in a phase, and what became of it on hosts.
+    /// A step, a phase, and the outcome on each host.
     type Row<'a> = (&'a str, Phase, &'a [(&'a str, Outcome)]);
 
-    /// Steps with what became of them on hosts, in order.
     fn history(rows: &[Row<'_>]) -> History {
         let mut history = History::opened();
         for (step, phase, hosts) in rows {
@@ -191,7 +190,7 @@ steps:
         history
     }
 
-    /// What is put back, as `step host host`.
+    /// Lists the batches to undo, as `step host host`.
     fn undone(history: &History, only: Option<&[&str]>) -> Vec<String> {
         let runbook = runbook();
         let only = only.map(|only| only.iter().map(|&host| host.to_owned()).collect::<Vec<_>>());
@@ -273,7 +272,7 @@ steps:
         assert!(past(history.state(), &[other]).is_empty());
     }
 
-    /// One step may be past it on `a`, the group around both on every host that has begun.
+    /// One step may be past the point on `a`, and its group on every host that has started.
     #[test]
     fn a_point_of_no_return_is_asked_where_something_was_begun_and_stands() {
         let guard = "no_return: { path: /x, that: not result.exists }";

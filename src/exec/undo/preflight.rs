@@ -1,4 +1,4 @@
-//! Before a run is put back: what stands in the way of that, and an end for what nobody knows the end of.
+//! Prepares the undo of a run: finds obstacles, and stops units with an unknown outcome.
 
 use std::time::Duration;
 
@@ -20,10 +20,10 @@ use crate::transport::{Command, LinkError, Record};
 use super::order::UndoBatch;
 use super::{Left, Undoer, numbered};
 
-/// What is stopped has so long to end by itself.
+/// Time for a stopped unit to exit before it is killed.
 const GRACE: Duration = Duration::from_secs(5);
 
-/// Whether one of these units of a run keeps something of what was there before, in the folder that the runner has chosen.
+/// Tests whether one of these units has a backup in the runner's folder.
 const KEPT: &str = r#"r=$_root/$1; shift; for k; do [ ! -e "$r/$k.kept" ] || exit 0; done; exit 1"#;
 
 /// Why a step cannot be undone on a host.
@@ -45,14 +45,14 @@ pub(super) enum UndoError {
     Journal(#[from] JournalError),
 }
 
-/// The units that were to do something and of which nobody knows the end.
+/// Returns the applied units whose outcome is unknown, unless they are undone.
 pub(super) fn open(state: &RunState) -> impl Iterator<Item = &UnitState> {
     let applied = state.units().filter(|unit| unit.start.unit.phase == Phase::Apply && unit.is_unresolved());
     applied.filter(|unit| !state.is_undone(&unit.start.unit))
 }
 
 impl Undoer<'_> {
-    /// Describes what remains to undo at a placement; `None` if the step stays as it is.
+    /// Describes the remaining undo entries at a placement; `None` if the step stays as it is.
     pub(super) fn describe(&self, at: &Place, step: &Step, placement: &Placement, since: &[UnitKey]) -> Option<String> {
         let Undo::List(entries) = &step.undo else { return None };
         let ready = |step: &Step| match &step.body {
@@ -108,7 +108,7 @@ impl Undoer<'_> {
                 let Undo::List(entries) = &step.undo else { continue };
                 let auto = numbered(entries).find(|(_, entry)| matches!(entry, UndoEntry::Auto));
                 let why = match &step.body {
-                    // an undo that was cut off may have come as far as that
+                    // check the backup only if an interrupted undo has not yet used it
                     Body::Action(action)
                         if auto.is_some_and(|(n, _)| !self.is_undone(at, step, placement, n, keys)) =>
                     {
@@ -197,7 +197,7 @@ impl Undoer<'_> {
             }
             Record::Ended { exit: 0 } => Outcome::Changed,
             Record::Ended { exit } => Outcome::Failed { reason: failure(Code::ActionFailed, &format!("exit {exit}")) },
-            // the record may have gone with the power
+            // after a reboot the record may be lost
             Record::Never if !restarted => {
                 Outcome::Unreachable { reason: failure(Code::NotStarted, "it never started there") }
             }

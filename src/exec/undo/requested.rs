@@ -1,8 +1,8 @@
-//! `refloat undo`: what a run did is put back later, since a person wants it so, under the run's own plan, journal and
-//! unit keys; [`super::undo`] does it as after a failure.
+//! `refloat undo`: undoes a run on request, with the run's own plan, journal and unit keys.
 //!
-//! What stands in the way is found out before anything is touched: a host on which something cannot be put back is left as
-//! it is, as a whole, and the question says so. What nobody knows the end of is ended on its host first.
+//! The undo itself is the same as after a failure; see [`super::Undoer`]. Obstacles are found before any change. A host on which
+//! one step cannot be undone is left entirely alone, and the question says so. Units with an unknown outcome are stopped on their
+//! hosts first.
 
 use std::sync::Arc;
 
@@ -35,40 +35,40 @@ use crate::transport::Claims;
 use super::order::{UndoBatch, past, points, undone, unwind};
 use super::{Left, Undoer};
 
-/// What is typed, so that a run is put back.
+/// The word that confirms an undo.
 const UNDO: &str = "undo";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Undone {
-    /// It is as it was before, but for what `undo: none` leaves.
+    /// Everything is undone, except steps with `undo: none`.
     Whole,
-    /// Something is left. The last event of the run says what, and how it is put back by hand.
+    /// Some changes remain. The run's last event lists them, with manual instructions.
     Partly,
-    /// Nothing was touched, and the run stands as it ended before.
+    /// No host was touched, and the run keeps its earlier end.
     Untouched {
-        /// As what that counts.
+        /// The verdict of the undo request.
         verdict: Verdict,
         why: String,
-        /// What to type or do instead.
+        /// Suggested commands or manual steps.
         next: Vec<String>,
     },
 }
 
-/// Whether a run has done anything that can be put back, or its undo has not come to its end.
+/// Whether a run has changes that can be undone, or an unfinished undo.
 pub fn can_be_undone(plan: &Plan, state: &RunState) -> bool {
     let steps: Vec<&Step> = plan.runbook.steps.iter().collect();
     let interrupted = state.was_undone() && state.closed().is_none();
     interrupted || unwind(state, &steps, None).iter().any(|back| !matches!(back.step.undo, Undo::None))
 }
 
-/// Puts back what a run did, newest first. `setup.log` is the run's, taken over; `before` is how it ended, if it did.
+/// Undoes a run, newest step first. `setup.log` is the run's reopened journal; `before` is its end, if it has one.
 pub async fn undo_run(setup: Setup, before: Option<Closed>) -> Result<Undone, Broken> {
     let (plan, log) = (Arc::clone(&setup.plan), setup.log.clone());
     let state = log.state();
     let steps: Vec<&Step> = plan.runbook.steps.iter().collect();
     let (mut run, at) = Run::new(setup, Box::new(Live));
     run.replay(&at, &state, &plan.runbook.steps);
-    // who is past the point of no return is not even asked
+    // past the point of no return the undo is refused, so its hosts need no connection
     let all = || unwind(&state, &steps, None).into_iter().chain(undone(&state, &steps, None)).collect();
     let backs: Vec<UndoBatch<'_>> = if past(&state, &steps).is_empty() { all() } else { Vec::new() };
     let asking = points(&state, &steps).into_iter().map(|point| point.step);
@@ -82,7 +82,7 @@ pub async fn undo_run(setup: Setup, before: Option<Closed>) -> Result<Undone, Br
     let (undoer, gates, preflight, locks) = (run.undoer(), run.gates(), run.preflight(), run.locks());
     let request = UndoRequest { log: &log, undoer, gates, preflight, locks };
     let ended = tokio::select! {
-        // first: who leaves stops nothing on the hosts any more
+        // detach takes priority: it must not stop work on the hosts
         biased;
         () = cancel.reached(CancelLevel::Leave) => None,
         ended = request.execute(&at, &steps, &state, before.clone()) => Some(ended),
@@ -103,7 +103,7 @@ pub async fn undo_run(setup: Setup, before: Option<Closed>) -> Result<Undone, Br
     result.map_err(|error| Broken { error, changed: true })
 }
 
-/// Where it is put back, and whom that asks, as the `no_return` guards of `asking` do.
+/// Returns the hosts to connect to: those of the undo, and those that its guards or the `no_return` guards of `asking` read.
 fn needed<'a>(
     plan: &Plan,
     backs: &[UndoBatch<'a>],
@@ -151,7 +151,7 @@ impl UndoRequest<'_> {
             .undo_except(at, steps, None, left, Stop::new(StopKind::Failed, Code::Undone, format!("undone by {by}")))
             .await?;
         if !self.undoer.no_return.lock().is_empty() && stop.kind != StopKind::Unknown {
-            // past the point of no return since a person was asked
+            // a host passed the point of no return after the confirmation
             return self.untouched(Verdict::NeedsAttention, stop, before).await;
         }
         let redact = |text: &str| self.log.redactor().redact(text);
@@ -174,7 +174,7 @@ impl UndoRequest<'_> {
         Ok((closed, if whole { Undone::Whole } else { Undone::Partly }))
     }
 
-    /// The end of an undo that has changed nothing. Nobody reads what a server's process prints, so a note says why.
+    /// Ends an undo that changed nothing. The output of a server's job is not shown, so a note gives the reason.
     async fn untouched(
         &self,
         verdict: Verdict,
@@ -208,7 +208,7 @@ impl UndoRequest<'_> {
         let meant = backs.iter().filter(|back| !matches!(back.step.undo, Undo::None));
         let placements: Vec<&Placement> = meant.flat_map(|back| back.placements.keys()).collect();
         if placements.is_empty() {
-            // a process before this one has put it back, and did not come to its end
+            // an earlier process undid everything, but did not record its end
             return Ok(Left::new());
         }
         if placements.iter().all(|placement| left.contains_key(&placement.subject)) {
@@ -301,7 +301,7 @@ impl UndoRequest<'_> {
 }
 
 impl Run {
-    /// This process leaves before the end.
+    /// Builds the result of an undo after a detach.
     fn left_undoing(&self, before: Option<Closed>) -> (Closed, Undone) {
         let next = format!("to continue the undo: refloat undo {}", self.log.run());
         let why = "detached before everything was undone".to_owned();
