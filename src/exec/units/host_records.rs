@@ -1,4 +1,4 @@
-//! What hosts know of work that a process before this one began, before anything is decided without them.
+//! Checks the records that hosts keep of units started by an earlier process.
 
 use std::collections::HashMap;
 
@@ -18,10 +18,10 @@ use crate::transport::{Command, LinkError, Record};
 
 use super::{Attempt, Units};
 
-/// Whether a key of a run is claimed, in the folder that the runner has chosen.
+/// Tests whether a unit key is claimed in the runner's folder.
 const CLAIMED: &str = "[ -e \"$_root/$1/$2\" ]";
 
-/// Ends with [`TIDIED`] where a run has no records: they are made with its lock, and removed when it ends.
+/// Exits with [`TIDIED`] if a run has no records. They are created with its lock, and removed at its end.
 const RECORDS: &str = "[ -d \"$_root/$1\" ] && [ ! -e \"$_root/$1/over\" ] || exit 3";
 const TIDIED: i32 = 3;
 
@@ -40,7 +40,7 @@ impl Preflight<'_> {
             Stage::Closed { outcome, .. } => Some(outcome.is_good()),
             Stage::Open | Stage::Interrupted => None,
         };
-        // a process that was killed while it tidied up had nothing left to start
+        // a process that was killed during cleanup had no steps left to start
         let pending = self.plan.runbook.steps.iter().find(|step| outcome(step) != Some(true));
         let pending = pending.filter(|step| outcome(step).is_none());
         let changes = |unit: &&UnitState| pending.is_some() && effect(unit).is_some_and(|it| it != Effect::Reads);
@@ -50,7 +50,7 @@ impl Preflight<'_> {
         let mut hosts: IndexMap<&str, Vec<&UnitState>> = IndexMap::new();
         for unit in state.unsettled_units().filter(changes).chain(state.units().filter(|unit| in_doubt(unit))) {
             let on = unit.start.unit.on.as_deref().filter(|on| self.plan.inventory.host(on).is_some());
-            // a restart may take records with it, which each unit finds out for itself
+            // a reboot may lose records; each unit checks for that itself
             let boot = on.and_then(|on| self.hosts.link(on)).map(|link| &link.facts().boot_id);
             if let (Some(on), true) = (on, boot.is_some() && boot == unit.boot.as_ref()) {
                 hosts.entry(on).or_default().push(unit);
@@ -64,7 +64,7 @@ impl Preflight<'_> {
                 is_done && effect(unit).is_some_and(|it| it != Effect::Reads)
             })
         };
-        // who has missed the lock may never have had records
+        // a host that missed the lock may never have had records
         hosts.retain(|host, _| !state.missed_lock(host) || has_acted(host));
         let run = self.log.run();
         let ask = Command { call: "claimed", argv: Some(vec![run.to_string()]), ..Command::script(RECORDS) };
@@ -153,7 +153,7 @@ impl Units<'_> {
         let login = at.login(step, &attempt.placement).ok()?;
         let link = self.hosts.link(&attempt.placement.executor)?;
         match link.fence(&attempt.unit.key(), login.user.as_deref()).await.ok()? {
-            // the record may have gone with the power
+            // after a reboot the record may be lost
             Record::Never if self.boot(attempt).is_some_and(|boot| boot != link.facts().boot_id) => Some(Record::Lost),
             record => Some(record),
         }
@@ -178,7 +178,7 @@ impl Units<'_> {
                 Ok(Record::Ended { exit: 0 }) => {
                     ("succeeded", format!("to continue without it: refloat resume {run} --skip {path}"))
                 }
-                // its record is gone, or the host cannot be asked: a person's word is all there is
+                // the record is gone or the host cannot be asked, so trust the operator's mark
                 Ok(Record::Never | Record::Ended { .. } | Record::Lost) | Err(_) => continue,
             };
             let attempt = former.attempt;

@@ -1,5 +1,4 @@
-//! Reads the last lines of output of running commands, for a live display and for a server. Without a display, no host
-//! is asked.
+//! Reads the last output lines of running commands, for a live display or a server. Without a display, no host is asked.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -45,7 +44,7 @@ impl Units<'_> {
     }
 }
 
-/// What the running units of a run have printed, as far as it was read.
+/// Returns the output read so far of each running unit.
 pub(crate) fn live_output(log: &RunLog) -> Vec<LiveOutput> {
     let open = |state: &RunState| state.open_units().map(|unit| (unit.start.key, unit.start.unit.clone())).collect();
     let open: Vec<_> = log.with_state(open);

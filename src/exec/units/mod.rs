@@ -1,4 +1,4 @@
-//! One unit from its claim to its outcome: permitted once its start is durable, staged, carried out, and written down.
+//! Takes a unit from its claim to its outcome: records its start, stages it, applies it, and records its end.
 
 pub(super) mod host_records;
 pub(super) mod last_line;
@@ -37,13 +37,13 @@ use super::steps::show;
 use super::walk::halt::{Halt, Stop, StopKind, add};
 use super::walk::place::Place;
 
-/// How much of an output stands in the journal itself; the whole lies beside it.
+/// Bytes of output kept in the event. The full output is stored beside the journal.
 const TAIL: usize = 400;
 
-/// What is killed has so long to end by itself.
+/// Time for a stopped unit to exit before it is killed.
 const GRACE: Duration = Duration::from_secs(5);
 
-/// A step at a placement, for the n-th time.
+/// One attempt of a step at a placement.
 #[derive(Clone, Debug)]
 pub(super) struct Attempt {
     pub(super) placement: Placement,
@@ -55,9 +55,9 @@ pub(super) struct Part<'a> {
     pub(super) placement: &'a Placement,
     pub(super) ready: Box<dyn Ready>,
     pub(super) writer: HostWriter<'a>,
-    /// Whether its host has claimed it already: a process before this one had sent it.
+    /// Whether an earlier process sent it, and the host has already claimed it.
     pub(super) begun: bool,
-    /// When this process began with it, by the run's clock.
+    /// The time at which this process started it, by the run's clock.
     pub(super) since: Duration,
 }
 
@@ -138,7 +138,7 @@ impl<'a> Units<'a> {
                 cancelled = wanted;
                 part.writer.interrupt();
                 if let Some(link) = self.hosts.link(&part.placement.executor) {
-                    // an error here shows in the work's own end
+                    // an error here surfaces in the result of the work
                     let _ = link.cancel(part.writer.key(), GRACE).await;
                 }
                 work.await
@@ -165,7 +165,7 @@ impl<'a> Units<'a> {
         };
         let unbegun = matches!(&done, Err(ActionError::Link(error)) if error.not_started());
         self.record_end(at, step, part, &done, millis, unbegun).await?;
-        // what was printed may be large, and each host of the step has some
+        // drop output that is not parsed: it may be large, and every host has some
         let needed = step.parse.is_some();
         Ok(done.map(|all| if needed { all } else { Applied { printed: Printed::default(), ..all } }))
     }
@@ -226,7 +226,7 @@ impl<'a> Units<'a> {
             }
             let (blob, omitted) = self.log.blob(bytes.clone()).await?;
             let omitted = omitted + left_out;
-            // masked before it is cut, or half a secret could stand at the cut
+            // mask before truncating, or the cut could leave half a secret
             let masked = self.log.redactor().redact_bytes(bytes);
             let tail = String::from_utf8_lossy(&masked[masked.len().saturating_sub(TAIL)..]).into_owned();
             let output = EventKind::UnitOutput { key, stream, blob, omitted, tail: self.log.redactor().redact(tail) };
@@ -241,7 +241,7 @@ impl<'a> Units<'a> {
             self.log.note(Some(&step.path), text).await?;
         }
         if let Ok(Applied { artifact: Some((name, bytes)), .. }) = done {
-            // hosts and items have their own, whatever the author called it
+            // make the name unique for each host and item
             let name = format!("{}.{}.{name}", part.placement.subject, &key.to_string()[..8]);
             let blob = self.log.artifact(name, bytes.clone()).await?;
             let tail = self.log.redactor().redact(format!("{} bytes kept as {}", blob.len, blob.file));
@@ -253,7 +253,7 @@ impl<'a> Units<'a> {
 
     /// Stages all parts. If one fails, unstages the others and returns the stop.
     pub(super) async fn stage(&self, at: &Place, step: &Step, parts: &[Part<'_>]) -> Result<Option<Stop>, Halt> {
-        // what has begun was staged by the process before
+        // the previous process already staged the parts that have begun
         let parts: Vec<&Part<'_>> = parts.iter().filter(|part| !part.begun && part.ready.two_phase()).collect();
         if parts.is_empty() {
             return Ok(None);
@@ -262,7 +262,7 @@ impl<'a> Units<'a> {
         if staged.iter().all(Result::is_ok) {
             return Ok(None);
         }
-        // a copy that cannot be taken back is removed by the host's runner when it ends
+        // if unstaging fails, the host's runner removes the copy when it exits
         let good = parts.iter().zip(&staged).filter(|(_, staged)| staged.is_ok());
         join_all(good.map(|(part, _)| part.ready.unstage(&part.writer))).await;
         let gave_up = |staged: &Result<(), ActionError>| matches!(staged, Ok(()) | Err(ActionError::Cancelled { .. }));
@@ -285,7 +285,7 @@ impl<'a> Units<'a> {
                     });
                     Err(error)
                 }
-                // a resumed run then begins anew on all of them
+                // record them as unreachable, so that a resumed run restarts all of them
                 _ if only_cut_off => {
                     Err(LinkError::Unreachable { reason: "rolled back: another host was lost".to_owned() }.into())
                 }
@@ -301,7 +301,7 @@ impl<'a> Units<'a> {
         Ok(Some(stop.saying(text)))
     }
 
-    /// Stages all parts at once. When one fails or the run is cancelled, those that take long give up.
+    /// Stages all parts at once. A failure or a cancel interrupts the slow ones.
     async fn stage_all(&self, parts: &[&Part<'_>]) -> Vec<Result<(), ActionError>> {
         let interrupt = || parts.iter().for_each(|part| part.writer.interrupt());
         let all = join_all(
@@ -317,7 +317,7 @@ impl<'a> Units<'a> {
         }
     }
 
-    /// A writer whose progress is on screen.
+    /// Creates a writer that reports its progress to the live display.
     fn writer(&self, link: &'a dyn Link, permit: Permit, ready: &dyn Ready) -> HostWriter<'a> {
         let (log, key) = (self.log, *permit.key());
         HostWriter::new(link, permit).reading(self.hosts.source(ready, link)).telling(move |line| {
@@ -400,7 +400,7 @@ impl<'a> Units<'a> {
     }
 }
 
-/// Keeps the outputs of a step on a host.
+/// Stores the outputs of a step on a host in the scope.
 pub(super) fn keep_outputs(
     redactor: &Redactor,
     at: &Place,
@@ -419,7 +419,7 @@ pub(super) fn millis_since(clock: &dyn Clock, began: Duration) -> u64 {
     u64::try_from(clock.elapsed().saturating_sub(began).as_millis()).unwrap_or(u64::MAX)
 }
 
-/// What a step gives on a host: what its action has by itself, and what `outputs` names.
+/// Evaluates a step's outputs on a host: the action's own, and those that `outputs` names.
 fn outputs(at: &Place, step: &Step, host: &str, applied: &Applied) -> Result<IndexMap<String, Value>, Stop> {
     let mut all = match &applied.result {
         Value::Map(result) => IndexMap::clone(result),
@@ -446,7 +446,7 @@ fn outputs(at: &Place, step: &Step, host: &str, applied: &Applied) -> Result<Ind
     Ok(all)
 }
 
-/// The outputs that the author named, worked out from what the action gave.
+/// Evaluates the step's `outputs` against the result of its action.
 pub(super) fn named_outputs(at: &Place, step: &Step, host: &str, result: &Value) -> Result<Vec<(String, Value)>, Stop> {
     let named = step.outputs.iter().map(|(name, expression)| {
         let value = expression.eval(&View::new(&at.scope, Some(host), Some(result.clone())));
@@ -456,7 +456,7 @@ pub(super) fn named_outputs(at: &Place, step: &Step, host: &str, result: &Value)
     named.collect()
 }
 
-/// What a sensitive step said is not told where it failed, either.
+/// Removes the output of a sensitive step from its error.
 fn kept_quiet(step: &Step, done: Done) -> Done {
     match done {
         Err(ActionError::Failed { code, exit, printed, .. }) if step.sensitive => {

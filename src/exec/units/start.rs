@@ -1,5 +1,4 @@
-//! What the journal says of a step before it is started somewhere: nothing, in a run that was never interrupted. Else where
-//! it is to be done, where the host is asked what became of it, where it is done, and where only a person can tell.
+//! Decides from the journal, for each unit of a step, whether to start it, ask its host, keep its outcome, or ask the operator.
 
 use crate::action::Effect;
 use crate::action::fleet::Placement;
@@ -16,22 +15,22 @@ use crate::transport::Record;
 
 use super::{Attempt, Units};
 
-/// What to do about a unit, by what became of its attempts.
+/// The next action for a unit, given its earlier attempts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum ResumeDecision {
-    /// It is started, as this attempt.
+    /// Start this attempt.
     Start(u32),
-    /// It was started, and nobody wrote down what became of it: the host is asked under the same key.
+    /// The attempt started but has no recorded outcome: ask the host under the same key.
     Ask(u32),
-    /// It is done.
+    /// The unit succeeded with this outcome.
     Done(&'static str),
-    /// This attempt failed before this process took the run over, and nobody said that it is to be tried again.
+    /// The attempt failed in an earlier process, and no retry was requested.
     Failed(u32),
-    /// It may have run: the host may know by now, or a second time is harmless, or a person decides.
+    /// The attempt may have run. Ask the host, repeat it if that is harmless, or let the operator decide.
     Doubt(u32),
 }
 
-/// Decides by the last attempt. `first` is the unit in its first.
+/// Decides by the last attempt. `first` is the unit's first attempt.
 pub(crate) fn turn(state: &RunState, first: &Unit, effect: Effect) -> ResumeDecision {
     let Some(unit) = state.last_attempt(first) else { return ResumeDecision::Start(1) };
     let attempt = unit.start.unit.attempt;
@@ -52,21 +51,21 @@ pub(crate) fn turn(state: &RunState, first: &Unit, effect: Effect) -> ResumeDeci
     }
 }
 
-/// What the journal says of a step at its placements.
+/// The placements of a step, sorted by their state in the journal.
 #[derive(Default)]
 pub(crate) struct Turns {
-    /// It has not begun there.
+    /// Attempts to start.
     pub(crate) fresh: Vec<Attempt>,
-    /// It was started and nobody knows what became of it: the host is asked.
+    /// Started attempts whose outcome the host must report.
     pub(crate) asked: Vec<Attempt>,
-    /// Whether it is done somewhere and has changed something.
+    /// Whether a finished unit made a change.
     pub(crate) changed: bool,
-    /// It failed somewhere before.
+    /// The merged failures from earlier processes.
     pub(crate) failed: Option<Stop>,
 }
 
 impl Run {
-    /// Where the step is to be done now, and what became of it where it is done.
+    /// Decides on each placement of a step, and replays the units that are done.
     pub(crate) async fn turns(
         &self,
         at: &Place,
@@ -115,7 +114,7 @@ impl Run {
         Ok(turns)
     }
 
-    /// Whether `done_when` says that a unit of which nobody knows was carried out; then that is written down.
+    /// Whether `done_when` shows that a unit with an unknown outcome took effect. If so, records that.
     async fn is_seen_done(&self, at: &Place, step: &Step, attempt: &Attempt) -> Result<bool, Halt> {
         if step.done_when.is_empty() {
             return Ok(false);
@@ -130,7 +129,7 @@ impl Run {
         Ok(true)
     }
 
-    /// Whether `done_when` says of what was lost sight of just now that it was carried out. The truth may lag.
+    /// Like [`Self::is_seen_done`], for a unit whose outcome was just lost. Waits for `done_when`, since the effect may lag.
     pub(crate) async fn turns_out_done(&self, at: &Place, step: &Step, attempt: &Attempt) -> Result<bool, Halt> {
         if step.done_when.is_empty() {
             return Ok(false);
@@ -142,7 +141,7 @@ impl Run {
         }
     }
 
-    /// It may have run, and only a person can tell.
+    /// Builds the stop for an attempt that may have run, which only the operator can resolve.
     fn doubt(&self, step: &Step, placement: &Placement, attempt: u32) -> Stop {
         let why = format!("{placement}: attempt {attempt} may have run; retrying could apply it twice");
         let seen = if step.done_when.is_empty() { "" } else { "; its `done_when` does not hold now" };
@@ -150,7 +149,7 @@ impl Run {
         Stop { next: self.ways_on(step, placement, Effect::Once), ..stop }.on([placement.subject.clone()])
     }
 
-    /// What to do about a unit of which nobody knows.
+    /// Suggests how to resolve a unit with an unknown outcome.
     pub(crate) fn ways_on(&self, step: &Step, placement: &Placement, effect: Effect) -> Vec<String> {
         let (path, run) = (&step.path, self.log.run());
         if effect != Effect::Once {
@@ -170,7 +169,7 @@ impl Run {
 }
 
 impl Units<'_> {
-    /// The next attempt of what may be done any number of times, or the one that has not ended.
+    /// Returns the unfinished attempt of a repeatable unit, or else its next attempt.
     pub(crate) fn next_attempt(&self, at: &Place, step: &Step, placement: &Placement) -> Attempt {
         let first = at.unit(self.log.run(), step, placement);
         let attempt = match self.decide(at, &first, Effect::Reads) {
@@ -218,13 +217,13 @@ impl Units<'_> {
         self.log.with_state(|state| state.last_attempt(first).map_or(0, |unit| unit.start.unit.attempt))
     }
 
-    /// The decision that stands if an earlier process ended the attempt and nobody asked for a retry.
+    /// Returns the outcome that stands if an earlier process ended the attempt and no retry was requested.
     fn earlier_decision(&self, at: &Place, first: &Unit, attempt: u32) -> Option<ResumeDecision> {
         let Memory { state, again } = self.memory?;
         let unit = state.unit(&Unit { attempt, ..first.clone() }.key())?;
         let outcome = &unit.end.as_ref()?.outcome;
         match outcome {
-            // put back since: that stays so, unless the run goes on from there
+            // undone since: it stays undone, unless the run continues past it
             good if good.is_good() => (!again.goes_on()).then(|| ResumeDecision::Done(good.name())),
             // it never began
             Outcome::Unreachable { .. } => None,
@@ -233,7 +232,7 @@ impl Units<'_> {
         }
     }
 
-    /// What a retry repeats: units that failed in an earlier process, and units that ended well while their step failed.
+    /// Returns the units that a retry repeats: those that failed in an earlier process, or ended well while their step failed.
     pub(crate) fn units_to_retry(&self, at: &Place, step: &Step, stop: &Stop) -> Result<Redo, Halt> {
         let mut again = Redo::clone(&at.redo);
         for placement in at.placements(step, &stop.hosts)? {
