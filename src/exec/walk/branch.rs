@@ -1,4 +1,4 @@
-//! What the branches of a group with `parallel_steps` know of each other. Each step of the group is a branch.
+//! The state shared by the branches of a group with `parallel_steps`. Each step of the group is a branch.
 
 use std::collections::HashSet;
 use std::sync::{Arc, OnceLock};
@@ -23,7 +23,7 @@ pub(crate) struct Fork {
 struct State {
     /// The first step that failed.
     failed: Option<String>,
-    /// After a resume: the branches that had a failure, and have not yet come to where they were.
+    /// After a resume: the branches that had a failure, and have not yet caught up.
     behind: HashSet<usize>,
 }
 
@@ -33,7 +33,7 @@ impl Fork {
         Arc::new(Self { path: path.to_owned(), unready: OnceLock::new(), state })
     }
 
-    /// A step has failed, so no branch starts anything new.
+    /// Records a failed step, after which no branch starts new work.
     pub(crate) fn fail(&self, step: &str) {
         self.state.send_modify(|state| {
             state.failed.get_or_insert_with(|| step.to_owned());
@@ -45,7 +45,7 @@ impl Fork {
         self.until(|state| state.failed.is_some()).await;
     }
 
-    /// Why nothing new may start, if so.
+    /// Fails if a step has failed, so that no new work may start.
     pub(crate) fn check(&self) -> Result<(), Stop> {
         match &self.state.borrow().failed {
             Some(step) => {
@@ -55,7 +55,7 @@ impl Fork {
         }
     }
 
-    /// A branch has come to new work, or to its end.
+    /// Notes that a branch has reached new work or its end.
     pub(crate) fn caught_up(&self, branch: usize) {
         self.state.send_if_modified(|state| state.behind.remove(&branch));
     }
@@ -76,6 +76,6 @@ impl Fork {
 pub(crate) struct Branch {
     pub(crate) fork: Arc<Fork>,
     pub(crate) number: usize,
-    /// How many groups are around the branch, that of the fork included.
+    /// The number of enclosing groups, including that of the fork.
     pub(crate) depth: usize,
 }

@@ -1,4 +1,6 @@
-//! What a run and a dry run do differently at the steps of one walk. [`crate::exec::steps::live::Live`] acts, [`crate::exec::check::DryRun`] looks.
+//! The operations in which a run and a dry run differ.
+//!
+//! [`crate::exec::steps::live::Live`] applies steps, and [`crate::exec::check::DryRun`] predicts them.
 
 use indexmap::IndexMap;
 
@@ -14,7 +16,7 @@ use super::halt::{Failed, Halt, Stop};
 use super::place::Place;
 use super::skip::Skip;
 
-/// How a step ended well.
+/// The outcome of a successful step.
 #[derive(Clone, Debug)]
 pub(crate) enum Ended {
     Ok,
@@ -23,7 +25,7 @@ pub(crate) enum Ended {
 }
 
 impl Ended {
-    /// With the part of the step before it: it changed something if one did, and is skipped if both are.
+    /// Merges with the outcome of the step's previous part: changed if either is, skipped if both are.
     pub(crate) fn after(self, before: Option<Self>) -> Self {
         match (before, self) {
             (None, now) => now,
@@ -34,22 +36,22 @@ impl Ended {
     }
 }
 
-/// Hosts that a step is about, and those on which it cannot run since they are unreachable.
+/// Maps each host of a step to its unreachable executors.
 pub(crate) type Unreachable = IndexMap<String, Vec<String>>;
 
-/// What happens where the walk arrives.
+/// Executes or predicts the steps that the walk reaches.
 pub(crate) trait Driver: Send + Sync {
-    /// Steps lack a password. A dry run goes on, and reports it at each of them.
+    /// Handles steps that lack a password. A dry run continues, and reports it at each step.
     fn denied(&self, _run: &Run, _at: &Place, _denied: &[Denied<'_>]) -> Result<(), Stop> {
         Ok(())
     }
 
-    /// Before the first step.
+    /// Called before the first step.
     fn start<'a>(&'a self, _run: &'a Run, _at: &'a Place) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async { Ok(()) })
     }
 
-    /// The step that picks the hosts of this one, where the walk can arrive before they are picked.
+    /// Returns the step that picks this step's hosts, if they are still unknown. Only a dry run has such steps.
     fn picked_later(&self, _at: &Place, _step: &Step) -> Option<String> {
         None
     }
@@ -59,12 +61,12 @@ pub(crate) trait Driver: Send + Sync {
         false
     }
 
-    /// A step begins.
+    /// Called when a step begins.
     fn begin<'a>(&'a self, _run: &'a Run, _at: &'a Place, _step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async { Ok(()) })
     }
 
-    /// A step that is no group, for these hosts.
+    /// Handles a leaf step on these hosts.
     fn step<'a>(
         &'a self,
         run: &'a Run,
@@ -73,7 +75,7 @@ pub(crate) trait Driver: Send + Sync {
         hosts: Vec<String>,
     ) -> BoxFuture<'a, Result<Ended, Halt>>;
 
-    /// A step has ended: how that counts.
+    /// Called when a step ends; may replace its result.
     fn end<'a>(
         &'a self,
         _run: &'a Run,
@@ -84,12 +86,12 @@ pub(crate) trait Driver: Send + Sync {
         Box::pin(async { ended })
     }
 
-    /// What later steps read of how a step ended.
+    /// Stores a step's outcome for later steps to read.
     fn keep(&self, at: &Place, step: &Step, _hosts: &[String], outcome: &StepOutcome) {
         at.scope.outcome(&step.id.value, "", outcome.name());
     }
 
-    /// Some hosts of a step cannot be reached.
+    /// Handles the unreachable hosts of a step.
     fn unreachable<'a>(
         &'a self,
         run: &'a Run,
@@ -98,10 +100,11 @@ pub(crate) trait Driver: Send + Sync {
         missing: &'a Unreachable,
     ) -> BoxFuture<'a, Result<(), Halt>>;
 
-    /// Whether a step is wanted for a host: no condition speaks against it, and this one is unknown before another step.
+    /// Called when no condition of `when` is false for a host. `unknown` is set if a condition depends on a step that has not
+    /// run.
     fn wanted(&self, step: &Step, host: Option<&str>, unknown: Option<&UnknownReason>) -> Result<(), Stop>;
 
-    /// Between two batches, of which `done` are over and `next` is about to begin.
+    /// Called between two batches.
     fn pause<'a>(
         &'a self,
         _run: &'a Run,
@@ -112,8 +115,8 @@ pub(crate) trait Driver: Send + Sync {
         Box::pin(async { Ok(()) })
     }
 
-    /// After a round of a step with `repeat`: whether its guards are asked to decide on another. A dry run looks at one
-    /// round, and says here what it knows of the rest.
+    /// Whether to judge the guards of `repeat` after a round. A dry run checks one round, and records its forecast for the rest
+    /// here.
     fn repeats<'a>(
         &'a self,
         _run: &'a Run,
@@ -124,12 +127,12 @@ pub(crate) trait Driver: Send + Sync {
         Box::pin(async { Ok(true) })
     }
 
-    /// Whether the guards of `still` hold right before a step.
+    /// Checks the guards of `still` right before a step.
     fn still<'a>(&'a self, _run: &'a Run, _at: &'a Place, _step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async { Ok(()) })
     }
 
-    /// What must hold after the last step of a group: on the hosts where it was done before, and on those that went through.
+    /// Checks the result of a group after its last step. `done` hosts needed no work; `open` hosts ran the steps.
     fn follow_up<'a>(
         &'a self,
         _run: &'a Run,
@@ -141,20 +144,19 @@ pub(crate) trait Driver: Send + Sync {
         Box::pin(async { Ok(()) })
     }
 
-    /// The last event of a walk that came to its end.
+    /// Builds the last event of a completed walk.
     fn closed(&self, run: &Run, at: &Place) -> Closed;
 
-    /// What becomes of what the run has claimed on its hosts; none: it had nothing there.
+    /// Returns the cleanup for the run's claims on its hosts; `None` if it holds none.
     fn claims(&self, claims: Claims) -> Option<Claims>;
 }
 
-/// Where a rolling step is among its batches.
+/// The progress of a rolling step.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Batches<'a> {
-    /// How many are over.
+    /// The number of finished batches.
     pub(crate) done: usize,
-    /// How many there are.
     pub(crate) all: usize,
-    /// The hosts of those to come.
+    /// The hosts of the remaining batches.
     pub(crate) rest: &'a [String],
 }

@@ -1,4 +1,4 @@
-//! One run from its first event to its last.
+//! Executes one run, from connecting to its last event.
 
 use std::fmt::Write as _;
 use std::sync::Arc;
@@ -22,19 +22,17 @@ use super::driver::Driver;
 use super::halt::{Halt, Stop, StopKind};
 use super::place::Place;
 
-/// The journal could not be written any more.
+/// A journal error that ended the run.
 #[derive(Debug, thiserror::Error)]
 #[error("{error}")]
 pub struct Broken {
-    /// Why.
     #[source]
     pub error: JournalError,
-    /// Whether anything may have been changed on a host before.
+    /// Whether a host may have been changed before the error.
     pub changed: bool,
 }
 
-/// Executes a plan to its end and returns what was written down as its last event. An error is the journal's: nothing
-/// was begun after it.
+/// Executes a plan and returns its closing event. No work starts after a journal error.
 pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
     let plan = Arc::clone(&setup.plan);
     let is_dry = setup.log.with_state(|state| state.header().mode == Mode::Check);
@@ -45,14 +43,14 @@ pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
     *run.progress.looked_at.lock() = Some(std::collections::HashSet::new());
     let (cancel, lost) = (run.cancel.clone(), run.log.lost());
     let ended = tokio::select! {
-        // first: who leaves stops nothing on the hosts any more
+        // detach takes priority: it must not stop work on the hosts
         biased;
         () = cancel.reached(CancelLevel::Leave) => None,
         error = lost => Some(Err(error)),
         ended = Box::pin(run.everything(&at)) => Some(ended),
     };
     let ended = ended.unwrap_or_else(|| {
-        // without a last word to the hosts, of which some may be silent
+        // drop the links without cleanup, since some hosts may not answer
         run.hosts.links.clear();
         Ok(run.detached())
     });
@@ -62,7 +60,7 @@ pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
         Err(_) => Claims::Keep,
         Ok(closed) => run.log.with_state(|state| host_locks::claims(state, closed.verdict, changed)),
     };
-    // before the last event: what every host has done is written down, and nobody tidies after a run that is closed
+    // release before the last event: all outcomes are recorded, and a closed run gets no cleanup
     let left = match run.driver.claims(claims) {
         Some(claims) => run.locks().release(claims).await,
         None => Ok(()),
@@ -75,7 +73,7 @@ pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
 }
 
 impl Run {
-    /// Everything, from the first step on. An error is the journal's.
+    /// Runs the initial checks and all steps, and builds the closing event.
     async fn everything(&mut self, at: &Place) -> Result<Closed, JournalError> {
         if let Some((path, stop)) = self.preflight().unreachable_work() {
             return Ok(self.stopped(at, &path, &stop).await);
@@ -117,14 +115,14 @@ impl Run {
         }
     }
 
-    /// Every step is done.
+    /// Builds the closing event of a run that finished every step.
     pub(crate) fn done(&self, at: &Place) -> Closed {
         let book = &self.plan.runbook;
         let of = |expression: &Expr, host: Option<&str>| {
             let value = expression.eval(&View::new(&at.scope, host, None));
             value.map_or_else(|error| serde_json::Value::String(format!("unknown: {error}")), |value| value.to_json())
         };
-        // as a part would give them: one of each host by its name, that of an only host as it is
+        // as in a part, a per-host output is a map by host name, or the bare value for a single host
         let (own, hosts) = (outputs_of_hosts(book), at.scope.static_targets().get(HOSTS));
         let outputs = book.outputs.iter().map(|(name, expression)| {
             let value = match hosts.filter(|_| own.contains(&name.as_str())).map(Vec::as_slice) {
@@ -146,7 +144,7 @@ impl Run {
         }
     }
 
-    /// This process leaves before the end.
+    /// Builds the closing event after a detach.
     pub(crate) fn detached(&self) -> Closed {
         let (run, open) = (self.log.run(), self.log.with_state(|state| state.open_units().count()));
         let verb = if self.log.with_state(RunState::is_in_duty) { Resumed::DUTY } else { Resumed::RESUME };
@@ -168,7 +166,7 @@ impl Run {
 
     async fn stopped(&self, at: &Place, path: &str, stop: &Stop) -> Closed {
         let past_return = !self.progress.no_return.lock().is_empty();
-        // begun by a process before this one, which did not come to it; or in doubt since a duty
+        // a unit of an earlier process is still open, or a duty has put the proof in doubt
         let open = self.log.with_state(|state| state.open_units().next().is_some() || state.unproved().is_some());
         let verdict = if open { Verdict::NeedsAttention } else { stop.verdict(self.has_changed_hosts(), past_return) };
         let next = self.next(at, path, stop).await;
@@ -195,7 +193,7 @@ impl Run {
         }
     }
 }
-/// What a run has done that came to its end, and what not: left out by a person, owed to hosts, failed where it may.
+/// Summarizes a finished run, with its skipped steps, open duties and tolerated failures.
 pub(crate) fn what_is_done(state: &RunState) -> String {
     let mut skipped: IndexMap<&str, Vec<&str>> = IndexMap::new();
     for step in state.steps() {

@@ -1,8 +1,7 @@
-//! Groups, and runbooks that others use: what is asked around them as a whole, who leaves them, what is undone there, and
-//! what always runs.
+//! Runs groups and parts (`use`): their guards, tolerated failures, undo and `always` steps.
 //!
-//! In a rolling group the hosts of a batch that have not failed go through it to its end, also when more have failed
-//! than may: none is left half way. Then the run stops, and no further batch begins.
+//! In a rolling group the remaining hosts of a batch finish it even after too many failures, so no host is left halfway. Then the
+//! run stops, and no further batch begins.
 
 use indexmap::IndexMap;
 
@@ -17,16 +16,16 @@ use super::halt::{Failed, Halt, Stop, StopKind};
 use super::place::{Group, Place, Redo, Tally, is_within};
 use super::skip::Skip;
 
-/// What is asked before the first step, answered.
+/// Result of the checks before the first step of a group.
 enum Before {
-    /// It is to be done: not for the hosts where it is done already, but for the others.
+    /// The group must run on the `open` hosts; `done_when` already holds on the `done` hosts.
     Todo { done: Vec<String>, open: Vec<String> },
-    /// It is done already, and nothing of it runs.
+    /// `done_when` holds everywhere, so no step runs.
     Done,
 }
 
 impl Run {
-    /// A group, for the hosts of a batch; `all` are those of the group.
+    /// Runs a group for one batch. `all` are the hosts of the whole group.
     pub(crate) async fn group(
         &self,
         at: &Place,
@@ -42,7 +41,7 @@ impl Run {
             return Ok(Ended::Ok);
         };
         let at = at.without(done.iter().cloned());
-        // who leaves the group takes part in what always runs
+        // hosts that leave the group still run its `always` steps
         let last = at.inside(Group::default()).regardless_of_siblings();
         let inside = at.inside(Group::new(step, batch, std::mem::take(tally)));
         let mut result = if step.flow.parallel_steps {
@@ -52,7 +51,7 @@ impl Run {
         };
         if result.is_ok() {
             result = match self.after_last(&inside, step, &done, &open).await {
-                // who is not as it must be leaves the group, as who failed in one of its steps
+                // a host that fails the final checks leaves the group, as after a failed step
                 Err(Halt::Stop(stop)) if Group::is_of_hosts(step) => {
                     let left = self.tolerates(&inside, step, &mut Tally::default(), &stop).await.map_err(here)?;
                     if left { Ok(()) } else { Err(here(stop.into())) }
@@ -74,7 +73,7 @@ impl Run {
         self.always(&last, step, (batch, all), result).await.map(|()| Ended::Ok)
     }
 
-    /// The steps of another runbook, in its own names.
+    /// Runs the steps of another runbook, in its own scope.
     pub(crate) async fn part(&self, at: &Place, step: &Step, uses: &Use, hosts: Vec<String>) -> Result<Ended, Failed> {
         let here = |halt: Halt| (step.path.clone(), halt);
         let failed = |why: String| here(Stop::bad_expression(why).into());
@@ -99,7 +98,7 @@ impl Run {
         Ok(Ended::Ok)
     }
 
-    /// Right before the first step: `done_when` and `still`.
+    /// Checks `done_when` and `still` right before the first step.
     async fn before_first(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<Before, Halt> {
         let (done, open) = if step.hosts.is_some() {
             self.guards().partition_done(at, step, hosts.to_vec()).await?
@@ -118,7 +117,7 @@ impl Run {
         Ok(Before::Todo { done, open })
     }
 
-    /// After the last step: `done_when` and `verify`, on the hosts that went through it.
+    /// Checks `done_when` and `verify` after the last step, on the hosts that are still in the group.
     async fn after_last(&self, at: &Place, step: &Step, done: &[String], open: &[String]) -> Result<(), Halt> {
         let left = at.left_beside();
         let stayed = open.iter().filter(|host| at.includes(host) && !left.contains(host)).cloned().collect::<Vec<_>>();
@@ -128,7 +127,7 @@ impl Run {
         self.driver.follow_up(self, at, step, done, &stayed).await
     }
 
-    /// Whether the others go on without the hosts that failed; then these take no part in what follows.
+    /// Whether the run continues without the failed hosts. If so, records that they left.
     pub(crate) async fn tolerates(
         &self,
         at: &Place,
@@ -137,7 +136,7 @@ impl Run {
         stop: &Stop,
     ) -> Result<bool, Halt> {
         let failed = matches!(stop.kind, StopKind::Failed | StopKind::Refused | StopKind::Unreachable);
-        // what a log has to say is decided for all hosts together
+        // a watch is judged for all hosts together
         if !failed || stop.hosts.is_empty() || step.watch.is_some() || self.cancel.ends().await {
             return Ok(false);
         }
@@ -162,7 +161,7 @@ impl Run {
         hosts.retain(|host| !left.iter().any(|stop| stop.hosts.contains(host)));
     }
 
-    /// `on_failure: undo` of a group that is about hosts: where it failed, and what failed of it.
+    /// Applies `on_failure: undo` of a group with `hosts` to the hosts that failed.
     pub(crate) async fn undo_failed(
         &self,
         at: &Place,
@@ -183,11 +182,11 @@ impl Run {
                 let reasons: Vec<&str> = left.values().map(String::as_str).collect();
                 let stop = Stop::new(StopKind::Failed, Code::ActionFailed, reasons.join("; ")).on(&hosts);
                 let stop = self.undoer().undo(at, &[step], Some(&hosts), stop).await.map_err(here)?;
-                // what could not be put back is nothing that may be left behind
+                // a failed undo is never tolerated
                 if stop.kind == StopKind::Unknown { Err((step.path.clone(), stop.into())) } else { Ok(()) }
             }
             Err((path, Halt::Stop(stop))) => {
-                // the others have done their part; what is not about single hosts is about all of the batch
+                // undo only the failed hosts, or the whole batch if the failure names none
                 let failed: Vec<String> =
                     stop.hosts.iter().chain(left.keys()).filter(|host| batch.contains(host)).cloned().collect();
                 let only = if stop.hosts.is_empty() { batch.to_vec() } else { failed };
@@ -198,7 +197,7 @@ impl Run {
         }
     }
 
-    /// The steps of a group that run whatever happened; not when a person ended the run, or nothing can be written.
+    /// Runs the `always` steps of a group, except after a cancel or a journal error.
     async fn always(
         &self,
         at: &Place,
@@ -233,7 +232,7 @@ impl Run {
         }
     }
 
-    /// What always runs has run, and then a step of the group was begun anew, by `--retry-failed`: it runs once more.
+    /// Returns the `always` steps to repeat, because `--retry-failed` restarted a step of the group after they ran.
     fn overtaken(&self, at: &Place, step: &Step, (batch, all): (&[String], &[String])) -> Redo {
         let mut again = Redo::clone(&at.redo);
         if self.memory.is_none() {
@@ -253,7 +252,7 @@ impl Run {
                 again.units.extend(after.iter().map(|(_, unit)| (unit.start.unit.done(), unit.start.unit.attempt)));
             }
         });
-        // and so are the groups around them
+        // also repeat the steps and groups that contain these units
         let steps = self.plan.runbook.all_steps().into_iter().map(|step| &step.path).filter(|path| always(path));
         let overtaken = steps.filter(|path| again.units.keys().any(|unit| is_within(&unit.step, path)));
         let overtaken: Vec<String> = overtaken.cloned().collect();

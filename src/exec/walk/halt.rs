@@ -1,4 +1,4 @@
-//! Why a run does not go on, as a value.
+//! The reasons for which a run stops.
 
 use indexmap::IndexSet;
 
@@ -9,47 +9,43 @@ use crate::journal::JournalError;
 /// Why a step ended the run.
 #[derive(Clone, Debug)]
 pub(crate) struct Stop {
-    /// What it means for the step.
     pub(crate) kind: StopKind,
     pub(crate) reason: Box<Reason<String>>,
-    /// What to type or do next.
+    /// Suggested commands or manual steps.
     pub(crate) next: Vec<String>,
-    /// The lines of `next` that say what to do where nothing is undone.
+    /// The lines of `next` that explain a refused undo.
     pub(crate) not_undone: Option<std::ops::Range<usize>>,
-    /// The hosts on which it went wrong; empty: it is not about single hosts.
+    /// The failed hosts; empty if the failure is not specific to a host.
     pub(crate) hosts: Vec<String>,
-    /// The codes with which commands ended, where it is about commands.
+    /// The exit codes of the failed commands.
     pub(crate) exits: Vec<Option<i32>>,
-    /// How often it was tried when a process before this one saw it fail, by the journal; 0: it failed just now.
+    /// The attempts used when an earlier process saw the failure; 0 for a new failure.
     pub(crate) tried: u32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StopKind {
-    /// A guard or a gate said no.
+    /// A guard or a gate refused.
     Refused,
-    /// Hosts lack what later steps need. Nothing was changed, and nothing goes on over it.
+    /// Hosts lack requirements of later steps. Nothing was changed, and `on_failure` does not apply.
     Unready,
-    /// Something did not work.
     Failed,
-    /// A host could not be reached.
     Unreachable,
-    /// It is not known what happened.
+    /// The outcome is unknown.
     Unknown,
-    /// A person ended it.
     Cancelled,
-    /// A step that ran beside it failed. Their group ends with that failure, never with this.
+    /// A step in a parallel branch failed. Their group ends with that failure, never with this kind.
     Sibling,
 }
 
-/// A stop, or the journal's failure, which stops everything.
+/// A stop, or a journal error, which ends all work.
 #[derive(Debug)]
 pub(crate) enum Halt {
     Stop(Stop),
     Journal(JournalError),
 }
 
-/// Why steps did not go on, and the path of the one at which they stopped.
+/// The path of the step that halted, and the reason.
 pub(crate) type Failed = (String, Halt);
 
 impl From<JournalError> for Halt {
@@ -83,7 +79,7 @@ impl Stop {
         }
     }
 
-    /// The same cause in other words.
+    /// Replaces the message and keeps the cause.
     pub(crate) fn saying(mut self, text: String) -> Self {
         self.reason.text = text;
         self
@@ -94,15 +90,15 @@ impl Stop {
         self
     }
 
-    /// It went wrong on these hosts.
+    /// Adds failed hosts.
     pub(crate) fn on(mut self, hosts: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.hosts.extend(hosts.into_iter().map(Into::into));
         self
     }
 
-    /// How a run ends that went on over failures, each with the path of its step: at the first of them, and all are named.
+    /// Builds the final stop of a run that continued after failures. It uses the first failure, and names all failed steps.
     pub(crate) fn after_all(mut failed: Vec<(String, Self)>) -> Option<(String, Self)> {
-        // a step that goes over items may have failed with several
+        // a step may have failed for several items
         let paths: IndexSet<String> = failed.iter().map(|(path, _)| path.clone()).collect();
         let (path, stop) = (!failed.is_empty()).then(|| failed.swap_remove(0))?;
         let what = match paths.len() {
@@ -151,7 +147,7 @@ impl From<Stop> for Halt {
     }
 }
 
-/// One more stop: the worse counts, and all are told.
+/// Merges a stop into `stops`, keeping the most severe kind.
 pub(crate) fn add(stops: &mut Option<Stop>, stop: Stop) {
     *stops = Some(match stops.take() {
         None => stop,
@@ -159,7 +155,7 @@ pub(crate) fn add(stops: &mut Option<Stop>, stop: Stop) {
     });
 }
 
-/// Two stops as one: the worse counts, and both are told.
+/// Merges two stops, keeping the more severe kind and both messages.
 pub(crate) fn worse(a: Stop, b: Stop) -> Stop {
     let rank = |stop: &Stop| match stop.kind {
         StopKind::Unknown => 4,

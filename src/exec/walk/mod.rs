@@ -1,8 +1,8 @@
-//! The walk over the steps: in order, and each over its items, its batches and its hosts.
+//! Walks the steps in order, each over its items, batches and hosts.
 //!
-//! Items come one after the other; for each of them the batches one after the other; of a group all its steps for a batch,
-//! of any other step the batch in waves of at most `parallel` hosts. What the journal says is done is not done again, so
-//! going on without a host that failed is the same as asking for the rest once more.
+//! Items run in sequence, and so do the batches of each item. A group runs all its steps for one batch; a leaf step runs a batch
+//! in waves of at most `parallel` hosts. Work that the journal has as done is not repeated, so to continue without a failed host,
+//! the walk runs the step again for the other hosts.
 
 pub(super) mod branch;
 pub(super) mod driver;
@@ -39,14 +39,14 @@ use parallel::sibling_failed;
 use place::{Group, Place, Tally, is_within};
 use skip::Skip;
 
-/// Whom a step is carried out for.
+/// The hosts that a step runs for, or the reason to skip it.
 pub(super) enum Wanted {
     Yes(Vec<String>),
     No(Skip),
 }
 
 impl Run {
-    /// Steps in order.
+    /// Runs steps in order.
     pub(super) fn steps<'a>(&'a self, at: &'a Place, steps: &'a [Step]) -> BoxFuture<'a, Result<(), Failed>> {
         Box::pin(async move {
             for step in steps {
@@ -97,7 +97,7 @@ impl Run {
             unknown,
         };
         self.record([opened]).await.map_err(|error| here(error.into()))?;
-        // what a part gives is the same for every host
+        // the outputs of a part are the same for every host
         let own = if matches!(step.body, Body::Use(_)) { Vec::new() } else { hosts.clone() };
         at.scope.open(&step.id.value, &own);
         let ended = match (self.driver.begin(self, at, step).await, self.skips.reason(step), lists) {
@@ -124,11 +124,11 @@ impl Run {
                 why.outcome(self.redactor())
             }
             Err((_, Halt::Stop(stop))) => stop.outcome(self.redactor()),
-            // nothing can be written any more
+            // the journal is broken, so the end cannot be recorded
             Err((_, Halt::Journal(_))) => return ended.map(|_| ()),
         };
         self.driver.keep(at, step, &own, &outcome);
-        // one of which a process before this one began a part, that this one did not come to, is not over
+        // keep the step open while a unit of an earlier process has no outcome
         if !self.log.with_state(|state| state.open_units().any(|unit| unit.start.unit.step == step.path)) {
             let unwanted = matches!(&ended, Ok(Ended::Skipped(Skip::WhenFalse)));
             let reads =
@@ -142,7 +142,7 @@ impl Run {
         }
     }
 
-    /// What a failure does, by what is written on the step.
+    /// Applies the step's `on_failure`.
     async fn failed(&self, at: &Place, step: &Step, path: String, stop: Stop) -> Result<(), Failed> {
         if matches!(stop.kind, StopKind::Unready | StopKind::Sibling) {
             return Err((path, stop.into()));
@@ -154,7 +154,7 @@ impl Run {
         let group = matches!(step.body, Body::Group(_));
         let about_hosts = group && step.hosts.is_some();
         match decided {
-            // a group that is about hosts was put back batch by batch, but for what a person decides only now
+            // a group with `hosts` was already undone batch by batch, unless the operator chose the undo just now
             Some(OnFailure::Undo) if !about_hosts || written != decided => {
                 let only = (about_hosts && !stop.hosts.is_empty()).then(|| stop.hosts.clone());
                 match self.undoer().undo(at, &[step], only.as_deref(), stop).await {
@@ -169,7 +169,7 @@ impl Run {
                 self.progress.went_on.lock().push((path, stop));
                 Ok(())
             }
-            // of any other step it was asked host by host
+            // a leaf step has already checked this in each wave
             _ if group => match self.tolerates(at, step, &mut Tally::default(), &stop).await {
                 Ok(true) => Ok(()),
                 Ok(false) => Err((path, stop.into())),
@@ -179,7 +179,7 @@ impl Run {
         }
     }
 
-    /// A step, over its items.
+    /// Runs a step for each of its items.
     async fn items(
         &self,
         at: &Place,
@@ -219,7 +219,7 @@ impl Run {
         Ok(ended?.unwrap_or(Ended::Ok))
     }
 
-    /// A step over its batches, for one item or without. `tally` counts the hosts that fail.
+    /// Runs the batches of a step for one item. `tally` counts the failed hosts.
     pub(super) async fn batches(
         &self,
         at: &Place,
@@ -234,10 +234,10 @@ impl Run {
         let at = at.inside(Group::default());
         self.leave_as_before(&at, step, &mut hosts, tally);
         let meant = match self.wanted(&at, step, hosts.clone()).await {
-            // who cannot be reached, where that is no failure, and for whom it is not wanted: nothing of it
+            // drops the hosts whose `when` is false, and unreachable hosts where `reach` allows it
             Ok(Wanted::Yes(meant)) => meant,
             Ok(Wanted::No(why)) => return Ok(Ended::Skipped(why)),
-            // who cannot be reached has failed before the first batch
+            // unreachable hosts count as failed before the first batch
             Err(Halt::Stop(stop)) if self.tolerates(&at, step, tally, &stop).await.map_err(here)? => {
                 let reached = hosts.iter().filter(|host| !stop.hosts.contains(host)).cloned().collect();
                 self.filter_by_when(&at, step, reached).map_err(here)?
@@ -251,7 +251,7 @@ impl Run {
     async fn each_batch(&self, at: &Place, step: &Step, hosts: &[String], tally: &mut Tally) -> Result<Ended, Failed> {
         let here = |halt: Halt| (step.path.clone(), halt);
         let sizes = step.flow.rolling.as_ref().map(|rolling| rolling.sizes(hosts.len()));
-        // without hosts there is one pass all the same, for what is about none
+        // a step without hosts still gets one pass
         let sizes = sizes.filter(|sizes| !sizes.is_empty()).unwrap_or_else(|| vec![hosts.len()]);
         let mut rest = hosts;
         let mut ended: Option<Ended> = None;
@@ -277,10 +277,10 @@ impl Run {
         Ok(ended.unwrap_or(Ended::Ok))
     }
 
-    /// A step that is no group, for the hosts of a batch.
+    /// Runs a leaf step for one batch, in waves.
     async fn waves(&self, at: &Place, step: &Step, batch: &[String], tally: &mut Tally) -> Result<Ended, Halt> {
         let most = step.flow.parallel.unwrap_or(usize::MAX).max(1);
-        // without hosts there is one wave all the same
+        // a step without hosts still gets one wave
         let waves: Vec<&[String]> = if batch.is_empty() { vec![batch] } else { batch.chunks(most).collect() };
         let mut ended: Option<Ended> = None;
         for wave in waves {
@@ -299,7 +299,7 @@ impl Run {
         let mut attempt = 1;
         loop {
             match self.driver.step(self, &at, step, hosts.clone()).await {
-                // where it went well it is done, and not tried again
+                // hosts that succeeded are done, and are not retried
                 Err(Halt::Stop(stop)) if self.tries_again(&at, step, attempt.max(stop.tried), &stop).await? => {
                     attempt = attempt.max(stop.tried) + 1;
                     at = at.doing_again(self.units().units_to_retry(&at, step, &stop)?);
@@ -316,7 +316,7 @@ impl Run {
         }
     }
 
-    /// Whether a step that failed is tried again; then the pause is over.
+    /// Whether to retry a failed step. Waits for the retry delay before it returns true.
     async fn tries_again(&self, at: &Place, step: &Step, attempt: u32, stop: &Stop) -> Result<bool, Halt> {
         let Some(retry) = &step.flow.retry else { return Ok(false) };
         let code = |exit: &Option<i32>| exit.is_some_and(|exit| retry.exit_codes.contains(&exit));
@@ -340,7 +340,7 @@ impl Run {
         }
     }
 
-    /// Whether a step is wanted, and for which of its hosts: `when`, an empty target, and hosts that cannot be reached.
+    /// Selects the hosts that a step runs for, by `when` and reachability.
     pub(super) async fn wanted(&self, at: &Place, step: &Step, hosts: Vec<String>) -> Result<Wanted, Halt> {
         self.guards().require_reachable(at, step, &hosts)?;
         if step.hosts.is_none() {
@@ -371,7 +371,7 @@ impl Run {
     }
 }
 
-/// What a skipped step would have picked are targets without hosts.
+/// Sets the targets of a skipped `pick` to no hosts.
 pub(super) fn nobody_picked(at: &Place, step: &Step) {
     if let Body::Pick(picks) = &step.body {
         for pick in picks {
@@ -380,19 +380,19 @@ pub(super) fn nobody_picked(at: &Place, step: &Step) {
     }
 }
 
-/// The steps that find something for each item of a step.
+/// Returns the IDs of a step and its members, whose outputs are kept for each item.
 pub(super) fn ids_within<'a>(at: &'a Place, step: &Step) -> Vec<&'a str> {
     let within = at.scope.book().own_steps().into_iter().filter(|other| is_within(&other.path, &step.path));
     within.map(|other| other.id.value.as_str()).collect()
 }
 
-/// The hosts that have one of these items.
+/// Returns the hosts that have this item.
 pub(super) fn hosts_with(step: &Step, hosts: &[String], items: &Items) -> Vec<String> {
     let has = |host: &&String| step.hosts.is_some() && items.of.contains_key(*host);
     hosts.iter().filter(has).cloned().collect()
 }
 
-/// The items as they are written down: for each an object, by host.
+/// Converts items to their recorded form: a list of maps by host.
 fn as_value(lists: &[Items]) -> Value {
     let of = |items: &Items| Value::map(items.of.iter().map(|(host, item)| (host.clone(), item.clone())));
     lists.iter().map(of).collect()

@@ -1,10 +1,10 @@
-//! `parallel_steps`: the steps of a group run at the same time, each as a branch of the walk.
+//! Runs the steps of a group with `parallel_steps` concurrently, each as a branch of the walk.
 //!
-//! No branch is ever dropped. After a failure each ends what it has begun, runs its `always`, and starts no further step,
+//! No branch is ever dropped. After a failure each finishes its started work, runs its `always`, and starts no further step,
 //! item, batch or attempt. The group fails when all have ended, so an undo never meets a running step.
 //!
-//! A resumed run walks every branch again. What was begun is taken up even after a failure, since its outcome must be
-//! recorded. New work waits until the branches that had failures have met them again.
+//! A resumed run walks every branch again. Started work is taken up even after a failure, since its outcome must be recorded. New
+//! work waits until the branches that had failures have reached them again.
 
 use std::collections::HashSet;
 
@@ -22,7 +22,6 @@ use super::halt::{Failed, Halt, Stop, StopKind, worse};
 use super::place::{Place, Redo, is_within};
 
 impl Run {
-    /// The steps of a group, all at once.
     pub(crate) async fn parallel(&self, at: &Place, group: &Step) -> Result<(), Failed> {
         let members = group.members();
         // a person answers one question at a time
@@ -51,7 +50,7 @@ impl Run {
         merge(ended)
     }
 
-    /// Where the next step runs: without the hosts that have left in other branches. An error if it must not start.
+    /// Returns the place of the next step, without the hosts that left in other branches. Fails if the step must not start.
     pub(crate) async fn admit(&self, at: &Place, step: &Step) -> Result<Place, Stop> {
         if let Some(memory) = self.memory.as_ref().filter(|_| !at.branches.is_empty())
             && let Some(opening) = memory.taken_up(at, step)
@@ -63,7 +62,7 @@ impl Run {
         Ok(if left.is_empty() { at.same() } else { at.without(left) })
     }
 
-    /// Whether a step goes on with a further item, batch or wave: that of this place, on these hosts.
+    /// Checks that a step may start its next item, batch or wave on these hosts.
     pub(crate) async fn may_continue(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Stop> {
         // a group stops before its next step
         if step.members().is_empty() && self.cancel.ends().await {
@@ -79,9 +78,9 @@ impl Run {
         self.may_start(at, step).await
     }
 
-    /// Whether new work of a step may start.
+    /// Checks that a step may start new work.
     pub(crate) async fn may_start(&self, at: &Place, step: &Step) -> Result<(), Stop> {
-        // the way to a unit that still runs may lead over items that had nothing to do
+        // to reach a unit that still runs, the walk may have to pass items that had no work
         let runs =
             || self.log.with_state(|state| state.open_units().any(|unit| is_within(&unit.start.unit.step, &step.path)));
         if at.branches.is_empty() || runs() {
@@ -95,8 +94,7 @@ impl Run {
         Ok(())
     }
 
-    /// A step has failed. Stops the other branches at once, before any `always` runs, unless a group around the step may
-    /// still bear the failure.
+    /// Stops the other branches after a failure, before any `always` runs, unless an enclosing group may still tolerate it.
     pub(crate) fn stop_siblings(&self, at: &Place, step: &Step, (path, halt): &Failed) {
         let Halt::Stop(stop) = halt else { return };
         if stop.kind == StopKind::Sibling || at.may_tolerate(&stop.hosts) {
@@ -114,7 +112,7 @@ impl Run {
     }
 }
 
-/// Waits until a step in another branch has failed; for ever, where there is none.
+/// Waits until a step in another branch has failed. Never returns outside a branch.
 pub(crate) async fn sibling_failed(at: &Place) {
     if at.branches.is_empty() {
         return std::future::pending().await;
@@ -149,7 +147,7 @@ impl Memory {
             .without(own.into_iter().filter(|host| left.contains(host) && !opening.hosts.contains(host)))
     }
 
-    /// Whether anything failed in a step, in this pass.
+    /// Whether a step or one of its members failed in this pass.
     fn had_failure(&self, at: &Place, step: &Step) -> bool {
         let inside =
             self.state.steps().filter(|known| known.phase == Phase::Apply && is_within(&known.step, &step.path));
@@ -165,7 +163,7 @@ impl Memory {
     }
 }
 
-/// How a group ends, from how its branches did: at the first step that failed, in written order, with every reason.
+/// Merges the results of branches. The group fails at the first failed step in written order, with all reasons.
 fn merge(branches: Vec<Result<(), Failed>>) -> Result<(), Failed> {
     let mut stops = Vec::new();
     for (path, halt) in branches.into_iter().filter_map(Result::err) {

@@ -1,5 +1,4 @@
-//! Where the walk is, as a value: whoever enters a group, an item or a batch is handed a place of its own, so that nothing is
-//! set and put back.
+//! The position of the walk, as a value. Each group, item and batch gets its own place, so no state is set and reset.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -19,44 +18,40 @@ use crate::text::Amount;
 use super::branch::{Branch, Fork};
 use super::halt::{Halt, Stop};
 
-/// Where the walk is.
+/// A position in the walk.
 #[derive(Debug)]
 pub(crate) struct Place {
-    /// What texts read here.
+    /// The values that templates read here.
     pub(crate) scope: RunScope,
-    /// The numbers of the items and batches around, from the outside in.
+    /// The indexes of the enclosing items and batches, outermost first.
     pub(crate) pass: Vec<u32>,
-    /// Whether steps are applied or undone.
     pub(crate) phase: Phase,
-    /// Which entry of an `undo` list it is.
+    /// The index in an `undo` list.
     pub(crate) entry: Option<u32>,
-    /// What is done again here, although it ended.
     pub(crate) redo: Arc<Redo>,
-    /// The hosts of the innermost batch around; none: nothing is rolling.
+    /// The hosts of the innermost batch; `None` outside a rolling step.
     pub(crate) batch: Option<Arc<[String]>>,
-    /// The branches of `parallel_steps` around, from the outside in.
+    /// The enclosing branches of `parallel_steps`, outermost first.
     pub(crate) branches: Vec<Branch>,
-    /// The run is over, and this is a duty or its proof: values are set anew, and nobody expects the symptom.
+    /// Whether this is a duty or its proof, after the end of the run. Then `set` runs again, and symptoms are not rechecked.
     pub(crate) late: bool,
-    /// Hosts that take no part.
     excluded: Arc<IndexSet<String>>,
-    /// The groups around, from the outside in.
+    /// The enclosing groups, outermost first.
     groups: Vec<Arc<Group>>,
 }
 
-/// What is done again, although it ended.
+/// Finished work that must run again.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Redo {
-    /// Steps, since something was done that they follow.
+    /// Paths of steps that repeat because earlier work has run again.
     pub(crate) steps: HashSet<String>,
-    /// Units, by their first attempt, and the attempt that ended well while their step did not.
+    /// Maps a unit's first attempt to the attempt that ended well while its step failed.
     pub(crate) units: HashMap<Unit, u32>,
-    /// Attempts that failed before this process.
+    /// Attempts that failed in an earlier process.
     pub(crate) failed: HashSet<UnitKey>,
 }
 
 impl Place {
-    /// At the first step.
     pub(crate) fn start(scope: RunScope) -> Self {
         Self {
             scope,
@@ -85,60 +80,58 @@ impl Place {
         }
     }
 
-    /// With other names or items.
     pub(crate) fn with(&self, scope: RunScope) -> Self {
         Self { scope, ..self.same() }
     }
 
-    /// In the names of a step, after the end of the run.
+    /// Enters the scope of a step after the end of the run.
     pub(crate) fn later_at(&self, step: &Step) -> Self {
         Self { late: true, ..self.with(self.scope.around(&step.path)) }
     }
 
-    /// For one of the items of a step.
+    /// Enters an item of a step.
     pub(crate) fn of_item(&self, items: Items) -> Self {
         let pass = [&self.pass[..], &[items.index]].concat();
         Self { pass, ..self.with(self.scope.of_items(Some(items))) }
     }
 
-    /// In one of the batches of a step.
+    /// Enters a batch of a step.
     pub(crate) fn of_batch(&self, n: u32, hosts: &[String]) -> Self {
         Self { batch: Some(hosts.into()), ..self.in_pass([&self.pass[..], &[n]].concat()) }
     }
 
-    /// In this pass of the loops around.
     pub(crate) fn in_pass(&self, pass: Vec<u32>) -> Self {
         Self { pass, ..self.same() }
     }
 
-    /// Inside of a group, from which hosts can leave.
+    /// Enters a group, which hosts can leave.
     pub(crate) fn inside(&self, group: Group) -> Self {
         let groups = self.groups.iter().cloned().chain([Arc::new(group)]).collect();
         let gone = self.gone();
         Self { groups, ..if gone.is_empty() { self.same() } else { self.without(gone) } }
     }
 
-    /// In one of the branches of the innermost group.
+    /// Enters a branch of the innermost group.
     pub(crate) fn in_branch(&self, fork: &Arc<Fork>, number: usize) -> Self {
         let mut place = self.inside(Group::default());
         place.branches.push(Branch { fork: Arc::clone(fork), number, depth: self.groups.len() });
         place
     }
 
-    /// The branches of the innermost group have ended: who left one of them has left the group.
+    /// Joins the branches of the innermost group: a host that left a branch has left the group.
     pub(crate) fn join(&self, branches: &[Self]) {
         if let Some(group) = self.groups.last() {
             group.state.lock().gone.extend(branches.iter().flat_map(Self::gone));
         }
     }
 
-    /// Who has left a group with `parallel_steps` around, in any of its branches.
+    /// Returns the hosts that have left an enclosing group with `parallel_steps`, in any branch.
     pub(crate) fn left_beside(&self) -> Vec<String> {
         let groups = self.branches.iter().filter_map(|branch| self.groups[..branch.depth].last());
         groups.flat_map(|group| group.state.lock().gone.clone()).collect()
     }
 
-    /// Where steps run whatever happens in other branches.
+    /// Returns a place whose steps run even if other branches fail.
     pub(crate) fn regardless_of_siblings(&self) -> Self {
         Self { branches: Vec::new(), ..self.same() }
     }
@@ -147,22 +140,20 @@ impl Place {
         Self { excluded: Arc::new(self.excluded.iter().cloned().chain(hosts).collect()), ..self.same() }
     }
 
-    /// Where more is done again.
     pub(crate) fn doing_again(&self, redo: Redo) -> Self {
         Self { redo: Arc::new(redo), ..self.same() }
     }
 
-    /// Where what was done here is undone.
     pub(crate) fn undoing(&self) -> Self {
         Self { phase: Phase::Undo, ..self.same() }
     }
 
-    /// At one of the entries of an `undo` list.
+    /// Enters an entry of an `undo` list.
     pub(crate) fn at_entry(&self, entry: Option<u32>) -> Self {
         Self { entry, ..self.same() }
     }
 
-    /// Where a step is done for these hosts: on each of them, or on every host of `run_on`.
+    /// Returns the placements of a step for these hosts: on each host itself, or on every host of `run_on`.
     pub(crate) fn placements(&self, step: &Step, hosts: &[String]) -> Result<Vec<Placement>, Stop> {
         let Some(run_on) = &step.flow.run_on else {
             return Ok(hosts.iter().map(|host| Placement::at(host.as_str())).collect());
@@ -178,7 +169,7 @@ impl Place {
         Ok(hosts.iter().flat_map(on_each).collect())
     }
 
-    /// An action at each placement, every text rendered.
+    /// Renders an action for each placement.
     pub(crate) fn prepare<'a>(
         &self,
         action: &dyn Action,
@@ -222,23 +213,23 @@ impl Place {
         !self.excluded.contains(host) && self.groups.last().is_none_or(|group| !group.state.lock().gone.contains(host))
     }
 
-    /// Who has left the innermost group.
+    /// Returns the hosts that have left the innermost group.
     fn gone(&self) -> IndexSet<String> {
         self.groups.last().map(|group| group.state.lock().gone.clone()).unwrap_or_default()
     }
 
-    /// What has become of the innermost group, when it is over.
+    /// Takes the failures of the innermost group after its end.
     pub(crate) fn leaving(&self) -> Leaving {
         self.groups.last().map(|group| std::mem::take(&mut *group.state.lock())).unwrap_or_default()
     }
 
-    /// Whether a group around might go on without one of these hosts.
+    /// Whether an enclosing group might continue without one of these hosts.
     pub(crate) fn may_tolerate(&self, hosts: &[String]) -> bool {
         self.groups.iter().any(|group| hosts.iter().any(|host| group.hosts.contains(host)))
     }
 
-    /// Whether so many hosts may fail at a step: by its own count, or by that of the innermost group in which they stand
-    /// for themselves. Then they take no part in what follows there.
+    /// Whether these hosts may fail at a step, by its own tally or that of the innermost group that tracks them. If so, they are
+    /// excluded from the rest of that group.
     pub(crate) fn tolerates(&self, step: &Step, tally: &mut Tally, hosts: &[String], why: &str) -> bool {
         let around = self.groups.iter().rposition(|group| hosts.iter().all(|host| group.hosts.contains(host)));
         let own = tally.bears(hosts);
@@ -254,36 +245,36 @@ impl Place {
     }
 }
 
-/// A group around the walk.
+/// A group that the walk is in.
 #[derive(Debug, Default)]
 pub(crate) struct Group {
-    /// The hosts of its batch, where each stands for itself: one that fails leaves the group.
+    /// The hosts of its batch, if they fail independently: a failed host leaves the group.
     hosts: Vec<String>,
-    /// Whether the others go on when more have failed than may.
+    /// Whether the other hosts finish the batch after too many failures.
     to_the_end: bool,
     state: Mutex<Leaving>,
 }
 
-/// Who has left a group.
+/// The hosts that have left a group.
 #[derive(Debug, Default)]
 pub(crate) struct Leaving {
-    /// How many may fail, over all batches.
+    /// The failures over all batches.
     pub(crate) tally: Tally,
-    /// Those of its batch that failed, and why.
+    /// The failed hosts of this batch, with the reasons.
     pub(crate) failed: IndexMap<String, String>,
-    /// The step at which the last one did.
+    /// The path of the step of the last failure.
     pub(crate) at: String,
-    /// All that take no part any more.
+    /// All hosts that no longer take part.
     gone: IndexSet<String>,
 }
 
 impl Group {
-    /// Whether hosts stand for themselves in a group.
+    /// Whether the hosts of a group fail independently.
     pub(crate) fn is_of_hosts(step: &Step) -> bool {
         step.hosts.is_some() && (step.flow.rolling.is_some() || step.flow.tolerate.is_some())
     }
 
-    /// For a batch of its hosts.
+    /// Creates the group for one batch.
     pub(crate) fn new(step: &Step, batch: &[String], tally: Tally) -> Self {
         if !Self::is_of_hosts(step) {
             return Self::default();
@@ -306,12 +297,12 @@ impl Group {
     }
 }
 
-/// Whether a step is this one, or one of the group that this one is, by their paths.
+/// Whether the path `step` equals `around` or lies inside it.
 pub(crate) fn is_within(step: &str, around: &str) -> bool {
     step.strip_prefix(around).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
-/// The hosts that failed where so many may.
+/// Counts failed hosts against the limit of `tolerate`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Tally {
     allowed: usize,
@@ -319,30 +310,29 @@ pub(crate) struct Tally {
 }
 
 impl Tally {
-    /// Nobody has failed yet, and of `all` hosts so many may.
+    /// Starts a count of failures among `all` hosts.
     pub(crate) fn new(tolerate: Option<Amount>, all: usize) -> Self {
         Self { allowed: tolerate.map_or(0, |amount| amount.of(all)), failed: IndexMap::new() }
     }
 
-    /// These hosts fail. A host fails once.
+    /// Adds failed hosts. Each host counts once.
     pub(crate) fn fail(&mut self, hosts: &[String], why: &str) {
         for host in hosts {
             self.failed.entry(host.clone()).or_insert_with(|| why.to_owned());
         }
     }
 
-    /// Whether no more would have failed than may, if these had as well.
+    /// Whether the limit would still hold if these hosts failed too.
     pub(crate) fn bears(&self, hosts: &[String]) -> bool {
         let new: indexmap::IndexSet<&String> = hosts.iter().filter(|host| !self.failed.contains_key(*host)).collect();
         self.failed.len() + new.len() <= self.allowed
     }
 
-    /// Whether more have failed than may.
     pub(crate) fn is_exceeded(&self) -> bool {
         self.failed.len() > self.allowed
     }
 
-    /// In words: "2 hosts failed and 1 may: web-3: exit 1; web-5: exit 1".
+    /// Describes the failures: "2 hosts failed, tolerated 1: web-3: exit 1; web-5: exit 1".
     pub(crate) fn words(&self) -> String {
         let (failed, allowed) = (self.failed.len(), self.allowed);
         let hosts = if failed == 1 { "host" } else { "hosts" };
@@ -363,7 +353,7 @@ mod tests {
     }
 
     proptest! {
-        /// Against counting the different hosts of everything that has failed so far.
+        /// Compares the tally with a plain count of distinct failed hosts.
         #[test]
         fn so_many_may_fail(amount in amount(), all in 0..20usize, failures in prop::collection::vec(prop::collection::vec(0..20u8, 0..4), 0..8)) {
             let mut tally = Tally::new(Some(amount), all);

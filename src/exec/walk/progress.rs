@@ -25,15 +25,15 @@ pub(crate) struct Progress {
     /// Hosts that no longer have the backups of this run.
     pub(crate) bare: HostSet,
     pub(crate) loops: Loops,
-    /// Where logs stood when the step of a watch's `since` began.
+    /// Log positions from the start of each watch's `since` step.
     pub(crate) marked_logs: Mutex<MarkedLogs>,
-    /// What the look-ahead has already checked; `None` if it is off or running.
+    /// Keys of the steps and notes that the look-ahead has seen; `None` if it is off or running.
     pub(crate) looked_at: Mutex<Option<HashSet<String>>>,
 }
 
 pub(crate) type HostSet = Mutex<IndexSet<String>>;
 
-/// Where logs stood, or why that is not known: by the path of the watch's step and the host.
+/// Log positions, by the path of the watch's step and by host.
 pub(crate) type MarkedLogs = HashMap<String, HashMap<String, Result<Cursor, CursorError>>>;
 
 /// Why the position of a log is unknown.
@@ -64,12 +64,12 @@ impl Loops {
         }
     }
 
-    /// The place in the names of a step, and for one of its items.
+    /// Returns the place in the scope of a step, for one of its items.
     pub(crate) fn place_of(&self, at: &Place, step: &Step, item: Option<u32>) -> Place {
         at.with(at.scope.around(&step.path).of_items(self.items_of(step, item)))
     }
 
-    /// The items at a place of the list around a step.
+    /// Returns the item with this index in the innermost loop around a step.
     pub(crate) fn items_of(&self, step: &Step, item: Option<u32>) -> Option<Items> {
         let loops = self.0.lock();
         let around = loops.iter().filter(|(path, _)| is_within(&step.path, path));

@@ -1,7 +1,7 @@
-//! `repeat`: rounds of a step until its guards hold.
+//! Runs a step with `repeat` in rounds until its guards hold.
 //!
-//! A round is an item, so it has units of its own. What the guards said after it is a note in the journal, and a process
-//! that takes the run over goes by that note: the hosts have changed since, so the guards would say something else.
+//! A round is an item, so it has its own units. The guards' verdict after a round is a note in the journal. A resumed run follows
+//! that note, because the hosts have changed since and the guards could now answer differently.
 
 use std::collections::HashMap;
 
@@ -24,12 +24,12 @@ use super::parallel::sibling_failed;
 use super::place::{Group, Place, Tally, is_within};
 use super::{Wanted, hosts_with, ids_within};
 
-/// How the rounds of a step have ended so far, by host (`""`: of a step without hosts).
+/// The ends of a step's rounds so far, by host (`""`: no host).
 #[derive(Debug, Default)]
 pub(crate) struct Rounds(HashMap<String, Vec<RoundEnd>>);
 
 impl Rounds {
-    /// As the journal has them, in a pass of the loops around the step.
+    /// Reads the rounds of a step in one loop pass from the journal.
     pub(crate) fn of(state: &RunState, step: &Step, pass: &[u32]) -> Self {
         let mut rounds = Self::default();
         let openings = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| known.openings_in(pass));
@@ -43,7 +43,7 @@ impl Rounds {
         rounds
     }
 
-    /// A round that ends a second time was begun anew, so the later ones no longer count.
+    /// Adds the end of a round. A round that ends twice was restarted, so later rounds are dropped.
     fn add(&mut self, index: u32, host: &str, end: RoundEnd) {
         let ends = self.0.entry(host.to_owned()).or_default();
         ends.resize(index as usize, RoundEnd::Again);
@@ -54,7 +54,7 @@ impl Rounds {
         self.0.get(host)?.get(index as usize).copied()
     }
 
-    /// The rounds that the step has come to, for these hosts.
+    /// Returns the rounds that the step has reached on these hosts.
     pub(crate) fn reached(&self, step: &Step, hosts: &[String]) -> Vec<Items> {
         let next = |round: &Items| {
             let again = round.of.keys().filter(|host| self.end(round.index, host) == Some(RoundEnd::Again));
@@ -64,12 +64,12 @@ impl Rounds {
     }
 }
 
-/// How many rounds there may be, seen from one of them. `resume --retry-failed` allows `at_most` more each time.
+/// Returns the round limit that applies at `index`. `resume --retry-failed` allows `at_most` more each time.
 fn limit(index: u32, at_most: u32) -> u32 {
     (index / at_most.max(1) + 1).saturating_mul(at_most)
 }
 
-/// How a round ends for a host. `more`: the operator wants rounds beyond a limit that was reached before.
+/// Decides the end of a round for a host. `more`: the operator wants rounds beyond a limit that was reached before.
 fn decide(holds: bool, index: u32, at_most: u32, more: bool) -> RoundEnd {
     if holds {
         RoundEnd::Done
@@ -80,18 +80,18 @@ fn decide(holds: bool, index: u32, at_most: u32, more: bool) -> RoundEnd {
     }
 }
 
-/// A step on its way through its rounds.
+/// The state of a step across its rounds.
 struct Looping<'a> {
     step: &'a Step,
     repeat: &'a Repeat,
-    /// What earlier processes have recorded.
+    /// The rounds that earlier processes recorded.
     before: Rounds,
     /// The hosts that have failed, over all rounds.
     tally: Tally,
 }
 
 impl Run {
-    /// A step, round after round, until its guards hold for each of its hosts.
+    /// Repeats a step until its guards hold for each of its hosts.
     pub(crate) async fn rounds(
         &self,
         at: &Place,
@@ -105,7 +105,7 @@ impl Run {
         let meant = match self.wanted(&first, step, hosts.clone()).await {
             Ok(Wanted::Yes(meant)) => meant,
             Ok(Wanted::No(why)) => return Ok(Ended::Skipped(why)),
-            // the first round meets this again, where a failure may be tolerated
+            // the first round hits this stop again, and may tolerate it
             Err(Halt::Stop(_)) => hosts.clone(),
             Err(halt) => return Err(here(halt)),
         };
@@ -122,7 +122,7 @@ impl Run {
             ended = Some(self.round(at, &mut looping, &round).await?.after(ended));
             let left = self.left_in_round(at, step);
             round.of.retain(|host, _| !left.contains_key(host));
-            // an earlier process may have been cut off while it undid them
+            // an earlier process may have been interrupted while it undid spent hosts
             self.undo_spent(at, step, |host| looping.before.end(round.index, host) == Some(RoundEnd::Spent)).await?;
             if !self.driver.repeats(self, at, step, &hosts_with(step, &hosts, &round)).await.map_err(here)? {
                 break;
@@ -143,12 +143,12 @@ impl Run {
         at
     }
 
-    /// Carries a round out, or brings back what it found if it has ended before.
+    /// Runs a round, or replays it if it has already ended.
     async fn round(&self, at: &Place, looping: &mut Looping<'_>, round: &Items) -> Result<Ended, Failed> {
         let Looping { step, before, tally, .. } = looping;
         let hosts: Vec<String> = round.of.keys().filter(|_| step.hosts.is_some()).cloned().collect();
         let left: Vec<String> = self.left_in_round(at, step).into_keys().collect();
-        // a host that has failed in the round has no end of it, and needs none unless it is retried
+        // a host that failed in the round has no recorded end, and needs none unless it is retried
         let ends = round.of.keys().map(|host| (host, before.end(round.index, host)));
         let ends = ends.filter(|(host, end)| end.is_some() || self.retries_failed() || !left.contains(host));
         let ends: Option<Vec<RoundEnd>> = ends.map(|(_, end)| end).collect();
@@ -182,12 +182,12 @@ impl Run {
         self.log.with_state(|state| state.left().iter().filter(here).map(told).collect())
     }
 
-    /// Asks the guards after a round and records what they say. Gives the next round, which may have no hosts.
+    /// Judges the guards after a round and records the result. Returns the next round, which may have no hosts.
     async fn end_round(&self, at: &Place, looping: &mut Looping<'_>, round: &Items) -> Result<Items, Failed> {
         let (step, repeat, index) = (looping.step, looping.repeat, round.index);
         let here = |halt: Halt| (step.path.clone(), halt);
         let recorded = |host: &String| looping.before.end(index, host);
-        // at the limit nothing was decided but to stop, so the guards are asked again
+        // a spent round only hit the limit, so judge its guards again
         let (open, settled): (Vec<&String>, Vec<&String>) =
             round.of.keys().partition(|host| matches!(recorded(host), None | Some(RoundEnd::Spent)));
         let judged = join_all(open.iter().map(|&host| async move {
@@ -224,7 +224,7 @@ impl Run {
         Ok(next)
     }
 
-    /// Records how a round has ended. `told` are the judgements that end the step for a host, `not_yet` the others.
+    /// Records the end of a round. `told` are the judgements that end the step for a host, `not_yet` the others.
     async fn record_round(
         &self,
         Looping { step, repeat, .. }: &Looping<'_>,
@@ -246,7 +246,7 @@ impl Run {
         Ok(self.record([note.in_step(Some(&step.path), self.redactor().redact(text))]).await?)
     }
 
-    /// No round is left for the hosts of a stop: they have failed, as in any other way.
+    /// Fails the hosts that have no round left, like any other failure.
     async fn give_up(&self, at: &Place, looping: &mut Looping<'_>, stop: Stop) -> Result<(), Failed> {
         let step = looping.step;
         let is_group = matches!(step.body, Body::Group(_));
@@ -258,7 +258,7 @@ impl Run {
         if is_group { self.undo_failed(at, step, &hosts, IndexMap::new(), failed).await } else { failed }
     }
 
-    /// The `on_failure: undo` of a group, for hosts that have left it after their last round.
+    /// Applies a group's `on_failure: undo` to hosts that left it after their last round.
     async fn undo_spent(&self, at: &Place, step: &Step, is_spent: impl Fn(&String) -> bool) -> Result<(), Failed> {
         let mut left = self.left_in_round(at, step);
         left.retain(|host, _| is_spent(host) && matches!(step.body, Body::Group(_)));

@@ -1,4 +1,4 @@
-//! Why a step is skipped: the code and the sentence of each case.
+//! Reasons for skipping a step, each with its code and message.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use crate::runbook::Step;
 pub(crate) struct Skips(HashMap<String, Skip>);
 
 impl Skips {
-    /// The steps before the one that the run started `from`, and those that `resume --skip` names.
+    /// Collects the steps before the run's `from` step, and those that `resume --skip` names.
     pub(crate) fn new(plan: &Arc<Plan>, from: Option<&str>, memory: Option<&Memory>) -> Self {
         let mut skips = HashMap::new();
         if let Some(from) = from {
@@ -38,13 +38,13 @@ pub(crate) enum Skip {
     /// A part has no hosts left after its `when`.
     NoHostsForPart,
     NoItems,
-    /// None of its hosts can be reached; names those that are missing.
+    /// No host of the step can be reached. Holds the unreachable executors.
     Unreachable(Vec<String>),
     /// The run started at this later step.
     BeforeStart(String),
-    /// Who skipped it, and why if they said so.
+    /// Holds the operator's name, and the reason if one was given.
     ByOperator(String),
-    /// It has `undo: none`, with this `why`.
+    /// The step has `undo: none`, with this `why`.
     NoUndo(String),
 }
 
