@@ -1,29 +1,31 @@
-//! Cancellation is a message, never a dropped future that talks to a host. The one exception is to leave: then nobody
-//! talks to a host any more, what was started there goes on, and the journal says so.
+//! Cancellation levels, and the channel that signals them.
+//!
+//! Cancelling is a message, never a dropped future that talks to a host. The one exception is a detach: all talk with hosts ends,
+//! started work continues there, and the journal records that.
 
 use tokio::sync::watch;
 
 use super::walk::halt::Stop;
 
-/// How far a run is to be ended. Each level holds what the ones before it hold.
+/// The level of a cancellation. Each level includes the previous ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum CancelLevel {
-    /// It goes on.
+    /// Not cancelled.
     #[default]
     Go,
-    /// What runs may end; nothing new begins.
+    /// Running units may finish; no new work starts.
     NoNewWork,
-    /// What runs is stopped on the hosts.
+    /// Running units are stopped on the hosts.
     StopHosts,
-    /// This process leaves now. What was not stopped yet goes on on the hosts, and the run can be resumed.
+    /// This process detaches now. Units that were not yet stopped continue on the hosts, and the run can be resumed.
     Leave,
 }
 
-/// The side that asks for the end.
+/// The sending side of a cancellation.
 #[derive(Clone, Debug)]
 pub struct Canceller(watch::Sender<CancelLevel>);
 
-/// The side that is asked.
+/// The receiving side of a cancellation.
 #[derive(Clone, Debug)]
 pub struct Cancel(watch::Receiver<CancelLevel>);
 
@@ -33,13 +35,14 @@ impl Cancel {
         (Canceller(sender), Self(receiver))
     }
 
-    /// How far the run is to be ended, now.
     pub fn level(&self) -> CancelLevel {
         *self.0.borrow()
     }
 
-    /// Waits until at least this much is asked; for ever, when nobody can ask any more, and when less than to leave is
-    /// waited for and to leave is asked: whoever leaves drops all that goes on, and it must not end by itself before.
+    /// Waits until the cancellation reaches `level`.
+    ///
+    /// Never returns if all senders are gone before that. A wait for a lower level never returns after a detach either: the
+    /// detach drops all work, which must not end by itself first.
     pub async fn reached(&self, level: CancelLevel) {
         let mut receiver = self.0.clone();
         let now = receiver.wait_for(|now| *now >= level).await.map(|now| *now);
@@ -48,7 +51,7 @@ impl Cancel {
         }
     }
 
-    /// Whether nothing new is to begin. No answer comes when we leave, as with [`Self::reached`].
+    /// Whether new work must not start. Never returns after a detach, like [`Self::reached`].
     pub async fn ends(&self) -> bool {
         match self.level() {
             CancelLevel::Go => false,
@@ -68,7 +71,7 @@ impl Cancel {
 }
 
 impl Canceller {
-    /// Asks for one grade more, and says what was asked before and what is now.
+    /// Raises the level by one. Returns the old and the new level.
     pub fn more(&self) -> (CancelLevel, CancelLevel) {
         self.ask(|before| match before {
             CancelLevel::Go => CancelLevel::NoNewWork,
@@ -77,7 +80,7 @@ impl Canceller {
         })
     }
 
-    /// Asks for at least this much, and says what was asked before and what is now.
+    /// Raises the level to at least `level`. Returns the old and the new level.
     pub fn at_least(&self, level: CancelLevel) -> (CancelLevel, CancelLevel) {
         self.ask(|before| before.max(level))
     }

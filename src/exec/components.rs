@@ -1,4 +1,4 @@
-//! Lends each component of the executor what it needs from the [`Run`].
+//! Builds the components of the executor from the fields of a [`Run`].
 
 use super::gates::Gates;
 use super::gates::approval::Approvals;

@@ -1,4 +1,4 @@
-//! What decisions rest on, for `refloat why`: the values that texts, guards and picks read, and what was asked for them.
+//! Collects evidence for `refloat why`: the values that templates, guards and picks read, and the requests sent for them.
 
 use std::collections::BTreeMap;
 
@@ -14,15 +14,15 @@ use crate::template::{Expr, Reference};
 
 use super::walk::place::Place;
 
-/// The longest text of a value that is kept here; the whole stands where it was found.
+/// Maximum characters kept of a value. The step that produced it has the full value.
 const LONGEST: usize = 400;
 
-/// The names whose values are kept; the rest is about the host or the moment.
+/// The roots whose values are kept. The others describe the host or the moment.
 const KEPT: [&str; 6] = ["params", "vars", "outputs", "outcomes", "targets", "item"];
 
 type Values = serde_json::Map<String, serde_json::Value>;
 
-/// A start with the values that its step reads, in the eyes of the host that it is about.
+/// Adds the values that a step reads to the start of a unit, evaluated for the unit's host.
 pub(super) fn with_reads(redactor: &Redactor, at: &Place, step: &Step, start: UnitStart) -> UnitStart {
     let mut values = Values::new();
     if let (false, Body::Action(action)) = (step.sensitive, &step.body) {
@@ -33,7 +33,7 @@ pub(super) fn with_reads(redactor: &Redactor, at: &Place, step: &Step, start: Un
     UnitStart { reads: redactor.redact_json(values.into()), ..start }
 }
 
-/// What `gather` asks a host for, by the name of each value.
+/// Returns the requests that `gather` sends to a host, by probe name.
 pub(super) fn asks(
     redactor: &Redactor,
     at: &Place,
@@ -46,7 +46,7 @@ pub(super) fn asks(
     asked.filter_map(|(name, probe)| Some((name.clone(), redactor.redact(probe.request(&view)?)))).collect()
 }
 
-/// The values that a choice reads, by the host in whose eyes.
+/// Returns the values that a pick reads, by candidate host.
 pub(super) fn read_by(redactor: &Redactor, at: &Place, pick: &Pick) -> RedactedJson {
     let mut all = Values::new();
     for host in at.scope.resolve(&pick.from).unwrap_or_default() {
@@ -59,7 +59,7 @@ pub(super) fn read_by(redactor: &Redactor, at: &Place, pick: &Pick) -> RedactedJ
     redactor.redact_json(all.into())
 }
 
-/// The values that a step's `when` reads, by the host in whose eyes; by `""` where that is nobody's.
+/// Returns the values that a step's `when` reads, by host (`""`: no host).
 pub(super) fn read_when(redactor: &Redactor, at: &Place, step: &Step, hosts: &[String]) -> RedactedJson {
     let nobody = [String::new()];
     let mut all = Values::new();
@@ -74,7 +74,7 @@ pub(super) fn read_when(redactor: &Redactor, at: &Place, step: &Step, hosts: &[S
     redactor.redact_json(all.into())
 }
 
-/// The values that a guard reads in the eyes of the host of which something was seen, and what was asked there.
+/// Adds to an observation the values that its guard reads on that host, and the probe's request.
 pub(super) fn with_evidence(at: &Place, guard: &Guard, seen: &mut Seen, about: Option<&str>) {
     let host = seen.host.as_deref().or(about);
     let mut values = Values::new();
@@ -94,14 +94,14 @@ fn read(at: &Place, references: &[Reference], host: Option<&str>, into: &mut Val
     for reference in references {
         let root = reference.path.first().map_or("", String::as_str);
         let Some(expression) = reference.expression().filter(|_| KEPT.contains(&root)) else { continue };
-        // what cannot be told is told by whoever needs it
+        // the code that needs the value reports the error
         if let Ok(value) = Expr::from(expression.as_str()).eval(&view) {
             into.insert(expression, short(value.to_json()));
         }
     }
 }
 
-/// A value, or the beginning of its text.
+/// Truncates a value whose JSON is longer than [`LONGEST`].
 fn short(value: serde_json::Value) -> serde_json::Value {
     let text = value.to_string();
     if text.chars().count() <= LONGEST {

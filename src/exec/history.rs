@@ -1,4 +1,4 @@
-//! Histories for tests: short ways to events that follow each other.
+//! Test helpers that build sequences of events.
 
 use crate::base::clock::Timestamp;
 use crate::base::digest::Digest;
@@ -6,7 +6,6 @@ use crate::base::ids::RunId;
 use crate::base::secret::{RedactedJson, Redactor};
 use crate::event::{BlobRef, Event, EventKind, Mode, Opened, Outcome, Phase, RunState, StepOutcome, Unit, UnitStart};
 
-/// The unit of a step on a host.
 pub(super) fn unit(step: &str, host: &str, phase: Phase) -> Unit {
     Unit {
         run: RunId::parse("r1").expect("an id"),
@@ -20,7 +19,7 @@ pub(super) fn unit(step: &str, host: &str, phase: Phase) -> Unit {
     }
 }
 
-/// A run that goes on.
+/// The state of an open run.
 pub(super) struct History(RunState);
 
 impl History {

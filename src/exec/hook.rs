@@ -1,20 +1,19 @@
-//! Somebody who is told when steps begin and have ended, and for whom the run waits: a drill that breaks something just
-//! then. A seam; whoever has nothing to do there is [`Idle`].
+//! Callbacks before and after a step, which the run awaits. Drills use them to inject faults.
 
 use crate::base::BoxFuture;
 use crate::plan::RunScope;
 
 /// Awaited at the boundaries of each step and each group, in the order of the run.
 pub trait Hook: Send + Sync {
-    /// Before a step is opened: nothing of it has been asked or done.
+    /// Called before a step is opened, so before any of its guards or actions.
     fn before<'a>(&'a self, step: &'a str) -> BoxFuture<'a, ()>;
-    /// After a step was closed, however it ended.
+    /// Called after a step is closed, whatever its outcome.
     fn after<'a>(&'a self, step: &'a str) -> BoxFuture<'a, ()>;
-    /// After the last step, with all that the steps have found.
+    /// Called after the last step, with the outputs of all steps.
     fn ended(&self, _scope: &RunScope) {}
 }
 
-/// Nobody.
+/// A hook that does nothing.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Idle;
 

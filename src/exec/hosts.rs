@@ -1,4 +1,4 @@
-//! The hosts of a run: connected to once, at its start, all at the same time.
+//! Connects to the hosts of a run: once, at its start, and concurrently.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -21,25 +21,24 @@ use crate::transport::{self, Connect, HostAddr, Link, LinkError, Notice, Ticket,
 
 use super::cancel::{Cancel, CancelLevel};
 
-/// Of how many running commands the output is read at the same time: each needs a second shell on its host.
+/// Maximum number of running commands whose output is read at once. Each needs a second shell on its host.
 pub(super) const READERS: usize = 5;
 
-/// The open links, and why there is none to the other hosts.
+/// The link or the connection error of each host.
 pub(super) type Links = IndexMap<String, Result<Arc<dyn Link>, LinkError>>;
 
-/// The hosts of a run.
 pub(super) struct Hosts {
     pub(super) links: Links,
     pub(super) transport: Arc<dyn Transport>,
-    /// With what they are locked.
+    /// The ticket that locks the hosts.
     pub(super) ticket: Ticket,
-    /// Whether they are.
+    /// Set once the hosts are locked.
     pub(super) locked: OnceCell<()>,
-    /// Whether some of them may be.
+    /// Whether locking has started, so that some hosts may be locked.
     pub(super) asked_to_lock: AtomicBool,
     /// A permit for each of the [`READERS`].
     pub(super) readers: Semaphore,
-    /// Their ports that were silent.
+    /// Ports that did not answer.
     pub(super) silences: Silences,
 }
 
@@ -49,7 +48,7 @@ impl Hosts {
         self.links.get(host)?.as_ref().ok()
     }
 
-    /// The link to the host that an action on this link reads: another one, or the same.
+    /// Returns the link to the host that an action reads from: its source host, or else `own`.
     pub(super) fn source<'a>(&'a self, ready: &dyn Ready, own: &'a dyn Link) -> Result<&'a dyn Link, LinkError> {
         let Some(source) = ready.source() else { return Ok(own) };
         match self.links.get(&source.host) {
@@ -58,12 +57,11 @@ impl Hosts {
         }
     }
 
-    /// The hosts that could not be reached.
     pub(super) fn unreachable(&self) -> Vec<String> {
         self.links.iter().filter(|(_, link)| link.is_err()).map(|(host, _)| host.clone()).collect()
     }
 
-    /// Why nothing can be done about a host, which would happen on these.
+    /// Explains why a step about `host` cannot run on the executors `on`.
     pub(super) fn why_not(&self, host: &str, on: &[String]) -> Reason<String> {
         let on = on.first().map_or(host, String::as_str);
         let why = match self.links.get(on) {
@@ -75,7 +73,7 @@ impl Hosts {
     }
 }
 
-/// What the hosts are locked with in this process.
+/// Builds the ticket with which this process locks hosts.
 pub(super) fn ticket(state: &RunState, over: Option<&RunId>) -> Ticket {
     let header = state.header();
     Ticket {
@@ -85,7 +83,7 @@ pub(super) fn ticket(state: &RunState, over: Option<&RunId>) -> Ticket {
     }
 }
 
-/// Connects to `hosts` and writes down who answered, until a person ends the run.
+/// Connects to `hosts` and records each result. A cancel aborts pending connections.
 pub(super) async fn connect(
     hosts: &[HostName],
     inventory: &Inventory,
@@ -118,7 +116,7 @@ pub(super) async fn connect(
             let log = log.clone();
             link.told(Box::new(move |host, notice| report(host, &notice, &log)));
         }
-        // awaited later, or no other host would get on meanwhile
+        // awaited later, or the other connections would stall
         records.push(log.record(vec![event(&addr, &link, log)]));
         log.activity().send_if_modified(|activity| activity.connecting.remove(&addr.name));
         answered.insert(addr.name, link.map(|link| recording(link, &hear)));
@@ -126,7 +124,7 @@ pub(super) async fn connect(
     for record in records {
         record.await?;
     }
-    // in the order of the inventory, whoever answered first
+    // keep the order of the inventory, not of the answers
     Ok(hosts.iter().filter_map(|host| answered.swap_remove_entry(host.as_str())).collect())
 }
 
@@ -155,9 +153,9 @@ fn event(host: &HostAddr, link: &Result<Arc<dyn Link>, LinkError>, log: &RunLog)
     }
 }
 
-/// Passes news of a link on to the history and the live display.
+/// Forwards a link's notice to the journal and the live display.
 fn report(host: &str, notice: &Notice, log: &RunLog) {
-    // it takes its place in the history now; after the end of the run nobody wants to know
+    // the call already queues the event; an error after the end of the run does not matter
     drop(log.record(vec![noted(host, notice, log)]));
     log.activity().send_if_modified(|activity| match notice {
         Notice::Lost { .. } => activity.reconnecting.insert(host.to_owned()),
@@ -166,7 +164,7 @@ fn report(host: &str, notice: &Notice, log: &RunLog) {
     });
 }
 
-/// What is said of a link while its host is waited for.
+/// Builds the note for a link's notice.
 fn noted(host: &str, notice: &Notice, log: &RunLog) -> EventKind {
     let text = match notice {
         Notice::Lost { why } => format!("{host}: connection lost ({why}); reconnecting"),
@@ -177,7 +175,7 @@ fn noted(host: &str, notice: &Notice, log: &RunLog) -> EventKind {
     Note::Plain.in_step(None, log.redactor().redact(text))
 }
 
-/// How the transport is told of a host. The controller is this machine, whether or not the inventory names it.
+/// Builds the transport address of a host. The controller is this machine, whether or not the inventory names it.
 pub fn address(name: &HostName, host: Option<&Host>) -> HostAddr {
     let Some(host) = host else {
         return HostAddr {

@@ -1,11 +1,11 @@
-//! The executor: goes through the steps of a plan, writes down what it intends and what came of it, and stops where it must.
+//! The executor: walks the steps of a plan, and records the start and outcome of each.
 //!
-//! [`run::Run`] is what all steps share, [`walk::place::Place`] is where the walk is, and [`walk::driver::Driver`] is what a run and a dry run
-//! do differently. `docs/architecture.md` shows the way of one step.
+//! [`run::Run`] is the state that all steps share, [`walk::place::Place`] is the position of the walk, and
+//! [`walk::driver::Driver`] has the differences between a run and a dry run. `docs/architecture.md` shows the path of one step.
 //!
-//! Order, for every step that changes hosts: all its texts are rendered; its units' starts are committed in one batch;
-//! only then does a host hear of it; every outcome is durable before the next step. Steps of one run follow each other;
-//! the hosts of one step go in parallel and meet at its end. They are futures of one task, which cannot outlive it.
+//! A step that changes hosts renders all its templates, then commits the starts of its units in one batch, and only then contacts
+//! a host. Every outcome is durable before the next step. Steps run in order; the hosts of one step run in parallel and join at
+//! its end. They are futures of one task, so they cannot outlive it.
 
 mod after;
 mod cancel;

@@ -1,4 +1,4 @@
-//! What hosts answer, kept beside the journal, so that a test can be made of a run.
+//! Records the answers of hosts in a transcript beside the journal, so that a run can become a test.
 
 use std::sync::Arc;
 
@@ -9,10 +9,10 @@ use crate::journal::RunLog;
 use crate::transport::Port;
 use crate::transport::recording_link::{Recorder, Request};
 
-/// So much is kept of what one program printed, in bytes.
+/// Maximum bytes kept of each output stream of a program.
 const MOST: usize = 64 << 10;
 
-/// Writes down what the hosts of a run answer.
+/// Returns a recorder that writes to the run's transcript.
 pub(super) fn hear(log: &RunLog) -> Recorder {
     let log = log.clone();
     Arc::new(move |host: &str, request: Request<'_>| {
@@ -61,7 +61,7 @@ pub(super) fn hear(log: &RunLog) -> Recorder {
     })
 }
 
-/// Only that it was asked, and whether it went well.
+/// Blanks the input and output of an entry, and keeps the request and its status.
 fn without_words(mut told: Value) -> Value {
     for said in ["stdout", "stderr", "body", "stdin"] {
         if let Some(words) = told.get_mut(said) {
@@ -71,7 +71,7 @@ fn without_words(mut told: Value) -> Value {
     told
 }
 
-/// What a program said. Refloat's own texts are known by their names.
+/// Builds the entry for a program. Built-in scripts are stored by name only.
 fn program(
     (call, script, argv): (&str, &str, Option<&[String]>),
     (exit, stdout, stderr): (i32, &[u8], &[u8]),

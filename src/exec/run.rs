@@ -1,4 +1,4 @@
-//! What all steps of a run share.
+//! The state that all steps of a run share.
 
 use std::sync::{Arc, OnceLock};
 
@@ -30,43 +30,38 @@ use super::walk::skip::Skips;
 use super::walk::when;
 use super::walk::when::When;
 
-/// What a run needs.
+/// Inputs of a run.
 pub struct Setup {
     pub plan: Arc<Plan>,
-    /// Its journal, already begun.
+    /// The run's journal, with its first event written.
     pub log: RunLog,
     pub transport: Arc<dyn Transport>,
-    /// Who is asked at the gates.
     pub operator: Arc<dyn Operator>,
     pub clock: Arc<dyn Clock>,
-    /// Whether it is to be ended.
     pub cancel: Cancel,
-    /// What `run.*` is.
+    /// The values of `run.*`.
     pub facts: RunFacts,
-    /// Who is told of the boundaries of steps.
     pub hook: Arc<dyn Hook>,
-    /// How a run goes on that another process began; none: it begins.
+    /// `None` for a new run.
     pub again: Option<ResumeOptions>,
-    /// The run from which hosts are taken over.
+    /// The run to take over hosts from.
     pub takeover: Option<RunId>,
-    /// What is wanted of a dry run.
     pub dry: Dry,
-    /// Where a person is asked.
     pub asking: Asking,
 }
 
-/// What is wanted of a dry run.
+/// Options of a dry run.
 #[derive(Clone, Debug, Default)]
 pub struct Dry {
-    /// The outage is there now, and where it is not a run is refused.
+    /// Expects the outage now: an absent symptom refuses the run.
     pub now: bool,
-    /// What a run would send is written down as well.
+    /// Also records the requests that a run would send.
     pub explain: bool,
     /// Why a run would be refused on this machine, before it asks any host.
     pub refused: Vec<Reason<String>>,
-    /// What the survey of the runbook has found.
+    /// The findings of the runbook's survey.
     pub diagnosis: Option<Diagnosed>,
-    /// Receives the outputs at the end. Unlike the journal, it tells unknown values from texts.
+    /// Receives the outputs at the end. Unlike the journal, it distinguishes unknown values from strings.
     pub outputs: Arc<OnceLock<Value>>,
 }
 
@@ -81,14 +76,14 @@ pub(super) struct Run {
     pub(super) cancel: Cancel,
     pub(super) hook: Arc<dyn Hook>,
     pub(super) driver: Box<dyn Driver>,
-    /// The run as a process before this one left it.
+    /// The state that an earlier process left.
     pub(super) memory: Option<Memory>,
     pub(super) skips: Skips,
     pub(super) progress: Progress,
 }
 
 impl Run {
-    /// Before its first step, and without a connection.
+    /// Creates an unconnected run, and the place of its first step.
     pub(super) fn new(setup: Setup, driver: Box<dyn Driver>) -> (Self, Place) {
         let Setup { plan, log, transport, operator, clock, cancel, facts, hook, again, takeover, asking, .. } = setup;
         let at = Place::start(RunScope::new(Arc::clone(&plan), facts));
@@ -121,12 +116,11 @@ impl Run {
         self.log.write(events).await
     }
 
-    /// Writes a note down, of a step or of the run.
+    /// Records a note on a step or on the run.
     pub(super) async fn note(&self, step: Option<&Step>, text: impl Into<String>) -> Result<(), JournalError> {
         self.log.note(step.map(|step| step.path.as_str()), text).await
     }
 
-    /// Outputs of a unit that found nothing.
     pub(super) fn no_outputs(&self) -> RedactedJson {
         outputs::none(self.redactor())
     }
@@ -135,7 +129,7 @@ impl Run {
         self.log.redactor()
     }
 
-    /// Whether a step that changes hosts may have done so.
+    /// Whether any unit may have changed a host.
     pub(super) fn has_changed_hosts(&self) -> bool {
         self.log.with_state(|state| changes(&self.plan, state).next().is_some())
     }
