@@ -1,11 +1,11 @@
-//! What a live display shows besides the events. None of it is stored, and no decision depends on it.
+//! Live progress that is shown besides the events. It is not stored, and no decision depends on it.
 
 use std::collections::{BTreeSet, HashMap};
 
 use crate::base::ids::UnitKey;
 use crate::base::secret::Redacted;
 
-/// What the process of a run knows at this moment.
+/// A snapshot of the process that executes a run.
 #[derive(Clone, Debug, Default)]
 pub struct Activity {
     /// The hosts that have not answered yet.
@@ -16,12 +16,12 @@ pub struct Activity {
     pub last_lines: HashMap<UnitKey, Redacted>,
     /// The last lines of their standard output and error.
     pub tails: HashMap<UnitKey, [Redacted; 2]>,
-    /// How far the long work of some running units is.
+    /// The progress of some long-running units.
     pub progress: HashMap<UnitKey, Redacted>,
     /// Whether the run is being cancelled.
     pub cancelling: bool,
-    /// How long earlier runs of the runbook took, in milliseconds.
+    /// The usual duration of earlier runs of the runbook.
     pub usual_millis: Option<u64>,
-    /// How long its drills took, in milliseconds.
+    /// The usual duration of its drills.
     pub drill_millis: Option<u64>,
 }

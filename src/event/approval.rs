@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::base::digest::Digest;
 use crate::base::secret::Redacted;
 
-/// What one approver said to one question.
+/// One approver's vote on one question.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Vote {
     /// The gate.

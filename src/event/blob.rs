@@ -1,15 +1,14 @@
-//! Bytes that are kept beside the journal.
+//! References to blobs, which are stored beside the journal.
 
 use serde::{Deserialize, Serialize};
 
 use crate::base::digest::Digest;
 
-/// Bytes beside the journal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BlobRef {
     /// The file, relative to the run's folder.
     pub file: String,
-    /// Where the bytes begin in it.
+    /// The start of the blob in that file.
     pub offset: u64,
     pub len: u64,
     pub digest: Digest,

@@ -1,4 +1,4 @@
-//! What a dry run foresees, and the two answers that follow from it.
+//! Results of a dry run: whether a run could start, and whether the outage is present.
 
 use std::collections::HashSet;
 
@@ -16,15 +16,15 @@ use crate::base::reason::Reason;
 /// The wording of the reasons of dry runs. Releases without codes compare two dry runs by their sentences if it is equal.
 pub const WORDING: u32 = 2;
 
-/// Whether the outage is there that a runbook is for.
+/// Whether the outage that a runbook is for is present.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Symptom {
-    /// It is.
+    /// The outage is present.
     Present,
-    /// It is not: there is nothing to recover.
+    /// There is nothing to recover.
     Absent,
-    /// It cannot be told now.
+    /// The check could not determine it.
     Unknown,
 }
 
@@ -52,11 +52,11 @@ pub struct Obstacle<'a> {
 /// Changes since the previous check.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Change {
-    /// What stands in the way now and did not.
+    /// Steps that are newly blocked.
     pub blocked: Vec<BlockedStep>,
-    /// What stood in the way and does not any more.
+    /// Steps that are no longer blocked.
     pub recovered: Vec<BlockedStep>,
-    /// Whether the outage is there, then and now, where that is otherwise.
+    /// The old and the new symptom, if they differ.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub symptom: Option<(Option<Symptom>, Option<Symptom>)>,
 }
@@ -67,7 +67,7 @@ impl Change {
     }
 }
 
-/// A step that something stands in the way of, on a host, if it is one.
+/// A blocked step, with its host if it has one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct BlockedStep {
     pub step: String,
@@ -86,8 +86,8 @@ impl BlockedStep {
 }
 
 impl RunState {
-    /// What has changed since an earlier dry run; without one, since all was well. Causes are compared by code and
-    /// subject, so another value that was found is no change.
+    /// The changes since an earlier dry run, or since a clean one if there is none. Compares causes by code and subject, so a
+    /// different observed value is no change.
     pub fn change_since(&self, before: Option<&Self>) -> Change {
         let places = |state: &Self| -> Vec<BlockedStep> {
             let all = state.obstacles().into_iter().map(|obstacle| BlockedStep {
@@ -119,7 +119,7 @@ impl RunState {
         looked.then(|| self.obstacles().is_empty())
     }
 
-    /// What the survey of the runbook found before this check.
+    /// The findings of the runbook's survey before this check.
     pub fn diagnosis(&self) -> Option<Diagnosed> {
         self.header.diagnosis.as_ref().map(|found| found.map(ToString::to_string))
     }
@@ -140,7 +140,7 @@ impl RunState {
         }
     }
 
-    /// What the `symptom` steps found.
+    /// The combined result of the `symptom` steps.
     fn own_symptom(&self) -> Option<Symptom> {
         let asks: HashSet<&String> =
             self.header.outline.iter().filter(|known| known.action == "symptom").map(|known| &known.step).collect();

@@ -1,4 +1,4 @@
-//! How a run ended, and how long it took.
+//! The duration of a run, and the wording of its verdict.
 
 use std::time::Duration;
 

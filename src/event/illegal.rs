@@ -1,8 +1,8 @@
-//! Why an event is refused.
+//! Errors for illegal events.
 
 use crate::base::ids::UnitKey;
 
-/// An event that the state does not allow: a bug in what wrote it, or a damaged journal.
+/// An event that the state does not allow: a bug in the writer, or a damaged journal.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Illegal {
     #[error("event {got} where event {expected} must come")]
@@ -34,7 +34,7 @@ pub enum Illegal {
     Ended(UnitKey),
     #[error("step {0} is closed while a unit of it has no outcome")]
     UnitsOpen(String),
-    /// A run waits for its units, unless it is left.
+    /// A run waits for its units, unless it is detached.
     #[error("the run is closed as {0} while a unit has no outcome")]
     RunHasOpenUnits(&'static str),
     #[error("step {0} asks while its question is open")]

@@ -1,5 +1,4 @@
-//! The events. Each is what somebody reading the history needs, and no more: texts have been through the redactor, output
-//! is named by a [`BlobRef`] and lies beside the journal.
+//! The events of a run's history. Their texts are redacted, and output is stored beside the journal as a [`BlobRef`].
 
 use std::collections::BTreeMap;
 
@@ -18,7 +17,6 @@ use crate::base::ids::UnitKey;
 use crate::base::reason::Reason;
 use crate::base::secret::{Redacted, RedactedJson};
 
-/// One thing that happened in a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Event {
     /// From 1, without gaps.
@@ -36,9 +34,9 @@ pub enum EventKind {
     RunOpened(Box<Opened>),
     /// Another process took the run over: after a crash, a detach, or an end that left something to do.
     RunResumed(Resumed),
-    /// A host answered, and what it said about itself.
+    /// A host answered with its facts.
     HostReached { host: String, facts: BTreeMap<String, Redacted> },
-    /// A host did not answer, and what to do about it.
+    /// A host did not answer. `help` suggests a fix.
     HostUnreachable {
         host: String,
         #[serde(flatten)]
@@ -46,9 +44,9 @@ pub enum EventKind {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         help: Option<Redacted>,
     },
-    /// A step began. `hosts` is fixed here, and so are the number of `items` of a `for_each` and their values, `list`: for
-    /// each item an object, by host (`""`: of a step without hosts). `pass` tells apart how often the loops around it
-    /// went round: the items and the batches, from the outside in.
+    /// A step began. Fixes its `hosts`, and for a `for_each` the number of `items` and their values: `list` has an object for
+    /// each item, by host (`""` for a step without hosts). `pass` counts the iterations of the enclosing loops (items and
+    /// batches), outermost first.
     StepOpened {
         step: String,
         phase: Phase,
@@ -61,15 +59,15 @@ pub enum EventKind {
         pass: Vec<u32>,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         list: Option<RedactedJson>,
-        /// Why some of `list` is not known, by its JSON pointers. Earlier versions did not say.
+        /// Why values in `list` are unknown, by JSON pointer. Earlier versions did not record it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         unknown: Option<BTreeMap<String, Redacted>>,
     },
     /// Units are about to start. Durable before any of them touches a host.
     UnitsStarted { units: Vec<UnitStart> },
-    /// Where a log stood when a unit started: an opaque cursor of the watch.
+    /// The position of a log when a unit started, as an opaque cursor.
     CursorTaken { key: UnitKey, log: Redacted, cursor: RedactedJson },
-    /// Where a log stood for a watch whose beginning is no unit's: an opaque cursor of the watch of `step`.
+    /// The position of a log for the watch of `step`, if that watch does not start with a unit. The cursor is opaque.
     LogNoted {
         step: String,
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -79,33 +77,33 @@ pub enum EventKind {
     },
     /// A unit's output. `omitted` bytes between head and tail were dropped, on the host or since the disk here is full.
     UnitOutput { key: UnitKey, stream: Stream, blob: BlobRef, omitted: u64, tail: Redacted },
-    /// A unit ended. `outputs` is what later steps may read; `millis` is measured where it ran.
+    /// A unit ended. Later steps may read `outputs`; `millis` is measured where it ran.
     UnitEnded {
         key: UnitKey,
         #[serde(flatten)]
         outcome: Outcome,
         outputs: RedactedJson,
-        /// Why some of them are not known, by their JSON pointers.
+        /// Why outputs are unknown, by JSON pointer.
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
         unknown: BTreeMap<String, Redacted>,
-        /// Whether they are all that later steps may read, and what is hidden in them is `unknown`. Earlier versions left
-        /// out what the author named.
+        /// Whether `outputs` is complete, with hidden values listed in `unknown`. Earlier versions left out the outputs that the
+        /// author named.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         whole: bool,
-        /// It is proved that the host is as it was before it.
+        /// The unit is proved to have left the host unchanged.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         untouched: bool,
         millis: u64,
     },
-    /// A person decided what became of a unit that is open or ended `unknown`.
+    /// A person set the outcome of a unit that is open or ended `unknown`.
     UnitMarked {
         key: UnitKey,
         #[serde(flatten)]
         outcome: Outcome,
         by: String,
     },
-    /// `check` only: what the unit would do. `perhaps`: the step before which it is not known whether it is wanted.
-    /// `sends`: what would be sent to the host, when that was asked for.
+    /// `check` only: the forecast for a unit. `perhaps`: the step that must run before its `when` is known. `sends`: the text
+    /// that would be sent to the host, if requested.
     UnitForeseen {
         unit: Unit,
         forecast: Forecast,
@@ -114,15 +112,15 @@ pub enum EventKind {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         sends: Option<Redacted>,
     },
-    /// A guard was asked. `silent`: hosts that did not answer, and are not proved dead. `reads`: the values that it read,
-    /// by their paths; `asked`: what the host was asked.
+    /// A guard was evaluated. `silent`: hosts that did not answer and are not proved dead. `reads`: the values that it read, by
+    /// path. `asked`: the query sent to the host.
     GuardJudged {
         step: String,
         guard: Redacted,
         host: Option<String>,
         verdict: GuardVerdict,
         seen: Redacted,
-        /// Where `seen` is only `true`: the values that make it so.
+        /// If `seen` is only `true`: the values behind it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         values: Option<Redacted>,
         message: Option<Redacted>,
@@ -141,7 +139,7 @@ pub enum EventKind {
         #[serde(default, skip_serializing_if = "RedactedJson::is_empty")]
         reads: RedactedJson,
     },
-    /// A person was asked. `expects` says which answer goes on, and `choices` lists them if there is a closed list.
+    /// A person was asked. `expects` is the answer that continues the run; `choices` is the closed list of answers, if any.
     Asked {
         step: String,
         message: Redacted,
@@ -171,7 +169,7 @@ pub enum EventKind {
     },
     /// An approver approved or refused.
     Voted(Vote),
-    /// A watched log said something that was waited for, or must not be said. `no_return`: undo is refused from here.
+    /// A watched log had an expected or a forbidden line. `no_return`: undo is refused from here.
     LogMatched {
         step: String,
         host: String,
@@ -191,8 +189,8 @@ pub enum EventKind {
         #[serde(flatten)]
         note: Option<Note>,
     },
-    /// A host failed where that is tolerated, or where hosts stand for themselves: it is left out of the later steps of
-    /// the group. `pass` as in [`EventKind::StepOpened`].
+    /// A host failed and is left out of the group's later steps, because failures are tolerated or hosts are independent. `pass`
+    /// as in [`EventKind::StepOpened`].
     HostLeft {
         step: String,
         host: String,
@@ -201,7 +199,7 @@ pub enum EventKind {
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         pass: Vec<u32>,
     },
-    /// A step ended. `reads`: the values by which its `when` was false, by the host in whose eyes (`""`: of none).
+    /// A step ended. `reads`: the values that made its `when` false, by host (`""` without a host).
     StepClosed {
         step: String,
         phase: Phase,
@@ -219,8 +217,8 @@ pub enum EventKind {
 }
 
 impl EventKind {
-    /// Whether somebody may rely on it as soon as it is written down: hosts are about to hear of it, or a person was told.
-    /// What only says what was seen is safe on the disk with the next of these, before anything else begins.
+    /// Whether the event must be durable at once, because hosts or people rely on it. Mere observations become durable with the
+    /// next such event, before anything else begins.
     pub fn is_relied_on(&self) -> bool {
         match self {
             Self::RunOpened(_)
@@ -253,7 +251,7 @@ impl EventKind {
         }
     }
 
-    /// The step, the origin and the text of what a step shows.
+    /// The step, origin and text of a [`Note::Shown`].
     pub fn shown(&self) -> Option<(&str, &Shown, &Redacted)> {
         let Self::Noted { step: Some(step), text, note: Some(Note::Shown(shown)), .. } = self else { return None };
         Some((step, shown, text))
@@ -293,15 +291,15 @@ impl EventKind {
     }
 }
 
-/// What a unit found, for later steps.
+/// A unit's outputs, for later steps.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Outputs {
     pub values: RedactedJson,
-    /// Why some of them are not known, by their JSON pointers.
+    /// Why values are unknown, by JSON pointer.
     pub unknown: BTreeMap<String, Redacted>,
-    /// Whether they are all that later steps may read.
+    /// Whether `values` has everything that later steps may read.
     pub whole: bool,
-    /// It is proved that the host is as it was before it.
+    /// The unit is proved to have left the host unchanged.
     pub untouched: bool,
 }
 
@@ -320,14 +318,12 @@ pub enum GuardVerdict {
     Unknown,
 }
 
-/// What a person said.
+/// A person's answer to a question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Answer {
-    /// Go on.
     Accepted,
-    /// Do not.
     Refused,
-    /// Nothing, until the deadline.
+    /// No answer came before the deadline.
     Expired,
 }

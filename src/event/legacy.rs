@@ -84,7 +84,7 @@ pub(super) fn named_hosts(reason: &Reason) -> impl Iterator<Item = &str> {
     sentence.split(|c: char| c.is_whitespace() || ",:;()`".contains(c))
 }
 
-/// The cause of an alert as releases without codes stored it: the sentence without what was found, and without numbers.
+/// The cause of an alert as releases without codes stored it: the sentence without observed values and numbers.
 pub fn gist(sentence: &str) -> String {
     let lasting = lasting(sentence);
     let words = lasting.split_whitespace().map(|word| {

@@ -1,11 +1,11 @@
-//! What happens in a run, as data: units, outcomes, events, and the state that follows from them.
+//! The data model of a run: units, outcomes, events, and the state derived from them.
 //!
-//! [`Event`]s are the only history of a run. [`RunState`] is the fold over them and holds the only legal transitions;
-//! the journal refuses an event that [`RunState::apply`] refuses. Resume, history and every report ask the same fold.
-//! Everything here is pure data: no clock, no files, no host.
+//! [`Event`]s are the only history of a run. [`RunState`] is the fold over them and holds the only legal transitions; the journal
+//! refuses an event that [`RunState::apply`] refuses. Resume, history and every report ask the same fold. Everything here is pure
+//! data: no clock, no files, no host.
 //!
-//! A new event is a variant in `kind.rs`, its transition in `state.rs`, and whatever the compiler then asks: there is no
-//! `_ =>` on [`EventKind`] or [`Outcome`] anywhere but in [`legacy`], which knows only old events.
+//! A new event needs a variant in `kind.rs`, its transition in `state.rs`, and an arm in every match: there is no `_ =>` on
+//! [`EventKind`] or [`Outcome`] anywhere but in [`legacy`], which knows only old events.
 
 mod activity;
 mod approval;

@@ -1,4 +1,4 @@
-//! What a note means to programs.
+//! Machine-readable codes of notes.
 
 use std::collections::BTreeMap;
 
@@ -12,9 +12,9 @@ use crate::base::secret::Redacted;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum Note {
-    /// It is only for people, whatever it says.
+    /// Text for people only; no decision reads it.
     Plain,
-    /// Somebody asked to cancel the run.
+    /// Another process asked to cancel the run.
     CancelRequested,
     /// The step went on without a host that it could not reach.
     HostSkipped { host: String, reason: Redacted },
@@ -34,7 +34,7 @@ pub enum Note {
     RoundEnded { index: u32, hosts: BTreeMap<String, RoundEnd> },
 }
 
-/// What the guards of a `repeat` say after a round.
+/// The result of the guards of a `repeat` after a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RoundEnd {
@@ -46,7 +46,7 @@ pub enum RoundEnd {
     Spent,
 }
 
-/// Where a text that is shown comes from.
+/// The origin of a shown text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Shown {
     pub host: String,
@@ -60,7 +60,7 @@ pub struct Shown {
 }
 
 impl Note {
-    /// How the text of [`Note::CancelRequested`] begins.
+    /// The prefix of the text of [`Note::CancelRequested`].
     pub const CANCEL_TEXT: &str = "another process asked to cancel";
 
     /// The event of a note that the run makes, in a step or outside.

@@ -1,19 +1,17 @@
-//! How units and steps end, and what a dry run foresees of it. Outcomes are data, not errors of the engine.
+//! Outcomes of units and steps, and the forecasts of dry runs. Outcomes are data, not errors of the engine.
 
 use serde::{Deserialize, Serialize};
 
 use crate::base::reason::Reason;
 use crate::base::secret::Redacted;
 
-/// How a unit ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "outcome", rename_all = "snake_case")]
 pub enum Outcome {
-    /// It was so already, or the action changes nothing.
+    /// Already in the wanted state, or the action changes nothing.
     Ok,
-    /// It did something.
     Changed,
-    /// It was not wanted: `when` was false, a target was empty.
+    /// `when` was false, or a target was empty.
     Skipped { reason: Redacted },
     /// It ran and failed.
     Failed {
@@ -34,10 +32,10 @@ pub enum Outcome {
     },
     /// A person ended it, and nothing of it runs any more.
     Cancelled {
-        /// Who or what.
+        /// The person or cause.
         reason: Redacted,
     },
-    /// It may or may not have run: nobody can tell from here.
+    /// It may or may not have run.
     Unknown {
         #[serde(flatten)]
         reason: Reason,
@@ -77,7 +75,7 @@ impl Outcome {
         }
     }
 
-    /// Whether the run may go on over it without asking anybody.
+    /// Whether the run may continue without asking the operator.
     pub fn is_good(&self) -> bool {
         match self {
             Self::Ok | Self::Changed | Self::Skipped { .. } => true,
@@ -89,7 +87,7 @@ impl Outcome {
         }
     }
 
-    /// Whether the host may be other than before: what an undo covers.
+    /// Whether the host may have changed. An undo covers these outcomes.
     pub fn may_have_had_an_effect(&self) -> bool {
         match self {
             Self::Changed
@@ -120,36 +118,34 @@ pub enum SkipReason {
     Other,
 }
 
-/// How a step ended, over all of its units.
+/// The combined outcome of a step's units.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "outcome", rename_all = "snake_case")]
 pub enum StepOutcome {
     /// Nothing had to be changed.
     Ok,
-    /// At least one unit changed something, none failed beyond what is tolerated.
+    /// At least one unit changed something, and failures stayed within the tolerance.
     Changed,
-    /// Not wanted.
     Skipped {
         #[serde(default)]
         code: SkipReason,
         reason: Redacted,
     },
-    /// A guard or a gate said no.
+    /// A guard or a gate refused it.
     Refused {
         #[serde(flatten)]
         reason: Reason,
     },
-    /// It failed.
     Failed {
         #[serde(flatten)]
         reason: Reason,
     },
     /// A person ended it.
     Cancelled {
-        /// Who or what.
+        /// The person or cause.
         reason: Redacted,
     },
-    /// What it did is not known.
+    /// Its effect is unknown.
     Unknown {
         #[serde(flatten)]
         reason: Reason,
@@ -178,7 +174,7 @@ impl StepOutcome {
         }
     }
 
-    /// Whether the run may go on over it without asking anybody.
+    /// Whether the run may continue without asking the operator.
     pub fn is_good(&self) -> bool {
         match self {
             Self::Ok | Self::Changed | Self::Skipped { .. } => true,
@@ -187,11 +183,11 @@ impl StepOutcome {
     }
 }
 
-/// What is foreseen for a unit.
+/// A dry run's prediction for a unit.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "forecast", rename_all = "snake_case")]
 pub enum Forecast {
-    /// It is so already.
+    /// Already in the wanted state.
     Holds,
     /// It was read or worked out, as a run would do it.
     Known { what: Redacted },
@@ -206,17 +202,16 @@ pub enum Forecast {
         #[serde(flatten)]
         reason: Reason,
     },
-    /// It could not.
+    /// It could not run.
     Blocked {
         #[serde(flatten)]
         reason: Reason,
     },
-    /// It would not be wanted.
     Skipped {
         #[serde(default)]
         code: SkipReason,
         reason: Redacted,
     },
-    /// It depends on what another step finds.
+    /// It depends on the result of another step.
     UnknownUntil { step: String, reason: Redacted },
 }

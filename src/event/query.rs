@@ -1,4 +1,4 @@
-//! What the state of a run answers.
+//! Read-only queries on the state of a run.
 
 use indexmap::IndexMap;
 
@@ -14,7 +14,6 @@ use crate::base::ids::{RunId, UnitKey};
 use crate::base::secret::{Redacted, RedactedJson};
 
 impl RunState {
-    /// What was known when the run began.
     pub fn header(&self) -> &Opened {
         &self.header
     }
@@ -79,7 +78,7 @@ impl RunState {
         &self.questions
     }
 
-    /// The number of the last question. One that is asked again after a resume may differ, so it has a new number.
+    /// The number of the last question. A question repeated after a resume may differ, so it gets a new number.
     pub fn asked(&self) -> usize {
         self.asked
     }
@@ -103,13 +102,13 @@ impl RunState {
         &self.left
     }
 
-    /// What watched logs said, in order.
+    /// The matched lines of watched logs, in order.
     pub fn matched(&self) -> &[Matched] {
         &self.matched
     }
 
-    /// Where a log stood for the watch of a step, in a pass, on a host. It was noted when the step of its `since` began,
-    /// which may be outside or inside of a loop around the watch.
+    /// The log cursor for a step's watch, in a pass, on a host. It was recorded when the step named by `since` began, which may
+    /// be outside or inside a loop around the watch.
     pub fn noted_log(&self, step: &str, pass: &[u32], host: &str) -> Option<&RedactedJson> {
         let near = |other: &[u32]| other.starts_with(pass) || pass.starts_with(other);
         let here = || self.noted.iter().rfind(|((of, at, on), _)| of == step && on == host && near(at));
@@ -122,7 +121,7 @@ impl RunState {
         attempts.map_while(|unit| self.unit(&unit.key())).last()
     }
 
-    /// The steps and hosts that are past a point of no return, with what guards found there.
+    /// The steps and hosts that are past a point of no return, with the guards' observations.
     pub fn no_return(&self) -> &IndexMap<(String, String), Option<Redacted>> {
         &self.no_return
     }
@@ -137,7 +136,7 @@ impl RunState {
         self.over.contains(run.as_str())
     }
 
-    /// How the run ended, and when. None: it goes on, or was cut off.
+    /// The time and result of the run's end. None: it is still running, or was cut off.
     pub fn closed(&self) -> Option<(Timestamp, &Closed)> {
         self.closed.as_ref().map(|(at, closed)| (*at, closed))
     }

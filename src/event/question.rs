@@ -11,13 +11,13 @@ pub struct Question {
     /// None: an earlier version asked it.
     pub key: Option<QuestionKey>,
     pub message: Redacted,
-    /// The answer that goes on.
+    /// The answer that continues the run.
     pub expects: Redacted,
     /// The answers to choose from, if it has a closed list.
     pub choices: Vec<Redacted>,
-    /// Whether the answer is a secret. Earlier versions did not say.
+    /// Whether the answer is a secret. Earlier versions did not record it.
     pub sensitive: bool,
-    /// Who answered, what, and in which words. None: it is still open.
+    /// The person, their answer and its text. None: it is still open.
     pub answer: Option<(String, Answer, Redacted)>,
 }
 
@@ -28,7 +28,7 @@ impl Question {
             && if self.key.is_some() { self.key == due.key } else { legacy::same_question(&self.message, &due.message) }
     }
 
-    /// Who accepted it, and in which words.
+    /// The person and the text of the answer, if it was accepted.
     pub fn accepted(&self) -> Option<(&str, &str)> {
         let (by, answer, text) = self.answer.as_ref()?;
         (*answer == Answer::Accepted).then_some((by.as_str(), text.as_str()))

@@ -13,7 +13,7 @@ pub enum QuestionKind {
     Step,
     /// Whether the next batches run.
     Batch,
-    /// What a failure does, with `on_failure: ask`.
+    /// The reaction to a failure, with `on_failure: ask`.
     Failure,
     /// Whether a run is undone.
     Undo,
@@ -26,7 +26,7 @@ pub enum QuestionKind {
     Other,
 }
 
-/// Tells the questions of a step apart, whatever their wording.
+/// Identifies a question of a step, regardless of its wording.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QuestionKey {
     pub kind: QuestionKind,

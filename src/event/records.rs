@@ -1,4 +1,4 @@
-//! What the state of a run keeps of its hosts, logs and duties.
+//! Records of hosts, log matches and duties in the state of a run.
 
 use std::collections::BTreeMap;
 
@@ -13,12 +13,12 @@ use crate::base::secret::Redacted;
 pub enum HostStatus {
     /// Yes, and its facts.
     Reached(BTreeMap<String, Redacted>),
-    /// No, and what was seen.
+    /// No, and why.
     Unreachable(Reason),
 }
 
 impl HostStatus {
-    /// Which boot it was.
+    /// The host's boot ID.
     pub(super) fn boot(&self) -> Option<String> {
         match self {
             Self::Reached(facts) => facts.get("boot_id").map(|boot| boot.as_str().to_owned()),
@@ -33,22 +33,21 @@ pub struct Left {
     pub step: String,
     pub host: String,
     pub reason: Reason,
-    /// In which pass of the loops around.
+    /// The pass of the enclosing loops.
     pub pass: Vec<u32>,
 }
 
-/// What a watched log said.
+/// A matched line of a watched log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Matched {
     pub step: String,
     /// The item that it was done for.
     pub item: Option<u32>,
-    /// Whose log.
     pub host: String,
-    /// What was waited for.
+    /// The watch entry that matched.
     pub entry: Redacted,
     pub line: Redacted,
-    /// Where it stands.
+    /// The line's byte offset in the log.
     pub offset: Option<u64>,
 }
 
@@ -59,20 +58,20 @@ pub struct Duty {
     pub host: String,
     /// Why it was not done.
     pub reason: Redacted,
-    /// How it ended. None: it is still open.
+    /// None: it is still open.
     pub end: Option<DutyEnd>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DutyEnd {
-    /// Whether it was carried out; else a person said that it need not be.
+    /// Whether it was carried out, rather than waived by a person.
     pub done: bool,
     pub by: String,
     pub reason: Redacted,
 }
 
 impl Duty {
-    /// Where it is, in a word: `open`, `done`, or `closed` by a person.
+    /// `open`, `done`, or `closed` by a person.
     pub fn state(&self) -> &'static str {
         match &self.end {
             None => "open",
@@ -86,17 +85,16 @@ impl Duty {
         format!("{}/{}", self.host, self.step)
     }
 
-    /// Whether this step is (a part of) what is owed to this host.
+    /// Whether the duty includes this step on this host.
     pub fn covers(&self, step: &str, host: &str) -> bool {
         let below = step.strip_prefix(self.step.as_str());
         self.host == host && below.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
     }
 }
 
-/// The good end of a run, and what duties have made of it since.
+/// The good end of a run, and the effect of later duties on it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recovery {
-    /// That end.
     pub end: Closed,
     /// Whether the run's proof has held since a host was last changed.
     pub is_proved: bool,
@@ -108,8 +106,8 @@ pub struct Recovery {
 pub struct Foreseen {
     pub unit: Unit,
     pub forecast: Forecast,
-    /// Whether it is wanted at all is not known before this step has run.
+    /// The step that must run before this unit's `when` is known.
     pub perhaps: Option<String>,
-    /// What would be sent to the host, when that was asked for.
+    /// The text that would be sent to the host, if requested.
     pub sends: Option<Redacted>,
 }

@@ -1,4 +1,4 @@
-//! How a run begins, is taken over, and ends.
+//! Payloads of the events that open, resume and close a run.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -11,7 +11,7 @@ use crate::base::ids::RunId;
 use crate::base::reason::Reason;
 use crate::base::secret::{Redacted, RedactedJson};
 
-/// What is known when a run begins.
+/// The header of a run, fixed when it begins.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Opened {
     pub run: RunId,
@@ -20,11 +20,11 @@ pub struct Opened {
     pub title: Redacted,
     /// `read-only`, `reversible` or `destructive`.
     pub risk: String,
-    /// The digest of the plan: what `plan` prints and `--confirm` names.
+    /// The digest of the plan, which `plan` prints and `--confirm` takes.
     pub plan: Digest,
     /// The stored plan, on which a resume works. Filled in by the journal.
     pub stored: BlobRef,
-    /// The steps as planned, in order, so that what never started can be named.
+    /// The planned steps in order, so that reports can name those that never started.
     pub outline: Vec<PlannedStep>,
     pub operator: String,
     /// Their user IDs, as the kernel has them; none of these can approve a gate of the run.
@@ -37,7 +37,7 @@ pub struct Opened {
     /// [`WORDING`](super::WORDING) of that version; earlier ones had none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wording: Option<u32>,
-    /// What `--reason` said.
+    /// The value of `--reason`.
     pub reason: Option<Redacted>,
     /// The files that it was planned from; runs of drills have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -53,7 +53,7 @@ pub struct Opened {
     pub from: Option<String>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub drill: bool,
-    /// What the survey of the runbook found before this check.
+    /// The findings of the runbook's survey before this check.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub diagnosis: Option<Diagnosed<Redacted>>,
 }
@@ -66,7 +66,7 @@ pub struct Origin {
     /// The folders whose `group_vars` and `host_vars` it has read. They depend on the working folder.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub vars: Vec<Redacted>,
-    /// What was given for params, as `name=value`.
+    /// The given params, as `name=value`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub params: Vec<Redacted>,
     /// The selector of `--limit`.
@@ -84,7 +84,7 @@ pub struct Commit {
 }
 
 impl Commit {
-    /// `ID on main`, and what is not as it was committed.
+    /// `ID on main`, followed by the files with uncommitted changes.
     pub fn words(&self) -> String {
         let branch = self.branch.as_ref().map(|branch| format!(" on {branch}")).unwrap_or_default();
         let changed: Vec<&str> = self.changed.iter().map(Redacted::as_str).collect();
@@ -118,7 +118,7 @@ pub struct Resumed {
     pub uids: Vec<u32>,
     pub controller: String,
     pub version: String,
-    /// What for: `resume`, `undo`, `duty`, `note`.
+    /// `resume`, `undo`, `duty` or `note`.
     pub verb: String,
     /// `--retry-failed`: hosts that left a step take part again when it is opened.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -126,7 +126,7 @@ pub struct Resumed {
     /// The label of the server's job that it works for.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub job: Option<String>,
-    /// What `--reason` said.
+    /// The value of `--reason`.
     pub reason: Option<Redacted>,
 }
 
@@ -139,7 +139,7 @@ impl Resumed {
     pub const DUTY: &str = "duty";
 }
 
-/// How a run ended.
+/// The end of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Closed {
     /// The verdict, which decides the exit code.
@@ -148,7 +148,7 @@ pub struct Closed {
     pub reason: Reason,
     /// The step at which it ended, when it did not end well.
     pub step: Option<String>,
-    /// The ways on: what to type or do next.
+    /// Suggested next commands or actions.
     pub next: Vec<Redacted>,
     pub outputs: RedactedJson,
 }
@@ -172,7 +172,7 @@ impl Mode {
     }
 }
 
-/// How a run ended, in one word.
+/// The result of a run, in one word.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Verdict {
@@ -184,7 +184,7 @@ pub enum Verdict {
     NotReady,
     /// A step failed after the first change.
     Failed,
-    /// A guard, a gate or a lock said no before the first change.
+    /// A guard, a gate or a lock refused the run before the first change.
     Refused,
     /// An outcome is unknown, a point of no return is passed, or an undo failed.
     NeedsAttention,

@@ -42,7 +42,7 @@ use crate::base::clock::Timestamp;
 use crate::base::ids::UnitKey;
 use crate::base::secret::{Redacted, RedactedJson};
 
-/// A run, as its events tell it. Made by [`RunState::open`] or [`RunState::fold`].
+/// The state of a run, folded from its events by [`RunState::open`] or [`RunState::fold`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunState {
     pub(super) header: Opened,
@@ -52,9 +52,9 @@ pub struct RunState {
     pub(super) sessions: Vec<(Timestamp, Resumed)>,
     pub(super) steps: IndexMap<(String, Phase), StepState>,
     pub(super) units: IndexMap<UnitKey, UnitState>,
-    /// The places of the units without an outcome.
+    /// The indices of the units without an outcome.
     pub(super) open: BTreeSet<usize>,
-    /// By what was done (the unit in its first attempt): the places of the units that put it back.
+    /// The indices of undo units, by the first attempt of the unit that they undo.
     pub(super) undos: HashMap<Unit, Vec<usize>>,
     pub(super) forecasts: Vec<Foreseen>,
     pub(super) hosts: IndexMap<String, HostStatus>,
@@ -63,10 +63,10 @@ pub struct RunState {
     pub(super) asked: usize,
     pub(super) votes: Vec<(Timestamp, Vote)>,
     pub(super) duties: Vec<Duty>,
-    /// The places of the open ones, by step and host.
+    /// The indices of the open duties, by step and host.
     owed: HashMap<(String, String), usize>,
     pub(super) left: Vec<Left>,
-    /// By step and host: what its guards found; nothing, where a log said it.
+    /// The guards' observations by step and host; `None` if a log line marked the point.
     pub(super) no_return: IndexMap<(String, String), Option<Redacted>>,
     pub(super) matched: Vec<Matched>,
     /// By the step of the watch, the pass and the host.
@@ -80,9 +80,9 @@ pub struct RunState {
     pub(super) over: IndexSet<String>,
     /// The hosts that were silent when it took its locks.
     pub(super) not_locked: IndexSet<String>,
-    /// How it ended, once it has recovered.
+    /// Set once the run has recovered.
     pub(super) recovery: Option<Box<Recovery>>,
-    /// How many units it had when it last ended, other than by detaching.
+    /// The number of units when it last ended, other than by detaching.
     pub(super) settled: usize,
 }
 
@@ -361,7 +361,7 @@ impl RunState {
         for step in self.steps.values_mut().filter(|step| step.stage.is_open()) {
             step.stage = Stage::Interrupted;
         }
-        // A question that nobody answered died with the process that asked it.
+        // An open question ends with the process that asked it.
         self.questions.retain(|question| question.answer.is_some());
         self.sessions.push((at, resumed.clone()));
     }
@@ -462,7 +462,7 @@ impl RunState {
         let before = unit.end.take();
         let (outputs, unknown, millis) =
             before.map_or_else(Default::default, |end| (end.outputs, end.unknown, end.millis));
-        // who says that it failed says that it had no effect
+        // marking a unit as failed asserts that it had no effect
         let untouched = matches!(outcome, Outcome::Failed { .. });
         let (outcome, marked_by) = (outcome.clone(), Some(by.to_owned()));
         unit.end = Some(UnitEnd { outcome, outputs, unknown, whole: false, untouched, millis, at, marked_by });
@@ -501,7 +501,7 @@ impl RunState {
         if known { Ok(()) } else { Err(Illegal::StepNotOpen(step.to_owned())) }
     }
 
-    /// A unit of which something may still be heard: also one whose outcome was not known, when its host can be asked again.
+    /// A unit that can still get events. That includes a unit that ended `unknown`, since its host can be asked again.
     fn running(&mut self, key: &UnitKey) -> Result<&mut UnitState, Illegal> {
         let unit = self.units.get_mut(key).ok_or(Illegal::NotStarted(*key))?;
         if unit.is_unresolved() { Ok(unit) } else { Err(Illegal::Ended(*key)) }

@@ -1,4 +1,4 @@
-//! The parts of the state that stand for one step and one unit.
+//! The state of one step and of one unit.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -24,28 +24,28 @@ pub struct StepState {
     pub action: String,
     /// The hosts it is about, of all times it was opened, in order.
     pub hosts: Vec<String>,
-    /// The same, to look one up.
+    /// `hosts`, for lookup.
     pub(super) host_set: HashSet<String>,
-    /// How many items a `for_each` has.
+    /// The number of items of a `for_each`.
     pub items: Option<u32>,
     /// When it was opened last.
     pub opened: Timestamp,
     pub stage: Stage,
     /// The units started for it, in order.
     pub units: Vec<UnitKey>,
-    /// The same by the item that they are for.
+    /// `units`, by item.
     pub(super) by_item: HashMap<Option<u32>, Vec<UnitKey>>,
     /// Each time it was opened: once for each pass of the loops around it, and once more when it was opened for other
     /// hosts.
     pub openings: Vec<Opening>,
-    /// Their places by their passes.
+    /// Indices into `openings`, by pass.
     pub(super) by_pass: HashMap<Vec<u32>, Vec<usize>>,
-    /// The place of the last one among them.
+    /// The index of the latest opening.
     pub current: usize,
 }
 
-/// One time that a step was opened, for what a process that takes the run over has to know of it. A step that is opened
-/// again, by another process in the same pass for the same hosts, is the same opening.
+/// One opening of a step, with the data that a resume needs. If another process reopens the step in the same pass for the same
+/// hosts, it is the same opening.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Opening {
     /// The pass of the loops around it.
@@ -53,9 +53,9 @@ pub struct Opening {
     pub hosts: Vec<String>,
     /// The items of its `for_each`.
     pub list: Option<RedactedJson>,
-    /// Why some of them are not known, by their JSON pointers. None: an earlier version did not say.
+    /// Why items are unknown, by JSON pointer. None: an earlier version did not record it.
     pub unknown: Option<BTreeMap<String, Redacted>>,
-    /// How it ended. None: it is open, or was interrupted.
+    /// None: it is open, or was interrupted.
     pub outcome: Option<StepOutcome>,
     /// The units started in it, in order.
     pub units: Vec<UnitKey>,
@@ -66,7 +66,7 @@ pub struct Opening {
     pub answers: Vec<Question>,
     /// The hosts that were silent in it, and are not proved dead.
     pub silent: Vec<String>,
-    /// What watched logs said in it.
+    /// The log lines that matched in it.
     pub matched: Vec<Matched>,
 }
 
@@ -89,7 +89,7 @@ impl StepState {
         self.by_item.get(&item).map_or(&[], Vec::as_slice)
     }
 
-    /// It is opened: again, when it was opened in this pass for these hosts before.
+    /// Adds an opening, or reopens the one with the same pass and hosts.
     pub(super) fn open(&mut self, new: Opening) {
         let here = self.by_pass.entry(new.pass.clone()).or_default();
         let before = here.iter().copied().find(|&at| self.openings[at].hosts == new.hosts);
@@ -103,7 +103,7 @@ impl StepState {
         }
     }
 
-    /// The opening that is the last one.
+    /// The latest opening.
     pub(super) fn now(&mut self) -> Option<&mut Opening> {
         self.openings.get_mut(self.current)
     }
@@ -141,12 +141,12 @@ pub struct UnitState {
     pub start: UnitStart,
     /// When its intent was written.
     pub started: Timestamp,
-    /// On which boot of its host, when the host had said that.
+    /// The boot ID of its host, if known.
     pub boot: Option<String>,
     /// The logs it watches, with the cursor of each.
     pub cursors: Vec<(Redacted, RedactedJson)>,
     pub output: Vec<Output>,
-    /// How it ended. None: it may have run, its outcome is not known.
+    /// None: it may have run, and its outcome is unknown.
     pub end: Option<UnitEnd>,
 }
 
@@ -163,29 +163,29 @@ pub struct Output {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnitEnd {
     pub outcome: Outcome,
-    /// What later steps may read.
+    /// The values that later steps may read.
     pub outputs: RedactedJson,
-    /// Why some of it is not known, by JSON pointers.
+    /// Why outputs are unknown, by JSON pointer.
     pub unknown: BTreeMap<String, Redacted>,
-    /// Whether it is all that they may read.
+    /// Whether `outputs` is complete.
     pub whole: bool,
     /// Whether the host is proved to be as it was before, or a person says so.
     pub untouched: bool,
-    /// How long it took where it ran, in milliseconds.
+    /// The duration, measured where it ran.
     pub millis: u64,
     /// When the outcome was written.
     pub at: Timestamp,
-    /// The person who decided the outcome, when it was one.
+    /// The person who marked the outcome, if any.
     pub marked_by: Option<String>,
 }
 
 impl UnitState {
-    /// Whether the host may be other than before.
+    /// Whether the host may have changed.
     pub fn may_have_had_an_effect(&self) -> bool {
         self.end.as_ref().is_none_or(|end| !end.untouched && end.outcome.may_have_had_an_effect())
     }
 
-    /// Whether it is not known what became of it: started and not ended, or ended `unknown`.
+    /// Whether the unit has not ended, or ended `unknown`.
     pub fn is_unresolved(&self) -> bool {
         self.end.as_ref().is_none_or(|end| matches!(end.outcome, Outcome::Unknown { .. }))
     }

@@ -1,4 +1,4 @@
-//! The state machine, row by row of its table, and under random histories.
+//! Tests of the state machine: each row of its table, and random histories.
 
 mod changes;
 
@@ -335,8 +335,8 @@ fn what_was_open_when_the_process_ended_can_be_taken_up_again() {
     assert_eq!(state.sessions().len(), 1);
 }
 
-/// A random history: each number picks one of the events that might come next, legal or not. The oracle knows only sets
-/// of names; what it calls legal must fold, what it calls illegal must be refused.
+/// Judges random histories, in which each number picks a next event, legal or not. It knows only sets of names; the fold must
+/// accept and refuse the same events.
 #[derive(Default)]
 struct Oracle {
     open_steps: HashSet<&'static str>,
@@ -580,7 +580,7 @@ fn any_event() -> impl Strategy<Value = Event> {
     (any::<u64>(), any::<i64>(), any_kind()).prop_map(|(seq, at, kind)| Event { seq, at: Timestamp(at), kind })
 }
 
-/// As events were written before steps told the passes of the loops around them, and what `for_each` went over.
+/// Events from before steps recorded their passes and the items of `for_each`.
 #[test]
 fn a_history_of_the_form_before_loads() {
     let began = serde_json::json!({
@@ -604,7 +604,7 @@ fn a_history_of_the_form_before_loads() {
     assert_eq!(state.left()[0].pass, Vec::<u32>::new());
 }
 
-/// What a version before the values of decisions were kept has written.
+/// Events from before decisions recorded the values that they read.
 #[test]
 fn events_without_what_they_rest_on_still_load() {
     let key = unit("a", "h", 1).key();

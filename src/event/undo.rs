@@ -1,4 +1,4 @@
-//! What was put back, and what stands.
+//! Queries on which units were undone and which changes remain.
 
 use super::outcome::Outcome;
 use super::run::Resumed;
@@ -8,7 +8,7 @@ use super::unit::{Phase, Unit};
 use crate::base::ids::UnitKey;
 
 impl RunState {
-    /// Whether what a unit did was put back: its undo began after it, and ended well, all of it.
+    /// Whether a unit is undone: its undo began after it, and all entries ended well.
     pub fn is_undone(&self, unit: &Unit) -> bool {
         let ended =
             self.undos(unit).last().is_some_and(|undo| undo.end.as_ref().is_some_and(|end| end.outcome.is_good()));
@@ -24,7 +24,7 @@ impl RunState {
         !self.is_undone(unit) && self.undos(unit).next().is_some()
     }
 
-    /// What was begun to put something back, and of which nobody knows whether it has happened.
+    /// The undo units whose last attempt ended `unknown`.
     pub fn doubtful_undos(&self) -> impl Iterator<Item = &UnitState> {
         self.units().filter(|unit| {
             let of = &unit.start.unit;
@@ -34,12 +34,12 @@ impl RunState {
         })
     }
 
-    /// The units that somebody began to put back, each in its first attempt.
+    /// The units whose undo has begun, each as its first attempt.
     pub fn undone_units(&self) -> impl Iterator<Item = &Unit> {
         self.undos.keys()
     }
 
-    /// What was done since to put back what a unit did.
+    /// The undo units of a unit that started after it.
     fn undos(&self, unit: &Unit) -> impl Iterator<Item = &UnitState> {
         let undos = self.undos.get(&unit.done());
         let place = undos.and_then(|_| self.units.get_index_of(&unit.key()));
@@ -65,7 +65,7 @@ impl RunState {
         !self.undone && self.sessions.last().is_some_and(|(_, resumed)| resumed.verb == Resumed::UNDO)
     }
 
-    /// What was changed and stands, in order: applied with an effect, and not put back. Of several attempts the last.
+    /// The units that changed a host and were not undone, in order. Only the last attempt counts.
     pub fn standing(&self) -> impl Iterator<Item = &UnitState> {
         let again = |unit: &Unit| self.units.contains_key(&Unit { attempt: unit.attempt + 1, ..unit.clone() }.key());
         self.units().filter(move |unit| {

@@ -41,7 +41,7 @@ pub struct Unit {
     pub step: String,
     /// Its place in `for_each`, or its round of `repeat`, from 0.
     pub item: Option<u32>,
-    /// The host it is about; none for what only the controller does.
+    /// The host it is about; none for work on the controller alone.
     pub about: Option<String>,
     /// The host it runs on; none for the controller.
     pub on: Option<String>,
@@ -54,7 +54,7 @@ pub struct Unit {
 }
 
 impl Unit {
-    /// As people name it: `recover/fence@web-3`, with `:HOST` if it runs on another host.
+    /// The display name: `recover/fence@web-3`, with `:HOST` if it runs on another host.
     pub fn name(&self) -> String {
         match &self.on {
             Some(on) if on != self.host() => format!("{}@{}:{on}", self.step, self.host()),
@@ -62,7 +62,7 @@ impl Unit {
         }
     }
 
-    /// What it does, or puts back, in the first attempt.
+    /// The first attempt of the unit that this one applies or undoes.
     pub fn done(&self) -> Self {
         Self { phase: Phase::Apply, attempt: 1, entry: None, ..self.clone() }
     }
@@ -78,7 +78,7 @@ impl Unit {
         UnitKey(Digest::of_parts(parts.into_iter().chain(entry.as_deref())))
     }
 
-    /// The host that people connect this unit with: whom it is about, else where it runs, else the controller.
+    /// The host to display: `about`, else `on`, else the controller.
     pub fn host(&self) -> &str {
         self.about.as_deref().or(self.on.as_deref()).unwrap_or("controller")
     }
@@ -102,7 +102,7 @@ pub struct UnitStart {
     /// The values that its texts read, by their paths.
     #[serde(default, skip_serializing_if = "RedactedJson::is_empty")]
     pub reads: RedactedJson,
-    /// What is asked for its outputs, by their names.
+    /// The queries for its outputs, by output name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub asks: BTreeMap<String, Redacted>,
 }

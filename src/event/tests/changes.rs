@@ -1,4 +1,4 @@
-//! What counts as a change between two dry runs.
+//! Tests of the changes between two dry runs.
 
 use super::*;
 use crate::event::legacy::gist;
