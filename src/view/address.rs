@@ -3,7 +3,7 @@
 use indexmap::IndexMap;
 use url::form_urlencoded::{Serializer, byte_serialize};
 
-/// What the fields of params begin with.
+/// The prefix of the form fields for params.
 pub const PARAM_FIELD: &str = "param.";
 
 /// The field that names a param whose value is empty. An empty field of its own stands for the default.

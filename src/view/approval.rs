@@ -12,7 +12,7 @@ use crate::base::words::{clip, count, shorten};
 const COMMANDS: usize = 8;
 const MESSAGE: usize = 1500;
 
-/// What an approver reads before deciding.
+/// The details that an approver reads before deciding.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ApprovalView {
     /// The ID of the run.
@@ -23,22 +23,22 @@ pub struct ApprovalView {
     pub step: String,
     /// The ID of the question.
     pub question: String,
-    /// What is asked, and which hosts the run may change afterwards.
+    /// The question, and which hosts the run may change afterwards.
     pub message: String,
-    /// What else bears on it, by name: `inventory`, `commit`, who runs it and why, the hosts, the answer.
+    /// Further context, by name: `inventory`, `commit`, the operator and their reason, the hosts, the answer.
     pub facts: IndexMap<String, String>,
     /// The params that have a value, also by default. A secret is `[secret]`.
     #[serde(default)]
     pub params: IndexMap<String, String>,
-    /// What cannot be taken back after the gate, in sentences. The message ends with them. Null if an earlier version
-    /// executes the run.
+    /// The irreversible effects after the gate, in sentences. The message ends with them. Null if an earlier version executes the
+    /// run.
     pub losses: Option<Vec<String>>,
-    /// What the operator has agreed to at earlier gates, by step.
+    /// The operator's confirmations at earlier gates, by step.
     #[serde(default)]
     pub earlier: IndexMap<String, String>,
     /// The votes so far, with time and reason.
     pub votes: Vec<String>,
-    /// How many approvals are missing.
+    /// The number of missing approvals.
     pub missing: usize,
     /// Why the reader cannot approve.
     pub cannot_approve: Option<String>,
@@ -65,7 +65,7 @@ impl ApprovalView {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct PendingApproval {
     pub gate: ApprovalView,
-    /// Whether the reader may refuse. Whoever has approved still may.
+    /// Whether the reader may refuse. That remains possible after approving.
     pub may_refuse: bool,
     /// With the commands as they are known at the gate.
     pub plan: PlanView,

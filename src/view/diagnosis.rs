@@ -1,4 +1,4 @@
-//! What is wrong with a system, and which recoveries fit.
+//! The view of a diagnosis: the faults of a system, and the recoveries that fit.
 
 use indexmap::IndexMap;
 use serde::Serialize;
@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use super::mark::Mark;
 use crate::base::health::Health;
 
-/// The findings of all surveys, and what to do about them.
+/// The findings of all surveys, with recommendations.
 #[derive(Debug, Serialize)]
 pub struct DiagnosisView {
     /// The worst state of all surveys.
@@ -23,7 +23,6 @@ pub struct DiagnosisView {
 }
 
 impl DiagnosisView {
-    /// The view of these surveys.
     pub fn new(surveys: Vec<Findings>, duties: Vec<DutyView>, recommended: Vec<Recommendation>) -> Self {
         let state = surveys.iter().map(|one| one.state).max().unwrap_or(Health::Unknown);
         let worst = surveys.iter().filter(|one| one.state == state).map(|one| one.summary.as_str());
@@ -39,7 +38,7 @@ impl DiagnosisView {
     }
 }
 
-/// What one survey found.
+/// The findings of one survey.
 #[derive(Clone, Debug, Serialize)]
 pub struct Findings {
     /// Its name.

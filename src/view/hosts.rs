@@ -1,4 +1,4 @@
-//! Many hosts in few words: `web-[01:20] and 3 more`.
+//! Abbreviates lists of hosts: `web-[01:20] and 3 more`.
 
 use unicode_width::UnicodeWidthStr as _;
 

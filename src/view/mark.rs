@@ -1,19 +1,19 @@
-//! The symbol before a line.
+//! The status symbol before a line.
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// What kind of thing a line says.
+/// The status of a line.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Mark {
-    /// As it should be.
+    /// Success.
     Good,
-    /// Not as it should be.
+    /// Failure.
     Bad,
-    /// Not known, or to be looked at.
+    /// Unknown, or needs attention.
     Doubt,
-    /// Not wanted.
+    /// Skipped.
     Skip,
     /// A person is asked, or answers.
     Ask,

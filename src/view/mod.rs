@@ -1,7 +1,7 @@
-//! What people see of a runbook, a step, a host and a run: plain data, the same before, during and after a run. `plan`
-//! makes it from what is written, `report` from events. Terminal, markdown, JSON and pages only lay it out.
+//! Views of a runbook, a step, a host and a run: plain data, the same before, during and after a run. `plan` builds them from the
+//! runbook, `report` from events. Terminal, markdown, JSON and pages only lay them out.
 //!
-//! Invariant: texts are as they were written or said. Whoever lays them out escapes them.
+//! Invariant: texts are not escaped. The code that lays them out escapes them.
 
 mod address;
 mod approval;
@@ -55,21 +55,21 @@ pub fn is_group(action: &str) -> bool {
 pub struct RunbookView {
     /// Its name.
     pub runbook: String,
-    /// What it is for, in one line.
+    /// Its purpose, in one line.
     pub title: Option<String>,
-    /// And in more.
+    /// A longer description.
     pub description: Option<String>,
-    /// Whose it is.
+    /// Its owner.
     pub owner: Option<String>,
     /// `read-only`, `reversible` or `destructive`.
     pub risk: &'static str,
-    /// What that means.
+    /// The meaning of that risk.
     pub risk_words: &'static str,
     /// At most one run holds each of these.
     pub locks: Vec<String>,
     /// The names that it has for hosts.
     pub hosts: Vec<Named>,
-    /// How far it reaches.
+    /// The hosts that it affects, and its irreversible steps.
     pub reach: BlastRadius,
     /// The same in sentences.
     pub reach_words: Vec<String>,
@@ -78,29 +78,28 @@ pub struct RunbookView {
     /// The names of those without which it does not start.
     #[serde(skip)]
     pub required: Vec<String>,
-    /// What people are asked on the way, by step.
+    /// The questions to people, by step.
     pub people: Vec<Named>,
-    /// What can be undone, in sentences.
+    /// Which steps can be undone, in sentences.
     pub undo: Vec<String>,
     /// Its steps, in order.
     pub steps: Vec<StepView>,
-    /// What it gives in the end.
+    /// Its outputs.
     pub outputs: Vec<Named>,
-    /// How it went the last time, in sentences.
+    /// Its most recent results, in sentences.
     pub past: Vec<String>,
 }
 
-/// Something with a name.
+/// A name with a text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Named {
     /// The name.
     pub name: String,
-    /// What it is.
+    /// Its description or value.
     pub words: String,
 }
 
 impl Named {
-    /// Something with a name.
     pub fn new(name: &str, words: impl Into<String>) -> Self {
         Self { name: name.to_owned(), words: words.into() }
     }
@@ -113,19 +112,19 @@ pub struct StepView {
     pub number: String,
     /// Its path.
     pub step: String,
-    /// What to call it.
+    /// Its title.
     pub title: String,
-    /// What it does, by its key.
+    /// The key of its action.
     pub action: &'static str,
-    /// Why it is there.
+    /// The reason for the step.
     pub why: Option<String>,
-    /// What it does, line by line.
+    /// Its description, line by line.
     pub lines: Vec<Line>,
-    /// Whom it is about, when that is not known yet.
+    /// A description of its hosts, if they are not known yet.
     pub on: Option<String>,
-    /// How it goes over its hosts.
+    /// The way it works through its hosts.
     pub how: Vec<String>,
-    /// What is done on each host, or once without a host.
+    /// Its work on each host, or once without a host.
     pub hosts: Vec<HostView>,
     /// Whether it is over, in a run that waits at a gate.
     #[serde(skip)]
@@ -136,7 +135,7 @@ pub struct StepView {
 }
 
 impl StepView {
-    /// How many groups are around it.
+    /// The number of enclosing groups.
     pub fn depth(&self) -> usize {
         self.number.matches('.').count()
     }
@@ -160,36 +159,36 @@ pub enum Line {
     Text(String),
 }
 
-/// A step on one host: what is done there, and what became of it.
+/// The work and the result of a step on one host.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct HostView {
     /// The step; in a run with its item and phase: `recover/stop[2] (undo)`.
     pub step: String,
     /// The host; none: the step is about no host.
     pub host: Option<String>,
-    /// Where it is done, when that is another host.
+    /// The host that it runs on, if that is another one.
     pub on: Option<String>,
     /// The user, when it is not the login.
     pub user: Option<String>,
-    /// What became of it.
+    /// Its state.
     pub state: HostState,
-    /// Whether that is as it should be.
+    /// The status of that state.
     pub mark: Mark,
     /// The outcome in a word; empty when there is none.
     pub outcome: String,
     /// The code of why it failed, is unknown or is blocked.
     pub code: Option<crate::base::reason::Code>,
-    /// How long it took, in milliseconds.
+    /// The duration in milliseconds.
     pub millis: Option<u64>,
-    /// What is done there, and why it ended so.
+    /// The work on the host, and the reason for the outcome.
     pub what: String,
-    /// What kind of text that is.
+    /// The kind of text in `what`.
     pub text: TextKind,
-    /// What a dry run would send to the host; at a gate, what goes along with a command.
+    /// The text that a dry run would send to the host; at a gate, the folder, variables and input of a command.
     pub sends: Option<String>,
 }
 
-/// What kind of text something is, for those who colour or shorten it.
+/// The kind of a text, which decides how it is coloured or shortened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum TextKind {
@@ -198,18 +197,18 @@ pub enum TextKind {
     Words,
     /// A command or a script.
     Command,
-    /// The lines that go and come.
+    /// Removed and added lines.
     Diff,
 }
 
-/// What became of a step on a host.
+/// The state of a step on a host.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum HostState {
     /// Nothing yet.
     #[default]
     Planned,
-    /// Nothing of it can be done, whatever happens before.
+    /// It cannot run, regardless of earlier steps.
     Impossible,
     /// Done.
     Done,
@@ -217,7 +216,7 @@ pub enum HostState {
     MayHaveRun,
     /// Ended badly.
     Failed,
-    /// Not wanted.
+    /// Skipped.
     Skipped,
     /// Put back.
     Undone,
@@ -228,7 +227,6 @@ pub enum HostState {
 }
 
 impl HostState {
-    /// Whether that is as it should be.
     pub fn mark(self) -> Mark {
         match self {
             Self::Planned => Mark::Start,
@@ -241,7 +239,7 @@ impl HostState {
     }
 }
 
-/// How far a runbook reaches.
+/// The hosts that a runbook affects, and its irreversible steps.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct BlastRadius {
     /// The hosts that it may change.
@@ -252,7 +250,7 @@ pub struct BlastRadius {
     pub for_good: Vec<String>,
     /// Lines of logs from which on nothing is undone, with the step that watches for each.
     pub no_return: Vec<(String, String)>,
-    /// What guards find where nothing is undone any more, with the step that asks for each.
+    /// Guard conditions after which nothing is undone, each with its step.
     pub no_return_when: Vec<(String, String)>,
     /// The titles of the steps that cannot be undone and may have hosts.
     #[serde(skip)]
@@ -303,7 +301,7 @@ impl BlastRadius {
         words
     }
 
-    /// What cannot be taken back, in sentences.
+    /// The irreversible effects, in sentences.
     pub fn losses(&self) -> Vec<String> {
         let mut words = Vec::new();
         if !self.for_good_words.is_empty() {

@@ -1,9 +1,9 @@
-//! What a run prints while it goes on, and the files that it has fetched.
+//! Views of a run's live output and downloaded files.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The end of what a running step has printed on one host, without secrets.
+/// The tail of a running step's output on one host, without secrets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LiveOutput {
     /// The path of the step.

@@ -1,4 +1,4 @@
-//! What a run would do, as `refloat plan --output json` prints it.
+//! The view of a plan, as `refloat plan --output json` prints it.
 
 use indexmap::IndexMap;
 use schemars::JsonSchema;
@@ -14,7 +14,7 @@ pub struct PlanView {
     pub plan: String,
     /// The hosts behind each name.
     pub targets: IndexMap<String, Vec<String>>,
-    /// How many steps the runbook has. Groups do not count.
+    /// The number of steps in the runbook. Groups do not count.
     #[serde(default)]
     pub step_count: usize,
     pub steps: Vec<PlanStep>,
@@ -27,9 +27,9 @@ pub struct PlanStep {
     pub step: String,
     pub title: String,
     pub action: String,
-    /// Whom it is about, if that is not known yet.
+    /// A description of its hosts, if they are not known yet.
     pub on: Option<String>,
-    /// How it goes over its hosts.
+    /// The way it works through its hosts.
     pub how: Vec<String>,
     pub hosts: Vec<PlanHost>,
     /// Its number in the progress of a run; a group has none.
@@ -37,12 +37,12 @@ pub struct PlanStep {
     /// Whether it may change a host.
     #[serde(default)]
     pub changes: bool,
-    /// At a gate: it has ended or is skipped, and `hosts` says what it did.
+    /// At a gate: it has ended or is skipped, and `hosts` has its results.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub done: bool,
 }
 
-/// What a step does on one host, or once without a host.
+/// The work of a step on one host, or once without a host.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct PlanHost {
     pub host: Option<String>,

@@ -1,4 +1,4 @@
-//! How far a run is, at one moment.
+//! A snapshot of a run's progress.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -10,13 +10,13 @@ use super::mark::Mark;
 pub struct Progress {
     /// The number of the current step, from 1; 0 before the first one.
     pub step: usize,
-    /// How many steps there are.
+    /// The number of steps.
     pub steps: usize,
     /// Milliseconds since the run started or was resumed.
     pub millis: u64,
-    /// How long earlier runs took.
+    /// The usual duration of earlier runs.
     pub usual_millis: Option<u64>,
-    /// How long drills took.
+    /// The usual duration of drills.
     pub drill_millis: Option<u64>,
     /// Whether the run is being cancelled.
     pub cancelling: bool,
@@ -41,7 +41,7 @@ pub struct RunningStep {
     pub state: &'static str,
     /// Milliseconds since it started.
     pub millis: u64,
-    /// Its hosts by what they do, problems first.
+    /// Its hosts grouped by state, problems first.
     pub hosts: Vec<HostGroup>,
 }
 
@@ -50,7 +50,7 @@ pub struct RunningStep {
 pub struct HostGroup {
     /// The state, such as `running` or `failed`.
     pub state: String,
-    /// Whether that is as it should be.
+    /// The status of that state.
     pub mark: Mark,
     /// Their names.
     pub hosts: Vec<String>,

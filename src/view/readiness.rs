@@ -1,4 +1,4 @@
-//! Which runbooks could run, as of their last checks.
+//! The readiness of runbooks, as of their last checks.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +23,6 @@ pub struct ReadinessView {
 }
 
 impl ReadinessView {
-    /// The view of these rows.
     pub fn new(at: Timestamp, runbooks: Vec<ReadinessRow>) -> Self {
         let mut counted = runbooks.iter().filter(|row| row.state != Readiness::LeftOut).peekable();
         let ready = counted.peek().is_some() && counted.all(|row| row.state == Readiness::Ready && !row.outdated);
@@ -53,14 +52,14 @@ pub struct ReadinessRow {
     pub reason: Option<String>,
     /// The code of that reason.
     pub code: Option<Code>,
-    /// What makes the runbook invalid: the code of the diagnostic, and its file. Only the check itself knows it.
+    /// The cause of an invalid runbook: the code of the diagnostic, and its file. Only the check itself knows it.
     #[serde(skip)]
     pub subject: Option<String>,
-    /// How many more reasons the check found.
+    /// The number of further reasons that the check found.
     pub more_reasons: usize,
     /// Whether the outage is `present`, `absent` or `unknown`; null if the runbook has no symptom or was not checked.
     pub symptom: Option<&'static str>,
-    /// What the survey of the runbook found before the last check.
+    /// The findings of the runbook's survey before the last check.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub diagnosis: Option<Diagnosed>,
     /// The first check with this state and symptom since they last changed.
@@ -78,7 +77,6 @@ pub struct ReadinessRow {
 }
 
 impl ReadinessRow {
-    /// Whether it is as it should be.
     pub fn mark(&self) -> Mark {
         match self.state {
             Readiness::Ready if !self.outdated && self.symptom != Some("present") => Mark::Good,

@@ -1,4 +1,4 @@
-//! How long recoveries took, month by month.
+//! Recovery times, month by month.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -26,7 +26,7 @@ pub struct RecoveryMonth {
 /// Several durations in short.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Durations {
-    /// How many.
+    /// The number of durations.
     pub count: usize,
     /// The median in milliseconds; of two in the middle, the shorter.
     pub median_millis: u64,

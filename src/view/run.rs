@@ -1,4 +1,4 @@
-//! A run, while it goes on and afterwards.
+//! The view of a run, during and after its execution.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -17,37 +17,37 @@ pub struct RunView {
     pub run: String,
     /// Its runbook.
     pub runbook: String,
-    /// What the runbook is for.
+    /// The title of the runbook.
     pub title: String,
-    /// What else is known of it as a whole.
+    /// Further facts about the whole run.
     pub facts: Vec<Named>,
-    /// How it ended, or that it goes on.
+    /// Its verdict, or that it is still running.
     pub state: &'static str,
-    /// Whether that is as it should be.
+    /// The status of that state.
     pub mark: Mark,
-    /// How long it took, in milliseconds; none: it has not ended.
+    /// Its duration in milliseconds; none: it has not ended.
     pub millis: Option<u64>,
     /// The step at which it ended.
     pub step: Option<String>,
     /// The exit code of the command that ended it.
     pub exit: Option<u8>,
-    /// Why it ended so.
+    /// The reason for its verdict.
     pub why: String,
     /// The code of that reason.
     pub code: Option<Code>,
-    /// What a dry run answers.
+    /// The answers of a dry run.
     pub answers: Vec<Answer>,
-    /// What was changed and not undone since.
+    /// The changes that were not undone.
     pub kept: Vec<String>,
     /// The outputs of its runbook.
     pub outputs: Vec<Named>,
-    /// What to do now.
+    /// Suggested next commands or actions.
     pub next: Vec<String>,
-    /// Its steps on their hosts, by what became of them.
+    /// Its steps on their hosts, ordered by state.
     pub hosts: Vec<HostView>,
-    /// What was seen that proves something.
+    /// Observations that serve as evidence.
     pub evidence: Vec<String>,
-    /// What happened, in order.
+    /// Its events, in order.
     pub events: Vec<EventView>,
     /// A run, a check or a drill.
     pub kind: RunKind,
@@ -58,19 +58,19 @@ pub struct RunView {
     pub recovery_millis: Option<u64>,
     /// Its key figures.
     pub figures: Vec<Named>,
-    /// What a reader must know before trusting the rest.
+    /// Caveats to read before trusting the rest.
     pub warnings: Vec<String>,
     /// Its steps in the order of the plan, then their undos.
     pub steps: Vec<StepRun>,
-    /// What became of `steps` on each host.
+    /// The outcome of `steps` on each host.
     pub matrix: Vec<HostColumn>,
     /// `evidence`, by the step that saw it.
     pub step_evidence: Vec<StepEvidence>,
-    /// What its steps show: output, and the lines that edits have changed.
+    /// The texts that its steps show: output, and the lines that edits have changed.
     pub shown: Vec<ShownView>,
     /// The events that are not routine.
     pub timeline: Vec<EventView>,
-    /// What people did.
+    /// The actions of people.
     pub people: Vec<EventView>,
     /// Its params and targets.
     pub params: Vec<Named>,
@@ -80,7 +80,7 @@ pub struct RunView {
     pub journal: Option<String>,
 }
 
-/// What kind of run something is.
+/// The kind of a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum RunKind {
@@ -111,22 +111,22 @@ pub struct StepRun {
     pub step: String,
     /// Its title; empty if that only repeats its id.
     pub title: String,
-    /// Why it is there.
+    /// The reason for the step.
     pub why: Option<String>,
-    /// Whether it went as it should.
+    /// The status of its outcome.
     pub mark: Mark,
-    /// How it went: `1 failed, 2 changed`.
+    /// Its outcome: `1 failed, 2 changed`.
     pub outcome: String,
     /// Why it failed, if none of its results says so.
     pub reason: Option<String>,
     /// When it ran: once for each batch, item or resume.
     pub periods: Vec<Period>,
-    /// What it did, failures first.
+    /// Its results, failures first.
     pub results: Vec<ResultView>,
 }
 
 impl StepRun {
-    /// How long it ran; none: it never started.
+    /// Its total duration; none: it never started.
     pub fn millis(&self) -> Option<u64> {
         self.periods.iter().map(|period| period.to - period.from).reduce(u64::saturating_add)
     }
@@ -141,32 +141,32 @@ pub struct Period {
     pub to: u64,
 }
 
-/// What a step did on the hosts where it did and printed the same.
+/// The result of a step, for all hosts with the same work and output.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ResultView {
     /// The step with its item: `recover/stop[2]`.
     pub step: String,
     /// The hosts; empty: it is about no host.
     pub hosts: Vec<String>,
-    /// What became of it.
+    /// Its state.
     pub state: HostState,
-    /// Whether that is as it should be.
+    /// The status of that state.
     pub mark: Mark,
-    /// The same in words.
+    /// The outcome in words.
     pub outcome: String,
     /// Whether a later attempt replaced it.
     pub retried: bool,
     /// The time on the slowest host, in milliseconds.
     pub millis: Option<u64>,
-    /// What was done, and why it ended so.
+    /// The work that was done, and the reason for the outcome.
     pub what: String,
-    /// What kind of text that is.
+    /// The kind of text in `what`.
     pub text: TextKind,
-    /// What it printed.
+    /// Its output.
     pub outputs: Vec<OutputView>,
 }
 
-/// What a command printed.
+/// The output of a command.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct OutputView {
     /// `stdout`, `stderr` or `download`.
@@ -179,7 +179,7 @@ pub struct OutputView {
     pub note: Option<&'static str>,
 }
 
-/// What a step shows, of the hosts on which that is the same.
+/// A text that a step shows, for all hosts on which it is the same.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ShownView {
     /// The step.
@@ -188,7 +188,7 @@ pub struct ShownView {
     pub hosts: Vec<String>,
     /// The stream, the probe, or the edited file.
     pub name: String,
-    /// Whether the text is the lines that went and came.
+    /// Whether the text is a diff.
     pub diff: bool,
     /// The text. If it is cut, its last line says where the whole is.
     pub text: String,
@@ -201,7 +201,7 @@ impl ShownView {
     }
 }
 
-/// What the guards and watches of a step saw.
+/// The observations of a step's guards and watches.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct StepEvidence {
     /// The step.
@@ -219,10 +219,10 @@ pub struct HostColumn {
     pub cells: Vec<Option<Cell>>,
 }
 
-/// How a step went on a host; of several items, the worst.
+/// The outcome of a step on a host; of several items, the worst.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, JsonSchema)]
 pub struct Cell {
-    /// Whether that is as it should be.
+    /// The status of the outcome.
     pub mark: Mark,
     /// In words.
     pub outcome: String,
@@ -247,12 +247,12 @@ impl RunView {
         if self.title.is_empty() { &self.runbook } else { &self.title }
     }
 
-    /// How it ended, and where.
+    /// Its state, with the step at which it ended.
     pub fn ending(&self) -> String {
         self.step.as_ref().map_or_else(|| self.state.to_owned(), |step| format!("{} at {step}", self.state))
     }
 
-    /// What is left after it, as lists with a label; none is empty.
+    /// The labelled lists that describe the state after the run; none is empty.
     pub fn aftermath(&self) -> Vec<(&'static str, Vec<String>)> {
         let of = |state| {
             let results = self.steps.iter().flat_map(|step| &step.results);
@@ -275,12 +275,12 @@ impl RunView {
     }
 }
 
-/// What a dry run answers: `ready: no`.
+/// An answer of a dry run: `ready: no`.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Answer {
-    /// What was asked.
+    /// The question.
     pub name: &'static str,
-    /// Whether the answer is as it should be.
+    /// The status of the answer.
     pub mark: Mark,
     /// The answer.
     pub words: &'static str,
@@ -294,14 +294,14 @@ pub struct EventView {
     /// When it happened.
     #[schemars(with = "i64")]
     pub at: Timestamp,
-    /// What kind of thing it says.
+    /// Its status.
     pub mark: Mark,
     /// The step, or empty.
     pub step: String,
     /// The host, or empty.
     pub host: String,
-    /// What happened.
+    /// Its description.
     pub what: String,
-    /// What was seen, line by line.
+    /// Its details, line by line.
     pub more: Vec<String>,
 }
