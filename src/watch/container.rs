@@ -1,4 +1,4 @@
-//! The lines of a container's log: each begins with the timestamp that the engine gave to it. Pure.
+//! Parses the lines of a container's log, each of which begins with the engine's timestamp. Pure.
 
 use jiff::Timestamp;
 
@@ -6,7 +6,7 @@ use jiff::Timestamp;
 pub(super) enum Line {
     /// The container wrote it.
     New { timestamp: String, text: String },
-    /// It lies before the place from which lines count: engines give the line at the place again, or all of its second.
+    /// It precedes the cursor. Engines repeat the line at the cursor, or all lines of its second.
     Old,
     /// It has no timestamp, so it is the engine's own message.
     Engine(String),
@@ -19,12 +19,12 @@ pub(super) fn line(line: &[u8], from: &mut Option<Timestamp>) -> Line {
     if from.is_some_and(|from| moment <= from) {
         return Line::Old;
     }
-    // behind the first line that counts all do, also when the clock is set back
+    // after the first new line all lines count, even if the clock is set back
     *from = None;
     Line::New { timestamp: timestamp.to_owned(), text: text.to_owned() }
 }
 
-/// Why lines may be missing, by the timestamp of the oldest one that there is: the one at the place is gone.
+/// Why lines may be missing, if the timestamp of the oldest line shows that the line at the cursor is gone.
 pub(super) fn gone(oldest: &str, from: Option<Timestamp>) -> Option<String> {
     let later = from.is_some_and(|from| oldest.parse().is_ok_and(|oldest: Timestamp| oldest > from));
     later.then(|| "the container's log no longer has the place where it was left".to_owned())

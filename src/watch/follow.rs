@@ -1,17 +1,16 @@
-//! Brings the lines of a log from a cursor on, over a channel of its own.
+//! Streams the lines of a log from a cursor, over a channel of its own.
 //!
-//! A file is followed through renames, copies that are emptied, rotated files that are packed, and files that are not
-//! there yet. What was read counts only when the host has said afterwards that the file was still the same, so lines
-//! come in order and once. Lines that may have been lost are never passed over in silence: they are a
-//! [`super::Followed::Gap`].
+//! Follows a file through renames, copy-and-truncate, compressed rotation, and late creation. Data counts only after the host has
+//! confirmed that the file was still the same, so lines come in order and once. Lines that may have been lost are always reported
+//! as a [`super::Followed::Gap`].
 //!
-//! Limits: a file that was empty at the cursor, then copied and emptied before the follower began, is not noticed; nor is
-//! one that was rewritten with the same first and last bytes up to where it had been read; nor a rotated file that has the
-//! number and the first 256 bytes of one from before the cursor. Of a container's log, what its engine has not handed on
-//! half a second after it was written is not said yet.
+//! Limits: these go unnoticed: a file that was empty at the cursor, then copied and truncated before the follower began; a file
+//! rewritten with the same first and last bytes up to the read position; a rotated file with the number and the first 256 bytes
+//! of one from before the cursor. A container's line does not count as written yet if its engine takes over half a second to
+//! deliver it.
 //!
-//! The journal is followed by journalctl, and a container's log, on the controller, by its engine's own command. Where that
-//! ends, nothing is read until it is started again, and it is told why it ended.
+//! journalctl follows the journal, and the engine's own command follows a container's log on the controller. If that command
+//! exits, the follower reports why and reads nothing until it is restarted.
 
 use std::time::Duration;
 
@@ -24,7 +23,7 @@ const FOLLOW: &str = include_str!("assets/follow.sh");
 const JOURNAL: &str = include_str!("assets/journal.sh");
 const CONTAINER: &str = include_str!("assets/container.sh");
 
-/// So long a follower that has ended may take to say why.
+/// The time that an ended follower gets to report its error.
 const LAST_WORDS: Duration = Duration::from_secs(5);
 
 /// A log that is being followed. Dropped, it ends on the host.
@@ -73,7 +72,7 @@ impl Follower {
         }
     }
 
-    /// Why nothing more is coming, after [`Follower::next`] has failed with `error`: what the host said last, if anything.
+    /// Why the stream ended, after [`Follower::next`] has failed with `error`. Includes the last line of stderr, if any.
     pub async fn why(self, error: LinkError) -> String {
         match tokio::time::timeout(LAST_WORDS, self.bulk.end()).await {
             Ok(Ok(answer)) => {

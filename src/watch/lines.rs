@@ -1,4 +1,4 @@
-//! The stream of a follower taken apart: lines that the host has confirmed, and what it says between them. Pure.
+//! Parses a follower's stream into confirmed lines and the host's control messages. Pure.
 
 use std::collections::VecDeque;
 use std::io::BufRead as _;
@@ -11,18 +11,18 @@ use super::container;
 /// Longer lines are cut, in bytes.
 pub const LONGEST_LINE: usize = 64 << 10;
 
-/// So much is kept of what the host has not confirmed yet, in bytes; it confirms a file every MiB. Beyond it (a packed
-/// file, or the journal in a flood) nothing is taken back.
+/// The limit on unconfirmed bytes; the host confirms a file every MiB. Beyond it (a compressed file, or a flood in the journal)
+/// nothing is taken back.
 const UNCONFIRMED: usize = 4 << 20;
 
-/// What comes from a log.
+/// An item of a followed log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Followed {
     /// A line, without its newline. Empty lines are left out.
     Line {
-        /// Its text; what is not UTF-8 is replaced.
+        /// Invalid UTF-8 is replaced.
         text: String,
-        /// Where it begins, in bytes from the beginning of its file; the journal has none.
+        /// Its byte offset in its file; the journal has none.
         offset: Option<u64>,
     },
     /// Lines may be missing here.
@@ -40,7 +40,7 @@ pub enum Followed {
 pub(super) struct Lines {
     /// With the blank behind it.
     mark: Vec<u8>,
-    /// Where `partial` begins.
+    /// The position at which `partial` begins.
     pub(super) cursor: Cursor,
     /// The line of the stream that has not ended yet.
     raw: Vec<u8>,
@@ -51,9 +51,9 @@ pub(super) struct Lines {
     /// Bytes of it that were beyond [`LONGEST_LINE`].
     cut: u64,
     pub(super) ready: VecDeque<Followed>,
-    /// The follower has said that it comes to its end.
+    /// The follower has announced its end.
     pub(super) ended: bool,
-    /// Where lines count from, until one came that does.
+    /// The timestamp from which lines count; cleared by the first such line.
     from: Option<jiff::Timestamp>,
 }
 
@@ -104,7 +104,7 @@ impl Lines {
         }
     }
 
-    /// The line is whole; so long was its end.
+    /// Completes the current line. `end` is the length of its terminator.
     fn line(&mut self, end: u64) {
         let line = std::mem::take(&mut self.partial);
         let length = line.len() as u64 + std::mem::take(&mut self.cut) + end;
@@ -140,7 +140,7 @@ impl Lines {
         }
     }
 
-    /// What was begun goes no further.
+    /// Confirms pending data and ends a partial line.
     fn flush(&mut self) {
         self.confirm();
         if !self.partial.is_empty() {
@@ -194,7 +194,7 @@ impl Lines {
     }
 }
 
-/// The cursor and the text of an entry of the journal. What is not UTF-8 comes as numbers; what is too long, as nothing.
+/// The cursor and text of a journal entry. journalctl sends invalid UTF-8 as an array of bytes, and omits overlong messages.
 fn entry(line: &[u8]) -> Option<(String, String)> {
     let entry: serde_json::Value = serde_json::from_slice(line).ok()?;
     let text = match entry.get("MESSAGE")? {

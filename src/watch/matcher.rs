@@ -1,10 +1,9 @@
-//! Judges lines: pure, so that a dry run, a replay and an execution agree.
+//! Matches log lines against expectations. Pure, so that a dry run, a replay and an execution agree.
 
 use std::time::Duration;
 
 use crate::base::clock::Timestamp;
 
-/// What a line must look like.
 #[derive(Clone, Debug)]
 pub enum Pattern {
     /// It contains this text.
@@ -37,14 +36,14 @@ pub struct Entry {
     pub revoked_by: Option<Pattern>,
 }
 
-/// What is watched for.
+/// The conditions of a watch.
 #[derive(Clone, Debug, Default)]
 pub struct Spec {
     /// All of these must hold.
     pub expect: Vec<Entry>,
     /// None of these may come, on any host.
     pub never: Vec<Entry>,
-    /// How long they must have held.
+    /// The time for which they must hold.
     pub settle: Duration,
 }
 
@@ -53,7 +52,7 @@ pub struct Match {
     pub host: String,
     /// The line, without its newline.
     pub line: String,
-    /// Where the line begins in its log, in bytes; journald has none.
+    /// The line's byte offset in its log; journald has none.
     pub offset: Option<u64>,
     /// When it was seen here.
     pub at: Timestamp,
@@ -68,7 +67,7 @@ impl Match {
     }
 }
 
-/// What the lines so far come to.
+/// The verdict on the lines so far.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Progress {
     /// Not yet. If no line comes, it is worth asking again at that time, if any.
@@ -80,11 +79,11 @@ pub enum Progress {
     Passed,
     /// It can no longer pass.
     Failed { why: String },
-    /// A gap hides what would decide it.
+    /// The deciding line may be in a gap.
     Unknown { why: String },
 }
 
-/// How one entry stands on the hosts.
+/// The state of one entry on all hosts.
 #[derive(Debug)]
 struct State {
     entry: Entry,
@@ -100,9 +99,9 @@ pub struct Matcher {
     gaps: Vec<bool>,
     /// Why nothing can be read of a host's log now.
     blind: Vec<Option<String>>,
-    /// How far a host's log has been seen, by the host's own clock.
+    /// The time up to which each host's log has been read, by the host's own clock.
     seen: Vec<Option<Duration>>,
-    /// How far it had been seen when all expectations began to hold.
+    /// `seen` at the moment when all expectations began to hold.
     base: Vec<Option<Duration>>,
     expect: Vec<State>,
     never: Vec<State>,
@@ -112,7 +111,7 @@ pub struct Matcher {
 }
 
 impl Matcher {
-    /// A matcher for these hosts. What holds without a line (`at_most`, only `never`) holds since `now`.
+    /// Conditions that need no line (`at_most`, only `never`) hold since `now`.
     pub fn new(spec: Spec, hosts: impl IntoIterator<Item = impl Into<String>>, now: Timestamp) -> Self {
         let hosts: Vec<String> = hosts.into_iter().map(Into::into).collect();
         let states = |entries: Vec<Entry>| {
@@ -177,7 +176,7 @@ impl Matcher {
         }
     }
 
-    /// What the lines so far come to at `now`, which is not before any line's time.
+    /// The verdict at `now`, which must not precede any line's time.
     pub fn verdict(&self, now: Timestamp) -> Progress {
         if let Some(found) = self.never.iter().find_map(|state| state.matches.first()) {
             return Progress::Failed { why: format!("{}: {}", found.host, found.forbidden()) };
@@ -201,7 +200,7 @@ impl Matcher {
         }
     }
 
-    /// The verdict when the time is up: never pending. What did not come may have come in a gap.
+    /// The verdict at the deadline: never pending. A missing line may have been in a gap.
     pub fn at_deadline(&self, now: Timestamp) -> Progress {
         match self.verdict(now) {
             Progress::Pending { .. } => {
@@ -236,7 +235,7 @@ impl Matcher {
         (!all.is_empty()).then(|| all.join("; "))
     }
 
-    /// The expectations that no log has shown as wanted, each with why it may have been said all the same.
+    /// The unmet expectations, each with the reason why its line may have been missed.
     pub fn unseen_lines(&self) -> Vec<String> {
         let unmet = self.expect.iter().filter(|state| !state.met());
         let line = |state: &State| {
@@ -260,7 +259,7 @@ impl Matcher {
         self.expect.iter().enumerate().flat_map(|(n, state)| state.matches.iter().map(move |found| (n, found)))
     }
 
-    /// Everything that matched what must never come.
+    /// The matches of `never` entries.
     pub fn never(&self) -> impl Iterator<Item = (usize, &Match)> {
         self.never.iter().enumerate().flat_map(|(n, state)| state.matches.iter().map(move |found| (n, found)))
     }
@@ -275,7 +274,7 @@ impl Matcher {
         }
     }
 
-    /// What silence stands for, if it does for anything: then a line that is missed makes what holds worthless.
+    /// Describes the line whose absence the spec relies on, if any. A missed line then invalidates a pass.
     fn silence(&self) -> Option<&'static str> {
         let upper = |state: &State| matches!(state.entry.amount, Amount::Exactly(_) | Amount::AtMost(_));
         if !self.never.is_empty() {
@@ -303,7 +302,7 @@ impl Matcher {
         })
     }
 
-    /// Why it cannot be told what some of the hosts said.
+    /// Why the logs of the selected hosts are incomplete.
     fn not_read(&self, of: impl Fn(usize) -> bool) -> Option<String> {
         let why = |h: usize| match &self.blind[h] {
             Some(why) => Some(format!("the log of {} cannot be read: {why}", self.hosts[h])),
@@ -499,7 +498,7 @@ mod tests {
         let mut never = matcher(spec(vec![], vec![entry("panic", Amount::Every)], 0));
         never.gap("b");
         assert!(unknown(&never.verdict(at(1))));
-        // What is missing at the deadline may be in the gap, but only on the host that has one.
+        // A line missing at the deadline may be in the gap, but only on the host with the gap.
         let mut m = expect(Amount::Every);
         m.feed("a", "won", None, at(1));
         m.feed("b", "won", None, at(1));
@@ -545,7 +544,7 @@ mod tests {
         assert_eq!(m.verdict(at(900)), Progress::Passed);
         m.blind("a", "the link was lost");
         assert_eq!(m.verdict(at(900)), Progress::Pending { until: None });
-        // where only what is said counts, nothing has to be heard
+        // if only matches count, an unreadable log does not matter
         let mut m = matcher(spec(vec![entry("up", Amount::AtLeast(1))], vec![], 0));
         m.blind("a", "no such file");
         m.feed("b", "up", None, at(1));

@@ -1,6 +1,5 @@
-//! Log watches: a follower that brings lines from a cursor on ([`follow`]), and a pure matcher that judges them
-//! ([`matcher`]). The cursor is taken in the same request as the step's start ([`crate::transport::Work::cursors`]), so
-//! that no line is missed between the two and no old one counts.
+//! Log watches: [`follow`] streams lines from a cursor, and the pure [`matcher`] judges them. The cursor is taken in the same
+//! request as the step's start ([`crate::transport::Work::cursors`]), so no line is missed and no old line counts.
 
 mod container;
 pub mod follow;
