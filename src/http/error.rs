@@ -1,4 +1,4 @@
-//! Why a request failed.
+//! Errors of HTTP requests.
 
 use std::io;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! One request and its answer over some bytes. HTTP itself is hyper's.
+//! Sends one request over a byte stream and reads the response, using hyper.
 
 use std::io::{self, Cursor};
 use std::pin::Pin;
@@ -25,7 +25,7 @@ pub struct Exchange {
     pub url: String,
     pub status: u16,
     pub headers: Vec<(String, String)>,
-    /// For people, and for answers of a known form; what is not UTF-8 is replaced.
+    /// The body as text; invalid UTF-8 is replaced.
     pub body: String,
     /// The body as it came.
     pub bytes: Vec<u8>,
@@ -102,7 +102,7 @@ pub async fn exchange(
     tokio::pin!(work, connection);
     tokio::select! {
         answer = &mut work => answer,
-        // an answer that has come is one, however the connection ends
+        // a complete response counts, however the connection ends
         ended = &mut connection => match (work.await, ended) {
             (Err(_), Err(why)) => Err(why.into()),
             (answer, _) => answer,
@@ -110,7 +110,7 @@ pub async fn exchange(
     }
 }
 
-/// An answer that somebody else has fetched, as the connection on which it comes when it is asked for.
+/// A fake connection that replays an already fetched response once the request is written.
 pub struct Fetched {
     answer: Cursor<Vec<u8>>,
     asked: bool,

@@ -1,5 +1,5 @@
-//! A connection whose other end may refuse us while we are still writing: what it said last is why, and not that the pipe is
-//! broken. With TLS 1.3 a server reads a client's certificate, or misses it, only after the client has begun to send.
+//! A stream wrapper that reports the peer's refusal instead of a broken pipe. With TLS 1.3 a server checks the client's
+//! certificate only after the client has begun to send.
 
 use std::io;
 use std::pin::Pin;
@@ -65,7 +65,7 @@ mod tests {
 
     use super::*;
 
-    /// It takes nothing, and has said why.
+    /// A peer that accepts no writes and has sent the reason.
     struct Refuses;
 
     impl AsyncRead for Refuses {

@@ -1,4 +1,4 @@
-//! The HTTP client: one request on one connection, with TLS. [`fetch`] sends from this machine; `action::reach` brings
+//! The HTTP client: one request on one connection, with TLS. [`fetch`] sends from this machine; `action::reach` provides
 //! connections that start on a host.
 
 mod client;

@@ -46,7 +46,7 @@ impl Proxy {
         let (to, login) = (target.address(), self.login.as_ref().map(header).unwrap_or_default());
         let request = format!("CONNECT {to} HTTP/1.1\r\nHost: {to}\r\n{login}\r\n");
         stream.write_all(request.as_bytes()).await.map_err(failed)?;
-        // byte by byte: what follows the head belongs to the target
+        // byte by byte: the data after the head belongs to the target
         let mut head = Vec::new();
         while !head.ends_with(b"\r\n\r\n") && head.len() < MAX_HEAD {
             head.push(stream.read_u8().await.map_err(failed)?);

@@ -1,11 +1,10 @@
-//! A URL, taken apart.
+//! Parses URLs into request targets.
 
 use hyper::Uri;
 use url::form_urlencoded;
 
 use crate::base::address::with_port;
 
-/// Where a request goes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Target {
     /// Whether it is `https`.
@@ -22,7 +21,7 @@ pub struct Target {
 }
 
 impl Target {
-    /// `None`: nothing can be asked there.
+    /// `None`: the URL cannot be requested.
     pub fn parse(url: &str) -> Option<Self> {
         let uri: Uri = url.parse().ok()?;
         let (tls, usual) = match uri.scheme_str()? {
@@ -31,7 +30,7 @@ impl Target {
             _ => return None,
         };
         let authority = uri.authority()?;
-        // a port that is none is not the usual one
+        // an invalid port must not fall back to the default
         let place = authority.as_str().rsplit('@').next().unwrap_or_default();
         let written = place.rsplit_once(':').is_some_and(|(_, port)| !port.ends_with(']'));
         if authority.host().is_empty() || written && authority.port_u16().is_none_or(|port| port == 0) {

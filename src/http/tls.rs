@@ -15,11 +15,11 @@ use super::error::Cause;
 use super::last_word::LastWord;
 use super::tls_words;
 
-/// What is trusted, and who we are.
+/// The trusted authorities and the client's identity.
 pub struct Trust {
-    /// Where the authorities are, for people.
+    /// The location of the authorities, for messages.
     place: String,
-    /// Where our certificate is.
+    /// The location of the client's certificate.
     cert: Option<String>,
     config: Arc<ClientConfig>,
 }
@@ -57,7 +57,7 @@ impl Trust {
         }
     }
 
-    /// Why an exchange over this trust failed, and what can be done.
+    /// Explains a failed exchange and suggests a fix.
     pub fn words(&self, error: &(dyn StdError + 'static), host: &str) -> String {
         tls_words::words(error, host, &self.place, self.cert.as_deref())
     }
@@ -86,7 +86,7 @@ mod tests {
     const EXPIRED: &str = include_str!("../../tests/fixtures/tls/expired.pem");
     const KEY: &str = include_str!("../../tests/fixtures/tls/server.key");
 
-    /// A server that shows `certificate`, and asks its clients for one when it is told to.
+    /// A server that presents `certificate`, and requires client certificates if `of_clients`.
     fn server(certificate: &str, of_clients: bool) -> TlsAcceptor {
         let provider = Arc::new(ring::default_provider());
         let authority = Arc::new(trusted("", CA.as_bytes()).unwrap().roots);
@@ -105,7 +105,7 @@ mod tests {
         TlsAcceptor::from(Arc::new(config))
     }
 
-    /// What comes of asking for `host`, trusting `ca`, from a server that shows `certificate`.
+    /// Shakes hands for `host`, trusting `ca`, with a server that presents `certificate`.
     async fn shake(ca: &str, certificate: &str, host: &str) -> Result<(), Cause> {
         let (near, far) = tokio::io::duplex(1 << 16);
         let trust = Trust::of("/etc/ca.pem", Some(ca.as_bytes()), None)?;

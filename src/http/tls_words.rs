@@ -1,4 +1,4 @@
-//! What went wrong with TLS, and what can be done.
+//! Explains TLS errors and suggests fixes.
 
 use std::error::Error as StdError;
 
@@ -7,8 +7,8 @@ use tokio_rustls::rustls::{AlertDescription, CertificateError, Error as Tls};
 
 use crate::base::tls::wrong_form;
 
-/// Why an exchange with `host` failed. `place`: where the authorities are that are trusted; `cert`: where the client's
-/// certificate is.
+/// Why an exchange with `host` failed. `place` is the location of the trusted authorities, `cert` that of the client's
+/// certificate.
 pub fn words(error: &(dyn StdError + 'static), host: &str, place: &str, cert: Option<&str>) -> String {
     match tls_in(error) {
         None => plain(error),
@@ -46,7 +46,7 @@ pub fn words(error: &(dyn StdError + 'static), host: &str, place: &str, cert: Op
     }
 }
 
-/// An error with what it came of, which hyper leaves out. What is nobody's but ours stands alone.
+/// An error with its root cause, which hyper leaves out. A custom I/O error stands alone.
 pub fn plain(error: &(dyn StdError + 'static)) -> String {
     let mut deepest = error;
     while let Some(source) = deepest.source() {
@@ -61,19 +61,19 @@ pub fn plain(error: &(dyn StdError + 'static)) -> String {
     }
 }
 
-/// Whether the other end has refused us, so that it never read what was sent.
+/// Whether the peer refused the connection, and so never read the request.
 pub fn is_refusal(error: &(dyn StdError + 'static)) -> bool {
     matches!(tls_in(error), Some(Tls::AlertReceived(_)))
 }
 
-/// What TLS had to say, however deep.
+/// Finds the TLS error in a chain of sources.
 pub(super) fn tls_in<'a>(error: &'a (dyn StdError + 'static)) -> Option<&'a Tls> {
     let mut next = Some(error);
     while let Some(error) = next {
         if let Some(tls) = error.downcast_ref() {
             return Some(tls);
         }
-        // an I/O error hides what it is made of from `source`
+        // an I/O error hides its inner error from `source`
         let inner = error.downcast_ref::<std::io::Error>().and_then(std::io::Error::get_ref);
         next = match inner {
             Some(inner) => Some(inner),
