@@ -1,6 +1,6 @@
-//! Copies the journal of a state folder while it is in use.
+//! Backs up the journal of a state folder while it is in use.
 //!
-//! The database is copied as of one moment, and the files after it. They only grow, so they have all that its events name.
+//! Takes a snapshot of the database first, then copies the files. Files only grow, so they hold every blob that the events name.
 
 use std::fs::{self, DirBuilder, File, Permissions};
 use std::io::{self, ErrorKind};

@@ -1,7 +1,7 @@
-//! Bytes beside the journal: the stored plan and the output of units.
+//! Blobs beside the journal: the stored plan and the output of units.
 //!
-//! Append-only files; what is appended is on the disk ([`BlobFile::sync`]) before the journal is, so an event on the disk
-//! never names bytes that a crash can take away. Bytes that no event names are the trace of a crash in between, and harmless.
+//! Files are append-only and synced ([`BlobFile::sync`]) before the journal, so a durable event never names bytes that a crash
+//! can lose. A crash in between leaves harmless bytes that no event names.
 
 use std::fs::File;
 use std::io::{Seek as _, SeekFrom, Write as _};
@@ -66,7 +66,7 @@ impl BlobFile {
         synced.map_err(|source| JournalError::file("syncing", &self.path, source))
     }
 
-    /// [`Self::append`] for output, of which nothing is kept on a full disk; then also how much that is not. Blocking.
+    /// [`Self::append`] for output. A full disk drops the bytes; also returns the number dropped. Blocking.
     pub(super) fn append_if_it_fits(&self, bytes: &[u8]) -> Result<(BlobRef, u64), JournalError> {
         match self.append(bytes) {
             Ok(kept) => Ok((kept, 0)),

@@ -1,5 +1,4 @@
-//! A run as one file, to go on with it on another machine: its events exactly as they were written, and the bytes beside
-//! them.
+//! Exports and imports a run as one file: its events exactly as they were written, and its blobs.
 //!
 //! ```text
 //! {"refloat":"run","form":1,"run":"…","events":2,"head":"…","files":"…"}
@@ -7,9 +6,8 @@
 //! {"file":"plan","len":812}                       then so many bytes and a newline, for each file
 //! ```
 //!
-//! Nothing in it is believed: the chain is worked out again, the events must be a history that a run can have, and every
-//! blob must have the digest that its event names. The head stands in the report of the run, and shows whether the file
-//! was rewritten as a whole.
+//! Import trusts nothing: it recomputes the chain, checks that the history is legal, and verifies each blob's digest. The run's
+//! report has the head, which shows whether the whole file was rewritten.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -52,7 +50,7 @@ impl Journal {
         Ok(Bundle { run: run.clone(), rows, files })
     }
 
-    /// Whoever has the file goes on with the run: here it stands still until it comes back by an import.
+    /// Hands the run over to the holder of the export. It cannot continue here until it is imported again.
     pub async fn give_away(&self, run: &RunId, to: &str) -> Result<(), JournalError> {
         let held = self.lock(run).await?;
         held.store_file(AWAY.to_owned(), to.as_bytes().to_vec()).await.map(drop)
@@ -75,8 +73,7 @@ impl Journal {
         wait(self.files.remove(run, AWAY))
     }
 
-    /// Takes in a run that was exported, whole or not at all. One that is here already must be the same as far as it
-    /// goes; then what is new is added.
+    /// Imports an exported run atomically. If the run exists here, the common events must match, and only new ones are added.
     pub async fn import(&self, bytes: Vec<u8>) -> Result<RunId, JournalError> {
         let bundle = blocking(move || read(&bytes)).await?;
         let (run, events) = (bundle.run.clone(), bundle.rows.len());
@@ -86,7 +83,7 @@ impl Journal {
         if events > here.len() {
             self.packing().pack(self.summary(&run).await?.state, &*held).await;
         }
-        // an older one than that which was given away brings nothing back
+        // a bundle older than the exported one does not return ownership
         if events >= here.len() {
             self.files.remove(&run, AWAY).await?;
         }
@@ -98,7 +95,7 @@ fn not_away(run: &RunId, to: Option<Vec<u8>>) -> Result<(), JournalError> {
     to.map_or(Ok(()), |to| Err(JournalError::Away { run: run.clone(), to: String::from_utf8_lossy(&to).into_owned() }))
 }
 
-/// Adds what a bundle has beyond the rows that are here.
+/// Adds a bundle's files and new rows.
 pub(super) async fn add(bundle: Bundle, here: &[Row], held: &dyn HeldRun) -> Result<(), JournalError> {
     let Bundle { run, mut rows, files } = bundle;
     let common = here.len().min(rows.len());
@@ -129,7 +126,7 @@ struct Title {
     events: usize,
     /// The end of the chain: without it a changed event would only give another chain.
     head: Digest,
-    /// Of all that follows the events, since no event names what hosts answered. Older versions did not write it.
+    /// The digest of everything after the events, since no event names the transcript. Older versions did not write it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     files: Option<Digest>,
 }
@@ -181,7 +178,7 @@ fn blobs(history: &History) -> impl Iterator<Item = (u64, &BlobRef)> {
     history.events.iter().filter_map(|event| Some((event.seq, event.kind.blob()?)))
 }
 
-/// Reads a file back; an error names what is wrong with it.
+/// Parses a bundle.
 pub(super) fn read(bytes: &[u8]) -> Result<Bundle, JournalError> {
     let mut rest = bytes;
     let title: Title = serde_json::from_str(next(&mut rest)?).map_err(|why| not_one(why.to_string()))?;

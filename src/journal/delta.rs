@@ -1,11 +1,11 @@
 //! Compresses a text against an earlier one. Pure.
 //!
-//! Deflate looks back 32 KiB, and a check repeats what lies hundreds of KiB away. So long repeats become copies first,
+//! Deflate looks back 32 KiB, and a check repeats text from hundreds of KiB earlier. So long repeats become copies first,
 //! and deflate gets the rest:
 //!
 //! ```text
 //! CRC-32 of the text, then deflated: the length of the copies, the copies, the new bytes
-//! a copy: how many new bytes come before it, its length, how far its source is from the expected place
+//! a copy: the number of new bytes before it, its length, the distance of its source from the expected place
 //! ```
 
 use std::io::{Read as _, Write as _};
@@ -19,7 +19,7 @@ pub(super) const LONGEST: usize = 256 << 20;
 /// The shortest copy from the expected place, and from any other.
 const NEAR: usize = 8;
 const FAR: usize = 64;
-/// How much longer or shorter a changed value may be for the text after it to be found at once.
+/// The most that a changed value may grow or shrink for the text after it to be found at once.
 const SHIFT: usize = 16;
 /// The distance between the places that are looked up.
 const STRIDE: usize = 32;
@@ -77,7 +77,7 @@ pub(super) fn decode(base: &[u8], delta: &[u8]) -> Option<Vec<u8>> {
     (checksum(&text) == *sum).then_some(text)
 }
 
-/// Where blocks of [`FAR`] bytes were last seen, by their hashes.
+/// The last position of each block of [`FAR`] bytes, by hash.
 struct Places<'a> {
     all: &'a [u8],
     table: Vec<usize>,
@@ -89,8 +89,8 @@ impl<'a> Places<'a> {
         Self { all, table: vec![0; (all.len() / STRIDE * 2).next_power_of_two()], next: 0 }
     }
 
-    /// The source and length of a copy for the bytes at `at`, so many `new` bytes after a copy that ended at `source`. One
-    /// that goes on from there costs least.
+    /// The source and length of a copy for the bytes at `at`, which is `new` bytes after a copy that ended at `source`.
+    /// Continuing that copy costs least.
     fn find(&mut self, at: usize, source: usize, new: usize) -> Option<(usize, usize)> {
         while self.next + FAR <= at {
             let slot = self.slot(self.next)?;
@@ -116,7 +116,7 @@ impl<'a> Places<'a> {
         usize::try_from(hash >> 96).ok().map(|hash| hash & (self.table.len() - 1))
     }
 
-    /// How many bytes from `at` on repeat those from `from` on, without overlap.
+    /// The length of the common prefix at `from` and `at`, without overlap.
     fn common(&self, from: usize, at: usize) -> usize {
         let (all, most, mut length) = (self.all, at.saturating_sub(from).min(self.all.len() - at), 0);
         while length < most && all[from + length] == all[at + length] {

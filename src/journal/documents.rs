@@ -1,4 +1,4 @@
-//! Small JSON documents by kind and key, for what is no event of a run. They are stored as given: keep secrets out.
+//! Small JSON documents by kind and key, for data that is no event of a run. They are not redacted: keep secrets out.
 
 use serde_json::Value;
 
@@ -9,7 +9,7 @@ use super::error::JournalError;
 pub(super) const SUCCESSOR: &str = "migrated from";
 
 impl Journal {
-    /// What tells this journal from a copy of it, such as a restored backup. A snapshot of a whole disk has the same.
+    /// An ID that distinguishes this journal from a copy, such as a restored backup. A snapshot of a whole disk keeps the ID.
     pub async fn identity(&self) -> Result<String, JournalError> {
         self.store.identity().await
     }

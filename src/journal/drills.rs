@@ -1,4 +1,4 @@
-//! The results of past drills: documents, and the lines of the file in which earlier versions keep them.
+//! Stores the results of drills as documents, and reads the file that earlier versions used.
 
 use std::collections::HashMap;
 use std::io::ErrorKind;
@@ -28,13 +28,13 @@ pub struct DrillResult {
     pub runbook: Option<String>,
     pub run: Option<String>,
     pub kit: String,
-    /// How many hosts the lab had.
+    /// The number of hosts in the lab.
     pub hosts: usize,
     pub as_expected: bool,
     /// Whether the run succeeded. A drill may expect it not to.
     #[serde(default)]
     pub recovered: bool,
-    /// How long the run took, in seconds.
+    /// The duration of the run.
     pub recovery_seconds: Option<f64>,
     pub version: String,
     /// The job of a server that ran it.

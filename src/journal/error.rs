@@ -1,6 +1,6 @@
-//! What can go wrong with the journal: what happened, and what to do about it.
+//! Errors of the journal, with suggested fixes.
 //!
-//! The errors are `Clone`, since the first error of a store is the answer to every later append as well.
+//! They are `Clone`, since every later append returns a store's first error.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -9,13 +9,12 @@ use std::sync::Arc;
 use crate::base::ids::RunId;
 use crate::event::Illegal;
 
-/// The journal cannot do what was asked.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum JournalError {
     /// Others could read the history, or write it.
     #[error("{} is open to other users (mode {mode:03o}); to close it: chmod {wanted:o} {}", path.display(), path.display())]
     Wide { path: PathBuf, mode: u32, wanted: u32 },
-    /// Somebody else could replace the history.
+    /// Another user could replace the history.
     #[error("{} belongs to another user (uid {owner}); choose a state folder of your own with --state", path.display())]
     ForeignOwner { path: PathBuf, owner: u32 },
     /// Neither locks nor write-ahead logging hold there.
@@ -23,7 +22,7 @@ pub enum JournalError {
     Network { path: PathBuf, kind: &'static str },
     #[error("{doing} {} failed: {why}{}", path.display(), elsewhere(why))]
     File {
-        /// What was being done, for example `creating`.
+        /// The operation, for example `creating`.
         doing: &'static str,
         path: PathBuf,
         why: Arc<io::Error>,
@@ -36,13 +35,13 @@ pub enum JournalError {
     Busy { path: PathBuf },
     #[error("the journal {} is damaged: {why}{}", path.display(), ways_on(path))]
     Corrupt { path: PathBuf, why: String },
-    /// There were runs, and no journal says what became of them.
+    /// Runs have left output, but the journal is missing or empty.
     #[error("the journal {} is {}, and the output of {runs} run{} is still beside it{}", path.display(), if *missing { "missing" } else { "empty" }, if *runs == 1 { "" } else { "s" }, ways_on(path))]
     Lost {
         path: PathBuf,
         /// There is no such file; else nothing is in it.
         missing: bool,
-        /// How many runs have left output.
+        /// The number of runs that have left output.
         runs: usize,
     },
     #[error("{} was written by a newer refloat (format {found}, this one knows up to {known}); use that version", path.display())]
@@ -77,7 +76,7 @@ pub enum JournalError {
     /// One process per run.
     #[error("run {run} is running in another process ({owner}); to see it: refloat report {run}")]
     Alive { run: RunId, owner: String },
-    /// What the caller has read is out of date.
+    /// The caller's state of the run is out of date.
     #[error("another process has continued run {run} meanwhile; see what it did: refloat report {run}")]
     ResumedMeanwhile { run: RunId },
     #[error(
@@ -85,13 +84,13 @@ pub enum JournalError {
     )]
     Away {
         run: RunId,
-        /// The file, and who made it.
+        /// The export file and its author.
         to: String,
     },
     /// Ids are used once.
     #[error("run {run} is already in the journal; to see it: refloat report {run}")]
     Exists { run: RunId },
-    /// Not what `runs --export` writes.
+    /// The file is not from `runs --export`.
     #[error("not an exported run: {reason}")]
     NoBundle { reason: String },
     #[error(
@@ -116,7 +115,7 @@ pub enum JournalError {
     /// An event that the state machine refuses: a bug.
     #[error("refused an event that is impossible here; this is a bug in refloat")]
     Illegal(#[from] Illegal),
-    /// The history of a run is not what was written.
+    /// A run's history fails verification.
     #[error("the history of run {run} is damaged; it can be read but not resumed")]
     Damaged {
         run: RunId,
@@ -125,12 +124,12 @@ pub enum JournalError {
     },
 }
 
-/// How a run's history differs from what was written.
+/// The kind of damage in a run's history.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Damage {
     #[error("event {expected} is missing, event {found} follows")]
     Gap { expected: u64, found: u64 },
-    /// A row is not what was written.
+    /// A row does not match its digest.
     #[error("event {seq} was changed: its digest does not match the chain")]
     Chain { seq: u64 },
     /// A row cannot be read, though its digest fits.
@@ -148,7 +147,7 @@ pub enum Damage {
 }
 
 impl JournalError {
-    /// A failed file operation, with a full disk told apart.
+    /// Wraps a failed file operation; a full disk becomes `Full`.
     pub(super) fn file(doing: &'static str, path: &Path, source: io::Error) -> Self {
         let path = path.to_owned();
         match source.kind() {
@@ -168,13 +167,13 @@ impl JournalError {
         }
     }
 
-    /// A damaged database; of a longer text of SQLite the last line says what is wrong.
+    /// A damaged database. Keeps only the last line of SQLite's message, which has the cause.
     pub(super) fn corrupt(path: &Path, why: &str) -> Self {
         Self::Corrupt { path: path.to_owned(), why: why.lines().last().unwrap_or_default().to_owned() }
     }
 }
 
-/// How to go on without this journal, and how to save it.
+/// Advice for continuing without this journal, and for repairing it.
 fn ways_on(database: &Path) -> String {
     let state = database.parent().unwrap_or(database).to_string_lossy();
     let state = shlex::try_quote(&state).unwrap_or_default();
@@ -183,7 +182,7 @@ fn ways_on(database: &Path) -> String {
     )
 }
 
-/// Where nothing may be written, another folder is the way on.
+/// Suggests another folder if this one is not writable.
 fn elsewhere(why: &io::Error) -> &'static str {
     match why.kind() {
         io::ErrorKind::PermissionDenied | io::ErrorKind::ReadOnlyFilesystem => {

@@ -1,4 +1,4 @@
-//! The seam to the files of runs: the plan, output, downloads and the transcript.
+//! The storage interface for the files of runs: the plan, output, downloads and the transcript.
 
 use super::store::Pending;
 use crate::base::digest::Digest;
@@ -7,13 +7,13 @@ use crate::event::BlobRef;
 
 pub(super) const PLAN: &str = "plan";
 pub(super) const OUTPUT: &str = "output";
-/// Says to whom the run was given.
+/// The file that names the recipient of an exported run.
 pub(super) const AWAY: &str = "away";
 
-/// How the name of a download begins.
+/// The prefix of a download's name.
 pub const ARTIFACT: &str = "artifact.";
 
-/// What needs no lock. Only the holder of a run adds to its files.
+/// File operations that need no lock. Only the holder of a run adds to its files.
 pub(super) trait Files: Send + Sync {
     /// The bytes that a reference names; none if they are missing or changed.
     fn blob(&self, run: &RunId, blob: &BlobRef) -> Pending<Option<Vec<u8>>>;

@@ -1,4 +1,4 @@
-//! The state folder: who may read it, on which file system it lies, and the lock of each run.
+//! The state folder: its permissions, its file system, and the lock of each run.
 //!
 //! ```text
 //! STATE/                  0700
@@ -6,11 +6,10 @@
 //!   blobs/RUN/            0700
 //!     plan output heard   0600, append-only, until they are packed
 //!     lock                held (flock) by the process that executes the run
-//!     away                to whom it was given: nobody goes on with it here
+//!     away                the recipient of its export; it cannot continue here
 //! ```
 //!
-//! Whether a run is alive is never stored: it is alive while its lock is held, and the kernel lets go of it when the
-//! process ends, however it ends.
+//! Liveness is never stored: a run is alive while its lock is held, and the kernel frees the lock when the process ends.
 
 use std::fs::{DirBuilder, File, OpenOptions, TryLockError};
 use std::io::{ErrorKind, Read as _, Write as _};
@@ -47,7 +46,7 @@ impl Folder {
         Ok(folder)
     }
 
-    /// A folder that is there, to look at what is in it; refuses one that others can read or that is not local.
+    /// Opens an existing folder for reading; refuses one that others can read or that is not local.
     pub(super) fn look(path: &Path) -> Result<Self, JournalError> {
         let folder = Self(path.to_owned());
         folder.has_history()?;
@@ -96,12 +95,12 @@ impl Folder {
         self.0.join("blobs").join(run.as_str())
     }
 
-    /// Takes the lock of a run, making the run's folder when there is none. None: somebody holds it.
+    /// Takes the lock of a run, creating the run's folder if needed. None: it is already held.
     pub(super) fn lock(&self, run: &RunId) -> Result<Option<FileLock>, JournalError> {
         lock(&self.run(run).join("lock"), &format!("process {}", std::process::id()))
     }
 
-    /// Who holds the lock of a run, in words.
+    /// Describes the holder of a run's lock.
     pub(super) fn owner(&self, run: &RunId) -> Option<String> {
         holder(&self.run(run).join("lock"))
     }
@@ -113,7 +112,7 @@ pub(super) struct FileLock {
     _file: File,
 }
 
-/// Locks a file, making it and its folder. None: somebody holds it.
+/// Locks a file, creating it and its folder. None: it is already locked.
 pub(super) fn lock(path: &Path, holder: &str) -> Result<Option<FileLock>, JournalError> {
     path.parent().map_or(Ok(()), make)?;
     // the last holder may be removing the file and its folder
@@ -127,7 +126,7 @@ pub(super) fn lock(path: &Path, holder: &str) -> Result<Option<FileLock>, Journa
         Err(TryLockError::WouldBlock) => return Ok(None),
         Err(TryLockError::Error(source)) => return Err(JournalError::file("locking", path, source)),
     }
-    // For the message that somebody else gets; nothing is decided by it.
+    // Only for the messages of other processes; no decision reads it.
     if !holder.is_empty() {
         let noted = file.set_len(0).and_then(|()| writeln!(file, "{holder}"));
         noted.map_err(|source| JournalError::file("writing", path, source))?;
@@ -135,7 +134,7 @@ pub(super) fn lock(path: &Path, holder: &str) -> Result<Option<FileLock>, Journa
     Ok(Some(FileLock { _file: file }))
 }
 
-/// Who has locked a file. Looking takes the lock for a moment, shared; who takes it for good tries again.
+/// The holder of a file's lock. This briefly takes a shared lock, so callers that want the exclusive lock must retry.
 pub(super) fn holder(path: &Path) -> Option<String> {
     let file = File::open(path).ok().filter(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))?;
     let mut text = String::new();
@@ -181,7 +180,7 @@ fn local(_path: &Path) -> Result<(), JournalError> {
     Ok(())
 }
 
-/// What a journal in this folder would lie on, in words; the error says why it must not.
+/// Describes the file system of this folder. Fails if it cannot hold a journal.
 pub fn file_system(path: &Path) -> Result<String, JournalError> {
     local(path)?;
     let kept = rustix::fs::statfs(path).map_err(|errno| JournalError::file("checking", path, errno.into()))?;

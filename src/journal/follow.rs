@@ -1,4 +1,4 @@
-//! Following a run: every event in order, first those that are written, then those that come.
+//! Follows a run: yields its stored events, then new ones, in order.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use super::store::{Pending, Row, Store, ready};
 use crate::base::ids::RunId;
 use crate::event::Event;
 
-/// How often a run of another process is looked at.
+/// The polling interval for a run of another process.
 const POLL: Duration = Duration::from_millis(200);
 
 /// Gives the events of a run, each once, in order.
@@ -34,7 +34,7 @@ enum Source {
     Live(Receiver<Arc<Event>>),
     /// Another one does, as long as this says so. The interval goes on when `next` is cancelled.
     Poll(Box<dyn Fn() -> Pending<bool> + Send + Sync>, Option<Interval>),
-    /// Nobody does.
+    /// No process does.
     Ended,
 }
 
@@ -92,7 +92,7 @@ impl Follower {
     fn begin_reading(&self) -> Pending<(bool, Vec<Row>)> {
         let alive = if let Source::Poll(alive, _) = &self.source { alive() } else { ready(Ok(true)) };
         let (store, run, next) = (Arc::clone(&self.store), self.run.clone(), self.next);
-        // in this order: what was written before the process let go is read then
+        // in this order, to read everything that the process wrote before it released the run
         Box::pin(async move { Ok((alive.await?, store.rows(&run, next).await?)) })
     }
 

@@ -1,4 +1,4 @@
-//! Reading a history back, and saying whether it is what was written.
+//! Reads and verifies the history of a run.
 
 use crate::base::digest::Digest;
 use crate::base::ids::RunId;
@@ -15,14 +15,14 @@ pub struct RunSummary {
     pub status: RunStatus,
 }
 
-/// Where a run is. Derived, never stored.
+/// Derived, never stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RunStatus {
     /// A process executes it.
     Alive,
     /// It ended.
     Closed(Verdict),
-    /// It did not end, and nobody executes it.
+    /// It did not end, and no process executes it.
     CutOff,
 }
 
@@ -53,7 +53,7 @@ impl RunSummary {
     }
 }
 
-/// A history that was read back: as much of it as is sound, and what is wrong with the rest.
+/// The intact prefix of a history, and the first damage after it.
 #[derive(Clone, Debug)]
 pub struct History {
     /// The events up to the first damage.
@@ -68,7 +68,7 @@ pub struct History {
 }
 
 impl History {
-    /// Reads rows back, as far as they are what was written.
+    /// Reads rows up to the first damage.
     pub(super) fn of(run: &RunId, rows: &[Row]) -> Self {
         let mut history =
             Self { events: Vec::new(), state: None, head: Head::start(run), damage: None, heads: Vec::new() };

@@ -86,7 +86,7 @@ pub(super) fn save<'a>(connection: &Connection, rows: impl IntoIterator<Item = &
     Ok(())
 }
 
-/// What the index has for a filter.
+/// Queries the index.
 pub(super) fn select(connection: &Connection, filter: &Filter) -> rusqlite::Result<Indexed> {
     let snapshot = connection.unchecked_transaction()?;
     if !has_table(&snapshot, "runs")? {
@@ -109,7 +109,7 @@ pub(super) fn select(connection: &Connection, filter: &Filter) -> rusqlite::Resu
     Ok(found)
 }
 
-/// The stale runs. The first event tells those of another runbook or mode, which then need not be folded.
+/// The stale runs. Skips those whose first event shows another runbook or mode, so they need not be folded.
 fn stale(connection: &Connection, filter: &Filter) -> rusqlite::Result<Vec<RunId>> {
     let field =
         |name: &str, value: Option<&str>| value.map(|value| format!("\"{name}\":\"{value}\"")).unwrap_or_default();

@@ -1,8 +1,8 @@
-//! Whether the SQLite file can be relied on: asked before a run begins, so before any host hears of it.
+//! Checks the integrity of the SQLite file before a run begins, and so before any host is touched.
 //!
-//! A file of up to [`WHOLE`] bytes is checked as a whole (`PRAGMA quick_check`, about 2.5 ms a MB). A larger one would hold
-//! each run up, so only its end is tried, where the events of a new run go: rows are written there and taken back. Damage
-//! elsewhere in it takes older runs, and shows when they are read; the new one is reported and resumed all the same.
+//! A file of up to [`WHOLE`] bytes is checked completely (`PRAGMA quick_check`, about 2.5 ms a MB). That would delay each run on
+//! a larger file, so only its end is tested, by writing rows there and rolling back. Damage elsewhere affects only older runs and
+//! shows when they are read; the new run can still be reported and resumed.
 
 use std::path::Path;
 
@@ -30,7 +30,7 @@ pub(super) fn whole(connection: &Connection, path: &Path) -> Result<(), JournalE
 }
 
 fn end(connection: &mut Connection) -> rusqlite::Result<()> {
-    // dropped, it takes back what was written
+    // dropping it rolls back
     let trial = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
     let mut insert = trial.prepare("INSERT INTO events (run, seq, json, head) VALUES (?1, ?2, ?3, '')")?;
     let event = "x".repeat(2_000);

@@ -1,4 +1,4 @@
-//! Lists of runs: rows of the index, and folded runs where the index is behind.
+//! Lists runs from the index, and folds those for which it is stale.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use crate::base::ids::RunId;
 /// A list that had to fold so many runs adds them to the index.
 const WORTH_SAVING: usize = 25;
 
-/// How long after the end of a run its process may still hold it.
+/// The time for which a process may still hold a run after its end.
 const CLOSING: Duration = Duration::from_mins(1);
 
 impl Journal {

@@ -1,4 +1,4 @@
-//! A run as one small row, and the filters on such rows.
+//! The index row of a run, and filters on such rows.
 
 use std::collections::BTreeSet;
 
@@ -41,9 +41,9 @@ pub struct Listed {
     #[serde(default)]
     #[schemars(with = "Option<String>")]
     pub params_digest: Option<Digest>,
-    /// Who started it.
+    /// The user who started it.
     pub operator: String,
-    /// What `--reason` said.
+    /// The value of `--reason`.
     pub reason: Option<String>,
     /// When it began, in milliseconds since the Unix epoch.
     #[schemars(with = "i64")]
@@ -51,12 +51,12 @@ pub struct Listed {
     /// The time of its last event.
     #[schemars(with = "i64")]
     pub updated: Timestamp,
-    /// How long it took, without duties that were finished later; none if it has not ended.
+    /// Its duration, without duties that were finished later; none if it has not ended.
     pub millis: Option<u64>,
     /// One of [`Listed::STATES`].
     #[schemars(description = "Its state.", extend("enum" = Listed::STATES))]
     pub state: String,
-    /// How it ended.
+    /// Its verdict, if it has ended.
     pub verdict: Option<Verdict>,
     /// The first line of why it ended badly.
     pub failure: Option<String>,
@@ -93,7 +93,7 @@ impl OpenDuty {
     }
 }
 
-/// What a check found.
+/// The result of a check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CheckResult {
     /// The main reason why a run could not start; none if it could.
@@ -102,11 +102,11 @@ pub struct CheckResult {
     #[serde(default, deserialize_with = "stored_code")]
     #[schemars(with = "Option<Code>")]
     pub code: Option<Code>,
-    /// How many more reasons there are.
+    /// The number of further reasons.
     pub more: usize,
     /// Whether the outage is there.
     pub symptom: Option<Symptom>,
-    /// What the survey of the runbook found.
+    /// The findings of the runbook's survey.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub diagnosis: Option<Diagnosed>,
 }
@@ -211,7 +211,7 @@ impl Listed {
         self.kind() == "run" && self.state != Self::RUNNING && matches!(self.verdict, None | Some(Verdict::Detached))
     }
 
-    /// Whether it is a run on real hosts that stopped before its work was done, and not because somebody said no.
+    /// Whether it is a run on real hosts that stopped before its work was done, and was neither refused nor cancelled.
     pub fn has_failed(&self) -> bool {
         let is_bad = |verdict: Verdict| !verdict.is_good() && !matches!(verdict, Verdict::Refused | Verdict::Cancelled);
         self.kind() == "run" && self.state != Self::RUNNING && self.verdict.is_none_or(is_bad)
@@ -258,7 +258,7 @@ impl Listed {
         Digest::of_parts([&self.runbook].into_iter().chain(&self.inventory).map(String::as_str)).to_string()
     }
 
-    /// What [`Filter::text`] searches, in lower case.
+    /// The text that [`Filter::text`] searches, in lower case.
     pub fn searched(&self) -> String {
         let blocked = self.check.iter().flat_map(|check| &check.blocked);
         let texts = [&self.runbook, &self.operator].into_iter().chain(&self.inventory);
@@ -319,7 +319,7 @@ impl Filter {
     }
 }
 
-/// What the index of a store has for a filter, at one moment.
+/// A snapshot of the index for a filter.
 #[derive(Debug, Default)]
 pub struct Indexed {
     /// The rows that are up to date and pass the filter, newest first.

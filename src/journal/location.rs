@@ -1,11 +1,11 @@
-//! Where a journal is: in the state folder, or in PostgreSQL.
+//! The location of a journal: the state folder, or PostgreSQL.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
 
 use super::postgres::{Address, Patience};
 
-/// Where a journal is. It is displayed without a password.
+/// It is displayed without a password.
 #[derive(Clone)]
 pub struct Location {
     pub folder: PathBuf,

@@ -1,4 +1,4 @@
-//! The seam to locks, which end with their process. A run is written only through its lock.
+//! The interface for locks, which end with their process. A run is written only through its lock.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use crate::base::BoxFuture;
 use crate::base::ids::RunId;
 use crate::event::BlobRef;
 
-/// What can be locked besides a run.
+/// The locks other than those of runs.
 #[derive(Clone, Copy, Debug)]
 pub enum LockName<'a> {
     /// A name under `lock:` in a runbook.
@@ -29,12 +29,12 @@ pub struct Lock {
 }
 
 pub(super) trait Locks: Send + Sync {
-    /// Takes a lock unless somebody holds it.
+    /// Takes a lock if it is free.
     fn take(&self, name: LockName<'_>, holder: &str) -> Pending<Option<Lock>>;
 
     fn holder(&self, name: LockName<'_>) -> Pending<Option<String>>;
 
-    /// Takes a run unless somebody holds it.
+    /// Takes a run's lock if it is free.
     fn take_run(&self, run: &RunId) -> Pending<Option<Arc<dyn HeldRun>>>;
 
     /// Those of the runs that are held, each with its process in words.
@@ -73,6 +73,7 @@ pub(super) trait OpenFiles: Send + Sync {
     /// Adds a line to the transcript, if there is room.
     fn transcribe(&self, line: &str);
 
-    /// Adds to a batch what the store needs of these files. `relied_on`: it must be durable. `begins`: it starts units.
+    /// Attaches the sync and the reserve that the store needs to a batch. `relied_on`: it must be durable. `begins`: it starts
+    /// units.
     fn prepare(&self, _batch: &mut Batch, _relied_on: bool, _begins: bool) {}
 }

@@ -24,14 +24,14 @@ use crate::event::{
     Activity, BlobRef, Event, EventKind, Note, Outcome, Outputs, RunState, UnitStart, UnitState, Verdict,
 };
 
-/// How many events a follower may lag behind before it reads them from the store instead.
+/// The number of events that a follower may lag behind before it reads from the store instead.
 const LAG: usize = 1024;
 
 /// The journal of a run that this process executes. Cheap to clone; the run's lock is held until the last clone is gone.
 #[derive(Clone)]
 pub struct RunLog(Arc<Inner>);
 
-/// While this is there, what hosts say is a secret.
+/// A guard that marks host output as secret until it is dropped.
 pub struct Concealed(RunLog);
 
 impl Drop for Concealed {
@@ -49,7 +49,7 @@ struct Inner {
     clock: Arc<dyn Clock>,
     redactor: Redactor,
     files: Arc<dyn OpenFiles>,
-    /// How many steps run whose output is a secret.
+    /// The number of running steps whose output is secret.
     concealed: AtomicUsize,
     front: Mutex<Front>,
     committed: broadcast::Sender<Arc<Event>>,
@@ -67,7 +67,7 @@ struct Front {
     broken: Option<JournalError>,
 }
 
-/// What a log is made of, by `Journal` only.
+/// The parts of a log. Only `Journal` builds them.
 pub(super) struct Parts {
     pub(super) packing: Packing,
     pub(super) clock: Arc<dyn Clock>,
@@ -103,7 +103,7 @@ impl RunLog {
         &self.0.run
     }
 
-    /// What a live display shows besides the events. It has receivers only while there is one.
+    /// Live progress besides the events. It has receivers only while a live display runs.
     pub fn activity(&self) -> &watch::Sender<Activity> {
         &self.0.activity
     }
@@ -173,7 +173,7 @@ impl RunLog {
         self.0.held.lost()
     }
 
-    /// Writes down how a unit ended.
+    /// Records the outcome of a unit.
     pub async fn end(
         &self,
         key: UnitKey,
@@ -201,9 +201,9 @@ impl RunLog {
         self.0.held.store_file(format!("{ARTIFACT}{name}"), bytes).await
     }
 
-    /// Keeps what a host answered, as far as it is no secret: see [`super::Journal::transcript`].
+    /// Adds a host's answer to the transcript, redacted: see [`super::Journal::transcript`].
     ///
-    /// `line` is told the number of the event before, and whether what was said is a secret.
+    /// `line` gets the number of the previous event, and whether the answer is secret.
     pub fn transcribe(&self, line: impl FnOnce(u64, bool) -> serde_json::Value) {
         if self.0.sealed.load(Ordering::Acquire) {
             return;
@@ -218,7 +218,7 @@ impl RunLog {
         self.0.packing.pack(self.state(), &*self.0.held).await;
     }
 
-    /// Until this is dropped, what hosts say is a secret.
+    /// Marks host output as secret until the guard is dropped.
     pub fn conceal(&self) -> Concealed {
         self.0.concealed.fetch_add(1, Ordering::AcqRel);
         Concealed(self.clone())
@@ -239,20 +239,20 @@ impl RunLog {
         self.0.front.lock().head
     }
 
-    /// Every event of the run from number `from` on, those that are to come included. A follower that lags reads from
-    /// the store: it loses nothing, and holds nobody up.
+    /// Follows the run from event `from` on, including future events. A follower that lags reads from the store, so it loses
+    /// nothing and never blocks the writer.
     pub fn subscribe(&self, from: u64) -> Follower {
         Follower::live(Arc::clone(&self.0.store), self.0.run.clone(), from, self.0.committed.subscribe())
     }
 
-    /// How another run of this journal has ended, if it has.
+    /// The verdict of another run of this journal, if it has ended.
     pub async fn end_of(&self, other: &RunId) -> Result<Option<Verdict>, JournalError> {
         let history = History::of(other, &self.0.store.rows(other, 1).await?);
         let state = history.state.filter(|_| history.damage.is_none());
         Ok(state.and_then(|state| Some(state.closed()?.1.verdict)))
     }
 
-    /// What other processes ask of the one that executes this run, from now on.
+    /// Starts listening for requests from other processes.
     pub fn requests(&self) -> Result<Requests, JournalError> {
         let (sender, heard) = mpsc::unbounded_channel();
         self.0.held.listen(sender)?;
@@ -292,7 +292,7 @@ impl RunLog {
         let (committed, publish) = (self.0.committed.clone(), events.clone());
         let done = Box::new(move |result: Result<(), JournalError>| {
             if result.is_ok() {
-                // Nobody listening is fine: reporters are best effort, the store has it all.
+                // No receiver is fine: reporters are best effort, and the store has every event.
                 for event in publish {
                     let _ = committed.send(event);
                 }

@@ -1,5 +1,5 @@
-//! The store of runs that nobody will go on with: those on simulated hosts. Rows live in memory and are there at once, so
-//! that simulated time does not go on while a disk works.
+//! An in-memory store for runs on simulated hosts, which are never resumed. Writes complete at once, so that simulated time does
+//! not advance during disk I/O.
 
 use std::collections::BTreeMap;
 

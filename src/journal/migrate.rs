@@ -1,4 +1,4 @@
-//! Copies the journal of a state folder into another store. Repeating it adds only what is new.
+//! Copies the journal of a state folder into another store. Repeating it adds only new data.
 
 use futures_util::{StreamExt as _, stream};
 
@@ -12,13 +12,13 @@ use super::{bundle, document_table, drills, queries};
 use crate::base::digest::Digest;
 use crate::base::ids::RunId;
 
-/// So many runs are copied at once, and share their commits.
+/// The number of runs that are copied at once and share their commits.
 const AT_ONCE: usize = 16;
 
 /// Marks the documents that were copied, so that one which was removed since does not come back.
 const COPIED: &str = "migrated";
 
-/// What a migration did.
+/// The result of a migration.
 #[derive(Debug, Default)]
 pub struct Migrated {
     /// Runs that were copied and verified.
@@ -32,7 +32,7 @@ pub struct Migrated {
 }
 
 impl Journal {
-    /// Copies this local journal. `progress` is told how many runs of how many are done.
+    /// Copies this local journal. `progress` gets the number of finished runs and the total.
     pub async fn migrate(&self, to: &Self, mut progress: impl FnMut(usize, usize)) -> Result<Migrated, JournalError> {
         let runs = self.ids(usize::MAX).await?;
         let (all, mut migrated) = (runs.len(), Migrated::default());

@@ -1,18 +1,18 @@
-//! The journal: the durable history of every run, from which resume, history and all reports are made.
+//! The journal: the durable history of every run, and the source of resume, history and all reports.
 //!
 //! Promises, each with a test:
-//! - What [`RunLog::record`] returned is on the disk; a batch is there as a whole or not at all.
+//! - Events that [`RunLog::record`] returned are on the disk; a batch is atomic.
 //! - A [`crate::base::permit::Permit`] exists only for a unit whose start is on the disk.
 //! - The order in the store is the order of the sequence numbers, which have no gap.
 //! - An event that the state machine refuses is not written.
-//! - After the first failed write everything fails with that error: no journal, no new work. Only on a full disk what
-//!   became of units that run is still written down, in room that was set aside when the run began.
-//! - A changed, missing or moved row, and changed output, are found by [`Journal::verify`] and refuse a resume.
-//! - One process executes a run, and writes it through its lock. One that has lost the lock writes nothing more.
+//! - After the first failed write everything fails with that error: no journal, no new work. Only on a full disk are the
+//!   outcomes of running units still written, in space that was reserved when the run began.
+//! - [`Journal::verify`] finds a changed, missing or moved row, and changed output. Such damage refuses a resume.
+//! - One process executes a run, and writes it through its lock. A process that has lost the lock writes nothing more.
 //! - A request of another process is answered once, or withdrawn: never both.
-//! - No run begins in a journal that could not keep it ([`sound`] says what is checked).
-//! - A packed run reads exactly as it did before. Nothing is deleted but by [`Journal::prune`].
-//! - The newest run is the one that began last, also when the clock was set back in between ([`Journal::new_run`]).
+//! - No run begins in a journal that could not keep it (`integrity` has the checks).
+//! - A packed run reads exactly as it did before. Only [`Journal::prune`] deletes.
+//! - The newest run is the one that began last, even if the clock was set back in between ([`Journal::new_run`]).
 //!
 //! Limits: one state folder is used by one machine. The chain shows damage, not fraud, unless a head is kept elsewhere.
 //! [`Journal::list`] reads an index, and folds only the runs that are not in it yet, about 10 µs an event.
@@ -107,7 +107,7 @@ impl Journal {
         Ok(Self::local(folder, store, clock, redactor))
     }
 
-    /// The journal of runs on simulated hosts: events live in memory, what stands beside them in a folder that goes again.
+    /// A journal for runs on simulated hosts: events live in memory, blobs in a temporary folder.
     pub fn simulated(folder: &Path, clock: Arc<dyn Clock>, redactor: Redactor) -> Result<Self, JournalError> {
         Ok(Self::local(Folder::open(folder)?, Arc::new(memory::MemoryStore::default()), clock, redactor))
     }
@@ -153,7 +153,7 @@ impl Journal {
         Self { redactor, ..self.clone() }
     }
 
-    /// The id of a run that begins now: it sorts behind all that are here, whatever the clock says.
+    /// An ID for a new run. It sorts after all existing IDs, regardless of the clock.
     pub async fn new_run(&self) -> Result<RunId, JournalError> {
         Ok(RunId::after(self.store.runs("", 1).await?.first()))
     }
@@ -184,7 +184,8 @@ impl Journal {
         self.take_over(run, None, resumed).await
     }
 
-    /// The same for a caller that acts on what it has read before. Refused if another process has resumed the run since.
+    /// [`Journal::resume`] for a caller that acts on a state it read earlier. Refused if another process has resumed the run
+    /// since.
     pub async fn resume_from(&self, read: &RunState, resumed: Resumed) -> Result<RunLog, JournalError> {
         self.take_over(&read.header().run, Some(read), resumed).await
     }
@@ -202,7 +203,7 @@ impl Journal {
         Ok(log)
     }
 
-    /// Adds the note of a person to a run that nobody executes, ended or not.
+    /// Adds a person's note to a run that no process executes, ended or not.
     pub async fn note(&self, run: &RunId, by: &str, text: &str) -> Result<(), JournalError> {
         self.note_as(run, Note::Plain, by, text).await
     }
@@ -241,7 +242,7 @@ impl Journal {
         Err(JournalError::Alive { run: run.clone(), owner: self.owner(run) })
     }
 
-    /// Takes a lock for all who share the journal, unless somebody holds it. `holder` is what others are told.
+    /// Takes a journal-wide lock if it is free. Other processes see `holder` as its owner.
     pub async fn try_lock(&self, name: LockName<'_>, holder: &str) -> Result<Option<Lock>, JournalError> {
         insist(|| self.locks.take(name, holder)).await
     }
@@ -266,7 +267,7 @@ impl Journal {
         Box::pin(async move { Ok(!owners.await?.is_empty()) })
     }
 
-    /// Who executes the run, in words.
+    /// Describes the process that executes the run.
     pub fn owner(&self, run: &RunId) -> String {
         let owner = wait(self.locks.owners(vec![run.clone()])).ok().and_then(|mut owners| owners.remove(run));
         owner.filter(|owner| !owner.is_empty()).unwrap_or_else(|| "unknown process".to_owned())
@@ -281,7 +282,7 @@ impl Journal {
         }
     }
 
-    /// The history of a run, as far as it is sound. What a report of a damaged run is made of.
+    /// The history of a run up to the first damage, so that a damaged run can be reported.
     pub async fn history(&self, run: &RunId) -> Result<History, JournalError> {
         let rows = self.store.rows(run, 1).await?;
         if rows.is_empty() {
@@ -301,15 +302,15 @@ impl Journal {
         self.packing().blob(run, blob).await
     }
 
-    /// What the hosts of a run answered, in order; each line has the number of the event before it. None: it was not kept.
+    /// The answers of a run's hosts, in order; each line has the number of the event before it. None: no transcript was kept.
     pub async fn transcript(&self, run: &RunId) -> Result<Option<Vec<serde_json::Value>>, JournalError> {
         let text =
             self.packing().read(run, transcript::NAME).await?.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
-        // a line that a kill has cut off is none
+        // skip a line that a kill has truncated
         Ok(text.map(|text| text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect()))
     }
 
-    /// Whether the history of a run is what was written: every event, every blob, and `head`, which was kept elsewhere.
+    /// Verifies every event and blob of a run, and that its chain includes `head`, which was kept elsewhere.
     pub async fn verify(&self, run: &RunId, head: Option<Digest>) -> Result<Head, JournalError> {
         let damaged = |damage| JournalError::Damaged { run: run.clone(), damage };
         let history = self.history(run).await?;
@@ -337,7 +338,7 @@ fn sound(run: &RunId, history: History) -> Result<(RunState, Head), JournalError
     }
 }
 
-/// Somebody who only looks at a lock, or was just killed, holds it for an instant, hence more than one try.
+/// Retries a lock, since a process that inspects it or was just killed holds it for an instant.
 async fn insist<T>(take: impl Fn() -> Pending<Option<T>>) -> Result<Option<T>, JournalError> {
     for _ in 0..10 {
         if let Some(lock) = take().await? {

@@ -14,7 +14,6 @@ use crate::event::Opened;
 /// The uses of a base are counted up to this number.
 pub(super) const USES: usize = 16;
 
-/// What a pack holds.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Contents {
     /// The first events of the run, exactly as they were written.
@@ -32,7 +31,7 @@ pub struct Packed {
 pub struct Base {
     pub(super) id: String,
     pub(super) bytes: Vec<u8>,
-    /// How many packs need it, at most [`USES`].
+    /// The number of packs that need it, at most [`USES`].
     pub(super) uses: usize,
 }
 
@@ -41,12 +40,12 @@ pub struct Pack {
     pub(super) run: RunId,
     /// The ID of its base.
     pub(super) base: String,
-    /// How many events it holds.
+    /// The number of its events.
     pub(super) events: u64,
     pub(super) bytes: Vec<u8>,
 }
 
-/// How the IDs of bases begin for runs of the same mode, runbook, inventory and params.
+/// The ID prefix of bases for runs of the same mode, runbook, inventory and params.
 pub(super) fn subject(opened: &Opened) -> String {
     format!(
         "{:.16}",

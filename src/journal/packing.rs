@@ -1,4 +1,4 @@
-//! Packs runs that are finished, and reads their files wherever they are. A loose file counts before a packed one.
+//! Packs finished runs, and reads their files, loose or packed. A loose file takes precedence.
 
 use std::sync::Arc;
 
@@ -71,7 +71,7 @@ impl Packing {
     pub async fn read(&self, run: &RunId, name: &str) -> Result<Option<Vec<u8>>, JournalError> {
         match self.files.read(run, name).await? {
             Some(loose) if !loose.is_empty() => Ok(Some(loose)),
-            // whoever adds a note leaves empty files
+            // adding a note leaves empty files
             nothing => Ok(self.packed(run, name).await?.or(nothing)),
         }
     }

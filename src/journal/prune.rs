@@ -18,9 +18,9 @@ use crate::base::clock::Timestamp;
 use crate::base::ids::RunId;
 use crate::event::{Mode, RunState, Verdict};
 
-/// So many runs are listed at once.
+/// The number of runs listed at once.
 const PAGE: usize = 2_000;
-/// So many are deleted in one transaction, for which running runs may have to wait.
+/// The number of runs deleted in one transaction, for which running runs may have to wait.
 const BATCH: usize = 20;
 
 /// A run that is old enough to go.
@@ -46,11 +46,11 @@ pub enum Kept {
     Duties,
     /// Readiness rests on this check or drill.
     Readiness,
-    /// It tells `resume` or the board that an earlier run is out of date.
+    /// It shows `resume` or the board that an earlier run is out of date.
     Supersedes,
 }
 
-/// What a prune does with the old runs, newest first.
+/// The old runs to delete and to keep, newest first.
 #[derive(Debug, Default)]
 pub struct Pruning {
     pub delete: Vec<OldRun>,
@@ -134,8 +134,8 @@ impl Journal {
         Ok(last_answers(&checks).map(ToString::to_string).chain(drills).chain(earlier).collect())
     }
 
-    /// Of the old runs, those that tell of a run that stays and can be resumed: the last one that changed each of its
-    /// hosts later, those that took it over, and the last success of its runbook.
+    /// The old runs that supersede a kept, resumable run: the last that changed each of its hosts later, those that took it over,
+    /// and the last success of its runbook.
     async fn superseding(&self, old: &[OldRun], runs: &[Listed]) -> Result<HashSet<RunId>, JournalError> {
         let mut old: Vec<&OldRun> = old.iter().filter(|old| old.kind == "run").collect();
         old.sort_by_key(|old| Reverse(old.updated));
@@ -171,8 +171,7 @@ impl Journal {
         }
     }
 
-    /// Deletes these runs, except those that somebody has taken up meanwhile, and returns the deleted ones. `progress` is
-    /// told how many are done.
+    /// Deletes these runs, except those taken up meanwhile, and returns the deleted ones. `progress` gets their number so far.
     pub async fn prune(&self, old: &[OldRun], mut progress: impl FnMut(usize)) -> Result<Vec<OldRun>, JournalError> {
         if old.is_empty() {
             return Ok(Vec::new());

@@ -1,4 +1,4 @@
-//! How the SQLite file is opened to be read, also in a folder where nothing can be written, and what is asked of it.
+//! Read-only access to the SQLite file, even in a folder that cannot be written.
 
 use std::fmt::Write as _;
 use std::os::unix::ffi::OsStrExt as _;
@@ -11,7 +11,7 @@ use super::error::JournalError;
 use super::store::Row;
 use crate::base::ids::RunId;
 
-/// How long another process may hold the file.
+/// The time to wait while another process holds the file.
 pub(super) const BUSY: Duration = Duration::from_secs(5);
 
 /// Asks something of the file.
@@ -19,8 +19,7 @@ pub(super) fn read<T>(path: &Path, query: impl Fn(&Connection) -> rusqlite::Resu
     let fail = |source| JournalError::sqlite(path, source);
     let first = Connection::open_with_flags(path, READ).and_then(|connection| ask(&connection, &query));
     let cannot = matches!(&first, Err(error) if error.sqlite_error_code() == Some(ErrorCode::CannotOpen));
-    // Beside a log that was written to its end there is nothing to lock in a folder that cannot be written; nor does
-    // anybody write it there.
+    // Without a write-ahead log, a file in a read-only folder has no writer and needs no locks.
     if cannot && !log_of(path).exists() && path.exists() {
         let address = format!("file:{}?immutable=1", escaped(path));
         let flags = READ | OpenFlags::SQLITE_OPEN_URI;

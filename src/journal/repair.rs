@@ -1,4 +1,4 @@
-//! A damaged journal is put aside, and what can be read of it is written into a new one beside the output of its runs.
+//! Repairs a damaged journal: sets the file aside, and copies its readable rows into a new one.
 
 use std::path::{Path, PathBuf};
 
@@ -17,21 +17,21 @@ use super::{Journal, document_table, integrity, pack_table, transcript};
 use crate::base::digest::Digest;
 use crate::base::ids::RunId;
 
-/// What has become of the runs of a damaged journal.
+/// The result of a repair.
 #[derive(Debug)]
 pub struct Repaired {
-    /// Where the damaged file is kept.
+    /// The new path of the damaged file.
     pub kept: PathBuf,
     /// Each run, newest first.
     pub runs: Vec<(RunId, Saved)>,
 }
 
-/// What is left of a run.
+/// The part of a run that was saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Saved {
     /// Every event, to the end of the run.
     Whole,
-    /// So many events and no end: the run was cut off, or its end is lost. It can be resumed: hosts know what began there.
+    /// This many events and no end: the run was cut off, or its end is lost. It can be resumed, since hosts record started units.
     Open { events: u64 },
     /// The events up to the first damage: it can be read, not resumed.
     Partly { events: u64, damage: Damage },
@@ -76,7 +76,7 @@ fn failed<'a>(doing: &'static str, path: &'a Path) -> impl FnOnce(std::io::Error
     move |source| JournalError::file(doing, path, source)
 }
 
-/// Writes what is left into a new file.
+/// Writes the salvaged rows into a new file.
 fn make(new: &Path, folder: &Folder, salvage: &Salvage) -> Result<Vec<(RunId, Saved)>, JournalError> {
     let _ = std::fs::remove_file(new);
     open_private(new)?;
@@ -117,10 +117,10 @@ fn make(new: &Path, folder: &Folder, salvage: &Salvage) -> Result<Vec<(RunId, Sa
     Ok(saved)
 }
 
-/// What is left of a run, and the rows that say so: a gap stays a gap, so that nobody resumes behind it.
+/// The rows to keep of a run, and how complete they are. A gap stays a gap, so that the run cannot be resumed past it.
 fn left(run: &RunId, mut rows: Vec<Row>, folder: &Path, is_packed: bool) -> (Vec<Row>, Saved) {
     let end = rows.last().map_or(0, |row| row.head.seq);
-    // a packed run had an end, and whoever continues it makes its transcript loose again
+    // a packed run had an end, and continuing it makes its transcript loose again
     let had_end = is_packed && !folder.join(transcript::NAME).exists();
     let lost_end = had_end && History::of(run, &rows).state.is_some_and(|state| state.closed().is_none());
     let last = transcript::last(folder).or(lost_end.then_some(end + 2));

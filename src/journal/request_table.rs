@@ -1,5 +1,5 @@
-//! Where requests lie in the SQLite file, and the thread that looks for them. They are short changes over connections of
-//! their own, beside the one that writes events, and need not survive a crash of this machine.
+//! The table of requests in the SQLite file, and the thread that polls it. Requests are short transactions on their own
+//! connections, and need not survive a crash of this machine.
 
 use std::path::Path;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
@@ -13,7 +13,7 @@ use super::error::JournalError;
 use super::queries::{BUSY, READ, read};
 use super::requests::{Answer, Request, Want};
 
-/// How often requests are looked for. It is one look at shared memory (about 5 µs), unless somebody has written.
+/// The polling interval. Unless the file was written, a poll is one read of shared memory (about 5 µs).
 const LISTEN: Duration = Duration::from_millis(100);
 
 /// Puts a request; its number.
@@ -43,7 +43,7 @@ pub(super) fn answered(path: &Path, id: i64, withdraw: bool) -> Result<Option<An
     if !withdraw && read(path, answer)?.is_none() {
         return Ok(None);
     }
-    // asked once more where nobody can answer in between
+    // read again inside the transaction, so that no answer arrives in between
     write(path, |connection| {
         let answer = answer(connection)?;
         connection.execute("DELETE FROM requests WHERE id = ?1", [id])?;
@@ -58,7 +58,7 @@ pub(super) struct Listener {
 }
 
 impl Listener {
-    /// Hands on what is asked of this run, each once, until nobody wants it any more.
+    /// Forwards each request for this run once, until the receiver is dropped.
     pub(super) fn start(path: &Path, run: String, heard: UnboundedSender<Request>) -> Result<Self, JournalError> {
         let fail = |source| JournalError::sqlite(path, source);
         let connection = Connection::open_with_flags(path, READ).map_err(fail)?;
@@ -75,7 +75,7 @@ impl Drop for Listener {
     fn drop(&mut self) {
         self.stop = None;
         if let Some(thread) = self.thread.take() {
-            // one that panicked has closed it as well
+            // a thread that panicked has closed it as well
             let _ = thread.join();
         }
     }
@@ -84,7 +84,7 @@ impl Drop for Listener {
 fn listen(connection: &Connection, run: &str, heard: &UnboundedSender<Request>, stopped: &Receiver<()>) {
     let (mut seen, mut last) = (None, 0);
     while !heard.is_closed() {
-        // what cannot be read now is read the next time; the journal's own errors show where it is written
+        // a failed read is retried at the next poll; the writer reports the journal's errors
         let version = connection.pragma_query_value(None, "data_version", |row| row.get::<_, i64>(0)).ok();
         if version.is_none() || version != seen {
             let requests = pending(connection, run, last);

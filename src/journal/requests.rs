@@ -1,5 +1,5 @@
-//! What one process asks of another that executes a run: to end it, to note something. Requests are no history: they
-//! are gone when they are answered, or when nobody waits for the answer any more.
+//! Requests to the process that executes a run, such as to cancel it or add a note. They are not history: a request is deleted
+//! once it is answered or its sender stops waiting.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,38 +12,37 @@ use super::store::{Pending, Store};
 use crate::base::ids::RunId;
 use crate::base::sealed::Sealed;
 
-/// How often the answer is looked for.
+/// The polling interval for the answer.
 const POLL: Duration = Duration::from_millis(50);
 
-/// What is asked of whoever executes a run.
+/// The content of a request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "want", rename_all = "snake_case")]
 pub enum Want {
-    /// That it ends. The first time nothing new begins; `now`, or the second time: what runs is stopped on the hosts.
+    /// End the run. The first request starts nothing new; `now`, or a second request, stops running units on the hosts.
     Cancel {
         /// Stop on the hosts at once.
         now: bool,
     },
-    /// That it writes a note of a person down.
+    /// Record a person's note.
     Note { text: String },
-    /// That it takes an answer to its question with this number.
+    /// Answer the question with this number.
     Answer { question: usize, text: String },
-    /// Where to send one secret for its question with this number.
+    /// Get the address for one secret answer to the question with this number.
     Address { question: usize },
-    /// That it takes a secret as the answer. Only its process can read it, and only once.
+    /// Answer with a secret. Only the run's process can read it, and only once.
     Secret { question: usize, sealed: Sealed },
-    /// What it asks of approvers, as a member of these groups reads it.
+    /// Get the pending approval, as a member of these groups sees it.
     Approval { groups: Vec<String> },
-    /// That it counts a vote on the question with this ID.
+    /// Vote on the question with this ID.
     Vote { groups: Vec<String>, question: String, approved: bool, reason: String },
-    /// What its running steps have printed.
+    /// Get the output of the running steps.
     Output,
     /// Something that this version does not know.
     #[serde(other)]
     Unknown,
 }
 
-/// Something that is asked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
     pub(super) id: i64,
@@ -51,7 +50,7 @@ pub struct Request {
     pub want: Want,
 }
 
-/// What the process that executes the run says to it.
+/// The reply of the process that executes the run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "answer", content = "words", rename_all = "snake_case")]
 pub enum Answer {
@@ -61,7 +60,7 @@ pub enum Answer {
     Refused(String),
 }
 
-/// What came of a request.
+/// The result of sending a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
     /// The process answered.
@@ -88,13 +87,13 @@ impl Requests {
         self.heard.recv().await
     }
 
-    /// Answers one. Who asked may have withdrawn it meanwhile.
+    /// Answers a request. Its sender may have withdrawn it meanwhile.
     pub async fn answer(&self, request: &Request, answer: &Answer) -> Result<(), JournalError> {
         self.store.answer(request.id, answer).await
     }
 }
 
-/// Asks, and waits for the answer as long as somebody is there to give it.
+/// Sends a request, and waits for the answer while the run is alive.
 pub(super) async fn ask(
     store: &dyn Store,
     alive: impl Fn() -> Pending<bool>,
@@ -107,7 +106,7 @@ pub(super) async fn ask(
     let id = store.ask(run, by, want).await?;
     let answered = async {
         loop {
-            // before the answer is looked for: what was answered before it let go is seen then
+            // checked first, so that an answer given just before the process left is seen
             let gone = !alive().await?;
             match store.answered(id, gone).await? {
                 Some(answer) => return Ok(Reply::Answered(answer)),

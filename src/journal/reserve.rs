@@ -1,5 +1,5 @@
-//! Room on the disk that is set aside when a run begins, so that what became of its last units can still be written down
-//! when the disk is full. Starts never use it: on a full disk nothing new begins.
+//! Disk space reserved when a run begins, so that the outcomes of its last units can be recorded on a full disk. Starts never use
+//! it: on a full disk nothing new begins.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -25,7 +25,7 @@ impl Reserve {
         let file = open_private(&path)?;
         match fallocate(&file, FallocateFlags::empty(), 0, ROOM) {
             Ok(()) => {}
-            // this file system cannot say what it has left
+            // this file system cannot preallocate
             Err(Errno::OPNOTSUPP | Errno::NOSYS) => write_zeros(&file).map_err(fail)?,
             Err(errno) => {
                 let _ = std::fs::remove_file(&path);

@@ -1,4 +1,4 @@
-//! Which runs there are.
+//! Finds runs by ID, position or content.
 
 use super::Journal;
 use super::error::JournalError;
@@ -38,7 +38,7 @@ impl Journal {
         Ok(found)
     }
 
-    /// What `keep` makes of the beginning of each run, newest first. Packed checks and unreadable runs are left out.
+    /// Maps the header of each run with `keep`, newest first. Packed checks and unreadable runs are left out.
     pub async fn openings<T>(&self, mut keep: impl FnMut(&Opened) -> Option<T>) -> Result<Vec<T>, JournalError> {
         const AT_ONCE: usize = 500;
         let (mut kept, mut before) = (Vec::new(), None);

@@ -1,8 +1,8 @@
-//! What can still be read of a damaged SQLite file. Each page is looked at by itself, whatever has become of those around
-//! it; a row counts when the chain of its run says so ([`super::history::History`]), not because of where it was found.
+//! Salvages rows from a damaged SQLite file. Each page is read on its own, and a row counts only if the chain of its run confirms
+//! it ([`super::history::History`]).
 //!
-//! `events`, `packs` and `bases` are known here: tables without row ids, whose rows stand in the leaves and the inner pages
-//! of an index tree, long ones with their ends in pages of their own (<https://www.sqlite.org/fileformat2.html>).
+//! It reads `events`, `packs` and `bases`: tables without row IDs, whose rows are in the leaves and inner pages of an index tree,
+//! with overflow pages for long rows (<https://www.sqlite.org/fileformat2.html>).
 
 use std::collections::{BTreeMap, HashMap};
 use std::fs::File;
@@ -17,7 +17,7 @@ use crate::base::ids::RunId;
 /// The longest row that is believed.
 const LONGEST: usize = 64 << 20;
 
-/// The rows of a file, by where they stand.
+/// The rows of a file, with their positions.
 pub(super) struct Salvage {
     pages: Pages,
     /// A packed check has an entry without rows.
@@ -32,7 +32,7 @@ enum Record {
     Base(String, Vec<u8>),
 }
 
-/// Where a row begins.
+/// The position of a row.
 #[derive(Clone, Copy)]
 struct Cell {
     page: u32,
@@ -110,7 +110,7 @@ struct Pages {
     size: usize,
     count: u32,
     log: Option<File>,
-    /// Where a page stands in the log.
+    /// The offsets of pages in the log.
     newer: HashMap<u32, u64>,
 }
 
@@ -148,7 +148,7 @@ impl Pages {
         })
     }
 
-    /// The bytes of a row: what does not fit stands in other pages.
+    /// The bytes of a row, including its overflow pages.
     fn payload(&self, page: &[u8], at: usize, length: usize) -> Option<Vec<u8>> {
         let most = (self.size - 12) * 64 / 255 - 23;
         let least = (self.size - 12) * 32 / 255 - 23;
@@ -172,7 +172,7 @@ impl Pages {
     }
 }
 
-/// Where the pages stand in a write-ahead log that were committed there.
+/// The offsets of the committed pages in a write-ahead log.
 fn committed(log: &File, size: usize) -> HashMap<u32, u64> {
     const HEAD: usize = 32;
     const FRAME: usize = 24;
@@ -194,7 +194,7 @@ fn committed(log: &File, size: usize) -> HashMap<u32, u64> {
     pages
 }
 
-/// Where rows may begin in a page. A first byte that is damaged leaves both kinds of pages possible.
+/// The possible offsets of rows in a page. If the type byte is damaged, tries both kinds of page.
 fn cells(page: &[u8], number: u32) -> Vec<usize> {
     const INNER: u8 = 2;
     const LEAF: u8 = 10;

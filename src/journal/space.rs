@@ -1,4 +1,4 @@
-//! How much room a journal takes, and how much is left for it.
+//! The disk space that a journal uses, and the space left for it.
 
 use std::path::Path;
 

@@ -1,10 +1,9 @@
-//! The store on this machine: one SQLite file, one thread that writes.
+//! The local store: one SQLite file with one writer thread.
 //!
-//! The writer takes everything that waits and commits it at once (WAL), with one fsync if something among it must be on
-//! the disk: of the write-ahead log, so all that was committed before is on the disk with it. The first error (a full disk:
-//! the first after the reserve was used) poisons it: what follows fails with that error, since after a failed fsync nobody
-//! can say what is on the disk. Readers open their own connections and see whole commits only. Requests go past the writer,
-//! over connections of their own: they are gone when nobody waits for them.
+//! The writer commits all waiting batches at once (WAL), with one fsync of the log if any of them must be durable. That makes all
+//! earlier commits durable too. The first error (on a full disk, the first after the reserve is used) poisons the writer: later
+//! writes fail with that error, since the disk's content is unknown after a failed fsync. Readers open their own connections and
+//! see whole commits only. Requests bypass the writer on their own connections, and are deleted once no process waits for them.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -54,12 +53,11 @@ const MIGRATIONS: [&str; 2] = [
 /// The store in one SQLite file.
 pub struct SqliteStore {
     path: PathBuf,
-    /// None only while it is dropped. Unbounded: everybody who sends waits for the answer, so it holds at most one batch
-    /// for each unit that runs.
+    /// None only during drop. Unbounded: every sender waits for its answer, so it holds at most one batch per running unit.
     queue: Option<Sender<Batch>>,
     writer: Option<JoinHandle<()>>,
     listeners: Mutex<Vec<Listener>>,
-    /// What is left of a damaged file that is only read; looked for when SQLite fails for the first time.
+    /// The salvaged rows of a damaged, read-only file; loaded when SQLite first fails.
     salvage: Option<Arc<OnceLock<Option<Salvage>>>>,
 }
 
@@ -78,7 +76,7 @@ impl SqliteStore {
         Ok(Self { path: path.to_owned(), queue, writer, listeners: Mutex::default(), salvage: None })
     }
 
-    /// Opens a file that is there, to read it. Nothing can be appended. Of a damaged one what is left is read.
+    /// Opens an existing file read-only. A damaged file is salvaged.
     pub fn read(path: &Path) -> Result<Self, JournalError> {
         match read(path, version) {
             Ok(0) => {
@@ -93,7 +91,7 @@ impl SqliteStore {
         Ok(Self { path: path.to_owned(), queue: None, writer: None, listeners: Mutex::default(), salvage })
     }
 
-    /// Asks the file. Where SQLite cannot read a damaged one, what is left of it answers.
+    /// Queries the file, or its salvaged rows if it is damaged.
     fn look<T: Send + 'static>(
         &self,
         query: impl Fn(&Connection) -> rusqlite::Result<T> + Send + 'static,
@@ -124,7 +122,7 @@ impl SqliteStore {
             let set = connection.execute_batch("PRAGMA secure_delete = ON; PRAGMA foreign_keys = ON");
             set.and_then(|()| change(&mut connection, true, work))
                 .map_err(|source| JournalError::sqlite(&path, source))?;
-            // empties the log, unless somebody uses it
+            // truncates the log, unless it is in use
             let _ = connection.busy_timeout(Duration::ZERO);
             let _ = connection.execute_batch("PRAGMA wal_checkpoint(TRUNCATE)");
             Ok(())
@@ -134,11 +132,11 @@ impl SqliteStore {
 
 impl Drop for SqliteStore {
     fn drop(&mut self) {
-        // before the writer: whoever closes the file last tidies up its log
+        // before the writer: the last connection to close cleans up the log
         self.listeners.lock().clear();
         self.queue = None;
         if let Some(writer) = self.writer.take() {
-            // A writer that panicked has already failed everybody who waited.
+            // A writer that panicked has already failed all waiting callers.
             let _ = writer.join();
         }
     }
@@ -415,7 +413,7 @@ fn write_all(mut connection: Connection, path: &Path, batches: &Receiver<Batch>)
     }
 }
 
-/// Keeps batches, with an fsync if one of them wants it. How many are kept.
+/// Commits batches, with an fsync if any needs one. Returns the number committed.
 fn keep(
     connection: &mut Connection,
     path: &Path,
@@ -433,7 +431,7 @@ fn keep(
     (kept, result.map_err(|source| JournalError::sqlite(path, source)))
 }
 
-/// Commits batches, on a full disk those up to the first that may not use the last room. How many are durable.
+/// Commits batches; on a full disk, those before the first that may not use the reserve. Returns the number committed.
 fn commit_what_fits(
     connection: &mut Connection,
     batches: &[Batch],

@@ -1,8 +1,8 @@
-//! The seam to what keeps events, and the chain that ties them together.
+//! The storage interface for events, and the hash chain that links them.
 //!
-//! A store keeps rows; it neither reads nor makes them. Each row holds the digest of (the head before it, its JSON), so
-//! that a changed, missing or moved row is found. The chain shows damage, not fraud: who can write the whole file can
-//! write a whole chain, unless a head is kept elsewhere.
+//! A store keeps rows; it neither parses nor builds them. Each row holds the digest of (the previous head, its JSON), which
+//! reveals a changed, missing or moved row. The chain shows damage, not fraud: write access to the file allows forging a whole
+//! chain, unless a head is kept elsewhere.
 
 use std::sync::Arc;
 use std::task::{Context, Poll, Wake, Waker};
@@ -57,10 +57,10 @@ impl Row {
     }
 }
 
-/// What is called when a batch is written as it must be, or never will be. Called in the order of the batches.
+/// Called when a batch is written or has failed, in the order of the batches.
 pub type Done = Box<dyn FnOnce(Result<(), JournalError>) + Send>;
 
-/// Makes what rows refer to durable. Blocking.
+/// Makes the blobs of rows durable. Blocking.
 pub type Synced = Box<dyn FnOnce() -> Result<(), JournalError> + Send>;
 
 /// Rows of one run that are kept together, or not at all.
@@ -68,15 +68,14 @@ pub struct Batch {
     pub run: RunId,
     /// The rows, in order.
     pub rows: Vec<Row>,
-    /// Puts on the disk what the rows of this batch and of those before it refer to. Where there is one, the batch must be
-    /// on the disk before `done` is called, all before it too. Where there is none, it is there at the latest with the next
-    /// batch that has one; a crash of the machine (not of this process) before that may lose it.
+    /// Syncs the blobs of this batch and earlier ones. If set, all these batches must be durable before `done` is called.
+    /// Otherwise the batch becomes durable with the next that has a `sync`; until then a crash of the machine (not of this
+    /// process) may lose it.
     pub sync: Option<Synced>,
-    /// The last room on a full disk, if these rows may use it: what became of something, never what begins.
+    /// The reserve for a full disk, if these rows may use it: outcomes may, starts never.
     pub(super) reserve: Option<Arc<Reserve>>,
     /// The row of the run for the index, if the run has ended. Failing to save it does not fail the batch.
     pub listed: Option<Listed>,
-    /// Who waits for it.
     pub done: Done,
 }
 
@@ -90,9 +89,9 @@ impl Batch {
     }
 }
 
-/// Keeps events, and what processes ask of each other. A seam: SQLite, PostgreSQL, or memory.
+/// Stores events and requests between processes: in SQLite, PostgreSQL or memory.
 pub trait Store: Send + Sync {
-    /// What tells this store from a copy of it, such as a restored backup.
+    /// An ID that distinguishes this store from a copy, such as a restored backup.
     fn identity(&self) -> Pending<String>;
 
     /// The rows of a run with numbers from `from` on.
@@ -126,7 +125,7 @@ pub trait Store: Send + Sync {
     /// The runs in whose events these words stand, newest first.
     fn holding(&self, words: &'static str) -> Pending<Vec<RunId>>;
 
-    /// What the index has for a filter. Every new event makes the row of its run stale.
+    /// Queries the index. Every new event makes the row of its run stale.
     fn indexed(&self, filter: &Filter) -> Pending<Indexed>;
 
     /// Adds rows to the index, except those whose runs have later events.
@@ -141,7 +140,7 @@ pub trait Store: Send + Sync {
     /// The keys and documents of a kind in the order of the keys, or only that of one key.
     fn documents(&self, kind: &str, key: Option<&str>) -> Pending<Vec<(String, String)>>;
 
-    /// Puts a request to whoever executes a run; the number under which it is answered.
+    /// Sends a request to the process that executes a run, and returns its number.
     fn ask(&self, run: &RunId, by: &str, want: &Want) -> Pending<i64>;
 
     /// Answers a request; one that was withdrawn is not there any more.
@@ -151,7 +150,7 @@ pub trait Store: Send + Sync {
     fn answered(&self, id: i64, withdraw: bool) -> Pending<Option<Answer>>;
 }
 
-/// What keeps a lasting store small.
+/// Packing and deleting, which keep a persistent store small.
 pub trait Upkeep: Send + Sync {
     /// The pack of a run, if it holds at least so many events.
     fn packed(&self, run: &RunId, events: u64) -> Pending<Option<Packed>>;

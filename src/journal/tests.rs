@@ -1,4 +1,4 @@
-//! The journal's promises, against real files.
+//! Tests of the journal's promises, against real files.
 
 mod damage;
 
@@ -43,7 +43,7 @@ impl TempJournal {
             .expect("opens")
     }
 
-    /// A connection of somebody else.
+    /// A separate connection to the file.
     fn sql(&self) -> Connection {
         Connection::open(self.temp.path().join("state/journal.db")).expect("opens")
     }
@@ -452,7 +452,7 @@ async fn a_request_is_answered_once_or_withdrawn_and_a_version_that_does_not_kno
     let (ours, long) = (run("r1"), Duration::from_mins(1));
     let log = begun(&here, "r1").await;
     let cancel = Want::Cancel { now: true };
-    // nobody listens: after the deadline nothing is left that could be answered later
+    // no listener: after the deadline no request is left that could be answered later
     assert_eq!(there.ask(&ours, "bob", &cancel, Duration::ZERO).await.expect("asked"), Reply::Silent);
     let mut requests = log.requests().expect("listens");
     place
@@ -471,7 +471,7 @@ async fn a_request_is_answered_once_or_withdrawn_and_a_version_that_does_not_kno
     assert_eq!(reply.expect("asked"), Reply::Answered(Answer::Accepted("yes".into())));
     let left: i64 = place.sql().query_row("SELECT count(*) FROM requests", [], |row| row.get(0)).expect("counts");
     assert_eq!(left, 2, "who has its answer leaves nothing behind");
-    // whoever executes it goes before it answers
+    // the executing process leaves before it answers
     let (reply, ()) = tokio::join!(there.ask(&ours, "bob", &cancel, long), async {
         drop(requests.next().await);
         drop(log);
@@ -518,7 +518,7 @@ async fn a_run_is_carried_to_another_machine_and_only_if_it_is_whole_and_the_sam
     let back = to.export(&run("r1")).await.expect("exported");
     assert_eq!(from.import(back.clone()).await.expect("longer"), run("r1"));
     assert_eq!(from.events(&run("r1")).await.expect("whole").len(), to.events(&run("r1")).await.expect("whole").len());
-    // somebody else went on with it
+    // it was continued on another machine
     let elsewhere = TempJournal::new();
     let other = elsewhere.open();
     other.import(file.clone()).await.expect("new");

@@ -1,5 +1,5 @@
-//! What the hosts of a run answered, in a file beside its journal: from it a test is made whose hosts are what was seen.
-//! No promise rests on it: a disk that is full loses answers and never a run, and nobody waits for it to be on the disk.
+//! The transcript: the answers of a run's hosts, in a file beside its journal, from which a test can be generated. It is best
+//! effort: it is never synced, and a full disk loses answers but never a run.
 
 use std::fs::File;
 use std::io::Write as _;

@@ -1,4 +1,4 @@
-//! Where the store is, and as whom to log in there.
+//! The hosts and credentials of a PostgreSQL store.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -16,7 +16,7 @@ use crate::journal::error::JournalError;
 /// For each host, unless `connect_timeout` is set.
 const CONNECT: Duration = Duration::from_secs(5);
 
-/// Where builds of libpq look for a server's socket.
+/// The folders in which builds of libpq look for a server's socket.
 const SOCKET_FOLDERS: [&str; 2] = ["/var/run/postgresql", "/tmp"];
 
 /// A store. It is displayed without user and password.
@@ -37,7 +37,7 @@ pub struct Address {
 pub struct Host {
     /// A name, an address, or the folder of a socket.
     pub name: String,
-    /// Where to connect, without looking the name up.
+    /// The address to connect to, without a name lookup.
     pub address: Option<IpAddr>,
     pub port: u16,
 }

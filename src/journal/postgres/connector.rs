@@ -97,7 +97,7 @@ impl Connector {
         Ok(connection)
     }
 
-    /// A stream on which nobody has logged in yet.
+    /// Opens a stream without logging in.
     pub async fn open(&self, route: Route) -> sqlx::Result<Box<dyn Stream>> {
         let host = &self.address.hosts[route.host];
         if let Some(socket) = host.socket() {

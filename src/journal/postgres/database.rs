@@ -34,9 +34,9 @@ const PAUSE: Duration = Duration::from_millis(250);
 pub enum Patience {
     /// For a server, whose callers can try again.
     Never,
-    /// For a user, who must hear at once that the database is down.
+    /// For a user, who must learn at once that the database is down.
     OnceOpen,
-    /// For a job that nobody watches.
+    /// For an unattended job.
     Always,
 }
 

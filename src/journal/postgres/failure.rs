@@ -1,4 +1,4 @@
-//! Errors of the database: time limits, which errors may pass, and how they read.
+//! Time limits for the database, and the classification and wording of its errors.
 
 use std::io;
 use std::time::Duration;
@@ -48,7 +48,7 @@ pub fn reason(error: &sqlx::Error) -> String {
     }
 }
 
-/// One error for several tries, each with its label. It may pass if one of them may.
+/// Combines the labelled errors of several tries. The result is transient if any of them is.
 pub fn together(mut tries: Vec<(String, sqlx::Error)>) -> sqlx::Error {
     if tries.len() == 1 {
         return tries.remove(0).1;

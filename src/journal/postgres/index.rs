@@ -27,7 +27,7 @@ const FRESH: &str = "json IS NOT NULL
     AND ($10 IS NULL OR strpos(searched, $10) > 0)
     AND (cardinality($11) = 0 OR state = ANY($11))";
 
-/// The first event tells the runs of another runbook or mode, which then need not be folded.
+/// Skips runs whose first event shows another runbook or mode, so they need not be folded.
 const STALE: &str = r#"json IS NULL AND (coalesce($3, $4) IS NULL OR coalesce((
     SELECT ($3 IS NULL OR strpos(json, '"runbook":"' || $3 || '"') > 0)
         AND ($4 IS NULL OR strpos(json, '"mode":"' || $4 || '"') > 0)
@@ -97,7 +97,7 @@ pub fn select(filter: &Filter) -> Statement {
         .bind(filter.limit.map(bigint))
 }
 
-/// Reads what [`select`] returns. A row of another version that cannot be read counts as stale.
+/// Parses the result of [`select`]. An unreadable row of another version counts as stale.
 pub fn read(mut rows: Vec<(String, Option<String>)>) -> Indexed {
     rows.sort_by(|one, other| other.0.cmp(&one.0));
     let mut found = Indexed::default();

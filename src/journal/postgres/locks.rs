@@ -22,7 +22,7 @@ use crate::journal::locks::{HeldRun, Lock, LockName, Locks, OpenFiles};
 use crate::journal::requests::{Request, Want};
 use crate::journal::store::{Batch, Pending, ready};
 
-/// How often requests are looked for.
+/// The polling interval for requests.
 const LISTEN: Duration = Duration::from_millis(200);
 
 const EVICT: &str =
@@ -59,7 +59,7 @@ impl SessionLocks {
     }
 
     fn take_row(&self, name: String, holder: &str) -> Pending<Option<RowLock>> {
-        // made first, so that a caller who stops waiting frees it
+        // created first, so that dropping the future frees it
         let lock = RowLock { name, token: RunId::generate().to_string(), session: self.session() };
         lock.session.write(Write::Statement(sql(EVICT).bind(lock.name.as_str())));
         let taken = lock.session.ask(lock.statement(TAKE).bind(text(holder)).bind(lock.session.id.as_str()));

@@ -1,6 +1,6 @@
 //! The journal in PostgreSQL, shared by any number of machines.
 //!
-//! A process that holds locks has a `session`: a row with a heartbeat, and the one connection on which it writes runs.
+//! A process that holds locks has a `session`: a row with a heartbeat, and the single connection on which it writes runs.
 //! Everything else is a single `statement` on a connection of the `database`.
 
 mod address;

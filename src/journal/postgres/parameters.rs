@@ -53,7 +53,7 @@ const SUPPORTED: [(&str, &str); 15] = [
     ("sslkey", "PGSSLKEY"),
 ];
 
-/// libpq's other parameters, their variables, and the values that ask for what refloat does anyway.
+/// libpq's other parameters, their variables, and the values that match refloat's fixed behaviour.
 const OTHERS: [(&str, &str, &[&str]); 28] = [
     ("target_session_attrs", "PGTARGETSESSIONATTRS", &["any", "read-write", "primary"]),
     ("load_balance_hosts", "PGLOADBALANCEHOSTS", &["disable"]),
@@ -85,11 +85,11 @@ const OTHERS: [(&str, &str, &[&str]); 28] = [
     ("gssdelegation", "", &["0"]),
 ];
 
-/// Each value, and what messages call its source.
+/// Each value, with the name of its source for messages.
 pub struct Parameters(BTreeMap<&'static str, (String, String)>);
 
 impl Parameters {
-    /// What the URL leaves out comes from the environment.
+    /// Reads a URL; missing parameters come from the environment.
     pub fn read(url: &str, variables: Variables<'_>) -> Result<Self, UrlError> {
         let known = || SUPPORTED.into_iter().chain(OTHERS.map(|(name, variable, _)| (name, variable)));
         let set = known().filter(|(_, variable)| !variable.is_empty());

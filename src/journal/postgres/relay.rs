@@ -1,5 +1,5 @@
-//! A Unix socket that leads to the database, for those who cannot connect by themselves: a process in the network of a lab,
-//! and the pool of the server's queue. The relay chooses the host and does the TLS.
+//! A Unix socket that relays to the database, for clients that cannot connect directly: a process in the network of a lab, and
+//! the pool of the server's queue. The relay chooses the host and does the TLS.
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
@@ -44,7 +44,7 @@ impl Relay {
     }
 }
 
-/// How sqlx reaches the store at a URL, for as long as this process lives.
+/// Options with which sqlx reaches the store at a URL. They are valid as long as this process lives.
 pub fn connect_options(url: &str) -> Result<PgConnectOptions, JournalError> {
     let (connector, runtime) = (Connector::new(Address::parse(url)?), database::runtime()?);
     let _entered = runtime.enter();

@@ -36,7 +36,7 @@ async fn upgrade(connection: &mut PgConnection) -> sqlx::Result<()> {
     if !sql("SELECT WHERE current_setting('server_encoding') IN ('UTF8', 'SQL_ASCII')").run(connection).await? {
         return Err(sqlx::Error::InvalidArgument("create the database with the encoding UTF8".to_owned()));
     }
-    // of those who start together, one does the work; the key spells "refloat"
+    // only one of several starting processes does the work; the key spells "refloat"
     connection.execute("BEGIN; SELECT pg_advisory_xact_lock(x'7265666c6f6174'::bigint)").await?;
     let found = version(connection).await?;
     for format in &FORMATS[found..] {

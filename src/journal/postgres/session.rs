@@ -1,8 +1,8 @@
-//! A process that holds locks: its row, its heartbeat, and its writes in order.
+//! The session of a process that holds locks: its row, its heartbeat, and its writes in order.
 //!
-//! Each commit first updates the row. Whoever takes a lock of a dead session deletes that row, and with it all its locks,
-//! so the session can never commit again. The row counts the commits: a database that has lost one, after a failover or
-//! a restore, ends the session too. After its first error every write fails.
+//! Each commit first updates the row. A process that takes a lock of a dead session deletes that row, and with it all its locks,
+//! so the session can never commit again. The row counts the commits: a database that has lost one, after a failover or a
+//! restore, ends the session too. After its first error every write fails.
 
 use std::time::Duration;
 
@@ -22,11 +22,11 @@ use crate::journal::store::Pending;
 const HEARTBEAT: Duration = Duration::from_secs(1);
 /// A commit takes no more writes beyond so many bytes, so that large files hold up no heartbeat.
 const FULL: usize = 1 << 20;
-/// How long a commit may take, for each time that it is full.
+/// The timeout of a commit, per [`FULL`] bytes.
 const COMMIT: Duration = Duration::from_secs(10);
 /// Gives up on one commit even while the database answers others.
 const LAST_TRY: Duration = Duration::from_mins(1);
-/// How long a process waits to free a lock, which otherwise ends with its connection.
+/// The timeout for freeing a lock, which otherwise ends with its connection.
 const FAREWELL: Duration = Duration::from_secs(5);
 
 /// Also tidies up after processes that were killed.
@@ -42,7 +42,7 @@ const FENCE: &str = "
 pub struct Session {
     pub id: String,
     pub database: Database,
-    /// Unbounded: whoever adds output waits for its event, and a transcript has a limit.
+    /// Unbounded: a caller that adds output waits for its event, and a transcript has a limit.
     queue: mpsc::UnboundedSender<Write>,
     failure: watch::Receiver<Option<JournalError>>,
 }

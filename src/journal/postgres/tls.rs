@@ -21,7 +21,7 @@ use crate::base::tls::{Authorities, Check, SYSTEM_CA_FILES, wrong_form};
 /// The message `SSLRequest`: its length, and its code.
 const REQUEST: [u8; 8] = [0, 0, 0, 8, 4, 210, 22, 47];
 
-/// How one connection is made.
+/// The use of TLS on one connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Encryption {
     Off,
@@ -30,7 +30,7 @@ pub enum Encryption {
 }
 
 pub struct Tls {
-    /// What to try, in order.
+    /// The modes to try, in order.
     pub tries: &'static [Encryption],
     /// The file with the authorities, if the server's certificate is checked.
     authorities: Option<PathBuf>,

@@ -1,4 +1,4 @@
-//! Packs, deleting, and the size of the database.
+//! Stores packs, deletes runs, and measures the size of the database.
 
 use super::database::Database;
 use super::statement::{bigint, sql, text};

@@ -1,4 +1,4 @@
-//! What a session writes. Each write may be repeated when the answer to its commit was lost.
+//! The writes of a session. Each may be repeated if the answer to its commit was lost.
 
 use sqlx::PgConnection;
 use tokio::sync::oneshot;
@@ -41,7 +41,7 @@ impl Write {
         }
     }
 
-    /// Tells whoever waits.
+    /// Reports the result to the waiting caller.
     pub fn finish(self, result: Result<bool, JournalError>) {
         match self {
             Self::Events(batch) => (batch.done)(result.map(drop)),

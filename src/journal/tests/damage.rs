@@ -1,4 +1,4 @@
-//! Damaged files: no run begins in one, and what can be read of it is saved.
+//! Tests of damaged files: no run begins in one, and its readable rows are saved.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -19,7 +19,7 @@ impl TempJournal {
         Journal::open(&state, Arc::new(TestClock::default()), Redactor::default()).err().expect("refused")
     }
 
-    /// Where the table of requests begins, on whose page no event is.
+    /// The offset of the root page of `requests`, which holds no event.
     fn requests(&self) -> usize {
         let root = "SELECT rootpage FROM sqlite_schema WHERE name = 'requests'";
         let page: i64 = self.sql().query_row(root, [], |row| row.get(0)).expect("there");
@@ -136,7 +136,7 @@ async fn what_was_never_written_back_from_the_log_is_saved_too() {
     let log = begun(&journal, "r2").await;
     record(&log, note(&"only in the log".repeat(1_000))).await;
     record(&log, closed()).await;
-    // as the machine goes down: nobody closes the file
+    // as in a crash of the machine: the file is never closed
     for name in ["journal.db", "journal.db-wal"] {
         fs::copy(place.file(name), copy.file(name)).expect("ours");
     }
