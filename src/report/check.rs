@@ -1,5 +1,4 @@
-//! A dry run for people: step by step while it goes on, hosts of which the same is foreseen in one line, then the two
-//! answers.
+//! Prints a dry run step by step, with one line for hosts that share a forecast, and then its readiness and symptom.
 
 use std::collections::HashSet;
 use std::io::Write;
@@ -18,19 +17,19 @@ use crate::event::{Event, EventKind, Phase, RunState};
 use crate::journal::Head;
 use crate::view::{Answer, HostView, Mark, TextKind};
 
-/// So many lines of a command are shown.
+/// The most lines shown of a command.
 const LINES: usize = 8;
 
-/// What is shown beside the verdicts.
+/// Options for details besides the verdicts.
 #[derive(Clone, Debug, Default)]
 pub struct Detail {
     /// The differences of files.
     pub diff: bool,
-    /// What was read and asked, commands as a whole.
+    /// Show the values read, the queries, and whole commands.
     pub explain: bool,
     /// The params that the runbook's `rehearse` gave.
     pub rehearsed: Vec<String>,
-    /// How many commands of probes ran on hosts; the end of a report sets it back.
+    /// The number of probe commands that ran on hosts; reset at the end of a report.
     pub commands: Arc<AtomicU32>,
 }
 
@@ -48,14 +47,13 @@ pub struct Checks<W> {
     detail: Detail,
     /// Forecasts that are shown already.
     shown: usize,
-    /// Texts that were shown as what is sent.
+    /// The request texts that were already shown.
     sent: HashSet<String>,
-    /// What steps show, until their forecasts are written.
+    /// The shown output of steps, held until their forecasts are written.
     output: Vec<Event>,
 }
 
 impl<W: Write + Send> Checks<W> {
-    /// Writes to `out`.
     pub fn new(out: W, look: Look, detail: Detail) -> Self {
         Self { out, look, detail, shown: 0, sent: HashSet::new(), output: Vec::new() }
     }
@@ -79,15 +77,15 @@ impl<W: Write + Send> Checks<W> {
         }
     }
 
-    /// What was foreseen since the last time: hosts of which the same is foreseen stand together.
+    /// Writes the new forecasts, grouping hosts with the same one.
     fn foreseen(&mut self, state: &RunState) {
         let new = &state.forecasts()[self.shown..];
         self.shown = state.forecasts().len();
         let mut groups: IndexMap<[String; 4], Vec<HostView>> = IndexMap::new();
         for (view, unit) in new.iter().map(|one| (foreseen(one), &one.unit)) {
-            // of hosts to which something else is sent each has its own
+            // hosts that are sent different texts are not grouped
             let sends = view.sends.clone().filter(|_| self.detail.explain).unwrap_or_default();
-            // what an author tells is told
+            // an author's note is always shown in full
             let told = state.step(&unit.step, Phase::Apply).is_some_and(|step| step.action == "note");
             let text = if told { view.what.clone() } else { self.wanted(&view) };
             groups.entry([view.step.clone(), view.outcome.clone(), text, sends]).or_default().push(view);
@@ -189,7 +187,7 @@ impl<W: Write + Send> Reporter for Checks<W> {
     }
 }
 
-/// What a check did. It cannot promise that the commands of probes only read.
+/// Summarises a check's effects. It cannot promise that the commands of probes only read.
 fn did(commands: u32) -> String {
     let ran = match commands {
         0 => return "refloat changed nothing".to_owned(),
@@ -199,7 +197,7 @@ fn did(commands: u32) -> String {
     format!("refloat changed nothing; it ran {ran}")
 }
 
-/// Whom forecasts are about, and where it would be carried out when that is elsewhere.
+/// The hosts of forecasts, each with the host that would run the step if that differs.
 fn places(all: &[HostView]) -> String {
     let mut hosts: IndexMap<&str, Vec<&str>> = IndexMap::new();
     for view in all {
@@ -245,7 +243,7 @@ pub fn check_json(state: &RunState) -> serde_json::Value {
     })
 }
 
-/// How long it took.
+/// The duration of the dry run.
 fn millis(state: &RunState) -> u64 {
     let took = state.closed().map(|(at, _)| at.since(state.opened()));
     u64::try_from(took.unwrap_or_default().as_millis()).unwrap_or(u64::MAX)

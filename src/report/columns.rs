@@ -1,4 +1,4 @@
-//! Rows of cells as aligned lines.
+//! Aligns rows of cells in columns.
 
 use unicode_width::UnicodeWidthStr as _;
 

@@ -20,10 +20,10 @@ const PROMPT: usize = 2;
 
 type Row = Map<String, Value>;
 
-/// How much room a layout takes.
+/// The spacing of a layout.
 #[derive(Clone, Copy)]
 struct Layout {
-    /// How many lines below the table a `why` may take; with none, it is cut to fit its row.
+    /// The most lines that a `why` may take below the table; with none, it is cut to fit its row.
     why_lines: usize,
     /// Whether empty lines separate the sections.
     spaced: bool,
@@ -45,7 +45,7 @@ pub fn diagnosis_text(view: &DiagnosisView, look: Look) -> String {
     fitting.unwrap_or(&all[0]).join("\n") + "\n"
 }
 
-/// What a survey found before a check, and the recommended command.
+/// The findings of a survey before a check, and the recommended command.
 pub(super) fn diagnosed_lines(found: &Diagnosed, look: Look) -> Vec<String> {
     let mut lines = headline(Some(&found.survey), found.state, &found.summary, look);
     lines.extend(found.command.iter().map(|command| format!("  recommended: {}", escape(command))));

@@ -28,7 +28,7 @@ pub fn render(sources: &Sources, diagnostics: &[Diagnostic], width: usize, color
     for diagnostic in diagnostics {
         for snippet in Snippet::all(sources, diagnostic) {
             if handler.render_report(&mut text, &snippet).is_err() {
-                // the snippet could not be drawn: what is wrong is said all the same
+                // the snippet could not be drawn, so print the message alone
                 let _ = writeln!(text, "{snippet}");
             }
         }

@@ -1,5 +1,4 @@
-//! Text from outside, made harmless for a terminal and for markdown: the only way from a host, a runbook or a person to the
-//! screen.
+//! Escapes untrusted text for terminals and markdown. All text from a host, a runbook or a person passes through here.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,4 @@
-//! Each event in words: what the plain reporter, the report and the live display all say.
+//! The wording of each event, shared by the plain reporter, the report and the live display.
 
 use super::style::{outcome_words, took};
 use crate::base::clock::Timestamp;
@@ -8,7 +8,7 @@ use crate::base::secret::Redacted;
 use crate::event::{Answer, Event, EventKind, Forecast, GuardVerdict, Note, Phase, RunState, Stream, Unit, Verdict};
 use crate::view::{EventView, Mark};
 
-/// What an event says, before its time is known.
+/// The view of an event, without its time.
 struct Words(EventView);
 
 impl Words {
@@ -17,7 +17,7 @@ impl Words {
         Self(EventView { at: Timestamp::default(), mark, step, host, what: what.into(), more: Vec::new() })
     }
 
-    /// And what was seen.
+    /// Adds lines of detail.
     fn with<'a>(self, more: impl Into<Option<&'a Redacted>>) -> Self {
         self.with_text(more.into().map_or("", Redacted::as_str))
     }
@@ -33,7 +33,7 @@ pub(super) fn lines(text: &str) -> impl Iterator<Item = String> {
     text.lines().map(|line| line.replace('\t', "    "))
 }
 
-/// Where a unit belongs, as people write it: `recover/stop[2] (undo)`.
+/// A unit's step with its item and phase: `recover/stop[2] (undo)`.
 pub(super) fn unit_step(unit: &Unit) -> String {
     let item = unit.item.map_or_else(String::new, |item| format!("[{item}]"));
     let entry = unit.entry.map_or_else(String::new, |entry| format!("[{entry}]"));
@@ -127,7 +127,7 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
             let seen = values.as_ref().unwrap_or(seen);
             let message = message.as_ref().filter(|_| *verdict != GuardVerdict::Holds);
             let said = message.into_iter().chain([seen]).flat_map(|text| lines(text.as_str()));
-            // older versions wrote `true` of what holds
+            // older versions wrote `true` for a guard that holds
             let mut said = said.filter(|line| !["", "true"].contains(&line.trim()));
             let text = match (verdict, said.next()) {
                 (GuardVerdict::Holds, None) => "holds".to_owned(),
@@ -211,18 +211,18 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
     }
 }
 
-/// Whom a gate waits for.
+/// Describes the approvals that a gate waits for.
 pub(super) fn awaited(missing: usize, from: &str, except: &[String]) -> String {
     let approvals = if missing == 1 { "approval" } else { "approvals" };
     format!("waiting for {missing} {approvals} from {from}, except {}", except.join(", "))
 }
 
-/// How a run ended, in words: a good end is a recovery only when there was something to recover from, and it was done.
+/// The wording of a verdict. A good end is a recovery only if there was something to recover from, and it was done.
 pub fn end_words(state: &RunState, verdict: Verdict) -> &'static str {
     state.end_words(verdict)
 }
 
-/// The exit code of the command that ended a run. One that was undone as a whole is as it should be.
+/// The exit code of the command that ended a run. A completely undone run counts as success.
 pub(super) fn end_exit(state: &RunState, verdict: Verdict) -> u8 {
     if verdict == Verdict::Cancelled && state.was_undone() { Exit::Ok.code() } else { verdict.exit().code() }
 }
@@ -239,7 +239,7 @@ pub(crate) fn verdict_mark(verdict: Verdict) -> Mark {
     }
 }
 
-/// What is foreseen, and the diff, command or reason.
+/// The label of a forecast, and its diff, command or reason.
 pub(super) fn forecast_words(forecast: &Forecast, perhaps: Option<&str>) -> (String, String) {
     let (word, more) = match forecast {
         Forecast::Holds => ("holds already".to_owned(), String::new()),

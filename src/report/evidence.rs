@@ -1,4 +1,4 @@
-//! What was seen in a run that proves something.
+//! Collects the evidence of a run: matched log lines and the observations of guards.
 
 use std::collections::{HashMap, HashSet};
 
@@ -15,7 +15,7 @@ type Guard = (String, String, Option<String>);
 pub(super) struct Evidence {
     /// Each with its step.
     logs: Vec<(String, String)>,
-    /// The number of the event, the verdict, and what was seen.
+    /// The number of the event, the verdict, and the observation.
     guards: HashMap<Guard, (u64, GuardVerdict, String)>,
 }
 
@@ -59,10 +59,10 @@ impl Evidence {
         steps.into_iter().map(|(step, lines)| StepEvidence { step, lines: Vec::from_iter(lines) }).collect()
     }
 
-    /// What the guards saw that held, with their steps, in the order in which they were last asked.
+    /// The observations of the guards that held, with their steps, in the order of their last evaluation.
     fn held(&self) -> impl Iterator<Item = (String, String)> {
         let mut guards: Vec<_> = self.guards.iter().collect();
-        // without hosts, and in what older versions wrote, nothing was seen that proves anything
+        // guards without hosts, and those of older versions, have no useful observation
         guards.retain(|(_, (_, verdict, seen))| {
             *verdict == GuardVerdict::Holds && !["", "true", "no hosts"].contains(&seen.as_str())
         });

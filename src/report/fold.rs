@@ -1,4 +1,4 @@
-//! Says once what holds for many hosts: `web-[01:20]: exit 1`.
+//! Folds texts that differ only in their host: `web-[01:20]: exit 1`.
 
 use indexmap::{IndexMap, IndexSet};
 

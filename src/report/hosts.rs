@@ -1,8 +1,7 @@
-//! What was done where, what may have run, and what never started: the question after every run that did not end well.
+//! The state of each step on each host: done, may have run, never started, and so on.
 //!
-//! A row is one (step, phase, item, host); of several attempts the last one counts. Groups have no rows of their own. A
-//! step whose hosts are not known yet is one row. What is owed to a host is listed as such; its steps are listed again only
-//! when they were started.
+//! A row is one (step, phase, item, host); only the last attempt counts. Groups have no rows. A step whose hosts are not known
+//! yet is one row. A duty is one row; its steps are listed too only if they were started.
 
 use std::collections::{HashMap, HashSet};
 
@@ -13,21 +12,20 @@ use super::style::time_of_day;
 use crate::event::{Duty, Left, Outcome, Phase, RunState, Stage, StepOutcome, StepState, UnitState};
 use crate::view::{HostState, HostView};
 
-/// The place of what has no host.
+/// The host name for work without a host.
 pub(super) const CONTROLLER: &str = "controller";
 
-/// Where a unit belongs, whatever the attempt.
+/// Identifies a unit across its attempts.
 type UnitSlot<'a> = (&'a str, Phase, Option<u32>, Option<u32>, Option<&'a str>, Option<&'a str>);
 
-/// The steps of a run on their hosts, by what became of them: in the order in which the steps began; what never began, in
-/// the order of the plan.
+/// The rows of a run, by state and then in the order in which the steps began. Steps that never began follow the plan.
 pub(super) fn hosts(state: &RunState) -> Vec<HostView> {
     let mut last: IndexMap<UnitSlot, &UnitState> = IndexMap::new();
     for unit in state.units() {
         let of = &unit.start.unit;
         last.insert((&of.step, of.phase, of.item, of.entry, of.about.as_deref(), of.on.as_deref()), unit);
     }
-    // what failed stands there as the cause, whether or not it was put back
+    // a failed unit stays listed as the cause, even if it was undone
     let failed =
         |unit: &UnitState| unit.end.as_ref().is_some_and(|end| !end.outcome.is_good()) && !unit.is_unresolved();
     let counts = |unit: &&UnitState| failed(unit) || !state.is_undone(&unit.start.unit);
@@ -51,7 +49,7 @@ pub(super) fn path(row: &HostView) -> &str {
     row.step.split(['[', ' ']).next().unwrap_or_default()
 }
 
-/// The rows that have neither a unit nor a forecast: duties, guards, gates, and what never started.
+/// The rows that have neither a unit nor a forecast: duties, guards, gates, and steps that never started.
 pub(super) fn without_units(state: &RunState) -> Vec<HostView> {
     let (groups, index) = (groups(state), Index::of(state));
     let mut rows: Vec<HostView> = state.duties().iter().map(of_duty).collect();
@@ -73,7 +71,7 @@ pub(super) fn without_units(state: &RunState) -> Vec<HostView> {
     rows
 }
 
-/// What is looked up for each step on each host.
+/// Lookup tables by step and host.
 struct Index<'a> {
     foreseen: HashSet<(&'a str, Phase, &'a str)>,
     duties: HashSet<(&'a str, &'a str)>,
@@ -116,7 +114,7 @@ fn row(step: &str, host: &str, state: HostState, what: &str) -> HostView {
     HostView { step, host, state, mark: state.mark(), what, ..HostView::default() }
 }
 
-/// What a unit does.
+/// A unit's summary, with its executing host and attempt where they matter.
 pub(super) fn work(unit: &UnitState) -> String {
     let of = &unit.start.unit;
     let mut what = unit.start.summary.to_string();

@@ -33,7 +33,7 @@ enum Case {
     Error(String),
 }
 
-/// By their names. Whatever did not end well has one that fails.
+/// The cases by name. A run that did not end well has at least one failing case.
 fn cases(view: &RunView) -> Vec<(String, Case)> {
     let (mut cases, check) = (Vec::new(), view.kind == RunKind::Check);
     for step in &view.steps {

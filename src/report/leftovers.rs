@@ -1,4 +1,4 @@
-//! What a good end does not say itself: that hosts failed, or that duties were not done.
+//! Adds failed hosts and unfinished duties to the message of a good end.
 
 use std::collections::HashSet;
 
@@ -6,7 +6,7 @@ use super::events::{event_views, lines};
 use crate::event::{Closed, Duty, Event, EventKind, Phase, RunState, Verdict};
 use crate::view::{EventView, Mark};
 
-/// The wanted events in words, each with what was left over at its time. `state` is the fold over all events.
+/// The views of the wanted events, each with the leftovers at its time. `state` is the fold over all events.
 pub(super) fn past_views(events: &[Event], state: &RunState, wanted: impl Fn(&Event) -> bool) -> Vec<EventView> {
     // most runs leave nothing, and need no second fold
     let leaves = |event: &Event| matches!(event.kind, EventKind::HostLeft { .. } | EventKind::DutyOpened { .. });

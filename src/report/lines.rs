@@ -1,4 +1,4 @@
-//! Lines for pipes, logs and continuous integration: in words with the time, or each event as the journal holds it.
+//! Line-based reporters for pipes, logs and CI: timestamped text, or each event as JSON.
 
 use std::io::Write;
 
@@ -19,7 +19,7 @@ use crate::event::{Activity, Event, EventKind, Note, RunState};
 use crate::journal::Head;
 use crate::view::EventView;
 
-/// Writes plain lines. A pipe that nobody reads any more does not stop a run.
+/// Writes plain lines. A closed pipe does not stop a run.
 pub struct Plain<W> {
     out: W,
     /// None: every event has its line.
@@ -30,7 +30,6 @@ pub struct Plain<W> {
 }
 
 impl<W: Write + Send> Plain<W> {
-    /// Writes to `out`.
     pub fn new(out: W, verbosity: Verbosity) -> Self {
         let steps = (verbosity == Verbosity::Steps).then(StepLines::default);
         Self { out, steps, progress: None, summary: Summary::default(), terminal: None }
@@ -41,12 +40,12 @@ impl<W: Write + Send> Plain<W> {
         Self { terminal, ..self }
     }
 
-    /// Says now and then how far long work is.
+    /// Also reports the progress of long-running work.
     pub fn with_progress(self, activity: watch::Receiver<Activity>) -> Self {
         Self { progress: Some((ProgressLines::default(), activity)), ..self }
     }
 
-    /// `apart`: what was seen keeps its own lines, as a question or a table needs.
+    /// `apart`: details keep their own lines, as a question or a table needs.
     fn write(&mut self, views: Vec<EventView>, apart: bool) {
         for mut view in views {
             let below = if apart && view.more.len() > 1 { std::mem::take(&mut view.more) } else { Vec::new() };
@@ -63,7 +62,7 @@ impl<W: Write + Send> Reporter for Plain<W> {
     fn event(&mut self, event: &Event, state: &RunState) {
         self.summary.event(event);
         if matches!(event.kind, EventKind::RunClosed(_)) && state.undo_was_refused() {
-            // how it ended before is no news
+            // do not repeat an earlier end
             return;
         }
         let views = match &mut self.steps {
@@ -89,13 +88,12 @@ impl<W: Write + Send> Reporter for Plain<W> {
     }
 }
 
-/// Writes JSON lines. A pipe that nobody reads any more does not stop a run.
+/// Writes JSON lines. A closed pipe does not stop a run.
 pub struct JsonLines<W> {
     out: W,
 }
 
 impl<W: Write + Send> JsonLines<W> {
-    /// Writes to `out`.
     pub fn new(out: W) -> Self {
         Self { out }
     }

@@ -1,12 +1,12 @@
-//! A run on a terminal: what happened scrolls up and stays ([`history`]), and below it the progress is redrawn in place
-//! ([`panel`]).
+//! The live display of a run on a terminal: past events scroll up and stay ([`history`]), and below it the progress is redrawn in
+//! place ([`panel`]).
 //!
-//! Between two frames the cursor rests on an empty line *above* the panel, so [`CLEAR`] removes the panel without counting
-//! its lines. That stays right after the terminal has rewrapped them, or has echoed `^C` or Enter.
+//! Between two frames the cursor rests on an empty line *above* the panel, so [`CLEAR`] removes the panel without counting its
+//! lines. That stays right after the terminal has rewrapped them, or has echoed `^C` or Enter.
 //!
-//! No library draws it (2026-12). indicatif pads each line to the full width and moves up by the number of lines that it
-//! wrote, so a narrower window or an echo leaves old lines behind. ratatui's inline viewport has a fixed height, and reads
-//! the cursor's position from the input that our prompts read.
+//! No library fits. indicatif pads each line to the full width and moves up by the number of lines that it wrote, so a narrower
+//! window or an echo leaves old lines behind. ratatui's inline viewport has a fixed height, and reads the cursor's position from
+//! the input that our prompts read.
 
 mod history;
 mod panel;
@@ -27,7 +27,7 @@ use crate::journal::Head;
 
 use history::History;
 
-/// Removes the panel. Whoever prints a line beside a live display starts with it.
+/// Removes the panel. Any line printed beside a live display must start with it.
 pub const CLEAR: &str = "\r\x1b[J";
 const NO_WRAP: &str = "\x1b[?7l";
 const WRAP: &str = "\x1b[?7h";
@@ -70,7 +70,7 @@ impl<W: Write> Live<W> {
         let _ = self.out.write_all(frame.as_bytes()).and_then(|()| self.out.flush());
     }
 
-    /// Writes what was held back, and removes the panel.
+    /// Writes the held lines, and removes the panel.
     fn close(&mut self) {
         let lines = self.history.take((self.look)());
         if !std::mem::take(&mut self.panel).is_empty() || !lines.is_empty() {

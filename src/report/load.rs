@@ -1,4 +1,4 @@
-//! Reads all that people see of a run from a journal: its events, its output, and the params and hosts of its plan.
+//! Loads the whole view of a run from a journal: its events, its output, and the params and hosts of its plan.
 //!
 //! Invariant: downloads are stored unredacted, so they are never read here.
 
@@ -17,7 +17,7 @@ use crate::view::{InventoryHost, Named, OutputView, RunView};
 /// The most bytes that are shown of one output.
 const ONE_OUTPUT: usize = 32 << 10;
 
-/// And of all of them, so that the report fits into a mail.
+/// The most bytes of all outputs together, so that the report fits into a mail.
 const ALL_OUTPUT: usize = 4 << 20;
 
 /// The whole view of a run, ended or not. Of a damaged run, the part before the damage, with a warning.
@@ -31,7 +31,7 @@ pub struct Recorded {
     state: RunState,
     status: RunStatus,
     head: Head,
-    /// What is wrong with the rest.
+    /// The first damage.
     pub damage: Option<Damage>,
 }
 
@@ -51,12 +51,12 @@ impl Recorded {
         }
     }
 
-    /// What the events alone say.
+    /// The report from the events alone.
     pub fn report(&self) -> Report<'_> {
         Report { events: &self.events, state: &self.state, status: self.status, head: Some(self.head) }
     }
 
-    /// The same with what is stored beside them.
+    /// The view, with the stored output, params and hosts.
     pub async fn view(&self, journal: &Journal) -> Result<RunView, JournalError> {
         let header = self.state.header();
         let (mut view, mut printed) = self.report().view_and_outputs();
@@ -167,7 +167,7 @@ fn listed(hosts: &[String]) -> String {
     if hosts.is_empty() { "no hosts".to_owned() } else { hosts.join(", ") }
 }
 
-/// Of a secret, a plan has only the name.
+/// A plan has only the name of a secret.
 fn values(values: &IndexMap<String, Value>) -> Vec<Named> {
     let words =
         |name, value: &Value| if *value == json!({ "secret": name }) { "[secret]".to_owned() } else { shown(value) };

@@ -10,7 +10,7 @@ use crate::event::{BlobRef, Event, EventKind, Phase, Stream};
 use crate::journal::{ARTIFACT, Journal, JournalError};
 use crate::view::{DownloadView, LiveOutput};
 
-/// Which output is wanted. With neither, the log also has every event.
+/// Selects output. Without a step or host, the log also has every event.
 #[derive(Clone, Debug, Default)]
 pub struct LogFilter {
     /// The path of a step or of a group; or with its item and phase, as a report has it.
@@ -92,7 +92,7 @@ impl Report<'_> {
             }
             kind => {
                 let (step, shown, text) = kind.shown()?;
-                // what a command shows is among its output already
+                // the text that a command shows is already in its output
                 let gathers = self.state.step(step, Phase::Apply).is_some_and(|step| step.action == "gather");
                 (shown.diff || gathers).then_some((
                     step.to_owned(),

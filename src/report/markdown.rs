@@ -1,4 +1,4 @@
-//! A run as Markdown, short enough for a ticket: one row for each step, and details only of what went wrong.
+//! A run as Markdown, short enough for a ticket: one row for each step, and details only of failures.
 
 use super::escape::{escape_lines, in_markdown};
 use super::fold::LIST;
@@ -68,12 +68,12 @@ fn row(step: &StepRun) -> String {
     format!("\n| {} |", cells.map(|cell| in_markdown(&cell)).join(" | "))
 }
 
-/// What a step shows, indented like a failure.
+/// A step's shown text, indented like a failure.
 fn shown(one: &ShownView) -> String {
     format!("**{}**\n\n    {}", in_markdown(&one.heading()), shown_lines(&one.text).join("\n    "))
 }
 
-/// What failed, and the end of its output. The block is indented, since output could close a fence.
+/// A failed result and the end of its output. The block is indented, since output could close a fence.
 fn failure(result: &ResultView) -> String {
     let on =
         if result.hosts.is_empty() { String::new() } else { format!(" on {}", host_list(&result.hosts, 10 * LIST)) };

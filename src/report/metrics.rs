@@ -40,7 +40,7 @@ impl Gauges {
         self.0.entry(gauge).or_default().insert(labels.join(","), value.to_string());
     }
 
-    /// Adds a runbook on an inventory. One that was never checked is not ready.
+    /// Adds a runbook on an inventory. A runbook that was never checked is not ready.
     pub fn readiness(&mut self, runbook: &str, inventory: &str, last: Option<&ReadinessRow>, now: jiff::Timestamp) {
         let (runbook, inventory) = (("runbook", runbook), ("inventory", inventory));
         let state = last.map_or(Readiness::NotChecked, |row| row.state);
@@ -117,7 +117,7 @@ impl Gauges {
 
 /// The results of one `refloat check`, in the exposition format of Prometheus. `runs` are newest first.
 ///
-/// A collector merges the files of all checks, and only the paths of an inventory are sure to tell it from others.
+/// A collector merges the files of all checks, and only the paths of an inventory are sure to be unique.
 pub fn prometheus(books: &[CheckedBook<'_>], rows: &[ReadinessRow], runs: Option<&[Listed]>) -> String {
     let sources = rows.first().map(|row| row.inventory.as_slice()).unwrap_or_default();
     let (inventory, mut gauges) = (sources.join(","), Gauges::default());
@@ -149,7 +149,7 @@ fn label(text: &str) -> String {
     inert(text).replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n")
 }
 
-/// A reason that is the same every night: its first line, without what was found, and with `N` for sizes and durations.
+/// A reason that is the same every night: its first line, without observed values, and with `N` for sizes and durations.
 fn stable(reason: &str) -> String {
     const UNITS: [&str; 8] = ["bytes", "KiB", "MiB", "GiB", "%", "ms", "s", "min"];
     let reason = lasting(reason);

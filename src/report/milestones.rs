@@ -1,4 +1,4 @@
-//! The events of a run that a postmortem tells: what went wrong, what was decided, and by whom.
+//! Selects the events for a postmortem: failures, decisions, and the actions of people.
 
 use std::collections::HashSet;
 
@@ -54,7 +54,7 @@ fn weight(kind: &EventKind, mode: Mode) -> Weight {
     }
 }
 
-/// What people did.
+/// The actions of people.
 pub(super) fn people(events: &[Event], state: &RunState) -> Vec<EventView> {
     told(events, state, |weight| weight == Weight::Person)
 }
@@ -77,7 +77,7 @@ pub(super) fn milestones(events: &[Event], state: &RunState) -> Vec<EventView> {
     lines
 }
 
-/// What several hosts say alike in one step is one line, at the time of the first.
+/// Merges equal events of several hosts in one step into one line, at the time of the first.
 fn told(events: &[Event], state: &RunState, wanted: impl Fn(Weight) -> bool) -> Vec<EventView> {
     let mut lines: IndexMap<_, (EventView, IndexSet<String>)> = IndexMap::new();
     let mut stretch = 0;

@@ -1,13 +1,13 @@
-//! What people and programs see of a run. Every reporter is a consumer of events; replay feeds the same ones. Nothing
-//! here decides anything, and a reporter that fails or lags never stops a run.
+//! Reporters: they show a run to people and programs. Each consumes events, live or replayed. Nothing here decides anything, and
+//! a reporter that fails or lags never stops a run.
 //!
 //! - [`Live`]: a terminal, with the [`progress`] in its last lines. [`Plain`]: lines for pipes and logs.
 //!   [`JsonLines`]: one event a line, for programs. [`for_stdout`] chooses.
 //! - [`Report`]: a run afterwards, as text or one JSON document. [`load_view`]: all of it, for [`html`], [`markdown()`]
 //!   and [`run_junit`].
 //!
-//! Invariant: text from outside (hosts, runbooks, people) reaches a terminal or a document only through [`escape`] or
-//! the escapes of the document's own language.
+//! Invariant: text from outside (hosts, runbooks, people) reaches a terminal or a document only through [`escape`] or the escapes
+//! of the document's own language.
 
 mod check;
 mod check_files;

@@ -1,4 +1,4 @@
-//! A runbook on two screens of 80 by 24.
+//! Summarises a runbook on two screens of 80 by 24.
 
 use super::escape::escape;
 use super::runbook::{WIDTH, paragraphs, runbook_head, runbook_text};
@@ -9,7 +9,7 @@ use crate::view::{Named, RunbookView, StepView};
 const ROWS: usize = 45;
 /// The most rows of one sentence about changes, or of one param.
 const SENTENCE: usize = 3;
-/// Where room is short, neighbours that only read share a line, and then guards do too.
+/// If space is short, adjacent read-only steps share a line, and then guards do too.
 const READS: [&str; 4] = ["pick", "set", "gather", "note"];
 const GUARDS: [&str; 3] = ["symptom", "require", "wait"];
 

@@ -10,7 +10,7 @@ use crate::base::secret::Redacted;
 use crate::event::{Activity, HostStatus, Phase, PlannedStep, RunState, Stage, StepOutcome, StepState, UnitState};
 use crate::view::{HostGroup, HostLine, Mark, Progress, RunningStep, is_group};
 
-/// How far a run is at `now`.
+/// The progress of a run at `now`.
 pub fn progress(state: &RunState, activity: &Activity, now: Timestamp) -> Progress {
     let planned: Vec<&PlannedStep> = state.header().outline.iter().filter(|step| !is_group(&step.action)).collect();
     let started = |step: &PlannedStep| state.step(&step.step, Phase::Apply);
@@ -61,7 +61,7 @@ fn millis(from: Timestamp, to: Timestamp) -> u64 {
     u64::try_from(to.max(from).since(from).as_millis()).unwrap_or(u64::MAX)
 }
 
-/// What one host does: a mark, a state, and a line about it.
+/// A host's mark, state and line of detail.
 type Doing<'a> = (Mark, String, Option<&'a str>);
 
 fn connections(state: &RunState, activity: &Activity) -> Vec<HostGroup> {

@@ -1,4 +1,4 @@
-//! Says now and then how far long work is, where no line can be drawn again.
+//! Prints the progress of long-running work at intervals, for output that cannot be redrawn.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ const MOST_PAUSE: Duration = Duration::from_mins(1);
 
 #[derive(Default)]
 pub(super) struct ProgressLines {
-    /// When the work was first seen, and when it was last told.
+    /// When the work was first seen, and when it was last reported.
     seen: Option<(Timestamp, Timestamp)>,
 }
 

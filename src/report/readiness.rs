@@ -1,5 +1,5 @@
-//! The readiness of runbooks, from the journal alone. Checks are runs. A runbook that is invalid or left out has no run,
-//! so a document says so.
+//! The readiness of runbooks, from the journal alone. Checks are runs; an invalid or left-out runbook has no run, so a document
+//! records its state.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::time::Duration;
@@ -119,7 +119,7 @@ pub async fn applied(journal: &Journal, inventory: &[String], met: &[&str]) -> R
     Ok(known.into_keys().collect())
 }
 
-/// The row of one check, without what came before it.
+/// The row of one check, ignoring earlier checks.
 pub fn of_check(run: &Listed) -> ReadinessRow {
     let (state, reason) = match &run.check {
         Some(check) if check.blocked.is_none() => (Readiness::Ready, None),

@@ -1,4 +1,4 @@
-//! Whoever shows the events of a run.
+//! The interface for showing the events of a run.
 
 use crate::base::clock::Timestamp;
 use crate::event::{Event, RunState};
@@ -12,7 +12,7 @@ pub trait Reporter: Send {
     /// Time passes: a live display shows it.
     fn tick(&mut self, _now: Timestamp, _state: &RunState) {}
 
-    /// Somebody else needs the terminal: a live display removes what it would draw again.
+    /// Frees the terminal for other output: a live display removes its panel.
     fn pause(&mut self) {}
 
     /// Nothing more will come. `head` is the end of the journal's chain, for people to keep.

@@ -1,8 +1,8 @@
-//! Which events of a run are routine, and which step stands for the steps of a part.
+//! Classifies routine events, and folds the steps of a part into its `use` step.
 
 use crate::event::{EventKind, GuardVerdict, Note, Phase, RunState, SkipReason, StepOutcome};
 
-/// How much of a run is shown while it happens.
+/// The level of detail while a run executes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verbosity {
     /// Routine events fold into their step.

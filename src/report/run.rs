@@ -1,4 +1,4 @@
-//! A run, from its events: what people see of it, and that as text and as one JSON document.
+//! The report of a run, built from its events, as text and as one JSON document.
 
 use std::fmt::Write as _;
 
@@ -27,19 +27,19 @@ pub struct Report<'a> {
     pub events: &'a [Event],
     /// The fold over them.
     pub state: &'a RunState,
-    /// Whether somebody executes it.
+    /// Whether a process executes it.
     pub status: RunStatus,
     /// The end of its chain.
     pub head: Option<Head>,
 }
 
-/// The text of a run that nobody executes any more.
+/// The text of a run that no process executes any more.
 pub fn timeline(events: &[Event], state: &RunState) -> String {
     Report { events, state, status: status(state), head: None }.text()
 }
 
 impl<'a> Report<'a> {
-    /// What people see of it, as far as its events say. [`super::load_view`] adds output, params and inventory.
+    /// The view from the events alone. [`super::load_view`] adds output, params and inventory.
     pub fn view(&self) -> RunView {
         self.view_and_outputs().0
     }
@@ -122,8 +122,7 @@ impl<'a> Report<'a> {
         self.state.closed().is_some_and(|(_, closed)| closed.verdict.is_good())
     }
 
-    /// The lists that say what became of each part. Of a run that did not end well, the three that decide what to do next
-    /// are there even when they are empty.
+    /// The rows grouped by state. After a bad end, the three lists that decide the next action appear even if they are empty.
     fn sections<'v>(&self, view: &'v RunView) -> Vec<(&'static str, Vec<&'v HostView>)> {
         let (well, check) = (self.is_good(), self.state.header().mode == Mode::Check);
         let always = !well && !check;
@@ -239,7 +238,7 @@ impl<'a> Report<'a> {
     }
 }
 
-/// How it ended, and below it why, what stays, and what to do.
+/// The verdict, followed by its reason, warnings, kept changes and next actions.
 fn ended(view: &RunView) -> Vec<String> {
     let exit = view.exit.map(|exit| format!(" (exit {exit})")).unwrap_or_default();
     let mut lines = vec![format!("{}{exit}", escape(&view.ending()))];

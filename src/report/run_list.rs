@@ -9,7 +9,7 @@ use crate::base::ids::RunId;
 use crate::event::Verdict;
 use crate::journal::Listed;
 
-/// So many characters tell the runs of a journal apart.
+/// The length of an ID prefix that distinguishes the runs of a journal.
 const SHORT_ID: usize = 10;
 
 /// `@1` for the first of `newest`, and so on.

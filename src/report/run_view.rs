@@ -1,4 +1,4 @@
-//! What people see of a run, made from its events. The summary at its end, the report and a page lay it out.
+//! Builds the view of a run from its events, for the final summary, the report and pages.
 
 use indexmap::{IndexMap, IndexSet};
 use serde_json::Value;
@@ -14,7 +14,7 @@ use crate::event::{Closed, Forecast, Foreseen, HostStatus, Mode, Opened, RunStat
 use crate::journal::RunStatus;
 use crate::view::{Answer, HostView, Mark, Named, RunKind, RunView, TextKind};
 
-/// What people see of a run, but for what happened event by event.
+/// The view of a run, without its list of events.
 pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence) -> RunView {
     let header = state.header();
     let ended = state.closed();
@@ -68,12 +68,12 @@ pub(super) fn kind(header: &Opened) -> RunKind {
     }
 }
 
-/// The state of a run that nobody executes any more.
+/// The status of a run that no process executes any more.
 pub(super) fn status(state: &RunState) -> RunStatus {
     state.closed().map_or(RunStatus::CutOff, |(_, closed)| RunStatus::Closed(closed.verdict))
 }
 
-/// What is known of the run as a whole.
+/// Facts about the whole run.
 fn facts(state: &RunState) -> Vec<Named> {
     let header = state.header();
     let dry = if header.mode == Mode::Check { ", dry run" } else { "" };
@@ -99,12 +99,12 @@ fn facts(state: &RunState) -> Vec<Named> {
     facts
 }
 
-/// What a dry run answers.
+/// The answers of a dry run.
 fn answers(state: &RunState, closed: &Closed) -> Vec<Answer> {
     let obstacles = state.obstacles();
     let (mark, words) = match closed.verdict {
         Verdict::Ready => (Mark::Good, "yes"),
-        // with --now: what a run lacks is the outage
+        // with --now: only the outage is missing for a run
         Verdict::Refused if obstacles.is_empty() => (Mark::Good, "yes"),
         Verdict::NotReady | Verdict::Refused => (Mark::Bad, "no"),
         _ => (Mark::Doubt, "unknown: the check did not finish"),
@@ -136,7 +136,7 @@ fn answers(state: &RunState, closed: &Closed) -> Vec<Answer> {
     std::iter::once(ready).chain(symptom).collect()
 }
 
-/// What is foreseen, as a row.
+/// A forecast as a row.
 pub(super) fn foreseen(foreseen: &Foreseen) -> HostView {
     let (outcome, what) = forecast_words(&foreseen.forecast, foreseen.perhaps.as_deref());
     let unit = &foreseen.unit;
@@ -166,7 +166,7 @@ pub(super) fn shown(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// What to do about a run that was cut off.
+/// The next actions for a run that was cut off.
 fn after_a_cut(state: &RunState) -> Vec<String> {
     let run = &state.header().run;
     if state.was_undone() {
@@ -186,7 +186,7 @@ fn after_a_cut(state: &RunState) -> Vec<String> {
     next
 }
 
-/// How a run goes on that has ended with something to do. None: it cannot, or its end says it.
+/// The command that continues an ended run. None if it cannot continue, or its end already names the command.
 fn way_on(run: &RunId, closed: &Closed) -> Option<String> {
     let resume = format!("refloat resume {run}");
     let duty = format!("refloat duty {run}");
@@ -200,7 +200,7 @@ fn way_on(run: &RunId, closed: &Closed) -> Option<String> {
     }
 }
 
-/// What was changed and not undone since, in order: one line for the hosts of a step.
+/// The changes that were not undone, in order: one line for the hosts of a step.
 pub(super) fn kept(state: &RunState) -> Vec<String> {
     kept_on(state, |hosts| hosts.join(", "))
 }
@@ -220,7 +220,7 @@ pub(super) fn kept_on(state: &RunState, list: impl Fn(&[String]) -> String) -> V
     lines.into_iter().map(line).collect()
 }
 
-/// What to type about the duties that are open.
+/// The command for the open duties.
 fn duty_words(state: &RunState) -> Option<String> {
     let hosts: IndexSet<&str> = state.open_duties().map(|duty| duty.host.as_str()).collect();
     let run = &state.header().run;

@@ -11,7 +11,7 @@ const SCREEN: usize = 24;
 /// The columns before the text of a section with a label.
 pub(super) const LABEL: usize = 12;
 
-/// How much a section matters.
+/// The priority of a section.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Keep {
     Detail,
@@ -41,7 +41,7 @@ pub(super) struct Section {
     style: Style,
     keep: Keep,
     lines: Vec<String>,
-    /// How many of them are shown.
+    /// The number of lines shown.
     shown: usize,
     /// Whether those are the last ones.
     from_end: bool,
@@ -101,7 +101,7 @@ impl Section {
         title.map(|title| look.paint(DIM, &format!("  {title}"))).into_iter().chain(lines).collect()
     }
 
-    /// How many rows of a terminal it takes.
+    /// The number of terminal rows that it takes.
     fn rows(&self, width: usize) -> usize {
         self.render(Look::PLAIN).iter().map(|line| columns(line).div_ceil(width).max(1)).sum()
     }

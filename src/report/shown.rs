@@ -1,4 +1,4 @@
-//! What the steps of a run show, with the hosts together on which it is the same.
+//! Collects the texts that a run's steps show, grouping hosts with the same text.
 
 use indexmap::IndexMap;
 

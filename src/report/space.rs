@@ -1,4 +1,4 @@
-//! Says when a journal is running out of room. Pure.
+//! Detects that a journal is running out of space. Pure.
 
 use crate::journal::Location;
 use crate::journal::space::Space;
@@ -34,7 +34,7 @@ impl Shortage {
     pub const ADVICE: &str = "No run can start on a full disk. Free some space, set `retention` in serve.yaml, or see \
                               what can go: refloat runs --prune --until 30d --dry-run";
 
-    /// What is wrong, and what to do.
+    /// The warning, with advice.
     pub fn sentences(&self) -> String {
         format!("Low on space: {}. {}", self.what, Self::ADVICE)
     }

@@ -56,7 +56,7 @@ impl StepLines {
         lines
     }
 
-    /// The steps that still run, if nothing was said for a while.
+    /// The steps that still run, if nothing was printed for a while.
     pub(super) fn tick(&mut self, now: Timestamp, state: &RunState) -> Vec<EventView> {
         let silence = now.since(*self.silent_since.get_or_insert(now));
         if self.asking || silence < LEAST_SILENCE {
@@ -83,7 +83,7 @@ fn has_line(step: &StepState, state: &RunState) -> bool {
     step.action != "steps" && shown_as(&step.step, step.phase, state) == step.step
 }
 
-/// The line at the end of a step: the hosts that it changed, its time, its title, and what it picked.
+/// The line at the end of a step: the hosts that it changed, its time, its title, and its picks.
 fn closed(
     mut view: EventView,
     routine: bool,

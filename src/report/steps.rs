@@ -1,4 +1,4 @@
-//! A run step by step. Hosts on which the same happened are grouped, so that the one that differs stands out.
+//! The view of a run step by step. Hosts with the same result are grouped, so that a host that differs stands out.
 
 use std::collections::{HashMap, HashSet};
 
@@ -102,7 +102,7 @@ fn attempts(state: &RunState, alive: bool) -> impl Iterator<Item = Row<'_>> {
     })
 }
 
-/// Forecasts, duties, guards, gates, and what never started.
+/// Forecasts, duties, guards, gates, and steps that never started.
 fn other_rows<'a>(state: &RunState, evidence: &Evidence) -> Vec<Row<'a>> {
     let blameless = evidence.blameless();
     let forecast: HashSet<&str> = state.forecasts().iter().map(|foreseen| &*foreseen.unit.step).collect();
@@ -176,7 +176,7 @@ fn grouped(rows: Vec<Row<'_>>) -> Vec<(ResultView, &[Output])> {
     results
 }
 
-/// How a step went as a whole: its mark, its words, and a reason that no result gives.
+/// The overall mark and outcome of a step, and its reason if no result has it.
 fn verdict(results: &[ResultView], opened: Option<&StepState>, alive: bool) -> (Mark, String, Option<String>) {
     let mut counts: IndexMap<&str, usize> = IndexMap::new();
     for result in results {
@@ -190,7 +190,7 @@ fn verdict(results: &[ResultView], opened: Option<&StepState>, alive: bool) -> (
     match opened.map(|step| &step.stage).filter(|_| !troubled) {
         Some(Stage::Open) if alive => (Mark::Start, "running".to_owned(), None),
         Some(Stage::Open | Stage::Interrupted) => (Mark::Doubt, "interrupted".to_owned(), None),
-        // its commands went well, and what it waited for did not come
+        // its commands succeeded, but a wait failed
         Some(Stage::Closed { outcome, .. }) if !outcome.is_good() => {
             (Mark::from(outcome), outcome.name().to_owned(), outcome.reason().map(ToString::to_string))
         }
@@ -226,7 +226,7 @@ fn periods(events: &[Event]) -> HashMap<(String, Phase), Vec<Period>> {
     periods
 }
 
-/// What became of each step on each host.
+/// The outcome of each step on each host.
 pub(super) fn matrix(steps: &[StepRun], state: &RunState) -> Vec<HostColumn> {
     let mut hosts: IndexMap<&String, Vec<Option<Cell>>> = IndexMap::new();
     for host in state.header().outline.iter().flat_map(|planned| &planned.hosts) {

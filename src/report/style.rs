@@ -1,4 +1,4 @@
-//! How things look: colours, symbols, columns, times.
+//! Terminal styling: colours, symbols, columns and times.
 
 use anstyle::{AnsiColor, Style};
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
@@ -7,7 +7,7 @@ use crate::base::clock::Timestamp;
 use crate::event::{Forecast, GuardVerdict, Outcome, StepOutcome};
 use crate::view::Mark;
 
-/// What a terminal can show.
+/// The size and colour support of a terminal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Look {
     /// Whether colours are wanted.
@@ -120,7 +120,7 @@ pub(super) fn outcome_words(outcome: &Outcome) -> String {
     outcome.name().replace('_', " ")
 }
 
-/// How long something took.
+/// Formats a duration.
 pub(crate) fn took(millis: u64) -> String {
     let seconds = millis / 1000;
     match seconds {
@@ -131,7 +131,7 @@ pub(crate) fn took(millis: u64) -> String {
     }
 }
 
-/// How long between two moments.
+/// Formats the time between two moments.
 pub(super) fn between(from: Timestamp, to: Timestamp) -> String {
     took(u64::try_from(to.since(from).as_millis()).unwrap_or(u64::MAX))
 }
@@ -147,7 +147,7 @@ pub(super) fn pad(text: &str, width: usize) -> String {
     text.to_owned() + &" ".repeat(width.saturating_sub(columns(text)))
 }
 
-/// How many columns a terminal gives a text.
+/// The display width of a text.
 pub(super) fn columns(text: &str) -> usize {
     text.width()
 }

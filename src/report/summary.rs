@@ -1,5 +1,5 @@
-//! The end of a run: what happened, what is left to do, what to type next, and last the failure. A terminal gets it on one
-//! screen; a pipe gets it whole.
+//! The summary at the end of a run: results, remaining work, next commands, and last the failure. It fits one screen on a
+//! terminal, and is complete in a pipe.
 
 use std::collections::BTreeMap;
 
@@ -20,14 +20,14 @@ use crate::view::{HostState, HostView, Mark, RunView, host_list, is_group};
 const EVIDENCE: usize = 8;
 /// The most lines of each stream of a failed unit.
 const TAIL: usize = 12;
-/// How many different outputs, and how many different logs, a failure shows.
+/// The most distinct outputs, and distinct logs, that a failure shows.
 const EXAMPLES: usize = 2;
 
-/// Collects what the end needs besides the state.
+/// Collects the data that the summary needs besides the state.
 #[derive(Default)]
 pub(super) struct Summary {
     evidence: Evidence,
-    /// What failed watches saw last, by step and host.
+    /// The last log lines of failed watches, by step and host.
     logs: BTreeMap<(String, String), Vec<String>>,
 }
 
@@ -96,7 +96,7 @@ impl Summary {
         fit(sections, terminal)
     }
 
-    /// What the failed units of a step have printed, and what its watch saw.
+    /// The output of a step's failed units, and the log lines of its watch.
     fn failure(&self, step: &str, why: &str, state: &RunState) -> Vec<Section> {
         let within = |path: &str| path.strip_prefix(step).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
         let units = state.units().filter(|unit| within(&unit.start.unit.step));
@@ -145,7 +145,7 @@ pub(super) fn output_lines(unit: &UnitState) -> Vec<String> {
     lines.collect()
 }
 
-/// How it ended. It has a tick only if nothing is left to do.
+/// The verdict. It has a tick only if nothing is left to do.
 fn headline(view: &RunView, state: &RunState) -> Section {
     let good = view.mark == Mark::Good;
     let time = view.millis.map(|millis| format!(" {} {}", if good { "in" } else { "after" }, took(millis)));

@@ -1,4 +1,4 @@
-//! What people read, letter by letter, from a hand-made history.
+//! Tests of the reporters' exact output for a fixed history.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -16,7 +16,7 @@ use crate::event::{
 use crate::journal::{Head, RunStatus};
 use crate::view::HostState;
 
-/// Where a reporter writes, for a test to look at.
+/// Captures a reporter's output.
 #[derive(Clone, Default)]
 struct Screen(Arc<Mutex<Vec<u8>>>);
 
@@ -301,7 +301,7 @@ fn plain(events: &[Event]) -> String {
     shown(events, Plain::new(screen.clone(), Verbosity::Events), &screen)
 }
 
-/// What a terminal shows in the end.
+/// The final text on a terminal.
 fn live(events: &[Event], look: Look) -> String {
     let screen = Screen::default();
     shown(events, terminal(&screen, look), &screen).replace(CLEAR, "")
@@ -324,7 +324,7 @@ fn a_run_that_was_cut_off_says_what_may_have_run() {
     insta::assert_snapshot!(timeline(&events, &state));
 }
 
-/// The steps on their hosts of which this became.
+/// The rows in this state.
 fn became(state: HostState, kinds: &[Event]) -> Vec<String> {
     let all = hosts::hosts(&RunState::fold(kinds).expect("legal"));
     let of = all.iter().filter(|row| row.state == state);
@@ -442,7 +442,7 @@ fn plain_lines() {
     insta::assert_snapshot!(plain(&failed()));
 }
 
-/// What plain lines add in the seconds after these events.
+/// The lines that the plain reporter adds in the seconds after these events.
 fn in_silence(events: &[Event], seconds: i64) -> Vec<String> {
     let (screen, state) = (Screen::default(), RunState::fold(events).expect("legal"));
     let (mut plain, last) = (Plain::new(screen.clone(), Verbosity::Steps), &events[events.len() - 1]);

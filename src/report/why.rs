@@ -1,7 +1,7 @@
-//! Why something was done, or was not: the chain behind one unit or step of a run, as its journal has it. Each value is
-//! followed back to the request that found it.
+//! Explains why a unit or step of a run ran or did not, as a chain of causes from the journal. Each value is traced back to the
+//! request that found it.
 //!
-//! What older versions wrote has no values in it: then the chain is shorter, and nothing is guessed.
+//! Events of older versions have no values: their chain is shorter, and nothing is guessed.
 
 use std::fmt::Write as _;
 
@@ -20,10 +20,10 @@ use super::run_view::shown;
 use super::style::{time_of_day, took};
 use crate::view::Because;
 
-/// How far values are followed back: each level is another step of the run.
+/// The depth to which values are traced: each level is another step of the run.
 const DEEPEST: usize = 4;
 
-/// What people decide with, and what refuses a run.
+/// The actions that ask people, or that can refuse a run.
 const DECIDE: [&str; 5] = ["symptom", "require", "confirm", "ask", "manual"];
 
 /// A chain as a document.
@@ -32,7 +32,7 @@ pub fn why_json(chain: &Because) -> Value {
     serde_json::json!({ "at": chain.at.map(Timestamp::rfc3339), "what": chain.what, "because": because })
 }
 
-/// A chain as text, what it rests on below it. Text from outside steers no terminal.
+/// A chain as text, with causes below each fact. Untrusted text is escaped.
 pub fn why_text(chain: &Because) -> String {
     let mut out = String::new();
     lines(chain, "", &mut out);
@@ -54,11 +54,11 @@ fn lines(chain: &Because, indent: &str, out: &mut String) {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}", missing(wanted, near.as_deref(), all))]
 pub struct NoUnit {
-    /// What was asked for; empty: nothing.
+    /// The requested name; may be empty.
     pub wanted: String,
-    /// What is called almost so.
+    /// The most similar name.
     pub near: Option<String>,
-    /// All that there is.
+    /// All valid names.
     pub all: Vec<String>,
 }
 
@@ -86,7 +86,7 @@ fn reason(reason: Option<&Redacted>) -> String {
     reason.map(|reason| format!(": {reason}")).unwrap_or_default()
 }
 
-/// The chains behind what is called so: a unit, or a step with all of its units. With an empty name, the steps there are.
+/// The chains for the named unit, or for the named step and all its units. An empty name is an error that lists the steps.
 pub fn why(wanted: &str, events: &[Event], state: &RunState) -> Result<Vec<Because>, NoUnit> {
     let steps: IndexSet<&str> = state.steps().map(|step| step.step.as_str()).collect();
     if wanted.is_empty() {
@@ -201,7 +201,7 @@ impl Chain<'_> {
         passed.collect()
     }
 
-    /// What the events say that say something.
+    /// A link for each event for which `say` returns a text.
     fn each(&self, say: impl Fn(&EventKind) -> Option<String>) -> Vec<Because> {
         self.events.iter().filter_map(|event| Some(Because::new(event.at, say(&event.kind)?))).collect()
     }
@@ -239,7 +239,7 @@ impl Chain<'_> {
         })
     }
 
-    /// What guards, logs and notes said in a step, of one host or of all.
+    /// The guard results, log matches and notes of a step, for one host or for all.
     fn said_of(&self, path: &str, host: Option<&str>) -> Vec<Because> {
         let wanted = |of: &str| host.is_none_or(|host| host == of);
         let said = self.events.iter().filter_map(|event| {
@@ -336,7 +336,7 @@ impl Chain<'_> {
         all.collect()
     }
 
-    /// Where the value of a path came from.
+    /// The origin of the value at a path.
     fn origin(&self, path: &str, host: Option<&str>, depth: usize) -> Vec<Because> {
         // earlier versions wrote `pluck targets.web "vars.x"` for `targets.web.map(h => h.vars.x)`
         let path = path.strip_prefix("pluck ").and_then(|rest| rest.split(' ').next()).unwrap_or(path);
@@ -377,7 +377,7 @@ impl Chain<'_> {
     }
 }
 
-/// What a unit gave, and what was asked for it.
+/// A unit's outputs, each with its query.
 fn found(unit: &UnitState) -> Vec<Because> {
     let Some(end) = &unit.end else { return Vec::new() };
     let given = end.outputs.as_value().as_object().into_iter().flatten().map(|(name, value)| {

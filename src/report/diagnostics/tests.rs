@@ -1,4 +1,4 @@
-//! Diagnostics as people and programs see them.
+//! Tests of diagnostics as text and as JSON.
 
 use super::*;
 

@@ -1,5 +1,5 @@
-//! The excerpt of a text that a finding shows: the lines around its labels, without control characters, and of a long
-//! line only the parts around them.
+//! Builds the excerpt for a diagnostic: the lines around its labels, without control characters, and with long lines cut to the
+//! labelled parts.
 
 use std::ops::Range;
 
@@ -7,11 +7,11 @@ use miette::{LabeledSpan, MietteError, MietteSpanContents, SourceCode, SourceSpa
 
 use crate::base::span::{Source, Span};
 
-/// Lines up to so many bytes are shown whole.
+/// The longest line that is shown whole, in bytes.
 const LONG: usize = 400;
-/// Of a longer one, so many bytes are shown before a label, after it, and of the label itself.
+/// For a longer line, the bytes shown before a label, after it, and of the label itself.
 const BESIDE: usize = 30;
-/// So many lines around a label are kept: miette shows one, and those between two labels that are near.
+/// The lines kept around a label: miette shows one, and those between two nearby labels.
 const AROUND: usize = 3;
 /// The most characters of a message, a label or a help.
 const WORDS: usize = 2_000;

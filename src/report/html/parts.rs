@@ -30,7 +30,7 @@ pub fn tone(mark: Mark) -> &'static str {
     }
 }
 
-/// An outcome, told by colour, symbol and words.
+/// An outcome as colour, symbol and words.
 pub fn badge(mark: Mark, words: &str) -> Markup {
     html! { span.badge.(tone(mark)) { i aria-hidden="true" { (mark.symbol()) } " " span { (text(words)) } } }
 }

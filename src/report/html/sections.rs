@@ -6,7 +6,7 @@ use super::parts::{badge, folded, pairs, section, text, timed, tone};
 use crate::base::clock::Timestamp;
 use crate::view::{EventView, HostState, Mark, Named, RunKind, RunView};
 
-/// What was run, and when.
+/// The run's title, runbook and start time.
 pub fn heading(view: &RunView) -> Markup {
     let (day, time) = day_and_time(view.started);
     html! {
@@ -21,7 +21,7 @@ pub fn heading(view: &RunView) -> Markup {
     }
 }
 
-/// How it ended, its figures, and what is left to do.
+/// The verdict, the key figures and the remaining work.
 pub fn summary(view: &RunView) -> Markup {
     let aftermath = view.aftermath();
     let owes = view.hosts.iter().any(|row| row.state == HostState::Duty && row.outcome == "open");
@@ -44,18 +44,18 @@ pub fn summary(view: &RunView) -> Markup {
     }
 }
 
-/// What happened, without the routine.
+/// The events that are not routine.
 pub fn timeline(view: &RunView) -> Markup {
     let body = folded(&view.timeline, 60, |some| events(some, view.started));
     html! { @if !body.0.is_empty() { section #timeline { h2 { "Timeline (" span.zone { "UTC" } ")" } (body) } } }
 }
 
-/// Who did what.
+/// The actions of people.
 pub fn people(view: &RunView) -> Markup {
     section("people", "Who did what", &folded(&view.people, 30, |some| events(some, view.started)))
 }
 
-/// What logs and guards showed.
+/// The observations of log watches and guards.
 pub fn evidence(view: &RunView) -> Markup {
     let body = folded(&view.step_evidence, 30, |steps| {
         html! { dl.pairs { @for one in steps { dt { (text(&one.step)) } dd { (folded(&one.lines, 4, list)) } } } }
@@ -109,7 +109,7 @@ pub fn notes(view: &RunView) -> Markup {
     section("notes", "Notes", &body)
 }
 
-/// What identifies the run and its history.
+/// The run's ID, facts and journal head.
 pub fn record(view: &RunView) -> Markup {
     let mut facts = vec![Named::new("run", &view.run)];
     facts.extend_from_slice(&view.facts);

@@ -16,7 +16,7 @@ const THINNEST: u64 = 6;
 /// The most columns of hosts that fit on a sheet of paper.
 const COLUMNS: usize = 6;
 
-/// Each step with a bar for its time, and what it did folded below. The first failures are unfolded.
+/// Each step with a bar for its time, and its results folded below. The first failures are unfolded.
 pub fn steps(view: &RunView) -> Markup {
     linked_steps(view, &|_| html! {})
 }
@@ -92,7 +92,7 @@ pub(crate) fn names(hosts: &[String], most: usize) -> Markup {
     }
 }
 
-/// What the steps show.
+/// The texts that steps show.
 pub fn shown(view: &RunView) -> Markup {
     let body = folded(&view.shown, 20, |all| {
         html! {
@@ -133,7 +133,7 @@ fn output(output: &OutputView, unfolded: bool) -> Markup {
     }
 }
 
-/// What became of each step on each host.
+/// The outcome of each step on each host.
 pub fn matrix(view: &RunView) -> Markup {
     let tables = |columns: &[HostColumn]| html! { @for some in columns.chunks(COLUMNS) { (table(&view.steps, some)) } };
     section("hosts", "Hosts × steps", &folded(&view.matrix, 2 * COLUMNS, tables))

@@ -1,5 +1,5 @@
-//! The lines of a live display that stay. In a run with many hosts, lines about hosts are held back until their step ends,
-//! and those that say the same become one. Guards that hold share a line, and a part shows only what is no routine.
+//! The permanent lines of a live display. With many hosts, their lines are held until the step ends, and equal lines are merged.
+//! Guards that hold share a line, and a part hides its routine events.
 
 use std::collections::HashSet;
 
@@ -15,14 +15,14 @@ use crate::report::style::{BOLD, DIM, Look, columns, cut, outcome_words, time_of
 use crate::report::summary::output_lines;
 use crate::view::{EventView, Mark, host_list};
 
-/// What is not written yet.
+/// The lines that are not written yet.
 #[derive(Default)]
 pub(super) struct History {
     /// Whether routine events are folded.
     folds: bool,
     /// The open steps with guards that hold.
     guarded: HashSet<String>,
-    /// The title of the run, and what else names it.
+    /// The run's title, and the other details that identify it.
     banner: Option<(String, String)>,
     held: IndexMap<Option<Heading>, Vec<Entry>>,
     /// Something is held that must not wait for the end of its step.
@@ -42,7 +42,7 @@ struct Heading {
 /// Something that happened.
 struct Entry {
     view: EventView,
-    /// Of a unit: how long it took, and what it did.
+    /// A unit's duration and summary.
     work: Option<(u64, String)>,
 }
 
@@ -227,7 +227,7 @@ fn shortened(mut view: EventView, event: &Event, state: &RunState) -> EventView 
     view
 }
 
-/// One line for the entries that say the same, problems last.
+/// Merges equal entries, problems last.
 fn folded(mut entries: Vec<Entry>, look: Look) -> Vec<String> {
     entries.sort_by_key(|Entry { view, .. }| (view.host.is_empty(), matches!(view.mark, Mark::Bad | Mark::Doubt)));
     let mut kinds: IndexMap<_, IndexMap<String, Vec<&Entry>>> = IndexMap::new();
@@ -276,7 +276,7 @@ fn entry_lines(same: &[&Entry], look: Look) -> Vec<String> {
             look.mark(view.mark, &what),
             look.paint(DIM, after.trim_end())
         ));
-        // for whoever looks for it in other logs
+        // the time helps to find it in other logs
         more.extend(matches!(view.mark, Mark::Bad | Mark::Doubt).then(|| format!("at {}", time_of_day(view.at))));
     } else {
         lines.push(format!("  {symbol} {hosts}{gap}{what}"));

@@ -4,7 +4,7 @@ use crate::report::escape::escape;
 use crate::report::style::{BOLD, DIM, Look, columns, cut, took};
 use crate::view::{HostGroup, Progress, host_list};
 
-/// How many lines the panel may have: half of the screen is for the history.
+/// The most lines for the panel: half of the screen is for the history.
 pub(super) fn room(look: Look) -> usize {
     (look.height / 2).min(look.height.saturating_sub(2))
 }
@@ -15,7 +15,7 @@ pub(super) fn lines(progress: &Progress, look: Look) -> Vec<String> {
     layouts.find(|lines| lines.len() <= room(look)).unwrap_or_else(|| layout(progress, look, None))
 }
 
-/// `detail`: how many lines each group of hosts has below it; none: no hosts are shown.
+/// `detail`: the number of lines below each group of hosts; none: no hosts are shown.
 fn layout(progress: &Progress, look: Look, detail: Option<usize>) -> Vec<String> {
     let width = look.width.saturating_sub(1);
     let row = |label: &str, title: &str, after: &str| {
