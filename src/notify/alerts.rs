@@ -17,7 +17,7 @@ use crate::event::{RunState, Symptom};
 /// A finding that no check has repeated for so long is forgotten: its runbook may be gone.
 const FORGOTTEN: Duration = Duration::from_hours(35 * 24);
 
-/// A cause that people were told of. Hosts that it hits in the same round share an alert.
+/// A cause that people were notified of. Hosts that it hits in the same round share an alert.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Alert {
     pub key: String,
@@ -38,14 +38,14 @@ pub(super) struct Alert {
     pub findings: Vec<Finding>,
 }
 
-/// What a round has changed.
+/// A change to the alerts in one round.
 pub(super) enum Change {
     /// With the other reasons of the same checks.
     Opened(Alert, Vec<Finding>),
     /// Its hosts answer again.
     Back(Alert),
     Resolved(Alert),
-    /// Nobody checks it any more.
+    /// No check covers it any more.
     Forgotten(Alert),
 }
 
@@ -80,7 +80,7 @@ pub(super) fn update(open: &mut Vec<Alert>, round: &Round<'_>, scope: &str) -> V
     let closed = open.extract_if(.., |alert| alert.findings.iter().all(is_stale));
     let mut changes: Vec<Change> = closed.map(|alert| proof.close(alert)).collect();
     let (causes, others): (Vec<_>, Vec<_>) = new.into_values().partition(|all| all.iter().any(|one| one.leads));
-    // an outage that comes with dead hosts is told in their message
+    // an outage that comes with dead hosts is reported in their message
     let lost = causes.iter().flatten().filter(|one| one.topic == Topic::Unreachable);
     let lost: HashSet<String> = lost.filter_map(|one| one.host.clone()).collect();
     let (outages, causes): (Vec<_>, Vec<_>) =
@@ -126,7 +126,7 @@ impl Alert {
     }
 }
 
-/// What a round can prove. What it could not look at stays as it was.
+/// The evidence of a round. Findings that it could not check stay as they were.
 struct Proof<'a> {
     checks: HashMap<Digest, &'a RunState>,
     files: HashSet<&'a str>,

@@ -1,10 +1,10 @@
-//! Why a message was not accepted, and what follows from that.
+//! Errors of delivery, classified by whether to retry.
 
 use std::time::Duration;
 
 use super::source::SettingError;
 
-/// How long a service may take for one message.
+/// The timeout for one message.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Why a message was not accepted. The text holds no secret.

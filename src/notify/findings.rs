@@ -1,4 +1,4 @@
-//! What checks have found, sorted into causes and what may only follow from them.
+//! The findings of checks, split into causes and their possible consequences.
 
 use std::collections::HashSet;
 
@@ -26,7 +26,7 @@ pub struct Round<'a> {
     pub server: Option<&'a Server>,
 }
 
-/// What a message needs to link to the pages of a server.
+/// The details that a message needs to link to the pages of a server.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Server {
     /// Without a slash at its end.
@@ -43,7 +43,7 @@ const SURVEY: &str = "survey ";
 impl Round<'_> {
     pub(super) fn findings(&self) -> Vec<Finding> {
         let mut found: Vec<Finding> = self.checks.iter().flat_map(|check| check.findings(self.at)).collect();
-        // a lock is in order while a run works, and so is what else a check sees on the hosts of that run
+        // while a run works, its lock is expected, as is anything else that a check sees on its hosts
         let locked = found.iter().filter(|one| self.is_busy && one.code == Some(Code::Locked));
         let locked: HashSet<Digest> = locked.map(|one| one.check).collect();
         for one in found.iter_mut().filter(|one| one.topic == Topic::Blocked && locked.contains(&one.check)) {

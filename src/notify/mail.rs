@@ -1,4 +1,4 @@
-//! Mail, by SMTP.
+//! Sends messages as mail, by SMTP.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -55,7 +55,7 @@ enum Encryption {
     None,
 }
 
-/// What the server said to the recipients of one mail.
+/// The server's replies for the recipients of one mail.
 #[derive(Default)]
 struct Recipients {
     reached: Vec<String>,
@@ -63,7 +63,7 @@ struct Recipients {
     refused: Vec<String>,
     /// Whether one of those is refused only for now.
     is_deferred: bool,
-    /// Why the server does not take this text, from anybody.
+    /// Why the server rejects this text for all recipients.
     rejected: Option<String>,
 }
 

@@ -1,4 +1,4 @@
-//! A message, the same for every channel.
+//! The message type, shared by all channels.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -11,7 +11,7 @@ use crate::base::reason::{Code, stored_code};
 pub struct Message {
     /// The same for a problem and its resolution; letters, digits and `-`.
     pub key: String,
-    /// What it is about. Without a topic, every channel gets it.
+    /// Without a topic, every channel gets it.
     pub topics: Vec<Topic>,
     pub status: Status,
     /// The code of the reason why runbooks are not ready.
@@ -52,7 +52,7 @@ impl Message {
     }
 }
 
-/// What a message is about.
+/// The topic of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Topic {

@@ -1,4 +1,4 @@
-//! Tells people what has changed: by mail, in a chat, by pager, or through a webhook.
+//! Notifies people of changes: by mail, in a chat, by pager, or through a webhook.
 //!
 //! ```text
 //! checks → findings → alerts, one for each cause ┐
@@ -6,7 +6,7 @@
 //! warnings about refloat itself                  ┘
 //! ```
 //!
-//! Open alerts and outboxes are documents in the journal. A message is stored before its alert counts as told, and
+//! Open alerts and outboxes are documents in the journal. A message is stored before its alert counts as sent, and
 //! removed after the service has accepted it: a crash can repeat a message, but cannot lose one.
 
 mod alerts;

@@ -1,4 +1,4 @@
-//! Takes messages to all channels.
+//! Queues messages and delivers them to all channels.
 
 use std::path::PathBuf;
 
@@ -81,7 +81,7 @@ impl Notifier {
         self.remember(journal, ALERTS, &key, Vec::new(), update).await
     }
 
-    /// Queues what is new about runs, and returns it. The first call ever takes those that ended before `since` for history.
+    /// Queues and returns the news about runs. The first call ever ignores runs that ended before `since`.
     pub async fn observe_runs(
         &self,
         journal: &Journal,
@@ -138,7 +138,7 @@ impl Notifier {
         if before == Some(after) { Ok(Vec::new()) } else { self.remember(journal, kind, key, first, update).await }
     }
 
-    /// Updates a document of what people were told, and queues the news. It fails if the journal cannot be written.
+    /// Updates the document of sent notifications, and queues the news. Fails if the journal cannot be written.
     async fn remember<T: Serialize + DeserializeOwned>(
         &self,
         journal: &Journal,
@@ -167,12 +167,12 @@ impl Notifier {
         Ok(())
     }
 
-    /// How many messages wait for a channel.
+    /// The number of messages that wait for a channel.
     pub async fn waiting(&self, journal: &Journal, channel: &str) -> Result<usize, JournalError> {
         self.outbox(journal, channel).waiting().await
     }
 
-    /// Sends what waits, to all channels at the same time.
+    /// Sends the waiting messages to all channels concurrently.
     pub async fn deliver(&self, journal: &Journal) -> Result<Vec<(&str, Delivery)>, JournalError> {
         let mut all = Vec::new();
         for (name, channel) in &self.channels {

@@ -1,4 +1,4 @@
-//! Messages that wait for a channel, in the journal.
+//! A channel's outbox: its waiting messages, stored in the journal.
 
 use std::marker::PhantomData;
 use std::time::Duration;
@@ -18,11 +18,11 @@ const MAX_WAITING: usize = 100;
 /// No service can silence a channel for longer.
 const MAX_PAUSE: Duration = Duration::from_hours(12);
 
-/// What came of sending to one channel.
+/// The result of sending to one channel.
 #[derive(Debug, Default)]
 pub struct Delivery {
     pub sent: usize,
-    /// How many messages are left for the next time.
+    /// The number of messages left for the next delivery.
     pub waiting: usize,
     pub failure: Option<Failure>,
 }
@@ -31,7 +31,7 @@ pub struct Delivery {
 struct Stored<T> {
     /// The end of a rate limit.
     not_before: Timestamp,
-    /// Each with what it is about, oldest first.
+    /// Each with its key, oldest first.
     waiting: Vec<(String, T)>,
 }
 
@@ -47,12 +47,11 @@ impl<'a, T: Queued> Outbox<'a, T> {
         Self { journal, key: channel.to_string(), holds: PhantomData }
     }
 
-    /// How many messages wait.
     pub async fn waiting(&self) -> Result<usize, JournalError> {
         Ok(self.read().await?.waiting.len())
     }
 
-    /// Stores messages, each with what it is about.
+    /// Stores messages, each with the key of its subject.
     pub async fn add(&self, messages: Vec<(String, T)>) -> Result<(), JournalError> {
         self.change(|Stored { waiting, .. }| {
             let old = waiting.len();
@@ -65,7 +64,7 @@ impl<'a, T: Queued> Outbox<'a, T> {
         .await
     }
 
-    /// Sends what waits, in order. A refused message holds up no other, and never follows a newer one about the same.
+    /// Sends the waiting messages in order. A refused message blocks no other, and never follows a newer one with the same key.
     pub async fn deliver<F>(&self, send: impl Fn(T) -> F) -> Result<Delivery, JournalError>
     where
         F: Future<Output = Result<(), Failure>>,
@@ -134,7 +133,7 @@ impl<T: Queued> Stored<T> {
         }
     }
 
-    /// Keeps what is left of a message that has failed.
+    /// Keeps a failed message for its remaining recipients, and records a rate limit.
     fn keep(&mut self, failed: &(String, T), left: T, failure: &Failure, now: Timestamp) {
         if let Some(entry) = self.waiting.iter_mut().find(|entry| **entry == *failed) {
             entry.1 = left;
@@ -146,7 +145,7 @@ impl<T: Queued> Stored<T> {
     }
 }
 
-/// Reads a document. One that cannot be decoded counts as absent, so that it does not stop all later messages.
+/// Reads a document. If it cannot be decoded, it counts as absent, so that it does not stop all later messages.
 pub(super) async fn load<T: DeserializeOwned>(
     journal: &Journal,
     kind: &str,

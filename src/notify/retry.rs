@@ -1,4 +1,4 @@
-//! When a message is sent again by the same process.
+//! Retries a message within one delivery.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ const PATIENCE: Duration = Duration::from_secs(45);
 const MAX_WAIT: Duration = Duration::from_secs(30);
 const MAX_WAITS: usize = 2;
 
-/// What an outbox can hold.
+/// A message that an outbox can hold.
 pub trait Queued: Clone + PartialEq + Serialize + DeserializeOwned {
     /// Keeps further attempts from these recipients, who have it.
     fn spare(&mut self, _recipients: &[String]) {}
@@ -77,7 +77,7 @@ mod tests {
 
     use super::*;
 
-    /// How often a message is tried if each attempt takes so many seconds and fails so.
+    /// Counts the attempts when each takes `seconds` and fails with `failure`.
     async fn attempts(seconds: u64, failure: fn() -> Failure) -> usize {
         let count = &Cell::new(0);
         let send = |_| async move {

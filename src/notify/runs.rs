@@ -1,4 +1,4 @@
-//! Decides what to say of runs: that one has ended or failed, and that it has open duties. Pure.
+//! Decides which messages to send about runs: ends, failures and open duties. Pure.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -16,9 +16,9 @@ use crate::text::Dur;
 
 /// An older end is no news.
 const NEWS: Duration = Duration::from_hours(7 * 24);
-/// A failure that nobody has dealt with for so long is forgotten, and older duties are no news.
+/// After this time an unresolved failure is forgotten, and duties are no news.
 const FORGOTTEN: Duration = Duration::from_hours(35 * 24);
-/// How many duties a message names.
+/// The most duties that a message names.
 const DUTIES: usize = 8;
 /// The longest failure, in characters.
 const FAILURE: usize = 400;
@@ -33,7 +33,7 @@ pub struct Run {
     pub page: Option<String>,
 }
 
-/// What people were told.
+/// The notifications about runs that were already sent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Told {
     /// Runs that ended earlier are history.

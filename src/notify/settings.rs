@@ -1,4 +1,4 @@
-//! `refloat.yaml`: the inventory, the channels, and which messages each gets.
+//! `refloat.yaml`: the inventory, the channels, and the topics of each channel.
 
 use std::fmt;
 
@@ -25,7 +25,7 @@ pub struct Config {
     /// The inventory of commands without `-i`: a file, folder, program or list of hosts, or several.
     #[serde(default)]
     pub inventory: OneOrMany<String>,
-    /// Who is notified when the result of a check changes, or a run ends.
+    /// The channels to notify when the result of a check changes, or a run ends.
     pub notify: Option<Settings>,
 }
 
@@ -65,7 +65,7 @@ impl Settings {
         }
     }
 
-    /// The channels that can be used, and the names of those with a mistake. One with a wrong recipient is in both.
+    /// The usable channels, and the names of those with a mistake. A channel with a wrong recipient is in both.
     pub(super) fn channels(&self) -> (IndexMap<String, Channel>, Vec<String>) {
         let (mut usable, mut invalid) = (IndexMap::new(), Vec::new());
         for (name, tree) in self.0.entries() {

@@ -1,4 +1,4 @@
-//! Where the secrets of channels come from. They are read for each message, and stored nowhere.
+//! The sources of the secrets of channels. Secrets are read for each message, and stored nowhere.
 
 use std::borrow::Cow;
 use std::path::PathBuf;
@@ -14,7 +14,7 @@ use crate::base::span::{SourceId, Sources};
 use crate::http::Variables;
 use crate::text::{self, Shape, Shaped, Sp, Tree, schema};
 
-/// What channels need to know of this process.
+/// The details of this process that channels need.
 #[derive(Clone, Debug)]
 pub struct Context {
     /// The absolute path of the settings. Other paths start in its folder.
@@ -70,7 +70,7 @@ impl Context {
     }
 }
 
-/// A value, or where to read it.
+/// A value, or its source.
 #[derive(Clone, Debug)]
 pub(crate) enum Source {
     Written(SecretString),
@@ -84,7 +84,7 @@ impl Source {
     }
 }
 
-/// Where a secret is read.
+/// The source of a secret.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields, transform = env_or_file)]
 pub(crate) struct Secret {

@@ -5,7 +5,7 @@ use super::warning::Warning;
 use crate::journal::Location;
 use crate::report::space::{Level, Shortage};
 
-/// The group of the warning, and the warning if there is a shortage. Each level is told once.
+/// The group of the warning, and the warning if there is a shortage. Each level is reported once.
 pub fn space_warnings(shortage: Option<&Shortage>, location: &Location, controller: &str) -> (String, Vec<Warning>) {
     let journal = if location.store.is_some() { "in PostgreSQL".to_owned() } else { format!("on {controller}") };
     let warning = |Shortage { level, what }: &Shortage| {

@@ -1,4 +1,4 @@
-//! Microsoft Teams, through the webhook of a workflow.
+//! Posts to Microsoft Teams, through the webhook of a workflow.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -14,7 +14,7 @@ use crate::text::Sp;
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub(super) struct Teams {
-    /// The URL of the workflow. Whoever knows it can post.
+    /// The URL of the workflow. Keep it secret: it is enough to post.
     url: Sp<Source>,
 }
 

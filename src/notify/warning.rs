@@ -1,4 +1,4 @@
-//! Problems of refloat itself, which last until somebody mends them. Pure.
+//! Warnings about refloat itself, which last until they are fixed. Pure.
 
 use super::message::{Message, Status, Topic};
 use crate::base::clock::Timestamp;

@@ -1,4 +1,4 @@
-//! The services that take JSON over HTTP.
+//! Posts to the services that take JSON over HTTP.
 
 use std::time::Duration;
 
@@ -55,7 +55,7 @@ pub(super) fn validate_url(source: &Sp<Source>, diags: &Diagnostics) {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub(super) struct Slack {
-    /// The URL of the incoming webhook. Whoever knows it can post.
+    /// The URL of the incoming webhook. Keep it secret: it is enough to post.
     url: Sp<Source>,
 }
 
@@ -87,7 +87,7 @@ fn is_of_teams(url: &str) -> bool {
     url.contains("/triggers/manual/paths/invoke")
 }
 
-/// Text that mentions nobody and disguises no link. Other chats ignore `mrkdwn`; a zero-width space works there.
+/// Escapes mentions and disguised links. Other chats ignore `mrkdwn`; a zero-width space works there.
 fn in_chat(text: &str) -> String {
     let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
     text.replace('@', "@\u{200b}").replace("](", "]\u{200b}(")
@@ -145,7 +145,7 @@ impl PagerDuty {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub(super) struct Webhook {
-    /// Where to post.
+    /// The URL to post to.
     url: Sp<Source>,
     /// The key of the signature in the header `X-Refloat-Signature`.
     #[schemars(with = "Secret")]

@@ -1,4 +1,4 @@
-//! Changes as messages that fit the screen of a phone, however many hosts and runbooks they are about. Pure.
+//! Words changes as messages that fit the screen of a phone, for any number of hosts and runbooks. Pure.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ use crate::base::words::{clip, shorten};
 use crate::report::escape;
 use crate::view::start_path;
 
-/// How many of each a message names.
+/// The most of each that a message names.
 const RUNBOOKS: usize = 8;
 const HOSTS: usize = 5;
 const REASONS: usize = 3;
@@ -93,7 +93,7 @@ fn findings(alert: &Alert, round: &Round<'_>) -> Vec<String> {
     paragraphs.into_iter().collect()
 }
 
-/// What the surveys of the alert's areas found wrong.
+/// The unhealthy diagnoses of the alert's areas.
 fn diagnoses(alert: &Alert, round: &Round<'_>) -> Vec<Diagnosed> {
     let area = |runbook: &str| runbook.split('/').next().map(str::to_owned);
     let areas: BTreeSet<_> = alert.findings.iter().map(|one| area(&one.runbook)).collect();
@@ -104,7 +104,7 @@ fn diagnoses(alert: &Alert, round: &Round<'_>) -> Vec<Diagnosed> {
     found.filter(|found| found.state != Health::Healthy).collect()
 }
 
-/// A server has a name for the hosts, so its subject says where the outage is, and what it is.
+/// A server has a name for the inventory, so its subject names the place and the outage.
 fn outage_subject(alert: &Alert, round: &Round<'_>) -> Option<String> {
     let server = round.server.filter(|_| matches!(alert.topic, Topic::Outage | Topic::Unreachable))?;
     let found = diagnoses(alert, round).into_iter().find(|found| found.state == Health::Outage)?;
@@ -116,7 +116,7 @@ fn advice(found: &Diagnosed, round: &Round<'_>) -> String {
     let best = found.recoveries.first();
     let link = best.and_then(|best| start_link(&best.runbook, &best.params, round));
     if link.is_some() {
-        // a link is followed at once, so first what may be milder
+        // people follow a link at once, so milder options come first
         lines.extend(found.causes.iter().take(REASONS).map(|cause| line(cause)));
         lines.extend(best.and_then(|best| best.loses.as_ref()).map(|loses| line(&format!("May lose: {loses}"))));
     }
@@ -157,7 +157,7 @@ fn cause(alert: &Alert) -> String {
     }
 }
 
-/// A reason without what a check says of every `wait`, and without the details in brackets at its end.
+/// A reason without the prefix that a check adds to every `wait`, and without the details in brackets at its end.
 fn headline(reason: &str) -> &str {
     let line = reason.lines().next().unwrap_or_default();
     let line = line.split_once("): ").filter(|_| line.starts_with("not met")).map_or(line, |(_, what)| what);
