@@ -1,4 +1,4 @@
-//! The last good answer of a dynamic inventory.
+//! Caches the last good answer of a dynamic inventory.
 
 use std::fs::DirBuilder;
 use std::io::Result;
@@ -18,8 +18,8 @@ pub struct Cached {
     pub file: PathBuf,
 }
 
-/// The file for the answers of a source. `scope` is whatever else decides which hosts it lists, so that the hosts of one
-/// cluster never stand in for those of another.
+/// The cache file of a source. `scope` is everything else that decides its hosts, so that the hosts of one cluster never stand in
+/// for those of another.
 pub fn file(source: &Path, scope: &str) -> Option<PathBuf> {
     let key = [source.as_os_str().as_encoded_bytes(), scope.as_bytes()].concat();
     Some(controller::cache()?.join("inventories").join(format!("{}.yaml", Digest::of(&key))))

@@ -41,7 +41,7 @@ impl Catalog {
         self.address.clone().or_else(|| controller::var("CONSUL_HTTP_ADDR"))
     }
 
-    /// Asks Consul. Returns refloat's format, as JSON; `last` is what it returned the last time.
+    /// Asks Consul. Returns refloat's format, as JSON; `last` is the previous answer.
     pub fn list(&self, last: Option<&str>, timeout: Duration, tell: Tell) -> Result<String> {
         let login = Login {
             env: self.address().map(|address| ("CONSUL_HTTP_ADDR".to_owned(), address.into())).into_iter().collect(),

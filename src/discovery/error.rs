@@ -1,4 +1,4 @@
-//! Why a dynamic inventory gives no hosts.
+//! Errors of dynamic inventories.
 
 use std::io;
 use std::path::PathBuf;
@@ -31,7 +31,7 @@ pub enum SourceError {
     Io(#[from] io::Error),
     #[error(transparent)]
     NotText(#[from] crate::text::NotText),
-    /// What was tried, and how it failed.
+    /// The operation, and its error.
     #[error("{0}: {1}")]
     While(String, Box<Self>),
     #[error("{0} did not print a JSON object: {1}")]

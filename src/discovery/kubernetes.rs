@@ -24,7 +24,7 @@ pub struct Pods {
     container: Option<String>,
     /// A folder for refloat's records that outlives the container.
     volume: Option<String>,
-    /// How many pods each stateful set should have.
+    /// The expected number of pods in each stateful set.
     replicas: Option<u16>,
     group: Option<String>,
 }

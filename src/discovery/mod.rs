@@ -33,10 +33,10 @@ use crate::project;
 use crate::report::escape;
 use crate::text::{self, Dur, built_in};
 
-/// How long an API may take, and a plugin whose last answer can stand in.
+/// The timeout for an API, and for a plugin whose last answer can stand in.
 const TIMEOUT: Duration = Duration::from_secs(20);
 const TIMEOUT_VARIABLE: &str = "REFLOAT_INVENTORY_TIMEOUT";
-/// How long a source may take before the user is told what refloat waits for.
+/// The delay before the user sees which source refloat waits for.
 const QUIET: Duration = Duration::from_secs(3);
 
 /// Whether dynamic inventories are run.
@@ -59,8 +59,7 @@ struct Outputs(Mutex<BTreeMap<PathBuf, Output>>);
 static OUTPUTS: Outputs = Outputs(Mutex::new(BTreeMap::new()));
 
 impl Outputs {
-    /// The output of a program, from `run` the first time. Who wants the same output meanwhile waits for it; who wants
-    /// another one does not.
+    /// The output of a program, from `run` the first time. Concurrent callers wait only if they want the same program.
     fn get(&self, program: &Path, run: impl FnOnce() -> Result<String>) -> Result<String> {
         let mut outputs = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let output = Arc::clone(outputs.entry(program.to_owned()).or_default());
@@ -118,7 +117,7 @@ struct Dynamic {
     source: Source,
     file: PathBuf,
     cache: Option<PathBuf>,
-    /// What the user calls it.
+    /// Its name in messages.
     shown: String,
 }
 

@@ -70,8 +70,8 @@ pub fn list(config: &Path, inputs: &[PathBuf], timeout: Duration, tell: Tell) ->
     Ok(format!("{:#}\n", Json::from(list)))
 }
 
-/// The variables that name an `ansible.cfg` above the inventory, where Ansible does not look. Its Vault password may be
-/// missing, or a program that nobody has asked to run, so `no_password` stands in for it.
+/// The variables that name an `ansible.cfg` above the inventory, where Ansible does not look. Its Vault password may be missing,
+/// or a program that the user did not ask to run, so `no_password` stands in for it.
 fn settings_above(sources: &[&Path], no_password: &Path) -> Vec<(&'static str, OsString)> {
     let config = |sources: &[&Path]| Inventory::ansible_config(sources, &controller::environment());
     let Some(above) = config(sources).filter(|above| Some(above) != config(&[]).as_ref()) else { return Vec::new() };

@@ -1,4 +1,4 @@
-//! A program that prints an inventory. One for refloat takes no arguments; one for Ansible wants `--list`.
+//! Runs a program that prints an inventory: without arguments for refloat's format, with `--list` for Ansible's.
 
 use std::fs::File;
 use std::io::Read as _;
@@ -51,7 +51,7 @@ pub fn run(path: &Path, timeout: Duration) -> Result<String> {
     })?;
     let mut list: Map<String, Json> = match serde_json::from_str(&listed) {
         Ok(list) => list,
-        // it ignores arguments, and the reader of inventories says best what is wrong with its output
+        // it ignores arguments, and the inventory parser gives the best error for its output
         Err(_) if plain.as_ref().is_ok_and(|plain| *plain == listed) => return plain,
         Err(error) => return Err(SourceError::NotAnObject("with --list, the program", error)),
     };

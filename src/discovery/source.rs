@@ -1,4 +1,4 @@
-//! The kinds of dynamic inventories, and how each is recognised.
+//! Recognises the kinds of dynamic inventories.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -26,7 +26,7 @@ pub enum Source {
 }
 
 impl Source {
-    /// What a file is; `None` if it lists hosts itself. `earlier` are the sources before it.
+    /// The kind of a file; `None` if it lists hosts itself. `earlier` are the sources before it.
     pub fn of(file: &Path, earlier: impl Iterator<Item = PathBuf>) -> Result<Option<Self>> {
         if script::is_program(file)? {
             return Ok(Some(Self::Program));
@@ -61,7 +61,7 @@ impl Source {
         matches!(self, Self::Plugin(..) | Self::Consul(_))
     }
 
-    /// What decides its hosts, apart from its path.
+    /// The inputs that decide its hosts, apart from its path.
     pub fn scope(&self) -> String {
         match self {
             Self::Program => String::new(),
