@@ -1,4 +1,4 @@
-//! From what is written to what is meant: ranges expanded, groups closed, layers merged, and every contradiction found.
+//! Builds an inventory from its files: expands ranges, closes groups, merges layers, and reports contradictions.
 
 mod adopt;
 mod groups;
@@ -64,7 +64,7 @@ pub(super) struct Builder<'a> {
     connect: IndexMap<String, Words>,
     hosts: IndexMap<HostName, Draft>,
     groups: IndexMap<String, GroupDraft>,
-    /// What Ansible's files say, if there are any.
+    /// The content of Ansible's files, if there are any.
     ansible: Option<Arc<Scope>>,
     conflicts: RefCell<HashSet<[Span; 2]>>,
 }
@@ -197,7 +197,7 @@ impl<'a> Builder<'a> {
     }
 }
 
-/// What several files say of the inventory or of one group must not contradict.
+/// Several files must not set the same var of the inventory or of a group.
 fn put_vars(into: &mut Arc<Layer>, vars: IndexMap<Sp<String>, Tree>, diags: &Diagnostics) {
     for (name, value) in vars {
         if let Some(before) = into.get(&name.value) {

@@ -54,7 +54,7 @@ pub(super) fn settings(entry: &ConnectEntry, folder: &Path, diags: &Diagnostics)
         put("ssh_config", file.clone().map(|file| vec![folder.join(file).display().to_string()]));
     }
     if let Some(file) = &entry.identity {
-        // ssh expands `~` itself, for whoever runs it
+        // ssh expands `~` itself, for the user that runs it
         let whole = |file: String| if file.starts_with('~') { file } else { folder.join(file).display().to_string() };
         put("identity", file.clone().map(|file| vec![whole(file)]));
     }

@@ -1,4 +1,4 @@
-//! The inventory as it is written.
+//! The types of refloat's inventory file, as it is written.
 
 use indexmap::IndexMap;
 use schemars::JsonSchema;
@@ -17,7 +17,7 @@ pub(super) struct File {
     pub(super) inventory: Option<Sp<String>>,
     /// Vars of all hosts.
     pub(super) vars: IndexMap<Sp<String>, Tree>,
-    /// How to connect to all hosts.
+    /// Connection settings for all hosts.
     pub(super) connect: Option<ConnectEntry>,
     /// The hosts, each once, by name or as a range such as `web-[1:3]`.
     #[schemars(with = "IndexMap<String, Option<HostEntry>>")]
@@ -37,7 +37,7 @@ pub(super) struct HostEntry {
     pub(super) user: Option<Sp<String>>,
     /// The SSH port.
     pub(super) port: Option<Sp<u16>>,
-    /// How to connect to it.
+    /// Connection settings for the host.
     pub(super) connect: Option<ConnectEntry>,
     /// Vars of the host.
     pub(super) vars: IndexMap<Sp<String>, Tree>,
@@ -54,11 +54,11 @@ pub(super) struct GroupEntry {
     pub(super) children: OneOrMany<Sp<String>>,
     /// Vars of its hosts.
     pub(super) vars: IndexMap<Sp<String>, Tree>,
-    /// How to connect to its hosts.
+    /// Connection settings for its hosts.
     pub(super) connect: Option<ConnectEntry>,
 }
 
-/// How to connect to a host.
+/// Connection settings for a host.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(rename = "connect", deny_unknown_fields)]
@@ -91,11 +91,11 @@ pub(super) struct ConnectEntry {
     pub(super) become_user: Option<Sp<String>>,
     /// The program that runs steps as another user, `sudo`, `doas` or `su`; default: `sudo`.
     pub(super) become_method: Option<Sp<Method>>,
-    /// Where the password for that program comes from; default: asked for at the terminal.
+    /// The source of the password for that program; default: asked for at the terminal.
     pub(super) become_password: Option<Sp<PasswordEntry>>,
 }
 
-/// Where a password comes from: one of these keys.
+/// The source of a password: one of these keys.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(rename = "become-password", deny_unknown_fields)]

@@ -1,4 +1,4 @@
-//! Tells the format of an inventory by its content.
+//! Detects the format of an inventory from its content.
 
 use std::sync::LazyLock;
 
@@ -31,7 +31,7 @@ impl Format {
     pub(super) fn of(text: &str) -> Self {
         static YAML: LazyLock<Regex> =
             LazyLock::new(|| Regex::new(r"^([-{%]|[^=\#]*:([ \t]|$))").expect("a valid pattern"));
-        // the reader of the format names what a web page has left in it
+        // the format's parser reports characters pasted from a web page
         let text = &*pasted::as_meant(text);
         let first =
             text.lines().map(str::trim).find(|line| !matches!(*line, "" | "---") && !line.starts_with(['#', ';']));
@@ -48,7 +48,7 @@ impl Format {
 
     fn of_yaml(text: &str) -> Self {
         let Ok(tree) = yaml11::parse(SourceId(0), text) else {
-            // the reader says what is wrong
+            // the parser reports the error
             let mut keys = text.lines().filter_map(|line| Some(line.split_once(':')?.0));
             if keys.any(|key| OWN_KEYS.contains(&key)) {
                 return Self::Own;

@@ -16,7 +16,7 @@ pub(super) struct Layer<'a, T> {
     pub(super) settings: &'a IndexMap<String, T>,
 }
 
-/// What the groups give for each setting, unless they disagree; conflicts of what `settled` names do not matter.
+/// Merges the settings of groups and reports conflicts, except for the keys that `settled` accepts.
 pub(super) fn merge<'a, T: Setting>(
     layers: &[Layer<'a, T>],
     settled: impl Fn(&str) -> bool,

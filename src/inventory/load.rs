@@ -1,4 +1,4 @@
-//! Inventories from files and folders, and the small ones that tests and labs hold.
+//! Loads inventories from files and folders, and builds the small ones of tests and labs.
 
 use std::path::{Path, PathBuf};
 
@@ -20,8 +20,8 @@ use crate::base::span::{SourceId, Sources, Span};
 use crate::text::{self, Sp, yaml11};
 
 impl Inventory {
-    /// Loads files and folders of any format as one inventory. What could be read is returned even when `diags` has
-    /// errors; `None` when nothing could.
+    /// Loads files and folders of any format as one inventory. Returns the readable part even if `diags` has errors; `None` if
+    /// nothing could be read.
     pub fn load<P: AsRef<Path>>(paths: &[P], sources: &mut Sources, diags: &Diagnostics) -> Option<Self> {
         Self::load_by(&Files, paths, sources, diags)
     }
@@ -153,7 +153,7 @@ struct Loader<'a> {
     builder: Builder<'a>,
     /// The user's home folder, for `Include` in an `ssh_config`.
     home: Option<PathBuf>,
-    /// Where the first file in refloat's format starts.
+    /// The start of the first file in refloat's format.
     first: Option<Span>,
     ansible: Data,
     /// The names of Ansible's sources.

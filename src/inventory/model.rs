@@ -1,4 +1,4 @@
-//! The inventory as everything else sees it: resolved, frozen, in the order of the text.
+//! The resolved inventory that other modules use, in the order of the text.
 
 use std::borrow::Borrow;
 use std::fmt;
@@ -97,7 +97,7 @@ pub(super) fn is_address(text: &str) -> bool {
     !text.is_empty() && !text.starts_with('-') && !text.contains(|c: char| c.is_whitespace() || c.is_control())
 }
 
-/// How a host is reached.
+/// The way to reach a host.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "via")]
@@ -111,7 +111,7 @@ pub enum Via {
     Exec,
 }
 
-/// The engine's settings for one host. Later layers fill what is not given.
+/// The engine's settings for one host. Later layers fill in missing values.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConnectSettings {
@@ -136,7 +136,7 @@ pub struct ConnectSettings {
     pub shell: Option<String>,
     /// Whether drills may break this host.
     pub drill: bool,
-    /// How the login becomes another user.
+    /// The way the login becomes another user.
     #[serde(rename = "become", skip_serializing_if = "Privilege::is_default")]
     pub privilege: Privilege,
 }
@@ -144,9 +144,9 @@ pub struct ConnectSettings {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Host {
     pub name: HostName,
-    /// Where it is defined: the name or range in `hosts`.
+    /// Its name or range in `hosts`.
     pub span: Span,
-    /// Where it is reached; the name when none is given.
+    /// Defaults to the name.
     pub address: String,
     /// The login; that of the host, else of `connect`.
     pub user: Option<String>,
@@ -155,13 +155,13 @@ pub struct Host {
     pub connect: ConnectSettings,
     /// The groups it is in, in the order of the inventory, those that hold a group of it included.
     pub groups: Vec<String>,
-    /// What is said of it: inventory, then groups (parents first), then the host's own.
+    /// Its vars: the inventory's, then its groups' (parents first), then its own.
     pub vars: Vars,
-    /// Where its values come from, and what refloat cannot use.
+    /// The origins of its values, and the settings that refloat cannot use.
     pub details: Details,
 }
 
-/// What the files say of a host besides its values. A plan stores none of it.
+/// Metadata of a host. A plan stores none of it.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Details {
     /// The address and the keys of `connect` that are set, for people.
@@ -202,8 +202,8 @@ pub struct Inventory {
 }
 
 impl Inventory {
-    /// An inventory of hosts that were resolved before: groups follow from what each host says of itself, without their
-    /// nesting. `empty`: groups of which no host says anything.
+    /// An inventory of already resolved hosts. Groups come from each host's `groups`, without nesting; `empty` adds groups
+    /// without hosts.
     pub fn of_hosts(name: &str, hosts: Vec<Host>, empty: &[String]) -> Self {
         let none = |name: &String| Group { name: Sp::new(name.clone(), Span::NOWHERE), hosts: Vec::new() };
         let mut groups: IndexMap<String, Group> = empty.iter().map(|name| (name.clone(), none(name))).collect();

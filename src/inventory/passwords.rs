@@ -28,7 +28,7 @@ pub fn looks_secret(name: &str) -> bool {
 #[derive(Default)]
 pub(super) struct Passwords {
     names: HashSet<String>,
-    /// Where their values are written: an alias repeats a value under another name.
+    /// The spans of their values: an alias repeats a value under another name.
     places: HashSet<Span>,
 }
 
@@ -69,7 +69,6 @@ impl Passwords {
     }
 }
 
-/// How secret a value is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Secrecy {
     None,
@@ -97,7 +96,7 @@ pub(super) fn mask(files: &[SourceId], sources: &mut Sources) {
     static KEY: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r#"(?-u)&([\w-]+)|([\w-]+)(?:["']?[ \t]*[:=]|[ \t])"#).expect("a valid pattern"));
     let texts: Vec<_> = files.iter().map(|file| sources.get(*file).clone()).collect();
-    // where the values of each key and anchor start
+    // the start of the values of each key and anchor
     let mut starts: HashMap<&str, Vec<(usize, Range<usize>)>> = HashMap::new();
     for (file, source) in texts.iter().enumerate() {
         for key in KEY.find_iter(&source.text) {

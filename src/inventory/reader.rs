@@ -1,4 +1,4 @@
-//! What loading an inventory needs from its caller.
+//! The interface through which loading an inventory reads sources and the environment.
 
 use std::io::Result;
 use std::path::{Path, PathBuf};
@@ -21,7 +21,7 @@ pub trait Reader {
     }
 }
 
-/// What decides which files count besides the sources.
+/// The environment, which decides which files count besides the sources.
 #[derive(Clone, Debug)]
 pub struct Environment {
     /// The user's home folder.

@@ -1,4 +1,4 @@
-//! Which files the argument of `-i` stands for.
+//! Expands an argument of `-i` into files.
 
 use std::path::{Path, PathBuf};
 
@@ -10,7 +10,7 @@ use super::reader::Environment;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::text;
 
-/// What Ansible skips in a folder, and Kubespray's `*.creds`, whose secrets would pass for hosts.
+/// The names that Ansible skips in a folder, and Kubespray's `*.creds`, whose secrets would pass for hosts.
 const SKIPPED_NAMES: [&str; 3] = ["group_vars", "host_vars", "vars_plugins"];
 const SKIPPED_ENDINGS: [&str; 13] =
     ["~", ".bak", ".cfg", ".creds", ".md", ".orig", ".pyc", ".pyo", ".retry", ".rpm", ".rst", ".swp", ".txt"];
@@ -33,7 +33,7 @@ pub(super) fn of(path: &Path, given: &[impl AsRef<Path>], env: &Environment, dia
     }
     let config = Project::of(given, env).config;
     let wanted = walk(path, &|path| is_source(path) && !config.ignores(path));
-    // who names a folder means some of its files
+    // a named folder must yield some files
     match wanted.and_then(|files| if files.is_empty() { walk(path, &is_source) } else { Ok(files) }) {
         Ok(files) if !files.is_empty() => return files,
         Ok(_) => diags.push(none_in(path)),

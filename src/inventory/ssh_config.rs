@@ -13,7 +13,7 @@ use super::host_name::host_name;
 use crate::base::span::{SourceId, Sources, Span};
 use crate::text::{self, Sp};
 
-/// How deep ssh follows `Include`.
+/// The depth to which ssh follows `Include`.
 const MAX_DEPTH: usize = 16;
 /// The settings that decide which machine an alias leads to.
 const ROUTE: [&str; 4] = ["hostname", "port", "proxyjump", "proxycommand"];
@@ -148,7 +148,7 @@ impl SshConfig {
         Ok(file)
     }
 
-    /// Where these blocks lead an alias. As in ssh, the first value of a setting wins.
+    /// The host, port and jump that these blocks give an alias. As in ssh, the first value of a setting wins.
     fn route(&self, alias: &str, blocks: &[usize]) -> Vec<String> {
         let blocks = blocks.iter().map(|at| &self.blocks[*at]).filter(|block| block.may_apply_to(alias));
         let settings: Vec<&Line> = blocks.flat_map(|block| &block.settings).collect();

@@ -21,7 +21,7 @@ pub struct Var {
     pub(super) secrecy: Secrecy,
 }
 
-/// What Ansible Vault has to do with a value.
+/// Whether a value depends on Ansible Vault.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum InVault {
     #[default]
@@ -33,7 +33,7 @@ pub enum InVault {
 }
 
 impl Var {
-    /// A value that is what is written.
+    /// A value that needs no resolving.
     pub(super) fn plain(tree: &Arc<Tree>) -> Self {
         Self { written: Arc::clone(tree), value: Ok(Arc::clone(tree)), vault: InVault::No, secrecy: Secrecy::None }
     }
@@ -43,7 +43,7 @@ impl Var {
         self.secrecy == Secrecy::Password || self.vault == InVault::Yes
     }
 
-    /// Whether what is written may be a secret: a password, or a var whose name suggests one.
+    /// Whether the written value may be a secret: a password, or a var whose name suggests one.
     pub fn may_be_secret(&self) -> bool {
         self.secrecy != Secrecy::None
     }

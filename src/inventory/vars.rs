@@ -14,12 +14,12 @@ use crate::text::{Node, Sp, Tree};
 
 #[derive(Clone, Default)]
 pub struct Vars {
-    /// Layers in refloat's format that only fill in what Ansible's files lack.
+    /// Layers in refloat's format that only supply vars missing from Ansible's files.
     pub(super) defaults: Option<Arc<Layer>>,
     pub(super) ansible: Option<HostScope>,
     /// The other layers in refloat's format, from the weakest to the strongest.
     pub(super) layers: Vec<Arc<Layer>>,
-    /// What [`Self::decrypt`] has found. `None`: no encrypted file sets it.
+    /// The results of [`Self::decrypt`]. `None`: no encrypted file sets it.
     pub(super) decrypted: IndexMap<String, Option<Var>>,
     pub(super) pieces: Vec<String>,
 }
@@ -58,7 +58,7 @@ impl Vars {
         self.ansible.iter().flat_map(HostScope::encrypted_files)
     }
 
-    /// What is left to decrypt for a var, which need not be known.
+    /// Whether a var, known or not, still needs decrypting.
     pub fn vault(&self, name: &str) -> InVault {
         match self.ansible {
             Some(_) if !self.decrypted.contains_key(name) => match self.get(name) {
@@ -79,7 +79,7 @@ impl Vars {
         (!is_same).then_some(var)
     }
 
-    /// Decrypts what a var is made of. If that fails for a required one, the failure is why it has no value.
+    /// Decrypts the parts of a var. If that fails for a required var, the error becomes the reason why it has no value.
     pub fn decrypt(&mut self, name: &str, need: Need) -> Result<(), VaultError> {
         let Some(scope) = &self.ansible else { return Ok(()) };
         let var = match scope.decrypted(name, need) {

@@ -1,11 +1,11 @@
-//! What decrypting Ansible Vault needs from the caller. refloat has no cipher of its own.
+//! The interface through which the caller decrypts Ansible Vault. refloat has no cipher of its own.
 
 use std::path::PathBuf;
 
 /// Gives the clear text of an encrypted value or file.
 pub type Decrypt = fn(&Vault, &str, Need) -> Result<String, VaultError>;
 
-/// Where `ansible-vault` finds the passwords of a project.
+/// The settings with which `ansible-vault` finds the passwords of a project.
 #[derive(Clone, Debug, Default)]
 pub struct Vault {
     /// The folder in which Ansible would be started.
@@ -16,12 +16,12 @@ pub struct Vault {
     pub identities: Vec<PathBuf>,
 }
 
-/// How much a value is needed.
+/// The need for a value, which decides whether to decrypt and prompt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Need {
     /// Only files that are decrypted already count.
     IfOpen,
-    /// The work can go on without it, so nobody is asked for a password.
+    /// The work can go on without it, so there is no password prompt.
     Wanted,
     Required,
 }

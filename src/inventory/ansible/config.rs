@@ -137,7 +137,7 @@ impl<'a> Settings<'a> {
         let mut vars = Layer::new();
         for (setting, var) in CONNECTION {
             let Some((Sp { mut value, span }, folder)) = self.get(setting) else { continue };
-            // ssh expands `~` itself, for whoever runs it
+            // ssh expands `~` itself, for the user that runs it
             if var == "private_key_file" && !value.starts_with('~') {
                 let file = path(&value, folder, self.env);
                 value = std::path::absolute(&file).unwrap_or(file).display().to_string();
@@ -153,7 +153,7 @@ impl<'a> Settings<'a> {
     }
 }
 
-/// What is wrong with a value that ends in a comment.
+/// A hint if a value ends in a comment.
 pub fn comment_in(value: &str) -> Option<&'static str> {
     [" #", "\t#", " ;"]
         .iter()

@@ -1,4 +1,4 @@
-//! From the `ansible_*` vars of a host to its address and the keys of `connect`.
+//! Derives a host's address and `connect` keys from its `ansible_*` vars.
 
 use std::sync::Arc;
 
@@ -28,7 +28,7 @@ const IGNORED: [(&[&str], &str); 4] = [
     ),
 ];
 
-/// The settings that say where and as whom ssh logs in, with their vars.
+/// The settings for ssh's address, port and user, with their vars.
 pub const LOGIN_VARS: [(&str, [&str; 2]); 3] = [
     ("address", ["ansible_ssh_host", "ansible_host"]),
     ("port", ["ansible_ssh_port", "ansible_port"]),
@@ -178,7 +178,7 @@ impl Reader<'_> {
         self.password(&names);
     }
 
-    /// One that cannot be read is asked for.
+    /// A password that cannot be read is prompted for.
     fn password(&mut self, names: &[&str]) {
         let found = self.first(names).map(|(_, var)| var);
         if let Some(var) = &found {

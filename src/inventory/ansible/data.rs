@@ -1,4 +1,4 @@
-//! What all Ansible sources say together. A later source overrides an earlier one.
+//! The merged content of all Ansible sources. A later source overrides an earlier one.
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -12,7 +12,7 @@ use crate::inventory::vault::{Need, VaultError};
 use crate::text::yaml11::{UNSAFE, VAULT};
 use crate::text::{self, MAX_BYTES, MAX_DEPTH, Node, Scalar, Sp, Tree};
 
-/// What a written value comes to for a host.
+/// A written value, resolved for a host.
 pub(super) struct Resolved {
     pub(super) var: Var,
     /// The vars that it was made of. `None`: it depends on more than those, such as the name of the host.
@@ -58,7 +58,7 @@ pub(super) fn resolve(scope: &Scope, host: &str, tree: &Arc<Tree>, need: Option<
     let value = match resolver.tree(host, tree) {
         Ok(mut value) => escape(&mut value).map(|()| if value == **tree { Arc::clone(tree) } else { Arc::new(value) }),
         Err(Error::Vault(error)) => return Err(error),
-        // the reason may quote what was decrypted
+        // the reason may quote decrypted text
         Err(_) if resolver.decrypted > 0 => Err(Sp::new(NOT_EVALUATED.to_owned(), tree.span)),
         Err(Error::Undefined(name)) => Err(name.map(|name| format!("`{name}` is not set in the inventory"))),
         Err(Error::Unsupported(why)) => Err(why),
@@ -113,7 +113,7 @@ enum Expr {
 
 struct Parser<'a> {
     rest: &'a str,
-    /// How many more words the expression may have.
+    /// The number of words that the expression may still have.
     words: usize,
 }
 
@@ -179,14 +179,14 @@ struct Resolver<'a> {
     scope: &'a Scope,
     need: Option<Need>,
     depth: usize,
-    /// How many expressions are being evaluated, one inside the other.
+    /// The nesting depth of the current expression.
     nested: usize,
     /// Bytes that were read for this var.
     size: usize,
     secrecy: Secrecy,
     vault: InVault,
     reads: Option<Vec<(String, Written)>>,
-    /// How many decrypted values were read.
+    /// The number of decrypted values that were read.
     decrypted: usize,
     pieces: Vec<String>,
 }
@@ -360,7 +360,7 @@ impl Resolver<'_> {
         Ok((self.tree(host, part)?.value, keys))
     }
 
-    /// A var that no layer sets. One that Ansible may know is not undefined: its `default` would be a guess.
+    /// A var that no layer sets. If Ansible may know it, it is not undefined: its `default` would be a guess.
     fn unset(&mut self, host: &str, name: &str, closed: Option<Span>, span: Span) -> Result<Node, Error> {
         if name.starts_with("ansible_") {
             self.reads = None;

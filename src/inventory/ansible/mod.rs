@@ -1,8 +1,8 @@
-//! Ansible's inventories. `ini`, `yaml` and `list` read a source into one [`Data`]. `project` finds `ansible.cfg`
-//! (`config`) and the folders of `group_vars` and `host_vars` (`var_files`). `scope` then gives each host its vars
-//! (`jinja`), and `connection` its settings.
+//! Ansible's inventories. `ini`, `yaml` and `list` read a source into one [`Data`]. `project` finds `ansible.cfg` (`config`) and
+//! the folders of `group_vars` and `host_vars` (`var_files`). `scope` then gives each host its vars (`jinja`), and `connection`
+//! its settings.
 //!
-//! What refloat cannot use is kept with the host, and reported when a runbook needs it.
+//! Unusable values are kept with the host, and reported when a runbook needs them.
 
 mod cfg;
 pub(super) mod config;

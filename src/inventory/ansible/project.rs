@@ -1,4 +1,4 @@
-//! What Ansible reads besides its sources: `ansible.cfg`, and `group_vars` and `host_vars` beside the playbook.
+//! Finds the files that Ansible reads besides its sources: `ansible.cfg`, and `group_vars` and `host_vars` beside the playbook.
 //!
 //! Ansible is started in its project. refloat may be started elsewhere, so it looks above the inventory too.
 
@@ -82,7 +82,7 @@ fn root(folders: &[PathBuf], diags: &Diagnostics) -> PathBuf {
     let here = PathBuf::from(HERE);
     let all = std::iter::once(here.clone()).chain(folders.iter().flat_map(|folder| above(folder)));
     let mut all: Vec<PathBuf> = all.filter(|folder| !is_open_to_all(folder)).collect();
-    // Ansible would not find this file, so nobody has decided to trust it
+    // Ansible would not find this file, so the user has not chosen to trust it
     let first = all.iter().position(|folder| folder.join(FILE).is_file());
     if let Some(n) = first.filter(|n| all[*n] != here && !is_trusted(&all[*n].join(FILE), folders)) {
         let help = "to read it all the same, name it in ANSIBLE_CONFIG";

@@ -20,7 +20,7 @@ pub struct Member {
     pub groups: Vec<String>,
 }
 
-/// What references can name.
+/// The data that references can name.
 pub struct Scope {
     pub(super) data: Data,
     /// The layers, the weakest first, and the groups of each host.
@@ -32,7 +32,7 @@ pub struct Scope {
     resolved: Mutex<HashMap<Span, Arc<Resolved>>>,
 }
 
-/// What the layers of a host say of a name.
+/// The result of looking a name up in a host's layers.
 #[derive(Default)]
 pub(super) struct Written {
     pub(super) tree: Option<Arc<Tree>>,
@@ -137,7 +137,7 @@ fn merged(weak: &Tree, strong: &Tree) -> Tree {
     Tree::new(Node::Map(of_weak.chain(new).collect()), strong.span)
 }
 
-/// The scope in the eyes of one host.
+/// The scope from one host's point of view.
 #[derive(Clone)]
 pub struct HostScope {
     pub scope: Arc<Scope>,

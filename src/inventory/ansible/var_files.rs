@@ -46,7 +46,7 @@ impl Content {
 }
 
 pub(super) struct EncryptedFile {
-    /// Its first line. It is the place of all that is in it, so that no message can quote a clear text.
+    /// Its first line. It is the span of all its content, so that no message can quote clear text.
     pub(super) header: Span,
     text: String,
     vars: OnceLock<Arc<Layer>>,
@@ -149,7 +149,7 @@ fn file(path: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<VarFi
     let source = sources.add(name, text.as_str());
     let vars = yaml11::read(source, &text, diags).and_then(|tree| layer(&tree));
     let mut vars = vars.map_err(|error| diags.push(error)).unwrap_or_default();
-    // what SOPS notes for itself
+    // the metadata of SOPS
     vars.retain(|name, value| name != "sops" || value.get("mac").is_none());
     Some(VarFile { source, content: Content::Plain(Arc::new(vars)) })
 }

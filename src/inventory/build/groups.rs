@@ -1,4 +1,4 @@
-//! Groups: who is in them, and what is wrong with that.
+//! Resolves and validates the members of groups.
 
 use std::collections::{HashMap, HashSet};
 

@@ -1,4 +1,4 @@
-//! Hosts with their layers merged, and the inventory made of them.
+//! Merges the layers of each host, and finishes the inventory.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ impl Builder<'_> {
         Some(names.join("+")).filter(|name| !name.is_empty())
     }
 
-    /// The inventory; what is missing is missed where the first text begins.
+    /// Finishes the inventory. A missing name is reported at the start of the first text.
     pub(in crate::inventory) fn finish(mut self, first: Span) -> Inventory {
         self.close_groups();
         let name = self.name().unwrap_or_default();
@@ -283,7 +283,7 @@ fn shown(key: &str, Words(words): &Words, fill: impl Fn(&Sp<String>) -> String) 
     (key.to_owned(), Sp::new(text, words.span))
 }
 
-/// What is equal for two names of one machine. Behind different jump hosts, one address may be two machines.
+/// The identity of a machine, equal for all its names. Behind different jump hosts, one address may be two machines.
 #[derive(PartialEq, Eq, Hash)]
 enum Machine {
     Local,

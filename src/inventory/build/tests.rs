@@ -1,4 +1,4 @@
-//! What an inventory means, and what is wrong with one.
+//! Tests of building inventories, and of their errors.
 
 use std::path::PathBuf;
 

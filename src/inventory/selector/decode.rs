@@ -44,7 +44,7 @@ impl Selector {
         }
     }
 
-    /// In place of one that is written under another key: whom it names is not known.
+    /// A placeholder for a selector written under another key; its hosts are unknown.
     pub fn broken(span: Span) -> Self {
         Self::parse_anyway(&[], span, &Diagnostics::new())
     }

@@ -1,10 +1,10 @@
-//! A selector in words, for a reader who has never seen one.
+//! Describes a selector in plain words.
 
 use super::Selector;
 use super::parse::{Operator, Term, Union};
 
 impl Selector {
-    /// Whom it means: "servers without lost".
+    /// For example "servers without lost".
     pub fn words(&self) -> String {
         self.unions.iter().map(union).collect::<Vec<_>>().join(" and ")
     }

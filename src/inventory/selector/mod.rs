@@ -1,8 +1,8 @@
 //! Selectors: sets of hosts by name.
 //!
-//! `web`, `a:b`, `a:!b`, `a:&b`, `web-*`, `consul-[1:3]`, `web[0]`, `web[1:3]`, `web[-1]`, `web[1:]`, `controller`, `all`; a list is
-//! the union of its texts. What stands in brackets behind a name that means something is a position in it (`lost[0]`);
-//! behind anything else it is a range of host names (`consul-[1:3]`). Resolving is pure: all names come from [`Names`].
+//! `web`, `a:b`, `a:!b`, `a:&b`, `web-*`, `consul-[1:3]`, `web[0]`, `web[1:3]`, `web[-1]`, `web[1:]`, `controller`, `all`; a list
+//! is the union of its texts. Brackets after a known name select positions in it (`lost[0]`); after anything else they are a
+//! range of host names (`consul-[1:3]`). Resolving is pure: all names come from [`Names`].
 
 mod decode;
 mod describe;
@@ -32,7 +32,7 @@ impl Selector {
     /// Rewrites Ansible's spellings on the command line: commas between names, and `!name` or `&name` at the start.
     pub fn normalize(typed: &str) -> String {
         let terms: Vec<&str> = typed.split(',').map(str::trim).filter(|term| !term.is_empty()).collect();
-        // as there, what narrows comes last
+        // as in Ansible, narrowing terms come last
         let (narrowing, mut adding): (Vec<&str>, Vec<&str>) =
             terms.iter().partition(|term| term.starts_with(['!', '&']));
         if adding.is_empty() && !narrowing.is_empty() {
@@ -41,7 +41,7 @@ impl Selector {
         [adding, narrowing].concat().join(":")
     }
 
-    /// Parses what can be understood; the rest is reported, and the selector is broken.
+    /// Parses the valid texts; any other is reported, and makes the selector broken.
     pub(super) fn parse_anyway(texts: &[Sp<String>], span: Span, diags: &Diagnostics) -> Self {
         let mut unions = Vec::new();
         for text in texts {
@@ -53,7 +53,7 @@ impl Selector {
         Self { broken: unions.len() != texts.len() || unions.is_empty(), span, unions }
     }
 
-    /// Whether a part could not be understood: that was reported, and whom it names is not known.
+    /// Whether a part was invalid. That was reported, and its hosts are unknown.
     pub const fn is_broken(&self) -> bool {
         self.broken
     }

@@ -1,10 +1,10 @@
-//! Selectors against a small reference: sets over ten hosts, left to right.
+//! Tests of selectors against a small reference model: sets over ten hosts, left to right.
 
 use proptest::prelude::*;
 
 use super::tests::{HOSTS, hosts};
 
-/// A name with what it stands for, written once more.
+/// A term with its hosts, listed independently.
 #[derive(Clone, Debug)]
 struct Atom(String, Vec<&'static str>);
 
@@ -41,7 +41,7 @@ fn atom() -> impl Strategy<Value = Atom> {
     ]
 }
 
-/// Whoever was there stays in place, whoever is new comes behind.
+/// Existing hosts keep their place, and new ones are appended.
 fn model(first: &Atom, rest: &[(char, Atom)]) -> Vec<&'static str> {
     let mut all: Vec<&str> = Vec::new();
     let union = |all: &mut Vec<&'static str>, more: &[&'static str]| {

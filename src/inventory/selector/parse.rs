@@ -13,14 +13,14 @@ pub(super) struct Union {
     pub(super) terms: Vec<(Operator, Term)>,
 }
 
-/// How a term changes what stands left of it.
+/// The effect of a term on the hosts to its left.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Operator {
-    /// And these.
+    /// Union.
     Or,
-    /// But not these.
+    /// Difference.
     Not,
-    /// Of them only these.
+    /// Intersection.
     And,
 }
 
@@ -31,7 +31,7 @@ pub(super) enum Term {
     Name(Sp<String>),
     /// Hosts whose names fit.
     Glob(Sp<String>),
-    /// `base[from]` or `base[from:to]`: positions of what `base` means; else, if it can be one, a range of host names.
+    /// `base[from]` or `base[from:to]`: positions in the hosts of `base`; else, if possible, a range of host names.
     Bracket { base: Sp<String>, from: i64, to: Option<i64>, range: Option<Box<Range>>, span: Span },
     /// `base[from:]` or `base[:to]`: those of these positions that `base` has.
     Slice { base: Sp<String>, from: Option<i64>, to: Option<i64> },
@@ -164,7 +164,7 @@ fn open_ends(rest: &str) -> Option<(Option<i64>, Option<i64>)> {
     }
 }
 
-/// The parts between colons outside of brackets, with where each begins.
+/// The parts between colons outside of brackets, with their offsets.
 fn split(text: &str) -> Vec<(usize, &str)> {
     let (mut parts, mut start, mut inside) = (Vec::new(), 0, false);
     for (at, c) in text.char_indices() {
@@ -182,7 +182,7 @@ fn split(text: &str) -> Vec<(usize, &str)> {
     parts
 }
 
-/// Where a part stands: exactly, when the text is written plainly or in quotes without escapes.
+/// The span of a part. It is exact if the text is plain, or quoted without escapes.
 fn part_span(text: &Sp<String>, start: usize, len: usize) -> Span {
     let written = (text.span.end - text.span.start) as usize;
     let quotes = match written.checked_sub(text.value.len()) {

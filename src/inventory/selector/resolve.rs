@@ -1,4 +1,4 @@
-//! From selectors to hosts.
+//! Resolves selectors to hosts.
 
 use std::collections::HashSet;
 
@@ -14,10 +14,10 @@ use crate::inventory::model::{HostName, Inventory};
 use crate::inventory::range::Range;
 use crate::text::Sp;
 
-/// So many targets and groups are listed if a name is unknown.
+/// The most targets and groups that are listed if a name is unknown.
 const FEW: usize = 8;
 
-/// What a name stands for.
+/// One meaning of a name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Name {
     /// `target`, `group` or `host`: for messages.
@@ -26,13 +26,13 @@ pub struct Name {
     pub hosts: Vec<HostName>,
 }
 
-/// What names a selector may use. The inventory knows groups and hosts; the plan adds targets and picks.
+/// The names that a selector may use. The inventory knows groups and hosts; the plan adds targets and picks.
 pub trait Names {
     /// Everything that `name` stands for; more than one is the author's error.
     fn look_up(&self, name: &str) -> Vec<Name>;
     /// All names, for "did you mean".
     fn known(&self) -> Vec<String>;
-    /// Every host of the inventory, in its order: what globs, ranges and `all` choose from.
+    /// Every host of the inventory, in its order. Globs, ranges and `all` choose from these.
     fn all_hosts(&self) -> Vec<HostName>;
 }
 
@@ -82,8 +82,7 @@ impl Selector {
         Ok(all.into_iter().collect())
     }
 
-    /// Every host that it says something of, whether it is one of its hosts or is left out: by `a:!b` those of both, by
-    /// `a[0]` all of `a`. Where they are all known, it means the same hosts.
+    /// Every host that it includes or excludes: for `a:!b` those of both, for `a[0]` all of `a`. These suffice to resolve it.
     pub fn mentions(&self, names: &dyn Names) -> Vec<HostName> {
         let whole = |term: &Term| match term {
             Term::Bracket { base, .. } | Term::Slice { base, .. } => {
@@ -95,7 +94,7 @@ impl Selector {
         terms.filter_map(|(_, term)| whole(term)).flatten().collect()
     }
 
-    /// What is wrong with its names, without asking how many hosts they are now: for targets that are picked later.
+    /// Checks its names without counting their hosts, for targets that are picked later.
     pub fn check(&self, names: &dyn Names) -> Vec<Diagnostic> {
         let terms = self.unions.iter().flat_map(|union| &union.terms);
         terms.filter_map(|(_, term)| check(term, names).err()).collect()
@@ -183,7 +182,7 @@ fn available(known: &[String], names: &dyn Names) -> Option<String> {
     (1..=FEW).contains(&sets.len()).then(|| format!("available: {}", sets.join(", ")))
 }
 
-/// Why a host is not there that is numbered as others are: what is lost is often left out.
+/// A hint for a missing host that is numbered like others, since lost hosts are often left out of the inventory.
 fn missing(name: &str, known: &[String]) -> Option<String> {
     let series = |name: &str| name.trim_end_matches(|c: char| c.is_ascii_digit()).to_owned();
     let of = series(name);

@@ -1,4 +1,4 @@
-//! Selectors: forms, order, mistakes.
+//! Tests of selectors: forms, order and errors.
 
 use proptest::prelude::*;
 
