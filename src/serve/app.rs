@@ -1,4 +1,4 @@
-//! What all requests share.
+//! Server state shared by all requests.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Who makes a request, and what they may do.
+//! Callers, their roles and the scopes of those roles.
 
 use axum::http::StatusCode;
 use schemars::JsonSchema;
@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::problem::Problem;
 
-/// What somebody may do. Every role includes `view`, and `run` includes `check`.
+/// A set of permissions. Every role includes `view`, and `run` includes `check`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
@@ -62,7 +62,7 @@ impl Grant {
     }
 }
 
-/// What a role is needed for: a runbook, on some hosts.
+/// The runbook and the hosts that a role is needed for.
 #[derive(Clone, Debug)]
 pub struct Scope {
     pub runbook: String,
@@ -82,7 +82,7 @@ impl Scope {
         Self { runbook: runbook.to_owned(), hosts: Hosts::Inventory(inventory.to_owned()) }
     }
 
-    /// For what concerns no real host, such as a runbook's text or its drill. A role on any inventory will do.
+    /// For requests that involve no real host, such as a runbook's text or its drill. A role on any inventory will do.
     pub fn anywhere(runbook: &str) -> Self {
         Self { runbook: runbook.to_owned(), hosts: Hosts::Any }
     }
@@ -105,13 +105,13 @@ pub struct Caller {
     pub name: String,
     pub groups: Vec<String>,
     pub grants: Vec<Grant>,
-    /// What each form must send as its field `csrf`; empty without a session.
+    /// The token that each form must send in its field `csrf`; empty without a session.
     #[serde(skip)]
     pub csrf: String,
 }
 
 impl Caller {
-    /// The server itself, where it only reads.
+    /// The server itself, as a read-only caller.
     pub fn reader() -> Self {
         Self {
             name: String::new(),

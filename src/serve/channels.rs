@@ -18,7 +18,7 @@ pub struct Channels {
     link: ReleaseLink,
     /// With the path of `serve.yaml`.
     context: Context,
-    /// What `refloat.yaml` had when it could last be read.
+    /// The settings from the last successful read of `refloat.yaml`.
     shared: Mutex<Option<Settings>>,
     /// By group, the IDs of the warnings that this server has last seen.
     held: Mutex<HashMap<String, Vec<String>>>,
@@ -47,7 +47,7 @@ impl Channels {
         Notifier::new(shared.clone()?, context)
     }
 
-    /// Says all that is wrong now in a group. A new warning is sent once, and one that is gone is resolved.
+    /// Sets the current warnings of a group. A new warning is sent once, and a warning that is gone is resolved.
     ///
     /// Only a change of this server's own view counts, so servers whose files differ do not contradict each other for ever.
     pub async fn hold(&self, journal: &Journal, group: &str, warnings: Vec<Warning>) -> Result<(), JournalError> {

@@ -14,7 +14,7 @@ use crate::base::span::Sources;
 use crate::project::{self, FileKind, Listed};
 use crate::text::built_in;
 
-/// After so long a runbook is read again anyway: a new template may have taken the place of a built-in one.
+/// A runbook is reread after this time anyway: a new template may have replaced a built-in one.
 const TRUSTED: Duration = Duration::from_mins(1);
 
 /// A runbook, valid or not.
@@ -134,7 +134,7 @@ fn first_error(file: &Path) -> Option<String> {
     diags.into_sorted().into_iter().find(|one| one.severity == Severity::Error).map(|one| one.message)
 }
 
-/// What differs after a file was written or replaced.
+/// File metadata that changes when the file is written or replaced.
 #[derive(PartialEq)]
 struct Stamp {
     inode: (u64, u64),

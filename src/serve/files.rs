@@ -1,4 +1,4 @@
-//! The answers that are files, for pages and the API alike.
+//! File responses, shared by the pages and the API.
 
 use axum::body::Body;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
@@ -12,7 +12,7 @@ use crate::report::LogFilter;
 pub const TEXT: &str = "text/plain";
 pub const BYTES: &str = "application/octet-stream";
 
-/// A browser shows it, so that its search finds any line.
+/// Served inline, so that the browser's search finds any line.
 pub async fn log(app: &App, caller: &Caller, id: &str, filter: &LogFilter) -> Result<Response, Problem> {
     let (run, text) = app.log(caller, id, filter).await?;
     let name = format!("inline; filename=\"refloat-{run}.log\"");
@@ -20,14 +20,14 @@ pub async fn log(app: &App, caller: &Caller, id: &str, filter: &LogFilter) -> Re
     Ok((headers, Body::from_stream(text)).into_response())
 }
 
-/// A browser saves it, whatever it holds.
+/// Served as an attachment, whatever its content.
 pub async fn download(app: &App, caller: &Caller, id: &str, number: &str) -> Result<Response, Problem> {
     let (file, bytes) = app.download(caller, id, number).await?;
     let name = format!("attachment; filename=\"{}\"", plain(&format!("{}-{}", file.host, file.name)));
     Ok(([(CONTENT_TYPE, BYTES.to_owned()), (CONTENT_DISPOSITION, name)], bytes).into_response())
 }
 
-/// A name that means nothing in a header or a path.
+/// Makes a name safe for a header and a path.
 fn plain(name: &str) -> String {
     name.replace(|c: char| !c.is_ascii_alphanumeric() && !"-_.".contains(c), "_")
 }

@@ -1,4 +1,4 @@
-//! The last check of each runbook on each inventory of a server, held against the files as they are now.
+//! The last check of each runbook on each inventory of a server, compared with the current files.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -50,7 +50,7 @@ pub async fn load(journal: &Journal, folder: &Folder, now: Timestamp) -> Result<
     Ok(all)
 }
 
-/// An error in a runbook needs no check to be seen. Says whether the row is about other files.
+/// Updates a row to the current files: an invalid runbook shows without a check. Also returns whether the files changed since.
 fn as_it_is_now(
     last: Option<&ReadinessRow>,
     entry: &Entry,
@@ -74,7 +74,7 @@ fn as_it_is_now(
     }
 }
 
-/// Whether these checks have found something wrong with the hosts, which a recovery or time may put right.
+/// Whether these checks found a problem on the hosts, which a recovery or time may fix.
 pub fn show_trouble(checks: &[&LastCheck]) -> bool {
     let rows = || checks.iter().filter_map(|check| check.row.as_ref());
     let is_wrong = |row: &ReadinessRow| {

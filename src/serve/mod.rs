@@ -1,7 +1,7 @@
 //! `refloat serve`: the journal and the runbooks of one folder, for a team.
 //!
 //! ```text
-//! request → access (who calls?) → pages or api (layout) → team (may they? do it, record it) → journal, jobs
+//! request → access (login) → pages or api (layout) → team (roles, acts) → journal, jobs
 //! ```
 //!
 //! The server touches no host. Each check, drill and run is a `refloat` process of its own on the same journal, and the

@@ -1,10 +1,10 @@
-//! Why a request fails. Pages and the API lay it out.
+//! The error of a request, which pages and the API render.
 
 use axum::http::StatusCode;
 
 use crate::journal::JournalError;
 
-/// A status, and what to do about it.
+/// An HTTP status with a message for the user.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{message}")]
 pub struct Problem {
@@ -26,12 +26,12 @@ impl Problem {
         Self::new(StatusCode::NOT_FOUND, message)
     }
 
-    /// The request is valid, but not as things are now.
+    /// The request is valid, but conflicts with the current state.
     pub fn conflict(message: impl Into<String>) -> Self {
         Self::new(StatusCode::CONFLICT, message)
     }
 
-    /// Something that the server needs does not answer.
+    /// A dependency of the server does not answer.
     pub fn unavailable(message: impl Into<String>) -> Self {
         Self::new(StatusCode::SERVICE_UNAVAILABLE, message)
     }

@@ -58,7 +58,7 @@ fn leads_to(link: &Path, folder: &Path) -> bool {
     link.canonicalize().is_ok_and(|target| target == folder)
 }
 
-/// Whoever owns the link decides what the server runs, and anybody can make one in `/tmp`.
+/// The link's owner controls the code that the server runs, and any user can create a link in `/tmp`.
 fn is_trusted(link: &Path, release: &Path) -> bool {
     let owner = |path: &Path| Some(path.symlink_metadata().ok()?.uid());
     owner(link).is_some_and(|uid| [Some(0), owner(release)].contains(&Some(uid)))

@@ -20,7 +20,7 @@ use crate::text;
 const RELOADED: [&str; 9] =
     ["users", "tokens", "oidc", "roles", "schedules", "notify", "inventories", "runbooks", "retention"];
 
-/// A text is read once it has lasted from one look to the next, so that a file is not taken while it is being written.
+/// A text is used only if it is the same in two polls, so that a half-written file is never loaded.
 const LOOK_EVERY: Duration = Duration::from_millis(400);
 
 /// A refused file is read again, since the cause may lie in another: a runbook, or a secret.
@@ -66,7 +66,7 @@ impl LiveSettings {
         self.refused.lock().is_none()
     }
 
-    /// How the server differs from its file. Everybody who is logged in reads this, so it quotes no value.
+    /// Describes how the server differs from its file. Every logged-in user sees this, so it quotes no value.
     pub fn notice(&self) -> Option<String> {
         let file = self.file.file_name().unwrap_or_default().display();
         if !self.is_valid() {
@@ -79,7 +79,7 @@ impl LiveSettings {
         (!waiting.is_empty()).then(|| format!("{file} has changed. Restart the server to apply {}.", listed(&waiting)))
     }
 
-    /// Has the file read without delay.
+    /// Triggers an immediate reload.
     pub fn reload(&self) {
         self.asked.notify_one();
     }
@@ -129,7 +129,7 @@ impl LiveSettings {
 fn read(file: &Path, before: &Settings) -> Result<Settings, Refusal> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let settings = Settings::read(file, &mut sources, &diags);
-    // an area whose last runbook has gone is no mistake of this edit, which may be one that locks somebody out
+    // an area that lost its last runbook must not block this edit, which may revoke a user's access
     let is_stale = |error: &Diagnostic| {
         let area = settings.as_ref().and_then(|settings| settings.area_at(error));
         area.is_some_and(|area| before.areas().any(|known| known.value == area))

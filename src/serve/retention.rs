@@ -11,20 +11,20 @@ use crate::event::Mode;
 use crate::journal::{Filter, Journal, JournalError};
 use crate::text::{Dur, Sp};
 
-/// How the kinds of acts begin; the month follows. Their keys begin with their time in milliseconds.
+/// The prefix of the document kinds of acts; the month follows. Their keys begin with their time in milliseconds.
 const ACTS: &str = "acts ";
 
-/// How long history is kept, in the whole journal. What has no time here is kept for ever.
+/// Retention times for the whole journal. History without a time here is kept for ever.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct Retention {
-    /// How long checks are kept, such as `7d`. Those that the board shows stay.
+    /// Time to keep checks, such as `7d`. Checks that the board shows stay.
     checks: Option<Dur>,
-    /// How long drills are kept. The last result of each stays.
+    /// Time to keep drills. The last result of each stays.
     drills: Option<Sp<Dur>>,
-    /// How long runs are kept after their last event. Open runs, and runs with open duties, stay.
+    /// Time to keep runs after their last event. Open runs, and runs with open duties, stay.
     runs: Option<Sp<Dur>>,
-    /// How long the record of who did what is kept.
+    /// Time to keep the audit log of acts.
     acts: Option<Sp<Dur>>,
 }
 
@@ -32,7 +32,7 @@ pub struct Retention {
 pub struct OldAct(String, String);
 
 impl Retention {
-    /// Whoever takes `6m` for six months would lose the history at once.
+    /// Refuses minutes: `6m`, meant as six months, would delete the history at once.
     pub fn validate(&self, diags: &Diagnostics) {
         for time in [self.drills, self.runs, self.acts].into_iter().flatten() {
             if (Duration::from_mins(1)..Duration::from_hours(1)).contains(&time.value.0) {

@@ -1,4 +1,4 @@
-//! `serve.yaml`
+//! Reads and validates `serve.yaml`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -38,23 +38,23 @@ pub struct Settings {
     pub tokens: Option<IndexMap<String, Token>>,
     /// Single sign-on.
     pub oidc: Option<Oidc>,
-    /// Who may do what. Without a role, nobody gets in.
+    /// Rules that give roles to users and groups. Access needs at least one role.
     pub roles: Option<Vec<Sp<Rule>>>,
     /// Rates, connections and lifetimes.
     pub limits: Option<Limits>,
-    /// Inventories by name, each with what `-i` would take.
+    /// Inventories by name, each with sources as `-i` takes them.
     pub inventories: Option<IndexMap<String, OneOrMany<String>>>,
     /// Runbook files, folders, and names of built-in ones; by default the folder `runbooks`.
     pub runbooks: Option<Vec<Sp<String>>>,
     /// Checks and drills at fixed times, by name.
     pub schedules: Option<IndexMap<String, ScheduleSettings>>,
-    /// How checks, drills and runs are carried out.
+    /// Settings for the jobs that carry out checks, drills and runs.
     pub jobs: Option<JobSettings>,
-    /// How long history is kept; by default for ever.
+    /// Time to keep history; by default for ever.
     pub retention: Option<Retention>,
-    /// Who is notified; by default the channels of `refloat.yaml`.
+    /// Notification channels; by default those of `refloat.yaml`.
     pub notify: Option<notify::Settings>,
-    /// Tells for each key whether its value has changed.
+    /// A digest of each key's value, to detect changes.
     #[serde(skip)]
     pub written: BTreeMap<String, Digest>,
 }
@@ -110,7 +110,7 @@ impl Settings {
         self.areas().find(|area| error.span == Some(area.span)).map(|area| area.value.as_str())
     }
 
-    /// What `runbooks` names.
+    /// The paths listed under `runbooks`.
     pub fn runbook_paths(&self) -> Vec<PathBuf> {
         self.runbooks.iter().flatten().map(|named| PathBuf::from(&named.value)).collect()
     }

@@ -28,7 +28,7 @@ pub async fn prune(app: Arc<App>) {
         {
             tracing::warn!("cannot apply `retention`: {error}");
         }
-        // a time of less than an hour is kept to as well
+        // also honour a retention of less than an hour
         let pause = retention.shortest().unwrap_or(PRUNE_EVERY).clamp(Duration::from_secs(1), PRUNE_EVERY);
         let _ = timeout(pause, settings.changed()).await;
     }

@@ -1,4 +1,4 @@
-//! A person's name and groups in what a provider says, and words for a refusal about what came.
+//! Reads a user's name and groups from OIDC claims, and describes the claims for a refused login.
 
 use serde_json::Value;
 
@@ -9,7 +9,7 @@ use super::settings::{NAME_RULE, is_name};
 const TECHNICAL: [&str; 12] =
     ["iss", "aud", "azp", "exp", "iat", "nbf", "jti", "nonce", "at_hash", "c_hash", "auth_time", "typ"];
 
-/// Why the claims name nobody.
+/// Why the claims give no valid name.
 #[derive(Debug, thiserror::Error)]
 pub enum NameError {
     #[error("the provider sent no claim `{claim}`, only {sent}; check `oidc.scopes` and `oidc.name_claim`")]
@@ -23,18 +23,18 @@ pub enum NameError {
     Unverified { name: String, sent: String },
 }
 
-/// The claims of an ID token, and then those of userinfo, if it was asked.
+/// The claims of the ID token, then those of userinfo if it was queried.
 pub struct Claims(pub Vec<Value>);
 
 impl Claims {
-    /// The first valid name. Otherwise the first mistake, if the claim came at all.
+    /// The first valid name, or else the first error if the claim is present.
     pub fn name(&self, claim: &str) -> Result<String, NameError> {
         let judge = |source: &Value| {
             let value = find(source, claim)?;
             let Some(name) = value.as_str().filter(|name| is_name(name)).map(str::to_owned) else {
                 return Some(Err(NameError::Invalid { claim: claim.to_owned(), value: value.to_string() }));
             };
-            // the second is Entra ID's word that the tenant owns the domain
+            // the second is Entra ID's claim that the tenant owns the domain
             let is_verified =
                 ["email_verified", "xms_edov"].iter().any(|key| source[key] == true || source[key] == "true");
             Some(if claim == "email" && !is_verified {

@@ -1,4 +1,4 @@
-//! The two cookies.
+//! The session cookie and the login cookie.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ pub struct Cookie {
     name: String,
     secure: bool,
     path: String,
-    /// What the browser sent.
+    /// The value that the browser sent.
     pub value: Option<String>,
 }
 

@@ -1,4 +1,4 @@
-//! Why settings cannot be served.
+//! Errors that keep a server from listening.
 
 use std::net::SocketAddr;
 
@@ -6,7 +6,6 @@ use super::oidc::OidcError;
 use super::tls::CertificateError;
 use super::validate::Exposed;
 
-/// Why a server cannot listen.
 #[derive(Debug, thiserror::Error)]
 pub enum SiteError {
     #[error("{0}; or keep to loopback and use `ssh -L`")]

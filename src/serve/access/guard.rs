@@ -1,4 +1,4 @@
-//! What every request passes before its handler, and every response after it.
+//! Middleware that checks every request and adds security headers to every response.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -69,7 +69,7 @@ pub async fn guard(
     finish(&access, access.site.mount.apply(&route, response).await, revoked)
 }
 
-/// Ends when a reload has taken the login of a request away, or has changed its roles.
+/// Resolves when a reload revokes the request's login or changes its roles.
 fn revoked(access: Arc<Access>, parts: &Parts) -> impl Future<Output = ()> + Send + use<> {
     let known = parts.extensions.get::<Visitor>().cloned().zip(parts.extensions.get::<Caller>().cloned());
     let (headers, mut reloads) = (parts.headers.clone(), access.site.logins.subscribe());

@@ -6,7 +6,7 @@ use ring::signature::{self, RsaParameters, RsaPublicKeyComponents, UnparsedPubli
 use serde::Deserialize;
 use serde_json::Value;
 
-/// By how many seconds the clocks may differ.
+/// The allowed clock skew, in seconds.
 const LEEWAY: i64 = 60;
 
 /// The provider's public keys.
@@ -52,7 +52,7 @@ enum Algorithm {
 }
 
 impl Algorithm {
-    /// Only those with public keys: neither `none` nor HMAC.
+    /// Accepts only public-key algorithms: neither `none` nor HMAC.
     fn named(name: &str) -> Option<Self> {
         Some(match name {
             "RS256" => Self::Rsa(&signature::RSA_PKCS1_2048_8192_SHA256),

@@ -27,10 +27,11 @@ use crate::serve::folder::blocking;
 
 const MAX_HEADERS: usize = 64 << 10;
 
-/// How long a connection takes new requests. Its last response has as long again, so a client that never reads is let go.
+/// The time for which a connection takes new requests. Its last response gets the same time again, so a client that never reads
+/// is dropped.
 const CONNECTION_LASTS: Duration = Duration::from_mins(10);
 
-/// How long open requests may take when the server stops.
+/// The time that open requests get when the server stops.
 const GRACE: Duration = Duration::from_secs(5);
 
 /// A bound socket.
@@ -51,7 +52,7 @@ impl Listener {
         Ok(Self { socket, site })
     }
 
-    /// Serves the routes to those who may call, until `stopping` is cancelled.
+    /// Serves the routes behind the guard until `stopping` is cancelled.
     pub async fn serve(self, routes: Router, journal: Journal, stopping: CancellationToken) {
         let Self { mut socket, site } = self;
         let access = Arc::new(Access::new(site, journal, stopping));

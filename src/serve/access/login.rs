@@ -22,7 +22,7 @@ use crate::serve::team::Act;
 /// The routes that need no caller.
 pub const PUBLIC: [&str; 4] = ["/login", "/login/link", "/login/oidc", CALLBACK];
 
-/// How long a login page may stay open.
+/// The lifetime of a login form.
 const FORM_LASTS: Duration = Duration::from_hours(24);
 
 /// Recorded in place of an unknown name, which may be a password in the wrong field.
@@ -30,7 +30,7 @@ const STRANGER: &str = "unknown user";
 
 type Shared = State<Arc<Access>>;
 
-/// What forms, links and the provider send.
+/// The fields of a login form, a link or the provider's callback.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Fields {
@@ -154,7 +154,7 @@ fn provider_failed(why: impl std::fmt::Display) -> Problem {
     Problem::new(StatusCode::BAD_GATEWAY, format!("single sign-on failed: {why}"))
 }
 
-/// What all logins share: the limit on failures, the record, and the session.
+/// Shared by all login methods: limits failures, records the act and starts the session.
 async fn log_in(
     access: &Access,
     visitor: &Visitor,

@@ -1,4 +1,4 @@
-//! Who is let in now. A reload of the settings replaces them all at once.
+//! The current logins. A reload of the settings replaces them all at once.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -52,8 +52,8 @@ pub fn is_local(settings: &Settings, name: &str) -> bool {
     People::new(settings, None, false).is_reserved(name)
 }
 
-/// Whether somebody who asked for something earlier may still have the role. A provider tells that only at a login, so its
-/// people keep theirs. `was_local`: what [`is_local`] said then.
+/// Whether the requester of earlier work still has the role. A provider reports groups only at login, so its users keep their
+/// roles. `was_local` is the result of [`is_local`] at the time of the request.
 pub fn may_still(settings: &Settings, name: &str, was_local: bool, role: Role, scope: &Scope) -> bool {
     let people = People::new(settings, None, false);
     let by_link = validate::allows_links(settings, DEFAULT_ADDRESS)

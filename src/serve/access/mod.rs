@@ -1,4 +1,4 @@
-//! Who calls: connections, logins and limits.
+//! Connections, authentication and limits of a server.
 //!
 //! ```text
 //! listener (TLS, slow clients) → guard (host, caller, rate, size, CSRF) → login, or the pages and the API

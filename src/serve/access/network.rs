@@ -18,7 +18,7 @@ pub fn contains(network: &IpNet, address: IpAddr) -> bool {
     }
 }
 
-/// What limits count as one address: a subscriber to IPv6 has a whole /64.
+/// The key for per-address limits. An IPv6 subscriber has a whole /64.
 pub fn subscriber(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
@@ -26,7 +26,7 @@ pub fn subscriber(address: IpAddr) -> IpAddr {
     }
 }
 
-/// Who sent a request. `X-Forwarded-For` is believed from its end, and only as far as proxies wrote it.
+/// The client's address. Reads `X-Forwarded-For` from its end, and only as far as trusted proxies wrote it.
 pub fn client(peer: IpAddr, forwarded_for: &str, proxies: &[IpNet]) -> IpAddr {
     let parse = |hop: &str| hop.parse::<IpAddr>().or_else(|_| hop.parse::<SocketAddr>().map(|hop| hop.ip())).ok();
     let mut hops = forwarded_for.rsplit(',').map(str::trim).map_while(parse);

@@ -1,6 +1,6 @@
 //! Single sign-on: the authorization code flow of OIDC, with PKCE.
 //!
-//! The provider is asked only when somebody logs in, so the server starts and local users get in while it is down.
+//! The provider is contacted only during a login, so the server starts and local users get in while it is down.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +24,7 @@ use crate::base::sync::Mutex;
 use crate::http::{self, Request, fetch};
 use crate::notify::{Context, SettingError};
 
-/// Where the provider sends the browser back to.
+/// The path of the redirect URI.
 pub const CALLBACK: &str = "/login/oidc/callback";
 
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -124,7 +124,7 @@ impl Provider {
         provider.secret().map(|_| provider)
     }
 
-    /// Where the browser logs in.
+    /// The provider's authorization URL for this attempt.
     pub async fn login_url(&self, own_url: &str, attempt: &Attempt) -> Result<Url, OidcError> {
         let mut url = endpoint(&self.discover().await?.authorization_endpoint)?;
         let scopes = self.settings.scopes.as_ref().map_or_else(|| "profile email".to_owned(), |all| all.join(" "));
@@ -140,7 +140,7 @@ impl Provider {
         Ok(url)
     }
 
-    /// Who has logged in, by the code that the browser brought back.
+    /// Exchanges the authorization code for a login.
     pub async fn redeem(&self, own_url: &str, attempt: &Attempt, code: &str) -> Result<Login, OidcError> {
         let discovery = self.discover().await?;
         let (authorization, form) = self.token_request(&discovery, own_url, attempt, code)?;
@@ -154,7 +154,7 @@ impl Provider {
         self.person(claims, discovery.userinfo_endpoint.as_deref(), &tokens.access_token).await
     }
 
-    /// Asks userinfo for what the ID token lacks. That is optional: without its answer, a person has fewer groups at worst.
+    /// Asks userinfo for claims that the ID token lacks. If that fails, the user has fewer groups at worst.
     async fn person(&self, token: Value, userinfo: Option<&str>, access_token: &str) -> Result<Login, OidcError> {
         let (name_claim, groups_claim) = claim_names(&self.settings);
         let (mut claims, mut failure) = (Claims(vec![token]), None);
@@ -182,7 +182,7 @@ impl Provider {
         })
     }
 
-    /// A signed answer, or the page of a proxy, is none.
+    /// A signed response, or a proxy's page, is an error.
     async fn userinfo(&self, url: &str, access_token: &str) -> Result<Value, OidcError> {
         let answer: Value = self.ask(url, Some(format!("Bearer {access_token}")), None).await?;
         if answer["sub"].is_null() { Err(OidcError::Malformed(endpoint(url)?)) } else { Ok(answer) }

@@ -1,4 +1,4 @@
-//! The pages for those who are not logged in.
+//! Pages for visitors who are not logged in.
 
 use axum::http::StatusCode;
 use axum::response::{Html, IntoResponse as _, Response};

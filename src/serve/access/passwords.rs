@@ -9,7 +9,6 @@ use crate::serve::problem::Problem;
 /// Each hash takes a core and 19 MiB.
 static HASHING: Semaphore = Semaphore::const_new(2);
 
-/// Why a password has no hash.
 #[derive(Debug, thiserror::Error)]
 pub enum HashError {
     #[error("a password is one line of 8 to 1000 characters")]

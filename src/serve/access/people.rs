@@ -1,4 +1,4 @@
-//! From a token or a login to a caller with roles.
+//! Maps a token or a login to a caller with roles.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -16,12 +16,12 @@ use crate::serve::problem::Problem;
 use crate::serve::settings::Settings;
 use crate::text::Sp;
 
-/// Everybody whom the settings let in.
+/// The users and tokens that the settings allow.
 pub struct People {
     pub users: IndexMap<String, User>,
     pub accepts_links: bool,
     pub provider: Option<Arc<Provider>>,
-    /// As whom each token acts.
+    /// The user name for each token.
     tokens: HashMap<Digest, String>,
     /// The names of local users and of programs, which a provider cannot give out.
     reserved: Vec<String>,
@@ -68,7 +68,7 @@ impl People {
         self.local(self.tokens.get(&Digest::of(token)).ok_or_else(unknown)?)
     }
 
-    /// Judges a login by today's settings.
+    /// Checks a login against the current settings.
     pub fn by_login(&self, Login { name, method, came }: &Login) -> Result<Caller, Problem> {
         let password = self.users.get(name).map(|user| Digest::of(&user.password.value));
         match method {

@@ -1,4 +1,4 @@
-//! Counts what each caller or address does in a minute.
+//! Per-minute rate limits for callers and addresses.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -15,7 +15,7 @@ const MOST_KEYS: usize = 100_000;
 pub struct Rate<K> {
     per_minute: usize,
     clock: SystemClock,
-    /// When the minute ends, and its counts.
+    /// The end of the current minute, and its counts.
     window: Mutex<(Duration, HashMap<K, usize>)>,
 }
 
@@ -24,7 +24,7 @@ impl<K: Eq + Hash> Rate<K> {
         Self { per_minute, clock: SystemClock::default(), window: Mutex::default() }
     }
 
-    /// Counts one, and says whether it is within the limit.
+    /// Counts a hit, and returns whether it is within the limit.
     pub fn take(&self, key: K) -> bool {
         self.take_at(key, self.clock.elapsed())
     }

@@ -1,4 +1,4 @@
-//! Random secrets, and values that only their holders can compute.
+//! Generates, derives and compares secrets.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;

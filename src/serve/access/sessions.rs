@@ -17,17 +17,17 @@ const LINK_LASTS: Duration = Duration::from_hours(1);
 /// Kind and key of the URL of the last server that accepted links.
 const LINK_SERVER: (&str, &str) = ("server", "link url");
 
-/// Who has logged in.
+/// An authenticated user.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Login {
     pub name: String,
     pub method: Method,
-    /// What a provider has just sent about groups, for a refusal.
+    /// Describes the groups that the provider just sent, for the message of a refusal.
     #[serde(skip)]
     pub came: Option<String>,
 }
 
-/// How somebody has logged in. A session ends when the settings behind `stamp` change.
+/// The login method. A session ends when the settings behind `stamp` change.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Method {
@@ -77,7 +77,7 @@ pub(super) async fn end(journal: &Journal, secret: &str) -> Result<(), JournalEr
     journal.remove(SESSIONS, &key(secret)).await
 }
 
-/// Records where links lead from now on.
+/// Records the base URL of new links.
 pub async fn accept_links(journal: &Journal, url: &str) -> Result<(), JournalError> {
     journal.put(LINK_SERVER.0, LINK_SERVER.1, &json!(url)).await
 }
@@ -89,7 +89,7 @@ pub async fn new_link(journal: &Journal, name: String) -> Result<Option<String>,
     Ok(Some(format!("{url}/login/link?code={secret}")))
 }
 
-/// Of several who use a link at once, one gets the login.
+/// If a link is used concurrently, only one request gets the login.
 pub(super) async fn use_link(journal: &Journal, secret: &str) -> Result<Option<Login>, JournalError> {
     let Some(document) = journal.get(LINKS, &key(secret)).await? else { return Ok(None) };
     let is_first = journal.swap(LINKS, &key(secret), Some(&document), None).await?;

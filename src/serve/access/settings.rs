@@ -38,12 +38,12 @@ pub struct User {
 pub struct Token {
     /// The hash that `refloat serve token` prints.
     pub sha256: Sp<String>,
-    /// The person as whom the token acts; by default it acts under its own name.
+    /// The user that the token acts as; by default it acts under its own name.
     pub user: Option<Sp<String>>,
 }
 
 impl Token {
-    /// As whom the token of this name acts.
+    /// The user that the token called `name` acts as.
     pub(super) fn acts_as<'a>(&'a self, name: &'a str) -> &'a str {
         self.user.as_ref().map_or(name, |user| user.value.as_str())
     }
@@ -59,7 +59,7 @@ pub struct Oidc {
     pub client_id: String,
     /// `{ env: NAME }` or `{ file: PATH }`; none for a public client.
     pub(super) client_secret: Option<Sp<Source>>,
-    /// What to ask for besides `openid`; by default `profile` and `email`.
+    /// Scopes to request besides `openid`; by default `profile` and `email`.
     pub scopes: Option<Vec<String>>,
     /// The claim with a person's name, which they must not be able to change; by default `email`.
     pub name_claim: Option<String>,
@@ -92,7 +92,7 @@ fn not_null<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Sp<Name
     Sp::deserialize(deserializer).map(Some)
 }
 
-/// What one server accepts.
+/// The limits of each server.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct Limits {
@@ -104,9 +104,9 @@ pub struct Limits {
     pub connections: Option<Sp<usize>>,
     /// For a TLS handshake, the headers of a request, and its body; by default 30s each.
     pub timeout: Option<Sp<Dur>>,
-    /// How long a login lasts; by default 12h.
+    /// Lifetime of a login; by default 12h.
     pub session: Option<Sp<Dur>>,
-    /// When an event stream ends, so that its reader reconnects and is checked again; by default 5m.
+    /// Lifetime of an event stream, after which its reader reconnects and is checked again; by default 5m.
     pub stream: Option<Sp<Dur>>,
 }
 
@@ -141,10 +141,10 @@ pub(super) fn each<T>(list: Option<&OneOrMany<T>>) -> &[T] {
     list.map(|list| list.0.as_slice()).unwrap_or_default()
 }
 
-/// What [`is_name`] asks for.
+/// The rule of [`is_name`], for error messages.
 pub const NAME_RULE: &str = "a name has 1 to 128 letters, digits and characters of `._-@+|'#!^~`";
 
-/// Whether a text can stand for somebody in the history.
+/// Whether a text is a valid user name for the history.
 pub fn is_name(text: &str) -> bool {
     (1..=128).contains(&text.chars().count()) && text.chars().all(|c| c.is_alphanumeric() || "._-@+|'#!^~".contains(c))
 }

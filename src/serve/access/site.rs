@@ -1,4 +1,4 @@
-//! Where a server is reached, and by whom.
+//! A server's address and URL, and the peers and host names that it accepts.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -29,7 +29,7 @@ pub struct Site {
 }
 
 impl Site {
-    /// From valid settings. `listen` counts more than their address.
+    /// Expects valid settings. `listen` overrides their address.
     pub fn new(settings: &Settings, listen: Option<SocketAddr>, context: &Context) -> Result<Self, SiteError> {
         let address = listen.or_else(|| settings.listen.as_ref()?.value.parse().ok()).unwrap_or(DEFAULT_ADDRESS);
         let logins = Arc::new(Logins::new(settings, address, context.clone())?);
@@ -78,7 +78,7 @@ impl Site {
         self.proxies.iter().any(|proxy| network::contains(proxy, peer))
     }
 
-    /// Where a proxy does the TLS, nobody goes around it.
+    /// If a proxy terminates TLS, clients must not bypass it.
     pub(super) fn accepts_peer(&self, peer: IpAddr) -> bool {
         self.certificate.is_some() || self.proxies.is_empty() || self.is_proxy(peer)
     }

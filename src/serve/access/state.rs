@@ -1,4 +1,4 @@
-//! What the guard and the logins share.
+//! State shared by the guard and the login handlers.
 
 use std::net::IpAddr;
 
@@ -17,7 +17,7 @@ pub struct Access {
     pub journal: Journal,
     pub stopping: CancellationToken,
     pub requests: Rate<String>,
-    /// Counted apart, so that strangers cannot crowd out those who are logged in.
+    /// Counted separately, so that anonymous clients cannot crowd out logged-in users.
     pub anonymous_requests: Rate<IpAddr>,
     pub failed_logins: Rate<IpAddr>,
 }
@@ -45,7 +45,7 @@ impl Access {
         }
     }
 
-    /// Whose valid session a visitor has.
+    /// The caller of the visitor's session, if the session is valid.
     pub async fn logged_in(&self, visitor: &Visitor) -> Result<Option<Caller>, Problem> {
         let Some(secret) = &visitor.cookies.session.value else { return Ok(None) };
         let login = sessions::find(&self.journal, secret, self.site.limits.session()).await.map_err(no_journal)?;
@@ -54,7 +54,7 @@ impl Access {
     }
 }
 
-/// Strangers do not learn where the journal is.
+/// Hides the journal's location from anonymous clients.
 pub fn no_journal(error: impl std::fmt::Display) -> Problem {
     tracing::warn!("cannot check a login: {error}");
     Problem::unavailable("the journal is unavailable, so logins cannot be checked; see the server's log")

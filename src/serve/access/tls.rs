@@ -12,7 +12,7 @@ use tokio_rustls::rustls::{Error, ServerConfig};
 use crate::base::sync::Mutex;
 use crate::text;
 
-/// Why the files of `tls` are of no use.
+/// Why the files of `tls` are unusable.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum CertificateError {
     #[error("`tls`: cannot read {file}: {why}")]
@@ -33,7 +33,7 @@ type Texts = Result<(String, String), CertificateError>;
 pub struct Certificate {
     cert: PathBuf,
     key: PathBuf,
-    /// What was read last, and the last pair that was valid.
+    /// The texts last read, and the last valid pair.
     last: Mutex<(Texts, TlsAcceptor)>,
 }
 

@@ -1,4 +1,4 @@
-//! The mistakes in addresses, logins, roles and limits that decoding does not find. Reads no secret.
+//! Validates addresses, logins, roles and limits after decoding. Reads no secret.
 
 use std::collections::{BTreeSet, HashMap};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -76,7 +76,7 @@ fn has_https_url(settings: &Settings) -> bool {
     settings.url.as_ref().and_then(|url| network::secure_url(&url.value)).is_some_and(|url| url.scheme() == "https")
 }
 
-/// Reports a value, unless the decoder has.
+/// Reports a wrong value, unless the decoder already has.
 fn wrong(span: Span, message: &str, help: &str, diags: &Diagnostics) {
     if !span.is_nowhere() && !diags.has_errors_within(span) {
         diags.error("wrong-value", span, message).help(help);
@@ -149,7 +149,7 @@ fn roles(settings: &Settings, diags: &Diagnostics) {
     let all_users: BTreeSet<&str> = local().map(|(name, _)| name.as_str()).chain(of_tokens).collect();
     let all_groups: BTreeSet<&str> =
         local().flat_map(|(_, user)| each(user.groups.as_ref())).map(String::as_str).collect();
-    // the names of a provider are known only when somebody logs in
+    // a provider's names are known only at login
     let all_are_known = settings.oidc.is_none();
     for rule in settings.roles.iter().flatten() {
         let Rule { users, groups, may, .. } = &rule.value;
@@ -173,7 +173,7 @@ fn roles(settings: &Settings, diags: &Diagnostics) {
     }
 }
 
-/// A rule for an area or an inventory that does not exist would give nothing, and say nothing.
+/// A rule for an unknown area or inventory would silently grant nothing.
 fn scopes(settings: &Settings, diags: &Diagnostics) {
     let rules = || settings.roles.iter().flatten().map(|rule| &rule.value);
     let has_areas = settings.areas().next().is_some();

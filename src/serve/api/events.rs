@@ -96,7 +96,7 @@ async fn end(app: &App, run: &Listed, after: u64) -> Result<Option<Digest>, Prob
     }
 }
 
-/// Damage does not pass, so a client must not try again.
+/// Damage is permanent, so a client must not retry.
 fn problem(error: JournalError) -> Problem {
     if matches!(error, JournalError::Damaged { .. }) { Problem::conflict(error.to_string()) } else { error.into() }
 }

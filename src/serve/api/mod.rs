@@ -1,4 +1,4 @@
-//! What programs use: JSON below `/api/v1`, `/metrics` and `/healthz`.
+//! The API for programs: JSON below `/api/v1`, `/metrics` and `/healthz`.
 //!
 //! Invariant: the router and the `OpenAPI` document are both made from [`table`], and the schemas from the types of its
 //! handlers.

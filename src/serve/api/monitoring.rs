@@ -20,7 +20,7 @@ use crate::serve::problem::Problem;
 
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Anybody may ask, so the answer has no details.
+/// Needs no login, so the response has no details.
 pub async fn health(State(app): State<Arc<App>>) -> (StatusCode, &'static str) {
     match tokio::time::timeout(HEALTH_TIMEOUT, app.journal.ids(1)).await {
         Ok(Ok(_)) if !app.stopping.is_cancelled() => (StatusCode::OK, "ok\n"),

@@ -1,4 +1,4 @@
-//! What a run has printed and fetched.
+//! Routes for the output, log and downloads of a run.
 
 use axum::response::Response;
 use schemars::JsonSchema;

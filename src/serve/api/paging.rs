@@ -8,7 +8,7 @@ use crate::serve::problem::Problem;
 /// The most items of a page.
 pub const MAX_LIMIT: usize = 1_000;
 
-/// At most so many items.
+/// The maximum number of items.
 #[derive(Clone, Copy, Serialize, Deserialize, JsonSchema)]
 pub struct Limit(#[schemars(range(min = 1, max = MAX_LIMIT))] usize);
 

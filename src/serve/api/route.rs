@@ -20,12 +20,12 @@ use crate::serve::app::App;
 use crate::serve::caller::Caller;
 use crate::serve::problem::Problem;
 
-/// What all paths start with.
+/// The prefix of all paths.
 pub const BASE: &str = "/api/v1";
 
 pub const JSON: &str = "application/json";
 
-/// What every handler gets beside its input.
+/// The context that every handler gets besides its input.
 pub struct Call {
     pub app: Arc<App>,
     pub caller: Caller,
@@ -160,7 +160,7 @@ async fn json_body(request: Request) -> Result<Bytes, Problem> {
     }
 }
 
-/// Neither a command line nor a database can hold it.
+/// Neither a command line nor a database can hold a NUL.
 fn has_nul(value: &Value) -> bool {
     match value {
         Value::String(text) => text.contains('\0'),

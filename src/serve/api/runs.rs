@@ -105,7 +105,7 @@ pub async fn recovery_times(call: Call, filter: RunFilter) -> Result<RecoveryLis
     Ok(RecoveryList { runbooks: call.app.recovery_times(&call.caller, filter.resolve()?).await? })
 }
 
-/// A run, and what it asks its operator.
+/// A run and its open question.
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub struct RunDetails {
     pub summary: Listed,

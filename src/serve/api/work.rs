@@ -1,4 +1,4 @@
-//! Runbooks, the jobs that check and run them, and who asked for what.
+//! Routes for runbooks, jobs and the audit log of acts.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -68,7 +68,7 @@ pub async fn job(call: Call, _: Nothing) -> Result<Job, Problem> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct JobQuery {
-    /// Skip so many jobs.
+    /// The number of jobs to skip.
     #[serde(default)]
     offset: usize,
     #[serde(default)]
@@ -101,7 +101,7 @@ pub struct ActQuery {
     limit: Limit,
 }
 
-/// Who did what in a month, newest first.
+/// The acts of a month, newest first.
 #[derive(Serialize, JsonSchema)]
 pub struct ActPage {
     acts: Vec<Act>,

@@ -1,4 +1,4 @@
-//! What to do next for a job. Pure.
+//! Decides the next action for a job. Pure.
 
 use std::time::Duration;
 
@@ -8,17 +8,17 @@ use crate::base::exit::Exit;
 use crate::base::reason::{Code, Reason};
 use crate::text::Dur;
 
-/// How many processes in a row one server starts for a job.
+/// The most processes that one server starts in a row for a job.
 const ATTEMPTS: usize = 5;
 
-/// How long a new run may wait for a server, at least.
+/// The minimum time that a new run may wait for a server.
 const START_WITHIN: Duration = Duration::from_mins(15);
 
 /// Why nothing is started for a job in a copy of its journal.
 const COPIED: &str =
     "the journal was restored or moved since, so more may have run than it shows; check the hosts first";
 
-/// How a process or a job ended.
+/// The result of a process or a job.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct End {
     /// None if it was killed, or never started.

@@ -1,6 +1,6 @@
-//! Queues diagnoses: one for each piece of news, however often and to however many controllers it is told.
+//! Queues one diagnosis for each change of alerts, however often and to however many controllers it is sent.
 //!
-//! The controllers share a document for each inventory and set of runbooks. The one that swaps it has queued the job.
+//! The controllers share a document for each inventory and set of runbooks. The controller that swaps it queues the job.
 
 use std::collections::BTreeMap;
 
@@ -18,38 +18,38 @@ use crate::serve::folder::Folder;
 use crate::serve::last_checks::{self, LastCheck};
 use crate::serve::problem::Problem;
 
-/// An alert that was not repeated for so long is news again.
+/// An alert that was not repeated within this time counts as new.
 const FORGOTTEN: SignedDuration = SignedDuration::from_hours(7 * 24);
 
 /// The most alerts that one document remembers.
 const REMEMBERED: usize = 5_000;
 
-/// For so long, a job that is in the document alone is taken for one whose controller died before storing it.
+/// Within this time, a job that is only in the document is assumed to have lost its controller before it was stored.
 const UNSTORED: SignedDuration = SignedDuration::from_mins(10);
 
-/// So long after a diagnosis that could check nothing, a repeated alert starts another.
+/// This long after a diagnosis that checked nothing, a repeated alert starts another.
 const RETRY_AFTER: SignedDuration = SignedDuration::from_mins(5);
 
-/// A diagnosis that somebody wants.
+/// A request for a diagnosis.
 pub struct Wanted {
     pub runbooks: Vec<String>,
     pub inventory: String,
-    /// Why, in a few words.
+    /// A short reason.
     pub cause: Option<String>,
     pub by: String,
-    /// Without any, the wish itself is the news.
+    /// Empty for a direct request, which always counts as new.
     pub alerts: Vec<Signal>,
-    /// Whether it is news that an alert has ended.
+    /// Whether a resolved alert also triggers a diagnosis.
     pub on_resolved: bool,
 }
 
-/// An alert, as far as it tells one outage from another.
+/// The parts of an alert that distinguish one outage from another.
 #[derive(Clone)]
 pub struct Signal {
-    /// The same each time that it is repeated.
+    /// Stable across repetitions.
     pub id: String,
     pub firing: bool,
-    /// When it began or ended, by the clock of its sender.
+    /// The time it began or ended, by its sender's clock.
     pub since: Option<Timestamp>,
 }
 
@@ -57,20 +57,20 @@ pub struct Signal {
 struct State {
     /// The newest job.
     last: Option<Job>,
-    /// Whether each alert fired when it was last told, and when that was.
+    /// Whether each alert was firing when last received, and the time of that.
     alerts: BTreeMap<String, (bool, Timestamp)>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
 enum Decision {
     Known,
-    /// The last job will see it.
+    /// The last job covers the request.
     Join,
     Start,
 }
 
 impl State {
-    /// `last`: how far the last job is.
+    /// `last` is the state of the last job.
     fn decide(&self, wanted: &Wanted, last: JobState) -> Decision {
         let is_news = |alert: &&Signal| {
             let before = self.alerts.get(&alert.id).map(|(firing, _)| *firing);
@@ -102,7 +102,7 @@ impl State {
     }
 }
 
-/// The job that will see the news. None if there is no news.
+/// Returns the job that covers the request, or `None` if its alerts are already known.
 pub(super) async fn queue(records: &Records, wanted: &Wanted) -> Result<Option<Job>, JournalError> {
     let Wanted { runbooks, inventory, cause, by, .. } = wanted;
     let kind = records.kind("diagnosis");
@@ -137,7 +137,7 @@ pub(super) async fn queue(records: &Records, wanted: &Wanted) -> Result<Option<J
     }
 }
 
-/// A job of the document as it is now. Whoever finds it missing stores it.
+/// Reloads a job of the document. Stores it if it is missing and recent.
 async fn current(records: &Records, job: &Job) -> Result<Option<Job>, JournalError> {
     match records.get(&job.id).await? {
         Some(record) => Ok(Some(record.job)),
@@ -146,7 +146,7 @@ async fn current(records: &Records, job: &Job) -> Result<Option<Job>, JournalErr
     }
 }
 
-/// Looks again at the area and the inventory of a run that has ended, if their checks show trouble.
+/// Diagnoses the area and the inventory of a finished run again, if their checks show trouble.
 pub(super) async fn after_run(records: &Records, folder: &Folder, run: &RunId) -> Result<(), Problem> {
     let filter = Filter { run: Some(run.clone()), ..Filter::default() };
     let Some(run) = records.journal.list(&filter).await?.pop() else { return Ok(()) };

@@ -1,4 +1,4 @@
-//! What is queued, and what became of it.
+//! A queued job: its work, state and result.
 
 use indexmap::IndexMap;
 use jiff::Timestamp;
@@ -10,13 +10,13 @@ use crate::base::ids::RunId;
 use crate::base::reason::{Code, stored_code};
 use crate::exec::Mark;
 
-/// What a job does. Runbooks and inventories have the names that the server gives them. It holds no secret.
+/// The work of a job. Runbooks and inventories have the names that the server gives them. It holds no secret.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Work {
     /// Checks runbooks in one go, so that one cause makes one notification.
     Check { runbooks: Vec<String>, inventory: String, params: IndexMap<String, String> },
-    /// Checks runbooks to find out what is wrong now. `cause` names the alerts, or the run that has ended.
+    /// Checks runbooks to diagnose current problems. `cause` names the alerts, or the run that has ended.
     Diagnose { runbooks: Vec<String>, inventory: String, cause: Option<String> },
     /// Runs the drill of a runbook.
     Drill { runbook: String },
@@ -36,7 +36,7 @@ pub enum Work {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         reason: Option<String>,
     },
-    /// Undoes a run, once somebody has confirmed that.
+    /// Undoes a run after a confirmation.
     Undo { runbook: String, run: String, reason: Option<String> },
     /// Carries out duties of a run, or only closes them.
     Duty { runbook: String, run: String, inventory: String, duties: Vec<String>, close: bool, reason: Option<String> },
@@ -86,7 +86,7 @@ impl Work {
 pub struct Job {
     pub id: String,
     pub work: Work,
-    /// Who asked for it, or the schedule.
+    /// The user or schedule that requested it.
     pub by: String,
     #[schemars(with = "String")]
     pub queued: Timestamp,
@@ -119,13 +119,13 @@ impl Job {
         }
     }
 
-    /// The reason of the checks and resumed sessions that it starts, by which it finds them in the journal.
+    /// The reason given to the job's checks and resumed sessions, by which it finds them in the journal.
     pub(super) fn label(&self) -> String {
         format!("job {}", self.id)
     }
 }
 
-/// How far a job is.
+/// The state of a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum JobState {

@@ -50,15 +50,15 @@ pub use job::{Job, JobState, Work};
 pub use records::open_runs;
 pub use settings::JobSettings;
 
-/// How often schedules and open jobs are looked at.
+/// The polling interval for schedules and open jobs.
 const TICK: Duration = Duration::from_secs(1);
 
-/// How long that may take, and how long a server that stops waits for its processes.
+/// The timeout of one poll, and of a stopping server's wait for its processes.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
-/// What jobs need of their server.
+/// The parts of a server that jobs need.
 pub struct Setup {
     pub journal: Journal,
     /// The database of the journal, unless it is local.
@@ -139,7 +139,7 @@ impl Jobs {
         let (records, folder) = (&self.worker.records, &self.worker.launcher.folder);
         folder.enter().await;
         folder.remember(&records.journal, &records.project).await?;
-        // one that fails holds up nothing else
+        // one failure does not block the rest
         let mut scheduled = Ok(());
         for schedule in self.schedules.current().iter() {
             scheduled = scheduled.and(schedule.tick(&self.worker.records, &self.worker.launcher.folder).await);
@@ -184,14 +184,14 @@ impl Jobs {
         Ok(record.job)
     }
 
-    /// Queues a diagnosis, or returns the open one that will see the same. None if its alerts are no news.
+    /// Queues a diagnosis, or returns an open one that covers it. `None` if its alerts are already known.
     pub async fn diagnose(&self, wanted: &Wanted) -> Result<Option<Job>, Problem> {
         let job = diagnoses::queue(&self.worker.records, wanted).await?;
         self.submitted.notify_one();
         Ok(job)
     }
 
-    /// Ends a job that waits, or stops a check or drill, on whichever server. Returns what happens, in words.
+    /// Ends a waiting job, or stops a check or drill, on any server. Returns a message for the user.
     pub async fn cancel(&self, id: &str, by: &str) -> Result<&'static str, Problem> {
         let record = self.worker.records.get(id).await?.ok_or_else(|| Problem::not_found(format!("no job `{id}`")))?;
         match (record.job.state, record.job.code) {
@@ -247,7 +247,7 @@ impl Jobs {
         Ok(record.job)
     }
 
-    /// When a schedule next checks a runbook on an inventory.
+    /// The time of the next scheduled check of a runbook on an inventory.
     pub fn next_check(&self, runbook: &str, inventory: &str, now: Timestamp) -> Option<Timestamp> {
         self.schedules.current().iter().filter_map(|schedule| schedule.next_check(runbook, inventory, now)).min()
     }

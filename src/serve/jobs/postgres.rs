@@ -24,7 +24,7 @@ const CONNECTIONS: u32 = 2;
 
 const HEARTBEAT: Duration = Duration::from_secs(2);
 
-/// After so many missed heartbeats, the jobs of a controller go to others.
+/// After this many missed heartbeats, a controller's jobs go to other controllers.
 const MISSED: usize = 5;
 
 const TIMEOUT: Duration = Duration::from_secs(10);

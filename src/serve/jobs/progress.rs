@@ -1,4 +1,4 @@
-//! What the journal has of a job's work.
+//! Reads a job's progress from the journal.
 
 use super::job::{Lane, Work};
 use super::records::Record;
@@ -6,7 +6,7 @@ use crate::base::clock::Timestamp;
 use crate::event::{Event, EventKind, Mode, Note, Verdict};
 use crate::journal::{Filter, Journal, JournalError, Listed};
 
-/// How far the clocks of two controllers may differ, in milliseconds.
+/// The allowed clock skew between controllers, in milliseconds.
 const SKEW: i64 = 3_600_000;
 
 #[derive(Debug, Default)]
@@ -14,21 +14,21 @@ pub(super) struct Progress {
     pub stage: Stage,
     /// Its runs, without checks and drills that were interrupted.
     pub runs: Vec<String>,
-    /// What is not repeated: checks by their run IDs, drills by their variants.
+    /// Work that is not repeated: checks by their run IDs, drills by their variants.
     pub finished: Vec<String>,
     /// Whether a finished drill was not as expected.
     pub failed: bool,
-    /// How often its run was resumed.
+    /// The number of times its run was resumed.
     pub sessions: usize,
-    /// Whether the journal is a copy of the one that accepted the job, so that it may lack what was done since.
+    /// Whether the journal is a copy of the one that accepted the job, and so may lack later events.
     pub copied: bool,
     /// Whether the job ends as its process does, whatever the verdict of its run.
     pub own_result: bool,
-    /// Who has cancelled the job.
+    /// The user who cancelled the job.
     pub cancelled: Option<String>,
 }
 
-/// Where the run of a job stands. Checks and drills have only the first three.
+/// The stage of a job's run. Checks and drills have only the first three.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) enum Stage {
     /// Nothing runs, and nothing has to be resumed.
@@ -37,7 +37,7 @@ pub(super) enum Stage {
     Alive,
     Ended(Verdict),
     Interrupted,
-    /// Interrupted after somebody asked to cancel it.
+    /// Interrupted after a cancel request.
     Cancelling,
     /// This person has resumed or undone it, outside of the job.
     TakenOver(String),
@@ -118,7 +118,7 @@ fn stage(events: &[Event], record: &Record) -> (Stage, usize) {
                     Stage::TakenOver(resumed.operator.clone())
                 }
             }
-            // what happened before the job
+            // events from before the job
             (_, Stage::Idle) => Stage::Idle,
             (EventKind::RunClosed(closed), _) if closed.verdict != Verdict::Detached => Stage::Ended(closed.verdict),
             (EventKind::Noted { note: Some(Note::CancelRequested), .. }, _) => Stage::Cancelling,

@@ -1,4 +1,4 @@
-//! Jobs as documents of the journal. These say what is to be done; a queue only says by which server.
+//! Stores jobs as documents in the journal. The documents define the work; a queue only picks the server.
 
 use std::collections::HashSet;
 use std::time::Duration;
@@ -11,22 +11,22 @@ use super::job::{Job, JobState, Work, now};
 use crate::base::ids::RunId;
 use crate::journal::{Journal, JournalError};
 
-/// A job, and what a server needs to take it over.
+/// A job, with the state that a server needs to take it over.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Record {
     pub job: Job,
     /// The run that it starts or resumes.
     pub run: Option<RunId>,
-    /// How often that run had been resumed before this job.
+    /// The number of times that run was resumed before this job.
     pub sessions: usize,
     /// The latest delivery, which alone may change the record.
     pub holder: String,
-    /// When a server last saw it in progress.
+    /// The last time a server saw it in progress.
     pub seen: Timestamp,
-    /// The identity of the journal that accepted a run. Earlier versions did not say.
+    /// The identity of the journal that accepted a run. Absent in records of earlier versions.
     #[serde(default)]
     pub journal: Option<String>,
-    /// Whether a user or token of the settings asked for it, and not somebody from single sign-on.
+    /// Whether a user or token of the settings requested it, rather than a single sign-on user.
     #[serde(default)]
     pub local: bool,
 }
@@ -64,12 +64,12 @@ impl Records {
         Ok(self.journal.get(&self.kind(ENDED), id).await?.or(open).and_then(decode))
     }
 
-    /// Those that are not archived, oldest first.
+    /// The jobs that are not archived, oldest first.
     pub async fn open(&self) -> Result<Vec<Record>, JournalError> {
         self.all(OPEN).await
     }
 
-    /// The same without the diagnoses that wait for an earlier one of their inventory, whose findings they replace.
+    /// The open jobs, except diagnoses that wait for an earlier one of their inventory, whose findings they replace.
     pub async fn due(&self) -> Result<Vec<Record>, JournalError> {
         let (mut all, mut busy) = (self.open().await?, HashSet::new());
         all.retain(|Record { job, .. }| match &job.work {
@@ -83,7 +83,7 @@ impl Records {
         Ok(self.journal.documents(&self.kind(what)).await?.into_iter().filter_map(|(_, json)| decode(json)).collect())
     }
 
-    /// Changes a job, and says whether it did: not if the job has ended, or has another holder than `record`.
+    /// Updates a job. Returns false if the job has ended, or has another holder than `record`.
     pub async fn replace(&self, record: &Record, next: &Record) -> Result<bool, JournalError> {
         let (kind, id) = (self.kind(OPEN), &record.job.id);
         let stored = self.journal.get(&kind, id).await?;
@@ -94,7 +94,7 @@ impl Records {
         self.journal.swap(&kind, id, stored.as_ref(), Some(&json!(next))).await
     }
 
-    /// Notes who cancels a job. That is a document of its own, since only the holder may change a record.
+    /// Records a cancel request in a separate document, since only the holder may change a record.
     pub async fn cancel(&self, id: &str, by: &str) -> Result<(), JournalError> {
         self.journal.put(&self.kind(CANCELLED), id, &json!(by)).await
     }

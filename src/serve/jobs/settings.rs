@@ -11,19 +11,19 @@ use crate::text::{Dur, Sp};
 
 const LARGEST: u32 = 10_000;
 
-/// How a server carries out checks, drills and runs.
+/// Settings for the jobs that carry out checks, drills and runs.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct JobSettings {
-    /// How many checks one server runs at once; by default 2.
+    /// The most checks that one server runs at once; by default 2.
     checks: Option<Sp<u32>>,
-    /// How many drills one server runs at once; by default 1.
+    /// The most drills that one server runs at once; by default 1.
     drills: Option<Sp<u32>>,
-    /// How many jobs of each kind may wait or run; by default 100.
+    /// The most jobs of each kind that may wait or run; by default 100.
     max_open: Option<Sp<u32>>,
     /// A run that was interrupted for longer is left to a person; by default 15m.
     resume_within: Option<Dur>,
-    /// How long ended jobs are kept; by default 7d. Their runs stay in the journal.
+    /// Time to keep ended jobs; by default 7d. Their runs stay in the journal.
     keep: Option<Dur>,
     /// A file with the password for sudo, doas or su, as `--become-pass-file`.
     pub(super) become_pass_file: Option<String>,

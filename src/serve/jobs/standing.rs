@@ -1,4 +1,4 @@
-//! Whether a job may still act in the name of who asked for it.
+//! Checks that a job's requester still has the role that the job needs.
 
 use super::child::Launcher;
 use super::job::Work;

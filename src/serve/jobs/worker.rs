@@ -1,5 +1,5 @@
-//! Carries out jobs. A job may be delivered any number of times, also to two servers at once: each step is decided from
-//! what the journal has, and the latest delivery takes the record from earlier ones.
+//! Carries out jobs. A job may be delivered any number of times, even to two servers at once: the journal decides each step,
+//! and the latest delivery takes over the record.
 
 use std::collections::HashMap;
 use std::ffi::OsString;
@@ -25,13 +25,13 @@ use crate::base::reason::Code;
 use crate::base::sync::Mutex;
 use crate::journal::JournalError;
 
-/// The time before another look, or another attempt.
+/// The pause between polls or attempts.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// How often a record says that its job is in progress.
+/// The interval at which a record is marked as in progress.
 const SEEN_EVERY: Duration = Duration::from_secs(10);
 
-/// After a process that lived so long, attempts are counted from the start.
+/// A process that lived this long resets the count of attempts.
 const STABLE: jiff::SignedDuration = jiff::SignedDuration::from_mins(10);
 
 pub(super) struct Worker {
@@ -89,7 +89,7 @@ impl Worker {
         }
     }
 
-    /// Does one thing, and says whether there is more to do.
+    /// Takes the next action, and returns whether more remain.
     async fn step(&self, delivery: &mut Delivery) -> Result<bool, JournalError> {
         let Some(record) = self.records.get(&delivery.id).await? else { return Ok(false) };
         if record.job.state == JobState::Ended {
@@ -182,7 +182,7 @@ impl Worker {
         Ok(())
     }
 
-    /// Ends a job that no server has taken, and says whether it did.
+    /// Ends a job that no server has taken. Returns whether it succeeded.
     pub async fn withdraw(&self, record: &Record, by: &str) -> Result<bool, JournalError> {
         if record.job.state != JobState::Queued {
             return Ok(false);

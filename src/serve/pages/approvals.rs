@@ -19,7 +19,7 @@ use crate::serve::problem::Problem;
 use crate::serve::team::NewVote;
 use crate::view::{ApprovalView, Mark, PendingApproval};
 
-/// The facts that say what a run is made of, who wants it, and why.
+/// The facts that show a run's inputs, requester and reason.
 const SUBJECT: [&str; 5] = ["inventory", "limit", "commit", "run by", "reason"];
 
 pub(super) async fn list(visit: Visit) -> Result<Page, Page> {
@@ -47,7 +47,7 @@ pub(super) async fn vote(Path(run): Path<String>, visit: Visit) -> Result<Redire
         _ => Err(Problem::invalid("choose Approve or Refuse")),
     };
     match voted {
-        // the reader sees that the vote has counted, and who is missing
+        // show that the vote counted, and which approvals are missing
         Ok(after) if after.gate.missing > 0 && fields.text("vote") == "approve" => {
             Ok(Redirect::to(&format!("/approvals/{run}")))
         }
@@ -107,7 +107,7 @@ async fn page(Visit { app, caller, .. }: &Visit, id: &str, reason: &str) -> Resu
     Ok(Page::new(&format!("Approval of {}", run.runbook), body))
 }
 
-/// What is approved: where, with what, the question, and what may be lost. `alone`: the page has no other gate.
+/// The subject of an approval: hosts, params, the question and possible losses. `alone`: the page has no other gate.
 fn question(gate: &ApprovalView, alone: bool) -> Markup {
     let (subject, rest): (Vec<_>, Vec<_>) = gate.facts.iter().partition(|(name, _)| SUBJECT.contains(&name.as_str()));
     html! {

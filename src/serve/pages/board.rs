@@ -1,4 +1,4 @@
-//! The board: what is wrong now, and what would work, by team and area.
+//! The board: current problems and the readiness of runbooks, by team and area.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -181,7 +181,7 @@ impl Lead<'_> {
     }
 }
 
-/// Whether a symptom is present of which no survey speaks.
+/// Whether a symptom is present that no survey has diagnosed.
 fn is_outage(last: &ReadinessRow) -> bool {
     let is_diagnosed = last.diagnosis.as_ref().is_some_and(|found| found.state != Health::Healthy);
     last.symptom == Some("present") && last.state != Readiness::Invalid && !is_diagnosed

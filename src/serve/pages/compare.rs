@@ -48,7 +48,7 @@ fn nothing(why: &str) -> Page {
     Page::new(TITLE, html! { h1 { (TITLE) } (empty("Nothing to compare", why)) })
 }
 
-/// What one run has under a name. Times always differ, so they are not marked.
+/// A named value of one run. Times always differ, so they are not marked.
 struct Entry {
     name: String,
     value: Markup,

@@ -1,6 +1,6 @@
-//! One task for each run that somebody watches. It renders the run when it has changed, and all watchers share that.
+//! One task for each watched run. It renders the run on each change, and all watchers share the result.
 //!
-//! The task goes through the journal for everything, so it goes on whichever process executes the run next.
+//! The task reads only through the journal, so it continues whichever process executes the run next.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ use crate::serve::app::App;
 use crate::serve::folder::blocking;
 use crate::serve::problem::Problem;
 
-/// The shortest pause between two looks. After a slow look it is twice as long as that took, up to [`LONGEST_PAUSE`].
+/// The shortest pause between polls. After a slow poll, the pause is twice its duration, up to [`LONGEST_PAUSE`].
 const PAUSE: Duration = Duration::from_millis(200);
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
 
@@ -50,7 +50,7 @@ impl Frame {
     }
 }
 
-/// What running steps have printed, and when their process was asked for it.
+/// The output of running steps, and the time it was requested.
 #[derive(Clone)]
 pub(super) struct Live {
     pub section: Section,
@@ -58,7 +58,7 @@ pub(super) struct Live {
 }
 
 impl Live {
-    /// If the process does not answer, the page keeps what it has.
+    /// Keeps the previous output if the process does not answer.
     async fn read(app: &App, run: &Listed, state: &RunState, last: Option<Self>) -> Self {
         let nothing = || Self { section: run_output::running(&[]), asked: None };
         if state.open_units().next().is_none() {
@@ -75,7 +75,7 @@ impl Live {
 
 type Rendered = Result<Arc<Frame>, Problem>;
 
-/// The last look at a run, and when it began.
+/// The start time and result of the last poll of a run.
 type Latest = Option<(Instant, Rendered)>;
 
 /// The runs that are watched.

@@ -1,4 +1,4 @@
-//! What a browser sends, and the fields that show it again.
+//! Parses forms and queries, and renders their fields again.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -48,7 +48,7 @@ impl Fields {
     fn joined(sent: Vec<(String, String)>) -> Self {
         let (mut all, mut params) = (Vec::<(String, String)>::new(), HashMap::new());
         for (name, value) in sent {
-            // a browser sends every line break so
+            // browsers send every line break as CRLF
             let value = value.replace("\r\n", "\n");
             let next = all.len();
             let at = if name.starts_with(PARAM_FIELD) { *params.entry(name.clone()).or_insert(next) } else { next };

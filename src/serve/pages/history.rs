@@ -1,4 +1,4 @@
-//! The past: runs, recovery times and acts.
+//! History pages: runs, recovery times and acts.
 
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
@@ -106,7 +106,7 @@ fn filter(fields: &Fields) -> Result<Filter, Problem> {
     })
 }
 
-/// The start of the day that comes so many days `after` one.
+/// The start of the day that is `after` days later than `day`.
 fn midnight(day: &str, after: i32, zone: &TimeZone) -> Result<Timestamp, Problem> {
     let date = day.parse::<Date>().and_then(|date| date.checked_add(jiff::Span::new().days(after)));
     let start = date.and_then(|date| date.to_zoned_datetime(zone.clone()));

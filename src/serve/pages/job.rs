@@ -59,7 +59,7 @@ async fn load(Visit { app, caller, .. }: &Visit, id: &str) -> Result<(Job, Vec<L
     Ok((job, runs))
 }
 
-/// The address of the run that says all there is to say about a job.
+/// The address of a job's only run, if that run's page can replace the job's.
 fn only_run(job: &Job, runs: &[Listed]) -> Option<String> {
     let ([run], [_]) = (runs, job.work.runbooks()) else { return None };
     let has_begun = job.state == JobState::Ended || run.state == Listed::RUNNING;

@@ -1,4 +1,4 @@
-//! What is around every page.
+//! The layout around every page.
 
 use std::sync::Arc;
 

@@ -28,7 +28,7 @@ use crate::serve::problem::Problem;
 
 const HEARTBEAT: Duration = Duration::from_secs(5);
 
-/// How long a stream can outlast the session that opened it.
+/// The longest time that a stream can outlast the session that opened it.
 const RENEW: Duration = Duration::from_mins(2);
 
 /// A part of a page that is updated as a whole. Clones share their text.
@@ -58,7 +58,7 @@ impl Render for Section {
 /// All sections of a page at one moment.
 pub(super) type Update = Result<Vec<Section>, Problem>;
 
-/// What one reader has been sent.
+/// The state already sent to one reader.
 #[derive(Default)]
 struct Sent {
     hashes: HashMap<&'static str, u64>,
@@ -88,7 +88,7 @@ fn event(name: &str, data: &str) -> Bytes {
     format!("event: {name}\ndata: {}\n\n", serde_json::Value::from(data)).into()
 }
 
-/// Sends what changes from one update to the next.
+/// Streams the changes between updates.
 pub(super) fn respond(app: &App, updates: impl Stream<Item = Update> + Send + 'static) -> Response {
     let mut sent = Sent::default();
     let events = updates.take_until(sleep(RENEW)).flat_map(move |update| stream::iter(sent.events(update)));

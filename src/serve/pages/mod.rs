@@ -1,6 +1,6 @@
-//! The pages: HTML from the server, with forms that need no script. `live.js` only applies what [`live`] sends.
+//! The pages: HTML from the server, with forms that need no script. `live.js` only applies the updates of [`live`].
 //!
-//! Invariant: a page hides the buttons that its reader may not use, but only [`super::team`] decides what they may do.
+//! Invariant: a page hides the buttons that its reader may not use, but only [`super::team`] enforces roles.
 
 mod approvals;
 mod board;

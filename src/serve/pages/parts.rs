@@ -14,7 +14,7 @@ pub(super) fn moment(at: Timestamp) -> Markup {
     html! { time datetime=(format!("{at:.0}")) { (at.strftime("%Y-%m-%d %H:%M UTC").to_string()) } }
 }
 
-/// A sentence from outside. What it has between backticks is code, if these are paired.
+/// Renders a plain sentence, with text between paired backticks as code.
 pub(super) fn prose(words: &str) -> Markup {
     let parts: Vec<&str> = words.split('`').collect();
     if parts.len().is_multiple_of(2) {

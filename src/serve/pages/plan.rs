@@ -1,4 +1,4 @@
-//! A plan, for whoever starts or approves its run.
+//! Renders a plan for the user who starts or approves its run.
 
 use indexmap::{IndexMap, IndexSet};
 use maud::{Markup, html};
@@ -11,7 +11,7 @@ use crate::view::{PlanHost, PlanStep, PlanView};
 /// The actions whose work is a sentence, and no command.
 const OWN_WORDS: [&str; 9] = ["confirm", "ask", "manual", "require", "symptom", "wait", "watch", "gather", "pick"];
 
-/// Every step with its hosts and commands. `gate` is the step at which the run waits; what is over by then is folded.
+/// Every step with its hosts and commands. `gate` is the step at which the run waits; finished steps are folded.
 pub(super) fn plan(view: &PlanView, gate: Option<&str>) -> Markup {
     let hosts: IndexSet<String> =
         view.steps.iter().flat_map(|step| &step.hosts).filter_map(|one| one.host.clone()).collect();

@@ -76,7 +76,7 @@ async fn perform(Visit { app, caller, fields }: &Visit, id: &str, act: &str) -> 
     Ok(format!("/jobs/{}", job.id))
 }
 
-/// For when not even the run can be shown.
+/// The fallback page for when even the run cannot be shown.
 fn unsent(typed: &Fields) -> Page {
     let body = html! {
         h1 { "That did not work" }

@@ -1,4 +1,4 @@
-//! The sections of a run's page that depend on what the reader may do.
+//! The sections of a run's page that depend on the reader's roles.
 
 use maud::{Markup, html};
 
@@ -17,14 +17,14 @@ use crate::serve::caller::{Caller, Role, Scope};
 use crate::serve::team::OpenQuestion;
 use crate::view::Mark;
 
-/// What a run waits for, and what can be done with it.
+/// The state of a run that its controls depend on.
 pub(super) struct Status {
     pub listed: Listed,
     pub scope: Scope,
     pub question: Option<OpenQuestion>,
     /// Whether a server takes the answer, and not a terminal.
     pub served: bool,
-    /// Whose approval is missing, in words.
+    /// A sentence about the missing approvals.
     approval: Option<String>,
 }
 
@@ -48,7 +48,7 @@ impl Status {
     pub fn gate(&self, caller: &Caller, typed: &Fields) -> Section {
         let body = html! {
             @if let Some(asked) = &self.question {
-                // the ID keeps what was typed for one question out of the next
+                // the ID keeps one question's input out of the next
                 section.card id={ "question-" (asked.question) } {
                     div.banner.doubt { h2 { (badge(Mark::Ask, &format!("Waiting for an answer at {}", asked.step))) } }
                     div { p.lines { (text(&asked.message)) } (self.answer(asked, caller, typed)) }
@@ -104,7 +104,7 @@ impl Status {
         post(caller, &format!("/runs/{}/answer", self.listed.run), &fields)
     }
 
-    /// Run again, or cancel. That unfolds first, so that no single tap does it.
+    /// Buttons to run again or cancel. Cancel unfolds first, so that a single tap cannot trigger it.
     pub fn actions(&self, caller: &Caller, next: &Next) -> Section {
         let (run, kind) = (&self.listed.run, self.listed.kind());
         let may = caller.may(if kind == "run" { Role::Run } else { Role::Check }, &self.scope);

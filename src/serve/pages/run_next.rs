@@ -1,4 +1,4 @@
-//! What people can do after a run has stopped: retry, skip, undo, and its duties.
+//! Forms for a stopped run: retry, skip, undo and duties.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,10 +22,10 @@ use crate::serve::problem::Problem;
 use crate::serve::team::{FollowUps, NewDuties, NewResume};
 use crate::view::{Mark, start_path};
 
-/// How often a page that stays open looks for later runs.
+/// The interval at which an open page checks for later runs.
 const LOOK_EVERY: Duration = Duration::from_secs(10);
 
-/// What the fields of outcomes begin with.
+/// The prefix of the fields that mark outcomes.
 const MARK: &str = "mark.";
 
 /// The follow-ups of a run, as of its last event.
@@ -80,7 +80,7 @@ impl Next {
     }
 }
 
-/// What the last undo or duty has noted, once it has ended.
+/// The setbacks that the last undo or duty noted, once it has ended.
 fn setbacks(run: &Report<'_>) -> Vec<String> {
     if run.state.closed().is_none() {
         return Vec::new();
@@ -114,7 +114,7 @@ struct Forms<'a> {
     run: &'a Listed,
     options: &'a Options,
     caller: &'a Caller,
-    /// What a refused form had.
+    /// The fields of a refused form.
     typed: &'a Fields,
 }
 

@@ -1,4 +1,4 @@
-//! What a run prints, its log and its downloads.
+//! The live output, log and downloads of a run.
 
 use axum::extract::Path;
 use axum::response::Response;

@@ -12,7 +12,7 @@ use crate::report::html::{self as report, badge, names, text};
 use crate::report::{Report, progress as progress_of};
 use crate::view::{DownloadView, Mark, Progress, RunView};
 
-/// What changes only with the events of a run.
+/// The sections that change only with a run's events.
 pub(super) struct Sections {
     pub heading: Markup,
     pub summary: Section,
@@ -98,7 +98,7 @@ fn notes(events: &[Event]) -> Markup {
     html! { @if all.0.is_empty() { p.meta { "No notes yet. Notes stay with the run and its report." } } @else { (all) } }
 }
 
-/// How far a run is now; empty unless it is running.
+/// Empty unless the run is in progress.
 pub(super) fn progress(run: &Report<'_>) -> Section {
     let now = SystemClock::default().now();
     Section::new(

@@ -1,4 +1,4 @@
-//! A runbook in words, and the forms that check, drill and start it.
+//! The page of a runbook, with the forms that check, drill and start it.
 
 use axum::extract::Path;
 use axum::response::Redirect;

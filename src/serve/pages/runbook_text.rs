@@ -1,4 +1,4 @@
-//! A runbook in words: a summary, and the rest folded.
+//! Describes a runbook: a summary, with the details folded.
 
 use maud::{Markup, html};
 
@@ -8,7 +8,7 @@ use crate::report::html::{section, text};
 use crate::report::{paragraphs, runbook_sections};
 use crate::view::{Line, RunbookView, StepView, is_group};
 
-/// What it is for, how long it is, and what cannot be taken back.
+/// Its purpose, its length and its irreversible steps.
 pub(super) fn summary(view: &RunbookView) -> Markup {
     let about = paragraphs(view.description.as_deref().unwrap_or_default());
     let mut size = vec![count(counted(&view.steps), "step")];

@@ -14,7 +14,7 @@ use crate::view::{EMPTY_FIELD, PARAM_FIELD, start_path};
 /// With more params than this, those that need no value are folded.
 const SHOWN: usize = 4;
 
-/// What a form has sent.
+/// Reads the runbook, inventory and params from a form.
 pub(super) fn subject(fields: &Fields) -> Subject {
     let param = |(name, value): (&str, &str)| Some((name.strip_prefix(PARAM_FIELD)?.to_owned(), value.to_owned()));
     let mut params: IndexMap<String, String> = fields.all().filter_map(param).collect();
@@ -139,7 +139,7 @@ impl<'a> Input<'a> {
     fn control(&self, choices: &[&str]) -> Markup {
         let Self { field, name, hint, default, value, is_empty } = self;
         let required = field.required && !is_empty;
-        // a value that is none of the choices is shown, and the plan says what is wrong with it
+        // a value outside the choices is shown, and the plan reports the error
         let other = Some(value.as_str()).filter(|value| !value.is_empty() && !choices.contains(value));
         html! {
             @if !choices.is_empty() {
@@ -182,7 +182,7 @@ impl<'a> Input<'a> {
         }
     }
 
-    /// It counts only if no value is given.
+    /// The checkbox for an empty value. It counts only if no value is given.
     fn nothing(&self, words: &str) -> Markup {
         html! { label.tick { input type="checkbox" name=(EMPTY_FIELD) value=(self.field.name) checked[self.is_empty]; (words) } }
     }

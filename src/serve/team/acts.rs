@@ -1,4 +1,4 @@
-//! Who did what through a server, refused attempts included.
+//! The audit log of a server, refused attempts included.
 
 use jiff::Timestamp;
 use schemars::JsonSchema;
@@ -14,7 +14,7 @@ use crate::serve::problem::Problem;
 /// The most characters that are kept of a text.
 const LONGEST: usize = 500;
 
-/// Something that somebody did, or tried to.
+/// An entry of the audit log: an action, or an attempt at one.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Act {
     #[schemars(with = "String")]
@@ -55,7 +55,7 @@ impl Act {
         Self { inventory, run, ..Self::new(&by.name, what, std::slice::from_ref(&scope.runbook)) }
     }
 
-    /// Records the act, then does it. What cannot be recorded is not done.
+    /// Records the act, then performs it. An act that cannot be recorded is not performed.
     pub async fn perform<T>(
         mut self,
         journal: &Journal,
@@ -72,7 +72,7 @@ impl Act {
         done
     }
 
-    /// Acts without a runbook, such as logins, are for those who see all areas and inventories.
+    /// Acts without a runbook, such as logins, are visible only to callers who see all areas and inventories.
     fn is_visible_to(&self, caller: &Caller) -> bool {
         let scope = |runbook: &str| match &self.inventory {
             Some(inventory) => Scope::on(runbook, inventory),

@@ -1,4 +1,4 @@
-//! The runs that people have to look after.
+//! Finds the runs that need attention.
 
 use std::collections::{HashMap, HashSet};
 
@@ -13,7 +13,7 @@ use crate::serve::app::App;
 use crate::serve::caller::{Caller, Role};
 use crate::serve::problem::Problem;
 
-/// The kind of [`ending`], by run.
+/// The document kind that stores the [`ending`] of each dismissed run.
 const DISMISSED: &str = "dismissed run";
 
 /// A run on the board.
@@ -26,7 +26,7 @@ pub struct BoardRun {
     pub waits_for: Option<Awaited>,
 }
 
-/// What a run waits for.
+/// The input that a run waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Awaited {
@@ -58,7 +58,7 @@ impl App {
         Ok((duties, attention))
     }
 
-    /// By the last events of a run, which are cheap to read.
+    /// Reads only the last events of a run, which is cheap.
     async fn awaited(&self, run: &Listed) -> Result<Option<Awaited>, Problem> {
         const LAST: u64 = 50;
         let events = self.journal.events_after(&run.run, run.seq.saturating_sub(LAST)).await?;
@@ -97,7 +97,7 @@ fn has_stopped(run: &Listed) -> bool {
     run.is_cut_off() || (has_failed && run.kind() == "run" && ![Listed::RUNNING, "undone"].contains(&&*run.state))
 }
 
-/// What a note leaves as it is, and another attempt does not.
+/// Identifies a run's end. Another attempt changes it; a note does not.
 fn ending(run: &Listed) -> Value {
     json!([run.state, run.millis, run.failure])
 }

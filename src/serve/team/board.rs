@@ -1,4 +1,4 @@
-//! What is wrong now, and each runbook on each inventory.
+//! The data of the board: current findings, and each runbook on each inventory.
 
 use std::cmp::Reverse;
 
@@ -16,12 +16,12 @@ use crate::serve::last_checks::{self, LastCheck};
 use crate::serve::problem::Problem;
 use crate::view::{ReadinessRow, diagnoses};
 
-/// What would work, as of the last checks.
+/// The readiness of runbooks, as of the last checks.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Board {
     #[schemars(with = "String")]
     pub at: Timestamp,
-    /// What the surveys found wrong at their last checks, the worst first.
+    /// The problems that surveys found at their last checks, the worst first.
     pub findings: Vec<Finding>,
     /// The runs with open duties, newest first.
     pub duties: Vec<BoardRun>,
@@ -30,7 +30,7 @@ pub struct Board {
     pub rows: Vec<BoardRow>,
 }
 
-/// What a survey found on an inventory.
+/// The finding of a survey on an inventory.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[schemars(rename = "BoardFinding")]
 pub struct Finding {

@@ -18,11 +18,11 @@ use crate::serve::jobs::{Job, Signal, Wanted};
 use crate::serve::last_checks::{self, LastCheck};
 use crate::serve::problem::Problem;
 
-/// The labels by which an alert says what to diagnose.
+/// The alert labels that select the inventory and area to diagnose.
 const INVENTORY_LABEL: &str = "refloat_inventory";
 const AREA_LABEL: &str = "refloat_area";
 
-/// What to diagnose.
+/// A diagnosis to start.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewDiagnosis {
@@ -44,7 +44,7 @@ pub struct Notification {
 #[serde(rename_all = "camelCase")]
 struct Alert {
     status: Option<AlertStatus>,
-    /// `refloat_inventory` and `refloat_area` say what to diagnose; by default all that the caller may check.
+    /// `refloat_inventory` and `refloat_area` select the inventory and area; by default all that the caller may check.
     #[serde(default)]
     labels: BTreeMap<String, String>,
     starts_at: Option<String>,
@@ -60,7 +60,7 @@ enum AlertStatus {
 }
 
 impl Alert {
-    /// To Prometheus, an empty label is none.
+    /// Prometheus treats an empty label as absent.
     fn label(&self, name: &str) -> Option<&str> {
         self.labels.get(name).map(String::as_str).filter(|value| !value.is_empty())
     }
@@ -95,7 +95,7 @@ impl App {
         job.ok_or_else(|| Problem::unavailable("the diagnosis was not queued; try again"))
     }
 
-    /// The jobs that will see what is new in these alerts. An alert that is refused holds back no other.
+    /// Returns the jobs that cover the new alerts. A refused alert does not block the others.
     pub async fn alert(&self, caller: &Caller, mut notification: Notification) -> Result<Vec<Job>, Problem> {
         for alert in &mut notification.alerts {
             alert.status = alert.status.or(notification.status);
@@ -110,14 +110,14 @@ impl App {
             if meant.is_empty() {
                 meant.extend(all().filter(is_allowed));
             }
-            // who may check none is told so for the first
+            // a caller who may check no inventory gets the refusal for the first
             for inventory in if meant.is_empty() { all().take(1).collect() } else { meant } {
                 groups.entry((inventory, wanted)).or_default().push(alert);
             }
         }
         let (mut jobs, mut refusals) = (Vec::new(), Vec::new());
         for ((inventory, wanted), alerts) in groups {
-            // labels can have any number of wrong values, and one refusal says it
+            // labels can have any number of wrong values; one refusal is enough
             let exists = inventories.contains_key(inventory) && in_area(&entries, wanted).next().is_some();
             if !exists && !refusals.is_empty() {
                 continue;
@@ -158,7 +158,7 @@ impl App {
             self.jobs.diagnose(&wanted).await
         };
         match work.await {
-            // a repetition does nothing, so it is no act
+            // a repeated alert does nothing, so it is not recorded
             Ok(None) => Ok(None),
             done => act.perform(&self.journal, std::future::ready(done)).await,
         }
@@ -179,7 +179,7 @@ fn may_check(caller: &Caller, entry: &Entry, inventory: &str) -> bool {
     caller.may(Role::Check, &Scope::on(&entry.name, inventory))
 }
 
-/// The runbooks with `diagnose` that a caller may check. In an area without any, the symptoms of the others have to tell.
+/// The runbooks with `diagnose` that a caller may check. An area without any falls back to its other runbooks' symptoms.
 fn choose(caller: &Caller, entries: &[Entry], inventory: &str, wanted: Option<&str>) -> Result<Vec<String>, Problem> {
     let allowed: Vec<&Entry> = in_area(entries, wanted).filter(|one| may_check(caller, one, inventory)).collect();
     if allowed.is_empty() {

@@ -1,7 +1,7 @@
-//! What follows the end of a run: retry, skip, undo, duties, and the same run again.
+//! Follow-ups of a finished run: retry, skip, undo, duties and running it again.
 //!
-//! Each is a job in the caller's name, so the caller can no longer approve a gate of that run. Only a step that has failed
-//! can be skipped: nobody can leave out a gate, or other parts of what was approved.
+//! Each is a job in the caller's name, so the caller can no longer approve a gate of that run. Only a failed step can be
+//! skipped, so a caller cannot leave out a gate or any other part of an approved plan.
 
 use indexmap::IndexMap;
 use schemars::JsonSchema;
@@ -20,19 +20,19 @@ use crate::serve::folder::blocking;
 use crate::serve::jobs::{Job, Work};
 use crate::serve::problem::Problem;
 
-/// How many of the newest runs are searched for one that has removed the backups of another.
+/// The number of recent runs to search for a run that removed another's backups.
 const LATER_RUNS: usize = 200;
 
-/// What somebody with the role `run` can do with a run. Nothing while it runs, or if this server lacks its runbook or inventory.
+/// The actions that the role `run` can take on a run. Empty while it runs, or if this server lacks its runbook or inventory.
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
 pub struct FollowUps {
     #[serde(flatten)]
     pub options: Options,
-    /// What to plan, in order to run it again with the same params.
+    /// The subject to plan in order to run it again with the same params.
     pub again: Option<Subject>,
 }
 
-/// How a run continues.
+/// Options for resuming a run.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Resume")]
@@ -78,7 +78,7 @@ impl App {
         Ok(all)
     }
 
-    /// By the events of the run alone.
+    /// Uses only the run's own events.
     pub(in crate::serve) async fn follow_ups_of(
         &self,
         state: &RunState,
@@ -103,7 +103,7 @@ impl App {
         for other in self.journal.list(&filter).await? {
             let is_later = other.run != run.run && other.verdict.is_some() && other.updated > since;
             if options.undo && is_later && self.folder.inventory_name(&other.inventory) == inventory {
-                // one that was pruned meanwhile, or is damaged, tells nothing
+                // skip a run that is damaged or was pruned meanwhile
                 if let Ok(summary) = self.journal.summary(&other.run).await {
                     options.consider(&summary.state);
                 }

@@ -22,7 +22,7 @@ pub struct OpenQuestion {
     pub question: usize,
     pub step: String,
     pub message: String,
-    /// What to type.
+    /// The expected input.
     pub expects: String,
     /// The answers to choose from, if it has a closed list.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -118,13 +118,13 @@ impl App {
         Ok(all)
     }
 
-    /// What one run asks of approvers. A conflict if it waits for none.
+    /// The pending approval of a run. A conflict if there is none.
     pub async fn approval(&self, caller: &Caller, id: &str) -> Result<PendingApproval, Problem> {
         let run = self.run(caller, id).await?;
         self.call_gate(caller, &run, &Want::Approval { groups: caller.groups.clone() }).await
     }
 
-    /// Returns how the question stands after the vote, which is durable then.
+    /// Returns the state of the approval once the vote is durable.
     pub async fn vote(&self, caller: &Caller, id: &str, vote: NewVote) -> Result<PendingApproval, Problem> {
         let run = self.run(caller, id).await?;
         let scope = self.scope(&run);

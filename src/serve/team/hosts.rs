@@ -10,10 +10,10 @@ use crate::serve::app::App;
 use crate::serve::caller::{Caller, Role, Scope};
 use crate::serve::problem::Problem;
 
-/// A form is shown without the hosts after so long: a dynamic inventory may be part of the outage.
+/// After this time a form is shown without the hosts: a dynamic inventory may be part of the outage.
 const TIMEOUT: Duration = Duration::from_secs(15);
 
-/// How many inventories are read at once.
+/// Limits concurrent reads of inventories.
 static READERS: Semaphore = Semaphore::const_new(4);
 
 /// A host of an inventory.

@@ -1,4 +1,4 @@
-//! What a team reads and does, as methods of [`App`](super::App). Pages and the API call nothing else, so roles are checked
+//! A team's queries and actions, as methods of [`App`](super::App). Pages and the API call nothing else, so roles are checked
 //! and acts recorded in one place.
 
 pub mod acts;

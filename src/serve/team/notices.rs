@@ -1,4 +1,4 @@
-//! Tells the team's channels what only the server can see: gates, runs, and settings that no longer fit the files.
+//! Notifies the team's channels of gates, runs and stale settings, which only the server can see.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -21,10 +21,10 @@ use crate::serve::problem::Problem;
 
 const EVERY: Duration = Duration::from_secs(3);
 
-/// After so long, messages that a channel did not accept are sent again.
+/// The delay before messages that a channel refused are sent again.
 const RETRY_AFTER: Duration = Duration::from_mins(1);
 
-/// How many runs each look takes in, beside those that are known to be open.
+/// The number of recent runs that each poll reads, besides those known to be open.
 const RECENT: usize = 100;
 
 /// Never returns. `url` is the address of the server, without a slash at its end. It has begun to serve at `since`.
@@ -37,7 +37,7 @@ pub async fn send(app: Arc<App>, url: String, since: Timestamp) {
             looks.push(
                 app.channels.hold(&app.journal, Notifier::MISTAKES, notifier.mistakes()).await.map_err(Into::into),
             );
-            // the first look takes in all runs, for their duties
+            // the first poll reads all runs, for their duties
             looks.push(tell_of_runs(&app, &notifier, &url, since, limit).await.inspect(|()| limit = Some(RECENT)));
             looks.push(reminders::queue(&app, &notifier, &url).await);
             senders.retain(|_, sender| !sender.is_finished());
@@ -53,7 +53,7 @@ pub async fn send(app: Arc<App>, url: String, since: Timestamp) {
     }
 }
 
-/// Sends to one channel, so that a slow one holds up no other. What fails waits for a new message, or for its time.
+/// Sends to one channel, so that a slow channel blocks no other. A failure is retried on a new message or after a delay.
 async fn deliver(journal: Journal, mut notifier: Notifier, channel: String) {
     notifier.keep(std::slice::from_ref(&channel));
     let Ok(Some((_, delivery))) = notifier.deliver(&journal).await.map(|mut all| all.pop()) else { return };
@@ -65,7 +65,7 @@ async fn deliver(journal: Journal, mut notifier: Notifier, channel: String) {
     }
 }
 
-/// Of the runs on this server's inventories, whoever has started them.
+/// Covers all runs on this server's inventories, including those that it did not start.
 async fn tell_of_runs(
     app: &App,
     notifier: &Notifier,

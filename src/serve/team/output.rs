@@ -1,4 +1,4 @@
-//! What a run has printed and fetched.
+//! Reads the output, log and downloads of a run.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ impl App {
         self.output_of(&self.run(caller, id).await?).await
     }
 
-    /// The same for a run that the caller may see. Its process has them, wherever that is; they are not stored.
+    /// The live output of a run that the caller may see. It is not stored, so the run's process is asked, wherever it is.
     pub(in crate::serve) async fn output_of(&self, run: &Listed) -> Result<Vec<LiveOutput>, Problem> {
         if run.state != Listed::RUNNING || run.kind() != "run" {
             return Ok(Vec::new());
@@ -61,7 +61,7 @@ impl App {
         Ok(Recorded::read(&self.journal, &run).await?.report().downloads().into_iter().map(|(view, _)| view).collect())
     }
 
-    /// One of them. Secrets in it are not masked, so it needs the role `run`, and the act is recorded.
+    /// Returns a fetched file. Its secrets are not masked, so this needs the role `run` and records an act.
     pub async fn download(&self, caller: &Caller, id: &str, number: &str) -> Result<(DownloadView, Vec<u8>), Problem> {
         let found = self.run(caller, id).await?;
         let (run, scope) = (&found.run, self.scope(&found));

@@ -17,7 +17,7 @@ use crate::view::PendingApproval;
 /// The messages that were sent for gates that still wait, by run and question.
 const KIND: &str = "reminder";
 
-/// Queues what has changed. `url` is the address of the server, without a slash at its end.
+/// Queues messages for gates that began or stopped waiting. `url` is the server's address, without a final slash.
 pub(super) async fn queue(app: &App, notifier: &Notifier, url: &str) -> Result<(), Problem> {
     let mut sent: HashMap<_, _> = app.journal.documents(KIND).await?.into_iter().collect();
     let (now, at) = (app.approvals(&Caller::reader()).await?, SystemClock::default().now());

@@ -1,4 +1,4 @@
-//! What a runbook does, and the form that starts it.
+//! The description of a runbook, and the fields of its start form.
 
 use std::path::Path;
 
@@ -34,9 +34,9 @@ pub struct ParamField {
     pub name: String,
     /// As the runbook declares it, such as `int` or `map`.
     pub r#type: &'static str,
-    /// What it may be, in words.
+    /// The accepted values, in words.
     pub expects: String,
-    /// All that it may be; empty if there is no such list.
+    /// All accepted values; empty if there is no such list.
     pub choices: Vec<String>,
     pub default: Option<String>,
     pub required: bool,

@@ -17,7 +17,7 @@ use crate::view::RecoveryTimes;
 /// A live process answers within a fraction of a second.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How many runs are read at once in search of those that a caller may see.
+/// The number of runs read at once while filtering for those that a caller may see.
 const PAGE: usize = 1_000;
 
 impl App {
@@ -62,7 +62,7 @@ impl App {
         Ok(found)
     }
 
-    /// As `refloat cancel`. Returns what the run says to it.
+    /// As `refloat cancel`. Returns the run's reply.
     pub async fn cancel(&self, caller: &Caller, id: &str, now: bool) -> Result<String, Problem> {
         let found = self.run(caller, id).await?;
         let (run, scope) = (&found.run, self.scope(&found));
@@ -117,7 +117,7 @@ impl App {
         Act::on_run(caller, "note", &scope, &run).perform(&self.journal, work).await
     }
 
-    /// Ends a job that has not started, or stops a check or a drill. Returns what happens, in words.
+    /// Ends a job that has not started, or stops a check or a drill. Returns a message for the user.
     pub async fn cancel_job(&self, caller: &Caller, id: &str) -> Result<String, Problem> {
         let job = self.job(caller, id).await?;
         let scopes = self.job_scopes(&job).await?;

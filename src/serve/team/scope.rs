@@ -16,7 +16,7 @@ impl App {
         }
     }
 
-    /// One for each runbook of a job.
+    /// One scope for each runbook of a job.
     pub async fn job_scopes(&self, job: &Job) -> Result<Vec<Scope>, Problem> {
         Ok(match &job.work {
             Work::Check { inventory, .. } | Work::Diagnose { inventory, .. } | Work::Run { inventory, .. } => {

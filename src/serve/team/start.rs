@@ -19,7 +19,7 @@ use crate::view::PlanView;
 
 const PLAN_TIMEOUT: Duration = Duration::from_mins(1);
 
-/// How many plans are made at once.
+/// Limits the number of plans made at once.
 static PLANNERS: Semaphore = Semaphore::const_new(4);
 
 /// A runbook, its hosts and its params.
@@ -78,7 +78,7 @@ fn as_typed<'de, D: Deserializer<'de>>(params: D) -> Result<IndexMap<String, Str
 }
 
 impl App {
-    /// What a run would do. `refloat plan` makes it, so it is the same as at a terminal.
+    /// Runs `refloat plan`, so the plan is the same as at a terminal.
     pub async fn plan(&self, caller: &Caller, subject: &Subject) -> Result<PlanView, Problem> {
         caller.require(Role::Run, &self.asked(&subject.runbook, subject.inventory.as_deref()))?;
         let file = self.folder.runbook(&subject.runbook).await?.file;
@@ -116,7 +116,7 @@ impl App {
         let scope = |runbook: &str| self.asked(runbook, inventory.as_deref());
         let all = self.folder.runbooks().await?;
         if runbooks.is_empty() {
-            // a caller who may check nothing is told so below
+            // a caller who may check nothing is refused below
             let role = if all.iter().any(|entry| caller.may(Role::Check, &scope(&entry.name))) {
                 Role::Check
             } else {

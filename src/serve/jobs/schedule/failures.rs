@@ -1,4 +1,4 @@
-//! Scheduled checks that could not start. Their process has told nobody, and nobody watches their job.
+//! Records scheduled checks that could not start, since their process sent no notification and their job has no watcher.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -20,11 +20,11 @@ struct Failure {
     why: String,
 }
 
-/// Takes note of a job that has ended.
+/// Records or clears the failure of a finished job.
 pub(in crate::serve::jobs) async fn record(records: &Records, job: &Job) -> Result<(), JournalError> {
     let (Work::Check { inventory, .. }, true) = (&job.work, job.by.starts_with(PREFIX)) else { return Ok(()) };
     let (kind, key) = (records.kind(KIND), json!([job.by, inventory]).to_string());
-    // of invalid files, the check itself tells
+    // the check itself reports invalid files
     if !job.runs.is_empty() || job.exit == Some(Exit::Text.code()) || job.code == Some(Code::Cancelled) {
         return records.journal.remove(&kind, &key).await;
     }
@@ -32,7 +32,7 @@ pub(in crate::serve::jobs) async fn record(records: &Records, job: &Job) -> Resu
     records.journal.put(&kind, &key, &json!(Failure { by: job.by.clone(), inventory: inventory.clone(), why })).await
 }
 
-/// The name and the reason of each, if its schedule and its inventory still exist.
+/// The name and reason of each failure whose schedule and inventory still exist.
 pub(in crate::serve::jobs) async fn read(
     records: &Records,
     schedules: &[Schedule],

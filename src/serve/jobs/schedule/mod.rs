@@ -1,5 +1,5 @@
-//! Queues checks and drills at fixed times. Each controller looks at each schedule; the one that swaps its document has
-//! the slot.
+//! Queues checks and drills at fixed times. Every controller polls every schedule; the controller that swaps a schedule's
+//! document gets the slot.
 
 pub(super) mod failures;
 mod settings;
@@ -23,7 +23,7 @@ use times::Times;
 
 pub use settings::ScheduleSettings;
 
-/// With its name, who starts the jobs of a schedule. No user has such a name.
+/// Precedes a schedule's name as the requester of its jobs. No user has such a name.
 const PREFIX: &str = "schedule ";
 
 /// The schedules of the last valid settings.
@@ -56,15 +56,15 @@ impl Schedules {
 }
 
 pub(super) struct Schedule {
-    /// Such as `schedule nightly`: who starts its jobs.
+    /// The requester of its jobs, such as `schedule nightly`.
     pub name: String,
     settings: ScheduleSettings,
     times: Times,
-    /// When a reload gave it these times. It has missed none before that.
+    /// The time of the reload that set these times. Earlier slots do not count as missed.
     since: Option<Timestamp>,
 }
 
-/// What the controllers share of a schedule.
+/// The state of a schedule that controllers share.
 #[derive(Serialize, Deserialize)]
 struct State {
     /// No slot up to this moment is due.
@@ -86,7 +86,7 @@ impl Schedule {
         self.settings.checks(runbook, inventory).then(|| self.times.next(now))?
     }
 
-    /// Queues what is due.
+    /// Queues the jobs that are due.
     pub(super) async fn tick(&self, records: &Records, folder: &Folder) -> Result<(), Problem> {
         let (kind, now) = (records.kind("schedule"), now());
         let since = self.since.filter(|since| *since <= now).unwrap_or(Timestamp::MIN);

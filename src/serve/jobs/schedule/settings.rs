@@ -23,9 +23,9 @@ pub struct ScheduleSettings {
     timezone: Option<Sp<String>>,
     /// Starts later by up to this time.
     pub(super) jitter: Option<Dur>,
-    /// What to check: runbooks, areas, or `all`.
+    /// Runbooks to check: names, areas, or `all`.
     check: Names,
-    /// What to drill: runbooks, areas, or `all`.
+    /// Runbooks to drill: names, areas, or `all`.
     drill: Names,
     /// The inventories to check; by default all.
     inventories: Names,

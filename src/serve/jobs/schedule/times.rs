@@ -1,4 +1,4 @@
-//! When a schedule is due. Pure.
+//! Computes the times at which a schedule is due. Pure.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ pub(super) enum InvalidTimes {
 #[derive(PartialEq)]
 enum Rule {
     Cron(Box<Cron>),
-    /// The multiples of so many seconds.
+    /// Multiples of this many seconds.
     Every(i64),
 }
 
@@ -54,7 +54,7 @@ impl Times {
         Ok(Self { rule, zone, delay: 0 })
     }
 
-    /// Whether the time zone means anything to it.
+    /// Whether the slots depend on the time zone.
     pub fn follows_clock(&self) -> bool {
         matches!(self.rule, Rule::Cron(_))
     }
