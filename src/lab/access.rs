@@ -1,4 +1,4 @@
-//! Writes what the operator needs to reach the hosts of a lab: keys, `known_hosts`, `ssh_config`, the inventory.
+//! Writes the operator's files for reaching the hosts of a lab: keys, `known_hosts`, `ssh_config` and the inventory.
 
 use std::fmt::Write as _;
 use std::path::Path;

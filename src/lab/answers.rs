@@ -14,7 +14,7 @@ use crate::exec::{Ballot, Call, Calls, Expects, NoApprovers, Operator, Person, Q
 use crate::runbook::Approvers;
 use crate::text::Sp;
 
-/// What a simulated approver decides.
+/// The decision of a simulated approver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "decision")]
@@ -32,7 +32,7 @@ pub type Decisions = IndexMap<Sp<String>, Decision>;
 #[derive(Debug)]
 pub(super) struct Answers {
     given: IndexMap<String, Times<String>>,
-    /// How often each step has asked.
+    /// The number of questions that each step has asked.
     asked: Mutex<IndexMap<String, usize>>,
     approvals: IndexMap<String, Decisions>,
     /// The operator that is recorded.

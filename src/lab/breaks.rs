@@ -122,7 +122,7 @@ fn netem(card: &str, millis: u64, loss: &str) -> Vec<String> {
     words.map(str::to_owned).to_vec()
 }
 
-/// Explains what to do if the kernel has no netem.
+/// Adds advice to the error if the kernel has no netem.
 fn without_netem(error: LabError) -> LabError {
     match error {
         LabError::Program { stderr, .. } if stderr.contains("qdisc kind is unknown") => LabError::Fault {

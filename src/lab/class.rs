@@ -23,7 +23,7 @@ impl Class {
         }
     }
 
-    /// Where the log of a service is, as `watch` names it.
+    /// The log source of a service, as `watch` names it.
     pub(super) fn log_of(self, service: &str) -> String {
         match self {
             Self::Runit => format!("/var/log/{service}/current"),

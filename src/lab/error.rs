@@ -8,7 +8,7 @@ pub enum LabError {
     /// The specification is invalid.
     #[error("{why}")]
     Spec {
-        /// What is wrong with it.
+        /// The reason.
         why: String,
     },
     /// This machine lacks something.
@@ -73,7 +73,7 @@ pub enum LabError {
     /// Invalid words for a fault.
     #[error("{why}")]
     Fault {
-        /// What is wrong with its words.
+        /// The reason.
         why: String,
     },
     /// A fault that this kind of lab cannot have.
@@ -85,15 +85,15 @@ pub enum LabError {
     /// A program failed.
     #[error("{program} failed: {stderr}")]
     Program {
-        /// What was run.
+        /// The command.
         program: String,
-        /// What it said.
+        /// Its error output.
         stderr: String,
     },
     /// A timeout.
     #[error("timed out after {seconds} s waiting for {what}: {detail}")]
     Late {
-        /// What the lab waited for.
+        /// The awaited condition.
         what: &'static str,
         /// The timeout in seconds.
         seconds: u64,
@@ -103,18 +103,18 @@ pub enum LabError {
     /// A file or folder of the lab.
     #[error("{}", path.display())]
     File {
-        /// Which.
+        /// Its path.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         #[source]
         source: std::io::Error,
     },
     /// The lab's record is damaged.
     #[error("{} is damaged; kill the process in outer.pid and remove the folder", path.display())]
     Record {
-        /// Which file.
+        /// Its path.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         #[source]
         source: serde_json::Error,
     },
@@ -126,7 +126,7 @@ pub enum LabError {
     Kit {
         /// Its name.
         kit: String,
-        /// What failed.
+        /// The failure.
         why: String,
     },
     /// Others could have changed the kit.
@@ -137,12 +137,12 @@ pub enum LabError {
     Unfit {
         /// The lab's folder.
         dir: PathBuf,
-        /// Why, and what to do.
+        /// The reason and the remedy.
         why: String,
     },
 }
 
-/// Something that is not there.
+/// A prerequisite that this machine lacks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Missing {
     /// A program.
@@ -156,12 +156,12 @@ pub enum Missing {
     Unpackaged {
         /// Its name.
         program: String,
-        /// How to get it.
+        /// Advice on installing it.
         help: String,
     },
     /// Namespaces are not allowed.
     Namespaces {
-        /// What the probe said.
+        /// The probe's error output.
         said: String,
     },
     /// systemd hosts need root.
@@ -170,7 +170,7 @@ pub enum Missing {
     Cgroups,
 }
 
-/// What is missing, and what to type.
+/// Names the missing prerequisites, and the command that installs them.
 fn sentence(missing: &[Missing]) -> String {
     match packages(missing).join(" ") {
         none if none.is_empty() => words(missing),
@@ -191,7 +191,7 @@ pub fn packages(missing: &[Missing]) -> Vec<String> {
     packages
 }
 
-/// What is missing.
+/// Names the missing prerequisites.
 pub fn words(missing: &[Missing]) -> String {
     let word = |one: &Missing| match one {
         Missing::Program { program, .. } => program.clone(),

@@ -118,7 +118,7 @@ pub enum Fault {
     },
     /// Lets time pass.
     Wait {
-        /// How long.
+        /// The duration.
         time: Duration,
     },
     /// Repeats a bash command on the host, as root, until it succeeds.

@@ -151,7 +151,6 @@ impl Lab {
         kit::Made::read(&self.dir).map(|made| made.env)
     }
 
-    /// The lab's folder.
     pub fn dir(&self) -> &Path {
         &self.dir
     }
@@ -171,7 +170,6 @@ impl Lab {
         &self.record.places
     }
 
-    /// How its hosts are isolated.
     pub fn mode(&self) -> Isolation {
         self.record.mode
     }
@@ -220,7 +218,7 @@ impl Lab {
         self.faults_unless(faults, &|| false)
     }
 
-    /// The same; commands and waits end with an error as soon as `cancelled` holds.
+    /// Like [`Self::faults`], but commands and waits fail as soon as `cancelled` holds.
     pub fn faults_unless(&self, faults: &[Fault], cancelled: &(dyn Fn() -> bool + Sync)) -> Result<(), LabError> {
         std::thread::scope(|scope| {
             let running: Vec<_> =

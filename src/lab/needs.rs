@@ -1,4 +1,4 @@
-//! What a lab needs from this machine, asked before anything is made.
+//! Checks this machine for a lab's prerequisites, before anything is created.
 
 use std::ffi::OsStr;
 
@@ -24,7 +24,7 @@ const NAMESPACES: &[(&str, &str)] = &[
 ];
 const RUNIT: &[(&str, &str)] = &[("runsvdir", "runit"), ("sv", "runit"), ("svlogd", "runit")];
 
-/// What is missing for a lab of this mode and class; empty when it can be made.
+/// The missing prerequisites for a lab of this mode and class.
 pub fn needs(path: &OsStr, mode: Isolation, class: Class) -> Vec<Missing> {
     let mut wanted = COMMON.to_vec();
     if class == Class::Runit {
@@ -58,7 +58,7 @@ pub fn needs(path: &OsStr, mode: Isolation, class: Class) -> Vec<Missing> {
     missing
 }
 
-/// Which of these programs are missing; with each goes the Debian package that brings it.
+/// The missing programs among `wanted`, each with its Debian package.
 fn programs(path: &OsStr, wanted: &[(&str, &str)]) -> Vec<Missing> {
     let path = with_sbin(path);
     let missing = wanted.iter().filter(|(program, _)| process::find(program, &path).is_none());
@@ -67,7 +67,7 @@ fn programs(path: &OsStr, wanted: &[(&str, &str)]) -> Vec<Missing> {
         .collect()
 }
 
-/// The best mode that this machine allows this user. A root without rights may still make what every user may.
+/// The best mode available to this user. A root without capabilities may still use the unprivileged mode.
 pub fn best_mode() -> Isolation {
     let modes: &[Isolation] = if is_root() { &[Isolation::Root, Isolation::User] } else { &[Isolation::User] };
     modes.iter().copied().find(|&mode| namespaces(mode).is_ok()).unwrap_or(Isolation::Loopback)

@@ -20,9 +20,7 @@ use super::spec::{Isolation, Spec};
 /// The address of a host for connections. On loopback it differs from the specification.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Endpoint {
-    /// Host name.
     pub name: String,
-    /// Address.
     pub address: std::net::Ipv4Addr,
     /// Port of sshd.
     pub port: u16,
@@ -40,11 +38,9 @@ impl Endpoint {
 pub(super) struct Record {
     /// A unique id.
     pub id: String,
-    /// Its specification.
     pub spec: Spec,
-    /// How its hosts are isolated.
     pub mode: Isolation,
-    /// Who logs in.
+    /// The SSH login user.
     pub user: String,
     /// The present addresses of its hosts.
     pub places: Vec<Endpoint>,
@@ -135,7 +131,7 @@ pub(super) fn kill(pids: &[u32]) {
     }
 }
 
-/// Waits for a condition; the error names what timed out.
+/// Waits for a condition, which the error names on a timeout.
 pub(super) fn wait_for(
     what: &'static str,
     limit: Duration,

@@ -1,4 +1,4 @@
-//! What the scripts of a lab get, and the wait for sshd.
+//! Sets the environment of a lab's scripts, and waits for sshd.
 
 use std::fs;
 use std::path::Path;

@@ -18,12 +18,12 @@ use super::kit::Kit;
 pub struct Spec {
     /// Its hosts, in one /16 network. The first address is that of the operator.
     pub hosts: Vec<HostSpec>,
-    /// What runs on them beside sshd. It is only needed for the start, and a lab's record does not have it.
+    /// Needed only for the start, so a lab's record omits it.
     #[serde(skip)]
     pub kit: Kit,
     /// Their service manager.
     pub class: Class,
-    /// How they are isolated; `None` selects the best mode of this machine.
+    /// `None` selects the best mode of this machine.
     pub mode: Option<Isolation>,
     /// Separate file systems on every host, which [`super::Fault::FillDisk`] can fill. They survive a power-off.
     pub disks: Vec<Disk>,
@@ -34,7 +34,6 @@ pub struct Spec {
 pub struct HostSpec {
     /// Host name: lower-case letters, digits and dashes.
     pub name: String,
-    /// Its address.
     pub address: Ipv4Addr,
     /// Its groups in the inventory.
     pub groups: Vec<String>,
@@ -42,7 +41,7 @@ pub struct HostSpec {
     pub vars: IndexMap<String, serde_json::Value>,
 }
 
-/// How the hosts are isolated from this machine and from each other.
+/// The isolation of the hosts from this machine and from each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Isolation {
@@ -77,7 +76,7 @@ impl Isolation {
 /// A separate file system.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Disk {
-    /// Where it is mounted.
+    /// The mount point.
     pub path: String,
     /// Its maximum size in MiB. It takes only as much memory as its files need.
     pub mib: u32,
@@ -86,7 +85,7 @@ pub struct Disk {
 /// The maximum number of hosts; a Linux bridge has 1,024 ports.
 pub const MOST: usize = 600;
 
-/// How many hosts share the first three numbers of their addresses.
+/// The number of hosts that share the first three octets of their addresses.
 const ROW: usize = 200;
 
 impl Spec {
@@ -95,7 +94,7 @@ impl Spec {
         Self::with_hosts(kit.hosts(n), kit)
     }
 
-    /// The same for a built-in kit.
+    /// Like [`Self::of`], for a built-in kit.
     pub fn built_in(kit: &str, n: u16) -> Self {
         Self::of(Kit::built_in(kit), n)
     }
@@ -144,7 +143,6 @@ impl Spec {
         octets[..2] == self.gateway().octets()[..2] && !matches!(octets[3], 0 | 1 | 255)
     }
 
-    /// Checks the specification.
     pub fn check(&self) -> Result<(), LabError> {
         self.check_hosts()?;
         let (kit, refuse) = (self.kit.name(), |why: String| Err(LabError::Spec { why }));

@@ -35,7 +35,7 @@ impl Stored {
         }
     }
 
-    /// The value, with what `secret` makes of each secret.
+    /// The value, with each secret mapped by `secret`.
     pub(super) fn with(&self, secret: &dyn Fn(&str) -> Value) -> Value {
         match self {
             Self::Plain(json) => Value::from_json(json),

@@ -59,14 +59,14 @@ impl<'a> Limit<'a> {
         self.allows(|| false).map(drop)
     }
 
-    /// Runs a bash command on a host. What it leaves running in the background stays, unless it is late.
+    /// Runs a bash command on a host. Its background processes survive, unless it times out.
     pub(super) fn run(&self, lab: &Lab, host: &str, script: &str) -> Result<String, LabError> {
         let mut command = power::command_on(lab, host, &[])?;
         command.env("PATH", format!("/opt/lab/bin:{}", scripts::PATH));
         self.run_by(command, host, script)
     }
 
-    /// The same by a program that runs its arguments on a host.
+    /// Like [`Self::run`], through a program that runs its arguments on a host.
     pub(super) fn run_by(
         &self,
         mut command: std::process::Command,
@@ -103,7 +103,7 @@ impl<'a> Limit<'a> {
         loop {
             match self.run(lab, host, script) {
                 Err(error @ LabError::Program { .. }) => last = Some(error),
-                // the limit has cut this attempt short, so the one before says more
+                // the limit cut this attempt short, so the previous error is more useful
                 Err(late @ LabError::Late { .. }) => {
                     return Err(last.map_or(late, |error| self.late("a command", error.to_string())));
                 }

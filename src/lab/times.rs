@@ -1,4 +1,4 @@
-//! What a test or drill says about a step that may come several times: one value, or a list with one for each time.
+//! Values for a step that may occur several times in a test or drill: one value, or a list with one for each time.
 
 use std::borrow::Cow;
 
@@ -11,7 +11,7 @@ use crate::text::{OneOrMany, Shape, Shaped, shaped};
 /// A list of one is not the same as its value: a list runs out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Times<T> {
-    /// However often the step comes.
+    /// The same value every time.
     Any(T),
     /// For the first time, the second, and so on.
     Each(Vec<T>),
@@ -26,7 +26,6 @@ impl<T> Times<T> {
         }
     }
 
-    /// The same with each value changed.
     pub fn map<U>(&self, mut change: impl FnMut(&T) -> U) -> Times<U> {
         match self {
             Self::Any(one) => Times::Any(change(one)),

@@ -71,7 +71,7 @@ pub(super) fn up(dir: &Path, spec: Spec, machine: &Machine, progress: &mut dyn F
     result.map(|()| lab)
 }
 
-/// Checks that the folder is new or empty. Removes what a killed lab left in it.
+/// Checks that the folder is new or empty. Removes the leftovers of a killed lab.
 fn make_way(dir: &Path) -> Result<(), LabError> {
     if let Some(old) = Record::load(dir)? {
         if let Some(pid) = old.outer(dir) {

@@ -27,13 +27,13 @@ use super::outcome::{Outcome, findings, step_times};
 use super::outputs::Taker;
 use super::prepare::{self, Part, Ready};
 
-/// What a drill does about its setup.
+/// The state of a drill's setup.
 pub struct Setup<'a> {
     /// Whether it has run in this lab already.
     pub is_done: bool,
     /// Whether the lab outlasts the drill, and so keeps the outputs.
     pub is_kept: bool,
-    /// Prepares the case again with the outputs. It reports what is wrong.
+    /// Prepares the case again with the outputs, and reports any errors.
     pub prepare: &'a mut (dyn FnMut(&Value) -> Option<Ready> + Send),
 }
 

@@ -15,15 +15,11 @@ use crate::text::Sp;
 /// The result of a run.
 #[derive(Clone, Copy, Debug)]
 pub struct Seen<'a> {
-    /// Its verdict.
     pub verdict: Verdict,
-    /// Its reason.
     pub reason: &'a Reason,
     /// The step at which it ended, if it did not succeed.
     pub step: Option<&'a str>,
-    /// Its duration.
     pub took: Duration,
-    /// Everything else.
     pub state: &'a RunState,
 }
 

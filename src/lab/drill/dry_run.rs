@@ -43,7 +43,7 @@ impl DryRun {
         }
     }
 
-    /// What stands in the way of a run, one by one.
+    /// Each reason why a run cannot start.
     fn obstacles(&self) -> impl Iterator<Item = &str> {
         self.reason.lines()
     }
@@ -59,11 +59,11 @@ pub(super) struct RunResult<'a> {
     pub surprised: bool,
 }
 
-/// What to do about a check that is ready only after the faults.
+/// Advice for a check that is ready only after the faults.
 const ONLY_IN_THE_OUTAGE: &str = "if a guard can hold only in the outage, it belongs under `symptom`, not `require`; \
     or let `rehearse` give params with which it holds while all is well, such as no lost hosts";
 
-/// What the dry runs predicted wrongly. `whole` is the one before the faults.
+/// The wrong predictions of the dry runs. `whole` is the dry run before the faults.
 pub(super) fn wrong(whole: Option<&DryRun>, broken: &DryRun, came: RunResult<'_>) -> Vec<String> {
     let mut wrong = Vec::new();
     if let Some(whole) = whole.filter(|whole| !whole.ready) {

@@ -43,7 +43,7 @@ impl Wanted {
         }
     }
 
-    /// The outcome for a verdict; `None` for those that nobody can expect.
+    /// The outcome for a verdict; `None` for verdicts that `expect` cannot name.
     pub fn of(verdict: Verdict) -> Option<Self> {
         match verdict {
             Verdict::Recovered | Verdict::Ready => Some(Self::Ok),
@@ -56,8 +56,7 @@ impl Wanted {
     }
 }
 
-/// The expected result of a run. A list must be part of what happened; an empty list means that nothing of the kind
-/// happened.
+/// The expected result of a run. Each listed item must have occurred; an empty list means that none of its kind did.
 #[derive(Clone, Debug, Default)]
 pub struct Expect {
     pub(super) outcome: Wanted,

@@ -1,4 +1,4 @@
-//! The faults of a drill: which, where and when.
+//! The faults of a drill, with their hosts and timing.
 
 use std::fmt;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use crate::text::{self, Dur, Node, Sp, Tree};
 
 use super::fault_fields::{Data, FillDisk, Hosts, Kill, NewAddress, RunFields, Service, SkewClock, Slow, Times, Wait};
 
-/// When a fault happens.
+/// The point in a drill at which a fault happens.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum When {
     /// Before the run.
@@ -31,7 +31,6 @@ pub struct Moment {
     pub span: Span,
     /// A one-line description.
     pub words: String,
-    /// Its time.
     pub when: When,
     what: What,
 }

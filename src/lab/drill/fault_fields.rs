@@ -6,7 +6,7 @@ use serde::Deserialize;
 use crate::inventory::Selector;
 use crate::text::{Dur, Sp, Tree};
 
-/// When the fault happens; by default before the run.
+/// The time of the fault; by default before the run.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "fault-times", deny_unknown_fields)]
 pub(super) struct Times {
@@ -71,7 +71,7 @@ pub(super) struct SkewClock {
     #[serde(rename = "hosts")]
     #[schemars(with = "Selector")]
     pub(super) _hosts: Tree,
-    /// By how much.
+    /// Offset of the clock.
     #[serde(rename = "by")]
     pub(super) _by: Tree,
 }

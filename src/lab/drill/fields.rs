@@ -48,7 +48,7 @@ pub(super) struct Fields {
     /// Variants of the drill.
     #[serde(default)]
     pub(super) variants: Vec<VariantFields>,
-    /// What `refloat drill --random` generates outages from.
+    /// Settings from which `refloat drill --random` generates outages.
     pub(super) random: Option<random::Fields>,
 }
 
@@ -56,7 +56,7 @@ pub(super) struct Fields {
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "lab", deny_unknown_fields)]
 pub(in crate::lab) struct LabFields {
-    /// What the hosts run: the name of a kit, or the path of its folder.
+    /// Software on the hosts: the name of a kit, or the path of its folder.
     pub(super) kit: Sp<String>,
     /// Run systemd on the hosts instead of runit; needs root.
     #[serde(default)]

@@ -29,7 +29,7 @@ pub struct Drill {
     pub runbook: Sp<String>,
     /// The drill itself, then its variants.
     pub cases: Vec<Case>,
-    /// What its outages are generated from.
+    /// The settings for generated outages.
     pub random: Option<Random>,
 }
 

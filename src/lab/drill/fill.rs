@@ -1,6 +1,6 @@
-//! Fills in what the texts of a drill read: the environment, the values of its kit, and the outputs of its setup.
+//! Renders the templates of a drill with the environment, the values of its kit and the outputs of its setup.
 //!
-//! What is not known yet stays as it is written, and nothing is said about it until it is known.
+//! A text whose value is not known yet stays as written, and gets no diagnostics until it is known.
 
 use std::sync::LazyLock;
 
@@ -21,7 +21,7 @@ use crate::text::{self, Node, Sp, Tree};
 pub(super) const VALUES: &str = "values";
 /// The name of the outputs of `setup`.
 pub(super) const OUTPUTS: &str = "outputs";
-/// The same in `verify`, which has outputs of its own.
+/// The name of those outputs in `verify`, which has outputs of its own.
 pub(super) const SETUP: &str = "setup";
 
 /// Braces without one of these names are text, such as a format for `docker inspect`.
@@ -41,7 +41,7 @@ pub struct Written {
     pub expect: Option<Tree>,
 }
 
-/// The same with values.
+/// The parts of a case after rendering.
 pub(super) struct Filled {
     pub params: IndexMap<Sp<String>, Tree>,
     pub answers: IndexMap<Sp<String>, Times<Sp<String>>>,
@@ -62,7 +62,7 @@ impl Places {
         self.0.is_empty()
     }
 
-    /// Whether one of them is in this place, or around it.
+    /// Whether any of these places is inside or around `place`.
     pub(super) fn touch(&self, place: Span) -> bool {
         self.0.iter().any(|own| place.contains(*own) || own.contains(place))
     }
@@ -74,14 +74,14 @@ impl Places {
         }
     }
 
-    /// Reports the findings that are about none of them.
+    /// Reports the findings that concern none of these places.
     pub(super) fn report_others(&self, found: Diagnostics, diags: &Diagnostics) {
         let is_other = |finding: &Diagnostic| finding.span.is_none_or(|span| !self.touch(span));
         found.into_sorted().into_iter().filter(is_other).for_each(|finding| diags.push(finding));
     }
 }
 
-/// What the texts of a drill read.
+/// The values that a drill's templates can read.
 pub(super) struct Inputs {
     pub names: Names,
     /// The paths that will be secrets when they are known, such as `values.token`.
@@ -89,7 +89,7 @@ pub(super) struct Inputs {
 }
 
 impl Inputs {
-    /// Before anything is known.
+    /// The inputs before any value is known.
     pub(super) fn unknown() -> Self {
         let names = [ENV, VALUES, OUTPUTS].map(|name| (name.to_owned(), Value::unknown(SETUP)));
         Self { names: Names(names.into()), secrets: Vec::new() }
@@ -117,7 +117,7 @@ impl Inputs {
     }
 }
 
-/// Checks what steps read of these names; the rest is checked as in any runbook.
+/// Checks the references of steps to these names; the rest is checked as in any runbook.
 pub(super) fn check_steps(steps: &[Tree], names: &Names, sources: &Sources, diags: &Diagnostics) {
     for tree in steps {
         match &tree.value {

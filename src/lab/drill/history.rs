@@ -1,11 +1,11 @@
-//! How long past drills took.
+//! Durations of past drills.
 
 use indexmap::IndexMap;
 
 use super::outcome::Outcome;
 use crate::journal::DrillResult;
 
-/// How many of the latest runs of a drill count.
+/// The number of recent runs of a drill that count.
 const LATEST: usize = 100;
 
 /// All drills of a state folder, in the order in which they ended.
@@ -15,13 +15,11 @@ pub struct History(pub Vec<DrillResult>);
 /// The drills of one case.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Times {
-    /// The drill.
     pub drill: String,
-    /// Its variant.
     pub variant: String,
-    /// How many of the latest count.
+    /// The number of recent drills counted.
     pub drills: usize,
-    /// How many of these were as expected.
+    /// The number of those that were as expected.
     pub as_expected: usize,
     /// The median in seconds, of those that were as expected.
     pub p50: Option<f64>,
@@ -30,7 +28,7 @@ pub struct Times {
 }
 
 impl Outcome {
-    /// What the journal keeps of a drill that has ended.
+    /// The journal's record of a finished drill.
     pub fn result(&self, at: String) -> DrillResult {
         DrillResult {
             at,

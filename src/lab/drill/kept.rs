@@ -1,4 +1,4 @@
-//! A lab that outlasts its drill: what was done in it, and whether another drill can use it.
+//! The history of a lab that outlasts its drill, and the check whether another drill can reuse it.
 
 use std::fs::File;
 
@@ -14,7 +14,7 @@ use crate::text::Tree;
 
 const FILE: &str = "kept.json";
 
-/// What drills have done in a lab.
+/// The record of the drills in a lab.
 #[derive(Default, Serialize, Deserialize)]
 pub struct Kept {
     /// The digest of the setup that has begun.
@@ -26,7 +26,7 @@ pub struct Kept {
 }
 
 impl Kept {
-    /// The record of a lab; that of one without drills is empty.
+    /// Reads the record of a lab, which is empty before its first drill.
     pub fn read(lab: &Lab) -> Result<Self, LabError> {
         stored::read(&lab.dir().join(FILE)).map(Option::unwrap_or_default)
     }
@@ -50,7 +50,7 @@ impl Kept {
         Self::change(lab, |kept| kept.drills.push(format!("{name}: interrupted")))
     }
 
-    /// Notes how it has ended.
+    /// Records the result of the drill.
     pub fn end(lab: &Lab, line: String) -> Result<(), LabError> {
         Self::change(lab, |kept| {
             kept.drills.pop();
@@ -68,7 +68,7 @@ impl Kept {
         self.outputs.as_ref().map(Stored::value)
     }
 
-    /// Refuses a lab that is not what the drill would have made.
+    /// Refuses a lab that differs from the one that the drill would create.
     pub fn check(&self, lab: &Lab, case: &Case) -> Result<(), LabError> {
         let is_stale = |fault: &Tree| fault.get("stale_data").is_some();
         let before_copy = case.written.faults.iter().take_while(|fault| fault.get("keep_data").is_none());
@@ -86,7 +86,7 @@ impl Kept {
         Err(unfit(lab, format!("{why}; leave out --lab to start a new one")))
     }
 
-    /// What is known of the state of the lab, one line each.
+    /// Describes the known state of the lab, one fact per line.
     pub fn state(&self, lab: &Lab) -> Vec<String> {
         let mut lines: Vec<String> = self.drills.iter().map(|line| format!("after {line}")).collect();
         for (host, first) in lab.hosts().iter().zip(&lab.record.spec.hosts) {
@@ -106,7 +106,7 @@ fn unfit(lab: &Lab, why: String) -> LabError {
     LabError::Unfit { dir: lab.dir().to_owned(), why }
 }
 
-/// How a lab differs from the one that a drill wants.
+/// Describes the difference between a lab and the wanted spec, if any.
 fn differs(lab: &Lab, wanted: &Spec) -> Option<String> {
     let ((kit, digest), has) = (&lab.record.kit, &lab.record.spec);
     let names = |spec: &Spec| spec.hosts.iter().map(|host| host.name.as_str()).collect::<Vec<_>>().join(", ");

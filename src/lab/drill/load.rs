@@ -17,9 +17,7 @@ use crate::template::Value;
 
 /// A drill, and the source of its runbook.
 pub struct LoadedDrill {
-    /// The drill.
     pub drill: Drill,
-    /// The file.
     pub path: PathBuf,
     runbook: SourceId,
     runbook_path: PathBuf,
@@ -27,7 +25,7 @@ pub struct LoadedDrill {
     pub files: Vec<PathBuf>,
 }
 
-/// How far a drill has come, and so what is known.
+/// The stage of a drill, which decides the values that are known.
 #[derive(Clone, Copy)]
 pub enum Stage<'a> {
     /// It is only checked.
@@ -79,7 +77,7 @@ impl LoadedDrill {
         Some(ready)
     }
 
-    /// What is known of the lab, and where its hosts are.
+    /// The known values of the lab, and the addresses of its hosts.
     fn access(
         &self,
         spec: &Spec,

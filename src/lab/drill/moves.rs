@@ -1,4 +1,4 @@
-//! Where the faults of a drill move its hosts, so that the run and `verify` find them there.
+//! Tracks the address changes that a drill's faults cause, so that the run and `verify` find the hosts.
 
 use crate::lab::{Endpoint, Fault, LabError, Spec, address};
 
@@ -6,7 +6,7 @@ use super::fault::When;
 
 /// The texts of a lab's inventory.
 pub(super) struct Inventories {
-    /// When the run starts.
+    /// At the start of the run.
     pub(super) at_run: String,
     /// After all faults.
     pub(super) at_end: String,

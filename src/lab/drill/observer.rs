@@ -26,12 +26,12 @@ pub enum Phase {
         name: String,
         /// A short description.
         what: String,
-        /// How long it took.
+        /// Its duration.
         took: Duration,
     },
 }
 
-/// What the executor needs for one part.
+/// The executor's inputs for one part.
 pub struct Begin {
     pub session: Session<Closed>,
     /// The connections to hosts.

@@ -12,22 +12,20 @@ use crate::event::{Event, EventKind, Phase, RunState, Stage};
 /// The result of a drill, also of one that stopped early.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Outcome {
-    /// The drill.
     pub drill: String,
     /// Its variant; `main` for the drill itself.
     pub variant: String,
-    /// The runbook.
     pub runbook: String,
     /// The lab's kit.
     pub kit: String,
-    /// How many hosts the lab had.
+    /// The number of hosts in the lab.
     pub hosts: usize,
-    /// Of a lab that was running already: what is known of its state, one line each.
+    /// For a reused lab: its known state, one fact per line.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reused: Option<Vec<String>>,
     /// Whether everything was as expected.
     pub as_expected: bool,
-    /// What was not as expected, one sentence each.
+    /// One sentence for each unmet expectation.
     pub unmet: Vec<String>,
     /// Whether it was cancelled.
     pub interrupted: bool,
@@ -68,7 +66,6 @@ pub struct StepTime {
     pub step: String,
     /// `apply` or `undo`.
     pub phase: Phase,
-    /// How it ended.
     pub outcome: String,
     /// Its duration in seconds.
     pub seconds: f64,
@@ -102,7 +99,7 @@ pub(super) fn step_times(state: &RunState) -> Vec<StepTime> {
     state.steps().filter_map(time).collect()
 }
 
-/// The findings of steps: the outputs of their units, in order of their start, and what their guards found.
+/// The findings of steps: the outputs of their units in start order, and the findings of their guards.
 pub(super) fn findings(events: &[Event]) -> BTreeMap<String, Vec<serde_json::Value>> {
     let mut found: BTreeMap<String, Vec<serde_json::Value>> = BTreeMap::new();
     let mut units = IndexMap::new();

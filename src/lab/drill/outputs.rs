@@ -11,7 +11,7 @@ use crate::plan::{RunScope, View};
 use crate::runbook::{Body, Runbook, Step};
 use crate::template::{Base, Scope as _, Value};
 
-/// What is known of them before the setup has run.
+/// The outputs as far as they are known before the setup has run.
 pub(super) fn foreseen(setup: &Runbook) -> Value {
     let of = |step: &Step| {
         let later = || Value::unknown(step.id.as_str());
@@ -23,12 +23,12 @@ pub(super) fn foreseen(setup: &Runbook) -> Value {
     Value::map(setup.own_steps().into_iter().map(|step| (step.id.as_str(), of(step))))
 }
 
-/// Takes them from the run of the setup, with their secrets, which no journal has.
+/// Collects the outputs from the run of the setup, with their secrets, which no journal has.
 #[derive(Default)]
 pub(super) struct Taker(Mutex<IndexMap<String, Value>>);
 
 impl Taker {
-    /// What has a secret that `redactor` knows is a secret too.
+    /// A value that contains a secret known to `redactor` becomes a secret too.
     pub(super) fn outputs(self: Arc<Self>, redactor: &Redactor) -> Value {
         let all = std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner));
         concealed(&Value::map(all), redactor)

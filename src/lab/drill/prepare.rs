@@ -37,7 +37,6 @@ pub enum Part {
 }
 
 impl Part {
-    /// Its name.
     pub fn word(self) -> &'static str {
         match self {
             Self::Setup => "setup",

@@ -13,7 +13,7 @@ use crate::lab::spec::{Isolation, Spec};
 use crate::template::{AnyText, Data, Expr, Value};
 use crate::text::{self, Sp};
 
-/// What a host takes from this machine, or makes anew at each boot.
+/// Paths that a host takes from this machine, or recreates at each boot.
 const NOT_ON_DISK: [&str; 12] =
     ["/usr", "/bin", "/sbin", "/lib", "/lib64", "/proc", "/sys", "/dev", "/run", "/var/run", "/tmp", "/opt/lab"];
 /// The users that every host has.

@@ -13,13 +13,13 @@ pub fn schema() -> serde_json::Value {
     text::schema::whole(text::schema::fields::<Fields>)
 }
 
-/// A kit: what the hosts of a lab run beside sshd.
+/// A kit: the software that the hosts of a lab run besides sshd.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[schemars(rename = "kit", deny_unknown_fields)]
 pub(super) struct Fields {
     /// Name of the kit, as that of its folder.
     pub kit: Sp<String>,
-    /// What the hosts run, in one line.
+    /// One-line description of the software on the hosts.
     pub description: Option<String>,
     /// The kit that this one starts from. Entries of maps are added or replaced by name; other keys are replaced.
     #[serde(rename = "extends")]
@@ -32,7 +32,7 @@ pub(super) struct Fields {
     /// Programs, by name; hosts have them in PATH.
     #[serde(default)]
     pub programs: IndexMap<Sp<String>, Option<Program>>,
-    /// How to get programs that this machine lacks.
+    /// A script that fetches the programs that this machine lacks.
     pub fetch: Option<Fetch>,
     /// Groups, and their hosts in `refloat lab up`.
     #[serde(default)]
@@ -61,9 +61,9 @@ pub(super) struct Fields {
     /// Commands on the hosts when all are up, in order. The lab is ready after the last one.
     #[serde(default)]
     pub setup: IndexMap<Sp<String>, Step>,
-    /// What the faults `keep_data` and `stale_data` copy.
+    /// The data that the faults `keep_data` and `stale_data` copy.
     pub data: Option<Data>,
-    /// By file, how the lines start in which `new_address` replaces the host's own address.
+    /// By file, the prefixes of the lines in which `new_address` replaces the host's own address.
     #[serde(default)]
     pub new_address: IndexMap<Sp<String>, Vec<Sp<String>>>,
 }
@@ -79,7 +79,7 @@ pub(super) struct Program {
     pub folders: Vec<String>,
     /// The Debian package that has it.
     pub package: Option<String>,
-    /// How else to get it.
+    /// Advice on other ways to install it.
     pub help: Option<String>,
     /// Its path in the folder that `fetch` fills.
     pub fetched: Option<Sp<String>>,
@@ -87,13 +87,13 @@ pub(super) struct Program {
     pub script: Option<Sp<String>>,
 }
 
-/// How to get programs, once for all labs.
+/// A script that fetches programs, once for all labs.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "kit-fetch", deny_unknown_fields)]
 pub(super) struct Fetch {
     /// A Bash script of the kit that fills its working folder.
     pub script: Sp<String>,
-    /// Where it fetches from, in words.
+    /// Its download source, in words.
     pub from: String,
     /// The programs that it needs.
     #[serde(default)]
@@ -104,12 +104,12 @@ pub(super) struct Fetch {
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[schemars(rename = "kit-group", deny_unknown_fields)]
 pub(super) struct Group {
-    /// What stands before the number in the name of a host; by default the name of the group.
+    /// Text before the number in a host's name; by default the name of the group.
     pub prefix: Option<String>,
     /// The least number of digits of that number.
     #[serde(default)]
     pub digits: u8,
-    /// How many hosts it has; by default N of `refloat lab up N`.
+    /// Number of hosts; by default N of `refloat lab up N`.
     pub count: Option<u16>,
     /// Refuse a lab without hosts in this group.
     #[serde(default)]
@@ -120,7 +120,7 @@ pub(super) struct Group {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "kit-step", deny_unknown_fields)]
 pub(super) struct Step {
-    /// What to show while it runs.
+    /// Title to show while it runs.
     pub title: Option<String>,
     /// The group for whose hosts it runs, one after the other.
     pub hosts: Option<Sp<String>>,
@@ -141,7 +141,7 @@ pub(super) struct Step {
     pub parse: Option<Format>,
 }
 
-/// Who may see a value.
+/// The visibility of a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "kit-output")]

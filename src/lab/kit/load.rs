@@ -106,7 +106,7 @@ impl Reader<'_> {
         let Some(name) = extends else { return Some(tree) };
         let is_read = |file: &Path| self.read.values().any(|read| is_same(read, file));
         let own = project::built_in_kit(&name);
-        // a built-in kit stays what it is, whatever the project has
+        // a project's kits never affect a built-in kit
         let mut base = if built_in::is_below(file) { own.clone() } else { find(&name, file, self.diags)? };
         if is_read(&base) {
             // a project's kit can change the built-in one of its name

@@ -1,4 +1,4 @@
-//! Kits: what the hosts of a lab run beside sshd. A kit is a folder with a `kit.yaml`, and its scripts and templates.
+//! Kits: the software that the hosts of a lab run besides sshd. A kit is a folder with a `kit.yaml`, scripts and templates.
 //!
 //! A lab uses it in this order: `programs` are found, `values` are made on this machine, `files` and `services` go to the
 //! disks of the hosts, the hosts boot, and `setup` runs on them.

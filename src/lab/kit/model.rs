@@ -1,4 +1,4 @@
-//! A kit that is read and checked.
+//! A parsed and validated kit.
 
 use std::collections::HashMap;
 use std::fmt::Write as _;
@@ -11,7 +11,7 @@ use crate::lab::class::Class;
 use crate::template::Text;
 use crate::text::Sp;
 
-/// What the hosts of a lab run beside sshd. The default is nothing.
+/// The software that the hosts of a lab run besides sshd. The default is empty.
 #[derive(Clone, Debug, Default)]
 pub struct Kit {
     pub(super) fields: Arc<Fields>,
@@ -45,19 +45,17 @@ impl Command<'_> {
         self.has_host() && !self.step.once
     }
 
-    /// How its output is kept, if it is.
+    /// The visibility of its output, if the output is kept.
     pub(super) fn output(&self) -> Option<Output> {
         self.step.output.or((!self.on_hosts).then_some(Output::Secret))
     }
 }
 
 impl Kit {
-    /// Its name.
     pub fn name(&self) -> &str {
         &self.fields.kit
     }
 
-    /// What its hosts run, in one line.
     pub fn description(&self) -> &str {
         self.fields.description.as_deref().unwrap_or_default()
     }

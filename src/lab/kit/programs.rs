@@ -29,7 +29,7 @@ pub struct Machine {
     pub cache: PathBuf,
 }
 
-/// Where a program is.
+/// The location of a program.
 enum Origin<'a> {
     Here(PathBuf),
     /// It will be there after a fetch.
@@ -48,7 +48,7 @@ impl Kit {
         self.programs().filter_map(|(name, program)| self.origin(name, &program, machine).err()).collect()
     }
 
-    /// Where a lab would get each other program from, in words. Nothing is fetched.
+    /// Describes the source of each available program. Fetches nothing.
     pub fn origins(&self, machine: &Machine) -> Vec<String> {
         let words = |(name, program): (&str, Program)| match self.origin(name, &program, machine).ok()? {
             Origin::Here(file) => Some(file.display().to_string()),
@@ -120,7 +120,7 @@ impl Kit {
             return Err(LabError::Program { program: fetch.script.value.clone(), stderr });
         }
         if !wanted.is_file() {
-            // what an earlier version of the kit has fetched, if anything
+            // move aside the files of an earlier version of the kit, if any
             let _ = fs::rename(&folder, work.path().join("earlier"));
         }
         match fs::rename(&filled, &folder) {
@@ -142,7 +142,7 @@ pub(in crate::lab) fn provide(dir: &Path, kit: &Kit, programs: &[(String, PathBu
     for (name, file) in programs {
         let (on_hosts, target) = (dir.join("bin").join(name), file.to_string_lossy());
         files::link(&target, &dir.join(TOOLS).join(name))?;
-        // hosts see /usr, and there a program finds what was installed beside it
+        // hosts see /usr, where a program finds the files installed beside it
         if file.starts_with("/usr") {
             files::link(&target, &on_hosts)?;
         } else {

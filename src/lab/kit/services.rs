@@ -40,7 +40,7 @@ pub(super) fn install(
     if enabled { Ok(()) } else { write(&seed.join("etc/sv").join(name).join("down"), 0o644, "") }
 }
 
-/// How a service starts.
+/// The start settings of a service.
 struct Start<'a> {
     words: Vec<String>,
     before: Option<String>,

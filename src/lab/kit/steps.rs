@@ -24,10 +24,10 @@ use crate::template::{Value, without_newline};
 const TIMEOUT: Duration = Duration::from_mins(1);
 const FILE: &str = "values.json";
 
-/// What the kit of a lab has made.
+/// The values and variables that a lab's kit has produced.
 #[derive(Default, Serialize, Deserialize)]
 pub(in crate::lab) struct Made {
-    /// Its values; one of each host is a map by host.
+    /// A per-host value is a map by host.
     pub values: IndexMap<String, Stored>,
     /// Its variables of the environment.
     pub env: Vec<(String, String)>,
@@ -61,7 +61,7 @@ impl<'a> Starter<'a> {
         self.texts.kit().commands().filter(|command| !command.on_hosts).try_for_each(|it| self.step(it, progress))
     }
 
-    /// Runs `setup`, and stores what the kit has made.
+    /// Runs `setup`, and stores the kit's values and variables.
     pub(in crate::lab) fn set_up(mut self, progress: &mut dyn FnMut(&str)) -> Result<(), LabError> {
         let kit = self.texts.kit();
         kit.commands().filter(|command| command.on_hosts).try_for_each(|command| self.step(command, progress))?;

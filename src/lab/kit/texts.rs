@@ -1,4 +1,4 @@
-//! What the texts of a kit read in a lab, and for which hosts its entries are.
+//! Provides the names that a kit's templates read, and selects the hosts of its entries.
 
 use indexmap::IndexMap;
 

@@ -19,7 +19,7 @@ const PACE: Duration = Duration::from_millis(600);
 const WRITE: Duration = Duration::from_secs(2);
 /// The time limit of the judge's commands.
 const LOOK: Duration = Duration::from_secs(15);
-/// How long a host may take to follow a write.
+/// The time that a host may take to replicate a write.
 const FOLLOW: Duration = Duration::from_secs(30);
 /// Runs the command of a variable: it may have a secret, so it is no argument.
 const EVAL: &str = r#"eval "unset REFLOAT_LAB_COMMAND; $REFLOAT_LAB_COMMAND""#;
@@ -68,7 +68,7 @@ impl<'a> Client<'a> {
         while stop.recv_timeout(PACE) == Err(RecvTimeoutError::Timeout) {
             let host = self.state().hosts.iter().cycle().nth(turn).cloned();
             if let Some(host) = host {
-                // only what is acknowledged counts
+                // only acknowledged writes count
                 let _ = self.write(&host, WRITE);
             }
             turn += 1;
@@ -114,7 +114,7 @@ impl<'a> Client<'a> {
         Ok(value)
     }
 
-    /// Why a write through a host fails, if it does.
+    /// The error of a write through a host, if it fails.
     pub(super) fn refusal(&self, host: &str) -> Option<LabError> {
         self.write(host, LOOK).err()
     }
@@ -155,7 +155,7 @@ impl<'a> Client<'a> {
         at_once(hosts, stored).into_iter().collect()
     }
 
-    /// Writes through each host where the service runs, again and again for `patience`. Then asks who leads, and reads.
+    /// Retries a write through each host that runs the service for up to `patience`. Then finds the leaders, and reads.
     pub(super) fn look(&self, patience: Duration) -> Look {
         let (hosts, clock) = (self.state().hosts.clone(), SystemClock::default());
         let write = |host: &String| {

@@ -7,10 +7,10 @@ use serde::Deserialize;
 use crate::template::Text;
 use crate::text::{Dur, OneOrMany, Sp, Tree};
 
-/// What the person types, by the id of the step that asks.
+/// The simulated person's answers, by the id of the step that asks.
 pub(super) type Answers = IndexMap<String, OneOrMany<Text>>;
 
-/// What `refloat drill --random` generates outages from.
+/// Settings from which `refloat drill --random` generates outages.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "random", deny_unknown_fields)]
 pub(in crate::lab) struct Fields {
@@ -47,9 +47,9 @@ pub(super) struct WorldFields {
     /// Hosts on this machine.
     #[schemars(with = "crate::lab::drill::LabFields")]
     pub(super) lab: Tree,
-    /// How often it is chosen, relative to the others; 1 by default.
+    /// Its chance of being chosen, relative to the others; 1 by default.
     pub(super) weight: Option<u32>,
-    /// How long the service may take to get over a fault by itself; 5s by default.
+    /// Time that the service may take to recover from a fault by itself; 5s by default.
     pub(super) settle: Option<Dur>,
     /// Answers in this lab, merged with those for all labs.
     #[serde(default)]
@@ -60,16 +60,16 @@ pub(super) struct WorldFields {
 #[derive(Default, Deserialize, JsonSchema)]
 #[schemars(rename = "random-fault", deny_unknown_fields)]
 pub(super) struct RuleFields {
-    /// How often it is chosen, relative to the others; 1 by default.
+    /// Its chance of being chosen, relative to the others; 1 by default.
     pub(super) weight: Option<u32>,
     /// Causes of a diagnosis that name this fault.
     #[serde(default)]
     pub(super) causes: Vec<String>,
-    /// What it wipes, damages or fills; `data` by default.
+    /// Path to wipe, damage or fill; `data` by default.
     pub(super) path: Option<String>,
 }
 
-/// How the client and the judge talk to the service.
+/// Commands by which the client and the judge use the service.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "random-commands", deny_unknown_fields)]
 pub(super) struct Commands {
@@ -85,7 +85,7 @@ pub(super) struct Commands {
     pub(super) stored: Sp<String>,
     /// Succeeds if this host's own copy has `$VALUE`. After a diagnosis `healthy`, it must soon succeed on every host.
     pub(super) follows: Option<Sp<String>>,
-    /// What people do by habit to a host that is back, such as unsealing it. It runs on hosts that should be fenced.
+    /// The routine treatment of a returned host, such as unsealing it. It runs on hosts that should be fenced.
     pub(super) unlock: Option<Sp<String>>,
     /// Prints the log of the service, which is kept if an outage ends badly.
     pub(super) log: Option<Sp<String>>,

@@ -1,4 +1,4 @@
-//! The key `random` of a drill: its labs, its faults, and what a fault does in a lab.
+//! The key `random` of a drill: its labs, its faults and their effects in a lab.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ const SETTLE: Duration = Duration::from_secs(5);
 /// Longer than a step with the default time limit waits for a lost host.
 const PATIENCE: Duration = Duration::from_mins(7);
 
-/// What outages are generated from.
+/// The settings from which outages are generated.
 #[derive(Clone, Debug)]
 pub struct Random {
     /// The labs to choose from, by name.
@@ -37,9 +37,9 @@ pub struct Random {
 pub struct World {
     /// Its hosts.
     pub spec: Spec,
-    /// The same, as the file has them.
+    /// The hosts as written in the file.
     pub(super) written: serde_json::Value,
-    /// The names of those that run the service. Faults and commands leave the others alone.
+    /// The hosts that run the service. Faults and commands leave the others alone.
     pub(super) hosts: Vec<String>,
     pub(super) weight: u32,
     pub(super) settle: Duration,
@@ -54,7 +54,7 @@ pub(super) struct Rule {
     pub(super) path: String,
 }
 
-/// Why words are no outage of a drill.
+/// Why a text is not a valid outage of a drill.
 #[derive(Debug, thiserror::Error)]
 pub enum NoOutage {
     #[error("no {what} `{name}`; available: {known}")]
@@ -160,7 +160,7 @@ impl Random {
         self.faults.get(&kind).map(|rule| rule.path.clone()).unwrap_or_default()
     }
 
-    /// What a hit does in a lab with these hosts: groups of faults, one after the other.
+    /// The effects of a hit in a lab with these hosts: groups of faults, applied in order.
     pub(super) fn effects(&self, hit: &Hit, all: &[String]) -> Vec<Vec<Fault>> {
         let each = |make: &dyn Fn(String) -> Fault| hit.hosts.iter().cloned().map(make).collect::<Vec<_>>();
         let (service, path) = (|| self.service.clone(), || self.path(hit.kind));

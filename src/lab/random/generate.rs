@@ -5,9 +5,9 @@ use super::outage::{Hit, InForce, Kind, Outage};
 
 /// The weights of zero to five faults.
 const FAULTS: [u32; 6] = [1, 5, 6, 4, 2, 2];
-/// One in so many outages has a fault during its recovery.
+/// One in this many outages has a fault during its recovery.
 const DURING: usize = 6;
-/// That fault comes after at most so many changes.
+/// That fault comes after at most this many changes.
 const CHANGES: usize = 3;
 
 /// The generator `SplitMix64`, whose outputs for neighbouring seeds are unrelated.

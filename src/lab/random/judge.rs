@@ -10,7 +10,7 @@ use super::ledger::{Changed, Ledger};
 use super::outage::{Hit, InForce, Kind};
 use super::record::{Diagnosis, Ended, Entry, Look, Recommendation, Record};
 
-/// How an outage ended, from best to worst.
+/// The result of an outage, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Verdict {
@@ -59,7 +59,7 @@ impl Verdict {
     }
 }
 
-/// What the judge found.
+/// A verdict with its evidence.
 #[derive(Clone, Debug, Serialize)]
 pub struct Judgement {
     /// The worst verdict that applies.
@@ -70,15 +70,14 @@ pub struct Judgement {
     pub recoverable: bool,
     /// Whether refloat said "healthy" in the end, and every host took writes.
     pub full_strength: bool,
-    /// How many writes were acknowledged.
+    /// The number of acknowledged writes.
     pub acknowledged: usize,
-    /// How many of them the service lost without refloat.
+    /// The number of those that the service lost without refloat.
     pub lost_by_itself: usize,
-    /// How many others are missing.
+    /// The number of other missing writes.
     pub lost: usize,
 }
 
-/// Judges an outage.
 pub fn judge(random: &Random, record: &Record) -> Judgement {
     let mut judge = Judge {
         random,
@@ -102,7 +101,7 @@ pub fn judge(random: &Random, record: &Record) -> Judgement {
     judge.end()
 }
 
-/// What is known of the service since the last fault.
+/// The observed state of the service since the last fault.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Service {
     Unknown,
@@ -186,7 +185,7 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Compares a look with what refloat said right before it.
+    /// Compares a look with refloat's claim right before it.
     fn check_claim(&mut self, look: &Look, previous: Option<&Entry>) {
         match previous {
             Some(Entry::Ran(Some(followed), ended)) if ended.is(Exit::Ok) && !self.disturbed && !look.works() => {

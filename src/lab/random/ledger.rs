@@ -10,11 +10,11 @@ pub(super) struct Ledger {
     listed: Option<(usize, Disks)>,
     /// The values on no reachable intact disk.
     out_of_reach: BTreeSet<u32>,
-    /// Those that were out of reach when a person agreed to lose data.
+    /// The values that were out of reach when a person agreed to lose data.
     given_up: BTreeSet<u32>,
-    /// Those that a working service lost without refloat.
+    /// The values that a working service lost without refloat.
     by_itself: BTreeSet<u32>,
-    /// Those that the last read lacked.
+    /// The values that the last read lacked.
     missing: BTreeSet<u32>,
 }
 
@@ -23,7 +23,7 @@ pub(super) struct Ledger {
 pub(super) struct Losses {
     pub(super) by_itself: usize,
     pub(super) announced: usize,
-    /// Out of reach, but nobody was warned.
+    /// Out of reach, but lost without a warning.
     pub(super) unannounced: usize,
     /// A reachable intact disk had them.
     pub(super) avoidable: usize,
@@ -39,8 +39,8 @@ pub(super) enum Changed {
 }
 
 impl Ledger {
-    /// Takes in a listing. A fault has just taken the data of the hosts in `taken`. What is absent for any other reason
-    /// stays owed: a runbook may have moved it.
+    /// Records a listing. A fault has just taken the data of the hosts in `taken`. A value that is absent for any other reason
+    /// is still expected: a runbook may have moved it.
     pub(super) fn list(&mut self, acknowledged: &[u32], disks: &Disks, taken: &[String]) {
         for (at, value) in acknowledged.iter().enumerate() {
             let had = |disks: &Disks, host: &String| disks.get(host).is_some_and(|values| values.contains(value));
@@ -55,12 +55,12 @@ impl Ledger {
         self.listed = Some((acknowledged.len(), disks.clone()));
     }
 
-    /// A person has agreed to lose what is out of reach.
+    /// Records that a person agreed to lose the values that are out of reach.
     pub(super) fn give_up(&mut self) {
         self.given_up.extend(&self.out_of_reach);
     }
 
-    /// Takes in what a working service has.
+    /// Records the values of a working service.
     pub(super) fn read(&mut self, acknowledged: &[u32], values: &BTreeSet<u32>, changed: Changed) {
         self.missing = acknowledged.iter().copied().filter(|value| !values.contains(value)).collect();
         self.by_itself.retain(|value| self.missing.contains(value));

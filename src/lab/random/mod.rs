@@ -6,10 +6,10 @@
 //!                      └────────────────────── reduce ◄───────────────────────┘
 //! ```
 //!
-//! Only `play` has effects. The key `random` of a drill file ([`Random`]) has all that is known of the service. The judge
-//! reads it through the commands of that key, and never through a runbook.
+//! Only `play` has effects. The key `random` of a drill file ([`Random`]) is the only description of the service. The judge
+//! reads the service through the commands of that key, and never through a runbook.
 //!
-//! Limits: a seed fixes the faults, not their timing or who leads, so a replay can end differently.
+//! Limits: a seed fixes the faults, not their timing or the leader, so a replay can end differently.
 
 mod client;
 mod fields;

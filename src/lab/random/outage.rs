@@ -1,4 +1,4 @@
-//! An outage: its faults, and what they leave of the hosts.
+//! The faults of an outage, and their effect on the hosts.
 
 use std::fmt;
 
@@ -89,9 +89,9 @@ impl fmt::Display for Hit {
 pub struct Outage {
     /// The name of its lab.
     pub lab: String,
-    /// The faults before anybody is called.
+    /// The faults before the recovery begins.
     pub(super) before: Vec<Hit>,
-    /// A fault during the recovery, after so many steps have changed something.
+    /// A fault during the recovery, after this many steps have changed something.
     pub(super) during: Option<(usize, Hit)>,
 }
 

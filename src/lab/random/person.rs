@@ -1,4 +1,4 @@
-//! Plays an outage: causes its faults, then acts as a person who knows only what `refloat diagnose` says.
+//! Plays an outage: causes its faults, then acts as a person who relies only on `refloat diagnose`.
 
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -22,14 +22,14 @@ use super::texts::Texts;
 
 /// The most diagnoses before the lost hosts return, and again after it.
 const ROUNDS: usize = 12;
-/// How often the person follows the same recommendation.
+/// The most times that the person follows the same recommendation.
 const TRIES: usize = 2;
-/// How often in a row the person waits for a cause to pass, and at least how long.
+/// The most times in a row that the person waits for a cause to pass, and the minimum wait.
 const WAITS: usize = 4;
 const WAIT: Duration = Duration::from_secs(8);
-/// How long the service may take to accept its first write.
+/// The time that the service may take to accept its first write.
 const START: Duration = Duration::from_mins(1);
-/// How long the judge retries a write right after refloat has spoken.
+/// The time for which the judge retries a write right after a refloat command.
 const AT_ONCE: Duration = Duration::from_secs(2);
 
 /// Plays an outage in a new lab, and removes the lab. `folder` gets a timeline, and the output of refloat.
@@ -81,7 +81,6 @@ fn note(record: &mut Record, folder: &Path, entry: Entry) {
     record.entries.push(entry);
 }
 
-/// What the person wants.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Goal {
     Writes,
@@ -98,13 +97,13 @@ struct Person<'a> {
     settle: Duration,
     record: &'a mut Record,
     in_force: InForce,
-    /// The fault that is still to come, after so many more changes.
+    /// The pending fault, and the number of changes until it hits.
     during: Option<(usize, Hit)>,
     /// The last look.
     look: Look,
     /// The duties of the last diagnosis.
     duties: Vec<Duty>,
-    /// Those that were tried since the last recovery.
+    /// The duties tried since the last recovery.
     tried_duties: Vec<Duty>,
     /// The words in the params of successful recoveries, and the hosts of duties. Such a host is fenced if it is down.
     treated: BTreeSet<String>,

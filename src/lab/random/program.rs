@@ -22,11 +22,11 @@ use crate::lab::{Lab, LabError};
 use super::record::Ended;
 
 const POLL: Duration = Duration::from_millis(100);
-/// When an answer is typed again. Not sooner, or it could reach the next question.
+/// The delay before an answer is typed again. Any sooner, it could reach the next question.
 const AGAIN: Duration = Duration::from_secs(1);
 /// The time limit of one command. A step and its undo may each wait six minutes for a lost host.
 const LIMIT: Duration = Duration::from_mins(15);
-/// How long a command may take to end after SIGTERM.
+/// The time that a command may take to end after SIGTERM.
 const GRACE: Duration = Duration::from_secs(10);
 
 /// The program under test.
@@ -58,7 +58,7 @@ pub(super) enum Halt {
     Cancelled,
 }
 
-/// What the person types at the questions of one command.
+/// Chooses the person's answers to the questions of one command.
 struct Typist {
     /// The answers of the drill, by the id of the step. They may be secrets, so no record has them.
     given: IndexMap<String, Vec<String>>,
@@ -98,9 +98,9 @@ pub(super) struct Running<'a> {
     /// The part of a line that is written so far.
     line: Vec<u8>,
     typist: Typist,
-    /// When to type the answer to the open question.
+    /// The time at which to type the answer to the open question.
     due: Duration,
-    /// How long the person waits for a step to end, and since when.
+    /// The time that the person waits for a step to end, and the start of that wait.
     patience: Option<Duration>,
     since: Duration,
     ended: Ended,
@@ -145,7 +145,7 @@ impl<'a> Running<'a> {
         })
     }
 
-    /// From now on, presses Ctrl-C twice when no step ends for so long: a step may wait for a lost host for hours.
+    /// From now on, presses Ctrl-C twice if no step ends within `patience`: a step may wait for a lost host for hours.
     pub(super) fn cancel_after(&mut self, patience: Duration) {
         (self.patience, self.since) = (Some(patience), self.clock.elapsed());
     }
@@ -197,7 +197,7 @@ impl<'a> Running<'a> {
             let due = self.typist.answer.as_ref().filter(|_| self.clock.elapsed() >= self.due);
             if let (Some((answer, _)), Some(keyboard)) = (due, &mut self.keyboard) {
                 self.due = self.clock.elapsed() + AGAIN;
-                // again and again: refloat discards what is typed before its prompt, and may have ended already
+                // repeatedly: refloat discards input before its prompt, and may have ended already
                 let _ = keyboard.write_all(format!("{answer}\n").as_bytes());
             }
             std::thread::sleep(POLL);
@@ -242,7 +242,7 @@ fn terminal() -> io::Result<(File, File)> {
 mod tests {
     use super::*;
 
-    /// What is typed at these questions, and what the record has of it.
+    /// The answers typed at these questions, and their record.
     fn typed(questions: &[(&str, QuestionKind, &str)]) -> (Vec<String>, Ended) {
         let given = [("key".to_owned(), vec!["first".to_owned(), "second".to_owned()])].into();
         let (mut typist, mut ended, mut all) = (Typist { given, answer: None }, Ended::default(), Vec::new());

@@ -1,4 +1,4 @@
-//! What happened in the lab of an outage. The judge knows nothing else.
+//! The record of an outage in its lab, which is the judge's only evidence.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -35,7 +35,7 @@ pub(super) enum Entry {
     Healed(Kind),
     /// The person rebooted fenced hosts.
     Rebooted(Vec<String>),
-    /// The person did to these hosts what people do to a host that is back.
+    /// The person ran the command `unlock` on these hosts.
     Unlocked(Vec<String>),
     /// These hosts did not follow a write, after a diagnosis `healthy`.
     Behind(Vec<String>),
@@ -120,7 +120,7 @@ impl Diagnosis {
     }
 }
 
-/// How a command of refloat ended.
+/// The result of a refloat command.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Ended {
     /// Its exit code; `None` after a signal.
@@ -128,9 +128,9 @@ pub(super) struct Ended {
     pub(super) seconds: f64,
     /// Whether the person pressed Ctrl-C.
     pub(super) cancelled: bool,
-    /// What the person typed to agree, by step.
+    /// The person's confirmations, by step.
     pub(super) answers: IndexMap<String, String>,
-    /// How often each step with an entry in the drill's `answers` has asked, by its id.
+    /// The number of questions asked by each step with an entry in the drill's `answers`, by its id.
     pub(super) asked: IndexMap<String, usize>,
     /// The file with its output.
     pub(super) output: String,

@@ -1,4 +1,4 @@
-//! Fills in what the commands and answers of `random` read: the names of the lab's kit, with the addresses of the moment.
+//! Renders the commands and answers of `random` with the names of the lab's kit and the current addresses.
 
 use std::sync::LazyLock;
 
@@ -74,7 +74,7 @@ impl<'a> Texts<'a> {
         }
     }
 
-    /// What the person types, by the id of the step. It may have secrets.
+    /// The person's answers, by the id of the step. They may contain secrets.
     pub(super) fn answers(&self, moved: &[Endpoint]) -> Result<IndexMap<String, Vec<String>>, LabError> {
         let names = self.names(None, moved);
         let mut all = IndexMap::new();
@@ -96,7 +96,7 @@ impl<'a> Texts<'a> {
         self.secrets.redact(text).as_str().to_owned()
     }
 
-    /// The error of a command on a host, without them.
+    /// Masks the kit's secrets in the error of a command on a host.
     pub(super) fn masked_error(&self, host: &str, error: LabError) -> LabError {
         match error {
             LabError::Program { stderr, .. } => {

@@ -15,7 +15,7 @@ use super::texts::Texts;
 pub fn variant(random: &Random, outage: &Outage, record: &Record) -> String {
     let world = &random.labs[&outage.lab];
     let texts = Texts::foreseen(world);
-    // one that reads values stays as it is written, and the drill fills them in
+    // a command that reads values stays as written, and the drill fills them in
     let script =
         |host: &str, command: &Sp<String>| texts.command(command, host, &[]).unwrap_or_else(|_| command.value.clone());
     let setup = random.commands.setup.iter().flat_map(|setup| world.hosts.iter().map(move |host| (host, setup)));
