@@ -1,4 +1,4 @@
-//! The one integration binary. Each folder is named for what it tests; `support` has what they share.
+//! The single integration test binary. Each folder is named for its subject; `support` has the shared helpers.
 
 mod actions;
 mod cli;

@@ -1,4 +1,4 @@
-//! Who is measured, and what each is given: the same work in its own words, in its best reasonable configuration.
+//! The tools under comparison. Each gets the same work in its own language, in its best reasonable configuration.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};

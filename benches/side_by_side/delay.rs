@@ -1,4 +1,4 @@
-//! A long way to a host: a relay on loopback that holds everything back, in both directions.
+//! Simulates network latency with a loopback relay that delays both directions.
 
 use std::io::{Read as _, Write as _};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};

@@ -1,4 +1,4 @@
-//! The hosts: refloat's own lab without anything on it but sshd, each host with its own namespaces.
+//! The benchmark's hosts: a lab that runs only sshd, each host in its own namespaces.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};

@@ -1,4 +1,4 @@
-//! The hosts of one workload: where each listens, the files by which contenders find them, and their home folders.
+//! The hosts of one workload: their addresses, inventory files and home folders.
 
 use std::fmt::Write as _;
 use std::fs;

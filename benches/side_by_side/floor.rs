@@ -1,5 +1,5 @@
-//! The floor: one OpenSSH connection for each host, one channel for each command, all hosts of a step at once, a barrier
-//! after each step. Nothing is claimed, journalled, rendered or looked at; output is read and thrown away.
+//! The baseline ("floor"): one OpenSSH connection per host, one channel per command, all hosts of a step at once, and a barrier
+//! after each step. Nothing is claimed, journalled, rendered or checked; output is read and discarded.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -1,9 +1,8 @@
-//! Refloat beside the floor and its peers, on a farm of real sshds that it makes itself.
+//! Benchmarks refloat against a baseline and its peers, on a farm of real sshds.
 //!
-//! The floor is what a program must at least do that opens a channel of one OpenSSH connection for every command, with
-//! nothing written down and nothing guarded ([`floor`]). Contenders run in turns within one call, every run cold, and what
-//! they did is looked up on the hosts afterwards ([`fleet`]). A wall time by itself says little on a busy machine: read the
-//! ratio to the floor of the same round.
+//! The baseline ([`floor`]) is the least work for a program that opens a channel of one OpenSSH connection for every command,
+//! without a journal or guards. Contenders take turns within one call, every run is cold, and their effects are verified on the
+//! hosts afterwards ([`fleet`]). Wall time alone says little on a busy machine: read the ratio to the floor of the same round.
 //!
 //! `cargo bench --bench side_by_side -- --help`, or `make bench` for all of it.
 

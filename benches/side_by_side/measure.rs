@@ -1,8 +1,8 @@
-//! One run of a command: how long it took, what it cost this machine, what memory it had.
+//! Measures the wall time, CPU time and memory of one run of a command.
 //!
-//! Processor time is that of all that the command started on this side, ssh masters that it left behind too: this process
-//! adopts orphans, ends them when the command has ended, and takes their times. What the hosts spend is not in it. The
-//! memory is the largest resident set of the command's own process, looked at every 10 ms.
+//! CPU time covers every process that the command started on the controller, including leftover ssh masters: this process
+//! adopts orphans, ends them after the command, and adds their times. It excludes the hosts. Memory is the peak resident set of
+//! the command's own process, sampled every 10 ms.
 
 use std::fs::File;
 use std::path::Path;

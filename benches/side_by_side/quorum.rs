@@ -1,5 +1,5 @@
-//! The dry run of quorum-loss: the shipped runbook itself, and for each peer the same asks, the same file and the same
-//! services in its own words. The datacenter is played ([`play`]): so many Consuls would be measured more than their dry run.
+//! The dry run of quorum-loss: the shipped runbook, and for each peer the same queries, file and services in its own language.
+//! The datacenter is simulated ([`play`]), since that many real Consuls would dominate the measurement.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,4 @@
-//! The results, for people and for programs.
+//! Prints the results as a table and as JSON.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;

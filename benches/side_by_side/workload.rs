@@ -1,4 +1,4 @@
-//! What is measured, and how it is told that it was done.
+//! The workloads, and the checks that they were done.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
-//! Three answers: yes or no, "there is none", and "it could not be asked". The last makes no guard hold, however it is
-//! phrased, and its reason is what people read.
+//! Probes have three results: an answer, "there is none", and no answer. No answer never satisfies a guard, however it is
+//! phrased, and its reason is shown.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Write as _};

@@ -1,4 +1,4 @@
-//! Hosts behind `podman exec`, real containers: steps in them, and their engine's log around a step.
+//! Real containers as hosts, through `podman exec`: steps in them, and watches of their engine's log.
 
 use std::fs;
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! `edit` on real files: the diff, what stays, refusals and undo. What becomes of the bytes is tested beside the code.
+//! `edit` on real files: diffs, preserved content, refusals and undo. Unit tests cover the byte-level changes.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

@@ -1,4 +1,4 @@
-//! How runs end: what was changed, who was left out, and a person who ends it.
+//! The end of a run: its verdict, reported changes, skipped hosts and cancellation.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::Stdio;

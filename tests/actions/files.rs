@@ -1,4 +1,4 @@
-//! What a `file` holds: a value as JSON or YAML, or a file that is sent as it is.
+//! The content of a `file`: a value as JSON or YAML, or a file that is sent unchanged.
 
 use std::fs;
 

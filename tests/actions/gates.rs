@@ -1,4 +1,4 @@
-//! `ask` and `manual`: who answers, what counts, what opens itself.
+//! `ask` and `manual`: answers, their validation, and gates that pass by themselves.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};

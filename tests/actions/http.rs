@@ -1,4 +1,4 @@
-//! `http` as an action: what is sent, which answers are good, and what is said of a request without one.
+//! `http` as an action: requests, accepted responses, and the outcome without a response.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpListener;

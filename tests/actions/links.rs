@@ -1,4 +1,4 @@
-//! Steps that take their own connection away, or the host.
+//! Steps that drop their own connection or reboot the host.
 
 use std::fs;
 use std::path::Path;

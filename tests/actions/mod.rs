@@ -1,5 +1,4 @@
-//! Each action by the real program, on this machine: what it does, what it refuses, that the second time changes nothing,
-//! and what a plan shows of it beforehand.
+//! Each action through the real binary, on this machine: effects, refusals, idempotence and plans.
 
 mod answers;
 mod asides;

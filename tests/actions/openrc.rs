@@ -1,5 +1,5 @@
-//! `service` with Debian's OpenRC, in namespaces in which nothing else manages services. It is the real one, up to what starts
-//! a process in the background: here that is dpkg's start-stop-daemon, which tells OpenRC nothing of it. Alpine's does.
+//! `service` with Debian's real OpenRC, in namespaces without another service manager. Daemons are started by dpkg's
+//! start-stop-daemon, which, unlike Alpine's, does not report them to OpenRC.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};

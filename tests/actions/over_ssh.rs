@@ -1,4 +1,4 @@
-//! The same actions on the far side of a real sshd.
+//! The actions on a host behind a real sshd.
 
 use std::fs;
 use std::io::{Read as _, Write as _};

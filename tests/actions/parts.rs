@@ -1,5 +1,5 @@
-//! What a used part shares with the run that it is a part of: its failures are put back, in its own names; what it owes to a
-//! host is a duty of the run; it can stand in `always`; its questions and picks are its own.
+//! A used part within its run: its failures are undone with its own names, its duties belong to the run, it can be in `always`,
+//! and its questions and picks are its own.
 
 use std::fs;
 

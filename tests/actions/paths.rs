@@ -1,4 +1,4 @@
-//! `directory` and `link`: the second time changes nothing, and what is not theirs is left alone.
+//! `directory` and `link` are idempotent, and leave other kinds of files alone.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};

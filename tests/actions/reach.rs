@@ -1,5 +1,5 @@
-//! How ports and http are asked on hosts whose sshd forwards nothing, by the real program over real sshds; and who is known there
-//! by a certificate, or by the variables of a product.
+//! Port and HTTP probes on hosts whose real sshd forbids forwarding, and authentication by a client certificate or a product's
+//! variables.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};

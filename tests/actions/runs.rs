@@ -1,4 +1,4 @@
-//! What a `run` can be besides a text: a script beside the runbook, another shell, its input, its good exit codes.
+//! Options of `run`: script files, other shells, stdin and accepted exit codes.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! Scripts in other languages than the shell's. Perl and awk stand for all: every Debian has them.
+//! Scripts in languages other than shell. Perl and awk are the examples, since every Debian has them.
 
 use super::Bench;
 use crate::support::{Capture as _, tier};

@@ -1,5 +1,5 @@
-//! A service manager that does not answer: once, and never. It is a stand-in, for a real systemd cannot be made to do so on
-//! demand; with the real ones `service` is tried in the labs.
+//! A service manager that fails to answer, once or always. It is a stub, since a real systemd cannot do that on demand; the lab
+//! tests cover `service` with the real managers.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;

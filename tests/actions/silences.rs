@@ -1,4 +1,4 @@
-//! Which looks of `down` wait the full time. The log says so, and nothing is timed.
+//! The cases in which `down` waits its full timeout. The tests read the log and measure no time.
 
 use std::net::{TcpListener, TcpStream};
 

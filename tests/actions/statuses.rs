@@ -1,4 +1,4 @@
-//! Statuses and exit codes of probes: which count as success, and what is told of the others.
+//! Statuses and exit codes of probes: those that count as success, and the messages for the others.
 
 use super::Bench;
 use super::answers::{closed, statuses, verdicts};

@@ -1,4 +1,4 @@
-//! Whole trees: they are deleted, or get owners and modes, within their bounds; an undo brings them back.
+//! Deleting whole trees and setting their owners and modes, within their bounds, and undoing that.
 
 use std::fs;
 use std::os::unix::fs::{MetadataExt as _, symlink};

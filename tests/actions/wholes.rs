@@ -1,4 +1,4 @@
-//! What is asked around a group or a part as a whole, and parts in groups: on this machine, which is two hosts here.
+//! Guards on a whole group or part, and parts in groups. This machine acts as two hosts.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! What is written is what runs: the shell of a `#!` line, bytes that are not text, final newlines, and `-e`.
+//! Scripts run exactly as written: the shell of a `#!` line, non-text bytes, final newlines and `-e`.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};

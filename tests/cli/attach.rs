@@ -1,4 +1,4 @@
-//! `attach`: what another process does, as it happens.
+//! `attach`: follows a run of another process live.
 
 use rustix::process::Signal;
 

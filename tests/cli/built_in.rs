@@ -1,4 +1,4 @@
-//! The runbooks inside the program, where there is nothing else.
+//! The built-in runbooks, in an empty folder.
 
 use std::fs;
 

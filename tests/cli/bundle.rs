@@ -1,4 +1,4 @@
-//! `refloat bundle`: what is in the archive, what is left out, and that it works where it is unpacked.
+//! `refloat bundle`: the archive's contents and omissions, and its use after unpacking.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;

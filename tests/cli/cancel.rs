@@ -1,4 +1,4 @@
-//! `cancel` and `note`: another process asks, and the one that executes the run answers.
+//! `cancel` and `note`: requests from another process to the one that executes the run.
 
 use std::time::{Duration, Instant};
 

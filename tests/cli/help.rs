@@ -1,4 +1,4 @@
-//! What is said to somebody who begins: refloat alone, the help of each verb, completions, manual pages, doctor.
+//! Help for new users: `refloat` without arguments, the help of each verb, completions, manual pages and `doctor`.
 
 use std::fs;
 

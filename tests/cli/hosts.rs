@@ -1,4 +1,4 @@
-//! `refloat hosts`: the inventory as resolved, and who answers.
+//! `refloat hosts`: the resolved inventory, and the reachability of its hosts.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;

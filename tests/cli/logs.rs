@@ -1,4 +1,4 @@
-//! What `-v` and `-vv` log.
+//! The logs of `-v` and `-vv`.
 
 use serde_json::Value;
 

@@ -1,4 +1,4 @@
-//! `refloat new`: what it writes passes as it is, whichever pattern it is made by.
+//! `refloat new`: the files of every pattern are valid and pass their test unchanged.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! Plans in files: what was looked at is what is carried out, or nothing is.
+//! Saved plans: a run executes exactly the reviewed plan, or is refused.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};

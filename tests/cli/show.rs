@@ -1,4 +1,4 @@
-//! `refloat show`: a runbook in words, and the same words on the confirm screen.
+//! `refloat show`: describes a runbook, in the same words as the confirm screen.
 
 use std::path::Path;
 

@@ -1,5 +1,5 @@
-//! The limits of texts: what is larger is refused with a position, by counting and not by waiting, in little memory and on
-//! the small stack of a worker.
+//! Size limits of input files: larger input is refused with a position, by counters rather than timeouts, in little memory and
+//! on a worker's small stack.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,4 @@
-//! `refloat why`: each decision is followed back to what was seen.
+//! `refloat why`: traces each decision back to its evidence.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! The lab, for real: hosts are hosts, faults are faults, and nothing stays behind.
+//! Real labs: isolated hosts, effective faults and complete cleanup.
 
 use std::collections::BTreeSet;
 use std::fs;

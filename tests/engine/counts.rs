@@ -1,4 +1,4 @@
-//! What a step costs, as counts: where a count says it, no clock is asked.
+//! The cost of a step, measured by counts rather than time.
 
 use std::fmt::Write as _;
 use std::fs;

@@ -1,4 +1,4 @@
-//! A journal that is damaged, gone or not to be written: no host is changed then, and it is said how to go on.
+//! With a damaged, missing or read-only journal, no host is changed and the error says how to continue.
 
 use std::fs;
 use std::os::unix::fs::FileExt as _;

@@ -1,4 +1,4 @@
-//! Files as people and their editors save them, and values as people write them: what arrives on a host is what was meant.
+//! Hosts get the intended content, however an editor saved a file or a user wrote a value.
 
 use std::fs;
 

@@ -1,5 +1,4 @@
-//! A disk that is full, and one of which nobody can say what is on it: nothing begins that is not written down first, and
-//! what has begun is written down to its end.
+//! A full or failing journal disk: no step starts before it is recorded, and every started step is recorded to its end.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Hosts whose disk is full, or fills up: claims and the lock are kept all the same, and nothing runs twice for it.
+//! Hosts whose disk is full or fills up: claims and the lock still hold, and nothing runs twice.
 
 use std::process::Command;
 

@@ -1,4 +1,4 @@
-//! What holds for every run, whichever verb starts it: journals, locks, gates, secrets, watches and notifications.
+//! Behaviour common to every run, whichever verb starts it: journals, locks, gates, secrets, watches and notifications.
 
 mod approvers;
 mod choices;

@@ -1,4 +1,4 @@
-//! Secrets, their parts and their other spellings stand nowhere that is written or shown.
+//! Secrets, their parts and their encodings appear in no file and no output.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Ctrl-C, and what takes the terminal or the process away.
+//! Ctrl-C, a lost terminal and other signals.
 
 use std::fs::{self, OpenOptions};
 use std::process::Stdio;

@@ -1,5 +1,5 @@
-//! What earlier versions have stored opens: their runs are reported, resumed, undone, and what they owe is served. Each
-//! folder of `tests/fixtures/stored` is what one of them wrote by `make.sh`.
+//! Runs stored by earlier versions can be reported, resumed and undone, and their duties carried out. Each folder of
+//! `tests/fixtures/stored` was written by one version through `make.sh`.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

@@ -1,4 +1,4 @@
-//! Vars that many hosts share are in memory, and in a stored plan, once.
+//! Vars that many hosts share are held only once, in memory and in a stored plan.
 
 use crate::support::{Capture as _, TestEnv};
 

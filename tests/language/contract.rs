@@ -1,4 +1,4 @@
-//! The full texts that the contract of the language ends with, copied as they stand there: each is valid.
+//! The complete example files in `tests/fixtures/language` are valid.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Expressions in whole runbooks: what `validate` finds offline, and what `run` and `show` make of them.
+//! Expressions in whole runbooks, through `validate`, `run` and `show`.
 
 use crate::support::TestEnv;
 

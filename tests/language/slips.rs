@@ -1,4 +1,4 @@
-//! Slips that YAML or a shell would read as something else are refused offline, and what only looks like one is not.
+//! Slips that YAML or a shell would misread are refused offline, and valid lookalikes are accepted.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! What a server tells its channels without a check: runs, duties, gates, and settings that no longer fit.
+//! Notifications that a server sends without a check: runs, duties, gates and stale settings.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};

@@ -1,4 +1,4 @@
-//! What people see of a run: at its gate, while a step runs, and afterwards.
+//! The display of a run: at its gate, while a step runs, and afterwards.
 
 use std::fs;
 use std::process::Command;

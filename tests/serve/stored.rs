@@ -1,5 +1,5 @@
-//! The store of a server through the years. Each folder of `tests/fixtures/served` is what the server of an earlier
-//! version wrote by `make.py`.
+//! Stores of earlier server versions still open. Each folder of `tests/fixtures/served` was written by one version through
+//! `make.py`.
 
 use std::fs;
 use std::path::Path;

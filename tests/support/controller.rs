@@ -1,4 +1,4 @@
-//! A person at a controller: the program, its folders, and what it says and writes down.
+//! A fixture for an operator's controller: the binary, its folders, its output and its journal.
 
 use std::fs;
 use std::io::{Read as _, Write as _};

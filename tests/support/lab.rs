@@ -1,4 +1,4 @@
-//! Labs for tests: what this machine allows, and labs that are gone when the test is.
+//! Labs for tests: detects this machine's capabilities, and removes each lab when its test ends.
 
 use std::ops::Deref;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! A wire between a client and a server that can be cut: then nothing is carried, and nobody is told.
+//! A proxy between a client and a server that can be cut: it then silently carries nothing.
 
 use std::net::SocketAddr;
 

@@ -1,4 +1,4 @@
-//! A program at a terminal of its own, with somebody who reads and types.
+//! Runs a program in its own pseudo-terminal, where a test reads and types.
 
 use std::fs::{File, OpenOptions};
 use std::io::{Read as _, Write as _};

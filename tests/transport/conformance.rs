@@ -1,4 +1,4 @@
-//! What every link promises, whatever carries it.
+//! The conformance suite for links of every transport.
 
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,4 @@
-//! What a whole run costs on a real sshd, from login to logout, and how many hosts fit into the open files.
+//! The cost of a whole run on a real sshd, from login to logout, and the number of hosts that fit the open-file limit.
 
 use std::fmt::Write as _;
 use std::fs;

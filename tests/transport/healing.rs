@@ -1,5 +1,5 @@
-//! Links that are lost while work runs: by the death of the ssh that carries them, of the server, of a wire. The work
-//! goes on, its end is brought over the next link exactly, and it has one effect.
+//! Links that are lost while work runs, because the ssh client, the server or the network dies. The work continues, has its
+//! effect once, and its exact result arrives over the next link.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};

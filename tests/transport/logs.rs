@@ -1,4 +1,4 @@
-//! Logs that are followed from a cursor on, whatever happens to their files.
+//! Following logs from a cursor, whatever happens to their files.
 
 use std::fs;
 use std::io::Write as _;

@@ -1,4 +1,4 @@
-//! An sshd that bans whoever connects without logging in, or fails to log in, never bans refloat.
+//! An sshd that bans clients for unauthenticated connections or failed logins never bans refloat.
 
 use std::fs;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The suite over a real sshd, and what can go wrong on the way to it.
+//! The suite over a real sshd, and connection failures.
 
 use std::path::Path;
 use std::process::{Child, Command, Stdio};

@@ -1,7 +1,5 @@
-//! What an action may do before it does anything, and what it says of itself when it is done, over a link that counts:
-//! `prepare` asks nothing at all, `check` claims nothing, connects to nothing and leaves the folder as it was to the inode,
-//! `apply` claims; then `check` holds, and applying again changes nothing. There is no verb `check` yet: what it will call is
-//! tried here.
+//! Each phase of an action, over a link that counts requests: `prepare` sends none; `check` claims nothing, connects to nothing
+//! and leaves even inodes unchanged; `apply` claims. Afterwards `check` holds, and applying again changes nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

@@ -1,5 +1,5 @@
-//! Every action of the table, and all else that a step can do: its example is valid without a warning, it is explained, it
-//! is in the schema, the second time changes nothing where that is promised, and what it gives survives the journal.
+//! Every action and every other kind of step has a valid example, an explanation and a schema entry, is idempotent where
+//! promised, and has outputs that survive the journal.
 
 mod checks;
 mod simulated;

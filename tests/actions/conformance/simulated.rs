@@ -1,5 +1,5 @@
-//! Simulated hosts answer refloat's own texts as real ones do: the same world, the same work and the same questions give the
-//! same verdicts, results and effects on this machine and on a simulated host.
+//! Simulated hosts behave like real ones: the same state, actions and probes give the same verdicts, results and effects on
+//! this machine and on a simulated host.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;

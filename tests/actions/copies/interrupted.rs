@@ -1,4 +1,4 @@
-//! Copies that stand still in their middle, while something happens to the run, a host or the file.
+//! Copies that stall halfway while the run, a host or the file is disturbed.
 
 use std::fs;
 use std::io::Write as _;

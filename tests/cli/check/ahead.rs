@@ -1,5 +1,5 @@
-//! What a later step would lack is said by `check`, and a run is refused with the same words before its first change. What an
-//! earlier step may bring, or what nobody needs, refuses nothing.
+//! `check` reports the missing requirements of later steps, and a run is refused with the same message before its first change.
+//! Requirements that an earlier step may provide, or that no step needs, cause no refusal.
 
 use refloat::lab::Spec;
 

@@ -1,4 +1,4 @@
-//! A check that is ended: it goes on with no other runbook, and says so everywhere.
+//! A cancelled check starts no further runbook, and every output says so.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! What can be known before the first change refuses the run then: sizes, and a blocker on every candidate of a `pick`.
+//! Problems that are known before the first change refuse the run: sizes, and a blocker on every candidate of a `pick`.
 
 use std::fs;
 

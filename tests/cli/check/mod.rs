@@ -1,4 +1,4 @@
-//! Dry runs by the real program: what they say, that they touch nothing, and that they are right.
+//! Dry runs through the real binary: their output, their accuracy, and that they change nothing.
 
 mod ahead;
 mod ended;

@@ -1,4 +1,4 @@
-//! Every night: the line of the documentation, run as it stands there; what is told when, and what is written for others.
+//! The documented nightly check, run verbatim: its notifications and the files that it writes.
 
 use std::fs;
 use std::io::{Read as _, Write as _};

@@ -1,5 +1,5 @@
-//! Whether a datacenter is ready, by the real program on a lab of real hosts: yes at night, no with each thing that a run
-//! would miss, and yes again when it is mended. And that nothing is touched there.
+//! Readiness of a datacenter in a lab: ready when healthy, not ready with each missing prerequisite, and ready again after the
+//! repair. The checks change nothing.
 
 use refloat::lab::Spec;
 use serde_json::Value;

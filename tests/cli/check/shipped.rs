@@ -1,5 +1,5 @@
-//! The shipped runbooks, checked to their ends: with exactly the unknowns that the language names, and nothing touched.
-//! The rolling restart meets a real nginx and haproxy. The drills check the other runbooks.
+//! Dry runs of the shipped runbooks reach the end with exactly the documented unknowns, and change nothing. The rolling restart
+//! uses a real nginx and haproxy. The drills check the other runbooks.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! A symptom that nobody could be asked about is unknown.
+//! A symptom is unknown if its probes get no answer.
 
 use std::fs;
 

@@ -1,5 +1,4 @@
-//! That a dry run touches nothing: every system call of everything that it starts on a host is looked at, and the files
-//! there are the same afterwards, to the byte.
+//! A dry run changes nothing: every system call of its processes on a host is traced, and the files there stay identical.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

@@ -1,4 +1,4 @@
-//! What a dry run says, and that a run does just that. All on this machine.
+//! The predictions of a dry run, and that a run matches them. All on this machine.
 
 use std::fs;
 

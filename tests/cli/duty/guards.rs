@@ -1,4 +1,4 @@
-//! A duty looks before it acts, asks a person, and repeats the run's proof.
+//! A duty checks its guards before it acts, asks for confirmation, and repeats the run's proof.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

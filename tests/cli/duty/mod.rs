@@ -1,4 +1,4 @@
-//! `refloat duty` goes back into a run: what the steps before have found is there again, in a loop and in a part as well.
+//! `refloat duty` re-enters a run with the outputs of its earlier steps, also in loops and parts.
 
 mod guards;
 

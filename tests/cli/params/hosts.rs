@@ -1,4 +1,4 @@
-//! Hosts that params, positions and `defaults` decide.
+//! Hosts selected by params, positions and `defaults`.
 
 use super::{env, has, mark, run, write};
 

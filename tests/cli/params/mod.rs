@@ -1,4 +1,4 @@
-//! Params: where they come from, and what they can decide.
+//! Params: their sources, and the settings that they control.
 
 mod files;
 mod hosts;

@@ -1,4 +1,4 @@
-//! A run that goes on behind an undo: what was put back is done again, and what was put back in part is put back first.
+//! Resuming after an undo: undone steps run again, and partly undone steps are fully undone first.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! `resume` by a person: what they say of units, leave out, begin anew, give again, carry away, and have edited since.
+//! Manual `resume`: marking, skipping and retrying units, supplying secrets again, moved runs and edited files.
 
 mod after_undo;
 mod unknown_steps;

@@ -1,4 +1,4 @@
-//! What a person says of a step of which nobody knows, against what its host knows.
+//! The operator's marks for unknown steps are checked against the host's records.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

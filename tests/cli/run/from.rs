@@ -1,4 +1,4 @@
-//! `run --from`: the middle of a runbook, when nothing of it needs what is left out.
+//! `run --from`: starts in the middle of a runbook, unless a later step needs a skipped one.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! `--limit`: steps are about fewer hosts, and no guard judges less.
+//! `--limit`: restricts the hosts of steps, but weakens no guard.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! `run --step`: a person says go, skip or stop before each change, and it is written down who.
+//! `run --step`: the operator chooses go, skip or stop before each change, and the journal records their name.
 
 use std::fs;
 

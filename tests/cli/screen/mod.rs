@@ -1,4 +1,4 @@
-//! What people see of real runs, in tmux. A snapshot has the scrollback too, so a line that is left behind shows in it.
+//! The terminal display of real runs, in tmux. Snapshots include the scrollback, so leftover lines show up.
 
 mod tmux;
 

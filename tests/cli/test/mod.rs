@@ -1,4 +1,4 @@
-//! `refloat test`: the shipped runbooks pass theirs, and what a person and a program are told of one that does not.
+//! `refloat test`: the shipped runbooks pass their tests, and failures are reported for people and programs.
 
 mod recorded;
 mod sealed;

@@ -1,4 +1,4 @@
-//! A test that is made of a run, and a runbook that is tried on what a run has seen.
+//! Tests generated from a run, and runbooks replayed against a run's observations.
 
 use std::fs;
 

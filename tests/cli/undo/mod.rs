@@ -1,4 +1,4 @@
-//! `refloat undo`: what a run did is put back later, after any of its ends, and by any number of processes.
+//! `refloat undo`: undoes a run later, however it ended, across any number of processes.
 
 mod no_return;
 

@@ -1,4 +1,4 @@
-//! `no_return` of a step: whether there is a way back is asked on the hosts when an undo is about to begin.
+//! `no_return` of a step: evaluated on the hosts just before an undo begins.
 
 use std::fs;
 

@@ -1,6 +1,6 @@
-//! `refloat resume` after a kill at any point: it ends as a run that nobody interrupted, with each effect exactly once,
-//! none left out, a whole journal, and nothing left behind. Hosts are folders of this machine, entered by a command; the
-//! host side and the journal are those of every other transport.
+//! `refloat resume` after a kill at any point ends like an uninterrupted run: each effect exactly once, an intact journal and
+//! no leftovers. Hosts are folders of this machine, entered by a command; the host side and the journal are the same as for
+//! every other transport.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;

@@ -1,4 +1,4 @@
-//! What a report of a killed run says, held against what was really done on the hosts.
+//! Compares the report of a killed run with the real effects on the hosts.
 
 use std::collections::{BTreeMap, BTreeSet};
 

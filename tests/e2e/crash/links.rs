@@ -1,5 +1,5 @@
-//! Kills on real sshds: of refloat, of the ssh that carries a link, of what serves it at the other end, at times
-//! drawn from a seed. None of them changes what a run comes to.
+//! Kills refloat, its ssh client or the server side of a link, on real sshds and at seeded random times. No kill changes the
+//! result of the run.
 
 use std::collections::BTreeMap;
 use std::fs;

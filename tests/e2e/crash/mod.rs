@@ -1,6 +1,5 @@
-//! refloat is killed (SIGKILL, nothing is cleaned up) at each numbered point of a recovery: before and after every
-//! write of its journal and everything that it sends to a host. Then the report must say exactly what was done where,
-//! and nothing may be left running or lying about on either side.
+//! Kills refloat with SIGKILL at each numbered point of a recovery: before and after every journal write and every request to a
+//! host. The report must then match the effects on each host, and no process or file may be left on either side.
 
 mod again;
 mod check;

@@ -1,4 +1,4 @@
-//! Small runbooks that have every kind of step between them, on three hosts that are folders of this machine.
+//! Small runbooks that together cover every kind of step, on three hosts that are folders of this machine.
 
 /// One play, to be interrupted anywhere.
 pub struct Scene {

@@ -1,4 +1,4 @@
-//! A lab with the outage of the runbook, runs of refloat in it that are cut off at a point, and the truth on its hosts.
+//! A lab with the runbook's outage, runs that are killed at a given point, and the real state of the hosts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

@@ -1,4 +1,4 @@
-//! Drills by the real program: what they tell, what they leave, and that those of this project are as expected.
+//! Drills through the real binary: their output, their cleanup, and the results of this project's drills.
 
 mod kits;
 mod outages;

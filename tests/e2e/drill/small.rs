@@ -1,4 +1,4 @@
-//! Small drills on hosts that run nothing: every moment and every expectation.
+//! Small drills on hosts without services, covering every fault timing and every expectation.
 
 use std::io::{BufRead as _, BufReader};
 

@@ -1,4 +1,4 @@
-//! How a runbook is changed, and what its test no longer says then.
+//! Mutates a runbook, and removes the deleted steps from its test.
 
 use serde_json::{Value, json};
 

@@ -1,6 +1,6 @@
-//! Mutants of the shipped recovery of Consul: each step is taken away, each two neighbours change places, each guard says the
-//! opposite. Its test notices every one of them, and the table says by which case, or how the text is refused already. What a
-//! case says of a step that is gone is taken out first, so that only what hosts are like in the end can notice it.
+//! Mutation tests of the shipped Consul recovery: each step is removed, each pair of neighbours swapped and each guard negated.
+//! Its test must catch every mutant, and the table names the case or the validation error that does. References to a removed
+//! step are deleted from the cases first, so that only the final state of the hosts can catch the mutant.
 
 mod change;
 mod table;

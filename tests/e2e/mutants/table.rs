@@ -1,4 +1,4 @@
-//! By what each mutant is noticed.
+//! The table of the case or error that catches each mutant.
 
 /// The mutant, and the case that fails; or the codes with which its text is refused.
 pub const KILLED: &[(&str, &str)] = &[

@@ -1,4 +1,4 @@
-//! Duties: what a host that is out of reach is owed, carried out when it is back, or closed by a person.
+//! Duties: work owed to an unreachable host, carried out when it returns or closed by the operator.
 
 use refloat::lab::Spec;
 use serde_json::Value;

@@ -1,4 +1,4 @@
-//! How steps go over batches, items and other hosts, and what becomes of hosts that fail.
+//! Steps across batches, items and other hosts, and the handling of failed hosts.
 
 use refloat::lab::Spec;
 use serde_json::json;

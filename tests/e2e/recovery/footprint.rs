@@ -1,4 +1,4 @@
-//! How much room the checks of a healthy Consul datacenter take.
+//! The disk space that the checks of a healthy Consul datacenter take.
 
 use crate::support::controller::Controller;
 use crate::support::history::size;

@@ -1,6 +1,5 @@
-//! A value never becomes syntax. Values that would do harm go into every place of a runbook, from a param, from a var of
-//! the inventory and from what a host said, on a host over ssh and on the controller: each arrives byte by byte or is
-//! refused, and nothing that it says is done.
+//! A value never becomes syntax. Hostile values from a param, an inventory var and a host's output go into every place of a
+//! runbook, over ssh and on the controller. Each arrives byte for byte or is refused, and none is executed.
 
 use std::fmt::Write as _;
 use std::fs;

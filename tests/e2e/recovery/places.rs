@@ -1,4 +1,4 @@
-//! The places of a runbook where a value can be written, as texts of a runbook.
+//! Runbook snippets for every place where a value can be inserted.
 
 use std::fmt::Write as _;
 

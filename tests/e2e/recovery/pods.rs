@@ -1,5 +1,5 @@
-//! Consul in pods: the servers are containers of podman that keep what a pod keeps, and a stand-in for kubectl leads to them.
-//! Inventory, plan and runbook are the shipped ones.
+//! Consul in pods: the servers are podman containers that persist the same data as a pod, reached through a stub of kubectl.
+//! The inventory, plan and runbook are the shipped ones.
 
 use std::path::PathBuf;
 use std::process::Command;

@@ -1,5 +1,4 @@
-//! A recovery of Consul that goes wrong in the middle: everything is put back, or, where it cannot be, both ways on are
-//! told and each of them works.
+//! A Consul recovery that fails halfway: everything is undone or, if that is impossible, both offered options work.
 
 use refloat::lab::Spec;
 use serde_json::Value;

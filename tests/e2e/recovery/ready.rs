@@ -1,4 +1,4 @@
-//! Services that run before systemd calls them ready, or that it starts again by itself: units, and a Consul, that do so.
+//! Services that run before systemd reports them ready, or that systemd restarts: test units and a real Consul.
 
 use refloat::lab::{Class, Spec};
 

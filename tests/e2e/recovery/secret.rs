@@ -1,4 +1,4 @@
-//! A secret is used and stands nowhere: not in what is shown, kept, or left on a host.
+//! A secret that a run uses appears in no output, no stored file and no file on a host.
 
 use std::path::Path;
 

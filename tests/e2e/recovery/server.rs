@@ -1,5 +1,5 @@
-//! What the shared reader of Consul's runbooks makes of configurations as teams write them. It is asked about a process that
-//! looks like Consul, with real files and a real command line.
+//! The shared configuration reader of Consul's runbooks, on realistic configurations. It inspects a process that imitates
+//! Consul, with real files and a real command line.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

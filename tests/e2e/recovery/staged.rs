@@ -1,4 +1,4 @@
-//! Files in two phases: everywhere or nowhere, and the same everywhere when that is asked for.
+//! Two-phase file writes: on all hosts or none, and identical on all if requested.
 
 use refloat::lab::Spec;
 

@@ -1,5 +1,5 @@
-//! The same recovery where systemd manages the services, `systemctl` and `journal:` for real, from a controller that has
-//! lost its names, its way out and its home.
+//! The Consul recovery under systemd, with the real `systemctl` and `journal:`, from a controller without name resolution,
+//! outside network or home folder.
 
 use std::process::Command;
 

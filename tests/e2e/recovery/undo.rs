@@ -1,4 +1,4 @@
-//! `on_failure: undo`: a failed run leaves the hosts as they were; and what it cannot put back it says.
+//! `on_failure: undo`: a failed run restores the hosts, and reports the steps that it cannot undo.
 
 use refloat::lab::Spec;
 

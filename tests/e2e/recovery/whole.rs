@@ -1,4 +1,4 @@
-//! The whole recovery: two of three servers are lost, and the data is there again.
+//! The whole recovery: two of three servers are lost, and the data is restored.
 
 use refloat::lab::Spec;
 

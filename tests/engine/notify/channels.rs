@@ -1,4 +1,4 @@
-//! Each service: what it gets, and what follows when it refuses.
+//! The payload for each service, and the handling of its refusals.
 
 use std::fs;
 

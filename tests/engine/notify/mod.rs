@@ -1,4 +1,4 @@
-//! Notifications: what is sent when, and each channel against a server on loopback.
+//! Notifications: their triggers, and each channel against a server on loopback.
 
 mod causes;
 mod channels;

@@ -1,4 +1,4 @@
-//! What one machine begins, another sees and continues.
+//! A run that one machine starts is visible to another, which can continue it.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! The database restarts, goes away, falls silent, or forgets.
+//! The database restarts, disappears, stops answering or loses data.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};

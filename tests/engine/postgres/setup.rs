@@ -1,4 +1,4 @@
-//! The first contact: the URL, TLS, the schema, and the history so far.
+//! First use of a store: the URL, TLS, the schema and existing history.
 
 use std::fs;
 use std::path::Path;

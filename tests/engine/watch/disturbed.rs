@@ -1,5 +1,5 @@
-//! What comes between a run and the log that it watches: a link that is cut, or lost; a log that may not be read for a
-//! while, or whose folder goes; a journal that is rotated, or whose old entries go. What is told is exact, or unknown.
+//! Watches under disruption: a cut or lost link, a log that is unreadable for a while or loses its folder, and a rotated or
+//! vacuumed journal. The result is exact or unknown.
 
 use std::fs;
 

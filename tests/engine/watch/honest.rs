@@ -1,4 +1,4 @@
-//! What a follower says when it cannot know.
+//! A log follower reports the cases in which it cannot know the result.
 
 use std::fs;
 use std::io::Write as _;

@@ -1,4 +1,4 @@
-//! Watches of systemd's journal: what a follower that cannot read it has read is nothing.
+//! Watches of systemd's journal: an unreadable journal gives an unknown result.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

@@ -1,5 +1,4 @@
-//! Followers of logs against writers that rotate them under load: nothing is lost, nothing comes twice, and what cannot
-//! be known is said.
+//! Log followers against writers that rotate under load: no line is lost or repeated, and uncertainty is reported.
 
 mod disturbed;
 mod end_to_end;

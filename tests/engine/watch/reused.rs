@@ -1,5 +1,5 @@
-//! Numbers of files that are given anew: a generation that nobody has read has the number of one that was read, or of one
-//! that is older than the cursor. To be sure of the number, the old file is taken out of the folder and written anew.
+//! Reused inode numbers: an unread generation of a log has the number of a generation that was read, or that is older than the
+//! cursor. To force the reuse, the old file is moved out of the folder and rewritten.
 
 use std::fs;
 use std::io::Write as _;

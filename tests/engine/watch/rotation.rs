@@ -1,5 +1,5 @@
-//! 50,000 lines a second through nine rotations of each kind. The writer is a program of its own, so that its rate does
-//! not hang on this one; it paces itself, and what counts is that every line comes once and in order.
+//! 50,000 lines a second through nine rotations of each kind: every line must arrive once and in order. The writer is a
+//! separate program that paces itself, so its rate does not depend on the test.
 
 use std::process::{Command, Stdio};
 

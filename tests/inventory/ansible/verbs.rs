@@ -1,4 +1,4 @@
-//! What the verbs do with an Ansible inventory. The one host that runs steps is this machine.
+//! The verbs with an Ansible inventory. The one host that runs steps is this machine.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;

@@ -1,4 +1,4 @@
-//! `-i a,b,`
+//! Host lists on the command line: `-i a,b,`.
 
 use super::Site;
 

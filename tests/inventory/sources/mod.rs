@@ -1,4 +1,4 @@
-//! Where inventories come from: lists, `ssh_config`, programs, Ansible's plugins, Kubernetes and Consul.
+//! Inventory sources: lists, `ssh_config`, programs, Ansible's plugins, Kubernetes and Consul.
 
 mod consul;
 mod host_list;

@@ -1,5 +1,5 @@
-//! Gives a text to one of our parsers, and draws what it finds. Whatever the text, nothing may panic. The fuzz target in
-//! `fuzz/` uses this file, too.
+//! Feeds a text to one of the parsers, and renders the diagnostics. No input may cause a panic. The fuzz target in `fuzz/` uses
+//! this file, too.
 
 use std::path::{Path, PathBuf};
 

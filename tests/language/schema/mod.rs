@@ -1,5 +1,5 @@
-//! The schema that editors get: every text that is shipped is valid by it, what a schema can know of the wrong texts is
-//! found by it, and every key has words for people. Code by code, that is in `wrong`.
+//! The schema for editors accepts every shipped file, catches the structural errors of the invalid files, and describes every
+//! key. `wrong` tests it for each error code.
 
 mod wrong;
 

@@ -1,9 +1,8 @@
-//! Which mistakes of the corpus an editor shows while one types, by their codes: those on whose line the schema says
-//! something. The table is exact, so that a schema that knows less is seen.
+//! The error codes of the corpus that an editor shows while typing, because the schema flags the same line. The table is exact,
+//! so any regression of the schema shows.
 //!
-//! What a schema can know is shape: keys, types, closed lists of words, patterns, and exactly one of several. It knows nothing
-//! of names that mean something elsewhere (targets, outputs, params, templates), of expressions and what is around braces, of
-//! the inventory, and nothing at all of a text that is no YAML; those codes are not here.
+//! A schema checks only shape: keys, types, enums, patterns and exclusive choices. It cannot check references (targets,
+//! outputs, params, templates), expressions and their contexts, the inventory, or invalid YAML; those codes are not listed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

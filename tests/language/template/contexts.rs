@@ -1,4 +1,4 @@
-//! What each context does with a value, and what it refuses.
+//! Escaping and refusals in each context.
 
 use refloat::template::{Compiled, Context, InContext, Json, Plain, Regex, Shell, Text, Url, Value, Yaml, check_words};
 

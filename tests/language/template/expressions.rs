@@ -1,4 +1,4 @@
-//! Every helper, with what it refuses.
+//! Every helper, and its errors.
 
 use refloat::template::{Expr, Value};
 use serde_json::json;

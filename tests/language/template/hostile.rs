@@ -1,4 +1,4 @@
-//! Ten thousand hostile values in data formats: what a parser reads back is the value, or it was refused beforehand.
+//! Ten thousand hostile values in data formats: each is either refused or read back unchanged by a parser.
 
 use hyper::Uri;
 use refloat::template::{InContext, Json, Text, Url, Yaml};

@@ -1,4 +1,4 @@
-//! Operators, brackets and `x => …`: what they give, what they read, and what is said when they are misspelled.
+//! Operators, brackets and `x => …`: their values, their references and their syntax errors.
 
 use refloat::template::{Compiled, Context, Expr, Finding, MAX_DEPTH, RefBase, Value};
 use serde_json::json;

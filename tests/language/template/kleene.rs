@@ -1,5 +1,5 @@
-//! What is not known yet, against a reference: an expression whose value is known is so for every completion of what is
-//! unknown, and it is unknown exactly where the three-valued logic says so.
+//! Unknown values against a reference implementation: a known result holds for every completion of the unknown inputs, and a
+//! result is unknown exactly where three-valued logic says so.
 
 use proptest::prelude::*;
 use refloat::template::{Expr, Value};

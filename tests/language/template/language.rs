@@ -1,4 +1,4 @@
-//! The language's own full texts: every text and every expression in them compiles.
+//! Every template and expression in the examples of `tests/fixtures/language` compiles.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Templates as the language's texts use them: a small world to read from, and tables of cases.
+//! Template tests, with a small shared scope and tables of cases.
 
 mod contexts;
 mod expressions;

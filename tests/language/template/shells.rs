@@ -1,4 +1,4 @@
-//! What a shell makes of an inserted value: the value, byte by byte, in every place, in dash, bash and busybox.
+//! An inserted value reaches the command byte for byte, in every position, in dash, bash and busybox.
 
 use std::fmt::Write as _;
 use std::io::Write as _;

@@ -1,4 +1,4 @@
-//! A slip in an expression never makes it true: it means what its author meant, or it is an error.
+//! A slip never makes an expression true: it has the intended meaning, or it is an error.
 
 use refloat::template::{Expr, Value};
 use serde_json::json;

@@ -1,5 +1,5 @@
-//! A value never changes the structure of what it stands in: texts put together at random, whatever compiles, rendered
-//! with a hostile and with a harmless value, must read back the same but for the value.
+//! A value never changes the structure around it: a random template that compiles must parse the same with a hostile and a
+//! harmless value, except for the value itself.
 
 use refloat::template::{Compiled, Context, Value};
 use serde_json::Value as Json;

@@ -1,6 +1,6 @@
-//! What a parser of URLs makes of an inserted value: the value, in its part, and no other part changes. The reference is the
-//! expression of RFC 3986, appendix B, with its dot segments (5.2.4) and percent-decoding; what it takes apart must be a URL
-//! to `http::Uri`, too. A value that cannot stand in a place is refused, never bent.
+//! A value inserted into a URL parses back unchanged in its part, and changes no other part. The reference parser is the
+//! regular expression of RFC 3986, appendix B, with dot segments (5.2.4) and percent-decoding; `http::Uri` must accept the URL
+//! too. A value that does not fit its place is refused, never altered.
 
 use std::sync::LazyLock;
 

@@ -1,4 +1,4 @@
-//! What the survivors hold is not what the recovery rests on.
+//! Refusals when the state of the survivors contradicts the assumptions of the recovery.
 
 use std::fs;
 

@@ -1,5 +1,5 @@
-//! What must be refused before the first change, by name, on a lab that has really lost its quorum. One lab goes from
-//! fault to fault; at its end it is recovered after all, so none of the refusals was the lab's own fault.
+//! Unsafe recoveries are refused with a specific reason before the first change, in a lab that has lost its quorum. One lab
+//! goes through all faults and is recovered at the end, which shows that the lab itself caused no refusal.
 
 mod evidence;
 mod network;

@@ -1,4 +1,4 @@
-//! Who answers whom, and what silence proves.
+//! Refusals that depend on the reachability of hosts.
 
 use super::{Outage, SERVERS};
 use crate::support::controller::{api, fault};

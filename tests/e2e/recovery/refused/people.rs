@@ -1,4 +1,4 @@
-//! Nothing is done that nobody agreed to, or that nobody can have meant.
+//! Refusals for invalid input and missing confirmations.
 
 use std::fs;
 
