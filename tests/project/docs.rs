@@ -196,7 +196,7 @@ fn every_key_is_explained_and_the_keys_of_runbooks_are_shown() {
     for (of, page) in [
         ("drill", "drills"),
         ("test", "testing"),
-        ("kit", "kits"),
+        ("kit", "labs"),
         ("inventory", "inventories"),
         ("config", "notifications"),
     ] {
