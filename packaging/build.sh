@@ -33,7 +33,7 @@ deb() {
     install -D "$refloat" "$root/usr/bin/refloat"
     install -D -m 600 $from/check.env "$root/etc/refloat/check.env"
     install -D -m 644 -t "$root/usr/lib/systemd/system" $from/refloat-*.service $from/refloat-*.timer
-    install -D -m 644 -t "$share/doc/refloat" README.md CONTRIBUTING.md LICENSE-APACHE
+    install -D -m 644 -t "$share/doc/refloat" README.md CHANGELOG.md CONTRIBUTING.md LICENSE-APACHE
     install -D -m 644 -t "$share/doc/refloat/docs" docs/*
     cat $from/copyright LICENSE-MIT >"$share/doc/refloat/copyright"
     mkdir -p "$share/man" "$share/bash-completion/completions" "$share/zsh/vendor-completions" "$share/fish/vendor_completions.d"

@@ -260,3 +260,9 @@ fn readme_links_every_page() {
         assert!(readme.contains(&format!("]({})", page.name)), "{}", page.name);
     }
 }
+
+#[test]
+fn changelog_has_this_version() {
+    let heading = concat!("## ", env!("CARGO_PKG_VERSION"));
+    assert!(manual::read("CHANGELOG.md").prose().contains(&heading), "CHANGELOG.md lacks `{heading}`");
+}

@@ -10,12 +10,13 @@ pub struct Page {
     pub text: String,
 }
 
-/// The README, the page for contributors and the pages of `docs`.
+/// The README, the changelog, the page for contributors and the pages of `docs`.
 pub fn all() -> Vec<Page> {
     let docs = fs::read_dir(root().join("docs")).expect("a folder").map(|page| page.expect("a page").path());
     let docs = docs.filter(|path| path.extension().is_some_and(|extension| extension == "md"));
     let docs = docs.map(|path| format!("docs/{}", path.file_name().expect("a name").display()));
-    let mut names: Vec<String> = docs.chain(["README.md", "CONTRIBUTING.md"].map(str::to_owned)).collect();
+    let mut names: Vec<String> =
+        docs.chain(["README.md", "CHANGELOG.md", "CONTRIBUTING.md"].map(str::to_owned)).collect();
     names.sort();
     names.iter().map(|name| read(name)).collect()
 }
