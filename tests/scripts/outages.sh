@@ -4,7 +4,8 @@
 # SYSTEM is consul (the default), etcd, nomad, postgres or vault; programs.sh gets their programs.
 # N is how many (300), SEED the first seed (the one after the highest in RESULTS), JOBS how many labs at once (2), REDUCE how
 # often a failure is replayed (0), REFLOAT_BIN a refloat that is built already. Each piece of 20 outages is added to the file
-# RESULTS, and the table counts the last result of each seed there; N=0 only prints it. MARKDOWN is a file for the table.
+# RESULTS, and the table counts the last result of each seed there; N=0 only prints it. MARKDOWN is a file with a table of
+# all systems, in which the row of this one is replaced.
 set -eu
 [ -z "${REFLOAT_BIN-}" ] || REFLOAT_BIN=$(realpath "$REFLOAT_BIN")
 cd "$(dirname "$0")/../.."
@@ -45,5 +46,30 @@ jq -rs '
 ' "$results" >"$piece"
 cat "$piece"
 echo "Each outage is a line in $results."
-[ -z "${MARKDOWN-}" ] || sh tests/scripts/table.sh outages "$MARKDOWN" <"$piece"
+
+row() {
+    jq -rs --arg system "$system" '
+        def count(condition): map(select(condition)) | length;
+        group_by(.seed) | map(last) | [
+            $system, length,
+            (("healthy", "announced_loss", "handed_over", "stuck", "false", "harm", "error") as $verdict | count(.verdict == $verdict)),
+            count(.full_strength), count(.recoverable),
+            count(.recoverable and (.verdict == "healthy" or .verdict == "announced_loss")),
+            count(.recoverable and .verdict == "handed_over")
+        ] | "| \(map(tostring) | join(" | ")) |"
+    ' "$results"
+}
+
+other_rows() {
+    [ ! -e "$MARKDOWN" ] || sed -n '/^<!-- outages -->$/,/^<!-- end of outages -->$/p' "$MARKDOWN" | sed "1,3d; \$d; /^| $system |/d"
+}
+
+if [ -n "${MARKDOWN-}" ]; then
+    {
+        printf '| system | outages | healthy | announced loss | handed over | stuck | false | harm | error '
+        echo '| at full strength in the end | recoverable | of these, by commands alone | of these, after a repair |'
+        echo '|---|---|---|---|---|---|---|---|---|---|---|---|---|'
+        { row && other_rows; } | sort
+    } | sh tests/scripts/table.sh outages "$MARKDOWN"
+fi
 exit "$ended"
