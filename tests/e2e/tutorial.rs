@@ -34,7 +34,7 @@ fn succeeds(page: &str, commands: usize) {
 #[test]
 fn the_readme_recovers_a_cluster() {
     if consul() {
-        succeeds("README.md", 1);
+        succeeds("README.md", 4);
     }
 }
 

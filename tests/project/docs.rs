@@ -32,7 +32,8 @@ fn files() -> (TestEnv, Vec<String>) {
         env.write(name, text);
     };
     write("runbooks/examples/index.sh", "ls \"$1\"\n");
-    for page in manual::all() {
+    // the README has an inventory of its own, which `readme.rs` tests
+    for page in manual::all().into_iter().filter(|page| page.name != "README.md") {
         for (_, text) in page.blocks().into_iter().filter(|(language, _)| *language == "yaml") {
             let name = place(&text).unwrap_or_else(|| panic!("{}: what is this?\n{text}", page.name));
             assert!(!names.contains(&name), "{}: {name} is there already", page.name);

@@ -6,4 +6,5 @@ mod docs;
 mod examples;
 mod forms;
 mod generated;
+mod readme;
 mod words;
