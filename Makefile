@@ -1,4 +1,4 @@
-.PHONY: help demo drills outages outages-red worlds test test-all lint install-test release-test reworded fuzz campaign kills controllers bench picture screenshots build static deb image
+.PHONY: help demo drills outages outages-red worlds test test-slow test-all lint install-test release-test reworded fuzz campaign kills controllers bench rebuilds picture screenshots build static deb image
 
 help: ## shows this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile
@@ -20,6 +20,9 @@ worlds: ## the recoveries of Consul on hosts as real fleets have them; ONLY=NAME
 
 test: ## builds, and runs the unit tests, the tests of the language and one real recovery
 	@sh tests/scripts/test.sh quick
+
+test-slow: ## the tests that `make test` leaves out
+	@sh tests/scripts/test.sh slow
 
 test-all: ## all tests, also on real hosts and with kills; REFLOAT_SEED=S chooses drills, worlds and kill points
 	@sh tests/scripts/test.sh all
@@ -54,6 +57,9 @@ controllers: ## kills three servers on one PostgreSQL 200 times, and counts the 
 
 bench: ## beside an unguarded floor and its peers, on up to 1,000 real sshds; ROUNDS=N, ONLY=w2-50,..., WHO=refloat,pdsh,...
 	@sh tests/scripts/bench.sh
+
+rebuilds: ## times a release build after a change to a runbook and after a commit
+	@sh tests/scripts/rebuilds.sh
 
 picture: ## records a recovery in a lab for the README: docs/run.svg
 	@sh tests/scripts/picture.sh
