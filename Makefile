@@ -27,7 +27,7 @@ test-slow: ## the tests that `make test` leaves out
 test-all: ## all tests, also on real hosts and with kills; REFLOAT_SEED=S chooses drills, worlds and kill points
 	@sh tests/scripts/test.sh all
 
-lint: ## rustfmt, shellcheck, ruff, mypy, eslint and clippy
+lint: ## rustfmt, shellcheck, actionlint, ruff, mypy, eslint and clippy
 	@sh tests/scripts/packages.sh lint
 	@sh tests/scripts/lint.sh
 
