@@ -1,6 +1,9 @@
 //! Detects whether `-e` ended a script. Usually its text suffices: a command before the last may fail, and there is no
 //! `exit`. If there is an `exit`, a trap reports the cause without starting a process.
 
+use std::sync::{Arc, LazyLock};
+
+use crate::base::memo::Memo;
 use crate::template::ShellScript;
 
 use super::script_file::is_launch;
@@ -21,6 +24,28 @@ case $- in *e*) echo "refloat: stopped by -e" >&2;; esac' EXIT
 /// Fragments of the messages with which shells abort a script for other reasons.
 const FATAL: &[&str] = &["yntax error", "ad substitution", "parameter not set", "parameter null", "unbound variable"];
 
+static EXITS: LazyLock<Memo<String, Exits>> = LazyLock::new(|| Memo::new(2048));
+
+/// The ways in which a script can end.
+struct Exits {
+    may_stop_early: bool,
+    own_codes: Vec<Option<i32>>,
+    needs_prelude: bool,
+}
+
+impl Exits {
+    fn of(text: &str) -> Arc<Self> {
+        EXITS.get(text, || {
+            let script = ShellScript::new(text);
+            let (may_stop_early, own_codes) = (script.may_stop_early(), own_codes(&script));
+            let is_in_the_way = script.calls("trap").chain(script.calls("alias")).next().is_some()
+                || script.calls("exec").any(|words| words.iter().all(|word| word.parse::<u8>().is_ok()))
+                || ["exit()", "exit ()", "exit)", "exit|"].iter().any(|name| text.contains(name));
+            Self { needs_prelude: may_stop_early && !own_codes.is_empty() && !is_in_the_way, may_stop_early, own_codes }
+        })
+    }
+}
+
 /// The exit codes that a script may return deliberately; `None` for any.
 fn own_codes(script: &ShellScript) -> Vec<Option<i32>> {
     let exits = script.calls("exit").map(|words| words.first().and_then(|code| code.parse().ok()));
@@ -34,11 +59,7 @@ pub fn prelude(text: &str) -> &'static str {
     if is_launch(text) {
         return "";
     }
-    let script = ShellScript::new(text);
-    let is_in_the_way = script.calls("trap").chain(script.calls("alias")).next().is_some()
-        || script.calls("exec").any(|words| words.iter().all(|word| word.parse::<u8>().is_ok()))
-        || ["exit()", "exit ()", "exit)", "exit|"].iter().any(|name| text.contains(name));
-    if script.may_stop_early() && !own_codes(&script).is_empty() && !is_in_the_way { PRELUDE } else { "" }
+    if Exits::of(text).needs_prelude { PRELUDE } else { "" }
 }
 
 /// Whether `-e` ended a script. Removes the prelude's mark from `stderr`.
@@ -52,9 +73,9 @@ pub fn stopped(text: &str, exit: i32, stderr: &mut Vec<u8>) -> bool {
     }
     let said = String::from_utf8_lossy(stderr);
     let is_fatal = said.lines().rev().take(2).any(|line| FATAL.iter().any(|words| line.contains(words)));
-    let script = ShellScript::new(text);
-    let is_own = own_codes(&script).iter().any(|code| code.is_none_or(|code| code == exit));
+    let exits = Exits::of(text);
+    let is_own = exits.own_codes.iter().any(|code| code.is_none_or(|code| code == exit));
     // a signal may have killed the shell itself
     let is_signal = (129..=159).contains(&exit);
-    script.may_stop_early() && !is_fatal && !is_signal && (is_marked || !is_own)
+    exits.may_stop_early && !is_fatal && !is_signal && (is_marked || !is_own)
 }

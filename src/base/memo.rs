@@ -1,5 +1,6 @@
-//! Remembers what was parsed or compiled: runbooks share parts, and one is decoded again when its params have values.
+//! Caches parsed and compiled texts: runbooks share parts, and one is decoded again when its params have values.
 
+use std::borrow::Borrow;
 use std::collections::HashMap;
 use std::hash::Hash;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -17,8 +18,12 @@ impl<K: Eq + Hash, V> Memo<K, V> {
     }
 
     /// The result for a key, which is made unless it is known.
-    pub fn get(&self, key: K, make: impl FnOnce() -> V) -> Arc<V> {
-        if let Some(known) = self.entries().get(&key) {
+    pub fn get<Q>(&self, key: &Q, make: impl FnOnce() -> V) -> Arc<V>
+    where
+        K: Borrow<Q>,
+        Q: Eq + Hash + ToOwned<Owned = K> + ?Sized,
+    {
+        if let Some(known) = self.entries().get(key) {
             return Arc::clone(known);
         }
         let made = Arc::new(make());
@@ -26,7 +31,7 @@ impl<K: Eq + Hash, V> Memo<K, V> {
         if entries.len() >= self.most {
             entries.clear();
         }
-        entries.insert(key, Arc::clone(&made));
+        entries.insert(key.to_owned(), Arc::clone(&made));
         made
     }
 
@@ -42,10 +47,10 @@ mod tests {
     #[test]
     fn a_result_is_made_once_until_the_memo_is_full() {
         let memo = Memo::new(3);
-        assert_eq!((*memo.get(0, || "first"), *memo.get(0, || "second")), ("first", "first"));
+        assert_eq!((*memo.get(&0, || "first"), *memo.get(&0, || "second")), ("first", "first"));
         for key in 1..=3 {
-            memo.get(key, || "other");
+            memo.get(&key, || "other");
         }
-        assert_eq!(*memo.get(0, || "second"), "second");
+        assert_eq!(*memo.get(&0, || "second"), "second");
     }
 }

@@ -98,7 +98,8 @@ impl Planned {
 /// Whether a settings file names the default inventory.
 fn names_inventory(file: &Path) -> bool {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let config = project::read(file, &mut sources, &diags).and_then(|source| Config::parse(source, &sources, &diags));
+    let config =
+        project::read(file, &mut sources, &diags).and_then(|source| Config::parse(source, &mut sources, &diags));
     config.is_some_and(|config| !config.inventory.0.is_empty())
 }
 

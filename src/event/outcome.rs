@@ -12,7 +12,9 @@ pub enum Outcome {
     Ok,
     Changed,
     /// `when` was false, or a target was empty.
-    Skipped { reason: Redacted },
+    Skipped {
+        reason: Redacted,
+    },
     /// It ran and failed.
     Failed {
         #[serde(flatten)]

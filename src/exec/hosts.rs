@@ -119,7 +119,8 @@ pub(super) async fn connect(
         // awaited later, or the other connections would stall
         records.push(log.record(vec![event(&addr, &link, log)]));
         log.activity().send_if_modified(|activity| activity.connecting.remove(&addr.name));
-        answered.insert(addr.name, link.map(|link| recording(link, &hear)));
+        // a simulated run is a test already
+        answered.insert(addr.name, link.map(|link| if link.is_simulated() { link } else { recording(link, &hear) }));
     }
     for record in records {
         record.await?;

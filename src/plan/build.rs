@@ -8,6 +8,7 @@ use crate::base::diag::Diagnostics;
 use crate::base::span::Sources;
 use crate::inventory::{HostName, Inventory};
 use crate::runbook::{Runbook, Templates};
+use crate::template::Value;
 
 use super::{Given, Limit, Plan, Stored, external_values, hosts, params, unsupported, vault};
 
@@ -20,35 +21,9 @@ pub fn build(
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> Option<Plan> {
-    let placed = params::place(given, sources);
-    let resolved = params::resolve(&runbook, &inventory, &placed, given, diags);
-    let parts = external_values::of_parts(&runbook, given, diags);
-    let runbook = runbook.with_params(&resolved.params, &parts, sources, diags);
-    let vars: IndexMap<_, _> =
-        runbook.books().flat_map(|book| external_values::of_vars(book, false, given, diags)).collect();
-    let names = params::Static { inventory: &inventory, targets: &resolved.targets };
-    let limit = given.limit.map(|typed| Limit::parse(typed, &runbook, &names, sources, diags));
-    let limit = limit.unwrap_or_default();
-    let found = hosts::found(&runbook, &inventory, &resolved.targets, &limit);
-    found.refusals(&limit).for_each(|refusal| diags.push(refusal));
-    let touched: Vec<HostName> = found.touched.iter().cloned().collect();
-    let mut findings = unsupported::connections(touched.iter().filter_map(|name| inventory.host(name)));
-    for book in runbook.books() {
-        let is_given = |name: &str| vars.contains_key(&(book.name.value.clone(), name.to_owned()));
-        let is_used = |name: &HostName| found.touched.contains(name) || found.read.contains(name);
-        for host in inventory.hosts_mut().filter(|host| is_used(&host.name)) {
-            findings.extend(vault::decrypt(book, host, is_given));
-        }
-        for host in inventory.hosts_mut().filter(|host| is_used(&host.name)) {
-            findings.extend(vault::correct(book, host, is_given));
-        }
-        params::check_vars(book, &inventory, &touched, diags);
-        let hosts = found.touched.union(&found.read).filter_map(|name| inventory.host(name));
-        findings.extend(unsupported::vars(book, hosts, is_given));
-    }
-    for finding in unsupported::once_for_each_place(findings) {
-        diags.push(finding);
-    }
+    let Resolution { bound, resolved, parts, vars, limit, found } =
+        resolve(&runbook, &mut inventory, given, sources, diags);
+    let runbook = bound.unwrap_or(runbook);
     if diags.has_errors() {
         return None;
     }
@@ -80,4 +55,65 @@ pub fn build(
         of_drill: IndexMap::new(),
         redactors: Mutex::default(),
     })
+}
+
+/// Reports the findings of [`build`], and makes no plan.
+pub fn check(
+    runbook: &Runbook,
+    mut inventory: Inventory,
+    given: &Given<'_>,
+    sources: &mut Sources,
+    diags: &Diagnostics,
+) {
+    resolve(runbook, &mut inventory, given, sources, diags);
+}
+
+struct Resolution {
+    /// The runbook with the settings of these params, if it has any.
+    bound: Option<Runbook>,
+    resolved: params::Resolved,
+    parts: IndexMap<String, IndexMap<String, Value>>,
+    vars: IndexMap<(String, String), Value>,
+    limit: Limit,
+    found: hosts::Found,
+}
+
+fn resolve(
+    runbook: &Runbook,
+    inventory: &mut Inventory,
+    given: &Given<'_>,
+    sources: &mut Sources,
+    diags: &Diagnostics,
+) -> Resolution {
+    let placed = params::place(given, sources);
+    let resolved = params::resolve(runbook, inventory, &placed, given, diags);
+    let parts = external_values::of_parts(runbook, given, diags);
+    let bound = runbook.bound(&resolved.params, &parts, sources, diags);
+    let runbook = bound.as_ref().unwrap_or(runbook);
+    let vars: IndexMap<_, _> =
+        runbook.books().flat_map(|book| external_values::of_vars(book, false, given, diags)).collect();
+    let names = params::Static { inventory, targets: &resolved.targets };
+    let limit = given.limit.map(|typed| Limit::parse(typed, runbook, &names, sources, diags));
+    let limit = limit.unwrap_or_default();
+    let found = hosts::found(runbook, inventory, &resolved.targets, &limit);
+    found.refusals(&limit).for_each(|refusal| diags.push(refusal));
+    let touched: Vec<HostName> = found.touched.iter().cloned().collect();
+    let mut findings = unsupported::connections(touched.iter().filter_map(|name| inventory.host(name)));
+    for book in runbook.books() {
+        let is_given = |name: &str| vars.contains_key(&(book.name.value.clone(), name.to_owned()));
+        let is_used = |name: &HostName| found.touched.contains(name) || found.read.contains(name);
+        for host in inventory.hosts_mut().filter(|host| is_used(&host.name)) {
+            findings.extend(vault::decrypt(book, host, is_given));
+        }
+        for host in inventory.hosts_mut().filter(|host| is_used(&host.name)) {
+            findings.extend(vault::correct(book, host, is_given));
+        }
+        params::check_vars(book, inventory, &touched, diags);
+        let hosts = found.touched.union(&found.read).filter_map(|name| inventory.host(name));
+        findings.extend(unsupported::vars(book, hosts, is_given));
+    }
+    for finding in unsupported::once_for_each_place(findings) {
+        diags.push(finding);
+    }
+    Resolution { bound, resolved, parts, vars, limit, found }
 }

@@ -34,7 +34,7 @@ mod vault;
 mod view;
 
 pub use at_gate::AtGate;
-pub use build::build;
+pub use build::{build, check};
 pub use describe::describe;
 pub use drift::{Drift, Now, drift};
 pub use hosts::{asked_by, needs_inventory, touched};

@@ -27,4 +27,4 @@ pub use params::{Params, Place};
 pub use plan::{Inputs, Made, inventory, needs_inventory, plan, plan_for};
 pub use revision::{inventory_revision, revision, used_files};
 pub use runbook::{Loaded, complete, own_files, parse, read, runbook};
-pub use surveys::{Recovery, Survey, surveys, validate_surveys};
+pub use surveys::{Recovery, Survey, SurveyCheck, surveys};

@@ -1,5 +1,6 @@
 //! Which surveys the runbooks of a project name, what their outputs mean, and which recoveries follow from them.
 
+use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
@@ -10,7 +11,7 @@ use super::catalog::Listed;
 use super::files::{find, find_runbook};
 use crate::base::diag::Diagnostics;
 use crate::base::health::Health;
-use crate::base::span::Sources;
+use crate::base::span::{SourceId, Sources};
 use crate::inventory::Inventory;
 use crate::runbook::{self, Proposal, Runbook};
 use crate::template::{UnknownReason, Value};
@@ -126,15 +127,28 @@ pub fn surveys(runbooks: Vec<Listed>) -> (Vec<Survey>, Vec<String>) {
     (all.into_values().collect(), warnings)
 }
 
-/// Checks the proposals of a runbook against their surveys.
-pub fn validate_surveys(file: &Path, book: &Runbook, sources: &mut Sources, diags: &Diagnostics) {
-    for proposal in &book.diagnose {
-        let Some(file) = find_runbook(file, &proposal.survey, "the runbook", diags) else { continue };
-        let source = super::runbook::read(&file, sources, diags);
-        // the survey's own mistakes are reported when it is validated
-        match source.and_then(|source| super::runbook::parse(source, sources, &Diagnostics::new())) {
-            Some(survey) => runbook::validate_survey(proposal, &survey, sources, diags),
-            None => drop(diags.error("not-a-runbook", proposal.survey.span, format!("{} is invalid", file.display()))),
+/// Checks proposals against their surveys, and parses each survey once.
+#[derive(Default)]
+pub struct SurveyCheck(HashMap<SourceId, Option<Runbook>>);
+
+impl SurveyCheck {
+    /// Checks the proposals of a runbook. All calls must have the same `sources`.
+    pub fn validate(&mut self, file: &Path, book: &Runbook, sources: &mut Sources, diags: &Diagnostics) {
+        for proposal in &book.diagnose {
+            let Some(file) = find_runbook(file, &proposal.survey, "the runbook", diags) else { continue };
+            // the survey's own mistakes are reported when it is validated
+            let survey = super::runbook::read(&file, sources, diags).and_then(|source| {
+                self.0
+                    .entry(source)
+                    .or_insert_with(|| super::runbook::parse(source, sources, &Diagnostics::new()))
+                    .as_ref()
+            });
+            match survey {
+                Some(survey) => runbook::validate_survey(proposal, survey, sources, diags),
+                None => {
+                    drop(diags.error("not-a-runbook", proposal.survey.span, format!("{} is invalid", file.display())))
+                }
+            }
         }
     }
 }

@@ -1,5 +1,7 @@
 //! Decodes a runbook again once its params have values, so that its settings and those of its parts have theirs.
 
+use std::sync::Arc;
+
 use indexmap::{IndexMap, IndexSet};
 
 use super::model::{Argument, Body, Runbook};
@@ -20,20 +22,31 @@ impl Runbook {
         sources: &Sources,
         diags: &Diagnostics,
     ) -> Self {
+        self.bound(params, parts, sources, diags).unwrap_or(self)
+    }
+
+    /// The same, or `None` if the runbook stays as it is.
+    pub fn bound(
+        &self,
+        params: &Values,
+        parts: &IndexMap<String, Values>,
+        sources: &Sources,
+        diags: &Diagnostics,
+    ) -> Option<Self> {
         if self.of_drill || diags.has_errors() || self.books().all(|book| book.settings.is_empty()) {
-            return self;
+            return None;
         }
         let unset = self.params.iter().filter_map(|(name, param)| Some((name.clone(), unset_value(param)?)));
         let params: Values = unset.chain(params.clone()).collect();
         // all else was reported when it was first read
         let again = Diagnostics::new();
         again.tolerate_slips();
-        let Some(book) = self.decode_again("", &params, parts, sources, &again) else { return self };
+        let book = self.decode_again("", &params, parts, sources, &again)?;
         let settings: Vec<&Setting> = book.books().flat_map(|book| &book.settings).collect();
         for error in again.into_sorted().into_iter().filter(|found| found.severity == Severity::Error) {
             diags.push(with_cause(error, &settings));
         }
-        book
+        Some(book)
     }
 
     /// The params that decide a setting, here or in a part. They must be known when the plan is made.
@@ -61,7 +74,7 @@ impl Runbook {
         if self.books().all(|book| book.settings.is_empty()) {
             return Some(self.clone());
         }
-        let mut book = parse::decode(self.tree.clone(), self.included.clone(), path, params, sources, diags)?;
+        let mut book = parse::decode(Arc::clone(&self.tree), self.included.clone(), path, params, sources, diags)?;
         link::put_in(&mut book.steps, diags, &mut |_, path| {
             let (_, uses, part) = self.parts().find(|(step, ..)| step.path == path)?;
             let value = |name: &str| {

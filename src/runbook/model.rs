@@ -55,7 +55,7 @@ pub struct Runbook {
     /// Whether its steps are those of a drill, which uses the names of its runbook and declares none.
     pub of_drill: bool,
     /// What is written, with the parts that it includes in their places.
-    pub tree: Tree,
+    pub tree: Arc<Tree>,
     /// The files of those parts, by name.
     pub included: IndexMap<String, SourceId>,
 }

@@ -1,6 +1,7 @@
 //! From a file to a [`Runbook`], with all errors at once.
 
 use std::collections::HashSet;
+use std::sync::Arc;
 
 use indexmap::IndexMap;
 use schemars::JsonSchema;
@@ -105,7 +106,7 @@ pub fn schema() -> serde_json::Value {
 /// Reads a runbook that includes nothing. `None`: the file cannot be used at all; with `Some` there may be errors in
 /// `diags` as well.
 pub fn parse(source: SourceId, sources: &Sources, diags: &Diagnostics) -> Option<Runbook> {
-    decode(tree_of(source, sources, diags)?, IndexMap::new(), "", &Values::new(), sources, diags)
+    decode(Arc::new(tree_of(source, sources, diags)?), IndexMap::new(), "", &Values::new(), sources, diags)
 }
 
 /// Reads a runbook with the parts that it includes. The paths of its steps begin with `path`.
@@ -117,7 +118,7 @@ pub fn parse_with_parts(
     diags: &Diagnostics,
 ) -> Option<Runbook> {
     let (tree, included) = include::expand(tree_of(source, sources, diags)?, find, sources, diags)?;
-    decode(tree, included, path, &Values::new(), sources, diags)
+    decode(Arc::new(tree), included, path, &Values::new(), sources, diags)
 }
 
 /// The same without its steps: all that lists and diagnoses need, in a fraction of the time.
@@ -135,7 +136,7 @@ pub fn parse_head(
             }
         }
     }
-    decode(tree, included, "", &Values::new(), sources, diags)
+    decode(Arc::new(tree), included, "", &Values::new(), sources, diags)
 }
 
 fn tree_of(source: SourceId, sources: &Sources, diags: &Diagnostics) -> Option<Tree> {
@@ -149,14 +150,14 @@ fn tree_of(source: SourceId, sources: &Sources, diags: &Diagnostics) -> Option<T
 
 /// `params`: those that are known, for its settings.
 pub(super) fn decode(
-    tree: Tree,
+    tree: Arc<Tree>,
     included: IndexMap<String, SourceId>,
     path: &str,
     params: &Values,
     sources: &Sources,
     diags: &Diagnostics,
 ) -> Option<Runbook> {
-    let (filled, settings) = settings::fill(tree.clone(), params, diags);
+    let (filled, settings) = settings::fill(Tree::clone(&tree), params, diags);
     let fields: Fields = text::decode(&filled, diags)?;
     if !fields.runbook.span.is_nowhere() && !fields.runbook.value.split('/').all(text::is_kebab) {
         diags
@@ -264,27 +265,34 @@ fn other_kind(tree: &Tree) -> Option<Diagnostic> {
 impl Runbook {
     /// The same runbook with other steps, which may change hosts, and without its locks and outputs: what a drill does
     /// before and after it.
-    pub fn with_steps(self, name: Sp<String>, steps: &[Tree], diags: &Diagnostics) -> Self {
-        let mut broken = Broken::default();
-        let steps = step::decode_all(steps, &Outer::default(), diags, &mut broken);
-        broken.steps.extend(self.broken.steps);
-        broken.outputs.extend(self.broken.outputs);
-        let broken = Broken { steps: broken.steps, outputs: broken.outputs, ..self.broken };
-        // nobody wrote it: nothing is said of a drill's steps because of it
-        let (title, description, owner, risk) = (None, None, None, Sp::new(Risk::Reversible, Span::NOWHERE));
+    pub fn with_steps(&self, name: Sp<String>, steps: &[Tree], diags: &Diagnostics) -> Self {
+        let mut found = Broken::default();
+        let steps = step::decode_all(steps, &Outer::default(), diags, &mut found);
+        let mut broken = self.broken.clone();
+        broken.steps.extend(found.steps);
+        broken.outputs.extend(found.outputs);
         Self {
             name,
-            title,
-            description,
-            owner,
-            risk,
+            title: None,
+            description: None,
+            owner: None,
+            // it has no place, so no finding about a drill's steps is due to it
+            risk: Sp::new(Risk::Reversible, Span::NOWHERE),
             lock: Vec::new(),
-            outputs: IndexMap::new(),
+            params: self.params.clone(),
+            vars: self.vars.clone(),
+            targets: self.targets.clone(),
+            applies_to: self.applies_to.clone(),
+            rehearse: self.rehearse.clone(),
+            diagnose: self.diagnose.clone(),
             steps,
+            on_failure: self.on_failure,
+            outputs: IndexMap::new(),
             settings: Vec::new(),
             broken,
             of_drill: true,
-            ..self
+            tree: Arc::clone(&self.tree),
+            included: self.included.clone(),
         }
     }
 }

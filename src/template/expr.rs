@@ -30,7 +30,7 @@ pub struct Expr {
 impl Expr {
     /// Compiles an expression; what is wrong with it is in [`Expr::problems`].
     pub fn new(source: Sp<String>) -> Self {
-        let compiled = COMPILED.get(source.value.clone(), || CompiledExpr::new(&source.value));
+        let compiled = COMPILED.get(&source.value, || CompiledExpr::new(&source.value));
         Self { source, compiled, items: None }
     }
 

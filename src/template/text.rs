@@ -18,7 +18,14 @@ use crate::text::Sp;
 
 static COMPILED: LazyLock<Memo<(String, Context), Compiled>> = LazyLock::new(|| Memo::new(8192));
 
-/// What the validator visits: every text, expression and templated value, whatever its type.
+impl Compiled {
+    /// Compiles a text once for the whole process.
+    pub fn shared(source: &str, context: Context) -> Arc<Self> {
+        COMPILED.get(&(source.to_owned(), context), || Self::new(source, context))
+    }
+}
+
+/// The validator's view of any text, expression or templated value.
 pub trait AnyText {
     /// As it is written.
     fn source(&self) -> &Sp<String>;
@@ -41,8 +48,7 @@ pub struct Text<C = Plain> {
 impl<C: InContext> Text<C> {
     /// Compiles a text; what is wrong with it is in [`Text::problems`].
     pub fn new(source: Sp<String>) -> Self {
-        let compile = || Compiled::new(&source.value, C::CONTEXT);
-        let compiled = source.value.contains("{{").then(|| COMPILED.get((source.value.clone(), C::CONTEXT), compile));
+        let compiled = source.value.contains("{{").then(|| Compiled::shared(&source.value, C::CONTEXT));
         Self { source, compiled, context: PhantomData }
     }
 

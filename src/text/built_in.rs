@@ -16,9 +16,12 @@ type Files = BTreeMap<PathBuf, &'static [u8]>;
 
 static FILES: OnceLock<Files> = OnceLock::new();
 
-/// Takes the folders that the program holds. Call it before any file is read.
+/// Takes the folders that the program holds.
+///
+/// # Panics
+/// If a built-in file was read before.
 pub fn install(runbooks: &'static Dir<'static>, templates: &'static Dir<'static>) {
-    let (mut files, mut folders) = (Files::new(), Vec::from_iter(FOLDERS.into_iter().zip([runbooks, templates])));
+    let (mut files, mut folders) = (Files::new(), vec![(FOLDERS[0], runbooks), (FOLDERS[1], templates)]);
     while let Some((name, folder)) = folders.pop() {
         folders.extend(folder.dirs().map(|inner| (name, inner)));
         files.extend(folder.files().map(|file| (Path::new(ROOT).join(name).join(file.path()), file.contents())));

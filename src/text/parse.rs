@@ -37,7 +37,7 @@ pub fn parse_shared(source: SourceId, text: &str, diags: &Diagnostics) -> Option
         let (tree, covered, found, dropped) = outcome(source, text).ok()?;
         tree.filter(|_| covered.is_empty() && found.is_empty() && dropped.is_empty())
     };
-    let Some(mut tree) = Option::clone(&TREES.get(text.to_owned(), flawless)) else {
+    let Some(mut tree) = Option::clone(&TREES.get(text, flawless)) else {
         return parse(source, text, diags);
     };
     super::allow::allowances(source, text, diags);

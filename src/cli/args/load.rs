@@ -15,7 +15,7 @@ use crate::project;
 use crate::report::escape;
 use crate::text::{self, built_in};
 
-pub use crate::project::{find, runbook};
+pub use crate::project::runbook;
 
 impl Reader for Refresh {
     fn read(&self, path: &Path, earlier: &[PathBuf]) -> io::Result<String> {

@@ -17,7 +17,7 @@ use crate::lab::Kit;
 use crate::lab::drill::{Stage, load_drill};
 use crate::lab::test::load_test;
 use crate::plan::unsupported;
-use crate::project::{self, FileKind};
+use crate::project::{self, FileKind, SurveyCheck};
 use crate::runbook::{Runbook, check_part};
 
 #[derive(Args, Debug)]
@@ -42,6 +42,7 @@ pub fn run(args: &ValidateArgs, common: &Common) -> Exit {
     let inventory = load::inventory(&args.inventory, Refresh::Never, &mut sources, &diags);
     let mut files = project::files(&args.files, &diags);
     files.extend(project::config().into_iter().chain(project::server_settings()).filter(|_| args.files.is_empty()));
+    let mut surveys = SurveyCheck::default();
     for file in &files {
         match FileKind::of(file) {
             FileKind::Part => {
@@ -49,7 +50,11 @@ pub fn run(args: &ValidateArgs, common: &Common) -> Exit {
                     check_part(source, &sources, &diags);
                 }
             }
-            FileKind::Test => test(file, &mut sources, &diags),
+            FileKind::Test => {
+                if let Some(loaded) = load_test(file, &mut sources, &diags) {
+                    loaded.check(&mut sources, &diags);
+                }
+            }
             FileKind::Drill => drill(file, &mut sources, &diags),
             FileKind::Kit => drop(Kit::load(file, &mut sources, &diags)),
             FileKind::Config | FileKind::Server => drop(notify::read(file, &mut sources, &diags)),
@@ -59,7 +64,7 @@ pub fn run(args: &ValidateArgs, common: &Common) -> Exit {
             FileKind::Runbook => {
                 let loaded = project::runbook(file, inventory.as_ref(), &mut sources, &diags);
                 if let Some(loaded) = &loaded {
-                    project::validate_surveys(&loaded.files[0], &loaded.runbook, &mut sources, &diags);
+                    surveys.validate(&loaded.files[0], &loaded.runbook, &mut sources, &diags);
                 }
                 if let (Some(loaded), Some(inventory)) = (loaded, &inventory) {
                     warn_of_unusable_vars(&loaded.runbook, inventory, &diags);
@@ -115,14 +120,6 @@ fn codes(common: &Common) -> Exit {
 fn drill(file: &Path, sources: &mut Sources, diags: &Diagnostics) {
     let Some(mut loaded) = load_drill(file, sources, diags) else { return };
     for case in loaded.drill.cases.clone() {
-        loaded.prepare(&case, Stage::Files, sources, diags);
-    }
-}
-
-/// Checks every case of a test, with its simulated hosts.
-fn test(file: &Path, sources: &mut Sources, diags: &Diagnostics) {
-    let Some(loaded) = load_test(file, sources, diags) else { return };
-    for case in &loaded.test.cases {
-        loaded.prepare(case, sources, diags);
+        loaded.check(&case, Stage::Files, sources, diags);
     }
 }

@@ -90,7 +90,7 @@ pub async fn serve_duties(setup: Setup, service: Service) -> Result<(Vec<(Duty, 
     };
     let changed = run.has_changed_hosts();
     let claims = log.with_state(|state| match state.closed() {
-        Some((_, closed)) if result.is_ok() => host_locks::claims(state, closed.verdict, changed),
+        Some((_, closed)) if result.is_ok() => hosts::claims(state, closed.verdict, changed),
         _ => Claims::Keep,
     });
     let result = run.locks().release(claims).await.and(result);

@@ -21,8 +21,9 @@ use crate::exec::walk::halt::Halt;
 use crate::runbook::{Judge, OnFailure, Step};
 use crate::template::Value;
 
-use super::super::{outputs, show};
 use super::Check;
+use crate::exec::resume::outputs;
+use crate::exec::steps::show;
 
 /// The context in which guards are judged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -194,7 +194,7 @@ impl Engine {
 
     async fn lock(&self, plan: &Arc<Plan>, run: &RunId) -> Result<Option<RunbookLock>, EngineError> {
         let Some(locks) = &self.locks else { return Ok(None) };
-        runbook_lock::lock(plan, locks, run).await.map(Some).map_err(EngineError::Lock)
+        runbook::lock(plan, locks, run).await.map(Some).map_err(EngineError::Lock)
     }
 
     /// Records the first event of a run, or of a dry run.
@@ -205,7 +205,7 @@ impl Engine {
         let diagnosis = dry.as_ref().and_then(|dry| dry.diagnosis.as_ref());
         let diagnosis = diagnosis.map(|found| found.map(|text| redactor.redact(text)));
         if let (Some(dry), Some(locks)) = (dry, &self.locks) {
-            dry.refused.extend(runbook_lock::locked(&plan, locks).await);
+            dry.refused.extend(runbook::locked(&plan, locks).await);
         }
         let run = match id {
             Some(id) => id,

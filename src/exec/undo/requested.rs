@@ -74,7 +74,7 @@ pub async fn undo_run(setup: Setup, before: Option<Closed>) -> Result<Undone, Br
     let asking = points(&state, &steps).into_iter().map(|point| point.step);
     let hosts = needed(&plan, &backs, asking, &at.scope);
     run.connect(&at, &hosts).await.map_err(|error| Broken { error, changed: false })?;
-    let over = before.as_ref().map(|closed| host_locks::claims(&state, closed.verdict, true));
+    let over = before.as_ref().map(|closed| hosts::claims(&state, closed.verdict, true));
     if over == Some(Claims::Remove) {
         run.progress.bare.lock().extend(state.units().map(|unit| unit.start.unit.host().to_owned()));
     }
@@ -94,7 +94,7 @@ pub async fn undo_run(setup: Setup, before: Option<Closed>) -> Result<Undone, Br
     let claims = match &ended {
         Err(_) => Claims::Keep,
         Ok((_, Undone::Whole)) => Claims::Remove,
-        Ok((closed, _)) => run.log.with_state(|state| host_locks::claims(state, closed.verdict, true)),
+        Ok((closed, _)) => run.log.with_state(|state| hosts::claims(state, closed.verdict, true)),
     };
     let result = match run.locks().release(claims).await.and(ended) {
         Ok((closed, undone)) => run.record([EventKind::RunClosed(Box::new(closed))]).await.map(|()| undone),

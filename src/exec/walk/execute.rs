@@ -58,7 +58,7 @@ pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
     let changed = run.has_changed_hosts();
     let claims = match &ended {
         Err(_) => Claims::Keep,
-        Ok(closed) => run.log.with_state(|state| host_locks::claims(state, closed.verdict, changed)),
+        Ok(closed) => run.log.with_state(|state| hosts::claims(state, closed.verdict, changed)),
     };
     // release before the last event: all outcomes are recorded, and a closed run gets no cleanup
     let left = match run.driver.claims(claims) {

@@ -1,26 +1,28 @@
 //! Finds a drill and its runbook.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
+use super::books::Shelf;
 use super::file::{Case, Drill};
 use super::moves;
-use super::prepare::{LabAccess, Part, Ready, prepare};
+use super::prepare::{Checked, LabAccess, Ready, check};
 use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::{SourceId, Sources};
+use crate::base::span::Sources;
 use crate::controller;
+use crate::inventory::Inventory;
 use crate::lab::kit::Made;
 use crate::lab::record::Record;
 use crate::lab::{Endpoint, Isolation, Lab, LabError, Spec, access};
+use crate::plan::Plan;
 use crate::project;
-use crate::runbook::Runbook;
 use crate::template::Value;
 
 /// A drill, and the source of its runbook.
 pub struct LoadedDrill {
     pub drill: Drill,
     pub path: PathBuf,
-    runbook: SourceId,
-    runbook_path: PathBuf,
+    shelf: Shelf,
     /// Every file that was read.
     pub files: Vec<PathBuf>,
 }
@@ -45,10 +47,26 @@ pub fn load_drill(path: &Path, sources: &mut Sources, diags: &Diagnostics) -> Op
     let runbook = project::read(&runbook_path, sources, diags)?;
     let kits = drill.cases.iter().flat_map(|case| &case.lab).flat_map(|spec| spec.kit.files.clone());
     let files = [path.clone(), runbook_path.clone()].into_iter().chain(kits).collect();
-    Some(LoadedDrill { drill, path, runbook, runbook_path, files })
+    Some(LoadedDrill { drill, shelf: Shelf::new(runbook, runbook_path, path.clone()), path, files })
 }
 
 impl LoadedDrill {
+    /// Reports the mistakes of a case. Returns the plan of its runbook, if there are none.
+    pub fn check(
+        &mut self,
+        case: &Case,
+        stage: Stage<'_>,
+        sources: &mut Sources,
+        diags: &Diagnostics,
+    ) -> Option<Arc<Plan>> {
+        let spec = case.lab.as_ref()?;
+        let failed = |error: LabError| diags.push(Diagnostic::error("lab", case.name.span, error.to_string()));
+        let (lab, places) = self.access(spec, stage, sources).map_err(failed).ok()?;
+        let Checked { recover, mut faults, .. } = self.checked(case, &lab, sources, diags)?;
+        moves::settle(spec, places, &sources.get(lab.inventory).text, &mut faults).map_err(failed).ok()?;
+        Some(recover)
+    }
+
     /// Prepares a case, with the inventory of its lab, or with the one that the lab would write.
     pub fn prepare(
         &mut self,
@@ -60,13 +78,13 @@ impl LoadedDrill {
         let spec = case.lab.as_ref()?;
         let failed = |error: LabError| diags.push(Diagnostic::error("lab", case.name.span, error.to_string()));
         let (lab, places) = self.access(spec, stage, sources).map_err(failed).ok()?;
-        let mut ready = self.plans(case, &lab, sources, diags)?;
+        let mut ready = self.checked(case, &lab, sources, diags)?.ready(sources)?;
         let first = sources.get(lab.inventory).text.to_string();
         let moved = moves::settle(spec, places, &first, &mut ready.faults).map_err(failed).ok()?;
         // only addresses differ, so there are no new findings
         let mut with = |text: String| {
             let inventory = sources.add(format!("{} (its lab)", self.path.display()), text);
-            self.plans(case, &LabAccess { inventory, ..lab.clone() }, sources, &Diagnostics::new())
+            self.checked(case, &LabAccess { inventory, ..lab.clone() }, sources, &Diagnostics::new())?.ready(sources)
         };
         if moved.at_run != first {
             ready.recover = with(moved.at_run)?.recover;
@@ -109,18 +127,16 @@ impl LoadedDrill {
         Ok((lab, record.places))
     }
 
-    fn plans(
+    fn checked<'a>(
         &mut self,
-        case: &Case,
-        from_lab: &LabAccess,
+        case: &'a Case,
+        lab: &'a LabAccess,
         sources: &mut Sources,
         diags: &Diagnostics,
-    ) -> Option<Ready> {
-        let (path, runbook_path, files) = (&self.path, &self.runbook_path, &mut self.files);
-        let mut complete = |part, book: &mut Runbook, sources: &mut Sources| {
-            let from = if part == Part::Recover { runbook_path } else { path };
-            project::complete(from, book, files, sources, diags)
-        };
-        prepare(&self.drill, case, self.runbook, from_lab, &mut complete, sources, diags)
+    ) -> Option<Checked<'a>> {
+        let inventory = Inventory::from_sources(&[(lab.inventory, lab.folder.clone())], sources, diags)?;
+        let books = self.shelf.books(&self.drill, case, &mut self.files, sources, diags)?;
+        self.shelf.validate(&books, (lab.inventory, &inventory), sources, diags);
+        check(case, books, (lab, inventory), sources, diags)
     }
 }

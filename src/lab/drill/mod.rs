@@ -8,6 +8,7 @@
 //! The same executor runs setup, the runbook and verify. The run of the runbook is in the user's journal, the others in
 //! one in the lab's folder, which is removed with the lab.
 
+mod books;
 mod carry_out;
 mod compare;
 mod content;

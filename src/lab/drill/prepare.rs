@@ -21,7 +21,7 @@ use crate::text::{Sp, Tree};
 
 use super::expect::Expect;
 use super::fault::When;
-use super::file::{Case, Drill};
+use super::file::Case;
 use super::fill::{self, Filled, Inputs, OUTPUTS, SETUP, VALUES};
 use super::outputs;
 
@@ -97,91 +97,104 @@ impl LabAccess {
     }
 }
 
-/// Prepares a case. `runbook` is the source of its runbook. `templates` finds the template files of a part, and links
-/// the runbooks that it uses. `None` if there are errors.
-pub(super) fn prepare(
-    drill: &Drill,
-    case: &Case,
-    runbook: SourceId,
-    lab: &LabAccess,
-    templates: &mut dyn FnMut(Part, &mut Runbook, &mut Sources) -> Templates,
+/// A runbook and the files that it uses.
+pub(super) type Linked = (Runbook, Templates);
+
+/// The runbooks of a case.
+pub(super) struct Books {
+    pub setup: Arc<Linked>,
+    pub recover: Arc<Linked>,
+    pub verify: Arc<Linked>,
+}
+
+/// A case without errors, and the plan of its runbook.
+pub(super) struct Checked<'a> {
+    pub recover: Arc<Plan>,
+    pub faults: Vec<(When, String, Vec<Fault>)>,
+    planner: Planner<'a>,
+    books: Books,
+    filled: Filled,
+}
+
+/// Plans the runbooks of a case.
+struct Planner<'a> {
+    case: &'a Case,
+    lab: &'a LabAccess,
+    inventory: Inventory,
+    inputs: Inputs,
+    /// The params that the outputs of `setup` will set.
+    later: Vec<Sp<String>>,
+}
+
+/// Checks a case whose runbooks are valid for the inventory of its lab. `None` if there are errors.
+pub(super) fn check<'a>(
+    case: &'a Case,
+    books: Books,
+    (lab, inventory): (&'a LabAccess, Inventory),
     sources: &mut Sources,
     diags: &Diagnostics,
-) -> Option<Ready> {
-    let parts = [(lab.inventory, lab.folder.clone())];
-    let env = |name: &str| lab.env.iter().find(|(known, _)| known == name).map(|(_, value)| value.clone());
-    let inventory = Inventory::from_sources(&parts, sources, diags)?;
-    let mut main = crate::project::parse(runbook, sources, diags)?;
-    if main.name.value != drill.runbook.value {
-        let message = format!("the name of this runbook is `{}`", main.name.value);
-        diags.error("name", drill.runbook.span, message).and(main.name.span, "named here");
-    }
-    let main_files = templates(Part::Recover, &mut main, sources);
-    let mut other = |part: Part, steps: &[Tree], sources: &mut Sources| {
-        let name = Sp::new(format!("{}/{}", drill.name.value, part.word()), drill.name.span);
-        let mut book = main.clone().with_steps(name, steps, diags);
-        own_hosts_only(part, &book, diags);
-        let files = templates(part, &mut book, sources);
-        Some((book, files))
-    };
-    let (setup, verify) = (other(Part::Setup, &case.setup, sources)?, other(Part::Verify, &case.verify, sources)?);
-    let inputs = lab.inputs(case, &setup.0);
+) -> Option<Checked<'a>> {
+    let main = &books.recover.0;
+    let inputs = lab.inputs(case, &books.setup.0);
     let filled = inputs.fill(&case.written, sources, diags);
     fill::check_steps(&case.setup, &inputs.of_steps(false), sources, diags);
     fill::check_steps(&case.verify, &inputs.of_steps(true), sources, diags);
     let found = Diagnostics::new();
-    look(case, &filled, &main, &inventory, &found);
+    look(case, &filled, main, &inventory, &found);
     filled.later.report_others(found, diags);
-    keep_secrets(&filled, &main, diags);
-    let is_later = |name: &Sp<String>| filled.params.get(name).is_some_and(|tree| filled.later.touch(tree.span));
-    let later: Vec<&Sp<String>> =
-        filled.params.keys().filter(|name| is_later(name) && main.params.contains_key(name.as_str())).collect();
-    let build = |(mut book, files): (Runbook, Templates),
-                 params: &IndexMap<Sp<String>, Tree>,
-                 sources: &mut Sources,
-                 diags: &Diagnostics| {
-        let gone = leave_out(&mut book, &later);
-        let mut params = params.clone();
-        params.retain(|name, _| !gone.contains(name));
-        // the user's own secrets are not used
-        let secrets = |_: &SecretFrom| Err(SecretError::NotGiven("drill"));
-        let given =
-            Given { params: &[], written: Some((&params, case.name.span)), limit: None, env: &env, secrets: &secrets };
-        let inventory = Inventory::from_sources(&parts, sources, &Diagnostics::new())?;
-        let mut plan = plan::build(book, inventory, &files, &given, sources, diags)?;
-        plan.params
-            .extend(later.iter().map(|name| (name.value.clone(), Value::unasked("the outputs of `setup` make it"))));
-        plan.of_drill = inputs.of_steps(true).0;
-        Some(Arc::new(plan))
-    };
-    let mut plans = Vec::new();
-    for (part, (book, files)) in
-        [(Part::Setup, setup), (Part::Recover, (main.clone(), main_files.clone())), (Part::Verify, verify)]
-    {
-        runbook::validate(&book, sources, &files, Some(&inventory), diags);
-        // params are checked once
-        let nobody = Diagnostics::new();
-        plans.extend(build(
-            (book, files),
-            &filled.params,
-            sources,
-            if part == Part::Recover { diags } else { &nobody },
-        ));
-    }
-    let [setup, recover, verify] = <[Arc<Plan>; 3]>::try_from(plans).ok()?;
-    let params = recover.runbook.rehearsed(&filled.params);
-    let rehearsed = || build((main, main_files), &params, sources, &Diagnostics::new());
-    let known = params.len() == filled.params.len();
-    let night = if known { None } else { rehearsed() }.unwrap_or_else(|| Arc::clone(&recover));
+    keep_secrets(&filled, main, diags);
+    let is_later =
+        |(name, tree): &(&Sp<String>, &Tree)| filled.later.touch(tree.span) && main.params.contains_key(name.as_str());
+    let later = filled.params.iter().filter(is_later).map(|(name, _)| name.clone()).collect();
+    let planner = Planner { case, lab, inventory, inputs, later };
+    let recover = planner.plan(&books.recover, &filled.params, sources, diags)?;
     // hosts that are not known yet can be in any selector
-    let nobody = Diagnostics::new();
-    let faults = faults(&filled, &recover, if filled.later.is_empty() { diags } else { &nobody });
-    let is_partial = !filled.later.is_empty() || (lab.outputs.is_none() && fill::mentions(&case.verify, SETUP));
+    let ignored = Diagnostics::new();
+    let faults = faults(&filled, &recover, if filled.later.is_empty() { diags } else { &ignored });
     if lab.outputs.is_some() && !diags.has_errors() {
         filled.later.report_unknown(diags);
     }
-    let Filled { answers, expect, .. } = filled;
-    (!diags.has_errors()).then_some(Ready { setup, night, recover, verify, faults, answers, expect, is_partial })
+    (!diags.has_errors()).then_some(Checked { recover, faults, planner, books, filled })
+}
+
+impl Checked<'_> {
+    /// Makes the other plans. They have the params of the runbook, so there are no new findings.
+    pub(super) fn ready(self, sources: &mut Sources) -> Option<Ready> {
+        let Self { recover, faults, planner, books, filled } = self;
+        let mut plan = |book, params| planner.plan(book, params, sources, &Diagnostics::new());
+        let (setup, verify) = (plan(&books.setup, &filled.params)?, plan(&books.verify, &filled.params)?);
+        let params = recover.runbook.rehearsed(&filled.params);
+        let night = (params.len() != filled.params.len()).then(|| plan(&books.recover, &params)).flatten();
+        let night = night.unwrap_or_else(|| Arc::clone(&recover));
+        let awaits_setup = planner.lab.outputs.is_none() && fill::mentions(&planner.case.verify, SETUP);
+        let is_partial = !filled.later.is_empty() || awaits_setup;
+        let Filled { answers, expect, .. } = filled;
+        Some(Ready { setup, night, recover, verify, faults, answers, expect, is_partial })
+    }
+}
+
+impl Planner<'_> {
+    fn plan(
+        &self,
+        (book, files): &Linked,
+        params: &IndexMap<Sp<String>, Tree>,
+        sources: &mut Sources,
+        diags: &Diagnostics,
+    ) -> Option<Arc<Plan>> {
+        let (mut book, mut params) = (book.clone(), params.clone());
+        let gone = leave_out(&mut book, &self.later);
+        params.retain(|name, _| !gone.contains(name));
+        let env = |name: &str| self.lab.env.iter().find(|(known, _)| known == name).map(|(_, value)| value.clone());
+        // the user's own secrets are not used
+        let secrets = |_: &SecretFrom| Err(SecretError::NotGiven("drill"));
+        let written = Some((&params, self.case.name.span));
+        let given = Given { params: &[], written, limit: None, env: &env, secrets: &secrets };
+        let mut plan = plan::build(book, self.inventory.clone(), files, &given, sources, diags)?;
+        let unknown = |name: &Sp<String>| (name.value.clone(), Value::unasked("the outputs of `setup` make it"));
+        plan.params.extend(self.later.iter().map(unknown));
+        plan.of_drill = self.inputs.of_steps(true).0;
+        Some(Arc::new(plan))
+    }
 }
 
 /// The faults of a case on their hosts.
@@ -204,7 +217,7 @@ fn faults(filled: &Filled, plan: &Arc<Plan>, diags: &Diagnostics) -> Vec<(When, 
 }
 
 /// Removes params from a runbook, with the params and targets whose hosts follow from them. Returns all these names.
-fn leave_out(book: &mut Runbook, params: &[&Sp<String>]) -> Vec<String> {
+fn leave_out(book: &mut Runbook, params: &[Sp<String>]) -> Vec<String> {
     let mut gone: Vec<String> = params.iter().map(|name| name.value.clone()).collect();
     let mut done = 0;
     while let Some(name) = gone.get(done).cloned() {
@@ -339,7 +352,7 @@ pub(super) fn host(name: &Sp<String>, inventory: &Inventory, diags: &Diagnostics
 }
 
 /// Refuses steps of setup and verify that run on this machine.
-fn own_hosts_only(part: Part, book: &Runbook, diags: &Diagnostics) {
+pub(super) fn own_hosts_only(part: Part, book: &Runbook, diags: &Diagnostics) {
     for step in book.all_steps() {
         if let (Body::Action(_), Some(hosts)) = (&step.body, &step.hosts) {
             not_the_controller(hosts, &format!("a step of `{}`", part.word()), diags);

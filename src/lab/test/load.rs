@@ -3,7 +3,8 @@
 use std::cell::OnceCell;
 use std::path::{Path, PathBuf};
 
-use super::{Case, Ready, Test, prepare};
+use super::prepare::{check, prepare};
+use super::{Case, Ready, Test};
 use crate::base::diag::Diagnostics;
 use crate::base::span::{SourceId, Sources};
 use crate::project::{self, FileKind};
@@ -57,12 +58,23 @@ pub fn load_test_text(
 impl LoadedTest {
     /// Prepares a case.
     pub fn prepare(&self, case: &Case, sources: &mut Sources, diags: &Diagnostics) -> Option<Ready> {
+        prepare(&self.test, case, self.linked(sources, diags)?, sources, diags)
+    }
+
+    /// Reports the mistakes of all cases.
+    pub fn check(&self, sources: &mut Sources, diags: &Diagnostics) {
+        for case in &self.test.cases {
+            let Some(linked) = self.linked(sources, diags) else { return };
+            check(&self.test, case, linked, sources, diags);
+        }
+    }
+
+    fn linked(&self, sources: &mut Sources, diags: &Diagnostics) -> Option<&(Runbook, Templates)> {
         let link = || {
             let mut book = project::parse(self.runbook, sources, diags)?;
             let templates = project::complete(&self.runbook_path, &mut book, &mut Vec::new(), sources, diags);
             Some((book, templates))
         };
-        let (book, templates) = self.linked.get_or_init(link).as_ref()?;
-        prepare(&self.test, case, book, templates, sources, diags)
+        self.linked.get_or_init(link).as_ref()
     }
 }

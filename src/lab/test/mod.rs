@@ -18,7 +18,7 @@ pub use carry_out::{CaseError, CaseResult, Show, carry_out};
 pub use differs::differences;
 pub use file::{Case, Test, TestMode};
 pub use load::{LoadedTest, load_test, load_test_text};
-pub use prepare::{Ready, prepare};
+pub use prepare::Ready;
 pub use recorded::{Recorded, own};
 pub use update::updated;
 

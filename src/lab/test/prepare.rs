@@ -34,15 +34,49 @@ pub struct Ready {
     pub(super) expect: Expect,
 }
 
-/// Prepares a case with its runbook, which is linked, and the files that this uses. `None` if there are errors.
-pub fn prepare(
+/// Prepares a case with its linked runbook and the files that this uses. `None` if there are errors.
+pub(super) fn prepare(
+    test: &Test,
+    case: &Case,
+    (book, templates): &(Runbook, Templates),
+    sources: &mut Sources,
+    diags: &Diagnostics,
+) -> Option<Ready> {
+    let Examined { run, inventory, world, answers, expect } = examine(test, case, book, templates, sources, diags);
+    let plan = plan::build(book.clone(), inventory, templates, &given(case, &params(case, book)), sources, diags)?;
+    let ready = Ready { run, mode: case.mode, plan: Arc::new(plan), world, answers, expect };
+    (!diags.has_errors()).then_some(ready)
+}
+
+/// Reports the findings of [`prepare`], and makes no plan.
+pub(super) fn check(
+    test: &Test,
+    case: &Case,
+    (book, templates): &(Runbook, Templates),
+    sources: &mut Sources,
+    diags: &Diagnostics,
+) {
+    let Examined { inventory, .. } = examine(test, case, book, templates, sources, diags);
+    plan::check(book, inventory, &given(case, &params(case, book)), sources, diags);
+}
+
+/// A case without its plan.
+struct Examined {
+    run: RunId,
+    inventory: Inventory,
+    world: IndexMap<String, HostDescription>,
+    answers: Answers,
+    expect: Expect,
+}
+
+fn examine(
     test: &Test,
     case: &Case,
     book: &Runbook,
     templates: &Templates,
-    sources: &mut Sources,
+    sources: &Sources,
     diags: &Diagnostics,
-) -> Option<Ready> {
+) -> Examined {
     let run = RunId::generate();
     let inventory = Inventory::simple(&test.runbook.value, &case.hosts, diags);
     if book.name.value != test.runbook.value {
@@ -62,19 +96,17 @@ pub fn prepare(
     expect.check(book, &inventory, diags);
     let answers = Answers::new(drill::answers(&case.answers, book), "the test")
         .with_approvals(drill::approvals(&case.approvals, book));
-    let params = given(case, book);
-    // a test must not depend on the user's environment
-    let env = |_: &str| None;
-    let secrets = |_: &SecretFrom| Err(SecretError::NotGiven("test"));
-    let given =
-        Given { params: &[], written: Some((&params, case.name.span)), limit: None, env: &env, secrets: &secrets };
-    let plan = plan::build(book.clone(), inventory, templates, &given, sources, diags)?;
-    let ready = Ready { run, mode: case.mode, plan: Arc::new(plan), world, answers, expect };
-    (!diags.has_errors()).then_some(ready)
+    Examined { run, inventory, world, answers, expect }
+}
+
+/// A test gets nothing from the user's environment.
+fn given<'a>(case: &Case, params: &'a IndexMap<Sp<String>, Tree>) -> Given<'a> {
+    let secrets = &|_: &SecretFrom| Err(SecretError::NotGiven("test"));
+    Given { params: &[], written: Some((params, case.name.span)), limit: None, env: &|_| None, secrets }
 }
 
 /// The params of a case, without null values. In a dry run, `rehearse` sets the others.
-fn given(case: &Case, book: &Runbook) -> IndexMap<Sp<String>, Tree> {
+fn params(case: &Case, book: &Runbook) -> IndexMap<Sp<String>, Tree> {
     let all = if case.mode == TestMode::Check { book.rehearsed(&case.params) } else { case.params.clone() };
     all.into_iter().filter(|(_, value)| value.value != Node::Null).collect()
 }

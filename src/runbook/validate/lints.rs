@@ -72,7 +72,7 @@ impl Lints<'_> {
         let whole = &self.sources.get(source.span.source).text;
         // of a text with values it was said before
         if !source.value.contains("{{") {
-            let compiled = Compiled::new(&source.value, Context::Shell);
+            let compiled = Compiled::shared(&source.value, Context::Shell);
             for open in compiled.problems().iter().filter(|problem| problem.code == "shell-syntax") {
                 self.diags.push(open.locate(|range| text::place(whole, source.span, &source.value, range)));
             }

@@ -49,8 +49,12 @@ impl Leftover {
 }
 
 impl ShellScript {
-    /// What was left in it by copying it from a page.
+    /// The leftovers of copying it from a page.
     pub fn leftovers(&self) -> Vec<Problem> {
+        self.leftovers.get_or_init(|| self.find_leftovers()).clone()
+    }
+
+    fn find_leftovers(&self) -> Vec<Problem> {
         let mut all = self.foreign_lines();
         // nothing more is said of a line that has to go
         let gone: Vec<_> = all.iter().map(|found| found.range.clone()).collect();

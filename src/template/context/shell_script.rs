@@ -2,13 +2,18 @@
 //! two of its lines?
 
 use std::ops::Range;
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use super::shell::{Item, Lexer, Until};
 use super::shell_words::Command;
 use super::word::Word;
+use crate::base::memo::Memo;
 use crate::template::ast::Node;
 use crate::template::lower::lower;
 use crate::template::problem::Problem;
+
+static SCRIPTS: LazyLock<Memo<String, ShellScript>> = LazyLock::new(|| Memo::new(256));
+static TEMPLATES: LazyLock<Memo<String, ShellScript>> = LazyLock::new(|| Memo::new(2048));
 
 /// Commands that do not fail, and words that only open or close a list of commands.
 const SAFE: &str =
@@ -98,17 +103,19 @@ pub struct ShellScript {
     pub(super) comments: Vec<Range<usize>>,
     pub(super) bare: Vec<usize>,
     pub(super) quotes: Vec<Range<usize>>,
+    /// Found on first use.
+    pub(super) leftovers: OnceLock<Vec<Problem>>,
 }
 
 impl ShellScript {
     /// A text as the shell gets it.
-    pub fn new(text: &str) -> Self {
-        Self::read(text, vec![Node::Text { text: text.to_owned(), at: 0 }])
+    pub fn new(text: &str) -> Arc<Self> {
+        SCRIPTS.get(text, || Self::read(text, vec![Node::Text { text: text.to_owned(), at: 0 }]))
     }
 
     /// A text with `{{ }}`.
-    pub fn of_template(source: &str) -> Self {
-        Self::read(source, lower(source, false).nodes)
+    pub fn of_template(source: &str) -> Arc<Self> {
+        TEMPLATES.get(source, || Self::read(source, lower(source, false).nodes))
     }
 
     fn read(source: &str, nodes: Vec<Node>) -> Self {
@@ -129,7 +136,8 @@ impl ShellScript {
         }
         lexer.commands(Until::End);
         let Lexer { simple, habits, bash, comments, bare, quotes, .. } = lexer;
-        Self { source: source.to_owned(), commands: without_patterns(simple), habits, bash, comments, bare, quotes }
+        let (source, commands) = (source.to_owned(), without_patterns(simple));
+        Self { source, commands, habits, bash, comments, bare, quotes, leftovers: OnceLock::new() }
     }
 
     /// Whether it has nothing but comments.

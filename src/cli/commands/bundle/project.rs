@@ -66,7 +66,7 @@ fn tests_and_drills() -> Vec<PathBuf> {
     for file in project::files_of(FileKind::Drill, &[], &diags) {
         let Some(mut drill) = load_drill(&file, &mut sources, &diags) else { continue };
         for case in drill.drill.cases.clone() {
-            drill.prepare(&case, Stage::Files, &mut sources, &diags);
+            drill.check(&case, Stage::Files, &mut sources, &diags);
         }
         files.append(&mut drill.files);
     }

@@ -20,7 +20,6 @@ use crate::cli::commands::lab;
 use crate::cli::env;
 use crate::cli::runtime::{self, OrExit as _};
 use crate::cli::ui::{live_output, print, usual_time};
-use crate::controller;
 use crate::event::{Mode, Note};
 use crate::exec::{Cancel, Canceller, Claimed, Dry, Engine, EngineError, NewRun};
 use crate::journal::{Journal, JournalError, Location};

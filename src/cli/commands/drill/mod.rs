@@ -107,8 +107,8 @@ fn choose(args: &DrillArgs, common: &Common) -> Result<Vec<Selected>, Exit> {
         for case in &drill.cases {
             // other variants may need other variables
             let runs = args.variant.as_ref().is_none_or(|wanted| *wanted == case.name.value);
-            let ready = loaded.prepare(case, if runs { Stage::Start } else { Stage::Files }, &mut sources, &diags);
-            destructive |= ready.is_some_and(|ready| ready.recover.runbook.risk.value == Risk::Destructive);
+            let plan = loaded.check(case, if runs { Stage::Start } else { Stage::Files }, &mut sources, &diags);
+            destructive |= plan.is_some_and(|plan| plan.runbook.risk.value == Risk::Destructive);
             let (file, drill, case) = (loaded.path.clone(), Arc::clone(&drill), case.clone());
             selected.push(Selected { file, drill, case });
         }

@@ -14,7 +14,6 @@ use super::{Cli, Verb};
 use crate::base::exit::Exit;
 use crate::cli::args::Common;
 use crate::cli::runtime::{self, OrExit as _};
-use crate::controller;
 use client::Client;
 
 /// The verbs and their options. A new option is refused until it is listed, so none is ever ignored.

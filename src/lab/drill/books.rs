@@ -1,0 +1,82 @@
+//! Makes and validates the runbooks of a drill, each once: its variants share most of them.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use super::file::{Case, Drill};
+use super::prepare::{Books, Linked, Part, own_hosts_only};
+use crate::base::diag::Diagnostics;
+use crate::base::span::{SourceId, Sources};
+use crate::inventory::Inventory;
+use crate::project;
+use crate::runbook;
+use crate::text::{Sp, Tree};
+
+/// The runbooks that were made so far. Their findings are reported when they are made.
+pub(super) struct Shelf {
+    source: SourceId,
+    runbook_path: PathBuf,
+    drill_path: PathBuf,
+    recover: Option<Arc<Linked>>,
+    /// The runbooks of `setup` and `verify`, with their steps.
+    others: Vec<(Part, Vec<Tree>, Arc<Linked>)>,
+    /// The runbooks that were validated, with the source of the inventory.
+    validated: Vec<(Arc<Linked>, SourceId)>,
+}
+
+impl Shelf {
+    pub(super) fn new(source: SourceId, runbook_path: PathBuf, drill_path: PathBuf) -> Self {
+        Self { source, runbook_path, drill_path, recover: None, others: Vec::new(), validated: Vec::new() }
+    }
+
+    /// The runbooks of a case. Adds the files that it reads to `files`.
+    pub(super) fn books(
+        &mut self,
+        drill: &Drill,
+        case: &Case,
+        files: &mut Vec<PathBuf>,
+        sources: &mut Sources,
+        diags: &Diagnostics,
+    ) -> Option<Books> {
+        if self.recover.is_none() {
+            let mut book = project::parse(self.source, sources, diags)?;
+            if book.name.value != drill.runbook.value {
+                let message = format!("the name of this runbook is `{}`", book.name.value);
+                diags.error("name", drill.runbook.span, message).and(book.name.span, "named here");
+            }
+            let templates = project::complete(&self.runbook_path, &mut book, files, sources, diags);
+            self.recover = Some(Arc::new((book, templates)));
+        }
+        let recover = self.recover.clone()?;
+        let mut other = |part: Part, steps: &[Tree]| {
+            if let Some((.., made)) = self.others.iter().find(|(its, written, _)| *its == part && written == steps) {
+                return Arc::clone(made);
+            }
+            let name = Sp::new(format!("{}/{}", drill.name.value, part.word()), drill.name.span);
+            let mut book = recover.0.with_steps(name, steps, diags);
+            own_hosts_only(part, &book, diags);
+            let templates = project::complete(&self.drill_path, &mut book, files, sources, diags);
+            let made = Arc::new((book, templates));
+            self.others.push((part, steps.to_vec(), Arc::clone(&made)));
+            made
+        };
+        let (setup, verify) = (other(Part::Setup, &case.setup), other(Part::Verify, &case.verify));
+        Some(Books { setup, recover, verify })
+    }
+
+    /// Validates the runbooks for an inventory, unless that was done.
+    pub(super) fn validate(
+        &mut self,
+        books: &Books,
+        (source, inventory): (SourceId, &Inventory),
+        sources: &Sources,
+        diags: &Diagnostics,
+    ) {
+        for linked in [&books.setup, &books.recover, &books.verify] {
+            if !self.validated.iter().any(|(done, of)| Arc::ptr_eq(done, linked) && *of == source) {
+                runbook::validate(&linked.0, sources, &linked.1, Some(inventory), diags);
+                self.validated.push((Arc::clone(linked), source));
+            }
+        }
+    }
+}
