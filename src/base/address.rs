@@ -1,4 +1,4 @@
-//! An address and a port in one word.
+//! Formats an address with its port.
 
 /// `host:port`; an IPv6 address goes into brackets, so that its last group is not taken for the port.
 pub fn with_port(address: &str, port: impl std::fmt::Display) -> String {

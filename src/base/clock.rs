@@ -1,4 +1,4 @@
-//! The clock, a seam: tests decide what time it is.
+//! The clock, behind a trait so that tests can control time.
 
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
@@ -20,7 +20,7 @@ impl Timestamp {
         self.0.div_euclid(1_000)
     }
 
-    /// How long after `earlier` this is; zero when it is not.
+    /// The time since `earlier`; zero if that is later.
     pub fn since(self, earlier: Self) -> Duration {
         Duration::from_millis(u64::try_from(self.0 - earlier.0).unwrap_or(0))
     }
@@ -37,14 +37,14 @@ impl From<Timestamp> for jiff::Timestamp {
     }
 }
 
-/// What time it is. The only source of time outside of timeouts.
+/// The only source of time, apart from timeouts.
 pub trait Clock: Send + Sync {
     /// The wall clock.
     fn now(&self) -> Timestamp;
     /// Monotonic time since the clock was made.
     fn elapsed(&self) -> Duration;
 
-    /// The time until the next question of a wait that asks `every` so often. Simulated time may skip ahead.
+    /// The delay before the next poll of a wait whose interval is `every`. Simulated time may skip ahead.
     fn interval(&self, every: Duration, _waited: Duration) -> Duration {
         every
     }

@@ -1,5 +1,6 @@
-//! Every diagnostic code: one line each. A code that is not here cannot be used (debug builds stop at it), and
-//! `tests/language/corpus.rs` fails for one without an invalid file that shows it.
+//! The table of diagnostic codes.
+//!
+//! Debug builds panic on an unlisted code, and `tests/language/corpus.rs` requires an invalid file for each listed one.
 
 use super::diag::Severity;
 

@@ -1,6 +1,6 @@
-//! Numbered points at which a test may kill the process (before and after each journal write and each request to a
-//! host), and numbered writes of the journal of which a test may let one fail. In ordinary use nothing is armed and a
-//! point is one relaxed load.
+//! Fault injection for tests: kills the process at a numbered point, or fails a numbered journal write.
+//!
+//! Points lie before and after each journal write and each request to a host. Unarmed, a point costs one relaxed load.
 
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -22,7 +22,7 @@ pub fn arm(n: u64) {
     KILL_AT.store(if n == 0 { u64::MAX } else { n }, Ordering::SeqCst);
 }
 
-/// One numbered point. `what` names it in the trace, so that a failing number can be understood.
+/// Passes a crash point. `what` names it in the trace.
 pub fn point(what: &'static str) {
     let at = KILL_AT.load(Ordering::Relaxed);
     if at == 0 {
@@ -35,17 +35,17 @@ pub fn point(what: &'static str) {
     }
 }
 
-/// How many points were passed since [`arm`].
+/// The number of points passed since [`arm`].
 pub fn passed() -> u64 {
     PASSED.load(Ordering::SeqCst)
 }
 
-/// How a write of the journal fails on purpose.
+/// An injected failure of a journal write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
     /// The disk is full.
     Full,
-    /// It cannot be said what is on the disk.
+    /// An I/O error, after which the state of the disk is unknown.
     Sync,
 }
 
@@ -55,7 +55,7 @@ pub fn fail_at(n: u64, fault: Fault) {
     FAIL_AT.store(n, Ordering::SeqCst);
 }
 
-/// One numbered write: the error with which it fails, if it is to.
+/// Counts a journal write, and fails the write chosen by [`fail_at`].
 pub fn write() -> io::Result<()> {
     let at = FAIL_AT.load(Ordering::Relaxed);
     if at == 0 || WRITES.fetch_add(1, Ordering::SeqCst) + 1 != at {

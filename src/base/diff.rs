@@ -1,19 +1,18 @@
-//! The difference between two texts, line by line, as people know it: what goes with `-`, what comes with `+`, a few lines
-//! around.
+//! Line diffs of two texts.
 
 use std::fmt::Write as _;
 
 use similar::{Algorithm, capture_diff_slices, group_diff_ops};
 
-/// Lines that stay, shown around what does not.
+/// Lines of context around a change.
 const AROUND: usize = 3;
 
 /// The most lines that are shown.
 const SHOWN: usize = 400;
 
-/// The lines that go and come between two texts; empty: none.
+/// Marks removed lines with `-` and added lines with `+`. Empty if the texts are equal.
 pub fn diff(before: &str, after: &str) -> String {
-    // each line with its end, so that a last one without is another one
+    // keep the line ends, so that a missing final newline counts as a change
     let [old, new] = [before, after].map(|text| text.split_inclusive('\n').collect::<Vec<_>>());
     let (mut out, mut left) = (String::new(), SHOWN);
     let hunks = group_diff_ops(capture_diff_slices(Algorithm::Myers, &old, &new), AROUND);

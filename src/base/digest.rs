@@ -1,5 +1,4 @@
-//! SHA-256, the one digest of the engine: unit keys, plans, blobs, the journal's chain, and what `sha256sum` says on a
-//! host are comparable.
+//! SHA-256 digests of unit keys, plans, blobs and the journal's chain. They match the output of `sha256sum` on a host.
 
 use std::fmt;
 

@@ -1,6 +1,5 @@
-//! The exit codes of the command line, in one table.
+//! The exit codes of the command line.
 
-/// How a command ended, as the shell sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
     /// Done; for `check`: ready.

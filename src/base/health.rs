@@ -1,4 +1,4 @@
-//! What a survey says of a system, as checks store and show it.
+//! The health of a system as a survey found it, in the form that checks store and show.
 
 use indexmap::IndexMap;
 use schemars::JsonSchema;
@@ -33,7 +33,7 @@ impl Health {
     }
 }
 
-/// What the survey of a runbook found before its check.
+/// The findings of a runbook's survey, made before its check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "Diagnosed")]
 pub struct Diagnosed<T = String> {
@@ -41,16 +41,16 @@ pub struct Diagnosed<T = String> {
     pub survey: String,
     /// The state of the system.
     pub state: Health,
-    /// What is wrong.
+    /// A summary of the problem.
     pub summary: T,
     /// The command of the best recovery, which may be another runbook; null if none fits.
     pub command: Option<T>,
     /// Whether this runbook fits, and was checked with the params that the survey found.
     pub proposed: bool,
-    /// What the hosts reported, as a table whose first row names the columns. Only if something is wrong.
+    /// The hosts' reports, as a table whose first row names the columns. Present only if something is wrong.
     #[serde(default = "Vec::<Vec<T>>::new", skip_serializing_if = "Vec::is_empty")]
     pub hosts: Vec<Vec<T>>,
-    /// What a person must do or find out.
+    /// Causes that a person must fix or investigate.
     #[serde(default = "Vec::<T>::new", skip_serializing_if = "Vec::is_empty")]
     pub causes: Vec<T>,
     /// The recoveries that fit, the mildest first.
@@ -64,15 +64,15 @@ pub struct Diagnosed<T = String> {
 pub struct Advised<T = String> {
     /// The name of the runbook.
     pub runbook: String,
-    /// As `-p` takes them, without secrets.
+    /// The params in the form of `-p`, without secrets.
     pub params: IndexMap<String, T>,
     pub does: T,
-    /// Null: nothing.
+    /// The loss that the recovery causes; null if there is none.
     pub loses: Option<T>,
 }
 
 impl<T> Diagnosed<T> {
-    /// The same with another type of text.
+    /// Converts every text.
     pub fn map<U>(&self, text: impl Fn(&T) -> U) -> Diagnosed<U> {
         let advised = |one: &Advised<T>| Advised {
             runbook: one.runbook.clone(),

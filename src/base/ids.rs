@@ -1,4 +1,4 @@
-//! Ids: of runs, and of units on a host.
+//! Run IDs, unit keys and random values.
 
 use std::fmt;
 
@@ -41,12 +41,12 @@ impl fmt::Display for RunId {
     }
 }
 
-/// A random text of 40 hexadecimal digits (160 bits), which nobody else can know.
+/// An unguessable string of 40 hexadecimal digits (160 bits).
 pub fn nonce() -> String {
     format!("{:020x}{:020x}", ulid::Ulid::generate().random(), ulid::Ulid::generate().random())
 }
 
-/// A random share, from 0 to 1.
+/// A random number from 0 to 1.
 pub fn random() -> f64 {
     // 32 of the random bits
     let bits = u32::try_from(ulid::Ulid::generate().random() & u128::from(u32::MAX)).unwrap_or_default();

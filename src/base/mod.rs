@@ -1,5 +1,4 @@
-//! What every layer needs and nothing else: places in text, diagnostics, ids, digests, permits, the clock, secrets,
-//! and the only place that starts processes.
+//! Building blocks for every layer: spans, diagnostics, IDs, digests, permits, the clock, secrets and child processes.
 
 pub mod address;
 pub mod clock;
@@ -32,7 +31,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 /// A boxed future, the form in which the seams of the engine (`Transport`, `Link`, `HostReader`, `Store`) are asynchronous.
 pub type BoxFuture<'a, T> = std::pin::Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
-/// Bytes both ways.
+/// A bidirectional byte stream.
 pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}

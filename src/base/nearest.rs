@@ -1,4 +1,4 @@
-//! "Did you mean": the nearest of the known names.
+//! Finds the nearest known name for "did you mean" hints.
 
 use strsim::osa_distance;
 
@@ -8,7 +8,7 @@ const COMPARED: usize = 200;
 /// The known name that is nearest to `wrong`, if one is near enough to be meant.
 pub fn nearest<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let (length, letters) = shape(wrong);
-    // cheap to see: too many letters more or less, or other ones
+    // a cheap filter: the lengths or the sets of letters differ too much
     let may_be_meant = |name: &&str| {
         let (other, others) = shape(name);
         let most = slips(length.min(other));
@@ -24,19 +24,19 @@ pub fn nearest<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Opt
         .map(|(_, name)| name)
 }
 
-/// The same for machines, which are often numbered: another number is no slip, it is another machine.
+/// Like [`nearest`], but the digits must match: another number means another host, not a typo.
 pub fn nearest_host<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let numbers = |name: &str| name.chars().filter(char::is_ascii_digit).collect::<String>();
     let number = numbers(wrong);
     nearest(wrong, known.into_iter().filter(|name| numbers(name) == number))
 }
 
-/// How long a word is and which letters are in it; letters may share a bit.
+/// The length of a word and a bit set of its letters; letters may share a bit.
 fn shape(word: &str) -> (usize, u64) {
     word.chars().fold((0, 0), |(length, letters), c| (length + 1, letters | 1 << (u32::from(c) % 64)))
 }
 
-/// How many slips a word of this length may have and still be meant: a single letter is as near to any other.
+/// The number of typos allowed in a word of this length. A single letter gets none: it is equally near to all others.
 fn slips(length: usize) -> usize {
     if length < 2 { 0 } else { 1 + length / 5 }
 }

@@ -1,8 +1,8 @@
-//! The right to change one host once.
+//! Permits, each of which allows one unit to change a host.
 //!
-//! A [`Permit`] says that the intent of one unit is durable in the journal. What can change a host (`transport::HostWriter`)
-//! is made from a link and a permit, so work that was not written down first does not compile. Only the journal grants
-//! permits: `tests/project/architecture` refuses a call of [`Permit::grant`] anywhere else.
+//! A [`Permit`] proves that the unit's start is durable in the journal. A `transport::HostWriter` is made from a link and a
+//! permit, so unrecorded work does not compile. Only the journal grants permits: `tests/project/architecture` refuses a call
+//! of [`Permit::grant`] anywhere else.
 
 use super::ids::UnitKey;
 

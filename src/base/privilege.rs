@@ -1,4 +1,4 @@
-//! How the login of a host becomes another user: the `become` keys of an inventory.
+//! Privilege escalation settings: the `become` keys of an inventory.
 
 use std::fmt;
 use std::sync::Arc;
@@ -75,7 +75,7 @@ impl fmt::Display for Method {
     }
 }
 
-/// Where the controller gets a password.
+/// The source of a password on the controller.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Password {

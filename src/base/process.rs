@@ -1,5 +1,7 @@
-//! The only place that starts processes on this machine. Programs are argument vectors, never shell text; standard
-//! streams are always set, so that a child never reads the operator's terminal by accident.
+//! Starts processes on this machine; no other module does.
+//!
+//! Commands are argument vectors, never shell text. Standard streams are always set, so that a child never reads the
+//! operator's terminal by accident.
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -45,7 +47,7 @@ pub enum ProgramError {
 /// The program of this process, even if an upgrade has replaced its file.
 pub const THIS_PROGRAM: &str = "/proc/self/exe";
 
-/// A program to be started with pipes, that dies with us: for what we talk to while it runs.
+/// A command with piped standard streams, for talking to a child while it runs. The child is killed on drop.
 pub fn piped(program: impl AsRef<OsStr>) -> tokio::process::Command {
     let mut command = tokio::process::Command::from(blocking(program));
     command.stdin(Stdio::piped()).kill_on_drop(true);
@@ -62,7 +64,7 @@ pub fn blocking(program: impl AsRef<OsStr>) -> std::process::Command {
     command
 }
 
-/// Where a program is, looked up as a shell would; `None` when it is not installed.
+/// Looks up a program in `path`, as a shell would.
 pub fn find(program: &str, path: &OsStr) -> Option<std::path::PathBuf> {
     use std::os::unix::fs::PermissionsExt as _;
     std::env::split_paths(path)

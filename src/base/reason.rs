@@ -1,6 +1,6 @@
-//! Why something failed, was refused or ended: a code for programs, and a sentence for people.
+//! Reasons for a failure, a refusal or the end of a run: a code for programs, and a sentence for people.
 //!
-//! Codes are promised to users, so they are only ever added. Sentences are free to change, so no decision reads one.
+//! Codes are promised to users, so they are only ever added. Sentences are free to change, so no decision reads them.
 
 use std::fmt;
 
@@ -54,7 +54,7 @@ pub enum Code {
     TooManyFailures,
     /// A template, an expression or a selector cannot be evaluated.
     BadExpression,
-    /// What a step would send to the host is too large or malformed.
+    /// The data that a step would send to the host is too large or malformed.
     Unsendable,
     /// Content that must be identical differs between hosts.
     NotIdentical,

@@ -1,9 +1,9 @@
 //! Hands a secret to another process through a channel that others can read, now or in a backup.
 //!
 //! The receiver makes a key pair for one secret and sends its [`Address`]. The sender encrypts with X25519, HKDF-SHA256 and
-//! ChaCha20-Poly1305. Both private keys exist only in memory and are gone after one use, so nobody can read a [`Sealed`] later.
+//! ChaCha20-Poly1305. Both private keys exist only in memory and are used once, so a [`Sealed`] cannot be decrypted later.
 //!
-//! Limit: an address proves no identity. Whoever can write to the channel can pose as the receiver.
+//! Limit: an address proves no identity. Anyone who can write to the channel can pose as the receiver.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -13,10 +13,10 @@ use ring::hkdf::{HKDF_SHA256, Salt};
 use ring::rand::SystemRandom;
 use serde::{Deserialize, Serialize};
 
-/// A secret is padded to a multiple of so many bytes, which hides its length.
+/// A secret is padded to a multiple of this many bytes, which hides its length.
 const BLOCK: usize = 256;
 
-/// It occurs in no UTF-8.
+/// This byte never occurs in UTF-8.
 const PADDING: u8 = 0xff;
 
 /// A public key in base64.

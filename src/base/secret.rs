@@ -1,5 +1,6 @@
-//! Secrets and redaction. Redaction happens in one function, [`Redactor::redact`], where an event or a blob is made; the
-//! journal accepts only [`Redacted`] text.
+//! Redacts secrets from text, JSON and bytes.
+//!
+//! Events and blobs are redacted when they are made ([`Redactor::redact`]); the journal accepts only [`Redacted`] text.
 
 use std::collections::HashSet;
 use std::fmt;
@@ -15,19 +16,19 @@ use super::digest::Digest;
 use super::process::ProgramError;
 use super::spelling::{Finder, Spelling, forms_of, plain};
 
-/// What stands in the place of a secret.
+/// The replacement for a secret.
 pub const MASK: &str = "[secret]";
 
-/// What stands where a text was cut before it came here: a secret may be cut in two with it.
+/// Marks an earlier truncation, which may have cut a secret in two.
 const CUT: char = '…';
 
-/// The fewest bytes at which the beginning of a secret that was cut is taken for one.
+/// The minimum length, in bytes, at which the prefix of a truncated secret is masked.
 const PIECE: usize = 4;
 
-/// The fewest characters at which a part of a secret is one by itself: "5432", "db" and "true" stand everywhere.
+/// The minimum length, in characters, at which a part of a secret is masked: "5432", "db" and "true" occur everywhere.
 const PART: usize = 6;
 
-/// Why a secret or a password cannot be read. It never holds any of it.
+/// An error in reading a secret or a password. It never contains the value.
 #[derive(Debug, thiserror::Error)]
 pub enum SecretError {
     #[error("{0} is not set")]
@@ -38,7 +39,7 @@ pub enum SecretError {
     File { path: PathBuf, error: io::Error },
     #[error(transparent)]
     Program(#[from] ProgramError),
-    /// It is no text, or the thread that read it has died.
+    /// The value is not text, or the thread that read it has died.
     #[error(transparent)]
     Io(#[from] io::Error),
     #[error("it has no value in the inventory, or was not stored with the run")]
@@ -78,7 +79,7 @@ impl fmt::Display for Redacted {
     }
 }
 
-/// A JSON value whose texts have been through the redactor. Cheap to clone: what a program printed may be in it.
+/// A redacted JSON value. Cheap to clone, since it may hold a program's output.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct RedactedJson(Arc<serde_json::Value>);
@@ -94,23 +95,23 @@ impl RedactedJson {
     }
 }
 
-/// Knows the secrets of a run and replaces them, however they are written ([`super::spelling`]).
+/// Masks the secrets of a run in any encoding ([`super::spelling`]).
 ///
-/// A part of a secret is one too from [`PART`] characters on, such as the password in a URL or what an expression has split
-/// off. What stands in the clear in the plan is none: to hide the name of a host or a service would hide the history.
+/// Parts of a secret with at least [`PART`] characters are masked too, such as the password in a URL or a piece that an
+/// expression has split off. Parts that the plan has in clear text are not: masking host or service names would hide the history.
 #[derive(Clone, Default)]
 pub struct Redactor(Arc<RwLock<Known>>);
 
 #[derive(Default)]
 struct Known {
-    /// The digests of secrets, and of parts that were looked at: expressions are evaluated again and again.
+    /// Digests of the secrets and parts seen so far, since expressions are evaluated repeatedly.
     learned: HashSet<Digest>,
     parts: HashSet<Digest>,
-    /// How the secrets may look.
+    /// The encodings of the secrets.
     forms: Vec<SecretString>,
-    /// Finds all of them in one go; made when a text comes after a new secret.
+    /// Searches for all forms in one pass. Rebuilt lazily after a new secret.
     finder: Option<Arc<Finder>>,
-    /// What everybody may read.
+    /// Public text: parts that occur in it are not masked.
     open: Vec<u8>,
 }
 
@@ -130,7 +131,7 @@ impl fmt::Debug for Redactor {
 }
 
 impl Redactor {
-    /// Knows what any redactor of this process has learned. For the log, whose lines may belong to any run.
+    /// The redactor with all secrets of this process. For the log, whose lines may belong to any run.
     pub fn of_process() -> &'static Self {
         static ALL: LazyLock<Redactor> = LazyLock::new(Redactor::default);
         &ALL
@@ -144,7 +145,7 @@ impl Redactor {
         }
     }
 
-    /// Learns what is a part of a secret or was made of one. Not for [`Self::of_process`], which it locks too.
+    /// Learns a part of a secret, or a value derived from it. Do not call it on [`Self::of_process`], which it also locks.
     pub fn learn_part(&self, part: &str) {
         self.change(|known| {
             let is_new = part.chars().count() >= PART && known.parts.insert(Digest::of(part));
@@ -155,14 +156,14 @@ impl Redactor {
         });
     }
 
-    /// Learns what a program may take out of a secret: the values of JSON, the password of a URL.
+    /// Learns the parts that a program may extract from a secret: JSON values, and the password of a URL.
     pub fn learn_parts_of(&self, secret: &SecretString) {
         for part in parts_of(secret.expose_secret()) {
             self.learn_part(&part);
         }
     }
 
-    /// Says what everybody may read. Secrets that stand in it all the same are to be learned before.
+    /// Sets the public text. Secrets that occur in it must be learned first.
     pub fn is_open(&self, text: &[u8]) {
         let open = self.redact_bytes(text);
         self.change(|known| known.open = open);
@@ -177,7 +178,7 @@ impl Redactor {
         let mut text = text.into();
         let Some(finder) = self.finder() else { return Redacted(text) };
         let found = finder.find(text.as_bytes());
-        // from behind, so that the places before it stay where they are
+        // back to front, so that earlier ranges stay valid
         for range in found.into_iter().rev() {
             text.replace_range(range, MASK);
         }
@@ -188,13 +189,12 @@ impl Redactor {
         Redacted(text)
     }
 
-    /// The value with all of its texts, keys included, without the secrets, and numbers that are one.
+    /// Masks secrets in all strings and keys, and numbers that are secrets.
     pub fn redact_json(&self, value: serde_json::Value) -> RedactedJson {
         self.redact_json_and_say(value).0
     }
 
-    /// The same, and the JSON pointers of the values in which something was hidden: a text that looks like the mask by itself
-    /// is none of them.
+    /// Also returns the JSON pointers of the masked values. A string that already looked like the mask is not listed.
     pub fn redact_json_and_say(&self, value: Json) -> (RedactedJson, Vec<String>) {
         let mut hidden = Vec::new();
         let value = self.redact_value(value, "", &mut hidden);
@@ -229,7 +229,7 @@ impl Redactor {
         }
     }
 
-    /// Of a short number nobody could say so.
+    /// Short numbers are too common to count as secrets.
     fn is_secret(&self, number: &serde_json::Number) -> bool {
         let text = number.to_string();
         text.len() >= PART && self.redact(text).as_str() == MASK
@@ -248,7 +248,7 @@ impl Redactor {
         out
     }
 
-    /// Whether a line has a stretch from anywhere in a secret. For lines that are read without what surrounds them.
+    /// Whether a line contains a fragment of a secret. For lines that are read without their context.
     pub fn finds_piece_in(&self, line: &str) -> bool {
         let line = line.trim().trim_end_matches('=').as_bytes();
         let length = (line.len() / 2).clamp(PIECE, 2 * PART);
@@ -281,7 +281,7 @@ impl Redactor {
     }
 }
 
-/// The text without beginnings of secrets that end where the text was cut.
+/// Masks prefixes of secrets that end at a truncation mark.
 fn without_beginnings(text: &str, forms: &[SecretString]) -> String {
     let pieces: Vec<&str> = text.split(CUT).collect();
     let last = pieces.len() - 1;
@@ -295,13 +295,13 @@ fn without_beginnings(text: &str, forms: &[SecretString]) -> String {
     masked.collect::<Vec<_>>().join(&CUT.to_string())
 }
 
-/// How many bytes at the end of `text` are the beginning of `secret`.
+/// The length in bytes of the longest proper prefix of `secret` that `text` ends with.
 fn overlap(text: &str, secret: &str) -> usize {
     let ends = secret.char_indices().map(|(at, _)| at).rev();
     ends.into_iter().find(|&at| text.ends_with(&secret[..at])).unwrap_or(0)
 }
 
-/// What is taken out of a secret by whoever gets it.
+/// The values of a JSON secret, or the password of a URL.
 fn parts_of(secret: &str) -> Vec<String> {
     fn leaves(value: &Json, parts: &mut Vec<String>) {
         match value {

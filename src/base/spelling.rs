@@ -1,20 +1,18 @@
-//! How a text looks when programs pass it on, and how it is found again: escaped for JSON, a shell, a URL or HTML, as
-//! base64 or hex, and over several lines.
+//! Finds secrets in encoded text: escaped for JSON, a shell, a URL or HTML, as base64 or hex, or wrapped over several lines.
 //!
-//! Escapes differ from program to program, so they are not made but read back: a text is searched as it is and once more for
-//! each [`Spelling`] whose sign stands in it. Line breaks, with the indentation behind them, count for nothing in a form of
-//! [`WRAPPED`] characters or more: what is wrapped at 64 or 76 columns is found. Limits: compressed or encrypted texts, and
-//! escapes in escapes, are not read.
+//! Programs escape differently, so the text is decoded: it is searched as it is, and again for each [`Spelling`] whose escape
+//! character it contains. Line breaks and indentation are ignored in forms of at least [`WRAPPED`] characters.
+//! Limits: compressed or encrypted text and nested escapes are not decoded.
 
 use std::ops::Range;
 
 use aho_corasick::AhoCorasick;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 
-/// The shortest text that anybody wraps.
+/// The minimum length of a form that is matched across lines.
 const WRAPPED: usize = 8;
 
-/// The shortest line of a secret that is one by itself.
+/// The minimum length at which one line of a secret is a secret by itself.
 const LINE: usize = 8;
 
 /// Finds texts however they are spelled.
@@ -27,7 +25,7 @@ impl Finder {
         Self(AhoCorasick::new(forms).expect("secrets are far shorter than what a search can hold"))
     }
 
-    /// The places of everything that is found, in order; none overlaps another.
+    /// The ranges of all matches, in order and without overlaps.
     pub(super) fn find(&self, text: &[u8]) -> Vec<Range<usize>> {
         let mut found = Vec::new();
         for spelling in Spelling::ALL.into_iter().filter(|spelling| spelling.may_be_in(text)) {
@@ -49,10 +47,10 @@ impl Finder {
     }
 }
 
-/// How characters may be written that mean something where they stand.
+/// A scheme for escaping special characters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Spelling {
-    /// As they are.
+    /// No escapes.
     Plain,
     /// `%2F`, and a space as `+`.
     Percent,
@@ -77,8 +75,7 @@ impl Spelling {
         }
     }
 
-    /// What stands at the beginning of a text that is not empty: how long it is, and the character that it means, if it is
-    /// an escape.
+    /// Decodes the escape at the start of a text, if any: its length and its character.
     fn escape(self, text: &[u8]) -> Option<(usize, char)> {
         match (self, text) {
             (Self::Percent, [b'+', ..]) => Some((1, ' ')),
@@ -118,11 +115,11 @@ fn code(digits: &[u8], base: u32) -> Option<u32> {
     u32::from_str_radix(std::str::from_utf8(digits).ok()?, base).ok()
 }
 
-/// A text without escapes and line breaks, and where each of its bytes stood.
+/// A text without escapes and line breaks, mapped to its original offsets.
 #[derive(Default)]
 struct Read {
     bytes: Vec<u8>,
-    /// From which byte on which place counts; between two of them both go on side by side.
+    /// Pairs of decoded and original offsets; between two pairs, both advance in step.
     places: Vec<(usize, usize)>,
 }
 
@@ -159,7 +156,7 @@ impl Read {
         }
     }
 
-    /// Where some of the bytes stood, the escape of the last one included.
+    /// Maps a decoded range to the original text, including the whole escape of its last byte.
     fn place(&self, text: &[u8], spelling: Spelling, range: Range<usize>) -> Range<usize> {
         let of = |byte: usize| {
             let (from, place) = self.places[self.places.partition_point(|(from, _)| *from <= byte) - 1];
@@ -175,8 +172,8 @@ pub(super) fn plain(text: &str, spelling: Spelling) -> String {
     String::from_utf8_lossy(&Read::of(text.as_bytes(), spelling).bytes).into_owned()
 }
 
-/// How a secret may look, but for escapes and line breaks. Of several lines it is seldom shown as one text, so each long one
-/// is one too.
+/// The encodings of a secret, apart from escapes and line breaks. A multi-line secret is seldom shown whole, so each long
+/// line counts as a secret too.
 pub(super) fn forms_of(secret: &str) -> Vec<String> {
     let lines = secret.lines().map(str::trim).filter(|line| line.len() >= LINE && *line != secret);
     let mut forms: Vec<String> = lines.chain([secret]).flat_map(forms_of_one).filter(|form| !form.is_empty()).collect();
@@ -187,7 +184,7 @@ pub(super) fn forms_of(secret: &str) -> Vec<String> {
 
 fn forms_of_one(secret: &str) -> Vec<String> {
     let mut forms = vec![plain(secret, Spelling::Plain)];
-    // as a part of something longer it begins at any place of a group of three
+    // inside longer data, the secret may start at any offset of a three-byte group
     for before in 0..3 {
         let standard = inside_base64(secret.as_bytes(), before);
         forms.push(standard.replace('+', "-").replace('/', "_"));
@@ -198,7 +195,7 @@ fn forms_of_one(secret: &str) -> Vec<String> {
     forms
 }
 
-/// The characters that bytes have in base64 whatever stands around them, so many bytes after the beginning of a group.
+/// The base64 characters of `bytes` that do not depend on their neighbours, at offset `before` in a group.
 fn inside_base64(bytes: &[u8], before: usize) -> String {
     let group = [&[0; 2][..before], bytes].concat();
     BASE64_STANDARD.encode(&group)[(8 * before).div_ceil(6)..8 * group.len() / 6].to_owned()
@@ -246,7 +243,7 @@ mod tests {
                 for text in [lines.join("\n"), lines.join("\r\n"), lines.join("\\n"), lines.join("\n  ")] {
                     for text in [text.clone(), text.replace('+', "-").replace('/', "_")] {
                         let found = found(secret, &text);
-                        // a character of both stays
+                        // the first and the last byte may be matched only in part
                         assert!(found.len() == 1 && found[0].len() * 3 / 4 >= secret.len() - 2, "{found:?} in {text}");
                     }
                 }

@@ -1,4 +1,4 @@
-//! A mutex without poisoning: a task that panicked must not keep the others from recording their end.
+//! A mutex without poisoning, so that a panic in one task does not keep the others from recording their end.
 
 use std::sync::{MutexGuard, PoisonError};
 

@@ -1,4 +1,4 @@
-//! Which certificates a TLS client accepts.
+//! Verifies server certificates for TLS clients.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use tokio_rustls::rustls::{
     CertificateError, ClientConfig, ConfigBuilder, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
 };
 
-/// Where the authorities stand that a host trusts by itself: Debian's, Red Hat's, SUSE's, Alpine's and BSD's.
+/// The system CA bundles of Debian, Red Hat, SUSE, Alpine and BSD.
 pub const SYSTEM_CA_FILES: &[&str] = &[
     "/etc/ssl/certs/ca-certificates.crt",
     "/etc/pki/tls/certs/ca-bundle.crt",
@@ -31,16 +31,16 @@ impl Authorities {
     pub fn parse(text: &[u8]) -> Result<Self, pem::Error> {
         let certificates: Vec<_> = CertificateDer::pem_slice_iter(text).collect::<Result<_, _>>()?;
         let mut roots = RootCertStore::empty();
-        // an old authority of a form that is not known any more makes the others no worse
+        // an old CA that cannot be parsed must not invalidate the others
         roots.add_parsable_certificates(certificates.iter().cloned());
         Ok(Self { roots, certificates })
     }
 }
 
-/// What a server's certificate must show.
+/// The level of verification for a server's certificate.
 #[derive(Debug)]
 pub enum Check {
-    /// Any will do, also one that cannot be read: the connection is only encrypted.
+    /// Accepts any certificate, even a malformed one: the connection is only encrypted.
     Nothing,
     Issuer(Authorities),
     IssuerAndName(Authorities),
@@ -94,7 +94,7 @@ impl ServerCertVerifier for Verifier {
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
         match self.check {
-            // where anybody's key will do, a signature proves nothing
+            // a signature proves nothing if any key is accepted
             Check::Nothing => Ok(HandshakeSignatureValid::assertion()),
             _ => crypto::verify_tls12_signature(message, certificate, signed, &self.algorithms),
         }
@@ -117,7 +117,7 @@ impl ServerCertVerifier for Verifier {
     }
 }
 
-/// What webpki calls a certificate with CA:TRUE, and one of version 1.
+/// The names of webpki's errors for a certificate with CA:TRUE, and for X.509 version 1.
 pub const AN_AUTHORITY: &str = "CaUsedAsEndEntity";
 pub const VERSION_1: &str = "UnsupportedCertVersion";
 
@@ -126,7 +126,7 @@ fn is_named(error: &CertificateError, name: &str) -> bool {
     matches!(error, CertificateError::Other(other) if format!("{other:?}").contains(name))
 }
 
-/// What to do about a server's certificate of a form that OpenSSL accepts and rustls does not.
+/// Advice for a server certificate that OpenSSL accepts and rustls rejects.
 pub fn wrong_form(error: &CertificateError) -> Option<&'static str> {
     match error {
         _ if is_named(error, VERSION_1) => Some(

@@ -1,5 +1,6 @@
-//! "expected a leader, found none": how a condition that does not hold is told. What is expected stays the same from one
-//! look to the next; what is found is for people.
+//! Formats unmet conditions, as in "expected a leader, found none".
+//!
+//! The expected part is stable between polls; the found part is only for people.
 
 const FOUND: &str = ", found ";
 
@@ -7,7 +8,7 @@ pub fn unmet(expected: &str, found: &str) -> String {
     format!("expected {expected}{FOUND}{found}")
 }
 
-/// A reason without what was found, also where it is in brackets behind a message.
+/// Strips the found part from a reason, and closes a bracket that this leaves open.
 pub fn lasting(reason: &str) -> String {
     let Some((expected, _)) = reason.split_once(FOUND) else { return reason.to_owned() };
     let is_open = expected.matches('(').count() > expected.matches(')').count();

@@ -1,8 +1,8 @@
-//! Pieces of messages that every layer needs.
+//! Formats counts, sizes, durations and shortened text for messages.
 
 use std::time::Duration;
 
-/// A text cut to what fits beside other things in one line.
+/// Joins a text into one line, short enough to embed in a message.
 pub fn clip(text: &str) -> String {
     const WIDTH: usize = 160;
     let lines = text.split('\n').map(|line| said(line.trim())).filter(|line| !line.is_empty());
@@ -14,7 +14,7 @@ pub fn shorten(line: &str, width: usize) -> String {
     if line.chars().count() <= width { line.to_owned() } else { line.chars().take(width - 1).chain(['…']).collect() }
 }
 
-/// Whether a line of advice names a command of refloat, which only somebody at a terminal can follow.
+/// Whether a line of advice names a refloat command, and so needs a terminal.
 pub fn needs_terminal(advice: &str) -> bool {
     let verbs = ["resume", "undo", "duty", "report", "attach", "check"];
     advice.contains("--takeover") || verbs.iter().any(|verb| advice.contains(&format!("refloat {verb}")))
@@ -30,7 +30,7 @@ pub fn last_segment(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }
 
-/// What a shell says of a text that it was given, without its name there and the line in it: both are ours.
+/// Strips the script name and line number from a shell's error: they refer to refloat's wrapper.
 fn said(line: &str) -> &str {
     let Some(mut rest) = line.strip_prefix("refloat: ") else { return line };
     while let Some((place, more)) = rest.split_once(": ") {
