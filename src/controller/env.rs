@@ -26,7 +26,7 @@ pub fn home() -> Option<PathBuf> {
     std::env::home_dir().filter(|home| home.is_absolute())
 }
 
-/// What an inventory needs to know of this process.
+/// The view of this process's environment that inventories get.
 pub fn environment() -> Environment {
     Environment { home: home(), var }
 }
@@ -38,23 +38,23 @@ pub fn user_state() -> Option<PathBuf> {
     user_folder("XDG_STATE_HOME", ".local/state")
 }
 
-/// Where things go that can be had again: refloat in `XDG_CACHE_HOME`, else in `~/.cache`.
+/// The cache folder: refloat in `XDG_CACHE_HOME`, else in `~/.cache`.
 pub fn cache() -> Option<PathBuf> {
     user_folder("XDG_CACHE_HOME", ".cache")
 }
 
-/// refloat's folder in that of a variable, else in a folder of the home.
+/// refloat's folder below `$variable`, else below `~/of_home`.
 fn user_folder(variable: &str, of_home: &str) -> Option<PathBuf> {
     let base = var(variable).map(PathBuf::from).filter(|path| path.is_absolute());
     Some(base.or_else(|| Some(home()?.join(of_home)))?.join("refloat"))
 }
 
-/// Whether the user's shell runs no commands: `sudo -u` and systemd pass it on for users that nobody logs in as.
+/// Whether a shell runs no commands. `sudo -u` and systemd pass such a shell on for service accounts.
 pub fn is_no_shell(shell: &str) -> bool {
     matches!(shell.rsplit('/').next(), Some("nologin" | "false" | "true"))
 }
 
-/// Where control sockets go: their paths must be short.
+/// The folder for control sockets, whose paths must be short.
 fn control() -> PathBuf {
     var("XDG_RUNTIME_DIR")
         .map(PathBuf::from)

@@ -1,4 +1,4 @@
-//! Writes files whole or not at all.
+//! Writes files atomically.
 
 use std::fs::Permissions;
 use std::io::{self, Write as _};

@@ -1,4 +1,4 @@
-//! The git commit that the files of a run come from.
+//! Finds the git commit that the files of a run come from.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -26,7 +26,7 @@ pub fn checkout(files: &[PathBuf]) -> Option<Checkout> {
     let root = first.ancestors().find(|folder| folder.join(".git").exists())?;
     let mut git = process::blocking("git");
     git.current_dir(root).env_remove("GIT_DIR").env_remove("GIT_WORK_TREE").env_remove("GIT_INDEX_FILE");
-    // a server seldom owns its checkout, and whoever owns the runbook decides what runs anyway
+    // a server seldom owns its checkout, and the runbook's owner controls the run anyway
     let owner = |path: &Path| path.metadata().ok().map(|meta| meta.uid());
     if [Some(0), owner(first)].contains(&owner(&root.join(".git"))) {
         git.arg("-c").arg(format!("safe.directory={}", root.display()));

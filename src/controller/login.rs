@@ -1,7 +1,7 @@
-//! Who a process belongs to: user IDs from the kernel, names and groups from the user database.
+//! Identifies the user of a process: IDs from the kernel, names and groups from the user database.
 //!
-//! The login UID (`/proc/PID/loginuid`) survives `sudo` and `su`. A process that has none may choose one, so it only ever
-//! rules people out.
+//! The login UID (`/proc/PID/loginuid`) survives `sudo` and `su`. A process without a login UID may choose it, so it is only
+//! used to refuse users.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use super::env;
 use crate::base::process;
 use crate::runbook::Approvers;
 
-/// How long a directory service may take.
+/// The time limit for a directory service.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Why a user may not approve.
@@ -54,7 +54,7 @@ pub struct Account {
 }
 
 impl Account {
-    /// An ID without an entry is nobody: with user namespaces, one user has thousands of them.
+    /// Refuses an ID without an entry: with user namespaces, one user has thousands of IDs.
     pub async fn find(uid: u32) -> Result<Self, NotApprover> {
         match entry("passwd", 2, &uid.to_string()).await.as_deref() {
             Some([name, .., shell]) => Ok(Self { name: name.clone(), uid, shell: shell.clone() }),

@@ -1,4 +1,4 @@
-//! The project's folder: where commands on the controller run.
+//! Finds the project's folder, in which commands on the controller run.
 
 use std::path::{Path, PathBuf};
 

@@ -1,5 +1,6 @@
-//! Checks that only the user and root can write the files of a destructive run, and the programs of dynamic
-//! inventories: whoever can write them decides what is done.
+//! Checks that only the user and root can write the files of a destructive run and the programs of dynamic inventories.
+//!
+//! Write access to these files gives control over the run.
 
 use std::collections::BTreeSet;
 use std::fs::Metadata;

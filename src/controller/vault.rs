@@ -62,7 +62,7 @@ fn cause(stderr: &str, file: &Path) -> String {
     let error = ["[ERROR]:", "ERROR!"].iter().find_map(|mark| Some(stderr.rsplit_once(mark)?.1));
     let first = error.unwrap_or(stderr).split("\n\n").next().unwrap_or_default();
     let line = first.split_whitespace().collect::<Vec<_>>().join(" ");
-    // what a password script prints may contain the password
+    // the output of a password script may contain the password
     let line = match line.split_once(" returned non-zero") {
         Some((script, _)) => format!("{script} failed; run it yourself to see why"),
         None => line,
