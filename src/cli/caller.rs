@@ -1,4 +1,4 @@
-//! The caller of this process: a person, or a server. `main` reads it once, and verbs find it in `Common`.
+//! Identifies the caller of this process: a person or a server. `main` reads it once and stores it in `Common`.
 
 use std::sync::Arc;
 use std::time::Duration;

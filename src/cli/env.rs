@@ -26,8 +26,8 @@ pub fn state(common: &Common) -> Result<PathBuf, NoHome> {
 /// The variable for `--store`.
 pub const STORE: &str = "REFLOAT_STORE";
 
-/// An empty store is none. Its URL may hold a password, so steps and inventory programs do not inherit it,
-/// nor the other variables that say who this process is.
+/// Treats an empty store as unset. Steps and inventory programs inherit neither its URL, which may hold a password, nor
+/// the variables that identify this process.
 pub fn settle_store(common: &mut Common) {
     common.store.take_if(|url| url.trim().is_empty());
     for name in [STORE, "REFLOAT_TOKEN", controller::SERVED_FOR] {
@@ -35,18 +35,18 @@ pub fn settle_store(common: &mut Common) {
     }
 }
 
-/// Where the journal is: in `--store`, else in the state folder.
+/// The journal's location: `--store`, else the state folder.
 pub fn location(common: &Common) -> Result<Location, NoHome> {
     let patience = if common.caller.is_server() { Patience::Always } else { Patience::OnceOpen };
     Ok(Location { folder: state(common)?, store: common.store.clone(), patience })
 }
 
-/// What the connections of a run need to know of this process.
+/// The connection options of a run, with a check for lab hosts.
 pub fn ssh_options(run: RunId) -> Options {
     Options { barred, ..controller::ssh_options(run) }
 }
 
-/// Why a host cannot be reached from this process: it is in a lab, whose network this process has not joined.
+/// Refuses a host in a lab whose network this process has not joined.
 fn barred(host: &HostAddr) -> Option<String> {
     let config = std::path::absolute(host.connect.ssh_config.as_deref()?).ok()?;
     let dir = config.parent().filter(|dir| Lab::is_elsewhere(dir))?;
@@ -54,7 +54,7 @@ fn barred(host: &HostAddr) -> Option<String> {
     Some(format!("this is a lab host: start the command with `refloat lab --dir {dir} run --`"))
 }
 
-/// What labs need to know of this machine.
+/// The `PATH` and cache folder for labs.
 pub fn machine() -> Machine {
     Machine { path: controller::path(), cache: controller::cache().unwrap_or_else(|| "/.cache/refloat".into()) }
 }
@@ -62,7 +62,6 @@ pub fn machine() -> Machine {
 /// The variable that shows every event of a run, as `-v` does, but leaves the log as it is.
 pub const EVENTS: &str = "REFLOAT_EVENTS";
 
-/// How much of a run to show.
 pub fn verbosity(common: &Common) -> Verbosity {
     let all = common.verbose > 0 || controller::var(EVENTS).is_some_and(|events| events == "all");
     if all { Verbosity::Events } else { Verbosity::Steps }
@@ -73,8 +72,8 @@ pub fn supports_cursor() -> bool {
     controller::var("TERM").is_none_or(|term| term != "dumb")
 }
 
-/// `REFLOAT_KILL_AT=N` kills the process at the N-th journal write or request (see `base::crash`); for tests of what a
-/// crash leaves behind. `REFLOAT_FULL_AT=N` and `REFLOAT_SYNC_FAILS_AT=N` let the N-th write of the journal fail.
+/// Arms fault injection for tests (see `base::crash`). `REFLOAT_KILL_AT=N` kills the process at the N-th crash point.
+/// `REFLOAT_FULL_AT=N` and `REFLOAT_SYNC_FAILS_AT=N` fail the N-th write of the journal.
 pub fn crash_points() {
     if let Some(n) = controller::var("REFLOAT_KILL_AT").and_then(|n| n.parse().ok()) {
         crash::arm(n);

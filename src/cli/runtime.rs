@@ -132,7 +132,7 @@ fn boxed<'a, T>(work: impl Future<Output = T> + 'a) -> LocalBoxFuture<'a, T> {
     Box::pin(work)
 }
 
-/// Prints why no future can run.
+/// Prints an error in starting the async runtime.
 pub fn no_runtime(error: &std::io::Error) -> Exit {
     print::error(format!("cannot start the async runtime: {error}"));
     Exit::Unreachable

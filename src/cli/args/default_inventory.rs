@@ -1,4 +1,4 @@
-//! The inventory without `-i`: that of `refloat.yaml`, else that of `ansible.cfg`.
+//! Finds the inventory when `-i` is missing: in `refloat.yaml`, else in `ansible.cfg`.
 
 use std::path::{Path, PathBuf};
 
@@ -16,7 +16,7 @@ use crate::report::escape;
 
 const HOW: &str = "name one with --inventory <FILE>, or as `inventory` in refloat.yaml or ansible.cfg";
 
-/// What `refloat.yaml` names. Its mistakes are told by whoever reads the rest of it.
+/// The inventory paths in `refloat.yaml`. Ignores errors, which the readers of its other keys report.
 pub fn of_settings() -> Vec<PathBuf> {
     named(&mut Sources::default(), &Diagnostics::new())
 }
@@ -27,7 +27,7 @@ fn named(sources: &mut Sources, diags: &Diagnostics) -> Vec<PathBuf> {
     config.into_iter().flat_map(|config| config.inventory.0).map(PathBuf::from).collect()
 }
 
-/// Prints what stands in the way. Ansible's inventory does not stand in for a key that may only be misspelt.
+/// Prints any errors. An invalid `refloat.yaml` does not fall back to `ansible.cfg`: its key may only be misspelt.
 fn find(common: &Common) -> Result<Vec<PathBuf>, Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let named = named(&mut sources, &diags);
@@ -68,7 +68,7 @@ fn fill(given: &mut Vec<PathBuf>, missing: &str, common: &Common) -> Result<(), 
     if given.is_empty() { Err(format!("{missing}{}", nearby())).or_exit(Exit::Usage) } else { Ok(()) }
 }
 
-/// A hint at what may be the inventory, or the project that names one.
+/// A hint that names likely inventories, or a nearby folder with `ansible.cfg`.
 fn nearby() -> String {
     const SHOWN: usize = 4;
     let entries = |folder: &str| {

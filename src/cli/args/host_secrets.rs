@@ -1,4 +1,4 @@
-//! The secrets of hosts that a stored plan lacks. They are read again from its inventory.
+//! Reads the host secrets that a stored plan lacks from its inventory.
 
 use std::path::PathBuf;
 use std::sync::{Arc, LazyLock};
@@ -19,7 +19,7 @@ use crate::report::escape;
 type Load = Box<dyn FnOnce() -> Option<Inventory> + Send>;
 
 pub struct HostSecrets {
-    /// As it is now. It is loaded only if something is missing.
+    /// The current inventory, loaded only if a secret is missing.
     inventory: Arc<LazyLock<Option<Inventory>, Load>>,
     /// The hosts whose vars were read.
     read: Vec<(String, Vars)>,
@@ -28,7 +28,7 @@ pub struct HostSecrets {
 impl HostSecrets {
     pub fn new(origin: Option<&Origin>) -> Self {
         let paths: Vec<String> = origin.iter().flat_map(|origin| &origin.inventory).map(ToString::to_string).collect();
-        // its findings are told when the plan is compared with its files
+        // its findings are reported when the plan is compared with its files
         let then: Vec<PathBuf> = origin.iter().flat_map(|origin| &origin.vars).map(|it| it.as_str().into()).collect();
         let load = move || {
             if Inventory::vars_folders(&paths, &controller::environment()) != then {
@@ -53,7 +53,7 @@ impl HostSecrets {
             let now = if missing.is_empty() { None } else { (**self.inventory).as_ref() };
             let Some(mut vars) = now.and_then(|now| Some(now.host(host)?.vars.clone())) else { continue };
             for name in missing {
-                // a value in the clear is no stand-in: the run may have had another
+                // a clear-text value is no substitute: the run may have used another value
                 if vars.vault(name) != InVault::No
                     && let Err(why) = vars.decrypt(name, Need::Required)
                 {

@@ -1,4 +1,4 @@
-//! Loads inventories, programs included, and says which runbook was found. The rest is loaded by [`crate::project`].
+//! Loads inventories, including dynamic ones, and reports which runbook file is used. [`crate::project`] loads the rest.
 
 use std::io;
 use std::path::{Path, PathBuf};

@@ -19,7 +19,7 @@ use crate::project::{self, Inputs};
 use crate::report::escape;
 use crate::runbook::{Body, ValueType, Wants};
 
-/// How many differences are shown.
+/// The maximum number of differences to show.
 const SHOWN: usize = 20;
 
 /// Writes a plan to a file, atomically.

@@ -1,4 +1,4 @@
-//! `refloat actions`: what a step can do, from the same source as the schema.
+//! `refloat actions`: lists and describes the actions, from the same source as the schema.
 
 use clap::Args;
 use serde_json::{Value, json};

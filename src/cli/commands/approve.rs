@@ -17,7 +17,7 @@ use crate::exec::approval_socket::{CallError, Socket, Waiting};
 use crate::report::{escape, escape_lines};
 use crate::view::ApprovalView;
 
-/// How a command for this machine starts.
+/// The prefix of suggested commands for this machine.
 const LOCAL: &str = "refloat";
 
 #[derive(Args, Debug)]
@@ -85,7 +85,7 @@ pub fn print_gates(gates: Vec<Gate>, place: &str, command: &str, common: &Common
     }
 }
 
-/// The gates of the one run whose ID starts so.
+/// The sockets of the single run whose ID starts with `run`.
 fn of_run(mut sockets: Vec<Socket>, run: &str) -> Result<Vec<Socket>, Exit> {
     let list = "list the runs that wait: refloat approve";
     if run.is_empty() || run.starts_with('@') {
@@ -130,7 +130,7 @@ pub async fn decide(waiting: &Waiting, args: &ApproveArgs, command: &str, common
     Err(cannot_approve.as_ref().unwrap_or(&how)).or_exit(Exit::Refused)
 }
 
-/// Prints how a gate stands after a vote.
+/// Prints the state of a gate after a vote.
 pub fn print_vote(after: &Waiting, approved: bool, common: &Common) {
     let run = escape(&after.view.run);
     match (common.output == Output::Text, approved, after.view.missing) {
@@ -141,7 +141,7 @@ pub fn print_vote(after: &Waiting, approved: bool, common: &Common) {
     }
 }
 
-/// Why `--confirm` does not fit a gate.
+/// The error if `--confirm` names another question than the gate asks.
 pub fn other_question(view: &ApprovalView, args: &ApproveArgs, command: &str) -> Option<String> {
     let wanted = args.confirm.as_ref().filter(|wanted| **wanted != view.question)?;
     Some(format!("it asks another question than {wanted}; review it: {command} approve {}", view.run))

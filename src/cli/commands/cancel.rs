@@ -1,4 +1,4 @@
-//! `refloat cancel` and `refloat note`: requests to the process that executes a run.
+//! `refloat cancel` and `refloat note`: send requests to the process that executes a run.
 
 use std::time::Duration;
 
@@ -35,7 +35,7 @@ pub struct NoteArgs {
     pub text: Vec<String>,
 }
 
-/// How long to wait for an answer. A live process answers within a fraction of a second.
+/// A live process answers within a fraction of a second.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub fn cancel(args: &CancelArgs, common: &Common) -> Result<Exit, Exit> {
@@ -99,7 +99,7 @@ fn silent(journal: &Journal, run: &RunId) -> Exit {
     Exit::Unreachable
 }
 
-/// Why no process answers for a run.
+/// Explains why no process answers for a run.
 async fn gone(journal: &Journal, run: &RunId) -> Result<String, JournalError> {
     Ok(match journal.summary(run).await?.status {
         RunStatus::Closed(verdict) => {

@@ -1,4 +1,4 @@
-//! `refloat doctor`: whether this machine can run runbooks and make labs, and how to install what is missing.
+//! `refloat doctor`: checks that this machine can run runbooks and labs, and suggests the packages to install.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -32,11 +32,11 @@ const OLD: Duration = Duration::from_hours(24 * 180);
 
 struct Finding {
     what: String,
-    /// What was found, or what is wrong and how to fix it.
+    /// The result, or the problem and its fix.
     found: Result<String, String>,
-    /// The Debian packages that bring what is missing.
+    /// The Debian packages that provide the missing programs.
     packages: Vec<String>,
-    /// Whether only those need it who drill one system.
+    /// Whether only the drills of one system need it.
     is_optional: bool,
 }
 
@@ -136,14 +136,14 @@ fn state(common: &Common) -> Finding {
     Finding::new("state folder", found)
 }
 
-/// Only if the journal is running out of it.
+/// A finding only if the journal is running out of space.
 fn room(common: &Common) -> Option<Finding> {
     let journal = crate::journal::Journal::read_at(&env::location(common).ok()?).ok()?;
     let shortage = runtime::block_on(space::shortage(&journal)).ok()??;
     Some(Finding::new("space", Err(format!("{}. {}", shortage.what, Shortage::ADVICE))))
 }
 
-/// The file system of the journal: one that cannot lock or flush is no place for it.
+/// Checks the journal's file system, which must support locking and flushing.
 fn state_files(common: &Common) -> Finding {
     let existing = |folder: PathBuf| folder.ancestors().find(|folder| folder.exists()).map(Path::to_owned);
     let found = env::state(common).map_err(|error| error.to_string()).and_then(|folder| {

@@ -116,7 +116,7 @@ async fn finish_duties(
     Ok(if in_doubt && exit(&served) != Exit::Detached { Exit::Attention } else { exit(&served) })
 }
 
-/// Moves the hosts of a plan to where the inventory has them now. Says which, and returns that for the report.
+/// Updates the plan's hosts to their current addresses. Prints the moves, and returns them for the report.
 fn follow(plan: &mut Plan, now: &Inventory) -> Result<Vec<String>, Exit> {
     if plan.inventory.name() != now.name() {
         let (own, other) = (escape(plan.inventory.name()), escape(now.name()));

@@ -1,4 +1,4 @@
-//! `refloat completions` and `refloat man`: generated from the command-line arguments.
+//! `refloat completions` and `refloat man`: generate shell completions and manual pages from the argument definitions.
 
 use std::fs;
 use std::path::PathBuf;

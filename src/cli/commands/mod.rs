@@ -1,4 +1,4 @@
-//! The verbs, each in a file or folder of its name.
+//! Defines and dispatches the verbs. Each has a file or folder of its name.
 
 mod actions;
 mod approve;
@@ -145,7 +145,7 @@ impl Verb {
         }
     }
 
-    /// Runs the verb. An `Err` is an exit code too, of which the reason was printed.
+    /// Runs the verb. An `Err` is an exit code too, whose reason is already printed.
     pub fn run(&self, common: &Common, version: &'static str) -> Result<Exit, Exit> {
         match self {
             Self::Diagnose(args) => diagnose::run(args, common),

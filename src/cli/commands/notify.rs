@@ -1,4 +1,4 @@
-//! `refloat notify`: tries the channels of `refloat.yaml`, or sends what they have not accepted yet.
+//! `refloat notify`: tests the channels of `refloat.yaml`, or resends undelivered messages.
 
 use std::path::{Path, PathBuf};
 
@@ -36,7 +36,7 @@ pub struct NotifyArgs {
     pub config: ConfigArg,
 }
 
-/// Where the channels are set.
+/// The option that names the file with the channels.
 #[derive(Args, Debug, Default)]
 pub struct ConfigArg {
     /// File with the channels to notify [default: refloat.yaml].
@@ -45,7 +45,7 @@ pub struct ConfigArg {
 }
 
 impl ConfigArg {
-    /// The channels that can be used, if there are any, and the exit code of their file, whose mistakes it prints.
+    /// Loads the usable channels, if any. Prints the file's errors, and returns their exit code.
     pub fn notifier(&self, common: &Common) -> (Option<Notifier>, Exit) {
         let Some(file) = self.config.clone().or_else(project::config) else { return (None, Exit::Ok) };
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
@@ -56,7 +56,7 @@ impl ConfigArg {
     }
 }
 
-/// What the channels of a file need to know of this process.
+/// The context of this process for the channels of a file.
 pub fn context(file: PathBuf) -> Context {
     Context { file, controller: controller::name(), variables: controller::var, redactor: Redactor::default() }
 }
@@ -73,12 +73,12 @@ pub fn read(file: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<C
 
 pub fn run(args: &NotifyArgs, common: &Common) -> Result<Exit, Exit> {
     let none = "no channels are set; add one to refloat.yaml, as `refloat notify --help` shows";
-    // the one JSON document is that of the deliveries
+    // standard output gets one JSON document: the deliveries
     let (mut notifier, settings) = match args.config.notifier(&common.for_people()) {
         (notifier, Exit::Ok) => (notifier.ok_or(none).or_exit(Exit::Text)?, Exit::Ok),
         (Some(notifier), exit) => (notifier, exit),
         (None, exit) if common.output == Output::Text => return Err(exit),
-        // or else that of the mistakes
+        // without a usable channel, the diagnostics are that document
         (None, _) => return Err(args.config.notifier(common).1),
     };
     let names: Vec<&str> = notifier.names().collect();
@@ -109,7 +109,7 @@ pub fn run(args: &NotifyArgs, common: &Common) -> Result<Exit, Exit> {
     Ok(if has_failed && settings == Exit::Ok { Exit::Failed } else { settings })
 }
 
-/// Tells the channels of `refloat.yaml` what has become of a run since a moment. A server does so for its jobs.
+/// Notifies the channels of `refloat.yaml` of a run's changes after `since`. A server does this for its jobs.
 pub async fn tell_of_run(row: Listed, since: Timestamp, common: &Common) {
     if common.caller.job().is_some() || row.kind() != "run" {
         return;
@@ -124,7 +124,7 @@ pub async fn tell_of_run(row: Listed, since: Timestamp, common: &Common) {
     }
 }
 
-/// Prints the news, adds the mistakes of channels to them, and sends all that waits.
+/// Prints the news, adds the channels' configuration errors, and delivers all pending messages.
 pub async fn send_news(notifier: &Notifier, journal: &Journal, mut news: Vec<Message>) -> Result<(), JournalError> {
     news.extend(notifier.hold(journal, Notifier::MISTAKES, notifier.mistakes()).await?);
     for message in news {

@@ -1,4 +1,4 @@
-//! `refloat readiness`: the result of the last checks, without asking a host.
+//! `refloat readiness`: shows the results of the last checks, without contacting a host.
 
 use std::time::Duration;
 

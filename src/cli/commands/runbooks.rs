@@ -69,7 +69,7 @@ fn list(common: &Common) -> Exit {
     }
     let wide = all.iter().map(|one| one.name().chars().count()).max().unwrap_or_default();
     let title = |book: &Runbook| escape(book.title.as_deref().unwrap_or_default());
-    // where a title does not fit beside its name, all stand below their names
+    // if any title does not fit beside its name, all titles go below their names
     let width = print::look().width;
     let beside = all.iter().filter_map(|one| one.book.as_ref()).all(|book| wide + 15 + title(book).width() <= width);
     let indent = if beside { wide + 2 } else { 4 };

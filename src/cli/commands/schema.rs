@@ -1,4 +1,4 @@
-//! `refloat schema`: JSON Schemas for editors, generated from the structs that files are decoded into.
+//! `refloat schema`: prints JSON Schemas for editors, generated from the structs that files are decoded into.
 
 use clap::{Args, ValueEnum};
 

@@ -110,7 +110,7 @@ fn given(
                 continue;
             }
         }
-        // as for `run`, commas may separate names, and nothing is no host
+        // as for `run`, commas may separate names, and an empty value selects no host
         let value = listed(value);
         let value = if value.trim().is_empty() {
             "all:!all".to_owned()

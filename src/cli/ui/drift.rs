@@ -1,4 +1,4 @@
-//! A resumed run keeps its original plan. This tells the user if its files have changed since.
+//! Warns if the files of a resumed run have changed. The run keeps its original plan.
 
 use std::path::Path;
 

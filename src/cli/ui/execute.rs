@@ -1,4 +1,4 @@
-//! Executes a session of the engine at the terminal: shows its events, asks its questions, and says why it broke off.
+//! Executes an engine session at the terminal: shows its events, asks its questions, and reports interruptions.
 
 use std::sync::{Arc, Mutex};
 
@@ -127,7 +127,7 @@ pub async fn attend_with<T: Send + 'static>(
     if !matches!(ended, Ok(Ok(_))) {
         reporter.abort();
     }
-    // until it has shown the last event, or has cleared its panel
+    // wait until it has shown the last event, or has cleared its panel
     let _ = reporter.await;
     match ended {
         Ok(Ok(done)) => Ok(done),

@@ -1,4 +1,4 @@
-//! Creates files for the user, and says why one was not written.
+//! Creates files for the user, and reports write errors.
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};

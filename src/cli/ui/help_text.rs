@@ -1,6 +1,5 @@
-//! What stands at the end of each verb's help: how it is typed, and what its exit code says.
+//! The examples and exit codes at the end of each verb's help.
 
-/// Of refloat itself.
 pub const REFLOAT: &str = "\
 Examples:
   refloat diagnose -i inventory.yaml
@@ -22,7 +21,6 @@ Exit codes:
   · 75   detached: the run continues or can be resumed
   · 130  cancelled";
 
-/// Of `plan`.
 pub const PLAN: &str = "\
 Examples:
   refloat plan consul/quorum-loss -i inventory.yaml -p lost=consul-3
@@ -37,7 +35,6 @@ Exit codes:
   · 3    invalid file or param
   · 4    the plan cannot be saved";
 
-/// Of `duty`.
 pub const DUTY: &str = "\
 Examples:
   refloat duty                # list what is left to do
@@ -66,7 +63,6 @@ Exit codes:
   · 5    needs attention: an outcome is unknown, or the proof no longer holds
   · 6    a host is still unreachable, or the journal cannot be read";
 
-/// Of `validate`.
 pub const VALIDATE: &str = "\
 Examples:
   refloat validate
@@ -77,7 +73,6 @@ Exit codes:
   · 2    invalid command line
   · 3    mistakes found";
 
-/// Of `report`.
 pub const REPORT: &str = "\
 Examples:
   refloat report
@@ -92,7 +87,6 @@ Exit codes:
   · 2    invalid command line
   · 6    no such run, or the journal cannot be read";
 
-/// Of `drill`.
 pub const DRILL: &str = "\
 Examples:
   refloat drill consul/quorum-loss
@@ -113,7 +107,6 @@ Exit codes:
   · 6    the journal or a file is unavailable, or an outage could not be judged
   · 130  cancelled";
 
-/// Of `test`.
 pub const TEST: &str = "\
 Examples:
   refloat test
@@ -126,13 +119,11 @@ Exit codes:
   · 2    invalid command line
   · 3    invalid file";
 
-/// Of `actions`.
 pub const ACTIONS: &str = "\
 Examples:
   refloat actions
   refloat actions service";
 
-/// Of `schema`.
 pub const SCHEMA: &str = "\
 Examples:
   refloat schema > runbook.schema.json
@@ -142,7 +133,6 @@ Examples:
 Editors with the YAML language server find the schema by the first line of a file:
   # yaml-language-server: $schema=runbook.schema.json";
 
-/// Of `notify`.
 pub const NOTIFY: &str = "\
 Examples:
   refloat notify --test
@@ -166,7 +156,6 @@ Exit codes:
   · 3    invalid settings, or no channels
   · 6    the journal cannot be used";
 
-/// Of `doctor`.
 pub const DOCTOR: &str = "\
 Examples:
   refloat doctor
@@ -176,7 +165,6 @@ Exit codes:
   · 0    nothing is missing
   · 1    something is missing";
 
-/// Of `attach`.
 pub const ATTACH: &str = "\
 Examples:
   refloat attach       # the latest run
@@ -186,7 +174,6 @@ Ctrl-C stops watching; the run continues.
 
 Exit codes: that of the run, or 75 if the run has not ended";
 
-/// Of `cancel`.
 pub const CANCEL: &str = "\
 Examples:
   refloat cancel @1          # let running steps finish, start no others
@@ -195,7 +182,6 @@ Examples:
 Nothing is undone, even if the runbook says `on_failure: undo`. Afterwards, continue with `refloat resume`, or undo the \
 changes with `refloat undo`.";
 
-/// Of `approve`.
 pub const APPROVE: &str = "\
 Examples:
   refloat approve               # list the runs that wait on this machine
@@ -211,12 +197,10 @@ Exit codes:
   · 6    the run did not answer
   · 130  you left without a decision";
 
-/// Of `note`.
 pub const NOTE: &str = "\
 Examples:
   refloat note @1 'power-cycled the switch by hand'";
 
-/// Of `runbooks`.
 pub const RUNBOOKS: &str = "\
 Examples:
   refloat runbooks
@@ -228,7 +212,6 @@ Exit codes:
   · 4    a file exists already
   · 6    a file cannot be written";
 
-/// Of `readiness`.
 pub const READINESS: &str = "\
 Examples:
   refloat readiness
@@ -243,7 +226,6 @@ Exit codes:
   · 2    invalid command line
   · 6    the journal cannot be read";
 
-/// Of `runs`.
 pub const RUNS: &str = "\
 Examples:
   refloat runs
@@ -266,7 +248,6 @@ Exit codes:
   · 4    refused: the run is still in progress, or the file is invalid
   · 6    the journal cannot be read";
 
-/// Of `lab`.
 pub const LAB: &str = "\
 Examples:
   refloat lab up 3                        # three hosts that run Consul
@@ -276,7 +257,6 @@ Examples:
   refloat lab run -- refloat hosts -i inventory.yaml --ping    # a command inside its network
   refloat lab down";
 
-/// Of `bundle`.
 pub const BUNDLE: &str = "\
 Examples:
   refloat bundle refloat.tar.gz -i INVENTORY                            for the stick in the drawer
@@ -293,7 +273,6 @@ Exit codes:
   · 4    the file exists and is no bundle, or a secret would be in it
   · 6    a file cannot be read or written";
 
-/// Of `diagnose`.
 pub const DIAGNOSE: &str = "\
 Examples:
   refloat diagnose -i inventory.yaml
@@ -310,7 +289,6 @@ Exit codes:
   · 3    invalid inventory, or no survey applies to it
   · 130  cancelled";
 
-/// Of `check`.
 pub const CHECK: &str = "\
 Examples:
   refloat check -i inventory.yaml
@@ -337,7 +315,6 @@ Exit codes:
   · 6    the journal is unavailable
   · 130  cancelled";
 
-/// Of `resume`.
 pub const RESUME: &str = "\
 Examples:
   refloat resume                                     # the newest run that can be resumed
@@ -355,7 +332,6 @@ To resume a run on another machine, see `refloat runs --export`.
 
 Exit codes: as for `refloat run`";
 
-/// Of `run`.
 pub const RUN: &str = "\
 Examples:
   refloat run consul/quorum-loss -i inventory.yaml -p lost=consul-3
@@ -382,7 +358,6 @@ Exit codes:
   · 75   detached: resume the run, or watch it with `refloat attach`
   · 130  cancelled";
 
-/// Of `hosts`.
 pub const HOSTS: &str = "\
 Examples:
   refloat hosts -i inventory.yaml
@@ -400,7 +375,6 @@ Exit codes:
   · 3    invalid inventory or selector
   · 6    with --ping: a host is unreachable";
 
-/// Of `completions`.
 pub const COMPLETIONS: &str = "\
 Examples:
   refloat completions bash > ~/.local/share/bash-completion/completions/refloat
@@ -409,13 +383,11 @@ Examples:
 
 For zsh, put `fpath+=~/.zfunc` before `compinit` in ~/.zshrc.";
 
-/// Of `man`.
 pub const MAN: &str = "\
 Examples:
   refloat man | man -l -
   refloat man ~/.local/share/man/man1    # then: man refloat-run";
 
-/// Of `new`.
 pub const NEW: &str = "\
 At a terminal it asks for what you leave out.
 
@@ -431,7 +403,6 @@ Exit codes:
   · 4    a file exists already, nothing was written
   · 6    cannot write";
 
-/// Of `undo`.
 pub const UNDO: &str = "\
 Examples:
   refloat undo @1
@@ -457,7 +428,6 @@ Exit codes:
   · 75   detached: repeat the command to continue
   · 130  cancelled";
 
-/// Of `why`.
 pub const WHY: &str = "\
 Examples:
   refloat why recover/stop@consul-1    # why a step ran on a host

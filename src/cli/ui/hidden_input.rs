@@ -1,4 +1,4 @@
-//! Reads a line at the terminal without showing it. No thread blocks on it, so a cancelled question takes no later input.
+//! Reads a line at the terminal without echo. No thread blocks on it, so a cancelled question consumes no later input.
 
 use std::io::{IsTerminal as _, stderr, stdin};
 use std::os::fd::AsFd as _;
@@ -17,7 +17,7 @@ pub fn is_possible() -> bool {
 /// The terminal's modes from before [`Muted`].
 static AUDIBLE: Mutex<Option<Termios>> = Mutex::new(None);
 
-/// While it is held the terminal shows nothing that is typed, so that an answer that comes early stays hidden too.
+/// Turns off echo while it is held, so that an answer typed ahead stays hidden too.
 pub struct Muted(());
 
 impl Muted {
@@ -30,7 +30,7 @@ impl Muted {
         Some(muted)
     }
 
-    /// Hides what is typed, or shows it for a question that is no secret.
+    /// Turns echo off, or on for a question that is not sensitive.
     #[expect(clippy::unused_self, reason = "only who holds it may")]
     pub fn set(&self, muted: bool) {
         let Some(mut modes) = AUDIBLE.lock().unwrap_or_else(PoisonError::into_inner).clone() else { return };
@@ -50,7 +50,7 @@ impl Drop for Muted {
     }
 }
 
-/// Ends [`Muted`], also for a process that exits without unwinding. What was typed and not read must not reach the shell.
+/// Ends [`Muted`], also for a process that exits without unwinding. Discards unread input, which must not reach the shell.
 pub fn unmute() {
     let modes = AUDIBLE.lock().unwrap_or_else(PoisonError::into_inner).take();
     if let Some(modes) = modes.filter(|_| is_possible()) {

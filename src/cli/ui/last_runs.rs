@@ -1,4 +1,4 @@
-//! The last drill, check and run of a runbook on this machine.
+//! Summarizes the last drill, check and run of a runbook on this machine.
 
 use crate::cli::args::Common;
 use crate::cli::{env, runtime};

@@ -1,5 +1,4 @@
-//! The limits on files, commands and answers, as a table for the reference. Each value comes from the constant that
-//! sets it.
+//! Builds the reference's table of limits from the constants that set them.
 
 use std::fmt::Write as _;
 

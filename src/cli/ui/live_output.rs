@@ -11,7 +11,7 @@ use crate::event::{Event, EventKind, RunState};
 use crate::journal::{Follower, RunLog};
 use crate::report::{CLEAR, Reporter};
 
-/// How often a live display is updated.
+/// The refresh interval of a live display.
 const TICK: std::time::Duration = std::time::Duration::from_millis(100);
 
 /// The screen of this process. Reporters share it, and a prompt has it alone.

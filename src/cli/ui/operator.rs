@@ -22,7 +22,7 @@ use crate::exec::{Calls, CancelLevel, Canceller, Expects, Operator, Question, Re
 use crate::plan::Plan;
 use crate::runbook::Approvers;
 
-/// How long to wait for the reporter to show a question before the prompt.
+/// The time limit for the reporter to show a question before the prompt appears.
 const SHOWN_WITHIN: Duration = Duration::from_secs(2);
 
 /// Answers from the command line first, then from the terminal.
@@ -35,13 +35,13 @@ pub struct TerminalOperator {
     pub defaults: bool,
     pub run: RunId,
     pub plan: Arc<Plan>,
-    /// How many questions the reporter has shown.
+    /// The number of questions that the reporter has shown.
     pub shown: watch::Receiver<usize>,
-    /// How many questions were asked.
+    /// The number of questions asked.
     pub asked: Mutex<usize>,
     /// The lines that the user types.
     pub lines: Lines,
-    /// Hides what is typed, if the runbook has a sensitive `ask`.
+    /// Turns off echo, if the runbook has a sensitive `ask`.
     pub muted: Option<Muted>,
     /// To detach if the terminal is closed at a question.
     pub canceller: Canceller,
@@ -122,7 +122,7 @@ impl Operator for TerminalOperator {
                 self.until_shown().await;
                 return reply;
             }
-            // before the question shows: what is typed from then on is its answer
+            // discard before the question shows: any later input is its answer
             self.lines.discard().await;
             let sensitive = question.is_sensitive(&self.plan.runbook);
             let _echo = self.muted.as_ref().map(|muted| Echo::new(muted, !sensitive));
@@ -138,7 +138,7 @@ impl Operator for TerminalOperator {
                 };
                 match question.expects.typed(&text) {
                     Ok(text) => return Reply::Typed { text, by: controller::operator() },
-                    // the reason quotes what was typed
+                    // the reason would quote the input
                     Err(_) if sensitive && !text.is_empty() => errln!("This answer does not fit."),
                     Err(why) => drop(writeln!(anstream::stderr(), "{}", crate::report::escape(&why.to_string()))),
                 }
@@ -147,7 +147,7 @@ impl Operator for TerminalOperator {
     }
 }
 
-/// Shows or hides the answer to one question, and hides what is typed afterwards.
+/// Sets echo for the answer to one question, and turns it off afterwards.
 struct Echo<'a>(&'a Muted);
 
 impl<'a> Echo<'a> {
@@ -163,7 +163,7 @@ impl Drop for Echo<'_> {
     }
 }
 
-/// Refuses `--step` where nobody can answer.
+/// Refuses `--step` without a terminal.
 pub fn can_ask(by_step: bool) -> Result<(), Exit> {
     if by_step && !has_terminal() {
         print::error("--step needs a terminal to ask at; use one, or leave out --step");
@@ -193,8 +193,8 @@ fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The lines that the user types. One thread reads them all, from the first question on. With a thread per question,
-/// that of a withdrawn one would take the answer to the next.
+/// The lines that the user types. One thread reads them all, from the first question on: with a thread per question, the
+/// thread of a withdrawn question would consume the next answer.
 pub struct Lines {
     terminal: Option<File>,
     lines: tokio::sync::Mutex<Option<mpsc::UnboundedReceiver<String>>>,
@@ -210,7 +210,7 @@ impl Lines {
         Self { terminal, lines: tokio::sync::Mutex::new(None) }
     }
 
-    /// Discards what was typed before a question, if the terminal can do that.
+    /// Discards input typed before a question, if the terminal supports that.
     pub async fn discard(&self) {
         if let Some(terminal) = &self.terminal {
             let _ = tcflush(terminal, QueueSelector::IFlush);
@@ -236,7 +236,7 @@ impl Lines {
     }
 }
 
-/// Reads lines until the end. The thread holds nothing, so nobody has to wait for it.
+/// Reads lines until the end of input. The thread holds nothing, so it is never joined.
 fn read_from(input: File) -> mpsc::UnboundedReceiver<String> {
     let (sender, receiver) = mpsc::unbounded_channel();
     std::thread::spawn(move || {

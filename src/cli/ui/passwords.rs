@@ -1,4 +1,4 @@
-//! Gets the passwords for sudo, doas and su: from the command line, from where the inventory says, or at the terminal.
+//! Gets the passwords for sudo, doas and su from the command line, the inventory's sources, or the terminal.
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! A plan as text, for `refloat plan` and for approvers.
+//! Formats a plan as text, for `refloat plan` and for approvers.
 
 use std::fmt::Write as _;
 

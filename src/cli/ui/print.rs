@@ -53,7 +53,7 @@ pub fn print(text: &str) {
     }
 }
 
-/// How standard output looks. Only a terminal has a width.
+/// The display settings of standard output. Only a terminal has a width.
 pub fn look() -> Look {
     let look = Look::of_stdout();
     Look { width: if std::io::stdout().is_terminal() { look.width } else { usize::MAX }, ..look }

@@ -1,6 +1,7 @@
-//! Signals. The first Ctrl-C cancels the run: running steps finish, and no others start. The second one stops the
-//! running steps on the hosts. The third one detaches, as SIGTERM and SIGHUP do at once: the process ends, and the run
-//! can be resumed.
+//! Cancels or detaches a run on signals.
+//!
+//! The first Ctrl-C lets running steps finish and starts no others. The second stops the running steps on the hosts. The third
+//! detaches, as SIGTERM and SIGHUP do at once: the process ends, and the run can be resumed.
 
 use std::sync::Arc;
 

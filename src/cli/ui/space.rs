@@ -1,4 +1,4 @@
-//! Warns when the journal is running out of room.
+//! Warns when the journal is running out of space.
 
 use crate::controller;
 use crate::journal::Journal;

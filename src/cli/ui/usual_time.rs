@@ -1,4 +1,4 @@
-//! How long a runbook usually takes, from its latest successful runs and drills in the journal.
+//! Estimates a runbook's duration from its latest successful runs and drills.
 
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
@@ -7,7 +7,7 @@ use crate::base::task;
 use crate::event::{Activity, Mode};
 use crate::journal::{Filter, Journal, Location};
 
-/// How many runs count, and how many drills.
+/// The number of runs, and of drills, in a median.
 const LATEST: usize = 10;
 
 /// Gives a live display the usual times. The run does not wait for them, and without a display nothing is read.

@@ -1,4 +1,4 @@
-//! Decrypts each text of Ansible Vault once, and asks at the terminal for a password that is set nowhere.
+//! Decrypts each Ansible Vault text once, and prompts for the password if none is configured.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -11,10 +11,10 @@ use crate::cli::runtime;
 use crate::controller::vault;
 use crate::inventory::{Need, Vault, VaultError};
 
-/// So many calls of `ansible-vault` take too little time to tell of.
+/// A progress message appears after this many calls of `ansible-vault`.
 const FEW: usize = 4;
 
-/// What this process has learned. All runbooks of one call share it.
+/// Decrypted texts and the typed password, shared by all runbooks of this process.
 struct Known {
     texts: BTreeMap<Digest, Result<SecretString, VaultError>>,
     was_asked: bool,
@@ -32,7 +32,7 @@ pub fn decrypt(project: &Vault, text: &str, need: Need) -> Result<String, VaultE
         }
         typed.as_ref().ok_or(VaultError::NoPassword)?;
     }
-    // a project names the file, and not everybody has it
+    // a project may name a password file that not every user has
     if need == Need::Wanted && project.password_file.as_ref().is_some_and(|file| !file.exists()) {
         return Err(VaultError::NoPassword);
     }

@@ -1,4 +1,4 @@
-//! What `refloat` says without a verb: the next commands, as they can be pasted in this folder.
+//! The output of `refloat` without a verb: suggested commands, ready to paste in this folder.
 
 use std::path::Path;
 
@@ -21,7 +21,7 @@ pub fn text() -> String {
 
 type Command = (String, &'static str);
 
-/// Lines of commands, each with what it does.
+/// Formats commands with aligned descriptions.
 pub fn commands(all: &[Command]) -> String {
     let wide = all.iter().map(|(command, _)| command.chars().count()).max().unwrap_or_default();
     let lines: Vec<String> = all.iter().map(|(command, what)| format!("  {command:wide$}   {what}\n")).collect();
@@ -43,7 +43,7 @@ fn first() -> Vec<Command> {
     .into()
 }
 
-/// In a folder with runbooks, by the example of one.
+/// In a folder with runbooks, with `file` as the example.
 fn with(file: &Path) -> Vec<Command> {
     let name = file.strip_prefix("runbooks").unwrap_or(file).with_extension("");
     let has = |ending: &str| project::find(&name, ending).exists();

@@ -1,4 +1,4 @@
-//! An inventory as one file without secrets: every host with the settings that its groups and files give it.
+//! Flattens an inventory into one file without secrets, with each host's settings resolved.
 
 use std::cmp::Reverse;
 use std::collections::HashMap;
@@ -14,7 +14,7 @@ use crate::report::escape;
 use crate::template::Value;
 use crate::text::{Tree, yaml};
 
-/// An inventory to be written, and what was left out of it.
+/// A flattened inventory, and lists of its omissions.
 #[derive(Debug, Default)]
 pub struct PortableInventory {
     pub text: String,
@@ -22,15 +22,14 @@ pub struct PortableInventory {
     pub secrets: IndexMap<String, Vec<String>>,
     /// The values of those secrets.
     pub values: Vec<String>,
-    /// Vars that no runbook reads: nobody knows whether they are secrets.
+    /// Vars that no runbook reads, and that may therefore be secrets.
     pub unread: IndexSet<String>,
-    /// What refloat's format cannot express of an Ansible inventory; also at the top of the text.
+    /// Notes on the parts of an Ansible inventory that refloat's format cannot express; also at the top of the text.
     pub notes: IndexSet<String>,
 }
 
 impl PortableInventory {
-    /// `is_secret` tells of a var whether it is a secret; none: no runbook reads it. `ssh_config` names the settings of a
-    /// host for ssh.
+    /// `is_secret` returns `None` for a var that no runbook reads. `ssh_config` names a host's ssh config file.
     pub fn new(
         inventory: &Inventory,
         is_secret: impl Fn(&str) -> Option<bool>,
@@ -93,7 +92,7 @@ impl PortableInventory {
         settings(&Host { connect: ConnectSettings::unusable(&host.name), ..host.clone() }, None)
     }
 
-    /// `last` has the last value of each var, which the next host has as a rule.
+    /// `last` caches the last value of each var, which the next host usually shares.
     fn vars<'a>(
         &mut self,
         host: &'a Host,
@@ -130,7 +129,7 @@ impl PortableInventory {
     }
 }
 
-/// How a host is reached.
+/// The `connect` settings of a host.
 fn settings(host: &Host, ssh_config: Option<String>) -> Values<'static> {
     let connect = &host.connect;
     let Privilege { by_default, user, method, password } = &connect.privilege;
@@ -165,7 +164,7 @@ fn object(values: Values<'_>) -> Json {
     values.into_iter().map(|(name, value)| (name, Rc::unwrap_or_clone(value))).collect()
 }
 
-/// A map that says something.
+/// `None` for an empty map.
 fn map(values: Values<'_>) -> Option<Json> {
     (!values.is_empty()).then(|| object(values))
 }
@@ -181,7 +180,7 @@ type Values<'a> = IndexMap<&'a str, Rc<Json>>;
 /// The vars or the settings of each host.
 type Maps<'a> = IndexMap<&'a HostName, Values<'a>>;
 
-/// Takes out of the maps of these hosts what is the same in all of them.
+/// Removes and returns the entries that all of these hosts share.
 fn shared<'a>(maps: &mut Maps<'a>, hosts: &[&'a HostName]) -> Values<'a> {
     let mut shared = hosts.first().map(|host| maps[host].clone()).unwrap_or_default();
     shared.retain(|name, value| hosts.iter().all(|host| maps[host].get(name) == Some(value)));

@@ -1,8 +1,7 @@
-//! `refloat bundle`: refloat, its runbooks, an inventory and the keys of its hosts in one archive, for a machine that has
-//! only ssh.
+//! `refloat bundle`: packs refloat, its runbooks, an inventory and host keys into an archive, for a machine that has only ssh.
 //!
-//! It is a `tar.gz`, and the header of its gzip says that it is a bundle. Secrets are left out: of the inventory's vars only
-//! those go in that a runbook declares as something else, and of the files only those that runbooks, tests and drills load.
+//! The archive is a `tar.gz` whose gzip header marks it as a bundle. To keep secrets out, it holds only the vars that a
+//! runbook declares as not secret, and only the files that runbooks, tests and drills load.
 
 pub(super) mod inventory;
 mod project;
@@ -78,13 +77,12 @@ impl Entry {
 /// By their paths below [`TOP`].
 type Entries = BTreeMap<PathBuf, Entry>;
 
-/// What is put together.
 struct Bundle {
     at: Timestamp,
     inventory: Inventory,
     portable: PortableInventory,
     unknown: Vec<String>,
-    /// Files that runbooks need, but that are not for others.
+    /// Files that runbooks need, but that are secret, hidden or outside this folder.
     left_out: BTreeSet<PathBuf>,
     entries: Entries,
     is_static: bool,
@@ -156,7 +154,7 @@ impl Bundle {
         }
         refuse_secrets(&entries, &portable)?;
 
-        // everybody may read these, and a file of the user's own replaces them
+        // built-in files are public, and the user's own files take precedence
         for file in built_in::files() {
             let content = built_in::get(&file).unwrap_or_default().to_vec();
             let path = file.strip_prefix(built_in::ROOT).unwrap_or(&file).to_owned();
@@ -183,7 +181,7 @@ impl Bundle {
             header.set_mode(*mode);
             header.set_uid(0);
             header.set_gid(0);
-            // `refloat doctor` tells by it how old an inventory is
+            // `refloat doctor` reads the inventory's age from this
             header.set_mtime(self.at.seconds().try_into().unwrap_or_default());
             archive.append_data(&mut header, Path::new(TOP).join(path), content.as_slice())?;
         }
@@ -268,7 +266,7 @@ impl Bundle {
     }
 }
 
-/// The value of a secret may stand in another file as well.
+/// Refuses a bundle in which any file contains the value of a secret.
 fn refuse_secrets(entries: &Entries, portable: &PortableInventory) -> Result<(), Exit> {
     let redactor = Redactor::default();
     for value in portable.values.iter().filter(|value| value.len() >= 4) {
@@ -282,7 +280,7 @@ fn refuse_secrets(entries: &Entries, portable: &PortableInventory) -> Result<(),
     Err(Exit::Refused)
 }
 
-/// Whether a program brings its C library. If not, the name of its loader stands at the beginning of the file.
+/// Whether a program is statically linked. A dynamic one names its loader near the start of the file.
 fn is_static(program: &[u8]) -> bool {
     !program[..program.len().min(4096)].windows(4).any(|bytes| bytes == b"/ld-")
 }

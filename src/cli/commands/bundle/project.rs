@@ -1,5 +1,6 @@
-//! Which files of the user go into a bundle: the runbooks, tests and drills in the folder `runbooks`, and the files that
-//! they load. Anything else there stays out, because it may hold secrets.
+//! Selects the user's files for a bundle: the runbooks, tests and drills in `runbooks`, and the files that they load.
+//!
+//! Other files stay out, because they may hold secrets.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,6 +1,6 @@
-//! What ssh needs in a bundle: the host keys that this machine knows, and settings that name their file.
+//! Collects a bundle's ssh files: the host keys that this machine knows, and configs that point to them.
 //!
-//! Which keys ssh would take is asked of ssh itself, so aliases, ports and jump hosts count. Nothing connects.
+//! `ssh -G` resolves each host, so aliases, ports and jump hosts count. No connection is made.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io;
@@ -19,7 +19,7 @@ pub const FOLDER: &str = "inventory";
 #[derive(Debug, Default)]
 pub struct Ssh {
     keys: BTreeSet<String>,
-    /// What was asked of ssh, and whether a key is known of that host.
+    /// Caches, by `ssh -G` command line, whether the host's key is known.
     asked: HashMap<Vec<String>, bool>,
     /// The files for `ssh -F` that the inventory names; none: the user's own settings.
     configs: Vec<Option<PathBuf>>,
@@ -28,7 +28,7 @@ pub struct Ssh {
 }
 
 impl Ssh {
-    /// That of the hosts that are reached by ssh.
+    /// Collects the keys and configs of the hosts that are reached by ssh.
     pub fn of(inventory: &Inventory) -> Result<Self, ProgramError> {
         let mut this = Self::default();
         for host in inventory.hosts().filter(|host| host.connect.via == Via::Ssh) {
@@ -47,7 +47,7 @@ impl Ssh {
         Ok(this)
     }
 
-    /// Learns the keys of a destination and of the jump hosts before it. Whether it has one.
+    /// Collects the keys of a destination and its jump hosts. Returns whether each has a known key.
     fn learn(&mut self, config: Option<&Path>, to: &[String]) -> Result<bool, ProgramError> {
         let config_words = config.iter().flat_map(|file| ["-F".to_owned(), file.display().to_string()]);
         let words: Vec<String> =
@@ -55,7 +55,7 @@ impl Ssh {
         if let Some(is_known) = self.asked.get(&words) {
             return Ok(*is_known);
         }
-        // a jump host may be behind itself, where its settings are those of all hosts
+        // stops the recursion: a jump host may be its own jump host through settings for all hosts
         self.asked.insert(words.clone(), true);
         let settings = String::from_utf8_lossy(&program::output(&words)?).into_owned();
         let of = |key: &str| settings.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(' '));
@@ -63,7 +63,7 @@ impl Ssh {
         let mut is_known = false;
         for file in ["userknownhostsfile", "globalknownhostsfile"].into_iter().filter_map(of).flat_map(paths) {
             let lookup = ["ssh-keygen", "-F", &name, "-f", &file].map(str::to_owned);
-            // it fails where there is none
+            // it fails if it finds no key
             let found =
                 if Path::new(&file).exists() { program::output(&lookup).unwrap_or_default() } else { Vec::new() };
             let found = String::from_utf8_lossy(&found).into_owned();
@@ -84,7 +84,7 @@ impl Ssh {
         (host.connect.via == Via::Ssh).then(|| config_name(at))
     }
 
-    /// The files, by their names. Those that are `inventories` bring along what they include: their hosts are there.
+    /// The names and contents of the files. Configs in `inventories` have their includes inlined, since those define hosts.
     pub fn files(&self, inventories: &BTreeMap<PathBuf, SshConfig>) -> io::Result<Vec<(String, String)>> {
         let keys: String = self.keys.iter().flat_map(|key| [key.as_str(), "\n"]).collect();
         let mut files = vec![(KNOWN_HOSTS.to_owned(), keys)];
@@ -107,14 +107,14 @@ const FIRST: &str = "\
 GlobalKnownHostsFile inventory/known_hosts /etc/ssh/ssh_known_hosts
 ";
 
-/// What `ssh -F` leaves out.
+/// The default configs, which `ssh -F` skips.
 const OWN: &str = "Include ~/.ssh/config /etc/ssh/ssh_config\n";
 
 fn config_name(at: usize) -> String {
     if at == 0 { "ssh_config".to_owned() } else { format!("ssh_config_{}", at + 1) }
 }
 
-/// What a host is called in `known_hosts`.
+/// The name of a host in `known_hosts`.
 fn name(host: &str, port: Option<&str>, alias: Option<&str>) -> String {
     match (alias, port) {
         (Some(alias), _) => alias.to_owned(),

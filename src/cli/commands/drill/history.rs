@@ -1,4 +1,4 @@
-//! `refloat drill --history`, and the table after several drills.
+//! Records drill times, and prints them for `refloat drill --history` and after several drills.
 
 use std::path::PathBuf;
 
@@ -46,7 +46,7 @@ pub fn run(files: &[PathBuf], format: Format, location: &Location) -> Result<Exi
     Ok(Exit::Ok)
 }
 
-/// The same for the drills of this call.
+/// Prints the history of the given drills.
 pub fn print<'a>(location: &Location, drills: impl Iterator<Item = (&'a Drill, &'a Case)>) {
     let Ok(history) = load(location) else { return };
     let times = drills.filter_map(|(drill, case)| history.of(&drill.name.value, &case.name.value));

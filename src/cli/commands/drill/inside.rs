@@ -1,5 +1,4 @@
-//! The process inside the lab's network: it runs one drill, shows its progress, and writes the result to the lab's
-//! folder.
+//! Runs one drill inside the lab's network, shows its progress, and writes the result to the lab's folder.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -132,7 +131,7 @@ struct Observer {
 }
 
 impl Observer {
-    /// Notes in the run what was not as expected: a run can end well in a drill that fails, and its report must say so.
+    /// Adds the unmet expectations to the run as a note: a run can succeed in a drill that fails, and its report must show that.
     async fn note_unmet(&self, outcome: &Outcome, secrets: Redactor) -> Result<(), JournalError> {
         let Some(run) = outcome.run.as_ref().filter(|_| !outcome.unmet.is_empty()) else { return Ok(()) };
         let text = format!("the drill was not as expected: {}", outcome.unmet.join("; "));

@@ -1,4 +1,4 @@
-//! Ctrl-C during a drill: passes the signal to the process inside the lab, after which the lab is removed.
+//! Forwards Ctrl-C to the drill process inside the lab, so that the lab can be removed afterwards.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};

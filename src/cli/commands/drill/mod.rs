@@ -301,7 +301,7 @@ impl Runner<'_> {
         if self.args.keep || self.args.lab.is_some() {
             words.push("--keep".to_owned());
         }
-        // that of an earlier drill
+        // remove the result of an earlier drill
         let _ = std::fs::remove_file(lab.dir().join(inside::RESULT));
         let mut command = process::blocking(&words[0]);
         command.args(&words[1..]).stdout(Stdio::inherit()).stderr(Stdio::inherit());

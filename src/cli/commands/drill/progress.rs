@@ -1,4 +1,4 @@
-//! The progress and result of a drill, as text and as JSON.
+//! Prints the progress and result of a drill, as text or JSON.
 
 use std::io::{IsTerminal as _, Write as _};
 use std::path::Path;
@@ -60,7 +60,7 @@ pub fn phase(quiet: bool, name: &str, what: &str, took: Duration) {
     }
 }
 
-/// How to use a lab that was kept.
+/// Prints commands for using a kept lab.
 pub fn kept(common: &Common, dir: &Path, lab: &Lab, file: &Path, variant: &str) {
     let quoted = |word: &str| shlex::try_quote(word).map_or_else(|_| word.to_owned(), String::from);
     let host = lab.hosts().first().map(|host| host.name.as_str()).unwrap_or_default();
@@ -79,7 +79,7 @@ pub fn kept(common: &Common, dir: &Path, lab: &Lab, file: &Path, variant: &str) 
     }
 }
 
-/// What is known of a lab that a drill uses again.
+/// Prints the state of a reused lab.
 pub fn reused(common: &Common, is_set_up: bool, state: &[String]) {
     let setup = if is_set_up { "; its setup does not run again" } else { "" };
     let head = format!("  lab      used as it is, and nothing is reset{setup}");
@@ -95,7 +95,7 @@ pub fn line(outcome: &Outcome, times: Option<&Times>) -> String {
     format!("{}: {}", name(&outcome.drill, &outcome.variant), sentence(outcome, times))
 }
 
-/// How a drill ended.
+/// Prints the result of a drill.
 pub fn finish(common: &Common, outcome: &Outcome, times: Option<&Times>) {
     let mut lines = vec![escape(&line(outcome, times))];
     lines.extend(outcome.unmet.iter().map(|why| format!("  - {}", escape(why))));

@@ -159,7 +159,7 @@ struct Player<'a> {
     file: &'a Path,
     random: &'a Random,
     program: Program<'a>,
-    /// Where each outage gets a folder.
+    /// The parent of each outage's folder.
     folder: PathBuf,
     args: &'a RandomArgs,
     common: &'a Common,

@@ -1,4 +1,4 @@
-//! `refloat hosts --convert`: any inventory as one file in refloat's format.
+//! `refloat hosts --convert`: converts any inventory to one file in refloat's format.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use crate::report::escape;
 use crate::template::Value;
 use crate::text::{Tree, is_snake};
 
-/// The text of the file. Comments at its top say what could not be converted.
+/// The text of the file. Comments at its top list everything that could not be converted.
 pub fn text(inventory: &Inventory, sources: &Sources) -> String {
     let (mut secrets, mut notes, mut last) = (HashSet::new(), BTreeSet::new(), HashMap::new());
     for host in inventory.hosts() {

@@ -1,4 +1,4 @@
-//! `refloat hosts`: the hosts of an inventory as resolved, and with `--ping` whether they can be reached.
+//! `refloat hosts`: lists the resolved hosts of an inventory, and with `--ping` connects to them.
 
 mod convert;
 mod table;
@@ -55,7 +55,7 @@ struct Row<'a> {
     pinged: Option<Result<String, Failure>>,
 }
 
-/// Why a host does not answer, and what to do.
+/// A connection error, with advice.
 struct Failure {
     reason: String,
     help: Option<String>,
@@ -170,7 +170,7 @@ fn text(rows: &[Row<'_>]) -> String {
     table(columns, &cells.iter().map(|row| row[..columns.len()].to_vec()).collect::<Vec<_>>(), width)
 }
 
-/// Below the table: the rest of each reason, and what to do.
+/// Below the table: the rest of each reason, and its advice.
 fn failures(rows: &[Row<'_>]) -> String {
     let of_row = |row: &Row<'_>| {
         let Failure { reason, help } = row.pinged.as_ref()?.as_ref().err()?;

@@ -6,19 +6,19 @@ use unicode_width::UnicodeWidthStr as _;
 use crate::report::{cut, escape};
 
 const GAP: &str = "  ";
-/// A name is cut only when all other columns are so narrow.
+/// Names are cut only after all other columns have shrunk to this width.
 const NARROW: usize = 5;
 
-/// How a column gives way.
+/// The way in which a column shrinks.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Column {
-    /// It is cut last.
+    /// Cut last.
     Name,
-    /// It stays so wide while another one can give way.
+    /// Keeps this width while another column can shrink.
     Cut(usize),
     /// `FILE:LINE`. The file moves into a line above its rows.
     Origin,
-    /// The last one. It goes on in the next lines.
+    /// The last column, which wraps onto further lines.
     Folded,
 }
 
@@ -66,7 +66,7 @@ fn total(widths: &[usize]) -> usize {
     widths.iter().sum::<usize>() + GAP.len() * (widths.len() - 1)
 }
 
-/// Narrows the widest of the columns that give way first.
+/// Shrinks the columns to fit `width`: by priority, and the widest first.
 fn fitted(columns: &[Column], widths: Vec<usize>, width: usize) -> Vec<usize> {
     let mut widths: Vec<usize> = widths.into_iter().map(|wide| wide.min(width)).collect();
     let floor = |at: usize| match columns[at] {

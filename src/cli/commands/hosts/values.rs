@@ -1,4 +1,4 @@
-//! The settings and vars of one host, each with its origin.
+//! Formats the settings and vars of one host, each with its origin.
 
 use std::sync::LazyLock;
 
@@ -24,7 +24,7 @@ pub fn origin(span: Span, sources: &Sources) -> String {
     format!("{}:{}", source.name, source.line(span.start as usize) + 1)
 }
 
-/// Whether `refloat hosts` keeps the value of a var to itself.
+/// Whether `refloat hosts` hides the value of a var.
 pub fn is_hidden(host: &Host, name: &str, var: &Var) -> bool {
     var.may_be_secret() || host.details.hidden.contains(name) || looks_secret(name)
 }
@@ -77,7 +77,7 @@ pub fn tables(host: &Host, sources: &Sources) -> [Vec<Vec<String>>; 2] {
     ]
 }
 
-/// What refloat cannot use of a host, apart from single vars.
+/// The unusable or ignored settings and files of a host, apart from single vars.
 pub fn notes(host: &Host) -> impl Iterator<Item = (&str, Span)> {
     let details = &host.details;
     let files = host

@@ -1,4 +1,4 @@
-//! `refloat new --from`: a runbook of `manual` steps, made of a page of Markdown.
+//! `refloat new --from`: converts a Markdown page to a runbook of `manual` steps.
 
 use std::path::{Path, PathBuf};
 

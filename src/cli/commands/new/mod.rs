@@ -1,6 +1,6 @@
-//! `refloat new`: a runbook with its test and its drill, by a pattern. All three pass before anything is changed in them.
+//! `refloat new`: creates a runbook with its test and drill from a pattern. All three pass unedited.
 //!
-//! The patterns are files below `new/`, with `@name@`, `@area@`, `@service@`, `@hosts@` and `@host@` to be filled in.
+//! The patterns are files below `new/`, with the placeholders `@name@`, `@area@`, `@service@`, `@hosts@` and `@host@`.
 //! Existing files are never overwritten.
 
 mod from_page;
@@ -40,7 +40,7 @@ pub struct NewArgs {
     pub hosts: Option<String>,
 }
 
-/// What a runbook starts from.
+/// The pattern for a new runbook.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Pattern {
     /// Restart a service where it is down.
@@ -66,7 +66,7 @@ macro_rules! files_of {
     };
 }
 
-/// What the names of these files end with.
+/// The suffixes of these files.
 const ENDINGS: [&str; 3] = [".yaml", ".test.yaml", ".drill.yaml"];
 
 impl Pattern {
@@ -87,7 +87,7 @@ impl Pattern {
     }
 }
 
-/// What the files are about.
+/// The values of the placeholders.
 struct Subject {
     name: String,
     service: String,
@@ -117,7 +117,7 @@ pub fn run(args: &NewArgs, common: &Common) -> Result<Exit, Exit> {
     Ok(Exit::Ok)
 }
 
-/// Takes what is missing from the user at a terminal, else the defaults. The error names the option to give.
+/// Asks for missing options at a terminal, else uses the defaults. The error names the option to give.
 fn complete(args: &NewArgs, common: &Common) -> Result<(Pattern, Subject), String> {
     let asks = common.output == Output::Text && io::stdin().is_terminal() && io::stderr().is_terminal();
     let area = args.name.split('/').next().unwrap_or_default();
@@ -168,7 +168,7 @@ impl Subject {
     }
 }
 
-/// The default, or what the user types: asked again until it is valid.
+/// Prompts until the answer is valid. Uses the default without `asks`.
 fn answer<T>(asks: bool, question: &str, default: &str, read: fn(&str) -> Result<T, String>) -> Result<T, String> {
     if !asks {
         return read(default);

@@ -1,4 +1,4 @@
-//! `refloat --server URL approve`
+//! `refloat --server URL approve`: lists a server's waiting gates, or votes on a gate.
 
 use serde_json::json;
 

@@ -1,4 +1,4 @@
-//! `refloat --server URL attach`
+//! `refloat --server URL attach`: shows the progress of a run on a server.
 
 use tokio::sync::watch;
 

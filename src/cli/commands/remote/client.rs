@@ -1,4 +1,4 @@
-//! Requests to the API of a server.
+//! The client for a server's API.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -22,7 +22,7 @@ use crate::text;
 
 /// Longer than a server waits for an event.
 const TIMEOUT: Duration = Duration::from_secs(40);
-/// How long a command that follows something waits for a server to come back.
+/// The time limit for retrying an unavailable server.
 const PATIENCE: Duration = Duration::from_mins(5);
 const MAX_ANSWER: usize = 64 << 20;
 
@@ -42,7 +42,7 @@ pub struct Failure {
 }
 
 impl Failure {
-    /// Prints it. `missing` is the exit code if the server does not have what was named.
+    /// Prints the failure. `missing` is the exit code for status 404.
     pub fn exit(self, missing: Exit) -> Exit {
         print::error(self.message);
         match self.status {
@@ -71,7 +71,7 @@ impl Client {
         Ok(Self { url, token, ca: controller::var("REFLOAT_SERVER_CA").map(PathBuf::from) })
     }
 
-    /// How a command for this server starts.
+    /// The prefix of suggested commands for this server.
     pub fn command(&self) -> String {
         format!("refloat --server {}", shlex::try_quote(&self.url).unwrap_or_default())
     }
@@ -85,7 +85,7 @@ impl Client {
         self.decode(&self.send("POST", path, Some(body.to_string())).await?)
     }
 
-    /// As [`Self::get`], but waits for a server that is away.
+    /// Like [`Self::get`], but retries temporary failures.
     pub async fn poll<T: DeserializeOwned>(&self, path: &str) -> Result<T, Failure> {
         let (clock, mut lost) = (SystemClock::default(), false);
         loop {

@@ -1,4 +1,4 @@
-//! `refloat --server URL`: four verbs on the journal of a server. They print by the same code as the local ones.
+//! `refloat --server URL`: runs four verbs against a server's journal. They share their output code with the local verbs.
 
 mod approve;
 mod attach;

@@ -1,4 +1,4 @@
-//! `refloat --server URL runs`
+//! `refloat --server URL runs`: lists the runs on a server.
 
 use url::form_urlencoded::Serializer;
 

@@ -1,4 +1,4 @@
-//! `refloat report --shown`: prints what the steps of a run have shown, without cuts.
+//! `refloat report --shown`: prints the full output that the steps of a run have shown.
 
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;

@@ -1,4 +1,4 @@
-//! The options of `refloat runs` that choose runs.
+//! The filter options of `refloat runs`.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::cli::args::InvalidArg;
 use crate::event::Mode;
 use crate::journal::{Filter, Journal, JournalError, Listed};
 
-/// Which runs to show.
+/// Filters for the list of runs.
 #[derive(Args, Debug, Default, PartialEq)]
 #[group(conflicts_with_all = ["export", "import", "repair", "backup"])]
 pub struct RunFilter {

@@ -185,8 +185,8 @@ async fn export_or_import(args: &RunsArgs, location: &Location) -> Result<(), Mo
     Ok(())
 }
 
-/// Writes a run to a file. One that can be resumed is marked as given away first: if this process dies in between,
-/// nobody can resume the run until it is exported again and taken back. It never continues in two places.
+/// Writes a run to a file. A resumable run is marked as given away first, so it never continues in two places. If this
+/// process dies in between, the run cannot be resumed until it is exported again and taken back.
 async fn export(
     journal: &Journal,
     run: &RunId,
@@ -246,7 +246,7 @@ pub fn duties(common: &Common) -> Result<Exit, Exit> {
     list(&RunFilter::default(), usize::MAX, true, common)
 }
 
-/// Lists the runs, or only those with open duties and these.
+/// Lists the runs; with `duties`, only runs with open duties, and those duties.
 fn list(chosen: &RunFilter, limit: usize, duties: bool, common: &Common) -> Result<Exit, Exit> {
     /// Older runs are shown by their ID only.
     const NUMBERED: usize = 99;

@@ -1,4 +1,4 @@
-//! `refloat runs --prune`: deletes old runs, or shows which.
+//! `refloat runs --prune`: deletes old runs, or lists them with `--dry-run`.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

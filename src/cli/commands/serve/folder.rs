@@ -1,4 +1,4 @@
-//! What `refloat serve` offers, from its working folder, its command line and its settings.
+//! Finds the inventories and runbooks of `refloat serve` from its working folder, command line and settings.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use crate::serve::release::ReleaseLink;
 use crate::serve::settings::Settings;
 use crate::text;
 
-/// Where a folder without settings has its inventory.
+/// The inventory names to try when no setting names an inventory.
 const USUAL_INVENTORIES: [&str; 8] =
     ["inventory.yaml", "inventory.yml", "inventory.ini", "inventory", "hosts.yaml", "hosts.yml", "hosts.ini", "hosts"];
 
@@ -56,13 +56,13 @@ fn written(given: &[PathBuf], settings: &Settings) -> Result<Vec<(String, Vec<Pa
     })
 }
 
-/// The same as runs record them.
+/// The sources of each inventory, in the form that runs record.
 pub fn inventories(given: &[PathBuf], settings: &Settings, link: &ReleaseLink) -> Result<Inventories, NoInventory> {
     let located = |sources: &[PathBuf]| sources.iter().map(|one| locate(one, link)).collect::<Vec<_>>();
     Ok(written(given, settings)?.into_iter().map(|(name, sources)| (name, located(&sources))).collect())
 }
 
-/// Offers what the settings name, whenever they change.
+/// Updates the offered inventories and runbooks whenever the settings change.
 pub async fn follow(folder: Arc<Folder>, given: Vec<PathBuf>, mut settings: watch::Receiver<Arc<Settings>>) {
     while settings.changed().await.is_ok() {
         let now = Arc::clone(&settings.borrow_and_update());
@@ -88,8 +88,8 @@ fn locate(source: &Path, link: &ReleaseLink) -> String {
     discovery::locate(&named).to_string_lossy().into_owned()
 }
 
-/// Servers in other folders, or with other files, may use the same journal and the same names for other things. All
-/// releases behind a link are the project of the first one.
+/// The project's ID. It separates servers that share a journal but have other folders or files. All releases behind a link
+/// share the ID of the first release.
 pub async fn project(
     config: Option<&Path>,
     inventory: &[PathBuf],

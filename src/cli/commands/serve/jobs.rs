@@ -1,4 +1,4 @@
-//! What the jobs of `refloat serve` take from its command line and environment.
+//! Sets up the job queue of `refloat serve` from its command line and environment.
 
 use std::ffi::OsString;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! `refloat serve link`, `password` and `token`: what people and programs log in with.
+//! `refloat serve link`, `password` and `token`: create credentials for people and programs.
 
 use std::io::Read as _;
 
@@ -81,7 +81,7 @@ pub fn run(
     Ok(Exit::Ok)
 }
 
-/// Prints where a server listens, and what to open.
+/// Prints the listening address, and the URL to open.
 pub async fn announce(site: &Site, journal: &Journal) -> Result<(), Exit> {
     let open = if site.accepts_links() {
         sessions::accept_links(journal, &site.url()).await.or_exit(Exit::Unreachable)?;

@@ -1,4 +1,4 @@
-//! `refloat serve`: pages, an API and schedules for the runbooks of this folder.
+//! `refloat serve`: serves pages, an API and schedules for the runbooks of this folder.
 
 mod folder;
 mod jobs;
@@ -77,7 +77,7 @@ pub fn run(args: &ServeArgs, common: &Common) -> Result<Exit, Exit> {
     let link = folder::link();
     let inventories = folder::inventories(&args.inventory, &settings, &link).or_exit(Exit::Usage)?;
     if settings.notify.is_none() {
-        // a mistake in refloat.yaml is fatal only now, while somebody is looking
+        // an error in refloat.yaml is fatal only at startup, when an operator sees it
         let (_, exit) = notify::ConfigArg::default().notifier(common);
         if exit != Exit::Ok {
             return Err(exit);
