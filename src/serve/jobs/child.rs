@@ -1,4 +1,4 @@
-//! The process of a job. Its standard input is a pipe from the server, and it detaches when that closes.
+//! Starts and supervises the process of a job. Its standard input is a pipe from the server; it detaches when the pipe closes.
 
 use std::ffi::OsString;
 use std::io;
@@ -29,7 +29,7 @@ use crate::serve::reload::LiveSettings;
 /// The most errors of a process that its job keeps.
 const ERRORS: usize = 10;
 
-/// What a process must know of its job, beside its command line.
+/// The details of a job that its process gets in addition to the command line.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Assignment {
     /// The name of the job in the journal.
@@ -38,16 +38,16 @@ pub struct Assignment {
     pub run: Option<RunId>,
     /// The digest that the plan of a new run must have.
     pub plan: Option<String>,
-    /// A run is resumed only if it was resumed exactly so often before.
+    /// The expected number of sessions of the run; any other number refuses the job.
     pub sessions: usize,
-    /// What is not repeated: checks by their run IDs, drills by their variants.
+    /// Finished work, which is not repeated: checks by their run IDs, drills by their variants.
     pub finished: Vec<String>,
     /// The channels that a check notifies. It reads no settings, which may be invalid by now.
     pub channels: Option<Handover>,
-    /// Whether the job is a diagnosis, which leaves out what does not apply.
+    /// Whether the job is a diagnosis, which skips runbooks that do not apply.
     #[serde(default)]
     pub diagnosis: bool,
-    /// What the messages of a check link to.
+    /// The server that the messages of a check link to.
     pub server: Option<Server>,
 }
 
@@ -62,13 +62,13 @@ pub struct ErrorLine {
     pub error: Reason<String>,
 }
 
-/// What the processes of all jobs share.
+/// The settings that the processes of all jobs share.
 pub struct Launcher {
     pub folder: Arc<Folder>,
     /// The address that people open.
     pub url: String,
     pub settings: JobSettings,
-    /// Who may start a process now.
+    /// The current settings, which decide whose jobs may start.
     pub logins: Arc<LiveSettings>,
     /// The variables that lead to the journal. Other users can read a command line.
     pub variables: Vec<(&'static str, OsString)>,
@@ -145,7 +145,7 @@ impl Launcher {
         Some(Server { url: self.url.clone(), inventory: inventory.clone(), runbooks })
     }
 
-    /// Runs a process to its end. When `detach` is ready, the process is told to leave.
+    /// Runs a process to its end. When `detach` is ready, closes its standard input, which detaches it.
     pub(super) async fn run(
         &self,
         arguments: Vec<OsString>,
