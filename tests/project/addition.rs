@@ -1,5 +1,5 @@
-//! An action is one file and one line: nothing else in the sources names `reboot`. And each is in `refloat actions`
-//! and the schema, and `validate`, `plan` and `run` know it.
+//! Checks that an action takes one file and one line: no other source names `reboot`.
+//! Each action must also appear in `refloat actions` and the schema, and work with `validate`, `plan` and `run`.
 
 use serde_json::Value;
 

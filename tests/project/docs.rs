@@ -1,5 +1,4 @@
-//! What the documentation shows is so: its files are valid, its commands exist, its links lead somewhere, and it has
-//! every key.
+//! Checks the documentation: its files are valid, its commands exist, its links resolve, and it covers every key.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

@@ -1,4 +1,4 @@
-//! The examples in the tables of the language reference: keys are valid where they belong, and expressions are true.
+//! Checks the examples in the tables of the language reference: keys are valid in their place, and expressions are true.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;

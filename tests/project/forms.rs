@@ -1,4 +1,4 @@
-//! What people copy from, the runbooks, the patterns of `new` and the manual, has no expression in the prefix form.
+//! Checks that the runbooks, the patterns of `new` and the manual avoid the prefix form, since users copy from them.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! The parts of the documentation that the program writes: the command reference and the table of sizes.
+//! Checks the generated parts of the documentation: the command reference and the table of sizes.
 
 use std::fmt::Write as _;
 use std::fs;

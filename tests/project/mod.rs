@@ -1,4 +1,4 @@
-//! The repository itself: its architecture, its manual and its messages. No test here needs a host.
+//! Tests of the repository itself: its architecture, its manual and its messages. No test here needs a host.
 
 mod addition;
 mod architecture;

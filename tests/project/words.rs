@@ -1,4 +1,4 @@
-//! What commands say and refuse before anything connects: fast, without hosts.
+//! Tests the messages and refusals of commands before they connect. They need no hosts.
 
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::PermissionsExt as _;

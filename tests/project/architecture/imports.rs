@@ -1,4 +1,4 @@
-//! Which file imports which. A `use` counts for the file that defines the name, whatever re-exports it. Tests do not count.
+//! Builds the import graph of the sources, without tests. A `use` counts for the file that defines the name, not a re-export.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,5 @@
-//! The shape of the sources: which folder imports which, small circles of imports, and words with a place of their own.
-//! Each breach is listed with its file and line, all of them in one go.
+//! Checks the structure of the sources: imports between folders, import cycles, and words restricted to certain files.
+//! All violations are reported at once, each with its file and line.
 
 mod imports;
 mod string_errors;
