@@ -3,6 +3,7 @@
 
 use refloat::lab::Spec;
 
+use crate::support::TestEnv;
 use crate::support::controller::Controller;
 use crate::support::lab::{TestLab, namespaces};
 
@@ -227,5 +228,18 @@ fn secrets_that_sudo_would_record_are_told_before_they_are_sent() {
     for verb in ["check", "run"] {
         let said = env.refloat(&[verb, "-i", &env.inventory(), &runbook]);
         assert!(said.code == Some(0) && said.out.contains("sudo records what commands read"), "{said:?}");
+    }
+}
+
+#[test]
+fn step_that_runs_elsewhere_provides_nothing() {
+    let env = TestEnv::with_runbook(
+        "runbook: test/elsewhere\nrisk: reversible\nsteps:\n  \
+         - { id: first, hosts: a-2, run_on: a-1, run: sh -c true, undo: none, why: a test }\n  \
+         - { id: later, hosts: a-2, run: [ store-tool, x ], undo: none, why: a test }\n",
+    );
+    for (verb, code) in [("check", 1), ("run", 4)] {
+        let said = env.ends(code, &format!("{verb} r.yaml -i i.yaml"));
+        assert!(said.out.contains("no program store-tool"), "{}", said.out);
     }
 }

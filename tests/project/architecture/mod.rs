@@ -281,12 +281,20 @@ fn nothing_names_a_machine_or_a_mirror() {
     let words = [["/wo", "rk/"], ["/tmp/", "wt"], ["artif", "actory"], ["jf", "rog"], ["pypi", ".org"], ["dl-", "cdn"]];
     let words: Vec<String> = words.iter().map(|parts| parts.concat()).collect();
     let mut files = sources();
-    for (folder, ending) in
-        [("tests", ""), ("runbooks", ""), ("templates", ""), ("benches", ""), ("src", ".sh"), ("docs", ""), (".ci", "")]
-    {
+    for (folder, ending) in [
+        ("tests", ""),
+        ("runbooks", ""),
+        ("templates", ""),
+        ("benches", ""),
+        ("src", ".sh"),
+        ("docs", ""),
+        (".ci", ""),
+        (".cargo", ""),
+        (".github", ""),
+    ] {
         files.extend(read(folder, ending));
     }
-    for name in ["README.md", "Makefile", "Cargo.toml", "clippy.toml"] {
+    for name in ["README.md", "CHANGELOG.md", "Makefile", "Cargo.toml", "clippy.toml"] {
         if let Ok(text) = fs::read_to_string(root().join(name)) {
             files.push(File { name: name.to_owned(), text });
         }
