@@ -5,7 +5,8 @@ set -eu
 cd "$(dirname "$0")/../.."
 PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
 CARGO_TARGET_DIR=$(realpath -m "${CARGO_TARGET_DIR:-target}")
-export CARGO_TARGET_DIR
+# cargo keeps a library for each path of the wrapper, so the copy uses this one
+export CARGO_TARGET_DIR RUSTC_WORKSPACE_WRAPPER="$PWD/.cargo/stamp.sh"
 cargo build --release --locked
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
