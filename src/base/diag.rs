@@ -1,4 +1,4 @@
-//! Diagnostics: the errors and warnings of a file, collected as values, never thrown one by one.
+//! Diagnostics: the errors and warnings of a file, collected so that all are reported at once.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};

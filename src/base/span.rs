@@ -1,5 +1,5 @@
-//! Places in source files. A span is a byte range of one source; lines and columns are computed only when a
-//! diagnostic is shown.
+//! Positions in source files. A span is a byte range of one source; lines and columns are computed only when a diagnostic is
+//! shown.
 
 use std::ops::Range;
 use std::sync::Arc;

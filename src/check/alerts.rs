@@ -1,4 +1,4 @@
-//! Hands the results of a check to `notify`, which makes alerts of them.
+//! Passes the results of a check to `notify`, which turns them into alerts.
 
 use super::checked::Checked;
 use crate::base::clock::{Clock as _, SystemClock};

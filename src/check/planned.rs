@@ -1,4 +1,4 @@
-//! A plan to check or run, with the files that it was made from.
+//! A plan to check or run, with its source files.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

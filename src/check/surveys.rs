@@ -1,4 +1,4 @@
-//! Runs the surveys of the runbooks to check, so that a check sees the outage that is there and not a rehearsed one.
+//! Runs the surveys of the selected runbooks, so that a check sees the actual outage instead of a rehearsed one.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

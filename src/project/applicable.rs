@@ -1,4 +1,4 @@
-//! What `check` must know of a runbook that it cannot plan: whether it applies to the inventory at all.
+//! Decides whether a runbook that `check` cannot plan applies to the inventory at all.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! The runbooks that can be run by their names from the working folder, and copies of built-in ones.
+//! Lists the runbooks that can be run by name from the working directory, and copies built-in ones.
 
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,4 @@
-//! Which files a project has, and where those are that a user or a runbook names.
+//! Lists the files of a project, and locates those that a user or a runbook names.
 
 use std::path::{Path, PathBuf};
 

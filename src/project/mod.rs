@@ -1,8 +1,7 @@
-//! From the files of a project to a plan: runbooks with the runbooks, templates and files that they use, inventories and
-//! params.
+//! Loads a project into a plan: runbooks with their used runbooks, templates and files, plus inventories and params.
 //!
-//! What depends on the process or its user is handed in: how an inventory is read, the variables of the environment, and
-//! secrets. Nothing is printed: findings go to the caller's `Diagnostics`.
+//! The caller supplies everything that depends on the process or user: the inventory reader, environment variables and secrets.
+//! Nothing is printed: findings go to the caller's `Diagnostics`.
 
 mod applicable;
 mod catalog;

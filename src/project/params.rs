@@ -1,4 +1,4 @@
-//! The params that a user sets, with their places if they come from files.
+//! The params that a user sets, with spans for those from files.
 
 use std::ops::Deref;
 

@@ -1,4 +1,4 @@
-//! Digests of the files of runbooks and inventories, which tell whether a check is still about them.
+//! Digests of runbook and inventory files, to detect that a check is out of date.
 
 use std::path::{Path, PathBuf};
 

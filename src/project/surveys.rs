@@ -1,4 +1,4 @@
-//! Which surveys the runbooks of a project name, what their outputs mean, and which recoveries follow from them.
+//! Finds the surveys that a project's runbooks name, and derives recoveries from their outputs.
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};

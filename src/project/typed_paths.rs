@@ -1,4 +1,4 @@
-//! A path on the controller that somebody types begins where they stand, as for any other program.
+//! Resolves controller paths typed by the user against the working directory.
 
 use std::path::{Component, Path, PathBuf};
 

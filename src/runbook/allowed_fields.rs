@@ -1,5 +1,5 @@
-//! Which fields a step can have beside its action. One that has no effect there is refused, with what to write instead: an
-//! author who wrote it relies on it.
+//! Checks which fields a step may have beside its action. A field without effect is an error with a suggested fix, because its
+//! author relies on it.
 
 use crate::action::Effect;
 use crate::base::diag::Diagnostics;

@@ -1,4 +1,4 @@
-//! `applies_to`: what an inventory must have for a runbook to be checked against it.
+//! `applies_to`: the requirements that an inventory must meet for a runbook to be checked against it.
 
 use schemars::JsonSchema;
 use serde::Deserialize;

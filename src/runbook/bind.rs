@@ -1,4 +1,4 @@
-//! Decodes a runbook again once its params have values, so that its settings and those of its parts have theirs.
+//! Decodes a runbook again once its params have values, to resolve its settings and those of its parts.
 
 use std::sync::Arc;
 

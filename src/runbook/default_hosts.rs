@@ -1,4 +1,4 @@
-//! Which steps get the `hosts` of `defaults`: those that would be invalid or pointless without any.
+//! Decides which steps inherit `defaults.hosts`: those that would be invalid or pointless without hosts.
 
 use std::collections::HashSet;
 

@@ -1,4 +1,4 @@
-//! `diagnose`: when a runbook is the recovery to propose, and with which params. Pure.
+//! `diagnose`: when to propose a runbook as a recovery, and with which params. Does no I/O.
 
 use indexmap::IndexMap;
 use schemars::JsonSchema;

@@ -1,5 +1,5 @@
-//! How a step goes over its hosts and items: where it runs, in which batches, how many at once, how many may fail, how
-//! often it is tried, and what runs whatever happened.
+//! Decodes the control flow of a step over hosts and items: location, batches, concurrency, tolerated failures, retries and
+//! `always`.
 
 use schemars::JsonSchema;
 use serde::Deserialize;

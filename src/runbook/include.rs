@@ -1,5 +1,5 @@
-//! `include`: puts what a part file has into the tree of a runbook, before it is decoded. So a part shares all names
-//! with the runbook, and nothing after this knows of it. Every node keeps its place in its own file.
+//! `include`: merges part files into the tree of a runbook before decoding. A part therefore shares the runbook's namespace,
+//! and later passes never see the include. Every node keeps its span in its own file.
 
 use indexmap::IndexMap;
 use schemars::JsonSchema;

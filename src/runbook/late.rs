@@ -1,4 +1,4 @@
-//! What steps are to work that is done late (`reach: later`): changes, and the guards before them.
+//! Classifies steps for deferred work (`reach: later`): changes, and the guards before them.
 
 use super::{Body, Judge, Reach, Runbook, Step};
 use crate::action::Effect;

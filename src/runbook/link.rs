@@ -1,5 +1,5 @@
-//! Puts the runbooks that a runbook uses into its tree, so that all that comes after sees one tree of steps, whose paths go
-//! on through the step that uses: `restore/see`.
+//! Links used runbooks into the tree of their caller, so that later passes see one tree of steps. Step paths continue through
+//! the `use` step: `restore/see`.
 
 use std::sync::Arc;
 

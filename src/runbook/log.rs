@@ -1,4 +1,4 @@
-//! What a log is called in a runbook: a path, `journal:UNIT`, or `container:`.
+//! Log names in a runbook: a path, `journal:UNIT`, or `container:`.
 
 use std::str::FromStr;
 

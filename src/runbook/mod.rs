@@ -1,7 +1,7 @@
-//! Runbooks: decoded, checked, and ready to be planned.
+//! Parses and validates runbooks.
 //!
-//! [`parse`] reads a file into a [`Runbook`] and records every error that it can see; [`validate`] then checks
-//! what needs the whole: ids, order, references, selectors. A runbook without recorded errors can be planned.
+//! [`parse`] reads a file into a [`Runbook`] and records every error that it finds. [`validate`] then runs the checks that need
+//! the whole runbook: ids, order, references, selectors. A runbook without recorded errors can be planned.
 
 mod allowed_fields;
 mod applies_to;

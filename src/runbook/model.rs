@@ -1,4 +1,4 @@
-//! The model: what a runbook says, every part with its place.
+//! The data model of a runbook, with source spans.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! `params` and `vars`: typed values. A param is one for the whole run, a var is one of each host.
+//! `params` and `vars`: typed values. A param has one value per run, a var one per host.
 
 use std::str::FromStr as _;
 use std::sync::Arc;

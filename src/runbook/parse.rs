@@ -1,4 +1,4 @@
-//! From a file to a [`Runbook`], with all errors at once.
+//! Parses a file into a [`Runbook`], reporting all errors at once.
 
 use std::collections::HashSet;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! `retry`: attempts at something that is harmless a second time.
+//! `retry`: further attempts at an action that is safe to repeat.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! `from`: where the controller reads a secret that is not given.
+//! `from`: the source from which the controller reads a secret that the user did not pass.
 
 use serde::Deserialize;
 

@@ -1,4 +1,4 @@
-//! An action that is written as one word and needs a map, such as `service: web`: the error shows a whole one.
+//! Reports an action written as one word where it needs a map, such as `service: web`. The error shows a full example.
 
 use crate::base::diag::Diagnostic;
 use crate::text::{Dur, Tree};

@@ -1,5 +1,4 @@
-//! Steps that YAML reads without complaint, and that would check less than their author wrote: a condition without a
-//! value, and a string that a `#` cuts short.
+//! Finds valid YAML that checks less than its author meant: a condition without a value, or a string cut short by `#`.
 
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::{Sources, Span};

@@ -1,4 +1,4 @@
-//! One step: its common fields, and exactly one action.
+//! Decodes a step: its common fields, and exactly one action.
 
 use std::collections::HashSet;
 

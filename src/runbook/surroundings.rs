@@ -1,4 +1,4 @@
-//! `sudo`, `env`, `cwd`, `timeout`: written on a step, inherited from its group, from `defaults`.
+//! `sudo`, `env`, `cwd` and `timeout`: set on a step, or inherited from its group or from `defaults`.
 
 use std::time::Duration;
 

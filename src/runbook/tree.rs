@@ -1,4 +1,4 @@
-//! The steps of a runbook as one tree: its own, those of groups, those of the runbooks that it uses.
+//! Traverses the steps of a runbook as one tree, including groups and used runbooks.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! `use`: another runbook is a part of this one. It has names of its own; it gets params and `hosts`, and gives outputs.
+//! `use`: runs another runbook as a step. That runbook has its own namespace, takes params and `hosts`, and returns outputs.
 
 use indexmap::IndexMap;
 use schemars::JsonSchema;

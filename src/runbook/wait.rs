@@ -1,4 +1,4 @@
-//! `wait`: guards that must come to hold.
+//! `wait`: polls guards until they hold.
 
 use std::time::Duration;
 

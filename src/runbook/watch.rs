@@ -1,4 +1,4 @@
-//! `watch`: what logs must say around an action, and what they must not.
+//! `watch`: log lines that must, or must not, appear around an action.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The lint of interpreters for commands whose words are texts of their own, and for what a command reads.
+//! Applies the interpreter lint to commands given as a list of words, and to their stdin.
 
 use std::ops::Range;
 

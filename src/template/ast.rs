@@ -1,4 +1,4 @@
-//! What texts and expressions are compiled to.
+//! The syntax tree of compiled templates and expressions.
 
 use std::ops::Range;
 

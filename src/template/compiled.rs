@@ -1,4 +1,4 @@
-//! Compiled texts and expressions: everything that can be known without evaluating is known when they are made.
+//! Compiled templates and expressions. All static analysis happens at construction.
 
 use std::ops::Range;
 

@@ -1,5 +1,5 @@
-//! Data with texts in it: a value of the file, written as YAML, in which every text may insert. What comes out is a value,
-//! so nothing in it can become syntax: it is turned into JSON or YAML as a whole.
+//! YAML data in which every string is a template. It renders to a value that is serialized to JSON or YAML as a whole, so an
+//! inserted value cannot become syntax.
 
 use indexmap::IndexMap;
 

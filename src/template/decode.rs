@@ -1,4 +1,4 @@
-//! Decoding: texts, expressions and values as fields of model structs. They take their place from the spanned string.
+//! Deserializes templates, expressions and values as fields of model structs, with the span of their string.
 
 use serde::Deserialize;
 use serde::de::{Deserializer, Error as _, Unexpected};

@@ -1,4 +1,4 @@
-//! Why evaluating failed, with the place in the text.
+//! Evaluation errors, with their position in the template.
 
 use std::ops::Range;
 use std::sync::Arc;

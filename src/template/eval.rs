@@ -1,4 +1,4 @@
-//! Evaluates expressions and renders texts: one pass, values are data and never looked at again.
+//! Evaluates expressions and renders templates in one pass. Inserted values are never evaluated again.
 
 use std::ops::Range;
 

@@ -1,5 +1,4 @@
-//! What an expression expects of which value, and what that value is: for people who are told that a guard does not hold
-//! and have never seen how it is written.
+//! Explains a failed guard as expected and actual values, for operators who have not seen its expression.
 
 use std::cell::RefCell;
 

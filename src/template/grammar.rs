@@ -1,7 +1,7 @@
-//! The grammar of expressions: from words to terms, by precedence. Names are not looked up here.
+//! Parses tokens into terms, by precedence. Does not resolve names.
 //!
-//! It also reads what people bring from other languages (`&&`, `a ? b : c`, `s | length`) and calls in the prefix form.
-//! Those are refused, together with the term that was meant.
+//! It also parses syntax of other languages (`&&`, `a ? b : c`, `s | length`) and calls in the prefix form, only to reject them
+//! and suggest the intended term.
 
 use std::ops::Range;
 

@@ -1,4 +1,4 @@
-//! From terms to an expression: every operator becomes a call, and `x => …` opens a scope as `#each` does.
+//! Lowers terms to an expression: every operator becomes a call, and `x => …` opens a scope as `#each` does.
 
 use std::ops::Range;
 

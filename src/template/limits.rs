@@ -1,4 +1,4 @@
-//! How far a template may go.
+//! Resource limits of templates.
 
 /// Blocks, parentheses and constructs of a shell inside each other: what reads them is recursive.
 pub const MAX_DEPTH: usize = 32;

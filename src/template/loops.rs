@@ -1,4 +1,4 @@
-//! `all any map filter find`: an expression for each item of a list.
+//! `all any map filter find`: evaluates an expression for each item of a list.
 
 use super::ast::Call;
 use super::error::EvalError;

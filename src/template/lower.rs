@@ -1,5 +1,5 @@
-//! From Handlebars' tree to ours. Handlebars decides what is text and what is not, where blocks end and which white space
-//! goes; the words of each tag are read again from the source, so that every path keeps its place.
+//! Lowers the Handlebars tree to ours. Handlebars delimits text and blocks and trims whitespace; each tag is tokenized again
+//! from the source, so that every path keeps its position.
 
 use std::ops::Range;
 

@@ -1,8 +1,8 @@
 //! Templates and expressions: a value never becomes syntax of the text in which it is inserted.
 //!
-//! Handlebars gives the syntax of blocks; expressions and evaluating are ours: type-strict, aware of values that are not known yet ([`Value`]),
-//! reading through one lazy [`Scope`], and escaping each inserted value for exactly the place where it stands
-//! ([`Context`]). Everything that can be known without evaluating is known at once: [`Problem`]s and [`Reference`]s.
+//! Handlebars parses blocks; this module parses and evaluates expressions. Evaluation is strictly typed, supports unknown
+//! values ([`Value`]), reads through one lazy [`Scope`], and escapes each inserted value for its position ([`Context`]).
+//! Compilation finds [`Problem`]s and [`Reference`]s without evaluating.
 
 mod argv;
 mod ast;

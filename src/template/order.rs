@@ -1,4 +1,4 @@
-//! Equality and order between values, type-strict: values of two kinds are never silently unequal.
+//! Equality and ordering of values. Comparing different types is an error, never silently unequal.
 
 use std::cmp::Ordering;
 

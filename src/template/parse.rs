@@ -1,5 +1,4 @@
-//! From a text to an expression, in either form. Arity and literal arguments are checked here, and every path that is
-//! read is noted with what it starts from.
+//! Parses an expression in infix or prefix form. Checks arity and literal arguments, and records every path with its base.
 
 use std::ops::Range;
 

@@ -1,4 +1,4 @@
-//! Paths: what they start from, inside of blocks and out, and what a block's scope stands for.
+//! Resolves the base of a path, inside and outside of block scopes.
 
 use std::ops::Range;
 

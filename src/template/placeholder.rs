@@ -1,5 +1,5 @@
-//! Placeholders as people write them for other people: `<name>`, `YOUR_NAME` and `[POD_NAME]`. Tags of HTML, redirections
-//! and type parameters look alike, and are none.
+//! Detects placeholders in prose: `<name>`, `YOUR_NAME` and `[POD_NAME]`. Ignores HTML tags, redirections and type parameters,
+//! which look alike.
 
 use std::collections::HashSet;
 use std::ops::Range;

@@ -1,4 +1,4 @@
-//! The prefix form, `gt (len a) 0`: that of Handlebars, and of runbooks of earlier versions.
+//! Parses the prefix form, `gt (len a) 0`, used by Handlebars and by older runbooks.
 
 use std::ops::Range;
 

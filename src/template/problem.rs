@@ -1,5 +1,5 @@
-//! What is wrong with a text or an expression, found without evaluating it. Places are bytes in the value; the caller
-//! maps them to the file.
+//! Static errors and warnings of a template or an expression. Positions are byte offsets in the value; the caller maps them to
+//! the file.
 
 use std::ops::Range;
 

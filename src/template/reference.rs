@@ -1,4 +1,4 @@
-//! The paths that a text or an expression reads, known before anything connects.
+//! The paths that a template or an expression reads, found statically.
 
 use std::ops::Range;
 

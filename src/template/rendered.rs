@@ -1,4 +1,4 @@
-//! What texts come to.
+//! The result of rendering a template.
 
 use std::ops::Range;
 

@@ -1,5 +1,5 @@
-//! Finds the `{{ }}` of a text and checks their balance, in order to say what is wrong in plain words, all of it, before
-//! Handlebars is asked (which stops at the first mistake and names grammar rules).
+//! Finds the `{{ }}` tags of a template and checks their balance. It runs before Handlebars, which stops at the first error and
+//! names grammar rules, to report all errors in plain words.
 
 use std::ops::Range;
 

@@ -1,4 +1,4 @@
-//! Where values come from: one lazy `read`, implemented by whoever evaluates (a run, a check, a test).
+//! The source of values for evaluation: one lazy `read`, implemented by a run, a check or a test.
 
 use std::sync::Arc;
 

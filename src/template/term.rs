@@ -1,4 +1,4 @@
-//! An expression as it is written, before its names are looked up, and how to spell one in a correction.
+//! The syntax tree of an expression before name resolution, and its formatting for suggested fixes.
 
 use std::ops::Range;
 

@@ -1,5 +1,5 @@
-//! Texts: strings with `{{ }}` in a context. A text never fails to be decoded; what is wrong with it is kept with it, so
-//! that all mistakes of a file come in one go.
+//! Templates: strings with `{{ }}` in a context. Decoding never fails; a template keeps its problems, so that all errors of a
+//! file are reported at once.
 
 use std::marker::PhantomData;
 use std::ops::Range;

@@ -1,4 +1,4 @@
-//! The words of an expression, with their places. The same for `{{ }}` in texts and for expression fields.
+//! Tokenizes expressions, both in `{{ }}` and in expression fields.
 
 use std::ops::Range;
 

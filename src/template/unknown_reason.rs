@@ -1,4 +1,4 @@
-//! Why a value is not known.
+//! Reasons for a value to be unknown.
 
 use std::fmt;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Values: what expressions compute with. Strictly typed, exact for 64-bit integers, and able to say "not known yet".
+//! The values of expressions: strictly typed, exact for 64-bit integers, and possibly unknown.
 
 use std::sync::Arc;
 

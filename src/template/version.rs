@@ -1,5 +1,4 @@
-//! Versions as programs print them: numbers between points, an optional pre-release, build metadata that does not
-//! count (`v1.10.2-rc1+ent`).
+//! Parses and orders versions: dotted numbers, an optional pre-release, and ignored build metadata (`v1.10.2-rc1+ent`).
 
 use std::cmp::Ordering;
 use std::fmt;

@@ -1,5 +1,5 @@
-//! Warnings that an author allows in place: `# refloat: allow(NAME) why`, at the end of a line or on a line of its own
-//! before it. It counts for that line and what is indented below it, so above `run: |` for the whole script.
+//! Parses comments that suppress a warning: `# refloat: allow(NAME) why`, at the end of a line or on the line before. A comment
+//! covers that line and the lines indented below it, so above `run: |` it covers the whole script.
 
 use crate::base::codes;
 use crate::base::diag::{Diagnostic, Diagnostics};

@@ -1,4 +1,4 @@
-//! The runbooks and templates that are built into the program. They have paths below [`ROOT`], and are read as files are.
+//! The built-in runbooks and templates. They have paths below [`ROOT`], and are read like files.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,5 +1,5 @@
-//! From the bytes of a file to its text, however an editor saves it: with a byte-order mark or without, in UTF-8
-//! or UTF-16, with the line ends of any system. What comes out is UTF-8 whose lines end with `\n`.
+//! Decodes the bytes of a file to UTF-8 with `\n` line endings. Accepts UTF-8 and UTF-16, an optional byte-order mark, and any
+//! line endings.
 
 use std::borrow::Cow;
 use std::fs::{self, File};

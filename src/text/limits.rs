@@ -1,4 +1,4 @@
-//! Limits of a file. Each is refused with a position, long before it costs memory or time.
+//! Limits on a file. Exceeding one is an error with a position, long before it costs memory or time.
 
 /// MiB of one text: an inventory may list ten thousand hosts one by one.
 pub(super) const MAX_MIB: usize = 4;

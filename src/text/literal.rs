@@ -1,5 +1,5 @@
-//! Numbers and booleans without quotes. YAML takes the commit `72225e2` for a number and the version `1.10` for 1.1, and who
-//! wrote them meant texts: so each keeps what stands in the file, and the field that is read decides.
+//! Unquoted numbers and booleans. YAML reads the commit `72225e2` as a number and the version `1.10` as 1.1, so each literal
+//! keeps its source text, and the field's type decides between them.
 
 use std::fmt;
 

@@ -1,8 +1,8 @@
-//! From a file to a spanned tree, and from the tree to model structs, with all errors at once.
+//! Parses files into spanned trees and decodes those into model structs, reporting all errors at once.
 //!
-//! Only [`parse`] and [`yaml11`] know the YAML library; [`decode`] is our own `serde::Deserializer` over the tree.
-//! Model structs derive `Deserialize` and use [`Sp`] where a diagnostic may point, [`Tree`] where they keep a part as it
-//! is, and [`Shaped`] where a field has more than one form.
+//! Only [`parse`] and [`yaml11`] use the YAML library; [`decode`] is our own `serde::Deserializer` over the tree. Model structs
+//! derive `Deserialize`. They use [`Sp`] where a diagnostic may point, [`Tree`] to keep a subtree undecoded, and [`Shaped`] for
+//! a field with several forms.
 
 mod allow;
 pub mod built_in;

@@ -1,4 +1,4 @@
-//! Keys of Ansible and GitHub Actions, and what to write instead: one table for every place where such a key can stand.
+//! One table of Ansible and GitHub Actions keys, with the refloat equivalent to suggest for each.
 
 use crate::base::nearest::nearest;
 

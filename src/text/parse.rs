@@ -1,8 +1,8 @@
-//! The YAML of refloat's own files to tree.
+//! Parses the YAML of refloat's own files into a tree.
 //!
-//! One document of at most [`MAX_BYTES`](super::MAX_BYTES). Booleans are `true` and `false` only, numbers with a leading
-//! zero or underscores are texts, other numbers keep their text ([`Literal`]), tags other than YAML's own (`!!str`) are refused,
-//! duplicate keys are kept, and what an alias repeats has the place of its definition.
+//! A file is one document of at most [`MAX_BYTES`](super::MAX_BYTES). Only `true` and `false` are booleans. Numbers with a
+//! leading zero or underscores are strings; other numbers keep their text ([`Literal`]). Tags other than YAML's own (`!!str`)
+//! are rejected, duplicate keys are kept, and an aliased node has the span of its definition.
 
 use std::cell::RefCell;
 use std::sync::LazyLock;

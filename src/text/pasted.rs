@@ -1,5 +1,5 @@
-//! What a web page leaves in YAML that is copied from it: fences of Markdown, and spaces that are none to YAML. Nobody sees
-//! them, or sees them as the cause, and the errors that follow from them speak of something else.
+//! Detects artifacts in YAML copied from a web page: Markdown fences, and spaces that YAML does not treat as whitespace. They
+//! are easy to overlook, and cause misleading errors.
 
 use std::borrow::Cow;
 use std::ops::Range;

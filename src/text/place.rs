@@ -1,4 +1,4 @@
-//! Where a part of a scalar's value stands in the source, so that a diagnostic about a template points into it.
+//! Maps a range of a scalar's value to its source span, so that a diagnostic can point into a template.
 
 use std::ops::Range;
 

@@ -1,6 +1,6 @@
-//! Small words with a meaning: durations, sizes, file modes, amounts, identifiers.
+//! Scalar types: durations, sizes, file modes, amounts, identifiers.
 //!
-//! Each is a type with `FromStr` (exact errors that say what to write) and `Deserialize`.
+//! Each implements `Deserialize` and `FromStr`, with errors that suggest a fix.
 
 use std::fmt;
 use std::str::FromStr;

@@ -1,5 +1,4 @@
-//! The JSON schema of the files, for editors. It is generated from the same structs that decode them, so a field cannot be
-//! known to one and not to the other.
+//! The JSON schema of the files, for editors. It is generated from the structs that decode them, so the two cannot diverge.
 
 use std::borrow::Cow;
 

@@ -1,5 +1,5 @@
-//! Fields with more than one form (`run: ls` or `run: { command: ls }`): the shape is looked at first, then the form is
-//! decoded by its own type, so that spans and the findings of its fields are kept.
+//! Decodes fields with several forms (`run: ls` or `run: { command: ls }`). The node's shape selects the type to decode, which
+//! preserves spans and the diagnostics of its fields.
 
 use std::fmt;
 use std::marker::PhantomData;

@@ -1,5 +1,5 @@
-//! `Deserialize` for [`Sp`] and [`Node`]: spans travel through serde as a newtype struct of a name that our deserializer
-//! knows. From any other deserializer the value comes with an empty span.
+//! `Deserialize` for [`Sp`] and [`Node`]. Spans pass through serde as a newtype struct with a special name that our
+//! deserializer recognises. Any other deserializer yields an empty span.
 
 use std::fmt;
 use std::marker::PhantomData;

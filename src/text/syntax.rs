@@ -1,4 +1,4 @@
-//! What a syntax error means: the library's finding, with the place as a span and help for the usual causes.
+//! Turns syntax errors of the YAML library into diagnostics, with a span and help for the usual causes.
 
 use std::ops::Range;
 

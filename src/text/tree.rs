@@ -1,4 +1,4 @@
-//! The spanned tree: the one form between YAML and the model.
+//! The spanned tree: the only intermediate form between YAML and the model.
 
 use std::ops::Deref;
 

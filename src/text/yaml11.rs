@@ -1,5 +1,5 @@
-//! YAML 1.1 and JSON to tree, as Ansible reads them: `yes` is a boolean, `010` is 8, `<<` merges maps, and the last of
-//! two equal keys wins. `!vault` and `!unsafe` become maps with one key, as in the JSON of `ansible-inventory`.
+//! Parses YAML 1.1 and JSON as Ansible does: `yes` is a boolean, `010` is 8, `<<` merges maps, and the last duplicate key wins.
+//! `!vault` and `!unsafe` become maps with one key, as in the JSON of `ansible-inventory`.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;

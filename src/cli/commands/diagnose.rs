@@ -1,4 +1,4 @@
-//! `refloat diagnose`: reads the hosts, says what is wrong, and recommends recoveries. It changes nothing by itself.
+//! `refloat diagnose`: reads the hosts, reports problems, and recommends recoveries. It changes nothing by itself.
 
 use std::io::{IsTerminal as _, Write as _};
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! Reads a test file: a runbook, simulated hosts, and cases that change some of it.
+//! Reads a test file: a runbook, simulated hosts, and cases that override them.
 
 use indexmap::IndexMap;
 use schemars::JsonSchema;

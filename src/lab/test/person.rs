@@ -1,4 +1,4 @@
-//! The person in a test: gives its answers, and does on the simulated hosts what a `manual` step asks for.
+//! The simulated operator of a test: answers prompts and performs `manual` steps on the simulated hosts.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Tells commands from other code, and makes a script of a copy of a terminal.
+//! Detects code blocks that hold commands, and turns terminal transcripts into scripts.
 
 use crate::template::{SessionLine, is_command, is_for_another_program, session};
 

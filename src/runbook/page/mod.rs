@@ -1,8 +1,8 @@
-//! From a page of Markdown to a runbook that a person follows: headings become steps, prose and commands `manual` steps, and
-//! placeholders params.
+//! Converts a Markdown page to a manual runbook: headings become steps, prose and commands `manual` steps, and placeholders
+//! params.
 //!
-//! The runbook is valid, has every word of the page, and runs nothing. The page is cut into pieces, never rendered, so what is
-//! not understood stays as it was written.
+//! The runbook is valid, keeps every word of the page, and runs nothing. The page is split, never rendered, so unrecognised
+//! markup stays as written.
 
 mod commands;
 mod outline;

@@ -1,4 +1,4 @@
-//! Cuts a page at its headings, at its commands, and at the items of its long numbered lists.
+//! Splits a page at its headings, its commands, and the items of its long numbered lists.
 
 use std::collections::HashSet;
 use std::ops::Range;

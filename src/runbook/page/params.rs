@@ -1,4 +1,4 @@
-//! Turns the placeholders of a page into params, and its other text into templates that insert nothing.
+//! Turns the placeholders of a page into params, and escapes the remaining text for templates.
 
 use std::collections::HashSet;
 use std::fmt::Write as _;

@@ -1,4 +1,4 @@
-//! Makes steps of the pieces of a page. A heading with one piece is a step, and one with more is a group.
+//! Builds steps from the blocks of a page. A heading with one block becomes a step, and one with more a group.
 
 use std::collections::{HashMap, HashSet};
 

@@ -1,4 +1,4 @@
-//! Writes the runbook of a page as YAML for people, with comments that say how to go on.
+//! Writes a drafted runbook as readable YAML, with comments on the next edits to make.
 
 use super::outline::{Outline, is_link_target};
 use super::params::Param;

@@ -1,4 +1,4 @@
-//! What a value of each type may look like, row by row.
+//! Table tests of the values that each param type accepts.
 
 use super::*;
 use crate::base::span::{Sources, Span};

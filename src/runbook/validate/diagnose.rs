@@ -1,4 +1,4 @@
-//! `diagnose`: whether a proposal fits its runbook, and its survey.
+//! Checks each `diagnose` proposal against its runbook and its survey.
 
 use crate::base::diag::Diagnostics;
 use crate::base::nearest::suggest;

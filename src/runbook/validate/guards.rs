@@ -1,4 +1,4 @@
-//! Guards and probes: where they may stand, what they read, whom they ask, and what of a `result` they use.
+//! Checks guards and probes: their position, references, hosts and use of `result`.
 
 use crate::action::ScriptFile;
 use crate::action::guard::{Guard, GuardKind, Members};

@@ -1,4 +1,4 @@
-//! The vars of hosts in the inventory, where they have expressions: as in a default, each must be right before it is read.
+//! Checks the expressions in an inventory's host vars before they are read, as for a default.
 
 use std::collections::HashSet;
 

@@ -1,4 +1,4 @@
-//! The ids of steps: their form, and each given once.
+//! Checks that step ids are well-formed and unique.
 
 use indexmap::{IndexMap, IndexSet};
 

@@ -1,6 +1,7 @@
-//! Kinds of values, before there is any: texts and expressions are tried out on samples. What a sample is refused for
-//! because of its kind, every value of that kind would be refused for; what depends on the value itself is left to the
-//! run. What may be of several kinds is unknown, and what is made of it is too.
+//! Type-checks templates and expressions by evaluating them on sample values.
+//!
+//! Only type errors are reported, since they hold for every value of the type; errors that depend on the value are left to the
+//! run. A value with several possible types is unknown, as is any value derived from it.
 
 use std::collections::HashMap;
 use std::ops::Range;

@@ -1,4 +1,4 @@
-//! Warnings: what is valid, but probably a mistake. Each can be allowed in place by its name.
+//! Warns about valid constructs that are probably mistakes. Each lint can be allowed in place by name.
 
 use std::collections::HashSet;
 

@@ -1,5 +1,5 @@
-//! What can only be seen in the whole runbook: ids and their order, references, selectors, and whom a step is about.
-//! Nothing is connected to and nothing is rendered.
+//! Checks that need the whole runbook: ids and their order, references, selectors, and the hosts of each step. Opens no
+//! connection and renders nothing.
 
 mod diagnose;
 mod guards;

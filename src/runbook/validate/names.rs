@@ -1,4 +1,4 @@
-//! The names that a template may use at its place, and the errors for all others.
+//! Resolves the names in scope for a template, and reports all others.
 
 use std::collections::{HashMap, HashSet};
 

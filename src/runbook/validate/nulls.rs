@@ -1,5 +1,5 @@
-//! Null in templates: the outputs of optional probes and params, and of steps that may be skipped, can be null,
-//! and inserting null fails the run. So the author is told to write `??`.
+//! Finds insertions that may be null and suggests `??`, since inserting null fails the run. Optional probes, optional params
+//! and the outputs of skippable steps can be null.
 
 use std::collections::HashMap;
 

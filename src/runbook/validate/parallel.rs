@@ -1,4 +1,4 @@
-//! `parallel_steps`: refuses what cannot run beside other steps. References between them are refused with the names.
+//! `parallel_steps`: rejects steps that cannot run concurrently. The name checks reject references between parallel steps.
 
 use crate::base::diag::Diagnostics;
 use crate::runbook::{Body, OnFailure, Step};

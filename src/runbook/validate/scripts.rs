@@ -1,5 +1,5 @@
-//! Whether the shell will run a command as it is written: its `#!` line, syntax of bash, lines that YAML has joined, and
-//! what a wiki has left in it.
+//! Checks that the shell will run a script as written: its `#!` line, bash syntax, lines folded by YAML, and copy-paste
+//! artifacts.
 
 use std::ops::Range;
 use std::sync::LazyLock;

@@ -1,5 +1,5 @@
-//! Resolves every selector against the inventory, as far as it can be before params are given and targets are picked:
-//! what is chosen later stands for all that it may be chosen from.
+//! Resolves selectors against the inventory before params are set and targets are picked. A later choice stands for all of its
+//! candidates.
 
 use std::collections::HashSet;
 

@@ -1,4 +1,4 @@
-//! Settings: whether they are known when the plan is made, and come from params of a fitting type.
+//! Checks that settings are known at plan time and come from params of the right type.
 
 use super::Check;
 use super::names::NameScope;

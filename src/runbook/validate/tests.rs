@@ -1,4 +1,4 @@
-//! Names and selectors in whole runbooks: what may be used where, and that one mistake is one finding.
+//! Tests the scopes of names and selectors in whole runbooks, and that one mistake yields one diagnostic.
 
 use super::*;
 use crate::base::diag::{Diagnostic, Severity};

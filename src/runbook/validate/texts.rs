@@ -1,4 +1,4 @@
-//! Checks one text or expression: its own problems, and every path that it reads.
+//! Checks one template or expression: its own problems, and every path that it reads.
 
 use std::ops::Range;
 

@@ -1,4 +1,4 @@
-//! What `risk`, `undo` and `on_failure: undo` promise must be possible.
+//! Checks that the promises of `risk`, `undo` and `on_failure: undo` can be kept.
 
 use crate::action::Effect;
 use crate::base::diag::Diagnostics;

@@ -1,4 +1,4 @@
-//! `use`: whether the part gets what it wants, and is no more than the runbook around it says.
+//! Checks `use` steps: the part gets the inputs it needs, and stays within the declarations of the calling runbook.
 
 use crate::base::nearest::nearest;
 use crate::runbook::{HOSTS, Runbook, Use};

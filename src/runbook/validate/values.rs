@@ -1,4 +1,4 @@
-//! What is known offline of the strings behind a name: which it can have, and whether it ends with a newline.
+//! Static analysis of string values: the possible values of a name, and whether it ends with a newline.
 
 use crate::action::probe::{Probe, ProbeKind};
 use crate::base::nearest::nearest;

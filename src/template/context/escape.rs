@@ -1,4 +1,4 @@
-//! Escapes: how a value becomes text at one kind of place.
+//! Escapes a value for each kind of position.
 
 use std::fmt::Write as _;
 use std::net::Ipv6Addr;

@@ -1,6 +1,7 @@
-//! A lint for values in code that another interpreter parses: `sh -c`, `ssh`, `awk`, `psql -c`. A value is one argument
-//! of the command, whatever is in it; what the program makes of its arguments is not known here. The list has the common
-//! programs that run them as code, and can never be whole: `redis-cli eval`, `ansible -a` and `consul exec` do so, too.
+//! A lint for values in code that another interpreter parses: `sh -c`, `ssh`, `awk`, `psql -c`.
+//!
+//! A value is always one argument, but a program may run its arguments as code. The list covers common programs and can never
+//! be complete: `redis-cli eval`, `ansible -a` and `consul exec` run code too.
 
 use std::ops::Range;
 

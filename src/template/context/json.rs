@@ -1,4 +1,4 @@
-//! JSON: a value at the place of a value is encoded, inside of a string escaped.
+//! The JSON context: a value is encoded in value position, and escaped inside a string.
 
 use std::ops::Range;
 

@@ -1,8 +1,8 @@
-//! Contexts: what a text is, and so how a value is inserted into it. A value can never become syntax.
+//! Contexts: the language of a template decides how values are escaped, so that a value never becomes syntax.
 //!
-//! The pass of a context ([`settle`]) carries its lexical state through text and blocks and chooses an [`Escape`] for
-//! each insertion. Branches must end in the same state. What cannot be made safe is a problem that says what to write
-//! instead; what only the value can tell is checked when it is inserted ([`apply`]).
+//! The context pass ([`settle`]) carries the lexical state through text and blocks, and chooses an [`Escape`] for each
+//! insertion. Branches must end in the same state. An insertion that cannot be made safe is a problem with a suggested fix.
+//! Checks that need the value run on insertion ([`apply`]).
 
 mod escape;
 pub(super) mod interpreter;

@@ -1,4 +1,4 @@
-//! Regular expressions: a value is matched literally, also inside of `[…]`.
+//! The regex context: a value matches literally, also inside `[…]`.
 
 use std::ops::Range;
 

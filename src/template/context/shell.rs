@@ -1,5 +1,5 @@
-//! Shell texts (POSIX sh, also as bash, dash and busybox read it): in a word a value is quoted, inside of quotes escaped.
-//! Where shells differ, or evaluate what they read once more, a value is refused.
+//! The shell context (POSIX sh, as bash, dash and busybox read it): a value is quoted in a word and escaped inside quotes. It
+//! is rejected where shells differ or would evaluate it again.
 
 use std::ops::Range;
 

@@ -1,5 +1,5 @@
-//! Syntax of bash in a text for sh. sh takes most of it for something else and goes on: `if [[ … ]]` is a command that is
-//! not found, so the test is false, and `a &>log` runs `a` in the background and succeeds.
+//! Detects bash syntax in an sh script. sh misreads most of it and continues: `if [[ … ]]` is an unknown command, so the test
+//! is false, and `a &>log` runs `a` in the background and succeeds.
 
 use std::ops::Range;
 use std::sync::LazyLock;

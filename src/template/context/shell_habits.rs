@@ -1,5 +1,5 @@
-//! Habits in shell texts that work at a terminal and hide something in a runbook: `sudo` in a command, and a pipe
-//! whose last command alone decides whether all went well. They are warnings, for texts without values as well.
+//! Warns about shell habits that work in a terminal but mislead in a runbook: `sudo` in a command, and a pipeline whose last
+//! command alone sets the exit status. Also applies to scripts without inserted values.
 
 use super::shell::Lexer;
 use super::shell_script::ShellScript;

@@ -1,5 +1,5 @@
-//! What wikis, word processors and terminals leave in a command that is copied from them. A shell would run it, and do
-//! something else than the page meant. All are warnings, with the line as it should be.
+//! Detects artifacts in commands copied from wikis, word processors and terminals, which change their meaning to a shell. Each
+//! is a warning that shows the corrected line.
 
 use std::collections::HashSet;
 use std::ops::Range;

@@ -1,5 +1,4 @@
-//! A shell text as a list of its commands, for questions about all of it: can `-e` end it halfway, and has YAML joined
-//! two of its lines?
+//! A script as a list of commands, for checks of the whole: whether `-e` can end it early, and whether YAML folded two lines.
 
 use std::ops::Range;
 use std::sync::{Arc, LazyLock, OnceLock};

@@ -1,4 +1,4 @@
-//! A copy of a terminal: which lines were typed behind a prompt, and which were printed.
+//! Splits a terminal transcript into typed commands and their output.
 
 use std::sync::LazyLock;
 

@@ -1,5 +1,5 @@
-//! The words of one shell command while it is read: whether a value may go without quotes, and what the words are for
-//! the check of interpreters.
+//! Collects the words of a shell command during lexing, to decide whether a value needs quotes and to feed the interpreter
+//! lint.
 
 use super::escape::is_harmless;
 use super::word::{HOLE, Word};

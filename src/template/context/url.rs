@@ -1,5 +1,5 @@
-//! URLs: what is inserted into path or query is percent-encoded, what is inserted as host is validated, and a scheme is
-//! never inserted but with a whole URL.
+//! The URL context: a value is percent-encoded in the path or query, and validated as a host. A scheme can only be inserted as
+//! part of a whole URL.
 
 use std::ops::Range;
 

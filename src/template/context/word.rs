@@ -1,4 +1,4 @@
-//! A word of a command, with the values in it.
+//! A word of a command, with its inserted values.
 
 /// Stands for a value in the text of a word. A private character: texts do not have it.
 pub(in crate::template) const HOLE: char = '\u{f8ff}';

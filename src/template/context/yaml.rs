@@ -1,5 +1,5 @@
-//! YAML: a value at the place of a value becomes a quoted scalar of one line (or a flow list or map), inside of quotes it
-//! is escaped, in a line of a block scalar it must be one line. Glued to unquoted text nothing is safe.
+//! The YAML context: in value position, a value becomes a one-line quoted scalar or a flow collection. It is escaped inside
+//! quotes, must be one line in a block scalar, and is rejected next to unquoted text.
 
 use std::ops::Range;
 

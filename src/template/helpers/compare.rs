@@ -1,4 +1,4 @@
-//! `eq ne gt gte lt lte version`.
+//! Comparison helpers: `eq ne gt gte lt lte version`.
 
 use std::cmp::Ordering;
 use std::sync::Arc;

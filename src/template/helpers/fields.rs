@@ -1,4 +1,4 @@
-//! `get pluck find where`: what follows a path into maps, lists and hosts.
+//! Helpers that follow a path into maps, lists and hosts: `get pluck find where`.
 
 use super::{Cx, Fault, list_arg, optional, text_arg};
 use crate::template::error::{EvalError, EvalErrorKind as Kind};

@@ -1,4 +1,4 @@
-//! `len first last range keys values sort unique in join minus union subset same_set min max sum`, and slices.
+//! List helpers: `len first last range keys values sort unique in join minus union subset same_set min max sum`, and slices.
 
 use std::cmp::Ordering;
 use std::collections::HashSet;

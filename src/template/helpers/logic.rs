@@ -1,4 +1,4 @@
-//! `and or not cond default empty`: what decides which arguments are evaluated, and Kleene's logic for what is not known.
+//! Short-circuiting helpers, with Kleene logic for unknown values: `and or not cond default empty`.
 
 use crate::template::error::EvalError;
 use crate::template::value::Value;

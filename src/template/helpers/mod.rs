@@ -1,4 +1,4 @@
-//! The helpers of the language, one table. Type-strict: what is not asked for is an error that names both kinds.
+//! The table of all helpers. Types are strict: a wrong argument is an error that names the expected and the actual type.
 
 mod compare;
 pub(super) mod fields;

@@ -1,4 +1,5 @@
-//! `int float add sub mul div mod round duration size ago majority`. Whole numbers are exact and never overflow silently.
+//! Number helpers: `int float add sub mul div mod round duration size ago majority`. Integers are exact and never overflow
+//! silently.
 
 use std::str::FromStr;
 

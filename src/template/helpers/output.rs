@@ -1,5 +1,5 @@
-//! `words json sql url url_path raw`. `words` and `raw` act on the place where they stand: the context pass has dealt with them
-//! before evaluation, and has refused them everywhere else.
+//! Output helpers: `words json sql url url_path raw`. `words` and `raw` depend on their position: the context pass handles them
+//! before evaluation, and rejects them anywhere else.
 
 use super::{Cx, Fault, list_arg, text_arg};
 use crate::template::context::percent;

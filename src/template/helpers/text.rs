@@ -1,3 +1,4 @@
+//! String helpers:
 //! `concat lower upper trim replace pad snake split starts_with ends_with contains matches sha256 base64 basename dirname`.
 
 use base64::Engine as _;

@@ -1,4 +1,4 @@
-//! How serde walks through lists, maps and variants.
+//! serde accessors for lists, maps and enum variants.
 
 use std::vec;
 

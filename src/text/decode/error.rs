@@ -1,4 +1,4 @@
-//! Why a node could not be decoded.
+//! Errors from decoding a node.
 
 use std::fmt::{self, Display};
 

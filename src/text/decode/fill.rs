@@ -1,6 +1,5 @@
-//! Stand-ins for required values that are missing: empty texts, empty lists, zeros, at [`Span::NOWHERE`]. They let the
-//! rest of a struct be decoded and checked. What has no empty form (a struct, a duration) fails, and then the struct
-//! around it is taken out.
+//! Stand-ins for missing required values: empty strings, empty lists and zeros, at [`Span::NOWHERE`]. They let the rest of a
+//! struct be decoded and checked. A type without an empty form (a struct, a duration) fails, which drops the enclosing struct.
 
 use std::iter::empty;
 

@@ -1,4 +1,4 @@
-//! The deserializer of a key. An invalid key is reported at its place, and its entry is taken out.
+//! The deserializer of a map key. An invalid key is reported at its span, and its entry is dropped.
 
 use serde::de::{self, Deserializer, Unexpected, Visitor};
 

@@ -1,11 +1,10 @@
-//! From the tree to model structs: a `serde::Deserializer` that finds all errors of a file at once.
+//! A `serde::Deserializer` from the tree to model structs that finds all errors of a file at once.
 //!
-//! serde stops at the first error, so decoding is a fixpoint: a node that cannot be decoded is reported, taken out, and
-//! everything is decoded again without it (an optional field is absent, a list is one shorter, a required field has a
-//! stand-in whose place is [`Span::NOWHERE`](crate::base::span::Span::NOWHERE)). What fails only because
-//! something in it was taken out is a consequence: it is taken out silently. Each round takes out one node, so it ends.
-//! Unknown and duplicate keys are recorded and skipped. The value that comes out may therefore be partial; whether it can
-//! be used is what `diags.has_errors()` says.
+//! serde stops at the first error, so decoding iterates to a fixpoint: it reports the failing node, drops it, and starts again.
+//! An optional field is then absent, a list is one shorter, and a required field has a stand-in at
+//! [`Span::NOWHERE`](crate::base::span::Span::NOWHERE). A node that fails only because a child was dropped is dropped silently.
+//! Each round drops one node, so decoding terminates. Unknown and duplicate keys are recorded and skipped. The result may be
+//! partial: check `diags.has_errors()` before using it.
 
 mod access;
 mod error;

@@ -1,5 +1,4 @@
-//! Serde has no word for a span, a shape or the spelling of a number, so they travel as a sequence: first these, then the
-//! value itself.
+//! Passes a span, a shape or the spelling of a number through serde, as a sequence of that metadata and then the value.
 
 use std::array;
 

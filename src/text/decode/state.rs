@@ -1,4 +1,4 @@
-//! What one decoding remembers between its rounds: the nodes taken out, and the findings.
+//! State kept between decoding rounds: the dropped nodes and the diagnostics.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashSet;

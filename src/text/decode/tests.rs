@@ -1,4 +1,4 @@
-//! Decoding: all mistakes in one go, each at its place.
+//! Tests that decoding reports all errors at once, each with its span.
 
 use indexmap::IndexMap;
 use proptest::prelude::*;

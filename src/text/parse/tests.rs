@@ -1,4 +1,4 @@
-//! Parsing: values, places, and what the causes of syntax errors are called.
+//! Tests of parsed values, spans, and the explanations of syntax errors.
 
 use std::fmt::Write as _;
 

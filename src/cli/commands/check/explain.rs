@@ -1,4 +1,4 @@
-//! What a check sends to hosts: the commands of probes are counted, and `--explain` shows every request.
+//! Observes the requests of a check: counts probe commands, and shows every request for `--explain`.
 
 use std::collections::HashSet;
 use std::sync::atomic::{AtomicU32, Ordering};

@@ -1,5 +1,5 @@
-//! Tells others when the result of a check changes. The channels of `refloat.yaml` get one message for each cause;
-//! the hooks, `--notify` and `--webhook`, get JSON for each runbook.
+//! Sends notifications when the result of a check changes. The channels of `refloat.yaml` get one message for each cause; the
+//! hooks, `--notify` and `--webhook`, get JSON for each runbook.
 
 use std::time::Duration;
 
