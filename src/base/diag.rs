@@ -74,7 +74,7 @@ impl Diagnostic {
         Self { span: None, ..Self::error(code, Span::default(), message) }
     }
 
-    /// What stands under the caret.
+    /// Sets the text under the caret.
     pub fn label(mut self, label: impl Into<String>) -> Self {
         self.label = label.into();
         self
@@ -91,7 +91,7 @@ impl Diagnostic {
         self
     }
 
-    /// What to do, when there is something to say.
+    /// Sets the help, if there is any.
     pub fn maybe_help(mut self, help: Option<impl Into<String>>) -> Self {
         self.help = help.map(Into::into).or(self.help);
         self
@@ -174,10 +174,9 @@ impl Diagnostics {
         Self::default()
     }
 
-    /// Records a finding, unless the very same is there already or it is the consequence of one: it speaks of a place
-    /// that is in no text, or of which everything is said.
+    /// Records a diagnostic, unless it is a duplicate or follows from another: its span is in no source, or is already settled.
     ///
-    /// A warning that is allowed at its place is not recorded.
+    /// A warning that is allowed at its span is not recorded.
     pub fn push(&self, diagnostic: Diagnostic) {
         debug_assert!(
             codes::find(diagnostic.code).is_some_and(|code| code.severity == diagnostic.severity),
@@ -276,7 +275,7 @@ mod tests {
         Span { source: SourceId(1), start, end }
     }
 
-    /// What the sorted sets answer is what a look at every place would.
+    /// The sorted sets agree with a linear scan of all spans.
     #[test]
     fn places_are_found_as_by_looking_at_all_of_them() {
         let places: Vec<Span> = (0..7).flat_map(|a| (a..7).map(move |b| span(a, b))).collect();

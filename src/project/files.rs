@@ -12,14 +12,14 @@ use crate::text::{self, Sp, built_in};
 const CONFIG: &str = "refloat.yaml";
 /// And of those of the server.
 const SERVER: &str = "serve.yaml";
-/// How the file of a part ends.
+/// File suffix of a part.
 const PART: &str = ".part.yaml";
 /// The file of a kit, in its folder.
 const KIT: &str = "kit.yaml";
 /// Keys that only the settings of the server have.
 const SERVER_KEYS: [&str; 7] = ["inventories:", "runbooks:", "schedules:", "listen:", "url:", "tls:", "roles:"];
 
-/// What a file of a project describes.
+/// The kind of a project file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileKind {
     /// A runbook, or a file of which nothing else can be said.
@@ -30,7 +30,7 @@ pub enum FileKind {
     Test,
     /// Cases in a lab.
     Drill,
-    /// What the hosts of a lab run.
+    /// The software that the hosts of a lab run.
     Kit,
     /// Hosts and groups.
     Inventory,

@@ -14,7 +14,7 @@ use crate::plan::{self, Given, Plan, Secrets};
 use crate::runbook::Runbook;
 use crate::text::{Sp, Tree};
 
-/// What a plan is made of.
+/// Inputs of a plan.
 #[derive(Clone, Copy)]
 pub struct Inputs<'a> {
     /// The file of the runbook, or its name.
@@ -57,7 +57,7 @@ pub fn plan(inputs: Inputs<'_>, sources: &mut Sources, diags: &Diagnostics) -> O
     plan_for(inventory, inputs, sources, diags)
 }
 
-/// Whether a runbook speaks of hosts other than the controller. What is wrong with it is told when it is planned.
+/// Whether a runbook refers to hosts other than the controller. Its errors are reported later, during planning.
 pub fn needs_inventory(file: &Path) -> bool {
     let loaded = runbook(file, None, &mut Sources::default(), &Diagnostics::new());
     loaded.is_some_and(|loaded| plan::needs_inventory(&loaded.runbook))

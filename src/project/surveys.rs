@@ -25,7 +25,7 @@ pub struct Recovery {
 }
 
 impl Recovery {
-    /// What `refloat run` takes for it: its name, if that leads to its file.
+    /// The argument for `refloat run`: the runbook's name if that resolves to its file, otherwise the path.
     pub fn argument(&self) -> String {
         let name = &self.book.name.value;
         let whole = |file: &Path| file.canonicalize().or_else(|_| std::path::absolute(file)).ok();
@@ -43,7 +43,7 @@ pub struct Survey {
 }
 
 impl Survey {
-    /// What the inventory lacks for it. Nothing, if a param names its hosts.
+    /// The requirement that the inventory fails, if any. `None` if a param names the hosts.
     pub fn unmet(&self, inventory: &Inventory, params: &[(String, String)]) -> Option<String> {
         let book = self.listed.book.as_ref()?;
         let mut given = params.iter().filter_map(|(name, _)| book.params.get(name));

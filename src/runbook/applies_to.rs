@@ -22,7 +22,7 @@ pub struct AppliesTo {
 }
 
 impl AppliesTo {
-    /// What the inventory lacks, if anything.
+    /// Describes the requirement that the inventory fails, if any.
     pub fn unmet(&self, inventory: &Inventory) -> Option<String> {
         let group = &self.group;
         let named = || Some(inventory.look_up(group).pop()?.hosts);

@@ -7,7 +7,7 @@ use serde::Deserialize;
 use crate::base::diag::Diagnostics;
 use crate::text::{self, Node, Sp, Tree};
 
-/// Who must approve a gate. Without users and groups, any person may.
+/// The approvals that a gate requires. Without users and groups, any person may approve.
 #[derive(Clone, Debug)]
 pub struct Approvers {
     pub at_least: usize,
@@ -75,7 +75,7 @@ impl Approvers {
         self.users.is_empty() && self.groups.is_empty()
     }
 
-    /// Who may approve: `ada, bob, group sre`.
+    /// Lists the eligible approvers: `ada, bob, group sre`.
     pub fn who(&self) -> String {
         if self.is_anyone() {
             return "anyone with a personal login".to_owned();

@@ -97,7 +97,7 @@ fn unset_value(param: &Param) -> Option<Value> {
     param.limits.typed(&default).ok()
 }
 
-/// What `use` gives a param, if the params around it are known.
+/// The value that `use` passes to a param, if the caller's params are known.
 fn argument_value(argument: &Argument, param: &Param, around: &Values, diags: &Diagnostics) -> Option<Value> {
     let (around, mut is_known) = (OnlyParams(around), true);
     argument.data.texts(&mut |text| is_known &= around.decide(text));

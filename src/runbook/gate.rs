@@ -21,11 +21,11 @@ pub struct Gate {
     pub wants: Wants,
     /// The time limit for an answer; after it, the gate is refused.
     pub deadline: Option<Duration>,
-    /// Who else must approve, after the answer.
+    /// Further approvals required after the answer.
     pub approvers: Option<Box<Approvers>>,
 }
 
-/// What opens a gate.
+/// The input that opens a gate.
 #[derive(Clone, Debug)]
 pub enum Wants {
     /// `confirm`: this text is typed; without one, `yes`.
@@ -35,7 +35,7 @@ pub enum Wants {
         limits: Box<Limits>,
         /// The answer when nobody can be asked, or nothing is typed.
         default: Option<Value>,
-        /// What takes the place of these when the question is asked.
+        /// Overrides for these, resolved when the question is asked.
         found: Box<Found>,
     },
     /// `manual`: it was done; the step's `done_when` may see that by itself.
@@ -206,7 +206,7 @@ impl Gate {
         Some(Self { message, wants, deadline: deadline.map(|deadline| deadline.value.0), approvers })
     }
 
-    /// What is expected of the user, followed by what is expected of others.
+    /// Appends the required approvals to `expected`.
     pub fn and_approvers(&self, expected: &str) -> String {
         let others = self.approvers.as_ref().map(|approvers| format!("; then {}", approvers.words()));
         format!("{expected}{}", others.unwrap_or_default())

@@ -13,7 +13,7 @@ use crate::text::{self, Node, OneOrMany, Sp, Tree};
 /// The key, at the top of a file and in a list of steps.
 const KEY: &str = "include";
 
-/// What a part declares for the runbook, and how many levels of it are merged by key. Below that, the file around it wins.
+/// Sections that a part may declare, and the depth to which each is merged by key. Below that, the including file wins.
 const DECLARED: [(&str, usize); 5] = [("lock", 0), ("params", 1), ("vars", 1), ("targets", 1), ("defaults", 2)];
 
 /// Gives the text of a part by its name, for the runbook of the first name, and says what is wrong when there is none.

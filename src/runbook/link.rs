@@ -28,7 +28,7 @@ pub fn link(
     linker.steps(&mut book.steps, &mut chain);
 }
 
-/// A runbook that is used twice is read twice, since its steps have two paths; the sink drops what is said twice.
+/// A runbook used twice is read twice, since its steps have two paths. `Diagnostics` drops the duplicates.
 struct Linker<'a, 'f, 'p> {
     find: &'a mut Find<'f>,
     parts: &'a mut FindPart<'p>,

@@ -9,9 +9,9 @@ use crate::transport::{LogCommand, LogCommandError, LogSource};
 pub enum LogName {
     /// A file, by its absolute path.
     File(String),
-    /// What a systemd unit writes to the journal.
+    /// The journal of a systemd unit.
     Journal(String),
-    /// What the container writes that the host is.
+    /// The log of a host that is a container.
     Container,
 }
 
@@ -43,10 +43,10 @@ impl FromStr for LogName {
 }
 
 impl LogName {
-    /// What stands for the log of the container that the host is.
+    /// The log name for a host that is a container.
     pub const CONTAINER: &str = "container:";
 
-    /// Where it is read. `enter` is the command that enters the host; none is needed for what is not a container.
+    /// Resolves the log's source. `enter` is the command that enters the host; only a container log needs it.
     pub fn source(self, enter: &[String]) -> Result<LogSource, LogError> {
         match self {
             Self::File(path) => Ok(LogSource::File(path)),

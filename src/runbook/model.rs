@@ -32,11 +32,11 @@ pub struct Runbook {
     pub lock: Vec<Text<Plain>>,
     /// Values for the whole run.
     pub params: IndexMap<String, Param>,
-    /// What is expected of each host.
+    /// Vars expected of each host.
     pub vars: IndexMap<String, Var>,
     /// Static host sets.
     pub targets: IndexMap<String, Target>,
-    /// What an inventory must have for it.
+    /// Requirements on the inventory.
     pub applies_to: Vec<AppliesTo>,
     /// Values of params for a dry run to which nobody gives any.
     pub rehearse: IndexMap<Sp<String>, Tree>,
@@ -44,9 +44,9 @@ pub struct Runbook {
     pub diagnose: Vec<Proposal>,
     /// The steps, in order.
     pub steps: Vec<Step>,
-    /// What a failure does to the whole run.
+    /// Failure policy of the whole run.
     pub on_failure: OnFailure,
-    /// What callers and reports get.
+    /// Values exposed to callers and reports.
     pub outputs: IndexMap<String, Expr>,
     /// The durations and counts that params decide.
     pub settings: Vec<Setting>,
@@ -54,7 +54,7 @@ pub struct Runbook {
     pub broken: Broken,
     /// Whether its steps are those of a drill, which uses the names of its runbook and declares none.
     pub of_drill: bool,
-    /// What is written, with the parts that it includes in their places.
+    /// The source tree, with includes expanded.
     pub tree: Arc<Tree>,
     /// The files of those parts, by name.
     pub included: IndexMap<String, SourceId>,
@@ -69,7 +69,7 @@ impl Runbook {
     }
 }
 
-/// What is there but invalid: it was reported, so references to it are not reported as unknown.
+/// Invalid declarations. They are already reported, so references to them are not reported as unknown.
 #[derive(Clone, Debug, Default)]
 pub struct Broken {
     /// Sections of which nothing could be understood: `params`, `vars`, `targets`.
@@ -160,7 +160,7 @@ pub struct Step {
     /// `symptom` and `require` steps that are asked again immediately before the action.
     pub still: Vec<Sp<String>>,
     pub surroundings: Surroundings,
-    /// How the output of `run` is understood.
+    /// Parser for the output of `run`.
     pub parse: Option<Parse>,
     /// Named values of its result.
     pub outputs: IndexMap<String, Expr>,
@@ -170,7 +170,7 @@ pub struct Step {
     pub verify: Vec<Guard>,
     /// Guards that hold where there is no way back: asked when an undo is about to begin.
     pub no_return: Vec<Guard>,
-    /// What is checked and never carried out: what one step cannot do besides its body.
+    /// Surplus actions beside the body: validated, but never run.
     pub besides: Vec<Body>,
     pub undo: Undo,
     pub on_failure: Option<Sp<OnFailure>>,
@@ -179,11 +179,11 @@ pub struct Step {
     pub sensitive: bool,
     /// Whether its output is shown on screen and in the report.
     pub show: bool,
-    /// What it does. An empty group stands for what could not be understood.
+    /// An empty group stands in for a body that failed to decode.
     pub body: Body,
 }
 
-/// How a step goes over its hosts and items.
+/// Control flow of a step over its hosts and items.
 #[derive(Clone, Debug, Default)]
 pub struct Flow {
     /// The host that runs the action instead, once for each of `hosts`.
@@ -219,7 +219,7 @@ impl Flow {
     }
 }
 
-/// How a step is undone.
+/// The undo strategy of a step.
 #[derive(Clone, Debug)]
 pub enum Undo {
     /// Not at all, and that is right so.
@@ -231,7 +231,7 @@ pub enum Undo {
 /// A part of how a step is undone.
 #[derive(Clone, Debug)]
 pub enum UndoEntry {
-    /// What its action knows.
+    /// The action's built-in undo.
     Auto,
     /// A step that is like the one it undoes but for its body.
     Step(Box<Step>),
@@ -254,7 +254,7 @@ impl Undo {
         matches!(self, Self::List(entries) if entries.iter().any(|entry| matches!(entry, UndoEntry::Auto)))
     }
 
-    /// What the author has written for it.
+    /// The explicit undo steps, without `auto`.
     pub fn steps(&self) -> impl Iterator<Item = &Step> {
         let entries = if let Self::List(entries) = self { entries.as_slice() } else { &[] };
         entries.iter().filter_map(|entry| match entry {
@@ -264,7 +264,7 @@ impl Undo {
     }
 }
 
-/// What a step does.
+/// The action of a step, or its nested steps.
 #[derive(Clone, Debug)]
 pub enum Body {
     /// A leaf that may change a host.
@@ -295,20 +295,20 @@ pub struct Use {
     pub runbook: Sp<String>,
     /// Values for its params.
     pub params: IndexMap<String, Argument>,
-    /// Where the step says itself whom it is about: these become the part's target `hosts`.
+    /// Span of the step's own `hosts`, which become the part's target `hosts`.
     pub hosts: Option<Span>,
     /// The runbook, its steps' paths beginning with this step's. `None`: it could not be understood, which was reported.
     pub book: Option<Arc<Runbook>>,
 }
 
-/// What a param of a part gets.
+/// The value passed to a param of a part.
 #[derive(Clone, Debug)]
 pub struct Argument {
-    /// Where its name stands.
+    /// Span of the param's name.
     pub name: Span,
-    /// The value, in the names of whoever uses the part.
+    /// The value, in the caller's namespace.
     pub data: Data,
-    /// What is written.
+    /// The value as written.
     pub tree: Tree,
     /// For a param of type host or hosts: these.
     pub hosts: Option<Selector>,
@@ -369,7 +369,7 @@ impl Step {
         self.done_when.iter().chain(until).chain(&self.verify).chain(self.flow.until()).chain(&self.no_return)
     }
 
-    /// What to call it on a screen.
+    /// The title, or else the id.
     pub fn heading(&self) -> &str {
         self.title.as_deref().unwrap_or(&self.id.value)
     }

@@ -113,7 +113,7 @@ impl ValueType {
     }
 }
 
-/// What a value of either may be.
+/// Constraints on the value of a param or var.
 #[derive(Clone, Debug)]
 pub struct Limits {
     pub kind: Sp<ValueType>,
@@ -139,7 +139,7 @@ pub struct Param {
     pub of: Option<Selector>,
     /// The variable of the environment that gives it when the command line does not.
     pub env: Option<String>,
-    /// Where a secret comes from then.
+    /// Fallback source of a secret.
     pub from: Option<SecretFrom>,
     pub description: Option<String>,
     pub example: Option<String>,
@@ -154,11 +154,11 @@ pub struct Var {
     pub default: Option<Sp<VarValue>>,
     /// The variable of the environment that gives it when the inventory does not.
     pub env: Option<String>,
-    /// Where a secret comes from then.
+    /// Fallback source of a secret.
     pub from: Option<SecretFrom>,
 }
 
-/// What a runbook or an inventory says of a var.
+/// The value of a var in a runbook or an inventory.
 #[derive(Clone, Debug)]
 pub enum VarValue {
     /// With expressions in it: worked out for each host when it is read.
@@ -168,7 +168,6 @@ pub enum VarValue {
 }
 
 impl VarValue {
-    /// What is written.
     pub fn new(tree: &Tree) -> Self {
         if has_braces(tree) { Self::Data(Data::as_written(tree)) } else { Self::Value(Value::as_written(tree)) }
     }
@@ -365,7 +364,7 @@ impl Param {
         Some(Self { name, limits, default, of, env, from, description, example })
     }
 
-    /// Whether something besides its default and whoever runs it may give a value.
+    /// Whether the value may come from `env` or `from`.
     pub fn is_given_elsewhere(&self) -> bool {
         self.env.is_some() || self.from.is_some()
     }
@@ -544,7 +543,7 @@ impl Limits {
         Ok(typed)
     }
 
-    /// What fits, in words.
+    /// Describes the accepted values.
     pub fn in_words(&self) -> String {
         match &self.values {
             None => self.wanted().to_owned(),

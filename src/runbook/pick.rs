@@ -21,11 +21,11 @@ pub struct Pick {
     pub r#where: Vec<Expr>,
     /// Only the one that ranks first.
     pub ranking: Option<Ranking>,
-    /// How many must remain.
+    /// Number of hosts to keep.
     pub amount: Amount,
 }
 
-/// How candidates are compared: several expressions in turn.
+/// Sort keys for candidates, compared in order.
 #[derive(Clone, Debug)]
 pub enum Ranking {
     /// The largest wins.

@@ -17,7 +17,7 @@ const DEFAULT_DELAY: Duration = Duration::from_secs(1);
 /// Rounds until guards hold. Each round is an item, as in a `for_each`.
 #[derive(Clone, Debug)]
 pub struct Repeat {
-    /// What must hold after a round, for the step to be done.
+    /// Guards that end the loop when they hold after a round.
     pub until: Vec<Guard>,
     /// The most rounds.
     pub at_most: u32,

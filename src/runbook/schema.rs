@@ -14,9 +14,9 @@ use crate::text::schema::{self, forms};
 pub struct About {
     /// The key under which an author writes it.
     pub key: &'static str,
-    /// What it does, in one line.
+    /// One-line summary.
     pub about: &'static str,
-    /// What it means to do it again.
+    /// The effect of repeating the action.
     pub effect: &'static str,
     pub example: &'static str,
     pub schema: fn(&mut SchemaGenerator) -> Schema,

@@ -7,14 +7,14 @@ use crate::text::{self, Node, OneOrMany, Sp, Tree};
 
 use super::params::ValueType;
 
-/// Where a secret comes from.
+/// The source of a secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SecretFrom {
     /// A variable of the environment.
     Env(String),
     /// A file, without its final newline.
     File(String),
-    /// What a program says, without the final newline. Not started by what only looks.
+    /// A program's output, without the final newline. Read-only commands do not start the program.
     Command(Vec<String>),
 }
 

@@ -16,7 +16,7 @@ use crate::text::{self, Amount, Node, Sp, Tree};
 /// The values of params that are known.
 pub type Values = IndexMap<String, Value>;
 
-/// What a setting is.
+/// The type of a setting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Measure {
     Duration,
@@ -28,7 +28,7 @@ pub(super) enum Measure {
 }
 
 impl Measure {
-    /// What a key takes, if params may set it.
+    /// The type of a key, if params may set it.
     fn of(key: &str) -> Option<Self> {
         Some(match key {
             "deadline" | "delay" | "every" | "hold" | "idle_timeout" | "kill_after" | "max_delay" | "pause"
@@ -52,7 +52,7 @@ impl Measure {
 pub struct Setting {
     pub key: String,
     pub text: Text<Plain>,
-    /// What the model has for it. Null: the key is left out.
+    /// The value in the model. Null omits the key.
     pub value: Value,
     /// Whether that is its value, or a stand-in.
     pub is_known: bool,

@@ -18,7 +18,7 @@ use crate::text::{self, Dur, Node, OneOrMany, Sp, Tree};
 use super::model::{Body, Broken, Flow, Judge, OnFailure, Reach, Step, Use};
 use super::{Gate, Pick, Surroundings, Wait, Watch, allowed_fields, default_hosts, flow, short_form};
 
-/// What a step can do besides the actions of the registry.
+/// Step kinds other than the actions of the registry.
 const OWN: &[&str] = &["gather", "pick", "require", "symptom", "wait", "confirm", "ask", "manual", "use", "steps"];
 
 /// A step: one action, and when, where and how it runs.
@@ -85,7 +85,7 @@ pub(super) struct Fields {
     show: bool,
 }
 
-/// What a step inherits from its group.
+/// Fields that a step inherits from its group.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Outer {
     pub hosts: Option<Selector>,
@@ -94,7 +94,7 @@ pub(super) struct Outer {
     pub run_on: Option<Selector>,
     /// The key by which a group around it goes over items or rounds, and where.
     pub each: Option<(&'static str, Span)>,
-    /// Where a group around it has a `tolerate`.
+    /// Span of an enclosing group's `tolerate`.
     pub tolerate: Option<Span>,
     pub surroundings: Surroundings,
     pub reach: Reach,

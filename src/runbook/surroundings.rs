@@ -12,7 +12,7 @@ use crate::text::{self, Dur, Node, Scalar, Sp, Tree};
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_mins(5);
 
-/// Who does something, in which surroundings.
+/// The user, environment, working directory and timeouts of a step.
 #[derive(Clone, Debug, Default)]
 pub struct Surroundings {
     /// Another user.
@@ -20,9 +20,9 @@ pub struct Surroundings {
     pub env: IndexMap<String, Text<Plain>>,
     pub cwd: Option<Text<Plain>>,
     pub timeout: Option<Duration>,
-    /// Where that is written.
+    /// Span of `timeout`.
     pub timeout_at: Option<Span>,
-    /// How long a command may print nothing.
+    /// Longest time a command may go without output.
     pub idle_timeout: Option<Duration>,
 }
 

@@ -81,7 +81,7 @@ impl Runbook {
         all
     }
 
-    /// What its own steps pick, each with its step.
+    /// The picks of the runbook's own steps, each with its step.
     pub fn picks(&self) -> impl Iterator<Item = (&Step, &Pick)> {
         self.own_steps().into_iter().flat_map(|step| step.picks().iter().map(move |pick| (step, pick)))
     }

@@ -9,19 +9,19 @@ use crate::action::guard::Guard;
 use crate::base::diag::Diagnostics;
 use crate::text::{self, Dur, Sp, Tree};
 
-/// How often it is asked when `every` is not written.
+/// Default for `every`.
 const DEFAULT_EVERY: Duration = Duration::from_millis(500);
 
 /// Guards that must come to hold within a time, and stay so.
 #[derive(Clone, Debug)]
 pub struct Wait {
-    /// What must hold.
+    /// The guards to wait for.
     pub until: Vec<Guard>,
-    /// How long it may take until it holds and has held.
+    /// Timeout, including `hold`.
     pub within: Duration,
-    /// How often it is asked.
+    /// Polling interval.
     pub every: Duration,
-    /// How long it must stay so.
+    /// Time for which the guards must keep holding.
     pub hold: Duration,
 }
 

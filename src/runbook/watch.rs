@@ -15,7 +15,7 @@ use crate::text::{self, Amount as Quantity, Dur, Sp, Tree};
 use super::log::LogName;
 use super::wait::{self, Wait};
 
-/// How long lines are waited for when `within` is not written.
+/// Default for `within`.
 const DEFAULT_WITHIN: Duration = Duration::from_mins(1);
 
 #[derive(Clone, Debug)]
@@ -27,15 +27,15 @@ pub struct Watch {
     pub hosts: Option<Selector>,
     /// From which step's beginning on lines count: only where the watch is the step.
     pub since: Option<Sp<String>>,
-    /// How long it may take, counted from the end of the action; where the watch is the step, from its beginning.
+    /// Timeout, counted from the end of the action, or from the start of a standalone watch.
     pub within: Duration,
-    /// How long the result must stay the same.
+    /// Time for which the result must stay the same.
     pub settle: Duration,
-    /// What decides instead of the lines.
+    /// Guards that decide the result instead of the lines.
     pub until: Option<Wait>,
-    /// What must be said; beside `until` it is only reported.
+    /// Lines that must appear. With `until`, they are only reported.
     pub expect: Vec<Entry>,
-    /// What must not be said.
+    /// Lines that must not appear.
     pub never: Vec<Entry>,
 }
 
@@ -52,7 +52,7 @@ pub struct Entry {
     pub no_return: bool,
 }
 
-/// How a line is recognised.
+/// A matcher for log lines.
 #[derive(Clone, Debug)]
 pub enum Pattern {
     /// The line contains this string.

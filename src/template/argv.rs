@@ -8,8 +8,8 @@ use super::context::word::{HOLE, Word};
 use super::problem::Problem;
 use super::text::Text;
 
-/// What is wrong with a command given as a list of words: values that another interpreter would parse. Each problem
-/// comes with the index of its word, and its place is bytes of that word.
+/// Finds values in a list of words that another interpreter would parse. Each problem has the index of its word, and a byte
+/// range within that word.
 pub fn check_words(words: &[&Text<Plain>]) -> Vec<(usize, Problem)> {
     let mut owners: Vec<(usize, Range<usize>)> = Vec::new();
     let command: Vec<Word> = words
@@ -36,7 +36,7 @@ pub fn check_words(words: &[&Text<Plain>]) -> Vec<(usize, Problem)> {
         .collect()
 }
 
-/// What is wrong with what a command reads: values in the program of an interpreter that takes it from there.
+/// Finds values in stdin, if the command is an interpreter that reads its program from there.
 pub fn check_stdin(words: &[String], stdin: &Text<Plain>) -> Vec<Problem> {
     let words: Vec<Word> = words.iter().map(|text| Word { text: text.clone(), ..Word::default() }).collect();
     let Some(finding) = interpreter::reads_program(&words) else { return Vec::new() };

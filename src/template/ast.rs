@@ -22,7 +22,7 @@ impl Ex {
         if let ExKind::Literal(value) = &self.kind { Some(value) } else { None }
     }
 
-    /// Where its value comes from; of several origins, the farthest.
+    /// The origin of the value; the farthest if there are several.
     pub(super) fn origin(&self) -> Origin {
         match &self.kind {
             ExKind::Literal(_) => Origin::Literal,
@@ -37,7 +37,7 @@ impl Ex {
     }
 }
 
-/// Where a value comes from, by how far that is from the author of the expression.
+/// The origin of a value, ordered by distance from the expression's author.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Origin {
     Literal,
@@ -70,7 +70,7 @@ pub(super) struct PathEx {
     pub segments: Vec<String>,
 }
 
-/// Where a path starts. Frames are counted from the outside; frame 0 is the root.
+/// The base of a path. Frames are counted from the outside; frame 0 is the root.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum PathBase {
     Frame(usize),
@@ -92,7 +92,7 @@ impl PathBase {
     }
 }
 
-/// What `#each` knows of an element.
+/// Loop variables of `#each`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Local {
     Index,

@@ -49,7 +49,7 @@ impl Compiled {
         &self.source
     }
 
-    /// What its values are escaped for.
+    /// The escaping context.
     pub fn context(&self) -> Context {
         self.context
     }

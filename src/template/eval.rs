@@ -19,15 +19,15 @@ pub(super) struct Evaluator<'a> {
     source: &'a str,
     frames: Vec<Element>,
     out: Rendered,
-    /// How many `x => …` are open.
+    /// Number of open `x => …` lambdas.
     loops: usize,
     /// The steps that they have taken.
     work: usize,
-    /// How often a function has looked at a secret.
+    /// Number of times a function has read a secret.
     pub secrets_used: usize,
 }
 
-/// What a block's scope stands for while its body is rendered. Frame 0 is the root and has no value.
+/// The binding of a block's scope while its body is rendered. Frame 0 is the root and has no value.
 struct Element {
     value: Value,
     index: usize,
@@ -371,7 +371,7 @@ impl<'a> Evaluator<'a> {
     }
 }
 
-/// What its author calls the function of a call.
+/// The function's name as written: its sign, for an operator.
 fn name_of(call: &Call) -> &'static str {
     if call.is_operator { sign_of(call.helper.name) } else { call.helper.name }
 }

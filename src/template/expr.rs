@@ -64,17 +64,17 @@ impl Expr {
         self.compiled.ex.as_ref().map(|ex| Inspection::new(ex, &self.source.value, scope))
     }
 
-    /// Where it is false: what was expected, and what was found.
+    /// Explains a false result: the expected and the actual value.
     pub fn against(&self, scope: &dyn Scope) -> Finding {
         self.look(scope).map(|look| look.against()).unwrap_or_default()
     }
 
-    /// Where it is true: the values that make it so.
+    /// Explains a true result: the values that make it true.
     pub fn values(&self, scope: &dyn Scope) -> String {
         self.look(scope).map(|look| look.values()).unwrap_or_default()
     }
 
-    /// What people call its value: `leader` for `outputs.see.leader`.
+    /// The display name of the value: `leader` for `outputs.see.leader`.
     pub fn name(&self, scope: &dyn Scope) -> String {
         self.look(scope).map(|look| look.called()).unwrap_or_default()
     }
@@ -95,7 +95,7 @@ impl Expr {
         self.compiled.ex.as_ref().map_or(Ok(Value::Null), |ex| Evaluator::new(scope, &self.source).eval(ex, false))
     }
 
-    /// What a path leads to from each item of its list.
+    /// Evaluates to a list, and follows `path` from each item.
     pub fn of_each(&self, path: &[String], scope: &dyn Scope) -> Result<Value, EvalError> {
         match self.eval(scope)? {
             Value::List(list) => Evaluator::new(scope, &self.source).of_each(&list, path),

@@ -27,11 +27,11 @@ const LABELS: [&str; 7] = ["name", "node", "host", "hostname", "id", "address", 
 /// "expected a leader, found none", in its parts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Finding {
-    /// What a value has to be: `a leader`.
+    /// The expected value: `a leader`.
     pub expected: String,
-    /// What it is: `none`.
+    /// The actual value: `none`.
     pub found: String,
-    /// What people call it: `leader`. Empty where it has no name.
+    /// The display name: `leader`. Empty if the value has no name.
     name: String,
 }
 
@@ -46,7 +46,7 @@ fn shown(value: &Value) -> String {
     shorten(&text.split_whitespace().take(LONGEST).collect::<Vec<_>>().join(" "), LONGEST)
 }
 
-/// The same of a value that is not what was expected. What both look like is not enough then: `"ok\n" (not "ok")`.
+/// Formats an unexpected value, exactly if it would look like the expected one: `"ok\n" (not "ok")`.
 fn shown_beside(found: &Value, expected: &Value) -> String {
     let told = shown(found);
     let is_same = matches!(found.equals(expected), Ok(Some(true)));
@@ -116,7 +116,7 @@ impl Name {
         Self { word: word.into(), counts: false }
     }
 
-    /// By the last key of a path. What a probe gave as a whole has no name of its own.
+    /// Names a value by the last key of its path. The whole result of a probe has no name.
     fn of_key(key: Option<&str>) -> Self {
         match key {
             None | Some("result" | "value" | "body") => Self::default(),
@@ -164,7 +164,7 @@ impl<'a> Inspection<'a> {
         self.at(self.ex, true).into_iter().map(one).collect::<Vec<_>>().join("; ")
     }
 
-    /// What people call its value.
+    /// The display name of the value.
     pub(super) fn called(&self) -> String {
         self.name(self.ex).or_else("value").to_owned()
     }
@@ -189,7 +189,7 @@ impl<'a> Inspection<'a> {
         self.value(ex).map_or_else(|| "none".to_owned(), |found| shown_beside(&found, expected))
     }
 
-    /// What decides whether an expression is `wanted`.
+    /// Finds the subexpressions that decide whether `ex` equals `wanted`.
     fn at(&self, ex: &Ex, wanted: bool) -> Vec<Finding> {
         let ExKind::Call(call) = &ex.kind else { return vec![self.truth(ex, wanted)] };
         match (call.helper.name, call.args.as_slice()) {
@@ -258,7 +258,7 @@ impl<'a> Inspection<'a> {
         self.source[ex.range.clone()].split_whitespace().collect::<Vec<_>>().join(" ")
     }
 
-    /// What `filter` and `find` look for: `Status alive` for `s.Status == "alive"`, else as it is written.
+    /// Describes the predicate of `filter` or `find`: `Status alive` for `s.Status == "alive"`, otherwise as written.
     fn wanted_of_item(&self, body: &Ex) -> String {
         if let ExKind::Call(Call { helper, args, .. }) = &body.kind
             && let ("eq", [field, value]) = (helper.name, args.as_slice())
@@ -352,7 +352,7 @@ impl<'a> Inspection<'a> {
     }
 }
 
-/// What people call an item of a list: a map by a field that names it, or else by its position.
+/// Labels a list item: a map by a field that names it, or else by its position.
 fn label(item: &Value, index: usize) -> String {
     let named = match item {
         Value::Map(map) => LABELS.iter().find_map(|label| {

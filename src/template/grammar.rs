@@ -15,7 +15,7 @@ use super::value::Value;
 /// Why a text is no expression.
 pub(super) struct Refusal {
     pub problem: Problem,
-    /// What its author meant, if that can be told.
+    /// The intended term, if it can be inferred.
     pub meant: Option<Term>,
 }
 
@@ -75,7 +75,7 @@ impl<'a> Reader<'a> {
         self.tokens.get(self.at).or(self.tokens.last()).map_or(0..0, |token| token.range.clone())
     }
 
-    /// Where the last word that was read ends.
+    /// End offset of the last consumed token.
     fn end(&self) -> usize {
         self.tokens[..self.at].last().map_or(0, |token| token.range.end)
     }
@@ -470,7 +470,7 @@ impl<'a> Reader<'a> {
         ours
     }
 
-    /// What stands between the bracket that comes next and its end, apart by commas.
+    /// Parses comma-separated items between the next bracket and `closing`.
     fn items(&mut self, closing: &str) -> Result<Vec<Term>, Problem> {
         let open = self.take();
         let mut items = Vec::new();

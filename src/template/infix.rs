@@ -80,7 +80,7 @@ impl Parser<'_> {
         self.call(called, args.into_iter().collect::<Option<_>>()?, self.references.len())
     }
 
-    /// What is read of a host that is computed: `first(targets.web).vars.port`, `targets.web[-1].name`.
+    /// Records the fields read from a computed host: `first(targets.web).vars.port`, `targets.web[-1].name`.
     fn note_keys(&mut self, of: &Ex, keys: &[Term], allows_null: bool) {
         let Some((hosts, is_one)) = self.hosts_in(of) else { return };
         let keys = &keys[usize::from(!is_one)..];

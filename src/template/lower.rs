@@ -151,7 +151,7 @@ struct Lowering<'s, 't> {
     parser: Parser<'s>,
     tags: &'t [Tag],
     next: usize,
-    /// Where the last tag ended.
+    /// End offset of the last tag.
     end: usize,
 }
 

@@ -18,7 +18,7 @@ impl TypeMismatch {
     pub const DIGITS: Self = Self { left: "a number in a string", right: "another one" };
 }
 
-/// How a string and a number can be compared: what a command or a file says is a string.
+/// A hint for comparing a string with a number: command output and file content are strings.
 fn cure(left: &str, right: &str) -> &'static str {
     match (left, right) {
         ("a string", "a whole number") | ("a whole number", "a string") => "; write `int(…)` around the string",

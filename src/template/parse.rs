@@ -258,7 +258,7 @@ impl<'a> Parser<'a> {
         Some(Ex { kind: ExKind::Path(PathEx { base, segments }), range })
     }
 
-    /// What to write for something that reads as a name and cannot be one.
+    /// Suggests a fix for a token that looks like a name but cannot be one.
     fn instead_of_name(&self, written: &str, root: &str) -> Option<String> {
         let is_number = root.starts_with(|c: char| c.is_ascii_digit());
         let has_sign = |(left, _): (&str, &str)| is_number || self.find_param(left).is_some();

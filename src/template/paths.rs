@@ -7,14 +7,14 @@ use super::helpers::{INDEX, MAYBE, SLICE};
 use super::parse::Parser;
 use super::reference::{RefBase, Reference};
 
-/// What a scope of a block stands for, as far as the text tells.
+/// The binding of a block's scope, as far as it is statically known.
 #[derive(Clone, Debug)]
 pub(super) enum Meaning {
     /// The names of the language.
     Root,
     /// A host of this path.
     HostOf(Vec<String>),
-    /// What this path leads to (`#with outputs.see`).
+    /// The value at this path (`#with outputs.see`).
     Under(Vec<String>),
     /// An element of some list.
     Element,
@@ -37,7 +37,7 @@ impl Frame {
 }
 
 impl Parser<'_> {
-    /// How many blocks with a scope are open.
+    /// Number of open blocks that have a scope.
     pub(super) fn block_depth(&self) -> usize {
         self.frames.iter().rposition(|frame| !frame.is_lambda).unwrap_or(0)
     }

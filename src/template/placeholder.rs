@@ -14,7 +14,7 @@ const LONGEST: usize = 64;
 const TAGS: &str = "a b blockquote body br center code dd details div dl dt em h1 h2 h3 h4 h5 h6 head hr html i img kbd li \
     ol p pre span strong summary tbody td th thead tr u ul wbr";
 
-/// What programs print for nothing, and keys to press.
+/// Words that are not placeholders: markers for empty output, and key names.
 const NO_VALUES: &str =
     "cr ctrl empty enter esc idle invalid nil none null pending redacted return snip space tab unknown unnamed";
 

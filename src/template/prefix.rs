@@ -34,7 +34,7 @@ impl Parser<'_> {
         Some(ex)
     }
 
-    /// What no grammar would take: operators, and parentheses that do not match.
+    /// Rejects infix operators and unbalanced parentheses.
     fn well_formed(&mut self, tokens: &[Token], whole: &Range<usize>) -> bool {
         let mut depth = 0_usize;
         for token in tokens {

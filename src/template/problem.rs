@@ -16,7 +16,7 @@ pub struct Problem {
     pub range: Range<usize>,
     /// One phrase.
     pub message: String,
-    /// What stands under the caret; may be empty.
+    /// Text under the caret; may be empty.
     pub label: String,
     pub others: Vec<(Range<usize>, String)>,
     pub help: Option<String>,
@@ -39,7 +39,7 @@ impl Problem {
         Self { severity: Severity::Warning, ..Self::error(code, range, message) }
     }
 
-    /// What stands under the caret.
+    /// Sets the text under the caret.
     pub fn label(mut self, label: impl Into<String>) -> Self {
         self.label = label.into();
         self

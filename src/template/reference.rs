@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::term::key;
 
-/// What a path starts from, as far as the text alone tells.
+/// The base of a path, as far as it is statically known.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RefBase {
     /// The names of the language.
@@ -20,9 +20,8 @@ pub enum RefBase {
 pub struct Reference {
     /// Its segments; empty when the element itself is meant (`this`).
     pub path: Vec<String>,
-    /// What it starts from.
     pub base: RefBase,
-    /// Where it stands, in bytes of the value.
+    /// Byte range in the value.
     pub range: Range<usize>,
     /// Whether null is dealt with: before `??` or `?.`, under `empty` or `#if`, or compared with `null`.
     pub allows_null: bool,

@@ -14,7 +14,7 @@ pub(super) struct Tag {
     pub kind: TagKind,
     /// With its braces.
     pub range: Range<usize>,
-    /// What is between them, less sigils, block names and `~`.
+    /// The range between the braces, without sigils, block names and `~`.
     pub inner: Range<usize>,
 }
 

@@ -6,7 +6,7 @@ use super::value::Value;
 use crate::base::clock::{Clock as _, SystemClock, Timestamp};
 use crate::base::nearest::nearest;
 
-/// What a path starts from.
+/// The base of a path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Base<'a> {
     /// The names of the language: `params`, `vars`, `outputs`, `targets`, `host`, ….
@@ -15,11 +15,11 @@ pub enum Base<'a> {
     Host(&'a str),
 }
 
-/// What a [`Scope`] found.
+/// The result of reading from a [`Scope`].
 #[derive(Clone, Debug)]
 pub struct Read {
     pub value: Value,
-    /// How many segments of the path led to it. The evaluator walks the rest itself, through maps, lists and hosts.
+    /// Number of path segments consumed. The evaluator walks the rest itself, through maps, lists and hosts.
     pub used: usize,
 }
 
@@ -35,7 +35,7 @@ pub trait Scope: Sync {
     /// Finds what (a beginning of) a path leads to. `path` is never empty.
     fn read(&self, base: Base<'_>, path: &[&str]) -> Result<Read, ReadError>;
 
-    /// What a file beside the runbook holds.
+    /// The content of a file beside the runbook.
     fn file(&self, _name: &str) -> Option<Arc<[u8]>> {
         None
     }
@@ -57,7 +57,7 @@ pub enum ReadError {
     Missing {
         /// The path as far as it was followed, the missing name last.
         path: String,
-        /// What stands there instead.
+        /// The names that do exist there.
         known: Vec<String>,
     },
     /// `.one` of a target that has another number of hosts.

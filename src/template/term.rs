@@ -10,7 +10,7 @@ pub(super) struct Term {
     pub kind: TermKind,
     /// Bytes in the source; none for what is implied, such as the 0 of `xs[:2]`.
     pub range: Range<usize>,
-    /// How many terms are inside each other, this one included.
+    /// Nesting depth, including this term.
     pub depth: usize,
 }
 
@@ -28,7 +28,7 @@ pub(super) enum TermKind {
 pub(super) struct Applied {
     /// Of the function; an operator is one too.
     pub name: String,
-    /// Where the name or the sign stands.
+    /// Byte range of the name or operator.
     pub at: Range<usize>,
     pub style: Style,
     pub args: Vec<Term>,
@@ -44,7 +44,7 @@ pub(super) enum Style {
     Operator,
 }
 
-/// How tightly operators bind, the loosest first.
+/// Operator precedence, loosest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Level {
     Choice,
@@ -91,12 +91,12 @@ fn operator_of(function: &str) -> Option<&'static Operator> {
     OPERATORS.iter().find(|operator| operator.function == function)
 }
 
-/// What a function is called where it is written as an operator.
+/// The operator spelling of a function.
 pub(super) fn sign_of(function: &'static str) -> &'static str {
     operator_of(function).map_or(if function == "cond" { "if" } else { function }, |operator| operator.sign)
 }
 
-/// How a function is written: `a > b`, `split(text, separator)`.
+/// The usage of a function: `a > b`, `split(text, separator)`.
 pub(super) fn usage(helper: &Helper) -> String {
     match (helper.name, operator_of(helper.name)) {
         (name, _) if helper.is_loop() => format!("list.{name}(x => …)"),
@@ -107,7 +107,7 @@ pub(super) fn usage(helper: &Helper) -> String {
     }
 }
 
-/// How a key is written behind a value: `.name` or `["a/b"]`.
+/// Formats a key access: `.name` or `["a/b"]`.
 pub(super) fn key(name: &str) -> String {
     let is_word = !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '_' | '-'));
     if is_word && name != "this" { format!(".{name}") } else { format!("[{}]", Value::from(name).to_json()) }

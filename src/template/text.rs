@@ -31,9 +31,9 @@ pub trait AnyText {
     fn source(&self) -> &Sp<String>;
     fn problems(&self) -> &[Problem];
     fn references(&self) -> &[Reference];
-    /// What its values are escaped for; `None` for an expression.
+    /// The escaping context; `None` for an expression.
     fn context(&self) -> Option<Context>;
-    /// What it comes to with these values.
+    /// Evaluates against `scope`.
     fn try_out(&self, scope: &dyn Scope) -> Result<Value, EvalError>;
 }
 

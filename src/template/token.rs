@@ -28,12 +28,12 @@ pub(super) enum TokenKind {
     Field(String),
 }
 
-/// What handlebars takes for a character of a name.
+/// Whether Handlebars allows `c` in a name.
 fn is_symbol(c: char) -> bool {
     c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '$' | ':') || c >= '\u{80}'
 }
 
-/// Splits `source[range]` into words of the prefix form. What cannot be one is a problem, and left out.
+/// Splits `source[range]` into tokens of the prefix form. Invalid input is reported and skipped.
 pub(super) fn tokenize(source: &str, range: Range<usize>, problems: &mut Vec<Problem>) -> Vec<Token> {
     let mut lexer = Lexer { source, at: range.start, end: range.end, problems };
     let mut tokens = Vec::new();
@@ -181,7 +181,7 @@ impl Lexer<'_> {
         TokenKind::Field(name)
     }
 
-    /// What was read from `start` on: a number, a name or a lone sign.
+    /// Classifies the text read since `start`: a number, a name or a lone sign.
     fn word(&self, start: usize) -> TokenKind {
         let text = &self.source[start..self.at];
         if let Ok(n) = text.parse::<i128>()

@@ -11,9 +11,9 @@ pub enum UnknownReason {
     Unasked(Arc<str>),
     /// A part of a text is lost: the middle of a long one, or bytes that are not UTF-8.
     Cut {
-        /// What is lost, and why; for people.
+        /// Describes the lost part and the cause, for display.
         reason: Arc<str>,
-        /// What is left of it.
+        /// The remaining text.
         left: Arc<str>,
     },
 }

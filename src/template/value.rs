@@ -29,7 +29,7 @@ pub enum Value {
     Map(Arc<IndexMap<String, Value>>),
     /// A host: its name in text; its fields are read lazily, by [`Base::Host`](super::Base::Host).
     Host(Arc<str>),
-    /// What `version` made of a text; ordered as versions are.
+    /// The result of `version`, with version ordering.
     Version(Arc<Version>),
     /// Not known, and why.
     Unknown(UnknownReason),
@@ -207,13 +207,13 @@ impl Value {
         }
     }
 
-    /// What a YAML document says.
+    /// Converts a YAML tree, using YAML's types.
     pub fn from_tree(tree: &Tree) -> Self {
         Self::read(tree, &|literal| literal.scalar().into())
     }
 
-    /// What an author wrote where no type is known, or where it is known elsewhere: a number that would be shown otherwise
-    /// than it is written, such as the version 1.10 or the commit 72225e2, is a text.
+    /// Converts a YAML tree whose type is unknown here. A number that does not round-trip, such as the version 1.10 or the
+    /// commit 72225e2, becomes a string.
     pub fn as_written(tree: &Tree) -> Self {
         Self::read(tree, &|literal| {
             if literal.reads_back() { literal.scalar().into() } else { Self::str(literal.written()) }
@@ -230,7 +230,7 @@ impl Value {
         }
     }
 
-    /// What is inserted for a value that is a text, number, boolean, host or version. Secrets are none of these.
+    /// The text inserted for a string, number, boolean, host or version. `None` for a secret.
     pub fn to_text(&self) -> Option<String> {
         Some(match self {
             Self::Bool(b) => b.to_string(),
@@ -249,7 +249,7 @@ pub fn without_newline(text: &str) -> &str {
     text.strip_suffix('\n').map_or(text, |line| line.strip_suffix('\r').unwrap_or(line))
 }
 
-/// What stands in a text for a value that is not known.
+/// The placeholder rendered for an unknown value.
 pub fn hole(gap: &UnknownReason) -> String {
     format!("⟨{gap}⟩")
 }

@@ -6,7 +6,7 @@ use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::nearest::suggest;
 use crate::base::span::{SourceId, Span};
 
-/// What an allowance begins with.
+/// The prefix of an allowance.
 pub const ALLOW: &str = "refloat: allow(";
 
 /// Reads the allowances of a file: from now on, allowed warnings are not recorded.
@@ -61,7 +61,7 @@ fn unknown(name: &str, at: Span) -> Diagnostic {
     Diagnostic::error("unknown-warning", at, format!("there is no warning `{name}`")).help(help)
 }
 
-/// Where the words begin, if the line has them in a comment.
+/// Offset of [`ALLOW`], if the line has it in a comment.
 fn comment(line: &str) -> Option<usize> {
     let at = line.find(ALLOW)?;
     let before = line[..at].trim_end();
@@ -89,7 +89,7 @@ fn indent(line: &str) -> usize {
 mod tests {
     use super::*;
 
-    /// What is said of a text, and whether `sudo-in-run` is allowed at the word `HERE`.
+    /// The diagnostic codes of a text, and whether `sudo-in-run` is allowed at the word `HERE`.
     fn read(text: &str) -> (Vec<&'static str>, bool) {
         let diags = Diagnostics::new();
         allowances(SourceId(0), text, &diags);

@@ -10,7 +10,7 @@ pub struct Literal {
     scalar: Scalar,
 }
 
-/// How YAML reads a value without quotes.
+/// YAML's interpretation of an unquoted value.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Scalar {
     /// `true` or `false`.
@@ -33,7 +33,7 @@ impl fmt::Display for Scalar {
 }
 
 impl Literal {
-    /// A value as it is written. What cannot be a number or boolean by itself, as behind a tag, is formatted again.
+    /// Keeps the source text, unless it is not a bare number or boolean (as after a tag): then the value is formatted again.
     pub(crate) fn new(scalar: Scalar, written: &str) -> Self {
         let bare = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '+' | '-');
         if written.is_empty() || !written.chars().all(bare) {
@@ -47,7 +47,7 @@ impl Literal {
         &self.written
     }
 
-    /// What YAML takes it for.
+    /// The value as YAML interprets it.
     pub const fn scalar(&self) -> Scalar {
         self.scalar
     }

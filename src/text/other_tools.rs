@@ -2,7 +2,7 @@
 
 use crate::base::nearest::nearest;
 
-/// What to write instead of a key of another tool.
+/// The suggested replacement for another tool's key.
 #[derive(Debug)]
 pub(super) struct Answer {
     /// The key here that does its job. The answer is given in maps that know it, so it fits to where the key stands.

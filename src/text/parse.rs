@@ -60,10 +60,10 @@ fn move_to(source: SourceId, tree: &mut Tree) {
     }
 }
 
-/// Parses one YAML document. `None` when there is no tree: then `diags` says why.
+/// Parses one YAML document. Returns `None` if there is no tree; `diags` then has the reason.
 ///
-/// A value that is no YAML (`{{` without quotes, a leading `@`) is covered by a word of the same length and parsed again,
-/// so that it does not hide the mistakes behind it; of a covered place nothing more is said.
+/// A value that is invalid YAML (unquoted `{{`, a leading `@`) is masked by a word of the same length and the text is parsed
+/// again, so that it does not hide later errors. A masked span gets no further diagnostics.
 pub fn parse(source: SourceId, text: &str, diags: &Diagnostics) -> Option<Tree> {
     if text.len() > MAX_BYTES {
         let at = Span::new(source, text.floor_char_boundary(MAX_BYTES)..text.floor_char_boundary(MAX_BYTES));

@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use crate::base::span::Span;
 
-/// Where the bytes `range` of `value` stand in the source. `span` is the scalar's own; it is returned as it is where the
-/// part cannot be told (folded texts, values that come from elsewhere).
+/// The source span of the bytes `range` of `value`. Falls back to `span`, the whole scalar, if the range cannot be located
+/// (folded texts, values from elsewhere).
 pub fn place(source_text: &str, span: Span, value: &str, range: Range<usize>) -> Span {
     let (Some(raw), Some(part)) = (source_text.get(span.range()), value.get(range.clone())) else { return span };
     let begin = span.start as usize;
@@ -17,7 +17,7 @@ pub fn place(source_text: &str, span: Span, value: &str, range: Range<usize>) ->
     found.map_or(span, |found| Span::new(span.source, begin + found.start..begin + found.end))
 }
 
-/// Where YAML has joined the lines of a scalar with a space: the bytes of `value` at which such lines begin.
+/// Byte offsets in `value` of the lines that YAML folded with a space.
 pub fn folds(source_text: &str, span: Span, value: &str) -> Vec<usize> {
     let raw = source_text.get(span.range()).unwrap_or_default();
     let raw = match raw.chars().next() {
@@ -133,7 +133,7 @@ fn block(source: &str, begin: usize, raw: &str, value: &str, range: &Range<usize
     (end <= raw.len()).then_some(start..end)
 }
 
-/// Whatever the form: where the text of the part stands once, that is it.
+/// Locates `part` in a scalar of any style, if it occurs exactly once.
 fn once(raw: &str, part: &str) -> Option<Range<usize>> {
     let mut places = raw.match_indices(part);
     let (start, _) = places.next().filter(|_| !part.is_empty())?;
@@ -146,7 +146,7 @@ mod tests {
     use crate::base::span::SourceId;
     use crate::text::{Node, parse};
 
-    /// What stands in the source where `part` (its nth time) stands in the value of `a`.
+    /// The source text located for the nth occurrence of `part` in the value of `a`.
     #[track_caller]
     fn placed(source: &str, part: &str, nth: usize) -> String {
         let diags = Diagnostics::new();

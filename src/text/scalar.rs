@@ -154,7 +154,7 @@ pub enum Amount {
 }
 
 impl Amount {
-    /// How many of `all` this is, a share rounded down.
+    /// The count out of `all`, with a percentage rounded down.
     pub fn of(self, all: usize) -> usize {
         match self {
             Self::Number(n) => n as usize,
@@ -162,7 +162,7 @@ impl Amount {
         }
     }
 
-    /// How many of `all` this is, a share rounded up: for "at least".
+    /// The count out of `all`, with a percentage rounded up: for "at least".
     pub fn of_rounded_up(self, all: usize) -> usize {
         match self {
             Self::Number(n) => n as usize,

@@ -10,7 +10,7 @@ use serde::de::{self, DeserializeSeed, Deserializer, SeqAccess, Visitor};
 /// The name by which our deserializer recognises the request for a shape.
 pub(super) const SHAPE_NAME: &str = "$refloat::text::Shape";
 
-/// What is seen of a node before it is decoded.
+/// The kind of a node before it is decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub enum Shape {
     Scalar,

@@ -44,7 +44,7 @@ pub(super) fn events(text: &str) -> impl Iterator<Item = Result<(Event<'_>, yaml
     Parser::new_from_str_with_options(text, options)
 }
 
-/// What YAML takes off the front of a value without a word: the `!` of `! test -e x`, the `&>` of `&>log true`.
+/// Reports prefixes that YAML silently strips from a value: the `!` of `! test -e x`, the `&>` of `&>log true`.
 pub(super) fn dropped(source: SourceId, text: &str) -> Vec<Diagnostic> {
     if !text.contains(['!', '&']) {
         return Vec::new();
@@ -313,7 +313,7 @@ impl<'a> Line<'a> {
         Self { start, text: line }
     }
 
-    /// Where the value of the line begins: behind dashes and the first `key: `.
+    /// Offset of the line's value, after dashes and the first `key: `.
     fn value_at(&self) -> usize {
         let mut at = self.text.len() - self.text.trim_start().len();
         while self.text[at..].starts_with("- ") {

@@ -99,7 +99,7 @@ pub fn split(tree: &Tree, keys: &[&str]) -> (Tree, Tree) {
     (Tree::new(Node::Map(with), tree.span), Tree::new(Node::Map(without), tree.span))
 }
 
-/// Where a map begins: its first key. A caret under a whole step would be a page long.
+/// The span of a map's first key. Underlining a whole step would fill a page.
 pub fn head(tree: &Tree) -> Span {
     tree.entries().first().map_or(tree.span, |(key, _)| key.span)
 }

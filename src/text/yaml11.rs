@@ -72,7 +72,7 @@ fn document(source: SourceId, text: &str) -> Result<Tree, Diagnostic> {
     }
 }
 
-/// What Ansible accepts where it expects a boolean.
+/// Parses a boolean as Ansible does.
 pub fn boolean(text: &str) -> Option<bool> {
     match text.to_ascii_lowercase().as_str() {
         "true" | "t" | "yes" | "y" | "on" | "1" => Some(true),

@@ -25,7 +25,7 @@ const SSH: u16 = 22;
 pub(super) struct Host {
     pub(super) address: String,
     pub(super) unreachable: bool,
-    /// What actions and probes see of it.
+    /// The host as actions and probes see it.
     pub(super) machine: Machine,
     ports: IndexMap<u16, PortState>,
     http: IndexMap<String, HttpResponse>,
@@ -33,7 +33,7 @@ pub(super) struct Host {
     commands: IndexMap<String, CommandResult>,
     refuses: OneOrMany<Sp<String>>,
     after: IndexMap<String, Times<HostDescription>>,
-    /// How often a step has succeeded here since it began.
+    /// Number of successes of each step on this host.
     times: HashMap<String, u32>,
     /// The units that are counted; one may have several parts.
     pub(super) counted: HashSet<UnitKey>,
@@ -182,7 +182,7 @@ impl Host {
         self.due.first().map(|(at, ..)| *at)
     }
 
-    /// What a port is like, seen from anywhere. Where something answers over http the port is open.
+    /// The state of a port, the same from every host. A port that serves HTTP is open.
     pub(super) fn port(&mut self, port: u16) -> PortState {
         if self.unreachable {
             return PortState::Silent;

@@ -28,7 +28,7 @@ use crate::transport::{
 /// The login user of simulated hosts.
 const LOGIN: &str = "ops";
 
-/// How the parts of a unit's work begin that prepare or clean up.
+/// Prefixes of the parts of a unit's work that prepare or clean up.
 const ASIDE: &[&str] = &["stage", "unstage"];
 
 pub(super) struct SimLink {

@@ -19,13 +19,13 @@ use crate::lab::sim::{Hosts, Simulated};
 /// The result of a case.
 #[derive(Debug)]
 pub struct CaseResult {
-    /// How the run ended.
+    /// The result of the run.
     pub closed: Closed,
     /// The state of the run.
     pub state: RunState,
     /// The simulated duration.
     pub took: Duration,
-    /// What was not as expected, one sentence each.
+    /// Unmet expectations, one sentence each.
     pub unmet: Vec<String>,
     /// Requests that the test does not describe, by host.
     pub unknown: Vec<(String, Vec<String>)>,

@@ -10,7 +10,7 @@ const TERMINALS: &[&str] = &["bash-session", "console", "sh-session", "shell-ses
 
 /// A block of commands for a shell.
 pub(super) struct Commands {
-    /// What follows its fence, such as `bash`.
+    /// The info string of the code fence, such as `bash`.
     pub info: String,
     /// Without prompts. Output has become comments.
     pub script: String,

@@ -26,7 +26,7 @@ pub struct Draft {
     pub yaml: String,
     /// The number of its `manual` steps.
     pub steps: usize,
-    /// How many of them are commands.
+    /// Number of steps that are commands.
     pub commands: usize,
     /// The names of its params.
     pub params: Vec<String>,

@@ -110,7 +110,7 @@ pub(super) fn read(page: &str) -> Outline {
     Outline { title, description, sections }
 }
 
-/// Where the long numbered lists begin that are in no other list and in no quote.
+/// Start offsets of the long numbered lists that are not nested in a list or quote.
 fn procedures(page: &str) -> HashSet<usize> {
     let (mut starts, mut depth, mut items) = (HashSet::new(), 0_usize, 0);
     for (event, range) in Parser::new_ext(page, Options::ENABLE_TABLES).into_offset_iter() {
@@ -133,7 +133,7 @@ fn procedures(page: &str) -> HashSet<usize> {
 
 struct Cutter<'a> {
     page: &'a str,
-    /// Where the text begins that is in no block yet.
+    /// Start offset of the text not yet assigned to a block.
     done: usize,
     /// The targets of its reference links, by label.
     links: IndexMap<String, String>,

@@ -16,7 +16,7 @@ const KEYWORDS: &str = "break continue else end endfor endif false nil print pri
 const USUAL: &str = "BASH_SOURCE DISPLAY EDITOR EUID HOME HOSTNAME IFS LANG LINENO LOGNAME NF NR OLDPWD OPTARG PAGER PATH \
     PIPESTATUS PPID PWD RANDOM REPLY SECONDS SHELL TERM TMPDIR UID USER";
 
-/// What the names of secrets end with.
+/// Name suffixes that mark a param as secret.
 const SECRETS: &[&str] = &[
     "_auth",
     "_pass",

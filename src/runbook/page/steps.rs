@@ -24,7 +24,7 @@ pub(super) enum Body {
     Prose(String),
     Commands {
         why: Option<String>,
-        /// What follows the fence.
+        /// The info string of the code fence.
         info: String,
         /// The variables that it reads, and that other steps set.
         foreign: Vec<String>,

@@ -76,7 +76,7 @@ fn values_of_a_file_are_taken_as_they_are() {
     assert!(typed(&limits("{ type: list }"), &Value::Null).is_err());
 }
 
-/// What YAML takes for a number is one only where a number is wanted.
+/// A YAML number stays a number only where the type expects one.
 #[test]
 fn a_value_of_a_file_is_what_stands_there() {
     for (kind, written, json) in [

@@ -14,7 +14,7 @@ use crate::template::{AnyText, Base, EvalError, EvalErrorKind, Read, ReadError, 
 
 use super::names::{Known, NameScope};
 
-/// What every value that the samples stand for is called.
+/// The host name used in samples.
 const SOME_HOST: &str = "a-host";
 
 /// Which of two samples: an expression may go another way with each.
@@ -116,7 +116,7 @@ impl Sort {
 pub(super) struct Outputs(HashMap<(String, String), Sort>);
 
 impl Outputs {
-    /// What a step gives. `each`: in a loop, where outputs become lists.
+    /// The output types of a step. `each`: in a loop, where outputs become lists.
     pub(super) fn of(step: &Step, each: bool, known: &Known<'_>) -> Self {
         let mut all = HashMap::new();
         if each {
@@ -245,7 +245,7 @@ pub(super) fn try_out(text: &dyn AnyText, known: &Known<'_>, place: &NameScope) 
     Ok(came_to)
 }
 
-/// What is null in a text where a list is empty, as it is written: `first params.names`.
+/// Finds an expression that is null when a list is empty, and returns it as written: `first params.names`.
 pub(super) fn null_of_nothing(
     text: &dyn AnyText,
     known: &Known<'_>,

@@ -145,8 +145,8 @@ impl Lints<'_> {
             .help(super::undo::how_to_add(step));
     }
 
-    /// What is undone goes newest first, so a service that is restarted by the undo of its restart reads what an earlier
-    /// step has not put back yet; and one that is not restarted goes on with what it has read.
+    /// Undo runs newest first, so undoing a restart restarts the service before an earlier step has restored its files. Without
+    /// a restart, the service keeps the configuration that it has loaded.
     fn early_restart(&self, runbook: &Runbook, step: &Step) {
         let again = |body: &Body| matches!(body, Body::Action(a) if a.key() == "service" && a.effect() == Effect::Once);
         let restart = step.undo.steps().find(|entry| again(&entry.body));

@@ -261,7 +261,7 @@ impl Check<'_> {
         }
     }
 
-    /// What a file beside the runbook holds; that it is not there is told.
+    /// Returns the content of a file beside the runbook, or reports it as missing.
     fn file(&self, name: &Sp<String>) -> Option<Arc<[u8]>> {
         let content = self.templates.files.get(&Templates::name_in(self.part, &name.value)).cloned();
         if content.is_none() {
@@ -294,7 +294,7 @@ impl Check<'_> {
         }
     }
 
-    /// Whatever touches a host says which.
+    /// A step that touches hosts must have `hosts`.
     fn whom(&self, step: &Step) {
         if step.touches_hosts() && step.hosts.is_none() {
             self.diags

@@ -21,7 +21,7 @@ use crate::text::Amount as Quantity;
 
 use super::kinds::{self, Sort};
 
-/// What a place in the runbook has: a host, a result.
+/// The context-dependent names available at a position: a host, a result.
 #[derive(Clone, Debug)]
 pub(super) struct NameScope {
     host: bool,
@@ -139,7 +139,7 @@ impl Wrong {
     }
 }
 
-/// How many hosts a selector means.
+/// The cardinality of a selector.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Count {
     /// Never more than one.
@@ -150,13 +150,13 @@ enum Count {
     NotKnown,
 }
 
-/// What is known so far.
+/// Names defined up to the current step.
 pub(super) struct Known<'a> {
     runbook: &'a Runbook,
     targets: IndexMap<String, Count>,
-    /// What the steps so far gave to several hosts, each its own: `step`, or of a part `step.output`.
+    /// Earlier outputs with a separate value for each of several hosts: `step`, or `step.output` for a part.
     many: HashSet<String>,
-    /// How many hosts targets have, where the inventory alone decides.
+    /// Host counts of the targets that depend only on the inventory.
     pub(super) sizes: IndexMap<String, usize>,
     /// The kinds of their outputs.
     pub(super) kinds: kinds::Outputs,

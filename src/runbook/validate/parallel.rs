@@ -34,7 +34,7 @@ fn group(group: &Step, members: &[Step], diags: &Diagnostics) {
     }
 }
 
-/// What a step has that needs the run to itself, and what to do.
+/// The feature that keeps a step from running in parallel, and a suggested fix.
 fn obstacle(step: &Step) -> Option<(&'static str, &'static str)> {
     let (of_part, failure) = match &step.body {
         Body::Use(uses) => (

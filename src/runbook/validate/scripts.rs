@@ -77,7 +77,7 @@ impl Check<'_> {
         }
     }
 
-    /// What a script has that its shell does not understand.
+    /// Finds bash syntax that the script's shell does not support.
     fn bash_syntax(&self, script: &ShellScript, shell: Option<&str>) -> Vec<Problem> {
         if !shell.map_or(self.hosts_have_sh, is_sh) {
             return Vec::new();

@@ -78,7 +78,7 @@ impl<'a> Selectors<'a> {
         }
     }
 
-    /// How many hosts the targets of the head have that the inventory alone decides.
+    /// Host counts of the declared targets that depend only on the inventory.
     pub(super) fn sizes(&self, runbook: &Runbook) -> IndexMap<String, usize> {
         let mut sizes = IndexMap::new();
         for (name, target) in &runbook.targets {
@@ -89,7 +89,7 @@ impl<'a> Selectors<'a> {
         sizes
     }
 
-    /// How many hosts a selector means, where the inventory alone decides; `sizes` are those of targets.
+    /// Host count of a selector, if it depends only on the inventory. `sizes` has the counts of targets.
     pub(super) fn size(&self, selector: &Selector, sizes: &IndexMap<String, usize>) -> Option<usize> {
         let known = |used: &str| !self.inventory.look_up(used).is_empty() || sizes.contains_key(used);
         let decided = !selector.is_broken() && selector.names().iter().all(|used| known(&used.value));
@@ -114,7 +114,7 @@ impl<'a> Selectors<'a> {
         self.targets.contains_key(name) && !self.fixed.contains(name)
     }
 
-    /// What is wrong stands for all hosts, so that it is reported once.
+    /// An invalid selector resolves to all hosts, so that it is reported only once.
     fn resolve(&self, selector: &Selector) -> Vec<HostName> {
         match selector.candidates(self, &|name| self.is_open(name)) {
             Ok(hosts) if !selector.is_broken() => hosts,

@@ -83,7 +83,7 @@ fn check_step(step: &Step, scope: Option<Span>, runbook: &Runbook, diags: &Diagn
 }
 
 impl super::Check<'_> {
-    /// What an `undo` list says, in the place of its step.
+    /// Checks an `undo` list in the scope of its step.
     pub(super) fn undo_list(&mut self, step: &Step, place: &super::NameScope) {
         for body in step.undo.steps().flat_map(|entry| std::iter::once(&entry.body).chain(&entry.besides)) {
             self.body(body, place);

@@ -86,7 +86,7 @@ pub(super) fn has_slash(reference: &Reference, known: &Known<'_>) -> bool {
     })
 }
 
-/// What to write instead of a field of an action's text: `parse` puts what it makes into `value`.
+/// Suggests a fix for a field access on an action's raw text: `parse` puts its result into `value`.
 pub(super) fn parsed_instead(error: &EvalError, known: &Known<'_>) -> Option<String> {
     let EvalErrorKind::NoFields { path, segment, .. } = &*error.kind else { return None };
     let (owner, _) = path.rsplit_once('.').filter(|(_, field)| matches!(*field, "body" | "stdout"))?;
@@ -95,7 +95,7 @@ pub(super) fn parsed_instead(error: &EvalError, known: &Known<'_>) -> Option<Str
         .then(|| format!("write `{owner}.value.{segment}`: `value` is what `parse: json` makes of the text"))
 }
 
-/// What to write instead of a reference to output that still has its final newline.
+/// Suggests a fix for a reference to output that still has its final newline.
 pub(super) fn without_newline(reference: &Reference, known: &Known<'_>) -> Option<String> {
     let ["outputs", step, name] = path(reference)[..] else { return None };
     let (step, written) = (known.runbook().step(step)?, reference.dotted());

@@ -58,7 +58,7 @@ pub(in crate::template) enum Escape {
     Regex,
 }
 
-/// What is inserted for a value that is known.
+/// Escapes a known value for insertion.
 pub(in crate::template) fn apply(escape: &Escape, value: &Value, written: &str) -> Result<String, Kind> {
     let shell = matches!(
         escape,
@@ -182,8 +182,8 @@ fn json_string(text: &str) -> String {
     format!("\"{}\"", inside_json(text))
 }
 
-/// What stands between the quotes. Also right inside of "…" in YAML, which takes JSON's escapes; the characters that
-/// YAML refuses or takes for line ends are written as escapes, which means the same in JSON.
+/// Escapes the content of a JSON string. Also valid inside "…" in YAML, which accepts JSON's escapes. Characters that YAML
+/// rejects or treats as line breaks are escaped too, which is harmless in JSON.
 fn inside_json(text: &str) -> String {
     let mut out = String::with_capacity(text.len() + 2);
     for c in text.chars() {

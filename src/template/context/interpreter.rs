@@ -22,7 +22,7 @@ impl Finding {
     }
 }
 
-/// How an interpreter takes its program.
+/// The way an interpreter receives its program.
 enum Takes {
     /// Behind a short option (or a long one): letters of it, its long form, letters of options with an argument.
     Option { code: &'static str, long: &'static [&'static str], with_argument: &'static str },
@@ -185,7 +185,7 @@ pub(in crate::template) fn lint(words: &[Word], piped: &[usize]) -> Vec<(usize, 
             }
         }
     }
-    // What runs is not known: take it for a shell.
+    // Treat an unknown program as a shell.
     if command.program().contains(HOLE) || command.program().starts_with('$') {
         let finding = Finding { program: "an unknown program".to_owned(), help: SHELL_HELP };
         found.extend(program_holes(&INTERPRETERS[0].takes, &words[1..]).map(|hole| (hole, finding.clone())));

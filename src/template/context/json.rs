@@ -6,7 +6,7 @@ use super::Escape;
 use super::machine::{Machine, Refusal, refused};
 use crate::template::problem::Problem;
 
-/// Where a JSON text is.
+/// Lexer state of a JSON text.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Json {
     mode: JsonState,

@@ -29,7 +29,7 @@ pub use shell_pasted::leftovers_of_argument;
 pub use shell_script::ShellScript;
 pub use shell_session::{SessionLine, is_command, is_for_another_program, session};
 
-/// What a text is.
+/// The language of a template, which decides its escaping.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Context {
     /// Data or words for people: values are inserted as they are.

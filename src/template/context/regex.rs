@@ -6,7 +6,7 @@ use super::Escape;
 use super::machine::{Machine, Refusal};
 use crate::template::problem::Problem;
 
-/// Where a regular expression is.
+/// Lexer state of a regular expression.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Regex {
     backslash: bool,

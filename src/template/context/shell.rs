@@ -79,7 +79,7 @@ pub(super) enum Until {
 #[derive(Default)]
 pub(super) struct Lexer {
     pub(super) items: Vec<Item>,
-    /// Where each item stands in the source.
+    /// Source offset of each item.
     pub(super) places: Vec<usize>,
     pub(super) at: usize,
     pub(super) depth: usize,
@@ -89,7 +89,7 @@ pub(super) struct Lexer {
     heredocs: Vec<Heredoc>,
     /// Something that shells read in different ways: behind it, no place is sure.
     doubt: Option<(Range<usize>, &'static str)>,
-    /// What can be read, and is better written in another way.
+    /// Warnings about valid but discouraged constructs.
     pub(super) habits: Vec<Problem>,
     /// The commands so far, each when it has ended.
     pub(super) simple: Vec<Simple>,
@@ -418,7 +418,7 @@ impl Lexer {
         (text, found)
     }
 
-    /// What begins with `$`. Gives back its text, and the values inside.
+    /// Lexes an expansion that begins with `$`. Returns its text and the values inside.
     fn dollar(&mut self, in_double: bool) -> Inside {
         let start = self.place();
         self.bash_expansion(in_double);

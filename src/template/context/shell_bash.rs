@@ -20,10 +20,10 @@ const BUILTINS: &str =
 const VARIABLES: &str = "BASHPID BASH_REMATCH BASH_SOURCE EPOCHSECONDS EUID FUNCNAME HOSTNAME OSTYPE PIPESTATUS RANDOM \
     SECONDS UID";
 
-/// How far the end of a construct is looked for, in characters.
+/// Lookahead limit for the end of a construct, in characters.
 const REACH: usize = 400;
 
-/// What to write in sh instead.
+/// sh replacements for bash constructs.
 const INSTEAD: &[(&str, &str)] = &[
     ("[[", "`[ … ]`"),
     ("((", "`[ \"$a\" -gt 1 ]` or `a=$((a + 1))`"),
@@ -142,7 +142,7 @@ fn in_words(command: &Simple) -> Option<(&Word, String)> {
 }
 
 impl ShellScript {
-    /// What sh does not understand. `is_set` knows the variables of the step's `env`.
+    /// Finds syntax that sh does not support. `is_set` tests for a variable in the step's `env`.
     pub fn bash_syntax(&self, is_set: &dyn Fn(&str) -> bool) -> Vec<Problem> {
         // it asks by itself which shell it has
         if self.source.contains("BASH_VERSION") {

@@ -11,7 +11,7 @@ use crate::template::problem::Problem;
 const PLAIN: &[&str] = &["echo", "printf", "yes", "seq", "true", ":"];
 
 impl ShellScript {
-    /// What is better written in another way.
+    /// Warnings about valid but discouraged constructs.
     pub fn habits(&self) -> Vec<Problem> {
         // the patterns of `case` have the same sign
         let pipes = !self.source.contains("pipefail") && !self.source.split_whitespace().any(|word| word == "case");

@@ -25,7 +25,7 @@ struct Leftover {
     code: &'static str,
     range: Range<usize>,
     message: String,
-    /// What to do first, if anything.
+    /// Advice to give first; may be empty.
     advice: String,
     instead: String,
 }
@@ -56,7 +56,7 @@ impl ShellScript {
 
     fn find_leftovers(&self) -> Vec<Problem> {
         let mut all = self.foreign_lines();
-        // nothing more is said of a line that has to go
+        // report nothing else on a line that must be removed
         let gone: Vec<_> = all.iter().map(|found| found.range.clone()).collect();
         let more = self.characters().chain(self.placeholders()).chain(self.line_breaks());
         let stays = |at: usize| !gone.iter().any(|line| line.contains(&at));

@@ -136,7 +136,7 @@ pub fn is_for_another_program(text: &str) -> bool {
         || is_among("alter explain grant insert select update vacuum with", &first)
 }
 
-/// What a command has left open at the end of a line.
+/// Constructs still open at the end of a line.
 #[derive(Default)]
 struct Open {
     quote: Option<char>,
@@ -202,7 +202,7 @@ impl Open {
 mod tests {
     use super::*;
 
-    /// What was typed.
+    /// The typed commands of a transcript.
     fn typed(text: &str) -> Option<String> {
         let command = |line| if let SessionLine::Typed { command, .. } = line { Some(command) } else { None };
         Some(session(text, false)?.into_iter().filter_map(command).collect::<Vec<_>>().join("\n"))

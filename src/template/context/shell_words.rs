@@ -8,13 +8,13 @@ pub(super) enum Piece {
     Char(char),
     /// A value outside of quotes.
     Hole(usize),
-    /// What stood inside of quotes or behind a backslash, and the values in it.
+    /// Quoted or backslash-escaped text, and the values in it.
     Quoted(String, Vec<usize>),
     /// `$x`, `$(…)`, and the values in it.
     Expansion(String, Vec<usize>),
 }
 
-/// What ends a word.
+/// The terminator of a word.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Delimiter {
     /// A blank.

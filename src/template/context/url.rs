@@ -7,7 +7,7 @@ use super::Escape;
 use super::machine::{Machine, Refusal, refused};
 use crate::template::problem::Problem;
 
-/// Where a URL is.
+/// Lexer state of a URL.
 #[derive(Clone, Debug)]
 pub(super) struct Url {
     part: Part,
@@ -77,7 +77,7 @@ impl Machine for Url {
     }
 
     fn insert(&mut self, _range: &Range<usize>, helper: Option<&'static str>) -> Result<Escape, Refusal> {
-        // What `url` has encoded is not encoded again.
+        // Do not encode the result of `url` twice.
         let encoded = matches!(helper, Some("url" | "url_path"));
         if std::mem::take(&mut self.open) > 0 {
             return Err(("a value inside a percent-encoded character", "write only the value: it is encoded for you"));

@@ -9,7 +9,7 @@ pub(in crate::template) struct Word {
     pub text: String,
     pub holes: Vec<usize>,
     pub quoted: bool,
-    /// Where it begins, in bytes of the source.
+    /// Byte offset in the source.
     pub at: usize,
 }
 

@@ -7,13 +7,13 @@ use super::Escape;
 use super::machine::{Machine, Refusal, refused};
 use crate::template::problem::Problem;
 
-/// Where a YAML text is.
+/// Lexer state of a YAML text.
 #[derive(Clone, Debug)]
 pub(super) struct Yaml {
     mode: YamlState,
     /// Column of the next character.
     column: i64,
-    /// How many `[` and `{` are open.
+    /// Number of open `[` and `{`.
     flow: u32,
     /// Column of the innermost key or dash: what a block scalar must be indented beyond.
     parent: i64,
@@ -23,12 +23,12 @@ pub(super) struct Yaml {
     blank: bool,
     /// The scalar so far is an anchor or a tag.
     property: bool,
-    /// How many dashes the line begins with.
+    /// Number of dashes at the start of the line.
     dashes: i64,
     inserted: Option<Range<usize>>,
     /// A value has just been inserted inside of '…'.
     quoted: Option<Range<usize>>,
-    /// How many lines of '…' have ended.
+    /// Number of line breaks inside '…'.
     lines: u32,
 }
 
@@ -106,7 +106,7 @@ impl Yaml {
         self.column = if c == '\n' { 0 } else { self.column + 1 };
     }
 
-    /// Where no quote is open.
+    /// Advances by one character outside of quotes.
     fn outside(&mut self, mode: YamlState, c: char) -> YamlState {
         let may_begin = matches!(mode, YamlState::Gap | YamlState::AfterScalar);
         match (mode, c) {
@@ -185,7 +185,7 @@ impl Machine for Yaml {
     fn insert(&mut self, range: &Range<usize>, _helper: Option<&'static str>) -> Result<Escape, Refusal> {
         let blank = std::mem::replace(&mut self.blank, false);
         let mode = match self.mode {
-            // Where the block scalar has ended a value may begin.
+            // A value may begin after the end of a block scalar.
             YamlState::BlockIndent if self.column <= self.parent => YamlState::Gap,
             mode => mode,
         };

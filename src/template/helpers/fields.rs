@@ -5,7 +5,7 @@ use crate::template::error::{EvalError, EvalErrorKind as Kind};
 use crate::template::scope::{ReadError, instead_of};
 use crate::template::value::Value;
 
-/// What a path leads to in one item.
+/// The result of following a path in one item.
 enum Field {
     There(Value),
     /// The item is null, or something on the way is.
@@ -40,8 +40,8 @@ impl Field {
     }
 }
 
-/// What a path leads to in a map, a list or a host. Null stays null, and a key that is not there is null: this is how one
-/// asks for what may be missing. A key that is there in another spelling is not missing, though.
+/// Follows a path in a map, a list or a host. Null and missing keys yield null, so this reads optional values. A key that
+/// exists in another spelling does not count as missing.
 pub(super) fn get(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     if !matches!(args[0], Value::Null | Value::Map(_) | Value::List(_) | Value::Host(_)) {
         return Err(Fault::Argument(0, "a map"));
@@ -51,7 +51,7 @@ pub(super) fn get(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     if is_optional { Field::of(found).map(Field::or_null) } else { or_null(found, path) }
 }
 
-/// What was found at a path, or null if it is missing and not misspelled.
+/// The value found at a path, or null if it is missing and not misspelled.
 pub(in crate::template) fn or_null(found: Result<Value, EvalError>, path: &str) -> Result<Value, Fault> {
     let field = Field::of(found)?;
     if let Some((name, known)) = field.missing()

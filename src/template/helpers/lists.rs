@@ -92,7 +92,7 @@ struct Lookup<'a> {
     words: Option<HashSet<Word<'a>>>,
 }
 
-/// What equals only its own kind, and only with the same hash.
+/// A hashable value that can only equal values of its own type.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Word<'a> {
     Text(&'a str),

@@ -17,7 +17,7 @@ pub(in crate::template) enum Lazy {
     Each(Loop),
 }
 
-/// What becomes of the answers for the items of a list.
+/// The way a loop combines the results for its items.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::template) enum Loop {
     All,

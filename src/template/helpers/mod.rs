@@ -59,7 +59,7 @@ impl std::fmt::Debug for Helper {
 
 type Values = fn(&Cx<'_>, &[Value]) -> Result<Value, Fault>;
 
-/// How a helper is evaluated.
+/// The evaluation strategy of a helper.
 #[derive(Clone, Copy)]
 pub(super) enum Evaluation {
     /// Its arguments first.
@@ -68,7 +68,7 @@ pub(super) enum Evaluation {
     Lazy(Lazy),
 }
 
-/// What a value that is not known means to a helper.
+/// A helper's treatment of unknown values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Unknown {
     /// Anywhere in an argument: the result is not known either.
@@ -79,14 +79,14 @@ pub(super) enum Unknown {
     Own,
 }
 
-/// What helpers may use besides their arguments.
+/// Context available to helpers besides their arguments.
 pub(super) struct Cx<'a> {
     pub scope: &'a dyn Scope,
     /// Follows a literal path from a value.
     pub walk: &'a dyn Fn(&Value, &str) -> Result<Value, EvalError>,
     /// The compiled pattern, when it is a literal.
     pub regex: Option<&'a regex::Regex>,
-    /// Where an argument comes from.
+    /// The origin of the argument at an index.
     pub origin: &'a dyn Fn(usize) -> Origin,
 }
 

@@ -136,7 +136,7 @@ fn parsed<T: FromStr<Err = ScalarError>>(args: &[Value]) -> Result<T, Fault> {
     text_arg(args, 0)?.trim().parse().map_err(|error: ScalarError| bad(error.to_string()))
 }
 
-/// How many seconds have passed since a time: a text as of RFC 3339, or seconds since 1970.
+/// Seconds elapsed since a time, given in RFC 3339 or as seconds since 1970.
 pub(super) fn ago(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     let then = match &args[0] {
         Value::Str(s) => s
@@ -152,7 +152,7 @@ pub(super) fn ago(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     Ok((cx.scope.now().0.saturating_sub(then).div_euclid(1000)).into())
 }
 
-/// How many of so many are a majority.
+/// The smallest majority of a count, or of a list's length.
 pub(super) fn majority(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     let of = match &args[0] {
         Value::Int(n) if *n >= 0 => *n,

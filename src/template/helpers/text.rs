@@ -35,7 +35,7 @@ pub(super) fn replace(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     Ok(all.replace(from, to).into())
 }
 
-/// With spaces behind it, for columns. What is longer stays whole, one space behind it.
+/// Pads with trailing spaces, for columns. A longer value stays whole and gets one space.
 pub(super) fn pad(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     let text = args[0].to_text().ok_or(Fault::Argument(0, "a string or a number"))?;
     let Value::Int(width) = args[1] else { return Err(Fault::Argument(1, "a whole number")) };
@@ -79,7 +79,7 @@ pub(super) fn base64(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     Ok(STANDARD.encode(text_arg(args, 0)?).into())
 }
 
-/// A part of a text, or an element of a list. What is left of a cut text can still say yes.
+/// Tests for a substring or a list element. A match in the remainder of a truncated string still counts.
 pub(super) fn contains(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     if let (Value::Unknown(UnknownReason::Cut { left, .. }), Value::Str(_)) = (&args[0], &args[1])
         && left.contains(needle(args)?)

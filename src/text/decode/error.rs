@@ -9,7 +9,7 @@ use crate::base::diag::Diagnostic;
 use crate::base::span::Span;
 use crate::text::tree::{Node, Tree};
 
-/// What is wrong, and where it was noticed. The innermost node that saw it is the one that counts.
+/// A decoding error and its node. The innermost node that saw the error wins.
 #[derive(Debug)]
 pub(super) struct Error(Box<Inner>);
 
@@ -33,13 +33,13 @@ enum What {
     Custom(String),
 }
 
-/// What follows from an error.
+/// The node to drop and the diagnostic to report for an error.
 pub(super) struct Parts {
     /// The node that cannot be decoded as it is.
     pub(super) node: NodeId,
     /// The required key that it misses.
     pub(super) missing: Option<&'static str>,
-    /// What to report; `None` for a consequence.
+    /// `None` if the error only follows from an earlier one.
     pub(super) finding: Option<Diagnostic>,
 }
 
@@ -107,7 +107,7 @@ impl Error {
         self
     }
 
-    /// What misses a key is shown by its first key, not as a whole.
+    /// A missing key is reported at the first key of its map, not at the whole map.
     fn spot(&self, tree: &Tree) -> Span {
         match (&self.0.what, &tree.value) {
             (What::Missing(_), Node::Map(entries)) => {

@@ -31,7 +31,7 @@ pub(super) struct State<'a> {
     filled: RefCell<HashSet<(NodeId, &'static str)>>,
     /// Keys of another vocabulary that shares the map at the root.
     beside: Option<(NodeId, &'a [&'a str])>,
-    /// What is reported already: rounds see the same unknown keys again.
+    /// Diagnostics already reported: each round sees the same unknown keys again.
     seen: RefCell<HashSet<(Span, String)>>,
     found: RefCell<Vec<Diagnostic>>,
     /// Keys that were meant by unknown ones: they are not missing as well.

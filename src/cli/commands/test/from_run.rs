@@ -14,7 +14,7 @@ use crate::plan;
 pub struct TestFromRun {
     pub run: RunId,
     pub text: String,
-    /// How the run went.
+    /// The state of the original run.
     pub state: RunState,
 }
 
