@@ -35,7 +35,7 @@ pub enum Wants {
         limits: Box<Limits>,
         /// The answer when nobody can be asked, or nothing is typed.
         default: Option<Value>,
-        /// Overrides for these, resolved when the question is asked.
+        /// Expressions for `values` and `default`, resolved when the question is asked.
         found: Box<Found>,
     },
     /// `manual`: it was done; the step's `done_when` may see that by itself.

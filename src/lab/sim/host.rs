@@ -33,7 +33,7 @@ pub(super) struct Host {
     commands: IndexMap<String, CommandResult>,
     refuses: OneOrMany<Sp<String>>,
     after: IndexMap<String, Times<HostDescription>>,
-    /// Number of successes of each step on this host.
+    /// Number of successes of each step on this host since the step began.
     times: HashMap<String, u32>,
     /// The units that are counted; one may have several parts.
     pub(super) counted: HashSet<UnitKey>,
