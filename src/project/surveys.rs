@@ -146,7 +146,7 @@ impl SurveyCheck {
             match survey {
                 Some(survey) => runbook::validate_survey(proposal, survey, sources, diags),
                 None => {
-                    drop(diags.error("not-a-runbook", proposal.survey.span, format!("{} is invalid", file.display())))
+                    diags.error("not-a-runbook", proposal.survey.span, format!("{} is invalid", file.display()));
                 }
             }
         }
