@@ -1,4 +1,4 @@
-.PHONY: help demo drills outages outages-red worlds test test-slow test-all lint install-test release-test reworded fuzz campaign kills controllers bench rebuilds picture screenshots build static deb image
+.PHONY: help demo drills outages outages-red quorums quorums-red worlds test test-slow test-all lint install-test release-test reworded fuzz campaign kills controllers bench rebuilds picture screenshots build static deb image
 
 help: ## shows this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile
@@ -14,6 +14,12 @@ outages: ## 300 generated outages, counted by verdict; SYSTEM= (consul), N=, SEE
 
 outages-red: ## takes three safeguards out of the runbooks, one at a time; an outage must go red for each
 	@sh tests/scripts/outages-red.sh
+
+quorums: ## checks the advice on quorums against a model, on up to five servers; PIECES='4:1' for servers:complications
+	@sh tests/scripts/quorums.sh
+
+quorums-red: ## plants ten mistakes in a copy of that reasoning, one at a time; the model must go red for each
+	@sh tests/scripts/quorums.sh red
 
 worlds: ## the recoveries of Consul on hosts as real fleets have them; ONLY=NAME,..., JOBS=N labs at once
 	@sh tests/scripts/worlds.sh

@@ -41,6 +41,7 @@ macro_rules! actions {
 }
 
 actions! {
+    causes,
     copy,
     directory,
     download,
@@ -52,6 +53,7 @@ actions! {
     note,
     pause,
     set_permissions,
+    quorum,
     reboot,
     run,
     service,

@@ -12,6 +12,20 @@ forms! {
     ProbeCommand, "command-probe" => |g| either(&g.subschema_for::<probe::CommandFields>());
     /// A URL or its long form.
     ProbeHttp, "http-probe" => |g| either(&g.subschema_for::<probe::RequestFields>());
+    /// The subject of `launch`, or its long form.
+    Launch, "launch-probe" => |g| either(&g.subschema_for::<probe::fact::LaunchFields>());
+    /// The subject of `settings`, or its long form.
+    Settings, "settings-probe" => |g| either(&g.subschema_for::<probe::fact::SettingsFields>());
+    /// The subject of `volume`, or its long form.
+    Volume, "volume-probe" => |g| either(&g.subschema_for::<probe::fact::VolumeFields>());
+    /// The subject of `certificate`, or its long form.
+    Certificate, "certificate-probe" => |g| either(&g.subschema_for::<probe::fact::CertificateFields>());
+    /// The subject of `last_exit`, or its long form.
+    LastExit, "last-exit-probe" => |g| either(&g.subschema_for::<probe::fact::LastExitFields>());
+    /// The subject of `raft_log`, or its long form.
+    RaftLog, "raft-log-probe" => |g| either(&g.subschema_for::<probe::fact::RaftLogFields>());
+    /// The subject of `etcd_log`, or its long form.
+    EtcdLog, "etcd-log-probe" => |g| either(&g.subschema_for::<probe::fact::EtcdLogFields>());
     /// A product whose API is found by its own variables.
     Api, "api" => |_| json_schema!({ "enum": reach::names().collect::<Vec<_>>() });
     /// A port, or `address:port`.

@@ -31,7 +31,7 @@ pub struct Diagnoser<'a> {
 pub struct Diagnosis {
     /// The findings of each survey.
     pub findings: Vec<Findings>,
-    /// The recoveries that fit, mildest first.
+    /// The recoveries that fit, by survey: each after those that it waits for, and of each the mildest first.
     pub fits: Vec<Fit>,
     pub warnings: Vec<String>,
 }
@@ -75,6 +75,7 @@ pub fn applicable(area: Option<&str>, diagnoser: &Diagnoser<'_>) -> (Result<Vec<
 pub struct Fit {
     /// The position of its survey.
     pub survey: usize,
+    survey_name: String,
     pub recovery: Rc<Recovery>,
     pub proposed: Proposed,
     pub made: Made,
@@ -115,12 +116,20 @@ impl Diagnoser<'_> {
             match book.diagnose[position].evaluate(&read[survey].0, &book.params, params) {
                 Ok(None) => {}
                 Ok(Some(proposed)) => match self.plan(&recovery.file, &proposed.params) {
-                    Ok(made) => fits.push(Fit { survey, recovery: Rc::clone(recovery), proposed, made }),
+                    Ok(made) => {
+                        let (survey_name, recovery) = (surveys[survey].name.clone(), Rc::clone(recovery));
+                        fits.push(Fit { survey, survey_name, recovery, proposed, made });
+                    }
                     Err(error) => warn(error.message),
                 },
                 Err(error) => warn(error.to_string()),
             }
         }
+        // services that need not wait keep the order of their mildest recoveries
+        let order: Vec<usize> = fits.iter().map(|fit| fit.survey).collect();
+        fits.sort_by_cached_key(|fit| {
+            (findings[fit.survey].turn(&findings), order.iter().position(|survey| *survey == fit.survey))
+        });
         Diagnosis { findings, fits, warnings }
     }
 
@@ -154,6 +163,7 @@ impl Fit {
             }
         }
         Recommendation {
+            survey: self.survey_name.clone(),
             runbook,
             params,
             does: self.proposed.does.clone(),
@@ -167,7 +177,9 @@ impl Diagnosis {
     /// The view, with commands for these inventories. Unless all runbooks took part, it cannot say "healthy".
     pub fn view(&self, inventory: &[String], duties: Vec<DutyView>, is_complete: bool) -> DiagnosisView {
         let recommended = self.fits.iter().map(|fit| fit.recommendation(inventory)).collect();
-        let mut view = DiagnosisView::new(self.findings.clone(), duties, recommended);
+        let mut findings = self.findings.clone();
+        findings.sort_by_cached_key(|one| one.turn(&self.findings));
+        let mut view = DiagnosisView::new(findings, duties, recommended);
         if !is_complete && view.state == Health::Healthy {
             view.state = Health::Unknown;
             report::INCOMPLETE.clone_into(&mut view.summary);

@@ -13,7 +13,7 @@ use super::run::{Closed, Opened, Resumed};
 use super::unit::{Phase, Stream, Unit, UnitStart};
 use crate::base::clock::Timestamp;
 use crate::base::digest::Digest;
-use crate::base::ids::UnitKey;
+use crate::base::ids::{RunId, UnitKey};
 use crate::base::reason::Reason;
 use crate::base::secret::{Redacted, RedactedJson};
 
@@ -210,8 +210,16 @@ pub enum EventKind {
     },
     /// Something that must still be done on a host that could not be reached.
     DutyOpened { step: String, host: String, reason: Redacted },
-    /// It was carried out, or (`done` is false) a person says with a reason that it need not be.
-    DutyClosed { step: String, host: String, by: String, reason: Redacted, done: bool },
+    /// It was carried out, or (`done` is false) it need not be: a person says so, or a later run has replaced it.
+    DutyClosed {
+        step: String,
+        host: String,
+        by: String,
+        reason: Redacted,
+        done: bool,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        replaced_by: Option<RunId>,
+    },
     /// The run ended. Only [`EventKind::RunResumed`] and the notes of people may follow.
     RunClosed(Box<Closed>),
 }

@@ -38,7 +38,7 @@ pub use outcome::{Forecast, Outcome, SkipReason, StepOutcome};
 pub use question::Question;
 pub use question_key::{QuestionKey, QuestionKind};
 pub use records::{Duty, DutyEnd, Foreseen, HostStatus, Left, Matched, Recovery};
-pub use run::{Closed, Commit, Mode, Opened, Origin, PlannedStep, Resumed, Verdict};
+pub use run::{Closed, Commit, HeldLocks, Mode, Opened, Origin, PlannedStep, Resumed, Verdict};
 pub use state::RunState;
 pub use step::{Opening, Output, Stage, StepState, UnitEnd, UnitState};
 pub use unit::{Phase, Stream, Unit, UnitStart};

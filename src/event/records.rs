@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use super::outcome::Forecast;
 use super::run::Closed;
 use super::unit::Unit;
+use crate::base::clock::Timestamp;
+use crate::base::ids::RunId;
 use crate::base::reason::Reason;
 use crate::base::secret::Redacted;
 
@@ -58,20 +60,23 @@ pub struct Duty {
     pub host: String,
     /// Why it was not done.
     pub reason: Redacted,
+    /// When a resume left it. None: the first process of the run did.
+    pub since: Option<Timestamp>,
     /// None: it is still open.
     pub end: Option<DutyEnd>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DutyEnd {
-    /// Whether it was carried out, rather than waived by a person.
+    /// Whether it was carried out, rather than waived or replaced.
     pub done: bool,
     pub by: String,
     pub reason: Redacted,
+    pub replaced_by: Option<RunId>,
 }
 
 impl Duty {
-    /// `open`, `done`, or `closed` by a person.
+    /// `open`, `done`, or `closed` by a person or a later run.
     pub fn state(&self) -> &'static str {
         match &self.end {
             None => "open",
@@ -83,6 +88,16 @@ impl Duty {
     /// As people name it: `consul-3/fence`.
     pub fn name(&self) -> String {
         format!("{}/{}", self.host, self.step)
+    }
+
+    /// The later run that has replaced it.
+    pub fn replaced_by(&self) -> Option<&RunId> {
+        self.end.as_ref()?.replaced_by.as_ref()
+    }
+
+    /// Whether a person means it by this word: its host, or its name.
+    pub fn is_called(&self, word: &str) -> bool {
+        self.host == word || self.name() == word
     }
 
     /// Whether the duty includes this step on this host.

@@ -56,6 +56,23 @@ pub struct Opened {
     /// The findings of the runbook's survey before this check.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub diagnosis: Option<Diagnosed<Redacted>>,
+    /// The named locks of a run on real hosts, if it has any. Earlier versions did not record them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub locks: Option<HeldLocks>,
+}
+
+/// The named locks of a run. Runs that share one on the same inventory work on the same service.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HeldLocks {
+    /// The name of the inventory: two of them may use the same names for locks and hosts.
+    pub inventory: Redacted,
+    pub names: Vec<Redacted>,
+}
+
+impl HeldLocks {
+    pub fn overlaps(&self, other: &Self) -> bool {
+        self.inventory == other.inventory && self.names.iter().any(|name| other.names.contains(name))
+    }
 }
 
 /// The files that a run was planned from, as whole paths on the controller.

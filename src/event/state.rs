@@ -9,9 +9,7 @@
 //! | `step_opened` | the step is not open in this phase |
 //! | `units_started` | mode `run`; step open in that phase; key right and new; the previous attempt ended |
 //! | `log_noted` | the run is not closed |
-//! | `cursor_taken`, `unit_output` | the unit is started and not ended |
-//! | `unit_ended` | the unit is started and not ended |
-//! | `unit_marked` | the unit is started, and not ended or ended `unknown` |
+//! | `cursor_taken`, `unit_output`, `unit_ended`, `unit_marked` | the unit is started, and not ended or ended `unknown` |
 //! | `unit_foreseen` | mode `check`, step open |
 //! | `asked` | the step was opened, no question of it is open |
 //! | `answered` | a question of the step is open |
@@ -175,6 +173,7 @@ impl RunState {
                     items: *items,
                     opened: at,
                     stage: Stage::Open,
+                    reopened: None,
                     units: Vec::new(),
                     by_item: HashMap::new(),
                     openings: Vec::new(),
@@ -304,19 +303,12 @@ impl RunState {
                 self.left.push(Left { step, host, reason: reason.clone(), pass: pass.clone() });
             }
             EventKind::StepClosed { step, phase, outcome, reads: _ } => self.close_step(at, step, *phase, outcome)?,
-            EventKind::DutyOpened { step, host, reason } => {
-                self.known(step)?;
-                if self.owed.contains_key(&(step.clone(), host.clone())) {
-                    return Err(Illegal::DutyOpen { step: step.clone(), host: host.clone() });
-                }
-                let duty = Duty { step: step.clone(), host: host.clone(), reason: reason.clone(), end: None };
-                self.owed.insert((step.clone(), host.clone()), self.duties.len());
-                self.duties.push(duty);
-            }
-            EventKind::DutyClosed { step, host, by, reason, done } => {
+            EventKind::DutyOpened { step, host, reason } => self.open_duty(at, step, host, reason)?,
+            EventKind::DutyClosed { step, host, by, reason, done, replaced_by } => {
                 let duty = self.owed.remove(&(step.clone(), host.clone())).map(|place| &mut self.duties[place]);
                 let duty = duty.ok_or_else(|| Illegal::NoDuty { step: step.clone(), host: host.clone() })?;
-                duty.end = Some(DutyEnd { done: *done, by: by.clone(), reason: reason.clone() });
+                let (by, reason, replaced_by) = (by.clone(), reason.clone(), replaced_by.clone());
+                duty.end = Some(DutyEnd { done: *done, by, reason, replaced_by });
                 if *done {
                     self.needs_proof();
                 }
@@ -332,6 +324,29 @@ impl RunState {
                     self.ended = Some(at);
                 }
             }
+        }
+        Ok(())
+    }
+
+    /// Opens a duty. One that was replaced is the same duty again.
+    fn open_duty(&mut self, at: Timestamp, step: &str, host: &str, reason: &Redacted) -> Result<(), Illegal> {
+        self.known(step)?;
+        let (step, host) = (step.to_owned(), host.to_owned());
+        if self.owed.contains_key(&(step.clone(), host.clone())) {
+            return Err(Illegal::DutyOpen { step, host });
+        }
+        let is_same = |duty: &Duty| duty.replaced_by().is_some() && duty.step == step && duty.host == host;
+        // only a later process can meet a replaced duty
+        let replaced = self.sessions.last().and_then(|_| self.duties.iter().position(is_same));
+        let since = match replaced {
+            Some(place) if self.is_in_duty() => self.duties[place].since,
+            _ => self.sessions.last().map(|_| at),
+        };
+        self.owed.insert((step.clone(), host.clone()), replaced.unwrap_or(self.duties.len()));
+        let duty = Duty { step, host, reason: reason.clone(), since, end: None };
+        match replaced {
+            Some(place) => self.duties[place] = duty,
+            None => self.duties.push(duty),
         }
         Ok(())
     }
@@ -387,7 +402,9 @@ impl RunState {
         known.open(opening);
         known.items = opened.items.or(known.items);
         known.opened = opened.opened;
-        known.stage = Stage::Open;
+        if let Stage::Closed { outcome, .. } = std::mem::replace(&mut known.stage, Stage::Open) {
+            known.reopened = Some((outcome, self.units.len()));
+        }
         Ok(())
     }
 

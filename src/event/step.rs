@@ -31,6 +31,8 @@ pub struct StepState {
     /// When it was opened last.
     pub opened: Timestamp,
     pub stage: Stage,
+    /// How it had ended before it was last opened again, and how many units the run had at that opening.
+    pub reopened: Option<(StepOutcome, usize)>,
     /// The units started for it, in order.
     pub units: Vec<UnitKey>,
     /// `units`, by item.

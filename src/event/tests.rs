@@ -55,6 +55,7 @@ fn opened(mode: Mode) -> EventKind {
         folder: None,
         from: None,
         diagnosis: None,
+        locks: None,
         drill: false,
     }))
 }
@@ -217,6 +218,7 @@ fn a_whole_run_folds() {
             by: "ada".into(),
             reason: text("scrapped"),
             done: false,
+            replaced_by: None,
         },
         close(Verdict::Recovered),
     ])
@@ -252,8 +254,14 @@ fn each_illegal_transition_is_refused_and_changes_nothing() {
     let output = || EventKind::UnitOutput { key, stream: Stream::Stderr, blob: blob(), omitted: 1, tail: text("") };
     let forecast =
         || EventKind::UnitForeseen { unit: a.clone(), forecast: Forecast::Holds, perhaps: None, sends: None };
-    let duty_closed =
-        || EventKind::DutyClosed { step: step(), host: "a".into(), by: "ada".into(), reason: text(""), done: true };
+    let duty_closed = || EventKind::DutyClosed {
+        step: step(),
+        host: "a".into(),
+        by: "ada".into(),
+        reason: text(""),
+        done: true,
+        replaced_by: None,
+    };
     let duty_opened = || EventKind::DutyOpened { step: step(), host: "a".into(), reason: text("") };
     let table = [
         (vec![opened(Mode::Run), opened(Mode::Run)], Illegal::OpenedTwice),
@@ -562,6 +570,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
                 by: name,
                 reason: one,
                 done: n.is_multiple_of(2),
+                replaced_by: None,
             },
             22 => close(Verdict::NeedsAttention),
             23 => EventKind::NoReturn { step: name.clone(), host: name, seen: one },

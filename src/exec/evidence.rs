@@ -46,8 +46,11 @@ pub(super) fn asks(
     asked.filter_map(|(name, probe)| Some((name.clone(), redactor.redact(probe.request(&view)?)))).collect()
 }
 
-/// Returns the values that a pick reads, by candidate host.
-pub(super) fn read_by(redactor: &Redactor, at: &Place, pick: &Pick) -> RedactedJson {
+/// Returns the values that a pick reads, by candidate host; none for a sensitive step.
+pub(super) fn read_by(redactor: &Redactor, at: &Place, step: &Step, pick: &Pick) -> RedactedJson {
+    if step.sensitive {
+        return RedactedJson::default();
+    }
     let mut all = Values::new();
     for host in at.scope.resolve(&pick.from).unwrap_or_default() {
         let mut values = Values::new();

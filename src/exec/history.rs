@@ -45,6 +45,7 @@ impl History {
             folder: None,
             from: None,
             diagnosis: None,
+            locks: None,
             drill: false,
         };
         let kind = EventKind::RunOpened(Box::new(opened));

@@ -53,6 +53,7 @@ pub(super) fn hear(log: &RunLog) -> Recorder {
                 json!({ "port": address, "state": state })
             }
             Request::Page(url, status, body) => json!({ "url": url, "status": status, "body": body }),
+            Request::Fact(name, result) => json!({ "fact": name, "result": result }),
         };
         log.transcribe(|after, secret| {
             let told = if secret { without_words(told) } else { told };
@@ -63,7 +64,7 @@ pub(super) fn hear(log: &RunLog) -> Recorder {
 
 /// Blanks the input and output of an entry, and keeps the request and its status.
 fn without_words(mut told: Value) -> Value {
-    for said in ["stdout", "stderr", "body", "stdin"] {
+    for said in ["stdout", "stderr", "body", "stdin", "result"] {
         if let Some(words) = told.get_mut(said) {
             *words = "".into();
         }

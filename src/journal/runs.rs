@@ -5,12 +5,20 @@ use super::error::JournalError;
 use super::history::{RunSummary, decode};
 use super::pack;
 use crate::base::ids::RunId;
-use crate::event::{Event, EventKind, Opened};
+use crate::event::{Duty, Event, EventKind, Opened};
+
+const DUTY_OPENED: &str = "\"event\":\"duty_opened\"";
 
 impl Journal {
     /// The runs that still owe something to a host, newest first, at most `limit`.
     pub async fn owing(&self, limit: usize) -> Result<Vec<RunSummary>, JournalError> {
-        self.having("\"event\":\"duty_opened\"", limit, |run| run.state.open_duties().next().is_some()).await
+        self.having(DUTY_OPENED, limit, |run| run.state.open_duties().next().is_some()).await
+    }
+
+    /// The runs with duties that are open or replaced, newest first.
+    pub async fn owing_or_replaced(&self) -> Result<Vec<RunSummary>, JournalError> {
+        let counts = |duty: &Duty| duty.end.is_none() || duty.replaced_by().is_some();
+        self.having(DUTY_OPENED, usize::MAX, |run| run.state.duties().iter().any(counts)).await
     }
 
     /// The runs that went on after their first process, newest first.

@@ -78,6 +78,7 @@ fn opened(name: &str) -> Opened {
         folder: None,
         from: None,
         diagnosis: None,
+        locks: None,
         drill: false,
     }
 }

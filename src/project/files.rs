@@ -14,6 +14,14 @@ const CONFIG: &str = "refloat.yaml";
 const SERVER: &str = "serve.yaml";
 /// File suffix of a part.
 const PART: &str = ".part.yaml";
+/// The folder for the parts of an area.
+const PARTS: &str = "parts";
+/// The folder for its scripts, and other files that are sent.
+const SCRIPTS: &str = "scripts";
+/// The folder for its tests and drills.
+const TESTS: &str = "tests";
+/// File suffixes, and the folders that may hold such files below their area.
+const BELOW: [(&str, &str); 3] = [(PART, PARTS), (".test.yaml", TESTS), (".drill.yaml", TESTS)];
 /// The file of a kit, in its folder.
 const KIT: &str = "kit.yaml";
 /// Keys that only the settings of the server have.
@@ -155,6 +163,39 @@ fn walk(folder: &Path, files: &mut Vec<PathBuf>) {
     }
 }
 
+/// The places of a file: where it is named, and for a part, test or drill also in the folder for its kind below that.
+fn places(file: PathBuf) -> Vec<PathBuf> {
+    let name = file.file_name().unwrap_or_default();
+    let below = BELOW.iter().find(|(ending, _)| name.to_string_lossy().ends_with(ending));
+    let below = below.map(|(_, folder)| file.with_file_name(folder).join(name));
+    std::iter::once(file).chain(below).collect()
+}
+
+/// The test or drill of a runbook, by its ending: beside it, or in the folder `tests` there.
+pub fn companion(runbook: &Path, ending: &str) -> Option<PathBuf> {
+    places(runbook.with_extension(ending)).into_iter().find(|file| text::is_file(file))
+}
+
+/// The place for the test or drill of a new runbook: the folder `tests` if its area has one, unless the file lies beside it.
+pub fn new_companion(runbook: &Path, ending: &str) -> PathBuf {
+    let in_folder =
+        || places(runbook.with_extension(ending)).into_iter().rfind(|file| file.parent().is_some_and(Path::is_dir));
+    companion(runbook, ending).or_else(in_folder).unwrap_or_else(|| runbook.with_extension(ending))
+}
+
+/// The place of a file of `parts`, `scripts` or `tests` in an area without these folders. A file there is found first.
+pub fn flat(file: &Path) -> Option<PathBuf> {
+    let folder = file.parent().filter(|folder| [PARTS, SCRIPTS, TESTS].iter().any(|name| folder.ends_with(name)))?;
+    Some(folder.with_file_name(file.file_name()?))
+}
+
+/// The file that a runbook or part sends: beside it, in its area, or in the folder `scripts` there.
+pub(super) fn find_sent(from: &Path, name: &str) -> Option<PathBuf> {
+    let folder = from.parent()?;
+    let area = folder.parent().filter(|_| folder.ends_with(PARTS)).unwrap_or(folder);
+    [folder.join(name), area.join(name), area.join(SCRIPTS).join(name)].into_iter().find(|file| text::is_file(file))
+}
+
 /// Finds a runbook, test or drill by its file, or by its name in the folder `runbooks` and among the built-in ones.
 pub fn find(path: &Path, ending: &str) -> PathBuf {
     let whole = |folder: &Path| {
@@ -163,7 +204,8 @@ pub fn find(path: &Path, ending: &str) -> PathBuf {
         PathBuf::from(named)
     };
     let built_in = Path::new(built_in::ROOT);
-    let mut named = [whole(Path::new("")), whole(built_in), built_in.join(path)].into_iter();
+    let mut named =
+        [path.to_owned(), whole(Path::new("")), whole(built_in), built_in.join(path)].into_iter().flat_map(places);
     let there = path.exists() || text::is_file(path);
     if there { None } else { named.find(|file| text::is_file(file)) }.unwrap_or_else(|| path.to_owned())
 }
@@ -191,16 +233,16 @@ pub fn find_runbook(from: &Path, name: &Sp<String>, what: &str, diags: &Diagnost
 pub(super) fn find_part(from: &Path, name: &Sp<String>, diags: &Diagnostics) -> Option<PathBuf> {
     let file = format!("{}{PART}", name.value);
     let found = if built_in::is_below(from) {
-        Some(Path::new(built_in::ROOT).join("runbooks").join(&file))
+        places(Path::new(built_in::ROOT).join("runbooks").join(&file)).into_iter().find(|file| text::is_file(file))
     } else if name.value.split('/').all(text::is_kebab) {
-        nearest(from, |folder| vec![folder.join(&file), folder.join("runbooks").join(&file)])
+        nearest(from, |folder| [places(folder.join(&file)), places(folder.join("runbooks").join(&file))].concat())
     } else {
         None
     };
     if found.is_none() {
         diags
             .error("include", name.span, format!("no part `{}`", name.value))
-            .help("the part `web/drain` is the file runbooks/web/drain.part.yaml; to run another runbook, write `use`");
+            .help("the part `web/drain` is drain.part.yaml in runbooks/web or runbooks/web/parts; to run another runbook, write `use`");
     }
     found
 }

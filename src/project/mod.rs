@@ -19,8 +19,8 @@ pub use catalog::{
     warn_of_old_copy,
 };
 pub use files::{
-    FileKind, built_in_kit, built_in_runbook, config, files, files_of, find, find_kit, find_runbook, kits,
-    runbook_name, server_settings,
+    FileKind, built_in_kit, built_in_runbook, companion, config, files, files_of, find, find_kit, find_runbook, flat,
+    kits, new_companion, runbook_name, server_settings,
 };
 pub use params::{Params, Place};
 pub use plan::{Inputs, Made, inventory, needs_inventory, plan, plan_for};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use super::files::{find, find_part, find_runbook, nearest};
+use super::files::{find, find_part, find_runbook, find_sent, nearest};
 use crate::action::Action;
 use crate::action::probe::Probe;
 use crate::base::diag::{Diagnostic, Diagnostics};
@@ -174,10 +174,7 @@ fn is_inside(name: &str) -> bool {
 
 /// Reads a file that is sent unchanged, by its path relative to the runbook. `validate` reports a missing one.
 fn beside(runbook: &Path, name: &Sp<String>, diags: &Diagnostics) -> Option<(PathBuf, Arc<[u8]>)> {
-    let file = runbook.parent()?.join(&name.value);
-    if !is_inside(&name.value) || !text::is_file(&file) {
-        return None;
-    }
+    let file = find_sent(runbook, &name.value).filter(|_| is_inside(&name.value))?;
     let why = match built_in::get(&file).map_or_else(|| std::fs::read(&file), |content| Ok(content.to_vec())) {
         // it is sent as the standard input of one request
         Ok(content) if content.len() <= MAX_STDIN => return Some((file, content.into())),

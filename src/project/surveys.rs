@@ -82,6 +82,7 @@ impl Survey {
             summary,
             hosts: hosts.filter(|row| !row.is_empty()).collect(),
             causes: causes.collect(),
+            waits_for: output("waits_for").map(names).unwrap_or_default(),
         }
     }
 }
@@ -94,6 +95,11 @@ fn entries(value: &Value) -> impl Iterator<Item = (&String, &Value)> {
 fn sentence(value: &Value) -> Option<String> {
     let words: Vec<&str> = value.as_str()?.split_whitespace().collect();
     (!words.is_empty()).then(|| words.join(" "))
+}
+
+/// One name, or a list of them. Empty entries do not apply.
+fn names(value: &Value) -> Vec<String> {
+    value.as_list().unwrap_or(std::slice::from_ref(value)).iter().filter_map(sentence).collect()
 }
 
 fn cell(value: &Value) -> Json {

@@ -7,7 +7,7 @@ use super::escape::escape;
 use super::style::{BOLD, DIM, Look, columns, cut, pad, wrap};
 use crate::base::health::{Diagnosed, Health};
 use crate::base::words::clip;
-use crate::view::{CommandLine, DiagnosisView, DutyView, Findings, Mark};
+use crate::view::{CommandLine, DiagnosisView, DutyView, Findings, Mark, Recommendation};
 
 /// The summary of a diagnosis whose surveys are healthy, but which may lack one.
 pub const INCOMPLETE: &str = "A survey may be missing, because a runbook is invalid; see the warnings.";
@@ -59,7 +59,7 @@ pub fn diagnosed_text(found: &Diagnosed, look: Look) -> String {
 
 fn screen(view: &DiagnosisView, layout: Layout, look: Look) -> Vec<String> {
     let mut sections = Vec::new();
-    for Findings { survey, state, summary, hosts, causes } in &view.surveys {
+    for Findings { survey, state, summary, hosts, causes, waits_for: _ } in &view.surveys {
         sections.push(headline((view.surveys.len() > 1).then_some(survey), *state, summary, look));
         sections.push(table(hosts, layout, look));
         let lead = format!("{} ", look.symbol(Mark::Doubt));
@@ -71,21 +71,54 @@ fn screen(view: &DiagnosisView, layout: Layout, look: Look) -> Vec<String> {
     for duties in view.duties.chunk_by(|one, other| one.run == other.run) {
         sections.push(duty(duties, look));
     }
-    for (number, one) in view.recommended.iter().enumerate() {
-        let label = if number == 0 { "Recommended:" } else { "Otherwise:" };
-        let mut lines = labelled(label, &look.paint(BOLD, label), &one.does, look);
-        lines.extend(match &one.loses {
-            Some(loses) => paragraph("  ", 2, &format!("May lose: {loses}"), look),
-            None => vec!["  Loses nothing.".to_owned()],
-        });
-        lines.extend(command(&one.command, look));
-        sections.push(lines);
+    for own in view.recommended.chunk_by(|one, other| one.survey == other.survey) {
+        sections.extend(own.iter().enumerate().map(|(number, one)| recommendation(one, number == 0, view, look)));
     }
-    if view.recommended.is_empty() && matches!(view.state, Health::Degraded | Health::Outage) {
-        sections.push(vec!["No runbook fits these findings.".to_owned()]);
-    }
+    sections.push(without_recovery(view, look));
     sections.retain(|lines| !lines.is_empty());
     if layout.spaced { sections.join(&String::new()) } else { sections.concat() }
+}
+
+/// A recovery and its command. Among several services it names its own, and those to recover before.
+fn recommendation(one: &Recommendation, is_first: bool, view: &DiagnosisView, look: Look) -> Vec<String> {
+    let word = if is_first { "Recommended" } else { "Otherwise" };
+    let found = view.surveys.iter().find(|found| found.survey == one.survey && view.surveys.len() > 1);
+    let label = match found.map(|found| (escape(found.service()), awaited(found, view))) {
+        None => format!("{word}:"),
+        Some((service, Some(others))) if is_first => format!("{word} for {service}, after {others}:"),
+        Some((service, _)) => format!("{word} for {service}:"),
+    };
+    let mut lines = labelled(&label, &look.paint(BOLD, &label), &one.does, look);
+    lines.extend(match &one.loses {
+        Some(loses) => paragraph("  ", 2, &format!("May lose: {loses}"), look),
+        None => vec!["  Loses nothing.".to_owned()],
+    });
+    lines.extend(command(&one.command, look));
+    lines
+}
+
+/// The lines about services that have a fault and no recovery.
+fn without_recovery(view: &DiagnosisView, look: Look) -> Vec<String> {
+    let has_fault = |state: Health| matches!(state, Health::Degraded | Health::Outage);
+    let lacks =
+        |found: &&Findings| has_fault(found.state) && view.recommended.iter().all(|one| one.survey != found.survey);
+    let sentence = |found: &Findings| match awaited(found, view) {
+        Some(others) => Some(format!("{} waits for {others}; diagnose again afterwards.", found.service())),
+        None => {
+            (!view.recommended.is_empty()).then(|| format!("No runbook fits the findings for {}.", found.service()))
+        }
+    };
+    let none =
+        (view.recommended.is_empty() && has_fault(view.state)).then(|| "No runbook fits these findings.".to_owned());
+    let all = none.into_iter().chain(view.surveys.iter().filter(lacks).filter_map(sentence));
+    all.flat_map(|text| paragraph("", 2, &text, look)).collect()
+}
+
+/// The services that one waits for, unless they are all healthy.
+fn awaited(found: &Findings, view: &DiagnosisView) -> Option<String> {
+    let others = found.awaited(&view.surveys).filter(|other| other.state != Health::Healthy);
+    let others: Vec<String> = others.map(|other| escape(other.service())).collect();
+    (!others.is_empty()).then(|| others.join(", "))
 }
 
 fn headline(survey: Option<&String>, state: Health, summary: &str, look: Look) -> Vec<String> {

@@ -194,7 +194,7 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
         EventKind::DutyOpened { step, host, reason } => {
             Words::new(Mark::Doubt, step, host, "left as a duty").with(reason)
         }
-        EventKind::DutyClosed { step, host, by, reason, done } => {
+        EventKind::DutyClosed { step, host, by, reason, done, replaced_by: _ } => {
             let (mark, word) = if *done { (Mark::Good, "done") } else { (Mark::Skip, "closed") };
             Words::new(mark, step, host, format!("duty {word} by {by}")).with(reason)
         }

@@ -81,6 +81,7 @@ fn opened(mode: Mode) -> EventKind {
         folder: None,
         from: None,
         diagnosis: None,
+        locks: None,
         drill: false,
     }))
 }

@@ -31,6 +31,9 @@ struct Part {
     description: Option<String>,
     /// Parts whose declarations it takes.
     include: Option<OneOrMany<String>>,
+    /// The names that the runbook must have for it.
+    #[serde(default)]
+    needs: Needs,
     /// Names of locks, unless the runbook has its own.
     #[schemars(with = "Option<OneOrMany<String>>")]
     lock: Option<Tree>,
@@ -53,6 +56,51 @@ struct Part {
     #[serde(default)]
     #[schemars(with = "Vec<super::schema::StepOrInclude>")]
     steps: Vec<Tree>,
+}
+
+/// Names that a part reads and does not declare.
+#[derive(Default, Deserialize, JsonSchema)]
+#[schemars(rename = "needs", deny_unknown_fields)]
+struct Needs {
+    /// Parts that the runbook includes before this one.
+    #[serde(default)]
+    parts: Vec<Sp<String>>,
+    /// IDs of steps.
+    #[serde(default)]
+    steps: Vec<Sp<String>>,
+    /// Names of params.
+    #[serde(default)]
+    params: Vec<Sp<String>>,
+    /// Names of targets, declared or picked.
+    #[serde(default)]
+    targets: Vec<Sp<String>>,
+}
+
+impl Needs {
+    /// The steps, params and targets that a whole runbook lacks, each with its kind.
+    fn unmet(&self, runbook: &Tree) -> Vec<(&'static str, &Sp<String>)> {
+        let steps = all_steps(runbook);
+        let has = |tree: &Tree, key: &str, name: &str| tree.get(key).is_some_and(|map| map.get(name).is_some());
+        let is_step = |name: &str| steps.iter().any(|step| step.get("id").and_then(|id| id.text()) == Some(name));
+        let is_target = |name: &str| {
+            has(runbook, "targets", name)
+                || has(runbook, "params", name)
+                || steps.iter().any(|step| has(step, "pick", name))
+        };
+        let steps = self.steps.iter().filter(|name| !is_step(name)).map(|name| ("step", name));
+        let params = self.params.iter().filter(|name| !has(runbook, "params", name)).map(|name| ("param", name));
+        let targets = self.targets.iter().filter(|name| !is_target(name)).map(|name| ("target", name));
+        steps.chain(params).chain(targets).collect()
+    }
+}
+
+/// The steps of a file or a group, at every depth.
+fn all_steps(tree: &Tree) -> Vec<&Tree> {
+    let lists = ["steps", "always"].into_iter().filter_map(|key| match &tree.get(key)?.value {
+        Node::List(steps) => Some(steps),
+        _ => None,
+    });
+    lists.flatten().flat_map(|step| std::iter::once(step).chain(all_steps(step))).collect()
 }
 
 /// The schema of a part.
@@ -80,8 +128,8 @@ pub(super) fn expand(
 ) -> Option<(Tree, IndexMap<String, SourceId>)> {
     let runbook = tree.get("runbook").and_then(|name| name.text()).unwrap_or_default().to_owned();
     let around = vec![tree.span.source];
-    let mut all =
-        Includes { runbook, find, sources, diags, parts: IndexMap::new(), around, trees: Vec::new(), whole: true };
+    let (parts, trees, needs) = (IndexMap::new(), Vec::new(), Vec::new());
+    let mut all = Includes { runbook, find, sources, diags, parts, around, trees, needs, whole: true };
     all.file(&mut tree);
     for (part, around) in &all.trees {
         for (key, depth) in DECLARED {
@@ -93,6 +141,15 @@ pub(super) fn expand(
                         .help("declare it in the runbook, or in one part that both include");
                 }
             }
+        }
+    }
+    for (part, needs) in all.needs.iter().filter(|_| all.whole).collect::<Vec<_>>() {
+        for (kind, name) in needs.unmet(&tree) {
+            diags
+                .error("include", part.span, format!("the part `{}` needs a {kind} `{}`", part.value, name.value))
+                .and(name.span, "declared here")
+                .help("add it to the runbook; the description of the part says what it must hold");
+            all.whole = false;
         }
     }
     all.whole.then_some((tree, all.parts))
@@ -108,6 +165,8 @@ struct Includes<'a, 'f> {
     around: Vec<SourceId>,
     /// The parts, each before those that it includes, and with the files around it, which may overrule it.
     trees: Vec<(Tree, Vec<SourceId>)>,
+    /// The needs of each part, with the place that includes it.
+    needs: Vec<(Sp<String>, Needs)>,
     /// Without a part, every name of it would be reported as unknown.
     whole: bool,
 }
@@ -185,6 +244,14 @@ impl Includes<'_, '_> {
             let message = format!("expected the part `{}`, found `{}`", name.value, part.name.value);
             self.diags.error("name", name.span, message).and(part.name.span, "its name");
         }
+        for needed in part.needs.parts.iter().filter(|needed| !self.parts.contains_key(&needed.value)) {
+            self.diags
+                .error("include", name.span, format!("the part `{}` needs the part `{}`", name.value, needed.value))
+                .and(needed.span, "declared here")
+                .help(format!("include `{}` before it", needed.value));
+            self.whole = false;
+        }
+        self.needs.push((name.clone(), part.needs));
         self.parts.insert(name.value.clone(), tree.span.source);
         self.trees.push((text::split(&tree, &["steps"]).1, self.around.clone()));
         self.around.push(tree.span.source);

@@ -51,9 +51,9 @@ impl Entry {
         }
     }
 
-    /// The drill beside it, if there is one.
+    /// Its drill, if there is one.
     pub fn drill_file(&self) -> Option<PathBuf> {
-        Some(self.file.with_extension("drill.yaml")).filter(|file| crate::text::is_file(file))
+        crate::project::companion(&self.file, "drill.yaml")
     }
 }
 

@@ -218,7 +218,7 @@ impl<'a> Evaluator<'a> {
                     self.spend(args.iter().map(weight).sum(), range)?;
                 }
                 let gap = match helper.unknown {
-                    Unknown::Own => None,
+                    Unknown::Own | Unknown::Replaced => None,
                     Unknown::Deep => args.iter().find_map(Value::gap),
                     Unknown::Shallow => args.iter().find(|a| matches!(a, Value::Unknown(_))).and_then(Value::gap),
                 };
@@ -226,7 +226,8 @@ impl<'a> Evaluator<'a> {
                     return Ok(Value::Unknown(gap.clone()));
                 }
                 // A text that is made of a secret is a secret.
-                let secret = helper.unknown != Unknown::Shallow && args.iter().any(Value::holds_secret);
+                let secret =
+                    matches!(helper.unknown, Unknown::Deep | Unknown::Own) && args.iter().any(Value::holds_secret);
                 if secret {
                     self.secrets_used += 1;
                     args = args.iter().map(Value::exposed).collect();

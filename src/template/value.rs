@@ -112,6 +112,16 @@ impl Value {
         }
     }
 
+    /// The same value with null for each part that could not be read. A part that a later step gives stays unknown.
+    pub(super) fn known(&self) -> Self {
+        match self {
+            Self::Unknown(UnknownReason::Unasked(_) | UnknownReason::Cut { .. }) => Self::Null,
+            Self::List(list) => list.iter().map(Self::known).collect(),
+            Self::Map(map) => Self::map(map.iter().map(|(key, value)| (key.clone(), value.known()))),
+            other => other.clone(),
+        }
+    }
+
     /// About how much work it is to go through it.
     pub(super) fn weight(&self) -> usize {
         1 + match self {

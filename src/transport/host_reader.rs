@@ -136,6 +136,9 @@ pub trait HostReader: Send + Sync {
     /// Reports an HTTP response received over a dialed connection, for recorders.
     fn page(&self, _url: &str, _status: u16, _body: &str) {}
 
+    /// Reports a fact that was read, by its probe and subject, for recorders.
+    fn fact(&self, _name: &str, _result: &serde_json::Value) {}
+
     /// Whether this is a simulated host, whose connections stay in this process and use no TLS.
     fn is_simulated(&self) -> bool {
         false

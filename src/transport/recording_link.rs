@@ -27,6 +27,8 @@ pub enum Request<'a> {
     Port(&'a str, &'a Port),
     /// An HTTP response over a dialed connection: URL, status and body.
     Page(&'a str, u16, &'a str),
+    /// A fact: its probe and subject, and its result without secrets.
+    Fact(&'a str, &'a serde_json::Value),
     /// The result of a unit's work.
     Done(&'a UnitKey, &'a Work, &'a Done),
 }
@@ -83,6 +85,10 @@ impl HostReader for RecordingLink {
 
     fn page(&self, url: &str, status: u16, body: &str) {
         self.record(Request::Page(url, status, body));
+    }
+
+    fn fact(&self, name: &str, result: &serde_json::Value) {
+        self.record(Request::Fact(name, result));
     }
 
     fn is_simulated(&self) -> bool {

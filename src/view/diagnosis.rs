@@ -17,8 +17,9 @@ pub struct DiagnosisView {
     pub hosts: Vec<Map<String, Value>>,
     pub causes: Vec<Cause>,
     pub duties: Vec<DutyView>,
-    /// The mildest recovery first.
+    /// By survey, and of each the mildest recovery first.
     pub recommended: Vec<Recommendation>,
+    /// Each after those that it waits for.
     pub surveys: Vec<Findings>,
 }
 
@@ -48,6 +49,35 @@ pub struct Findings {
     /// One row for each host; the keys are the columns.
     pub hosts: Vec<Map<String, Value>>,
     pub causes: Vec<Cause>,
+    /// The surveys of the services that must work before this one can.
+    pub waits_for: Vec<String>,
+}
+
+impl Findings {
+    /// The name of its service: `consul` for `consul/survey`.
+    pub fn service(&self) -> &str {
+        self.survey.strip_suffix("/survey").unwrap_or(&self.survey)
+    }
+
+    /// The findings of the services that it waits for.
+    pub fn awaited<'a>(&'a self, all: &'a [Self]) -> impl Iterator<Item = &'a Self> {
+        all.iter().filter(|other| other.survey != self.survey && self.waits_for.contains(&other.survey))
+    }
+
+    /// The number of services that it waits for, also through others, and itself. Sorted by this, it comes after them all.
+    pub fn turn(&self, all: &[Self]) -> usize {
+        let mut chain = vec![self];
+        let mut next = 0;
+        while let Some(&one) = chain.get(next) {
+            for other in one.awaited(all) {
+                if chain.iter().all(|known| known.survey != other.survey) {
+                    chain.push(other);
+                }
+            }
+            next += 1;
+        }
+        chain.len()
+    }
 }
 
 /// Something that a person must do or find out.
@@ -69,6 +99,8 @@ pub struct DutyView {
 /// A recovery that fits.
 #[derive(Debug, Serialize)]
 pub struct Recommendation {
+    /// The name of the survey that it follows from.
+    pub survey: String,
     /// The runbook, as `refloat run` takes it.
     pub runbook: String,
     /// Its params as `-p` takes them, without secrets.

@@ -72,10 +72,12 @@ fn mildest_recovery_comes_first() {
     assert_eq!(all["surveys"][0]["survey"], "web/survey");
     all.as_object_mut().expect("a map").remove("surveys");
     let start = json!({
+        "survey": "web/survey",
         "runbook": "web/start", "params": { "stopped": "web-2" }, "does": "Start web-2", "loses": null,
         "command": "refloat run web/start -i i.yaml -p stopped=web-2 --state state",
     });
     let force = json!({
+        "survey": "web/survey",
         "runbook": "web/force", "params": { "lost": "web-2,web-3" }, "does": "Go on without web-2, web-3",
         "loses": "writes that only they have",
         "command": "refloat run web/force -i i.yaml -p lost=web-2,web-3 --state state",
@@ -135,6 +137,68 @@ fn worst_survey_counts() {
         "! db/survey: degraded: Slow.\n\n✓ web/survey: healthy: All is well.\n\nNo runbook fits these findings.\n";
     assert_eq!(env.ends(1, DIAGNOSE).out, wanted);
     env.ends(0, "diagnose web -i i.yaml");
+}
+
+/// Adds a service in an outage, with a mild recovery that may fit.
+fn add_service(env: &TestEnv, name: &str, waits_for: &str, fits: bool) {
+    let survey = format!(
+        "runbook: {name}/survey\nrisk: read-only\nsteps: [{{ id: is, set: {{ state: outage, words: Down., first: {waits_for} }} }}]\n\
+         outputs: {{ state: outputs.is.state, summary: outputs.is.words, waits_for: outputs.is.first }}\n"
+    );
+    env.write(&format!("runbooks/{name}/survey.yaml"), &survey);
+    let proposal = format!("diagnose: {{ survey: {name}/survey, rank: start, when: {fits}, does: Mend it }}");
+    let fix = format!("runbook: {name}/fix\nrisk: read-only\n{proposal}\nsteps: [{{ id: a, note: a }}]\n");
+    env.write(&format!("runbooks/{name}/fix.yaml"), &fix);
+}
+
+/// The lines of a diagnosis that begin its advice.
+fn advice(env: &TestEnv) -> Vec<String> {
+    let out = env.ends(1, DIAGNOSE).out;
+    out.lines().filter(|line| line.starts_with(char::is_alphabetic)).map(str::to_owned).collect()
+}
+
+#[test]
+fn each_service_has_its_own_recommendation() {
+    let env = env();
+    found(&env, &json!({ "state": "outage", "stopped": ["web-1"], "lost": ["web-3"] }));
+    add_service(&env, "worker", "[]", true);
+    add_service(&env, "db", "['', null, gone/survey]", false);
+    let wanted = [
+        "Recommended for web: Start web-1",
+        "Otherwise for web: Go on without web-3",
+        "Recommended for worker: Mend it",
+        "No runbook fits the findings for db.",
+    ];
+    assert_eq!(advice(&env), wanted);
+}
+
+#[test]
+fn the_service_that_others_wait_for_comes_first() {
+    let env = env();
+    lose(&env, &["web-3"]);
+    add_service(&env, "api", "[db/survey]", true);
+    add_service(&env, "cron", "web/survey", false);
+    add_service(&env, "db", "[web/survey]", true);
+    let wanted = [
+        "Recommended for web: Go on without web-3",
+        "Recommended for db, after web: Mend it",
+        "Recommended for api, after db: Mend it",
+        "cron waits for web; diagnose again afterwards.",
+    ];
+    assert_eq!(advice(&env), wanted);
+    let all = document(&env, 1, DIAGNOSE);
+    assert_eq!([&all["surveys"][0]["survey"], &all["recommended"][0]["survey"]], ["web/survey"; 2]);
+    assert_eq!(all["surveys"][3]["waits_for"], json!(["db/survey"]));
+    found(&env, &json!({}));
+    assert_eq!(advice(&env)[0], "Recommended for db: Mend it");
+}
+
+#[test]
+fn services_that_wait_for_each_other_are_both_recommended() {
+    let env = env();
+    add_service(&env, "api", "[db/survey, api/survey]", true);
+    add_service(&env, "db", "[api/survey]", true);
+    assert_eq!(advice(&env), ["Recommended for api, after db: Mend it", "Recommended for db, after api: Mend it"]);
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! `include`: parts that share the names of a runbook.
 
+use std::fs;
+
 use crate::support::TestEnv;
 
 const RUNBOOK: &str = r#"
@@ -111,4 +113,53 @@ fn nothing_of_a_part_is_dropped_silently() {
     env.ends(0, "validate r.yaml");
     env.write("runbooks/doc/templates/x.hbs", "inner");
     assert!(env.ends(3, "validate r.yaml").err.contains("two files `x.hbs`"));
+}
+
+#[test]
+fn parts_and_scripts_may_lie_in_folders_below_their_area() {
+    let env = project(RUNBOOK);
+    let says = |words: &str| {
+        env.ends(0, &format!("run {} --yes", arguments(&env)));
+        assert_eq!(env.read("said"), words);
+    };
+    env.mkdir("runbooks/doc/parts");
+    fs::rename(env.path(SAY_FILE), env.path("runbooks/doc/parts/say.part.yaml")).expect("a part");
+    env.write("runbooks/doc/scripts/say.sh", "echo below\n");
+    says("part own own!");
+    fs::remove_file(env.path("runbooks/doc/say.sh")).expect("a script");
+    says("below");
+    env.write(SAY_FILE, &SAY.replace("{ script: say.sh,", "{ script: flat.sh,"));
+    env.write("runbooks/doc/scripts/flat.sh", "echo flat\n");
+    says("flat");
+}
+
+/// A project whose part `doc/say` has these needs.
+fn needing(runbook: &str, needs: &str) -> TestEnv {
+    let env = project(runbook);
+    env.write(SAY_FILE, &SAY.replace("steps:", &format!("needs: {needs}\nsteps:")));
+    env
+}
+
+#[test]
+fn needs_are_met_by_the_runbook_and_its_other_parts() {
+    let nested = "  - { id: outer, steps: [ { id: inner, pick: { picked: { from: a-1 } } } ] }\n  - { id: before,";
+    let runbook = RUNBOOK.replace("  - { id: before,", nested).replace("defaults:", "targets: { web: a-1 }\ndefaults:");
+    let needs =
+        "{ parts: [ doc/settings ], steps: [ before, inner ], params: [ word, out ], targets: [ web, picked ] }";
+    needing(&runbook, needs).ends(0, "validate r.yaml");
+}
+
+#[test]
+fn an_unmet_need_is_one_error_at_the_include() {
+    for (needs, words) in [
+        ("{ steps: [ look ] }", "the part `doc/say` needs a step `look`"),
+        ("{ params: [ size ] }", "the part `doc/say` needs a param `size`"),
+        ("{ targets: [ web ] }", "the part `doc/say` needs a target `web`"),
+        ("{ parts: [ doc/other ] }", "the part `doc/say` needs the part `doc/other`"),
+    ] {
+        // without the step `before`, the part has a mistake of its own
+        let said = needing(&RUNBOOK.replace("id: before", "id: first"), needs).ends(3, "validate r.yaml").err;
+        assert!(said.contains(words) && said.contains("r.yaml:9:") && said.contains("1 error"), "{said}");
+    }
+    needing(RUNBOOK, "{ step: [ before ] }").ends(3, "validate r.yaml").is(3, "did you mean `steps`");
 }

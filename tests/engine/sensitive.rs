@@ -3,7 +3,7 @@
 use rustix::process::Signal;
 
 use crate::cli::duty::away_and_back;
-use crate::support::local_run::LocalRun;
+use crate::support::local_run::{LocalRun, events};
 use crate::support::terminal::Terminal;
 
 const RUN: [&str; 4] = ["run", "book.yaml", "-i", "inventory.yaml"];
@@ -73,4 +73,16 @@ fn a_duty_asks_again() {
     assert_eq!(answers(&env, &RUN, "999908150042"), Some(0));
     env.touch("b-is-there");
     assert_eq!(answers(&env, &["duty", "@1"], "471108150042"), Some(0));
+}
+
+#[test]
+fn a_sensitive_pick_records_no_reads_in_a_run_or_a_check() {
+    let pick = "{ id: choose, pick: { one: { from: a, where: outputs.see.word != 'x' } }, sensitive: HIDES }";
+    for (hides, verb) in [(true, "run"), (true, "check"), (false, "run"), (false, "check")] {
+        let pick = pick.replace("HIDES", &hides.to_string());
+        let env = LocalRun::with(&format!(" [ {{ id: see, set: {{ word: open }} }}, {pick} ]"));
+        env.refloat(&[verb, "book.yaml", "-i", "inventory.yaml"]).is(0, "");
+        let picked = events(&env.report(), "target_picked")[0].to_string();
+        assert_eq!(picked.contains(r#""outputs.see.word":"open""#), !hides, "{verb}: {picked}");
+    }
 }

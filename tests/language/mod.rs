@@ -5,6 +5,7 @@ mod contract;
 mod corpus;
 mod expressions;
 mod page;
+mod quorum;
 mod schema;
 mod slips;
 pub mod template;

@@ -24,6 +24,7 @@ impl Probe {
             ProbeKind::Service(text) => of("the service", text),
             ProbeKind::Process(text) => of("the processes", text),
             ProbeKind::Disk(text) => of("the free space at", text),
+            ProbeKind::Fact(fact) => fact.subject().map(|text| of(fact.words().0, text)).unwrap_or_default(),
         };
         match &self.from {
             Some(from) => format!("{what}, asked from {}", from.words()),
@@ -55,6 +56,7 @@ impl Probe {
             ProbeKind::Service(text) => said("service", text.render(scope)),
             ProbeKind::Process(text) => said("process", text.render(scope)),
             ProbeKind::Disk(text) => said("room at", text.render(scope)),
+            ProbeKind::Fact(fact) => said(fact.key(), fact.subject()?.render(scope)),
         };
         let from = self.from.as_ref().map(|from| format!(", asked from {}", from.text())).unwrap_or_default();
         what.map(|what| format!("{what}{from}"))
@@ -89,6 +91,7 @@ impl Probe {
             ProbeKind::Port(_) => "answers",
             ProbeKind::Service(_) => "runs",
             ProbeKind::Process(_) => "run",
+            ProbeKind::Fact(fact) => fact.words().1,
         };
         match &self.matches {
             Some(pattern) => format!("{word} and matches {}", written(pattern)),

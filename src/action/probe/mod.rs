@@ -9,6 +9,7 @@ mod answer;
 mod command;
 mod describe;
 mod disk;
+pub mod fact;
 mod http;
 mod model;
 mod parse;
@@ -53,6 +54,7 @@ impl Probe {
             ProbeKind::Service(name) => service::ask(name, asking).await,
             ProbeKind::Process(name) => process::ask(name, asking).await,
             ProbeKind::Disk(path) => disk::ask(path, asking).await,
+            ProbeKind::Fact(fact) => Box::pin(fact::ask(fact, asking)).await,
         };
         let judged = || readers.iter().any(|reader| self.kind.judges(reader));
         let error = match found {
@@ -98,7 +100,12 @@ impl Probe {
         let wants_any = self.ok.status.is_empty()
             && self.ok.codes.is_empty()
             && self.value.as_ref().is_some_and(|value| model::reads(value, &["status", "exit"]));
-        found.success || self.optional || wants_any
+        found.success || wants_any || self.keeps_unknown()
+    }
+
+    /// Whether `gather` keeps a value with unknown parts. A fact has its `error` for that.
+    pub fn keeps_unknown(&self) -> bool {
+        self.optional || matches!(self.kind, ProbeKind::Fact(_))
     }
 
     /// The value that `gather` keeps: `value` if set, else the kind's main field. If an optional probe did not succeed,

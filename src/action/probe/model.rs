@@ -16,10 +16,14 @@ use crate::inventory::Selector;
 use crate::template::{AnyText, Expr, Plain, Reference, Regex, Shell, Text, Url, Value};
 use crate::text::{self, Dur, Node, OneOrMany, Sp, Tree};
 
+use super::fact::Fact;
 use super::parse::Parse;
 use super::valid;
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The default for facts, which take several round trips.
+const FACT_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// All keys of a probe.
 pub const PROBE_KEYS: &[&str] = &[
@@ -31,6 +35,13 @@ pub const PROBE_KEYS: &[&str] = &[
     "service",
     "process",
     "disk",
+    "launch",
+    "settings",
+    "volume",
+    "certificate",
+    "last_exit",
+    "raft_log",
+    "etcd_log",
     "parse",
     "value",
     "matches",
@@ -42,7 +53,23 @@ pub const PROBE_KEYS: &[&str] = &[
 ];
 
 /// The keys that select the kind of probe.
-pub(in crate::action) const KINDS: &[&str] = &["command", "read", "path", "http", "port", "service", "process", "disk"];
+pub(in crate::action) const KINDS: &[&str] = &[
+    "command",
+    "read",
+    "path",
+    "http",
+    "port",
+    "service",
+    "process",
+    "disk",
+    "launch",
+    "settings",
+    "volume",
+    "certificate",
+    "last_exit",
+    "raft_log",
+    "etcd_log",
+];
 
 /// A read-only question.
 #[derive(Clone, Debug)]
@@ -84,6 +111,7 @@ pub enum ProbeKind {
     Process(Text<Plain>),
     /// Space on the file system of a path.
     Disk(Text<Plain>),
+    Fact(Fact),
 }
 
 /// `command:` as text or as a map.
@@ -130,6 +158,27 @@ pub(in crate::action) struct Fields {
     process: Option<Text<Plain>>,
     /// Free space on the file system of a path.
     disk: Option<Text<Plain>>,
+    /// How a server runs, or would start.
+    #[schemars(with = "Option<crate::action::schema::Launch>")]
+    launch: Option<Tree>,
+    /// The settings of a server, from its flags, variables and files.
+    #[schemars(with = "Option<crate::action::schema::Settings>")]
+    settings: Option<Tree>,
+    /// The file system of a path: whether it is mounted and writable, its room and its owner.
+    #[schemars(with = "Option<crate::action::schema::Volume>")]
+    volume: Option<Tree>,
+    /// A certificate, in a file or as a port serves it.
+    #[schemars(with = "Option<crate::action::schema::Certificate>")]
+    certificate: Option<Tree>,
+    /// The reason why a service last ended.
+    #[schemars(with = "Option<crate::action::schema::LastExit>")]
+    last_exit: Option<Tree>,
+    /// The Raft log of Consul, Nomad or Vault, from its files.
+    #[schemars(with = "Option<crate::action::schema::RaftLog>")]
+    raft_log: Option<Tree>,
+    /// The Raft log of an etcd member, from its files.
+    #[schemars(with = "Option<crate::action::schema::EtcdLog>")]
+    etcd_log: Option<Tree>,
     /// The format in which to parse the output.
     #[schemars(with = "Option<crate::action::schema::ParseForm>")]
     parse: Option<Tree>,
@@ -140,7 +189,7 @@ pub(in crate::action) struct Fields {
     /// Whether "not found" is an answer: then the fields are null. A probe that could not be made stays unknown.
     #[serde(default)]
     optional: bool,
-    /// Timeout; 10s by default.
+    /// Timeout; 10s by default, and 1m for a fact.
     timeout: Option<Sp<Dur>>,
     /// The host that runs the probe instead.
     #[schemars(with = "Option<crate::inventory::Selector>")]
@@ -271,6 +320,7 @@ impl Probe {
             Some(kind) => (kind, named.len() > 1),
             None => (ProbeKind::Read(Text::new(Sp::new(String::new(), Span::NOWHERE))), true),
         };
+        let timeout = if matches!(kind, ProbeKind::Fact(_)) { FACT_TIMEOUT } else { DEFAULT_TIMEOUT };
         Some(Self {
             span: tree.span,
             kind,
@@ -278,7 +328,7 @@ impl Probe {
             value: fields.value,
             matches: fields.matches,
             optional: fields.optional,
-            timeout: fields.timeout.map_or(DEFAULT_TIMEOUT, |d| d.value.0),
+            timeout: fields.timeout.map_or(timeout, |d| d.value.0),
             from: fields.from.as_ref().map(|tree| Selector::decode_anyway(tree, diags)),
             ok,
             broken,
@@ -344,8 +394,8 @@ impl ProbeKind {
     /// Reports invalid literal paths, names and URLs.
     fn check(&self, diags: &Diagnostics) {
         match self {
-            // ports are validated when they are decoded
-            Self::Command(_) | Self::Port(_) => {}
+            // ports and facts are validated when they are decoded
+            Self::Command(_) | Self::Port(_) | Self::Fact(_) => {}
             Self::Read(text) | Self::Path(text) | Self::Disk(text) => crate::action::words::absolute([text], diags),
             Self::Service(text) | Self::Process(text) => valid::literal(text, valid::is_name, diags),
             Self::Http(request) => {
@@ -369,6 +419,7 @@ impl ProbeKind {
                 args.iter().chain(stdin).chain(shell).for_each(|text| visit(text));
             }
             Self::Http(request) => request.texts(visit),
+            Self::Fact(fact) => fact.texts().into_iter().for_each(|text| visit(text)),
             Self::Read(text)
             | Self::Path(text)
             | Self::Port(text)
@@ -391,6 +442,17 @@ impl Fields {
         kinds.extend(self.service.clone().map(ProbeKind::Service));
         kinds.extend(self.process.clone().map(ProbeKind::Process));
         kinds.extend(self.disk.clone().map(ProbeKind::Disk));
+        let facts = [
+            ("launch", &self.launch),
+            ("settings", &self.settings),
+            ("volume", &self.volume),
+            ("certificate", &self.certificate),
+            ("last_exit", &self.last_exit),
+            ("raft_log", &self.raft_log),
+            ("etcd_log", &self.etcd_log),
+        ];
+        let facts = facts.into_iter().filter_map(|(key, tree)| Fact::decode(key, tree.as_ref()?, diags));
+        kinds.extend(facts.map(ProbeKind::Fact));
         kinds
     }
 }
@@ -458,7 +520,7 @@ impl ProbeKind {
         match self {
             Self::Command(_) | Self::Read(_) => Some("value"),
             Self::Http(_) => Some("body"),
-            Self::Path(_) | Self::Port(_) | Self::Service(_) | Self::Process(_) | Self::Disk(_) => None,
+            Self::Path(_) | Self::Port(_) | Self::Service(_) | Self::Process(_) | Self::Disk(_) | Self::Fact(_) => None,
         }
     }
 
@@ -470,7 +532,7 @@ impl ProbeKind {
     pub fn observes(&self) -> Observes {
         match self {
             Self::Http(_) | Self::Port(_) | Self::Service(_) | Self::Process(_) => Observes::Running,
-            Self::Command(_) | Self::Read(_) | Self::Path(_) | Self::Disk(_) => Observes::Anything,
+            Self::Command(_) | Self::Read(_) | Self::Path(_) | Self::Disk(_) | Self::Fact(_) => Observes::Anything,
         }
     }
 
@@ -484,6 +546,7 @@ impl ProbeKind {
             Self::Service(_) => "service",
             Self::Process(_) => "process",
             Self::Disk(_) => "disk",
+            Self::Fact(fact) => fact.key(),
         }
     }
 
@@ -499,6 +562,7 @@ impl ProbeKind {
             Self::Service(_) => &["state", "enabled", "pid", "active_state", "sub_state", "type", "user", "command"],
             Self::Process(_) => &["count", "pids"],
             Self::Disk(_) => &["free_bytes", "free_percent", "free_inodes_percent"],
+            Self::Fact(fact) => fact.fields(),
         }
     }
 
@@ -512,7 +576,7 @@ impl ProbeKind {
         match self {
             Self::Command(_) => &["exit", "stderr"],
             Self::Http(_) => &["status"],
-            Self::Port(_) => &["error"],
+            Self::Port(_) | Self::Fact(_) => &["error"],
             Self::Read(_) | Self::Path(_) | Self::Service(_) | Self::Process(_) | Self::Disk(_) => &[],
         }
     }

@@ -3,9 +3,8 @@
 use regex::Regex;
 
 use crate::action::Output;
-use crate::base::diag::{Diagnostic, Diagnostics, Severity};
+use crate::base::diag::Diagnostics;
 use crate::base::nearest::nearest;
-use crate::base::span::SourceId;
 use crate::template::{Value, without_newline};
 use crate::text::{self, Node, Tree};
 
@@ -113,7 +112,9 @@ impl Parse {
             Self::Json => serde_json::from_str::<serde_json::Value>(text)
                 .map(|json| Value::from_json(&json))
                 .map_err(|error| syntax("JSON", error.to_string())),
-            Self::Yaml => yaml(text).map_err(|why| syntax("YAML", why.message)),
+            Self::Yaml => text::foreign(text)
+                .map(|tree| tree.map_or(Value::Null, |tree| Value::from_tree(&tree)))
+                .map_err(|why| syntax("YAML", why.message)),
             Self::Lines => Ok(line.lines().map(Value::str).collect()),
             Self::Kv => Ok(Value::map(line.lines().filter_map(pair))),
             Self::Table => Ok(table(line)),
@@ -124,18 +125,6 @@ impl Parse {
                 Ok(Value::map(regex.capture_names().flatten().map(|name| (name, group(name)))))
             }
         }
-    }
-}
-
-/// Parses foreign YAML, tolerating slips. Returns the first error.
-fn yaml(text: &str) -> Result<Value, Diagnostic> {
-    let diags = Diagnostics::new();
-    diags.tolerate_slips();
-    let tree = text::parse(SourceId(0), text, &diags);
-    match (tree, diags.into_sorted().into_iter().find(|found| found.severity == Severity::Error)) {
-        (Some(tree), None) => Ok(Value::from_tree(&tree)),
-        (_, Some(found)) => Err(found),
-        (None, None) => Ok(Value::Null),
     }
 }
 

@@ -31,7 +31,7 @@ pub(super) fn is_name(text: &str) -> Result<(), InvalidSubject> {
     if text.trim().is_empty() { Err(InvalidSubject::Name(text.to_owned())) } else { Ok(()) }
 }
 
-fn is_port(text: &str) -> Result<(), InvalidSubject> {
+pub(super) fn is_port(text: &str) -> Result<(), InvalidSubject> {
     let (address, port) = text.rsplit_once(':').map_or((None, text), |(address, port)| (Some(address), port));
     let right = port.parse::<u16>().is_ok_and(|port| port != 0) && port.bytes().all(|b| b.is_ascii_digit());
     if right && address != Some("") { Ok(()) } else { Err(InvalidSubject::Port(text.to_owned())) }

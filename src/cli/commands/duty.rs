@@ -15,7 +15,7 @@ use crate::cli::ui::passwords::PasswordArgs;
 use crate::cli::ui::signals::CancelHandle;
 use crate::cli::ui::{help_text, operator, print};
 use crate::event::{Duty, Verdict};
-use crate::exec::{Engine, Served};
+use crate::exec::{Engine, Served, StoredRun};
 use crate::inventory::Inventory;
 use crate::journal::{Listed, Location};
 use crate::plan::Plan;
@@ -75,7 +75,7 @@ async fn finish_duties(
     let engine = Engine::open(location, common.caller.job())?;
     let run = engine.load(run).await?;
     common.caller.check_sessions(&run.state)?;
-    let duties = if common.caller.job().is_some() {
+    let mut duties: Vec<Duty> = if common.caller.job().is_some() {
         // an earlier process of the job may have finished some
         run.state.open_duties().filter(|duty| args.duties.contains(&duty.name())).cloned().collect()
     } else {
@@ -83,10 +83,14 @@ async fn finish_duties(
     };
     let (id, reason) = (run.id.clone(), args.reason.as_deref());
     if duties.is_empty() && run.state.unproved().is_none() {
-        outln!("Run {id} has no open duties.");
+        print_replaced(&run, &args.duties, common);
+        if run.state.open_duties().next().is_none() {
+            outln!("Run {id} has no open duties.");
+        }
         return Ok(Exit::Ok);
     }
     if args.close {
+        print_replaced(&run, &args.duties, common);
         engine.close_duties(run, &duties, reason.unwrap_or_default()).await?;
         for duty in &duties {
             outln!("closed: {}", escape(&duty.name()));
@@ -98,6 +102,13 @@ async fn finish_duties(
     }
     let bytes = engine.stored_plan(&run).await?.unwrap_or_default();
     let mut plan = stored::restore_run(&bytes, &run.state, &args.param, common)?;
+    let run = engine.close_replaced(&plan, run).await?;
+    print_replaced(&run, &args.duties, common);
+    duties.retain(|duty| run.state.open_duties().any(|open| open == duty));
+    if duties.is_empty() && run.state.unproved().is_none() {
+        super::notify::tell_of_run(Listed::of(&run.state), run.state.last_at(), common).await;
+        return Ok(Exit::Ok);
+    }
     let mut reasons: Vec<String> = args.reason.iter().cloned().collect();
     let now = now.filter(|now| common.caller.job().is_none() || now.name() == plan.inventory.name());
     if let (Some(now), Some(plan)) = (now, Arc::get_mut(&mut plan)) {
@@ -105,7 +116,9 @@ async fn finish_duties(
     }
     let reason = (!reasons.is_empty()).then(|| reasons.join("; "));
     let answers = Answers::checked(&plan, &args.confirm, args.yes)?;
-    let attended = operator::has_terminal() || !args.confirm.is_empty() || common.caller.job().is_some();
+    // other answers are for the questions of the runbook
+    let is_confirmed = args.confirm.iter().any(|(answer, _)| answer == "duty");
+    let attended = operator::has_terminal() || is_confirmed || common.caller.job().is_some();
     let handle = CancelHandle::new();
     let passwords = args.password.read(&handle).await?;
     let session = engine.duty(plan, run, duties, reason.as_deref(), attended).await?;
@@ -128,6 +141,18 @@ fn follow(plan: &mut Plan, now: &Inventory) -> Result<Vec<String>, Exit> {
         format!("{} has moved to {}{port}", host.name, host.address)
     });
     Ok(moved.inspect(|line| errln!("{}", escape(line))).collect())
+}
+
+/// Names the runs that have replaced the wanted duties.
+fn print_replaced(run: &StoredRun, wanted: &[String], common: &Common) {
+    for duty in run.replaced(wanted) {
+        let Some(later) = duty.replaced_by() else { continue };
+        let line = format!("{}: replaced by run {later}, so it is not done", escape(&duty.name()));
+        match common.output {
+            Output::Text => outln!("{line}"),
+            Output::Json => errln!("{line}"),
+        }
+    }
 }
 
 fn print(served: &[(Duty, Served)], run: &RunId) {

@@ -115,9 +115,17 @@ pub async fn tell_of_run(row: Listed, since: Timestamp, common: &Common) {
         return;
     }
     let (Some(notifier), _) = ConfigArg::default().notifier(&common.for_people()) else { return };
-    let runs = [Run { inventory: row.inventory.join(", "), row, page: None }];
     let Ok(journal) = journal(common).map_err(|why| print::error(format!("cannot notify: {why}"))) else { return };
-    let work = async { send_news(&notifier, &journal, notifier.observe_runs(&journal, &runs, since).await?).await };
+    let work = async {
+        let earlier = journal.owing_or_replaced().await?.into_iter().filter(|earlier| {
+            // the run may have replaced their duties, or given them back by its undo
+            *earlier.run() < row.run && earlier.state.is_in_duty() && earlier.state.last_at() >= since
+        });
+        let rows: Vec<Listed> = earlier.map(|earlier| earlier.listed()).collect();
+        let of = |row: Listed| Run { inventory: row.inventory.join(", "), row, page: None };
+        let runs: Vec<Run> = rows.into_iter().filter(|row| row.kind() == "run").chain([row]).map(of).collect();
+        send_news(&notifier, &journal, notifier.observe_runs(&journal, &runs, since).await?).await
+    };
     tokio::select! {
         sent = Box::pin(work) => sent.unwrap_or_else(|why| print::error(format!("cannot notify: {why}"))),
         Ok(()) = tokio::signal::ctrl_c() => errln!("Cancelled: the remaining notifications will be sent next time"),

@@ -121,6 +121,8 @@ fn copy(args: &CopyArgs, common: &Common) -> Result<Exit, Exit> {
             bytes.splice(..0, format!("{COPY_OF}{name} {}\n", digest.short()).into_bytes());
         }
         let to = if args.to == Path::new(".") { inside.to_owned() } else { args.to.join(inside) };
+        // a file of the same name beside the runbooks would hide the new one
+        let to = project::flat(&to).filter(|flat| flat.exists()).unwrap_or(to);
         // runbooks share scripts and templates
         if file == runbook || !std::fs::read(&to).is_ok_and(|there| there == bytes) {
             files.push((to, bytes));

@@ -112,8 +112,18 @@ pub async fn close_duties(
         by: by.to_owned(),
         reason: log.redactor().redact(reason),
         done: false,
+        replaced_by: None,
     });
-    log.record(closed.collect()).await?;
+    record_duties(log, closed.collect(), before).await
+}
+
+/// Records that duties were closed or opened without work on a host, and closes the run as it was.
+pub(crate) async fn record_duties(
+    log: &RunLog,
+    events: Vec<EventKind>,
+    before: Option<Closed>,
+) -> Result<(), JournalError> {
+    log.record(events).await?;
     log.record(vec![EventKind::RunClosed(Box::new(end(log, as_before(log, before, SERVED), &[])))]).await.map(|_| ())
 }
 
@@ -238,6 +248,7 @@ impl Run {
                     by: by.to_owned(),
                     reason: self.redactor().redact("done"),
                     done: true,
+                    replaced_by: None,
                 };
                 self.record([closed]).await?;
                 Ok(Served::Done)

@@ -30,7 +30,7 @@ impl Check<'_> {
                         name: self.at.scope.qualified(name),
                         hosts: hosts.clone(),
                         why: text(why.clone()),
-                        reads: evidence::read_by(self.run.redactor(), self.at, pick),
+                        reads: evidence::read_by(self.run.redactor(), self.at, step, pick),
                     };
                     let whom = if hosts.is_empty() { "no host".to_owned() } else { hosts.join(", ") };
                     let what = text(format!("{name} = {whom} ({why})"));

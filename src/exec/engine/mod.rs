@@ -2,9 +2,11 @@
 //! executes it. The command line, tests and drills all go this way.
 
 mod error;
+mod replacement;
 mod resumable;
 mod resumption;
 mod session;
+mod stored;
 
 use std::sync::Arc;
 
@@ -12,15 +14,14 @@ pub use error::EngineError;
 pub use resumable::Resumable;
 pub use resumption::{Mark, ResumeRequest, Resumption};
 pub use session::{Claimed, Session, Wiring};
+pub use stored::StoredRun;
 
 use crate::base::clock::{Clock, SystemClock};
 use crate::base::ids::RunId;
 use crate::base::secret::Redactor;
 use crate::controller::git::Checkout;
 use crate::controller::{self, login, project};
-use crate::event::{
-    BlobRef, Closed, Commit, Duty, Event, EventKind, Mode, Opened, Origin, PlannedStep, Resumed, RunState, WORDING,
-};
+use crate::event::{BlobRef, Closed, Commit, Duty, Mode, Opened, Origin, PlannedStep, Resumed, RunState, WORDING};
 use crate::journal::{Journal, JournalError, Location, RunStatus};
 use crate::plan::{Plan, RunFacts, RunScope};
 
@@ -30,6 +31,8 @@ use super::resume::memory::ResumeOptions;
 use super::run::{Dry, Setup};
 use super::undo::{Undone, undo_run};
 use super::walk::execute::execute;
+
+use replacement::Successor;
 
 /// Starts and continues the runs of a journal.
 pub struct Engine {
@@ -52,26 +55,6 @@ pub struct NewRun<'a> {
     /// The run to take over hosts from.
     pub takeover: Option<RunId>,
     pub drill: bool,
-}
-
-/// A run as the last process left it.
-pub struct StoredRun {
-    pub id: RunId,
-    pub state: RunState,
-    /// The run's own end, ignoring later duties.
-    end: Option<Closed>,
-}
-
-impl StoredRun {
-    /// The open duties with these names or hosts; all of them without a name.
-    pub fn duties(&self, wanted: &[String]) -> Result<Vec<Duty>, EngineError> {
-        let open = || self.state.open_duties();
-        let is = |duty: &Duty, wanted: &String| duty.host == *wanted || duty.name() == *wanted;
-        if let Some(name) = wanted.iter().find(|wanted| !open().any(|duty| is(duty, wanted))) {
-            return Err(EngineError::NoDuty { name: name.clone(), open: open().map(Duty::name).collect() });
-        }
-        Ok(open().filter(|duty| wanted.is_empty() || wanted.iter().any(|name| is(duty, name))).cloned().collect())
-    }
 }
 
 impl Engine {
@@ -160,9 +143,20 @@ impl Engine {
         Ok(close_duties(&log, duties, &controller::operator(), reason, run.end).await?)
     }
 
+    /// Closes the duties of a run that later runs have replaced. Those do it when they end, but they may have been killed, and
+    /// they do not know the locks of a run that an earlier version began.
+    pub async fn close_replaced(&self, plan: &Arc<Plan>, run: StoredRun) -> Result<StoredRun, EngineError> {
+        let Some(locks) = runbook::recorded(plan).filter(|_| !run.state.header().drill) else { return Ok(run) };
+        let process = self.resumed(Resumed::DUTY, None, &Redactor::default());
+        if replacement::update(&self.journal, &run.id, &locks, process).await? {
+            return Ok(StoredRun::read(&self.journal, run.id).await?);
+        }
+        Ok(run)
+    }
+
     /// Reads a run by its ID or number.
     pub async fn load(&self, run: &str) -> Result<StoredRun, EngineError> {
-        self.read(self.journal.find(run).await?).await
+        Ok(StoredRun::read(&self.journal, self.journal.find(run).await?).await?)
     }
 
     /// Reads a run that belongs to this journal and that no process executes.
@@ -172,24 +166,18 @@ impl Engine {
         if self.journal.summary(&run).await?.status == RunStatus::Alive {
             return Err(EngineError::CancelFirst(run));
         }
-        self.read(run).await
+        Ok(StoredRun::read(&self.journal, run).await?)
     }
 
     /// Reads the run to resume: the named one, else the newest that can be resumed.
     pub async fn load_resumable(&self, run: Option<&str>) -> Result<(StoredRun, Resumable), EngineError> {
         let (id, found) = resumable::find(&self.journal, run).await?;
-        Ok((self.read(id).await?, found))
+        Ok((StoredRun::read(&self.journal, id).await?, found))
     }
 
     /// The stored plan of a run, unless it is missing or was changed.
     pub async fn stored_plan(&self, run: &StoredRun) -> Result<Option<Vec<u8>>, JournalError> {
         self.journal.blob(&run.id, &run.state.header().stored).await
-    }
-
-    async fn read(&self, id: RunId) -> Result<StoredRun, EngineError> {
-        let events = self.journal.events(&id).await?;
-        let state = RunState::fold(&events).map_err(JournalError::from)?;
-        Ok(StoredRun { id, state, end: own_end(&events) })
     }
 
     async fn lock(&self, plan: &Arc<Plan>, run: &RunId) -> Result<Option<RunbookLock>, EngineError> {
@@ -254,9 +242,18 @@ impl Engine {
             from,
             drill,
             diagnosis,
+            locks: lock.as_ref().filter(|_| !drill).and_then(|_| runbook::recorded(&plan)),
         };
+        let successor = self.successor(&opened);
         let log = self.journal.with(redactor).begin(opened, &plan.stored).await?;
-        Ok(Claimed { plan, log, before: None, facts, clock, lock })
+        Ok(Claimed { plan, log, before: None, facts, clock, lock, successor })
+    }
+
+    fn successor(&self, run: &Opened) -> Option<Successor> {
+        let locks = replacement::locks_of_recovery(run)?.clone();
+        // the job of a server works for this run, and not for the earlier ones
+        let process = Resumed { job: None, ..self.resumed(Resumed::DUTY, None, &Redactor::default()) };
+        Some(Successor { journal: self.journal.clone(), run: run.run.clone(), locks, process })
     }
 
     fn resumed(&self, verb: &str, reason: Option<&str>, redactor: &Redactor) -> Resumed {
@@ -290,20 +287,7 @@ impl Engine {
         let facts = RunFacts { id: run.to_string(), started_at, mode: "run", operator, folder };
         let resumed = Resumed { retry_failed, ..self.resumed(verb, reason, &redactor) };
         let log = self.journal.with(redactor).resume_from(&state, resumed).await?;
-        Ok(Claimed { plan, log, before: Some(state), facts, clock: Arc::clone(&self.clock), lock })
+        let successor = self.successor(state.header());
+        Ok(Claimed { plan, log, before: Some(state), facts, clock: Arc::clone(&self.clock), lock, successor })
     }
-}
-
-/// Returns the run's own end, ignoring the sessions of `refloat duty`.
-fn own_end(events: &[Event]) -> Option<Closed> {
-    let mut duty = false;
-    let mut end = None;
-    for event in events {
-        match &event.kind {
-            EventKind::RunResumed(resumed) => duty = resumed.verb == Resumed::DUTY,
-            EventKind::RunClosed(closed) if !duty => end = Some((**closed).clone()),
-            _ => {}
-        }
-    }
-    end
 }

@@ -21,6 +21,8 @@ use crate::journal::RunLog;
 use crate::plan::{Plan, RunFacts};
 use crate::transport::Transport;
 
+use super::replacement::Successor;
+
 /// Timeout for answering a pending request after the run has ended.
 const LAST_ANSWER: Duration = Duration::from_secs(5);
 
@@ -62,6 +64,7 @@ pub struct Claimed {
     pub clock: Arc<dyn Clock>,
     pub(super) facts: RunFacts,
     pub(super) lock: Option<RunbookLock>,
+    pub(super) successor: Option<Successor>,
 }
 
 type Work<T> = BoxFuture<'static, Result<T, Broken>>;
@@ -87,7 +90,7 @@ impl Claimed {
 impl<T> Session<T> {
     /// Does the work, and releases the locks.
     pub async fn execute(self, wiring: Wiring) -> Result<T, Broken> {
-        let Claimed { plan, log, facts, clock, lock: _lock, .. } = self.run;
+        let Claimed { plan, log, facts, clock, lock: _lock, successor, .. } = self.run;
         let Wiring { transport, mut operator, cancel, hook, asking, requests, is_served } = wiring;
         let done = CancellationToken::new();
         let mut answering = None;
@@ -110,6 +113,10 @@ impl<T> Session<T> {
             let _ = answering.await;
         }
         if ended.is_ok() {
+            // while the locks are held, so that no replaced duty starts in between
+            if let Some(successor) = successor {
+                Box::pin(successor.update_earlier_runs()).await;
+            }
             ended_log.pack().await;
         }
         ended

@@ -8,6 +8,7 @@ use indexmap::IndexSet;
 
 use crate::base::ids::RunId;
 use crate::base::reason::{Code, Reason};
+use crate::event::HeldLocks;
 use crate::journal::{Journal, JournalError, Lock, LockName};
 use crate::plan::{Plan, RunScope, View};
 use crate::template::EvalError;
@@ -44,6 +45,13 @@ pub async fn locked(plan: &Arc<Plan>, journal: &Journal) -> Vec<Reason<String>> 
         all.extend(held(journal, &name).await);
     }
     all
+}
+
+/// The runbook's locks as the journal records them, if it has any.
+pub fn recorded(plan: &Arc<Plan>) -> Option<HeldLocks> {
+    let (names, redactor) = (names(plan).ok().filter(|names| !names.is_empty())?, plan.redactor());
+    let names = names.into_iter().map(|name| redactor.redact(name)).collect();
+    Some(HeldLocks { inventory: redactor.redact(plan.inventory.name()), names })
 }
 
 async fn held(journal: &Journal, name: &str) -> Option<Reason<String>> {

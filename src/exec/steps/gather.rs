@@ -162,7 +162,7 @@ impl Surface<'_> {
         self.at.scope.set_unanswered(&self.step.id.value, &placement.subject, name, unanswered);
         let value = probe.value(&found, &*self.scope(Some(&placement.subject), Some(found.result.clone())))?;
         match value.gap().and_then(UnknownReason::reason) {
-            Some(why) if !probe.optional => Err(ProbeError::Unasked(why.to_string())),
+            Some(why) if !probe.keeps_unknown() => Err(ProbeError::Unasked(why.to_string())),
             _ => Ok(value),
         }
     }

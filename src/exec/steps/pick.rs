@@ -3,7 +3,6 @@
 use std::cmp::Ordering;
 
 use crate::base::reason::{Code, Reason};
-use crate::base::secret::RedactedJson;
 use crate::event::EventKind;
 use crate::exec::evidence;
 use crate::exec::run::Run;
@@ -23,8 +22,7 @@ impl Run {
                 continue;
             }
             let (hosts, why) = self.choose(at, pick)?;
-            let reads =
-                if step.sensitive { RedactedJson::default() } else { evidence::read_by(self.redactor(), at, pick) };
+            let reads = evidence::read_by(self.redactor(), at, step, pick);
             self.record([EventKind::TargetPicked {
                 name: at.scope.qualified(&pick.name.value),
                 hosts: hosts.clone(),

@@ -289,6 +289,7 @@ impl UndoRequest<'_> {
             by: by.to_owned(),
             reason: self.log.redactor().redact("the run was undone"),
             done: false,
+            replaced_by: None,
         });
         let closed: Vec<EventKind> = closed.collect();
         self.log.write(closed).await

@@ -36,14 +36,20 @@ impl Preflight<'_> {
             Body::Action(action) if unit.start.unit.phase == Phase::Apply => Some(action.effect()),
             _ => None,
         };
-        let outcome = |step: &Step| match &state.step(&step.path, Phase::Apply)?.stage {
-            Stage::Closed { outcome, .. } => Some(outcome.is_good()),
-            Stage::Open | Stage::Interrupted => None,
+        let acts = |unit: &UnitState| effect(unit).is_some_and(|it| it != Effect::Reads);
+        let outcome = |step: &Step| {
+            let known = state.step(&step.path, Phase::Apply)?;
+            if let Stage::Closed { outcome, .. } = &known.stage {
+                return Some(outcome.is_good());
+            }
+            // a resume opens a failed step again, but only new work makes new records: until then the earlier end stands
+            let (outcome, units) = known.reopened.as_ref()?;
+            (!state.units().skip(*units).any(acts)).then(|| outcome.is_good())
         };
         // a process that was killed during cleanup had no steps left to start
         let pending = self.plan.runbook.steps.iter().find(|step| outcome(step) != Some(true));
         let pending = pending.filter(|step| outcome(step).is_none());
-        let changes = |unit: &&UnitState| pending.is_some() && effect(unit).is_some_and(|it| it != Effect::Reads);
+        let changes = |unit: &&UnitState| pending.is_some() && acts(unit);
         let in_doubt = |unit: &UnitState| {
             unit.is_unresolved() && effect(unit) == Some(Effect::Once) && !state.is_undone(&unit.start.unit)
         };
@@ -61,7 +67,7 @@ impl Preflight<'_> {
             there.any(|unit| {
                 let is_done =
                     unit.end.as_ref().is_some_and(|end| matches!(end.outcome, Outcome::Ok | Outcome::Changed));
-                is_done && effect(unit).is_some_and(|it| it != Effect::Reads)
+                is_done && acts(unit)
             })
         };
         // a host that missed the lock may never have had records

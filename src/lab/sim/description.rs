@@ -41,6 +41,9 @@ pub struct HostDescription {
     /// Results of commands; `*` in a command matches anything.
     #[serde(default)]
     pub(super) commands: IndexMap<String, Option<CommandResult>>,
+    /// The fields of facts, by the probe and its subject, such as `raft_log /var/lib/*`; `*` matches anything.
+    #[serde(default)]
+    pub(super) facts: IndexMap<String, Option<Tree>>,
     /// Steps that fail on this host.
     pub(super) refuses: Option<OneOrMany<Sp<String>>>,
     /// Lines to write to the logs that the step watches.
@@ -133,8 +136,21 @@ impl Line {
 impl HostDescription {
     /// Merges a later description of the same host.
     pub fn merge(&mut self, over: Self) {
-        let Self { unreachable, files, services, processes, disks, ports, http, env, commands, refuses, log, after } =
-            over;
+        let Self {
+            unreachable,
+            files,
+            services,
+            processes,
+            disks,
+            ports,
+            http,
+            env,
+            commands,
+            facts,
+            refuses,
+            log,
+            after,
+        } = over;
         self.unreachable = unreachable.or(self.unreachable);
         self.files.extend(files);
         self.services.extend(services);
@@ -144,6 +160,7 @@ impl HostDescription {
         self.http.extend(http);
         self.env.extend(env);
         self.commands.extend(commands);
+        self.facts.extend(facts);
         self.refuses = refuses.or(self.refuses.take());
         self.log = log.or(self.log.take());
         for (step, more) in after {

@@ -14,7 +14,8 @@ use crate::base::diag::Diagnostics;
 use crate::base::ids::UnitKey;
 use crate::http::Target;
 use crate::lab::times::Times;
-use crate::text::{OneOrMany, Sp};
+use crate::template::Value;
+use crate::text::{OneOrMany, Sp, Tree};
 use crate::transport::{Answer, Done, LogSource};
 
 /// The port of SSH.
@@ -31,6 +32,7 @@ pub(super) struct Host {
     http: IndexMap<String, HttpResponse>,
     pub(super) env: IndexMap<String, String>,
     commands: IndexMap<String, CommandResult>,
+    facts: IndexMap<String, Tree>,
     refuses: OneOrMany<Sp<String>>,
     after: IndexMap<String, Times<HostDescription>>,
     /// Number of successes of each step on this host since the step began.
@@ -72,6 +74,7 @@ impl Host {
             http,
             env,
             commands,
+            facts,
             refuses,
             log,
             after,
@@ -110,6 +113,7 @@ impl Host {
             http: put(&mut self.http, http),
             env: put(&mut self.env, env),
             commands: put(&mut self.commands, commands),
+            facts: put(&mut self.facts, facts),
             ..HostDescription::default()
         }
     }
@@ -222,12 +226,11 @@ impl Host {
         found
     }
 
-    /// The result of a command: that of the same command, else that of the longest matching pattern.
+    /// The result of a command.
     pub(super) fn say(&mut self, text: &str) -> CommandResult {
         let text = text.trim();
-        let said = |pattern: &&String| pattern.trim() == text || fits(pattern.trim(), text);
-        let found = self.commands.keys().filter(said).max_by_key(|pattern| (pattern.trim() == text, pattern.len()));
-        let Some(said) = found.and_then(|pattern| self.commands.get(pattern)).cloned() else {
+        let Some(said) = best(self.commands.iter().map(|(pattern, said)| (pattern.as_str(), said)), text).cloned()
+        else {
             self.machine.unknown.insert(format!("command {text}"));
             let program = text.split_whitespace().next().unwrap_or_default();
             return CommandResult {
@@ -240,6 +243,30 @@ impl Host {
         self.change(files, &[]);
         said
     }
+
+    /// The description of a fact or null, and the free percentage at its subject, as a list in JSON.
+    pub(super) fn fact(&mut self, key: &str, subject: &str) -> String {
+        let name = format!("{key} {subject}");
+        let described = best(self.facts.iter().map(|(pattern, tree)| (pattern.as_str(), tree)), &name);
+        let described = described.map(|tree| Value::from_tree(tree).to_json());
+        let described = described.or_else(|| self.printed_log().filter(|_| key == "raft_log"));
+        if described.is_none() && !matches!(key, "volume" | "last_exit") {
+            self.machine.unknown.insert(format!("fact {name}"));
+        }
+        serde_json::json!([described, self.machine.free(subject)]).to_string()
+    }
+
+    /// The Raft log as the output of the command `raft.sh`, which is how older tests of the parts `raft/…` describe it.
+    fn printed_log(&self) -> Option<serde_json::Value> {
+        let said = best(self.commands.iter().map(|(pattern, said)| (pattern.as_str(), said)), "raft.sh")?;
+        serde_json::from_str(&said.stdout).ok().filter(|log: &serde_json::Value| log.get("index").is_some())
+    }
+}
+
+/// The entry with the same text, else that with the longest matching pattern.
+fn best<'a, T>(entries: impl Iterator<Item = (&'a str, T)>, text: &str) -> Option<T> {
+    let matching = entries.filter(|(pattern, _)| pattern.trim() == text || fits(pattern.trim(), text));
+    matching.max_by_key(|(pattern, _)| (pattern.trim() == text, pattern.len())).map(|(_, entry)| entry)
 }
 
 /// The names of a step: its path and its id.

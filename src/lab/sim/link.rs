@@ -89,6 +89,7 @@ impl SimLink {
                 good(host.env.iter().map(|(name, value)| format!("{name}={value}\n")).chain(own).collect::<String>())
             }
             "ready" => self.ready(&host, ask.argv.as_deref().unwrap_or_default()),
+            "fact" if let Some([key, subject]) = ask.argv.as_deref() => good(host.fact(key, subject)),
             "claimed" => bad(1, ""),
             call => host.call(&Call { stdin: &ask.stdin, ..self.call(call, ask.argv.as_ref(), ask.user.as_deref()) }),
         })

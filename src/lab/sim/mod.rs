@@ -202,5 +202,8 @@ pub fn check(things: &HostDescription, diags: &Diagnostics) {
     for tree in things.files.values().chain(said) {
         let _ = Item::decode(tree, diags);
     }
+    for (name, tree) in things.facts.iter().filter_map(|(name, tree)| Some((name, tree.as_ref()?))) {
+        crate::action::probe::fact::check_described(name, tree, diags);
+    }
     things.after.values().flat_map(Times::values).for_each(|more| check(more, diags));
 }

@@ -9,7 +9,6 @@ use crate::base::diag::Diagnostics;
 use crate::base::span::{SourceId, Sources};
 use crate::project::{self, FileKind};
 use crate::runbook::{Runbook, Templates};
-use crate::text;
 
 /// A test, and the source of its runbook.
 pub struct LoadedTest {
@@ -26,9 +25,9 @@ pub struct LoadedTest {
 /// Reads a test and finds its runbook. `None` if it cannot be parsed.
 pub fn load_test(path: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<LoadedTest> {
     let named = project::find(path, ".test.yaml");
-    // a runbook stands for the test beside it
-    let beside = named.with_extension("test.yaml");
-    let path = if FileKind::of(&named) != FileKind::Test && text::is_file(&beside) { beside } else { named };
+    // a runbook stands for its test
+    let path =
+        project::companion(&named, "test.yaml").filter(|_| FileKind::of(&named) != FileKind::Test).unwrap_or(named);
     let source = project::read(&path, sources, diags)?;
     let test = Test::parse(source, sources, diags)?;
     let runbook_path = project::find_runbook(&path, &test.runbook, "the test", diags)?;

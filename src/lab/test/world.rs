@@ -126,6 +126,10 @@ impl<'a> World<'a> {
             }
             let at = self.at(host, url.split_once("://").map_or(url, |(_, rest)| rest));
             self.host(&at).set(after, "http", url, reply);
+        } else if let Some(name) = told["fact"].as_str() {
+            if told["result"].is_object() {
+                self.host(host).set(after, "facts", name, told["result"].clone());
+            }
         } else if let Some(address) = told["port"].as_str() {
             let port = address.rsplit(':').next().unwrap_or_default();
             let at = self.at(host, address);

@@ -173,7 +173,9 @@ pub(super) fn result_of(probe: &Probe) -> HashMap<&'static str, Sort> {
         (Probed::Command(_) | Probed::Read(_), "value") | (Probed::Http(_), "body" | "value") => probe.parse.as_ref(),
         _ => None,
     };
-    let fields = probe.fields().unwrap_or_default().iter();
+    // any other field of a fact may be null or unknown
+    let is_typed = |field: &&&str| !matches!(probe.kind, Probed::Fact(_)) || **field == "state";
+    let fields = probe.fields().unwrap_or_default().iter().filter(is_typed);
     fields.filter_map(|field| Some((*field, Sort::of_field(field, parse(field))?))).collect()
 }
 

@@ -266,7 +266,7 @@ impl Check<'_> {
         let content = self.templates.files.get(&Templates::name_in(self.part, &name.value)).cloned();
         if content.is_none() {
             let message = format!("there is no file `{}`", name.value);
-            let help = "use a path below the folder of the runbook, without `..`; `copy` with `from_host: controller` sends any other file";
+            let help = "use a path below the folder of the runbook or `scripts` there, without `..`; `copy` with `from_host: controller` sends any other file";
             self.diags.error("no-file", name.span, message).help(help);
         }
         content

@@ -10,6 +10,7 @@ use super::names::{Known, NameScope, Wrong};
 const OUTCOMES: &[&str] =
     &["ok", "changed", "skipped", "refused", "failed", "timed_out", "unreachable", "cancelled", "unknown"];
 const STATES: &[&str] = &["running", "stopped", "absent"];
+const LOG_STATES: &[&str] = &["read", "empty", "damaged", "unknown"];
 const KINDS: &[&str] = &["file", "directory", "link", "socket", "fifo", "block special file", "character special file"];
 
 /// The path of a reference; of one into a host, from that host on.
@@ -63,6 +64,8 @@ fn choices(path: &[&str], literal: &str, known: &Known<'_>, place: &NameScope) -
         ["run", "mode"] => all(&["run", "check", "plan"]),
         ["params", name] => listed(&runbook.params.get(*name)?.limits),
         ["vars", name] => listed(&runbook.vars.get(*name)?.limits),
+        // only a service has `pid` beside its state
+        ["result", "state"] if place.sorts.contains_key("state") && !place.sorts.contains_key("pid") => all(LOG_STATES),
         ["result", field] if place.sorts.contains_key(field) => of_probe(field),
         ["outputs", step, ANSWER] => match &runbook.step(step)?.body {
             Body::Gate(Gate { wants: Wants::Answer { limits, .. }, .. }) => listed(limits),
@@ -70,7 +73,11 @@ fn choices(path: &[&str], literal: &str, known: &Known<'_>, place: &NameScope) -
         },
         ["outputs", step, name, field] => {
             let probe = gathered(runbook.step(step)?, name).filter(|probe| probe.value.is_none())?;
-            of_probe(field).filter(|_| matches!(probe.kind, ProbeKind::Service(_) | ProbeKind::Path(_)))
+            match probe.kind {
+                ProbeKind::Service(_) | ProbeKind::Path(_) => of_probe(field),
+                ProbeKind::Fact(_) if *field == "state" => all(LOG_STATES),
+                _ => None,
+            }
         }
         _ => None,
     }

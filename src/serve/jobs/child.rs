@@ -119,7 +119,11 @@ impl Launcher {
                 ("check", wanted.map(|entry| entry.file.clone()).collect())
             }
             Work::Drill { runbook } => {
-                let none = || Problem::not_found(format!("`{runbook}` has no drill: a file NAME.drill.yaml beside it"));
+                let none = || {
+                    Problem::not_found(format!(
+                        "`{runbook}` has no drill: a file NAME.drill.yaml beside it, or in `tests` there"
+                    ))
+                };
                 ("drill", vec![self.folder.runbook(runbook).await?.drill_file().ok_or_else(none)?])
             }
         };

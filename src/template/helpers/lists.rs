@@ -67,6 +67,16 @@ pub(super) fn values(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     Ok(map.values().cloned().collect())
 }
 
+/// The entries of all maps. A later map overrules an earlier one.
+pub(super) fn merge(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let mut entries = Vec::new();
+    for (position, arg) in args.iter().enumerate() {
+        let Value::Map(map) = arg else { return Err(Fault::Argument(position, "a map")) };
+        entries.extend(map.iter().map(|(key, value)| (key.clone(), value.clone())));
+    }
+    Ok(Value::map(entries))
+}
+
 /// Strings are sorted by their letters, digits too, and hosts by their names.
 pub(super) fn sort(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     let by = |a: &Value, b: &Value| match (a, b) {

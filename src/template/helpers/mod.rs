@@ -42,12 +42,15 @@ impl Helper {
 
     /// Whether it can do with null in this argument.
     pub(super) fn takes_null(&self, position: usize) -> bool {
-        matches!((self.name, position), ("default" | "empty" | "get", 0))
+        matches!((self.name, position), ("default" | "empty" | "get" | "known", 0))
     }
 
     /// Whether its name alone is a mistake. The others have always named a field inside `#each`.
     pub(super) fn is_reserved(&self) -> bool {
-        !matches!(self.name, "range" | "keys" | "values" | "ends_with" | "base64" | "url_path")
+        !matches!(
+            self.name,
+            "range" | "keys" | "values" | "ends_with" | "base64" | "url_path" | "known" | "ip" | "merge"
+        )
     }
 }
 
@@ -77,6 +80,8 @@ pub(super) enum Unknown {
     Shallow,
     /// It deals with them itself.
     Own,
+    /// It replaces them, and leaves all other values as they are, secrets too.
+    Replaced,
 }
 
 /// Context available to helpers besides their arguments.
@@ -166,6 +171,7 @@ static HELPERS: &[Helper] = &[
     lazy("cond", "test a b", 3, 3, Lazy::Cond),
     lazy("default", "value fallback", 2, 2, Lazy::Default),
     lazy("empty", "value", 1, 1, Lazy::Empty),
+    Helper { unknown: Unknown::Replaced, ..helper("known", "value", 1, 1, |_, args| Ok(args[0].known())) },
     helper("concat", "a b …", 1, ANY, text::concat),
     helper("lower", "text", 1, 1, text::lower),
     helper("upper", "text", 1, 1, text::upper),
@@ -182,12 +188,14 @@ static HELPERS: &[Helper] = &[
     helper("base64", "text", 1, 1, text::base64),
     helper("basename", "path", 1, 1, text::basename),
     helper("dirname", "path", 1, 1, text::dirname),
+    helper("ip", "text", 1, 1, text::ip),
     looks_at_lists("len", "list_text_or_map", 1, 1, lists::len),
     looks_at_lists("first", "list", 1, 1, lists::first),
     looks_at_lists("last", "list", 1, 1, lists::last),
     helper("range", "count", 1, 2, lists::range),
     looks_at_lists("keys", "map", 1, 1, lists::keys),
     looks_at_lists("values", "map", 1, 1, lists::values),
+    looks_at_lists("merge", "map map …", 1, ANY, lists::merge),
     helper("sort", "list", 1, 1, lists::sort),
     helper("unique", "list", 1, 1, lists::unique),
     helper("in", "element list", 2, 2, lists::is_in),

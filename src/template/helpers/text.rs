@@ -1,5 +1,5 @@
 //! String helpers:
-//! `concat lower upper trim replace pad snake split starts_with ends_with contains matches sha256 base64 basename dirname`.
+//! `concat lower upper trim replace pad snake split starts_with ends_with contains matches sha256 base64 basename dirname ip`.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -133,6 +133,12 @@ pub(super) fn basename(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
         return Ok(if path.is_empty() { "" } else { "/" }.into());
     }
     Ok(trimmed.rsplit('/').next().unwrap_or(trimmed).into())
+}
+
+/// An IP address in its shortest form, without brackets; null for any other text.
+pub(super) fn ip(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let address = text_arg(args, 0)?.trim().trim_matches(['[', ']']).parse::<std::net::IpAddr>();
+    Ok(address.map_or(Value::Null, |address| Value::str(address.to_string())))
 }
 
 /// As the program of the name: `/a/b/` gives `/a`, `b` gives `.`.

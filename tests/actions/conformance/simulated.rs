@@ -142,11 +142,12 @@ const ELSEWHERE: &[(&str, &str)] = &[
     ("sudo", "simulated hosts have it; recovery::pods has none"),
     ("token", "it is `read` of a file"),
     ("claimed", "a simulated run is never taken up again"),
-    ("cursors", "every watched log in runbooks/*.test.yaml"),
-    ("follow", "every watched log in runbooks/*.test.yaml"),
+    ("cursors", "every watched log in the tests of the built-in runbooks"),
+    ("fact", "facts::facts_of_a_run_become_its_test; a simulated host gives the result, and runs no reader"),
+    ("follow", "every watched log in the tests of the built-in runbooks"),
     ("follow-container", "logs of containers are not simulated"),
     ("follow-journal", "author::trying"),
-    ("ready", "every case in runbooks/*.test.yaml that checks"),
+    ("ready", "every case in the tests of the built-in runbooks that checks"),
     ("reboot", "author::trying; this machine must not"),
 ];
 
@@ -341,21 +342,23 @@ async fn transcript(link: &Counting, login: &Login, services: bool, words: &dyn 
 /// The names of refloat's own texts, as its sources send them.
 fn sent_by_the_sources() -> BTreeSet<String> {
     let sends = Regex::new(
-        r#"(?:call: |Script::new\(\s*)"([a-z-]+)"|\("([a-z-]+)", (?:[A-Z]{2,}\b|&script\b|"cat )|script\(\("([a-z-]+)""#,
+        r#"(?:call: |Script::new\(\s*)"([a-z-]+)"|\("([a-z][a-z-]*)", (?:[A-Z]{2,}\b|&script\b|"cat )|script\(\("([a-z-]+)""#,
     );
     let (sends, mut names) = (sends.expect("a pattern"), BTreeSet::new());
     let mut folders = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src")];
     while let Some(folder) = folders.pop() {
         for path in fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("an entry").path()) {
-            // `report` cannot reach a host, and its labels with a style look like calls
-            if path.is_dir() && !path.ends_with("lab") && !path.ends_with("report") {
+            // `report` and `tests` cannot reach a host, and their labels and data look like calls
+            if path.is_dir() && !["lab", "report", "tests"].iter().any(|name| path.ends_with(name)) {
                 folders.push(path);
             } else if path.extension().is_some_and(|ending| ending == "rs") {
                 let text = fs::read_to_string(path).expect("a source");
                 let text = text.split("#[cfg(test)]").next().unwrap_or_default();
+                // `LAUNCH` is the list of that fact's fields, and no script; every fact is sent as `fact`
+                let text = text.replace(r#"("launch", LAUNCH"#, "");
                 let name =
                     |found: regex::Captures<'_>| found.iter().flatten().last().map(|name| name.as_str().to_owned());
-                names.extend(sends.captures_iter(text).filter_map(name));
+                names.extend(sends.captures_iter(&text).filter_map(name));
             }
         }
     }

@@ -117,6 +117,18 @@ fn an_earlier_guard_that_fails_now_calls_for_a_person() {
 }
 
 #[test]
+fn the_hint_of_a_gate_answers_it() {
+    let fence = "
+  - id: fence
+    hosts: b
+    reach: later
+    steps: [ { id: agree, confirm: { message: Go on? } }, { id: stop, run: touch OUT/fenced } ]";
+    let env = recovered(&[fence, RECOVER]);
+    duty(&env).is(4, "--confirm 'yes@");
+    env.refloat(&["duty", "@1", "--confirm", &for_plan(&env, "yes")]).is(0, "fence: done");
+}
+
+#[test]
 fn a_guard_in_the_group_reads_other_hosts_afresh() {
     let fence = "
   - id: fence

@@ -1,6 +1,7 @@
 //! `refloat duty` re-enters a run with the outputs of its earlier steps, also in loops and parts.
 
 mod guards;
+mod replaced;
 
 use std::fs;
 

@@ -49,6 +49,7 @@ pub fn opened(run: &str) -> Opened {
         folder: None,
         from: None,
         diagnosis: None,
+        locks: None,
         drill: false,
     }
 }

@@ -116,6 +116,20 @@ fn new_functions() {
 }
 
 #[test]
+fn a_later_map_wins_in_a_merge() {
+    gives(&[
+        ("merge(result.servers[0], result.servers[1]).id", json!("b")),
+        ("merge(result.servers[1], result.mounts, result.servers[0]).id", json!("a")),
+        (
+            "keys(result.mounts.merge(result.servers[0])) == union(keys(result.mounts), keys(result.servers[0]))",
+            json!(true),
+        ),
+        ("merge(result.mounts, open[1])", json!("⟨unknown: no answer⟩")),
+    ]);
+    refuses(&[("merge(result.mounts, [1])", "a map"), ("merge(result.mounts, null)", "a map")]);
+}
+
+#[test]
 fn lambdas_nest_and_read_every_name() {
     gives(&[
         ("result.servers.all(s => s.lag < params.n * 2)", json!(true)),

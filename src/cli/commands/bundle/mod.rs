@@ -158,7 +158,9 @@ impl Bundle {
         for file in built_in::files() {
             let content = built_in::get(&file).unwrap_or_default().to_vec();
             let path = file.strip_prefix(built_in::ROOT).unwrap_or(&file).to_owned();
-            entries.entry(path).or_insert(Entry { mode: 0o644, content });
+            if crate::project::flat(&path).is_none_or(|flat| !entries.contains_key(&flat)) {
+                entries.entry(path).or_insert(Entry { mode: 0o644, content });
+            }
         }
         let binary = args.binary.clone().map_or_else(std::env::current_exe, Ok);
         let binary = binary.map_err(|error| failed(Path::new("refloat"), &error))?;

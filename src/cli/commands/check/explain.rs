@@ -35,7 +35,7 @@ fn show(host: &str, request: Request<'_>, shown: &Mutex<HashSet<Digest>>) {
             (ask.user.as_ref(), text.join("\n… with "))
         }
         // the report shows the results
-        Request::Answer(..) | Request::Port(..) | Request::Page(..) | Request::Done(..) => return,
+        Request::Answer(..) | Request::Port(..) | Request::Page(..) | Request::Fact(..) | Request::Done(..) => return,
     };
     let user = user.map(|user| format!(" as {}", escape(user))).unwrap_or_default();
     outln!("    asks {}{user}: {}", escape(host), escape_lines(&text).join("\n      "));

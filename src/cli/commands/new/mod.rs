@@ -66,9 +66,6 @@ macro_rules! files_of {
     };
 }
 
-/// The suffixes of these files.
-const ENDINGS: [&str; 3] = [".yaml", ".test.yaml", ".drill.yaml"];
-
 impl Pattern {
     fn files(self) -> [&'static str; 3] {
         match self {
@@ -102,7 +99,9 @@ pub fn run(args: &NewArgs, common: &Common) -> Result<Exit, Exit> {
         print::error("a pattern needs a group of hosts; `--hosts controller` is for --from");
         return Err(Exit::Usage);
     }
-    let files = ENDINGS.map(|ending| Path::new("runbooks").join(format!("{}{ending}", args.name)));
+    let runbook = Path::new("runbooks").join(format!("{}.yaml", args.name));
+    let [test, drill] = ["test.yaml", "drill.yaml"].map(|ending| crate::project::new_companion(&runbook, ending));
+    let files = [runbook, test, drill];
     if let Some(file) = files.iter().find(|file| file.symlink_metadata().is_ok()) {
         return Err(files::not_written(file, &io::ErrorKind::AlreadyExists.into()));
     }

@@ -169,7 +169,7 @@ fn choose(args: &TestArgs, common: &Common) -> Result<Vec<Selected>, Exit> {
     if known.is_empty() && !diags.has_errors() {
         diags.push(
             Diagnostic::placeless("no-test", "no test found (*.test.yaml)")
-                .help("write one beside its runbook: NAME.test.yaml"),
+                .help("write NAME.test.yaml beside its runbook, or in the folder `tests` there"),
         );
     }
     match print::findings_of_a_plan(&sources, &diags.into_sorted(), common) {

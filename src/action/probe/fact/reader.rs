@@ -1,0 +1,61 @@
+//! Lets the readers of facts run scripts on a host, all within one deadline.
+
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::action::login::{Login, Script};
+use crate::action::words::{clip, seconds};
+use crate::base::BoxFuture;
+use crate::facts::{Host, Unread};
+use crate::transport::{Command, HostReader, LinkError};
+
+pub(super) struct Reader<'a> {
+    pub look: &'a dyn HostReader,
+    login: &'a Login,
+    timeout: Duration,
+    deadline: Instant,
+    /// The failure of the link. It fails the probe, whatever the reader makes of it.
+    lost: Mutex<Option<LinkError>>,
+}
+
+impl<'a> Reader<'a> {
+    pub fn new(look: &'a dyn HostReader, login: &'a Login, timeout: Duration) -> Self {
+        Self { look, login, timeout, deadline: Instant::now() + timeout, lost: Mutex::new(None) }
+    }
+
+    pub fn left(&self) -> Duration {
+        self.deadline.saturating_duration_since(Instant::now())
+    }
+
+    /// Fails if the link has failed.
+    pub fn finish(self) -> Result<(), LinkError> {
+        self.lost.into_inner().unwrap_or_else(PoisonError::into_inner).map_or(Ok(()), Err)
+    }
+}
+
+impl Host for Reader<'_> {
+    fn run<'a>(&'a self, script: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, Unread>> {
+        Box::pin(async move {
+            let late = || Unread(format!("no answer within {}", seconds(self.timeout)));
+            let lost = || self.lost.lock().unwrap_or_else(PoisonError::into_inner);
+            if self.left().is_zero() || lost().is_some() {
+                return Err(late());
+            }
+            let timeout = self.left().max(Duration::from_secs(1));
+            let like = Command { secret: true, shell: None, cwd: None, ..self.login.command(timeout) };
+            let ask = Script::new("fact", format!("export LC_ALL=C\n{script}"), args).ask(&like);
+            let answer = self.look.ask(&ask).await.map_err(|error| Unread(lost().insert(error).to_string()))?;
+            match answer.exit {
+                _ if answer.timed_out => Err(late()),
+                0 if answer.cut_stdout => Err(Unread("the host sent more than 16 MiB".to_owned())),
+                0 => Ok(answer.stdout),
+                exit => Err(Unread(match String::from_utf8_lossy(&answer.stderr).trim() {
+                    "" => format!("the script that reads it ended with exit code {exit}"),
+                    said => clip(said),
+                })),
+            }
+        })
+    }
+}

@@ -1,0 +1,91 @@
+//! Closes the duties that a later recovery has replaced.
+//!
+//! A duty was planned for the cluster that its run left. Once a later destructive run with one of the same locks has changed the
+//! host, or owes it work of its own, the old duty could stop a server that is needed now. It is closed in the events of its own
+//! run, so every list agrees, and it is opened again if the later run is undone.
+
+use crate::base::ids::RunId;
+use crate::base::secret::Redactor;
+use crate::event::{Duty, EventKind, HeldLocks, Opened, Resumed, RunState, Verdict};
+use crate::exec::after::duty::record_duties;
+use crate::journal::{Journal, JournalError};
+use crate::runbook::Risk;
+
+use super::stored::StoredRun;
+
+/// Updates the duties of earlier runs. It is made for a run that may replace some.
+pub(super) struct Successor {
+    pub(super) journal: Journal,
+    pub(super) run: RunId,
+    pub(super) locks: HeldLocks,
+    /// This process, as the earlier runs record it.
+    pub(super) process: Resumed,
+}
+
+impl Successor {
+    /// A failure is only logged: `refloat duty` looks again before it acts.
+    pub(super) async fn update_earlier_runs(&self) {
+        let warn = |error: &JournalError| tracing::warn!("cannot update the duties of an earlier run: {error}");
+        for earlier in self.journal.owing_or_replaced().await.inspect_err(warn).unwrap_or_default() {
+            let Some(locks) = &earlier.state.header().locks else { continue };
+            if *earlier.run() < self.run && locks.overlaps(&self.locks) {
+                let _ = update(&self.journal, earlier.run(), locks, self.process.clone()).await.inspect_err(warn);
+            }
+        }
+    }
+}
+
+/// The locks of a run that may replace duties. Dry runs and drills record none.
+pub(super) fn locks_of_recovery(run: &Opened) -> Option<&HeldLocks> {
+    run.locks.as_ref().filter(|_| run.risk == Risk::Destructive.word())
+}
+
+/// Closes the duties of a run that are replaced, and opens those that are no longer. Returns whether there were any.
+pub(super) async fn update(
+    journal: &Journal,
+    run: &RunId,
+    locks: &HeldLocks,
+    process: Resumed,
+) -> Result<bool, JournalError> {
+    let is_later = |other: &Opened| other.run > *run && locks_of_recovery(other).is_some_and(|it| it.overlaps(locks));
+    let mut later = Vec::new();
+    for id in journal.openings(|other| is_later(other).then(|| other.run.clone())).await?.iter().rev() {
+        later.push(journal.summary(id).await?.state);
+    }
+    let StoredRun { state, end, .. } = StoredRun::read(journal, run.clone()).await?;
+    let redactor = Redactor::default();
+    let event = |duty: &Duty| {
+        let (step, host) = (duty.step.clone(), duty.host.clone());
+        let successor = later.iter().find(|other| replaces(other, duty)).map(|other| &other.header().run);
+        // a run that was pruned has not been undone
+        let is_kept = |id: &RunId| later.iter().any(|other| other.header().run == *id);
+        match successor {
+            Some(id) if duty.end.is_none() => {
+                let (by, reason) = (process.operator.clone(), redactor.redact(format!("replaced by run {id}")));
+                Some(EventKind::DutyClosed { step, host, by, reason, done: false, replaced_by: Some(id.clone()) })
+            }
+            None if duty.replaced_by().is_some_and(is_kept) && !state.was_undone() => {
+                Some(EventKind::DutyOpened { step, host, reason: duty.reason.clone() })
+            }
+            _ => None,
+        }
+    };
+    let events: Vec<EventKind> = state.duties().iter().filter_map(event).collect();
+    if events.is_empty() {
+        return Ok(false);
+    }
+    let log = journal.resume_from(&state, process).await?;
+    record_duties(&log, events, end).await?;
+    Ok(true)
+}
+
+/// Whether a later recovery has changed the host of a duty, or has left its own duty for it. A change on another host is not
+/// enough, even if it is about this one: a server that was removed from its cluster must still be fenced.
+fn replaces(later: &RunState, duty: &Duty) -> bool {
+    let has_changed = || later.standing().any(|unit| unit.start.unit.on.as_deref() == Some(duty.host.as_str()));
+    // a run that ended before its first change owes nothing
+    let never_began =
+        later.closed().is_some_and(|(_, end)| matches!(end.verdict, Verdict::Refused | Verdict::Unreachable));
+    let owes = || !never_began && !later.was_undone() && later.duties().iter().any(|own| own.host == duty.host);
+    duty.since.is_none_or(|since| later.opened() >= since) && (has_changed() || owes())
+}

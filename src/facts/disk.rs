@@ -1,0 +1,126 @@
+//! Folders and byte ranges of files on a host.
+
+use super::{Host, Unread};
+use crate::base::BoxFuture;
+
+/// The most bytes that one [`Disk::read`] returns.
+pub const MAX_RANGE: usize = 8 << 20;
+
+/// An entry of a folder. Links are followed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Entry {
+    pub name: String,
+    pub is_folder: bool,
+    pub size: u64,
+}
+
+/// Read access to files. Each call is a round trip, so read large ranges.
+pub trait Disk: Sync {
+    /// The entries of a folder, sorted by name; `None` if nothing exists at that path. Fails if the folder or an
+    /// ancestor cannot be searched, if it is a file, or if it is or holds a link to nothing.
+    fn list<'a>(&'a self, folder: &'a str) -> BoxFuture<'a, Result<Option<Vec<Entry>>, Unread>>;
+
+    /// The bytes of a file from `offset`, at most [`MAX_RANGE`]. They are fewer than `length` only at its end.
+    fn read<'a>(&'a self, file: &'a str, offset: u64, length: usize) -> BoxFuture<'a, Result<Vec<u8>, Unread>>;
+}
+
+/// The files of a host.
+pub struct Files<'a>(pub &'a dyn Host);
+
+/// Prints `none`, or `MODE SIZE ./NAME` for each entry. A missing path is `none` only below a folder that can be searched.
+const LIST: &str = r#"
+d=$1
+while [ ! -e "$d" ] && [ ! -L "$d" ]; do d=$(dirname -- "$d"); done
+[ -e "$d" ] || { echo "$d is a link to nothing" >&2; exit 1; }
+[ -d "$d" ] || { echo "$d is not a folder" >&2; exit 1; }
+[ -x "$d" ] || { echo "$d: permission denied" >&2; exit 1; }
+[ "$d" = "$1" ] || { echo none; exit; }
+[ -r "$d" ] || { echo "$d: permission denied" >&2; exit 1; }
+cd -- "$d"
+set -- ./*
+[ -e "$1" ] || [ -L "$1" ] || exit 0
+said=$(stat -L -c '%f %s %n' -- "$@" 2>/dev/null) && { printf '%s\n' "$said"; exit; }
+for f; do # a file may have gone meanwhile
+  if [ -e "$f" ]; then stat -L -c '%f %s %n' -- "$f"
+  elif [ -L "$f" ]; then echo "$d/${f#./} is a link to nothing" >&2; exit 1
+  fi
+done
+"#;
+
+/// `dd` seeks in whole blocks.
+const BLOCK: usize = 1 << 16;
+
+/// Prints `$3` blocks of a file from block `$2`. Refuses a pipe or device, which may never end.
+const READ: &str = r#"
+[ -f "$1" ] || [ ! -e "$1" ] || { echo "$1 is not a regular file" >&2; exit 1; }
+{ said=$(dd if="$1" bs=65536 skip="$2" count="$3" 2>&1 >&3); } 3>&1 || { echo "$said" | sed 's/^dd: //; q' >&2; exit 1; }
+"#;
+
+impl Disk for Files<'_> {
+    fn list<'a>(&'a self, folder: &'a str) -> BoxFuture<'a, Result<Option<Vec<Entry>>, Unread>> {
+        Box::pin(async move {
+            let said = self.0.run(LIST, &[folder]).await?;
+            let said = String::from_utf8_lossy(&said);
+            if said == "none\n" {
+                return Ok(None);
+            }
+            let entries: Option<Vec<Entry>> = said.lines().map(entry).collect();
+            let mut entries = entries.ok_or_else(|| Unread(format!("{folder} has a name with a line break")))?;
+            entries.sort_by(|one, other| one.name.cmp(&other.name));
+            Ok(Some(entries))
+        })
+    }
+
+    fn read<'a>(&'a self, file: &'a str, offset: u64, length: usize) -> BoxFuture<'a, Result<Vec<u8>, Unread>> {
+        Box::pin(async move {
+            let length = length.min(MAX_RANGE);
+            let before = usize::try_from(offset % BLOCK as u64).unwrap_or(0);
+            let (skip, count) = (offset / BLOCK as u64, (before + length).div_ceil(BLOCK));
+            let mut bytes = self.0.run(READ, &[file, &skip.to_string(), &count.to_string()]).await?;
+            bytes.truncate(before + length);
+            bytes.drain(..before.min(bytes.len()));
+            Ok(bytes)
+        })
+    }
+}
+
+fn entry(line: &str) -> Option<Entry> {
+    let (mode, rest) = line.split_once(' ')?;
+    let (size, name) = rest.split_once(" ./")?;
+    let is_folder = u32::from_str_radix(mode, 16).ok()? & 0o170_000 == 0o040_000;
+    Some(Entry { name: name.to_owned(), is_folder, size: size.parse().ok()? })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::facts::testing::{Local, finish};
+
+    #[test]
+    fn reads_any_range() {
+        let folder = tempfile::tempdir().unwrap();
+        let (path, all) = (folder.path().join("a file"), (0..=250).cycle().take(200_000).collect::<Vec<u8>>());
+        std::fs::write(&path, &all).unwrap();
+        for (offset, length) in [(0, 1), (65_535, 2), (70_000, 100_000), (199_990, 50), (300_000, 8), (7, 0)] {
+            let read = finish(Files(&Local).read(path.to_str().unwrap(), offset as u64, length)).unwrap();
+            assert_eq!(read, all[offset.min(all.len())..(offset + length).min(all.len())], "at {offset}");
+        }
+    }
+
+    #[test]
+    fn missing_is_not_unreadable() {
+        let folder = tempfile::tempdir().unwrap();
+        let at = |name: &str| format!("{}/{name}", folder.path().display());
+        let list = |name: &str| finish(Files(&Local).list(&at(name)));
+        std::fs::create_dir_all(at("full/inner")).unwrap();
+        std::fs::write(at("full/a b"), "abc").unwrap();
+        std::os::unix::fs::symlink(at("gone"), at("link")).unwrap();
+        assert_eq!(list("gone/deeper"), Ok(None));
+        assert_eq!(list("full/inner"), Ok(Some(Vec::new())));
+        assert_eq!(list("full").unwrap().unwrap()[0], Entry { name: "a b".into(), is_folder: false, size: 3 });
+        assert_eq!(list("link/raft"), Err(Unread(format!("{} is a link to nothing", at("link")))));
+        assert_eq!(list("full/a b"), Err(Unread(format!("{} is not a folder", at("full/a b")))));
+        assert!(list("").is_err());
+        assert!(finish(Files(&Local).read(&at("gone"), 0, 1)).unwrap_err().0.contains("No such file"));
+    }
+}

@@ -1,0 +1,164 @@
+//! The Raft log that the records of a WAL add up to.
+
+use std::fmt::Write as _;
+
+use super::members::{ADD_LEARNER, Attributes, Change, REMOVE};
+use super::record::{self, CHAIN, ENTRY, METADATA, Record, SNAPSHOT, STATE};
+use crate::facts::{Fault, Unread};
+
+/// The kinds of entries.
+pub(super) const NORMAL: u64 = 0;
+pub(super) const CHANGE: u64 = 1;
+
+/// The most bytes of changes to the members that are kept.
+const MAX_CHANGES: usize = 1 << 20;
+
+/// A place in the log. Raft compares the term first.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Point {
+    pub term: u64,
+    pub index: u64,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Log {
+    /// The snapshot from which the log is read.
+    base: Point,
+    saw_base: bool,
+    /// The IDs of the member and its cluster.
+    pub ids: Option<[u64; 2]>,
+    entry: Point,
+    /// The term that the member is in.
+    pub term: u64,
+    pub commit: u64,
+    /// The newest snapshot that is committed.
+    pub snapshot: Point,
+    /// A snapshot that does not count before it is committed.
+    pending: Point,
+    /// The index of the first snapshot after the base that came from a leader, in place of entries.
+    leap: Option<u64>,
+    /// The index and the first bytes of the first entry with data.
+    pub mark: Option<(u64, String)>,
+    changes: Vec<Change>,
+    changes_size: usize,
+    /// The checksum of the last record, and its end in its segment.
+    pub crc: u32,
+    pub end: u64,
+}
+
+impl Log {
+    pub fn after(base: Point) -> Self {
+        Self { base, ..Self::default() }
+    }
+
+    /// The last entry, which may be that of a snapshot.
+    pub fn last(&self) -> Point {
+        self.entry.max(self.snapshot)
+    }
+
+    /// Whether the log knows its base as a committed snapshot.
+    pub fn confirms_base(&self) -> bool {
+        self.saw_base && self.base.index <= self.commit
+    }
+
+    /// Whether the log lacks entries after its base, since a leader sent a snapshot instead.
+    pub fn leaps(&self) -> bool {
+        self.leap.is_some_and(|index| index <= self.snapshot.index)
+    }
+
+    pub fn changes_after(&self, index: u64) -> impl Iterator<Item = &Change> {
+        self.changes.iter().filter(move |change| index < change.index && change.index <= self.last().index)
+    }
+
+    /// Adds the next record. A fault says what the segment has, as in "a gap".
+    pub fn add(&mut self, record: &Record) -> Result<(), Fault> {
+        let damaged = |how: &str| Err(Fault::Damaged(how.into()));
+        if (record.kind == CHAIN) != (self.end == 0) {
+            return damaged("a record out of place");
+        }
+        match record.kind {
+            CHAIN if self.ids.is_some() && record.crc != self.crc => return damaged("a wrong checksum"),
+            CHAIN => {}
+            METADATA => {
+                let (ids, _) = record::parse(record.data).ok_or_else(foreign)?;
+                if *self.ids.get_or_insert(ids) != ids {
+                    return damaged("the ID of another member");
+                }
+            }
+            ENTRY => self.add_entry(record.data)?,
+            STATE => {
+                let ([term, _, commit], data) = record::parse(record.data).ok_or_else(foreign)?;
+                if !data.is_empty() || term < self.term {
+                    return Err(foreign());
+                }
+                (self.term, self.commit) = (term, commit);
+            }
+            SNAPSHOT => {
+                let ([index, term], _) = record::parse(record.data).ok_or_else(foreign)?;
+                self.add_snapshot(Point { term, index });
+            }
+            _ => return Err(foreign()),
+        }
+        if self.pending.index <= self.commit {
+            self.snapshot = self.snapshot.max(self.pending);
+        }
+        self.crc = record.crc;
+        Ok(())
+    }
+
+    fn add_snapshot(&mut self, at: Point) {
+        self.saw_base |= at == self.base;
+        if at.index > self.base.index && (at.index > self.entry.index || at.term > self.entry.term) {
+            self.leap.get_or_insert(at.index);
+        }
+        if at.index <= self.commit {
+            self.snapshot = self.snapshot.max(at);
+        } else {
+            self.pending = at;
+        }
+    }
+
+    fn add_entry(&mut self, entry: &[u8]) -> Result<(), Fault> {
+        let ([kind, term, index], data) = record::parse(entry).ok_or_else(foreign)?;
+        let before = index.checked_sub(1).ok_or_else(foreign)?;
+        if [self.entry, self.base, self.snapshot, self.pending].iter().all(|known| known.index < before) {
+            return Err(Fault::Damaged(format!("a gap before entry {index}")));
+        }
+        // A new leader replaces entries, and all that follow them.
+        self.changes.truncate(self.changes.partition_point(|change| change.index < index));
+        self.mark.take_if(|(at, _)| *at >= index);
+        self.pending = if self.pending.index >= index { Point::default() } else { self.pending };
+        self.entry = Point { term, index };
+        match kind {
+            NORMAL if self.mark.is_none() && !data.is_empty() => self.mark = Some((index, hex(data))),
+            NORMAL => {}
+            CHANGE => {
+                self.changes_size += entry.len();
+                if self.changes_size > MAX_CHANGES {
+                    return Err(Unread("more changes of members than refloat takes".into()).into());
+                }
+                self.changes.push(change(index, data).ok_or_else(foreign)?);
+            }
+            _ => return Err(foreign()),
+        }
+        Ok(())
+    }
+}
+
+fn change(index: u64, data: &[u8]) -> Option<Change> {
+    let ([_, kind, id], json) = record::parse(data)?;
+    let to = if kind == REMOVE { Attributes::default() } else { serde_json::from_slice(json).ok()? };
+    (kind <= ADD_LEARNER).then_some(Change { index, kind, id, to })
+}
+
+fn hex(data: &[u8]) -> String {
+    data.iter().take(16).fold(String::new(), |mut text, byte| {
+        let _ = write!(text, "{byte:02x}");
+        text
+    })
+}
+
+/// The fault of a record that has the right checksum.
+fn foreign() -> Fault {
+    Unread("a record in a format that refloat does not know".into()).into()
+}

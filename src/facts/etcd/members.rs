@@ -1,0 +1,77 @@
+//! The members of a cluster, and the changes to them.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+pub(super) const ADD: u64 = 0;
+pub(super) const REMOVE: u64 = 1;
+pub(super) const UPDATE: u64 = 2;
+pub(super) const ADD_LEARNER: u64 = 3;
+
+/// A member in the configuration. IDs are hexadecimal, as `etcdctl member list` prints them.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Member {
+    pub id: String,
+    pub name: String,
+    pub urls: Vec<String>,
+    pub learner: bool,
+}
+
+/// A member, as etcd stores it in JSON.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Attributes {
+    pub name: String,
+    #[serde(rename = "peerURLs")]
+    pub urls: Option<Vec<String>>,
+    pub is_learner: bool,
+    pub is_promote: bool,
+}
+
+/// Members by their IDs.
+pub(super) type Members = BTreeMap<u64, Attributes>;
+
+/// An entry that changes the members.
+#[derive(Debug)]
+pub(super) struct Change {
+    pub index: u64,
+    pub kind: u64,
+    pub id: u64,
+    pub to: Attributes,
+}
+
+/// The members after some changes. `stored` are those of the database, which also has the names of late members.
+pub(super) fn after<'a>(
+    mut members: Members,
+    changes: impl Iterator<Item = &'a Change>,
+    stored: &Members,
+) -> Vec<Member> {
+    for change in changes {
+        apply(&mut members, change, stored);
+    }
+    let member = |(id, it): (u64, Attributes)| Member {
+        id: format!("{id:x}"),
+        name: stored.get(&id).filter(|_| it.name.is_empty()).map_or(it.name, |stored| stored.name.clone()),
+        urls: it.urls.unwrap_or_default(),
+        learner: it.is_learner,
+    };
+    members.into_iter().map(member).collect()
+}
+
+/// Passes over a change that is not valid, as etcd does.
+fn apply(members: &mut Members, Change { kind, id, to, .. }: &Change, stored: &Members) {
+    let clashes = |other: &Attributes| {
+        (*kind == ADD_LEARNER && other.is_learner)
+            || other.urls.iter().flatten().any(|url| to.urls.iter().flatten().any(|own| own == url))
+    };
+    // Newer versions allow more, such as several learners. Then the database shows it.
+    let allowed = !members.values().any(clashes) || stored.get(id).is_some_and(|stored| stored.urls == to.urls);
+    match (*kind, members.get_mut(id)) {
+        (REMOVE, _) => drop(members.remove(id)),
+        (ADD | ADD_LEARNER, Some(member)) if to.is_promote => member.is_learner = false,
+        (ADD | ADD_LEARNER, None) if allowed && !to.is_promote => drop(members.insert(*id, to.clone())),
+        (UPDATE, Some(member)) if allowed => (member.urls, member.is_learner) = (to.urls.clone(), to.is_learner),
+        _ => {}
+    }
+}

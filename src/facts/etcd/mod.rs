@@ -1,0 +1,148 @@
+//! The data folder of an etcd member: its write-ahead log, its snapshots and its database.
+
+mod database;
+mod folder;
+mod log;
+mod members;
+mod record;
+mod snapshot;
+mod takeover;
+#[cfg(test)]
+mod tests;
+mod verdict;
+mod wal;
+
+use serde::Serialize;
+
+use super::disk::Disk;
+use super::{Fault, LogState};
+use folder::Folder;
+pub use members::Member;
+pub use takeover::Takeover;
+
+/// The most readings that are made to get the same fault twice.
+const READINGS: usize = 4;
+
+/// One member's copy of the log.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct EtcdLog {
+    pub state: LogState,
+    /// Set exactly if the state is unknown.
+    pub error: Option<String>,
+    /// Set exactly if the state is damaged.
+    pub damage: Option<String>,
+    /// Whether `member` is a file, with which etcd cannot start. The state is then empty.
+    pub fenced: Option<bool>,
+    pub cluster: Option<String>,
+    pub member: Option<String>,
+    /// The term of the last entry.
+    pub term: Option<u64>,
+    pub index: Option<u64>,
+    /// The last index that is known to be committed.
+    pub commit: Option<u64>,
+    /// The first bytes of an early entry, in hex. They tell two histories with one cluster ID apart.
+    pub mark: Option<String>,
+    /// The index of that entry, if it is committed.
+    pub mark_at: Option<u64>,
+    /// The latest configuration.
+    pub members: Option<Vec<Member>>,
+    /// Whether the database has data and is intact.
+    pub db: Option<bool>,
+    /// Whether the database has authentication turned on.
+    pub auth: Option<bool>,
+    /// Whether etcd has ever run on this data.
+    pub started: Option<bool>,
+    /// The bytes of the WAL, the snapshots and the database.
+    pub size: Option<u64>,
+    pub db_size: Option<u64>,
+    pub takeover: Option<Takeover>,
+}
+
+/// Reads the member in the data folder. `wal` is the folder of its WAL, if that lies elsewhere.
+pub async fn read(disk: &dyn Disk, data: &str, wal: Option<&str>) -> EtcdLog {
+    // A member that runs can be caught in the middle of a write. So a fault counts only if all stays as it is.
+    let mut before = None;
+    for _ in 0..READINGS {
+        let (now, end) = match folder::read(disk, data, wal).await {
+            Ok(Some(folder)) => (describe(&folder), folder.log.end),
+            Ok(None) => return fenced(),
+            Err(unread) => (unknown(unread.0), 0),
+        };
+        if matches!(now.state, LogState::Read | LogState::Empty) {
+            return now;
+        }
+        let seen = Some((now.error.clone(), now.damage.clone(), end));
+        if seen == before {
+            return now;
+        }
+        before = seen;
+    }
+    let last = before.and_then(|(error, damage, _)| error.or(damage)).unwrap_or_default();
+    unknown(format!("{data} kept changing while it was read; at last it seemed that {last}"))
+}
+
+fn unknown(error: String) -> EtcdLog {
+    EtcdLog { error: Some(error), ..EtcdLog::default() }
+}
+
+fn fenced() -> EtcdLog {
+    EtcdLog {
+        state: LogState::Empty,
+        fenced: Some(true),
+        term: Some(0),
+        index: Some(0),
+        commit: Some(0),
+        members: Some(Vec::new()),
+        db: Some(false),
+        auth: Some(false),
+        started: Some(false),
+        size: Some(0),
+        db_size: Some(0),
+        ..EtcdLog::default()
+    }
+}
+
+fn describe(folder: &Folder) -> EtcdLog {
+    let (log, members) = (&folder.log, verdict::members(folder));
+    let (state, error, damage) = match verdict::state(folder, members.as_deref()) {
+        Ok(state) => (state, None, None),
+        Err(Fault::Unread(unread)) => (LogState::Unknown, Some(unread.0), None),
+        Err(Fault::Damaged(how)) => (LogState::Damaged, None, Some(how)),
+    };
+    let last = match state {
+        LogState::Empty => Some(log::Point::default()),
+        _ => (verdict::whole_log(folder).is_ok() && verdict::has_entries(folder)).then(|| log.last()),
+    };
+    // With an error, a part of the log must not pass for all of it.
+    let known = error.is_none() || last.is_some();
+    let files = folder.snap_files.iter().chain(&folder.wal_files);
+    EtcdLog {
+        fenced: Some(false),
+        cluster: log.ids.map(|[_, cluster]| format!("{cluster:x}")),
+        member: log.ids.map(|[member, _]| format!("{member:x}")),
+        term: last.map(|last| last.term),
+        index: last.map(|last| last.index),
+        commit: known.then_some(log.commit),
+        mark: log.mark.clone().map(|(_, mark)| mark),
+        mark_at: log.mark.as_ref().map(|(index, _)| *index).filter(|index| *index <= log.commit),
+        members: members.filter(|_| known).or_else(|| error.is_none().then(Vec::new)),
+        db: match &folder.db {
+            Ok(db) => Some(db.used),
+            Err(Fault::Damaged(_)) => Some(false),
+            Err(Fault::Unread(_)) => None,
+        },
+        auth: match &folder.db {
+            Ok(db) => Some(db.auth),
+            Err(Fault::Damaged(_)) => Some(false),
+            Err(Fault::Unread(_)) => None,
+        },
+        started: known.then_some(log.mark.is_some()),
+        size: Some(files.fold(0, |sum: u64, file| sum.saturating_add(file.size))),
+        db_size: Some(folder.db_size),
+        takeover: (folder.segments.last().filter(|_| state == LogState::Read))
+            .and_then(|segment| takeover::of(log, &segment.name)),
+        state,
+        error,
+        damage,
+    }
+}

@@ -1,0 +1,31 @@
+//! Records that prepare a copy of the log for `etcd --force-new-cluster`.
+//!
+//! That flag drops what the WAL does not call committed, though a client may have heard that it is safe, and it fails
+//! for a learner. So one record promotes this member, and one commits everything.
+
+use base64::Engine as _;
+use serde::Serialize;
+
+use super::log::{CHANGE, Log};
+use super::members::ADD;
+use super::record::{ENTRY, STATE, encode, message};
+
+/// Records that promote this member and commit its whole log, and their place in the WAL.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Takeover {
+    /// The name of the segment.
+    pub file: String,
+    /// A multiple of 8. The segment must end after the records.
+    pub offset: u64,
+    pub base64: String,
+}
+
+/// The records for a log that ends in the segment `file`.
+pub(super) fn of(log: &Log, file: &str) -> Option<Takeover> {
+    let ([id, _], mut crc) = (log.ids?, log.crc);
+    let (term, index) = (log.term.max(log.last().term), log.last().index.checked_add(1)?);
+    let promotion = message(&[0, ADD, id], format!(r#"{{"id":{id},"isPromote":true}}"#).as_bytes());
+    let mut bytes = encode(ENTRY, &message(&[CHANGE, term, index], &promotion), &mut crc);
+    bytes.extend(encode(STATE, &message(&[term, 0, index], &[]), &mut crc));
+    Some(Takeover { file: file.into(), offset: log.end, base64: base64::prelude::BASE64_STANDARD.encode(bytes) })
+}

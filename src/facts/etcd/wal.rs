@@ -1,0 +1,109 @@
+//! The segments of a WAL, streamed by ranges.
+
+use super::log::Log;
+use super::record::{self, Frame};
+use crate::facts::disk::{Disk, Entry, MAX_RANGE};
+use crate::facts::{Fault, Unread};
+
+/// The first range of the last segment. The next ones grow, so that few of its unused zeros are read.
+const FIRST_RANGE: usize = 256 << 10;
+const MAX_RECORD: usize = 64 << 20;
+
+#[derive(Debug)]
+pub(super) struct Segment {
+    pub name: String,
+    sequence: u64,
+    /// The index of its first entry.
+    pub index: u64,
+    size: u64,
+}
+
+/// The two numbers in a name such as `0000000000000002-000000000000002a.snap`.
+pub(super) fn numbers(name: &str, suffix: &str) -> Option<(u64, u64)> {
+    let number = |hex: &str| u64::from_str_radix(hex, 16).ok().filter(|_| hex.len() == 16);
+    let (first, second) = name.strip_suffix(suffix)?.split_once('-')?;
+    Some((number(first)?, number(second)?))
+}
+
+/// The segments among the files of a folder.
+pub(super) fn segments(files: &[Entry]) -> Vec<Segment> {
+    let segment = |file: &Entry| {
+        let (sequence, index) = numbers(&file.name, ".wal")?;
+        Some(Segment { name: file.name.clone(), sequence, index, size: file.size })
+    };
+    files.iter().filter_map(segment).collect()
+}
+
+/// The segments from the one that has `index`.
+pub(super) fn since(segments: &[Segment], index: u64) -> Option<&[Segment]> {
+    Some(&segments[segments.iter().rposition(|segment| segment.index <= index)?..])
+}
+
+/// Adds the records of the segments to `log`, up to the first fault.
+pub(super) async fn scan(disk: &dyn Disk, folder: &str, segments: &[Segment], log: &mut Log) -> Result<(), Fault> {
+    for (place, segment) in segments.iter().enumerate() {
+        let (path, next) = (format!("{folder}/{}", segment.name), segments.get(place + 1));
+        scan_segment(disk, &path, segment.size, next.is_none(), log).await?;
+        if log.end == 0 || log.ids.is_none() {
+            return Err(damaged(&format!("{path} has lost its first records")));
+        }
+        if next.is_some_and(|next| segment.sequence.checked_add(1) != Some(next.sequence)) {
+            return Err(damaged(&format!("the segment after {path} is missing")));
+        }
+    }
+    Ok(())
+}
+
+async fn scan_segment(disk: &dyn Disk, path: &str, size: u64, is_last: bool, log: &mut Log) -> Result<(), Fault> {
+    let (mut range, mut needed) = (if is_last { FIRST_RANGE } else { MAX_RANGE }, 0);
+    log.end = 0;
+    // The listed size ends the chase of a member that writes.
+    while log.end < size {
+        // A range starts with a record, so that no record is pieced together from an old and a new reading.
+        let length = range.max(needed);
+        let bytes = read(disk, path, log.end, length).await?;
+        let stop = consume(&bytes, log);
+        let place = |what: &str| format!("{path} has {what} at byte {}", log.end);
+        match stop {
+            Ok(Frame::Short(more)) if more > MAX_RECORD => {
+                return Err(Unread(place("a larger record than refloat takes")).into());
+            }
+            Ok(Frame::Short(more)) if bytes.len() == length => needed = more,
+            Ok(Frame::Short(_) | Frame::Torn) if !is_last && log.end < size => {
+                return Err(damaged(&place("half a record")));
+            }
+            Ok(Frame::Bad(what)) => return Err(damaged(&place(what))),
+            Err(Fault::Damaged(what)) => return Err(damaged(&place(&what))),
+            Err(Fault::Unread(what)) => return Err(Unread(place(&what.0)).into()),
+            Ok(_) => break,
+        }
+        range = (range * 4).min(MAX_RANGE);
+    }
+    Ok(())
+}
+
+/// Adds the whole records at the front of `bytes` to `log`, and returns what follows them.
+fn consume<'a>(mut bytes: &'a [u8], log: &mut Log) -> Result<Frame<'a>, Fault> {
+    loop {
+        let frame = record::decode(bytes, log.end, log.crc);
+        let Frame::Whole(record, size) = frame else { return Ok(frame) };
+        log.add(&record)?;
+        log.end += size as u64;
+        bytes = &bytes[size..];
+    }
+}
+
+/// A range of any length.
+pub(super) async fn read(disk: &dyn Disk, path: &str, offset: u64, length: usize) -> Result<Vec<u8>, Unread> {
+    let mut bytes = disk.read(path, offset, length).await?;
+    for start in (MAX_RANGE..length).step_by(MAX_RANGE) {
+        if bytes.len() == start {
+            bytes.extend(disk.read(path, offset + start as u64, length - start).await?);
+        }
+    }
+    Ok(bytes)
+}
+
+fn damaged(how: &str) -> Fault {
+    Fault::Damaged(format!("its WAL cannot be read: {how}"))
+}

@@ -1,0 +1,21 @@
+//! The fields of the fact.
+
+use serde::Serialize;
+
+/// The last end of a service.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct LastExit {
+    /// The reason why it is not known whether it failed.
+    pub error: Option<String>,
+    /// Whether its last start ended by itself with an error. False if it was stopped or killed, or has run since.
+    pub failed: Option<bool>,
+    pub code: Option<i32>,
+    /// The signal that ended it, such as `KILL`.
+    pub signal: Option<String>,
+    /// The seconds since it ended.
+    pub age_seconds: Option<u64>,
+    /// The last lines of that start, at most 20.
+    pub lines: Vec<String>,
+    /// The error in one line, if it failed.
+    pub reason: Option<String>,
+}

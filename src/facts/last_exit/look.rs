@@ -1,0 +1,88 @@
+//! One look at a service: the output of `collect.sh`, parsed.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use super::record::{self, Record};
+use super::time::{self, Millis};
+use crate::facts::Unread;
+
+/// A host's answer about a service.
+pub(super) struct Look {
+    fields: BTreeMap<String, String>,
+    pub now: Millis,
+    pub boot: Millis,
+    pub log: Result<Log, Unread>,
+}
+
+/// The end of a log.
+#[derive(Default)]
+pub(super) struct Log {
+    /// Of a journal, only those of the last start that has logged.
+    pub records: Vec<Record>,
+    /// The records of the start before that, in a journal.
+    pub earlier: Vec<Record>,
+    /// systemd's ID of the start that wrote `records`.
+    pub invocation: Option<String>,
+    /// The time of the last line.
+    pub written: Option<Millis>,
+}
+
+impl Look {
+    pub fn parse(said: &[u8]) -> Result<Self, Unread> {
+        let said = String::from_utf8_lossy(said);
+        let (head, body) = said.split_once("\n\n").unwrap_or((&said, ""));
+        let pairs = head.lines().filter_map(|line| line.split_once('='));
+        let fields = pairs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
+        let mut look = Self { fields, now: 0, boot: 0, log: Ok(Log::default()) };
+        let clock = |key| time::seconds(look.field(key)).ok_or_else(|| Unread("the host did not tell its time".into()));
+        let (now, uptime) = (clock("now")?, clock("uptime")?);
+        (look.now, look.boot) = (now, now - uptime);
+        let zone = time::offset(look.field("zone"));
+        look.log = match (look.field("unread"), look.field("log").strip_prefix("journal:")) {
+            ("", Some(unit)) => journal(body, zone).map_err(|why| Unread(format!("the journal of {unit}: {}", why.0))),
+            ("", None) => {
+                let written = time::stamp(look.field("written"), zone).map(|(time, _)| time);
+                Ok(Log { records: record::parse(body, zone), written, ..Log::default() })
+            }
+            (why, _) => Err(Unread(why.into())),
+        };
+        Ok(look)
+    }
+
+    /// The value of a key; empty if there is none.
+    pub fn field(&self, key: &str) -> &str {
+        self.fields.get(key).map_or("", String::as_str)
+    }
+}
+
+/// Reads the output of `journalctl -o json`, mixed with its complaints.
+fn journal(body: &str, zone: Millis) -> Result<Log, Unread> {
+    let mut starts: Vec<(Option<String>, String)> = Vec::new();
+    let mut written = None;
+    for entry in body.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok()) {
+        let field = |name: &str| entry.get(name).and_then(Value::as_str);
+        // systemd's own remarks about the unit
+        if field("_PID") == Some("1") || field("COREDUMP_UNIT").is_some() {
+            continue;
+        }
+        let id = field("_SYSTEMD_INVOCATION_ID").map(str::to_owned);
+        if starts.last().is_none_or(|(last, _)| id.is_some() && *last != id) {
+            starts.push((id, String::new()));
+        }
+        // a message with control characters is a list of bytes
+        let bytes = || serde_json::from_value::<Vec<u8>>(entry.get("MESSAGE")?.clone()).ok();
+        let message = field("MESSAGE").map_or_else(|| bytes().unwrap_or_default(), Vec::from);
+        if let Some((_, text)) = starts.last_mut() {
+            text.extend([&*String::from_utf8_lossy(&message), "\n"]);
+        }
+        written = field("__REALTIME_TIMESTAMP").and_then(|time| time.parse::<i64>().ok()).map(|it| it.max(0) / 1000);
+    }
+    let Some((invocation, text)) = starts.pop() else {
+        let complaint = body.lines().find(|line| !line.starts_with(['{', '-']) && !line.trim().is_empty());
+        return complaint.map_or(Ok(Log::default()), |line| Err(Unread(record::shown(line))));
+    };
+    let earlier = starts.pop().map(|(_, text)| record::parse(&text, zone)).unwrap_or_default();
+    Ok(Log { records: record::parse(&text, zone), earlier, invocation, written })
+}

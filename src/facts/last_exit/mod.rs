@@ -1,0 +1,48 @@
+//! Why a service last ended: the status that its supervisor has kept, and the last lines of that start.
+
+mod decide;
+mod ending;
+mod fact;
+mod look;
+mod record;
+mod supervisor;
+#[cfg(test)]
+mod tests;
+mod time;
+
+pub use fact::LastExit;
+use look::Look;
+use supervisor::State;
+
+use super::{Host, Unread};
+
+const COLLECT: &str = include_str!("collect.sh");
+
+/// The most looks at a service that has just started, a second apart.
+const LOOKS: usize = 25;
+
+/// Reads the last end of a service. `log` is a file or `journal:UNIT`; by default the supervisor's.
+pub async fn read(host: &dyn Host, service: &str, log: Option<&str>) -> LastExit {
+    let fact = watch(host, service, log.unwrap_or_default()).await;
+    fact.unwrap_or_else(|why| LastExit { error: Some(format!("{service}: {why}")), ..LastExit::default() })
+}
+
+/// Looks until the answer is clear: only time tells a new process that works from one in a crash loop.
+async fn watch(host: &dyn Host, service: &str, log: &str) -> Result<LastExit, Unread> {
+    let (mut restarts, mut before) = (0, None);
+    for round in 0..LOOKS {
+        let look = Look::parse(&host.run(COLLECT, &[service, log, if round == 0 { "0" } else { "1" }]).await?)?;
+        let state = supervisor::state(&look)?;
+        if let State::Started(since) | State::Pausing(since) = state {
+            // the start that follows a pause belongs to the same restart
+            let run = (look.field("NRestarts").to_owned(), if look.field("kind") == "runit" { since } else { 0 });
+            let pausing = matches!(state, State::Pausing(_));
+            let earlier = before.replace((run.clone(), pausing));
+            restarts += usize::from(earlier.is_some_and(|(was, paused)| was != run && (pausing || !paused)));
+        }
+        if let Some(fact) = decide::decide(&look, &state, restarts) {
+            return Ok(fact);
+        }
+    }
+    Err(Unread("it neither ends nor keeps running".into()))
+}

@@ -1,0 +1,115 @@
+//! The state of a service, from systemd's properties, runit's status file, or an init script's answer.
+
+use super::look::Look;
+use super::time::{self, Millis};
+use crate::facts::Unread;
+
+/// The state of a service.
+#[derive(Debug)]
+pub(super) enum State {
+    Absent,
+    /// It runs, and is not being restarted.
+    Up,
+    /// It runs since then, and may be in a loop of restarts.
+    Started(Millis),
+    /// It has ended, and runit is about to start it again.
+    Pausing(Millis),
+    Ended(End),
+}
+
+/// The end of a process.
+#[derive(Debug, Default)]
+pub(super) struct End {
+    pub at: Option<Millis>,
+    pub code: Option<i32>,
+    pub signal: Option<String>,
+    pub cause: Cause,
+}
+
+/// The supervisor's view of an end.
+#[derive(Debug, Default)]
+pub(super) enum Cause {
+    /// It keeps no status, or has forgotten it.
+    #[default]
+    NotKept,
+    /// It was stopped or killed, or ended well.
+    Harmless,
+    /// It exited with a code other than 0 after this time. Some servers do so on a signal.
+    Code(Millis),
+    /// It failed, in a way that its log may explain.
+    Failure(String),
+    /// systemd or the kernel ended it, so its log does not say why.
+    Limit(&'static str),
+}
+
+pub(super) fn state(look: &Look) -> Result<State, Unread> {
+    match (look.field("kind"), look.field("status")) {
+        ("systemd", _) => systemd(look),
+        ("runit", "") | ("init", "1" | "2" | "3" | "32") => Ok(State::Ended(End::default())),
+        ("runit", bytes) => runit(bytes, look).ok_or_else(|| Unread("supervise/status is not that of runit".into())),
+        ("init", "0") => Ok(State::Up),
+        ("init", code) => Err(Unread(format!("its init script answers `status` with the code {code}"))),
+        _ => Ok(State::Absent),
+    }
+}
+
+/// Reads `supervise/status`: the time of the last change as TAI64N, the pid, and four flags.
+fn runit(bytes: &str, look: &Look) -> Option<State> {
+    let bytes: Vec<u8> = bytes.split_whitespace().map(|byte| byte.parse().ok()).collect::<Option<_>>()?;
+    let [64, 0, 0, 0, s0, s1, s2, s3, n0, n1, n2, n3, _, _, _, _, _, want, _, phase] = bytes[..] else { return None };
+    let number = |bytes| i64::from(u32::from_be_bytes(bytes));
+    let since = (number([s0, s1, s2, s3]) - 10) * 1000 + number([n0, n1, n2, n3]) / 1_000_000;
+    Some(match (phase, want) {
+        (1, b'u') if since >= look.boot => State::Started(since),
+        (1, _) if since >= look.boot => State::Up,
+        (_, b'u') if since >= look.boot => State::Pausing(since),
+        _ => {
+            // a new runsv writes its own start as the time of the last change
+            let began = time::seconds(look.field("supervised")).unwrap_or(0).max(look.boot);
+            let logged = look.log.as_ref().ok().and_then(|log| log.written).unwrap_or(0);
+            let is_end = since >= look.boot && (logged >= began || since > began + 2000 && logged >= look.boot);
+            State::Ended(End { at: is_end.then_some(since), ..End::default() })
+        }
+    })
+}
+
+fn systemd(look: &Look) -> Result<State, Unread> {
+    let moment = |name: &str| {
+        let micros = look.field(&format!("{name}TimestampMonotonic")).parse::<i64>().ok();
+        micros.filter(|micros| *micros > 0)
+    };
+    let wall = |micros: i64| look.boot + micros / 1000;
+    let (start, exit) = (moment("ExecMainStart"), moment("ExecMainExit"));
+    let waits = look.field("SubState").contains("auto-restart");
+    match look.field("ActiveState") {
+        "" => return Err(Unread("systemctl did not tell its state".into())),
+        "inactive" | "failed" => {}
+        _ if waits => {}
+        _ if matches!(look.field("NRestarts"), "" | "0") => return Ok(State::Up),
+        _ => return Ok(State::Started(start.map_or(look.now, wall))),
+    }
+    let status = look.field("ExecMainStatus").parse::<i32>().ok();
+    let code = status.filter(|_| look.field("ExecMainCode") == "1");
+    let signal = status.filter(|_| matches!(look.field("ExecMainCode"), "2" | "3")).map(signal_name);
+    // a stop makes the unit leave `active` before its process ends
+    let left = moment("ActiveExit");
+    let stopped = start.is_some() && start <= left && left < exit;
+    let cause = match (look.field("Result"), code, signal.as_deref()) {
+        ("oom-kill", ..) => Cause::Limit("it ran out of memory, and was killed (oom-kill)"),
+        ("watchdog", ..) => Cause::Limit("systemd killed it, since it did not answer the watchdog"),
+        _ if stopped => Cause::Harmless,
+        ("timeout", ..) => Cause::Limit("systemd ended it, since it was not ready within TimeoutStartSec"),
+        ("start-limit-hit", ..) => Cause::Failure("it was started too often (start-limit-hit)".into()),
+        (_, _, Some("KILL" | "TERM" | "INT" | "HUP")) | ("success" | "exit-code", Some(0), _) => Cause::Harmless,
+        ("success" | "exec-condition", ..) => Cause::NotKept,
+        ("exit-code", Some(_), _) => Cause::Code(exit.zip(start).map_or(0, |(exit, start)| (exit - start) / 1000)),
+        (_, _, Some(signal)) => Cause::Failure(format!("it ended with the signal {signal}")),
+        (result, ..) => Cause::Failure(format!("its start failed, with systemd's result `{result}`")),
+    };
+    Ok(State::Ended(End { at: exit.or(moment("InactiveEnter")).map(wall), code, signal, cause }))
+}
+
+fn signal_name(number: i32) -> String {
+    let names = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM";
+    (1..).zip(names.split(' ')).find(|(it, _)| *it == number).map_or_else(|| number.to_string(), |it| it.1.into())
+}

@@ -1,0 +1,89 @@
+//! Collects the processes and services that match, and puts them in order.
+
+use std::collections::BTreeSet;
+
+use super::ask::Answers;
+use super::model::{Launch, Subject, base};
+use super::process::Table;
+use super::service::{Role, Service};
+use crate::facts::Unread;
+
+/// The keys of a unit that name a program without starting it.
+const ASIDES: &str = "Description Documentation After Before Wants Requires WantedBy PartOf Conflicts User Group";
+
+pub(super) fn servers(answers: &Answers, subject: &Subject) -> Vec<Launch> {
+    let named = subject.service.as_deref().filter(|name| !name.is_empty()).and_then(|name| Service::ask(answers, name));
+    let installed: Vec<&str> =
+        subject.names().filter_map(|name| answers.ask("program", name, "")?.line("path")).collect();
+    let names = mentioning(answers, subject, named.map(|named| named.name));
+    let Some(host) = answers.ask("host", "", "") else { return vec![Launch::default()] };
+    let table = Table::new(answers, subject, host);
+
+    let mut all = if subject.next_start { Vec::new() } else { table.servers(named) };
+    let is_named = |launch: &Launch| named.is_some_and(|named| launch.service.as_deref() == Some(named.name));
+    let has = |all: &[Launch], service: Service<'_>| all.iter().any(|it| it.service.as_deref() == Some(service.name));
+    // the first reading of a running server has not seen its process yet, and must not start on its scripts
+    let is_settled = !answers.waits_for("process");
+    if let Some(Role::Starts(launch) | Role::Unclear(launch)) =
+        named.filter(|named| is_settled && !has(&all, *named)).map(|named| named.role(answers, subject))
+    {
+        all.push(launch);
+    }
+    let has_named = all.iter().any(is_named);
+    let mut services: Vec<Service<'_>> = names.iter().filter_map(|name| Service::ask(answers, name)).collect();
+    services.sort_by_key(|service| !service.is_enabled());
+    let mut unclear = None;
+    for service in services.iter().filter(|service| is_settled && (!has_named || service.is_enabled())) {
+        match (!has(&all, *service)).then(|| service.role(answers, subject)) {
+            Some(Role::Starts(launch)) => all.push(launch),
+            Some(Role::Unclear(launch)) if subject.is_program(service.name) => unclear = unclear.or(Some(launch)),
+            _ => {}
+        }
+    }
+    // a process without a service may be that of the stopped service, started by hand
+    all.sort_by_key(|it| match (it.running == Some(true), is_named(it)) {
+        (true, true) => 0,
+        (true, false) if it.service.is_none() => 1,
+        (false, true) => 2,
+        (true, false) => 3,
+        (false, false) => 4,
+    });
+    if all.is_empty() {
+        let program = installed.first().map(|path| (*path).to_owned());
+        all.push(unclear.unwrap_or(Launch { found: Some(false), running: Some(false), program, ..Launch::default() }));
+    }
+
+    let unasked = named.iter().chain(&services).find_map(|service| service.error());
+    let services: Vec<String> = all.iter().map(|it| it.service.clone().unwrap_or_default()).collect();
+    for (nth, launch) in all.iter_mut().enumerate() {
+        launch.others = [&services[..nth], &services[nth + 1..]].concat();
+        if launch.pid.is_none() && !table.is_complete() {
+            (launch.running, launch.found) = (None, launch.found.filter(|found| *found));
+            launch.fail(Unread("/proc hides the processes of other users: add `sudo: true`".into()));
+        }
+        if let Some(error) = unasked.clone().filter(|_| launch.pid.is_none()) {
+            launch.found = launch.found.filter(|found| *found);
+            launch.fail(error);
+        }
+        if launch.pid.is_none() && launch.error.is_some() {
+            launch.program = launch.program.take().or_else(|| installed.first().map(|path| (*path).to_owned()));
+        }
+    }
+    all
+}
+
+/// The other services that may start the program.
+fn mentioning<'a>(answers: &'a Answers, subject: &'a Subject, named: Option<&str>) -> BTreeSet<&'a str> {
+    let found: Vec<&str> = subject.names().filter_map(|name| answers.ask("mentions", name, "")?.get("lines")).collect();
+    let service = |line: &'a str| {
+        let (path, text) = line.split_once(':').filter(|(path, _)| path.starts_with('/'))?;
+        let key = text.split('=').next()?.trim();
+        if key.starts_with('#') || ASIDES.split(' ').any(|aside| aside == key) {
+            return None;
+        }
+        let path = path.rsplit_once(".service.d/").map_or(path, |(unit, _)| unit);
+        Some(base(path.trim_end_matches("/run").trim_end_matches(".service"))).filter(|name| !name.ends_with('@'))
+    };
+    let names = found.into_iter().flat_map(str::lines).filter_map(service).chain(subject.names().map(base));
+    names.filter(|name| Some(*name) != named).collect()
+}

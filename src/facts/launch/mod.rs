@@ -1,0 +1,34 @@
+//! How a server runs, or would start: read from its process, or else from its service.
+
+mod ask;
+mod choose;
+mod command;
+mod expand;
+mod model;
+mod mounts;
+mod process;
+mod script;
+mod service;
+mod syntax;
+#[cfg(test)]
+mod tests;
+mod unit;
+
+pub use model::{Launch, Subject, UNRESOLVED};
+
+use super::{Host, Unread};
+
+/// Finds the servers on a host, best match first. The list is never empty: without a match, `found` is false.
+pub async fn find(host: &dyn Host, subject: &Subject) -> Vec<Launch> {
+    let found = ask::settle(host, |answers| choose::servers(answers, subject)).await;
+    found.unwrap_or_else(|error| vec![Launch { error: Some(error.0), ..Launch::default() }])
+}
+
+/// Turns absolute paths as the server sees them into paths at which the host finds the same files.
+pub async fn on_host(host: &dyn Host, launch: &Launch, paths: &[String]) -> Result<Vec<String>, Unread> {
+    let Some(root) = &launch.root else {
+        return Ok(paths.iter().map(|path| mounts::bound(&launch.binds, path)).collect());
+    };
+    let all = |answers: &_| paths.iter().map(|path| mounts::on_host(answers, root, path)).collect::<Vec<_>>();
+    ask::settle(host, all).await?.into_iter().collect()
+}

@@ -1,0 +1,122 @@
+//! The server to look for, and what is found of it.
+
+use indexmap::IndexMap;
+use serde::Serialize;
+
+use crate::facts::Unread;
+
+/// The server to look for.
+#[derive(Clone, Debug, Default)]
+pub struct Subject {
+    /// The service to look at first.
+    pub service: Option<String>,
+    /// The names of its program, each with its subcommand if it has one: `vault server`, `bao server`, `etcd`.
+    pub programs: Vec<String>,
+    /// Texts that mark another use of the program in an argument, such as `grpc-proxy`.
+    pub except: Vec<String>,
+    /// Whether to leave processes out, and read how each service would start now.
+    pub next_start: bool,
+}
+
+/// The way in which one server is started.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct Launch {
+    /// The reason why some of this could not be read.
+    pub error: Option<String>,
+    /// Whether a process or a service was found.
+    pub found: Option<bool>,
+    pub running: Option<bool>,
+    pub pid: Option<u32>,
+    pub age_seconds: Option<u64>,
+    /// `systemd`, `runit`, `openrc`, `s6` or `init`; `None` if no service runs it.
+    pub supervisor: Option<String>,
+    pub service: Option<String>,
+    /// systemd's `Type`.
+    pub unit_type: Option<String>,
+    /// The signal that stops it, such as `TERM`.
+    pub stop_signal: Option<String>,
+    /// systemd's `ExecStop`.
+    pub stop_command: Option<String>,
+    /// The name of the parent process, if no service runs it and it is not an orphan.
+    pub parent: Option<String>,
+    /// `docker`, `podman`, `kubernetes`, `nomad` or `other`, if it runs in a container or its service starts one.
+    pub container: Option<String>,
+    /// `/proc/PID/root`, if it runs in another mount namespace.
+    pub root: Option<String>,
+    pub user: Option<String>,
+    /// Its working directory, as it sees it.
+    pub folder: Option<String>,
+    /// The program, as the host can run it; `None` if it is not installed there.
+    pub program: Option<String>,
+    /// A file, or `journal:UNIT`.
+    pub log: Option<String>,
+    /// The services of the other servers that were found; an empty string for one without a service.
+    pub others: Vec<String>,
+    /// The arguments after the program and its subcommand. They may hold secrets.
+    #[serde(skip)]
+    pub args: Vec<String>,
+    /// Its environment, which may hold secrets.
+    #[serde(skip)]
+    pub env: IndexMap<String, String>,
+    /// The mounts that its stopped unit would get: each path as the server sees it, with the path on the host.
+    #[serde(skip)]
+    pub binds: Vec<(String, String)>,
+}
+
+/// Stands in an argument or variable for a part that only a start can work out, such as `$(curl …)`.
+pub const UNRESOLVED: char = '\u{fffc}';
+
+impl Launch {
+    /// Keeps the first error, which tends to cause the others.
+    pub(super) fn fail(&mut self, error: Unread) {
+        self.error.get_or_insert(error.0);
+    }
+}
+
+impl Subject {
+    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+        self.programs.iter().filter_map(|program| program.split_whitespace().next())
+    }
+
+    pub(super) fn is_program(&self, path: &str) -> bool {
+        self.names().any(|name| is_called(path, name))
+    }
+
+    /// The arguments after the subcommand, if the program at `path` is the server with these words.
+    pub(super) fn arguments<'a>(&self, path: &str, words: &'a [String]) -> Option<&'a [String]> {
+        let args = self.programs.iter().find_map(|program| {
+            let mut wanted = program.split_whitespace();
+            wanted.next().filter(|name| is_called(path, name))?;
+            wanted.try_fold(words, |rest, word| Some(rest.split_first().filter(|(first, _)| *first == word)?.1))
+        });
+        args.filter(|_| !self.excepts(words))
+    }
+
+    pub(super) fn excepts(&self, words: &[String]) -> bool {
+        let line = words.join(" ");
+        self.except.iter().any(|text| line.contains(text))
+    }
+}
+
+/// Whether a file has this name, perhaps with a version or an edition: `consul-1.20`, but not `consul-template`.
+fn is_called(path: &str, name: &str) -> bool {
+    base(path).strip_prefix(base(name)).is_some_and(|rest| {
+        let end = rest.trim_start_matches(['-', '_', '.']);
+        let is_edition = end != rest && ["bin", "real", "ent", "enterprise", "old", "new"].contains(&end);
+        rest.is_empty() || is_edition || end.trim_start_matches('v').starts_with(|c: char| c.is_ascii_digit())
+    })
+}
+
+pub(super) fn base(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path)
+}
+
+pub(super) fn is_shell(path: &str) -> bool {
+    ["sh", "bash", "dash", "ash", "ksh", "zsh"].contains(&base(path))
+}
+
+pub(super) fn absolute(folder: &str, path: &str) -> String {
+    let start = if path.starts_with('/') { "" } else { folder };
+    let names: Vec<&str> = start.split('/').chain(path.split('/')).filter(|name| !["", "."].contains(name)).collect();
+    format!("/{}", names.join("/"))
+}

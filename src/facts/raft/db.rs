@@ -1,0 +1,71 @@
+//! The log in `raft.db`, and the state file. Both are Bolt databases.
+
+use super::entry::{Applied, Config, Entry, MAX_RECORD, Server};
+use super::walk::Walk;
+use crate::facts::bolt::{Bolt, Bucket};
+use crate::facts::protobuf::{Field, fields};
+use crate::facts::{Fault, Unread};
+
+/// The bucket that makes a file what it is; `None` if the file is new and has no bucket yet.
+pub(super) async fn main_bucket(bolt: &mut Bolt<'_>, path: &str, name: &str) -> Result<Option<Bucket>, Fault> {
+    match bolt.bucket(name.as_bytes()).await? {
+        None if !bolt.is_blank().await? => {
+            Err(Unread(format!("{path} has an unknown layout: no bucket {name}")).into())
+        }
+        bucket => Ok(bucket),
+    }
+}
+
+/// Walks the entries of `raft.db`.
+pub(super) async fn walk(bolt: &mut Bolt<'_>, path: &str, walk: &mut Walk) -> Result<(), Fault> {
+    if let Some(logs) = main_bucket(bolt, path, "logs").await? {
+        let mut cursor = logs.backwards();
+        while !walk.is_done() {
+            let Some((key, value)) = bolt.previous(&mut cursor).await? else { break };
+            let key = key.try_into().map_err(|_| Fault::Damaged(format!("{path} has a key that is no index")))?;
+            walk.take(path, u64::from_be_bytes(key), Entry::from_msgpack(&value))?;
+        }
+    }
+    walk.finish(path)?;
+    bolt.check_freelist().await
+}
+
+/// The last entry that a state file has applied.
+pub(super) async fn applied(bolt: &mut Bolt<'_>, path: &str) -> Result<Applied, Fault> {
+    let Some(bucket) = main_bucket(bolt, path, "config").await? else { return Ok(Applied::default()) };
+    let indexes = bolt.get(&bucket, b"latest_indexes").await?.unwrap_or_default();
+    let config = bolt.get(&bucket, b"latest_config").await?.unwrap_or_default();
+    bolt.check_freelist().await?;
+    decode(&indexes, &config)
+        .ok_or_else(|| Fault::Damaged(format!("{path} is corrupt in its last index or its servers")))
+}
+
+/// Decodes two messages of Protocol Buffers, which leave out a 0.
+fn decode(indexes: &[u8], config: &[u8]) -> Option<Applied> {
+    if indexes.len() + config.len() > MAX_RECORD {
+        return None;
+    }
+    let (indexes, config) = (fields(indexes)?, fields(config)?);
+    let servers = all_bytes(&config, 2).map(|server| {
+        let server = fields(server)?;
+        let text = |key| String::from_utf8(all_bytes(&server, key).last()?.to_vec()).ok();
+        Some(Server { id: text(2)?, address: text(3)?, voter: number(&server, 1)? == 0 })
+    });
+    let config = Config { servers: servers.collect::<Option<_>>()?, since: number(&config, 1)? };
+    Some(Applied { term: number(&indexes, 1)?, index: number(&indexes, 2)?, config })
+}
+
+fn number(message: &[(u64, Field<'_>)], key: u64) -> Option<u64> {
+    match message.iter().rfind(|field| field.0 == key) {
+        None => Some(0),
+        Some((_, Field::Number(number))) => Some(*number),
+        Some(_) => None,
+    }
+}
+
+fn all_bytes<'a>(message: &'a [(u64, Field<'a>)], key: u64) -> impl Iterator<Item = &'a [u8]> {
+    message.iter().filter_map(move |field| match field {
+        (own, Field::Bytes(bytes)) if *own == key => Some(*bytes),
+        _ => None,
+    })
+}

@@ -1,0 +1,109 @@
+//! One reading of a Raft folder, which a running server may spoil.
+
+use super::entry::Applied;
+use super::log::RaftLog;
+use super::snapshots::{self, Base};
+use super::walk::Walk;
+use super::{db, wal};
+use crate::facts::bolt::Bolt;
+use crate::facts::disk::{Disk, Entry};
+use crate::facts::{Fault, Unread};
+
+const DB: &str = "raft.db";
+const WAL: &str = "wal";
+
+/// A reading, and what it saw on its way.
+pub(super) struct Reading<'a> {
+    disk: &'a dyn Disk,
+    /// The databases that it has opened.
+    opened: Vec<Bolt<'a>>,
+    /// Whether the server is known to have written meanwhile.
+    pub spoiled: bool,
+    /// The position and configuration in the state file.
+    pub state: Option<Applied>,
+    pub store: Option<&'static str>,
+    pub pending: Option<bool>,
+}
+
+impl<'a> Reading<'a> {
+    pub fn new(disk: &'a dyn Disk) -> Self {
+        Self { disk, opened: Vec::new(), spoiled: false, state: None, store: None, pending: None }
+    }
+
+    /// Reads the log. The result counts only if the reading is not spoiled.
+    pub async fn log(&mut self, folder: &str, state_file: Option<&str>) -> Result<RaftLog, Fault> {
+        let files = self.disk.list(folder).await?.unwrap_or_default();
+        self.pending = Some(size(&files, "peers.json").is_some());
+        // Consul and Vault prefer raft.db. Nomad uses it too, or does not start.
+        self.store = [DB, WAL].into_iter().find(|name| size(&files, name).is_some());
+        if let Some(file) = files.iter().find(|file| is_other_store(file, self.store.is_some())) {
+            return Err(Unread(format!("{folder}/{} may be a log of an unknown kind", file.name)).into());
+        }
+        let snapshots = format!("{folder}/snapshots");
+        let (base, listed) = if let Some(path) = state_file {
+            (self.state_file(path).await?, None)
+        } else {
+            let listed = snapshots::list(self.disk, &snapshots).await?;
+            (snapshots::base(self.disk, &snapshots, &listed).await?, Some(listed))
+        };
+        let mut walk = Walk::down_to(base.sound.as_ref().map_or(u64::MAX, |sound| sound.index));
+        let fault = self.entries(folder, &files, &mut walk).await.err();
+        for bolt in &self.opened {
+            self.spoiled |= bolt.changed().await?;
+        }
+        if let Some(listed) = listed {
+            self.spoiled |= snapshots::list(self.disk, &snapshots).await? != listed;
+        }
+        Ok(RaftLog::judge(&base, &walk, fault))
+    }
+
+    async fn state_file(&mut self, path: &str) -> Result<Base, Unread> {
+        let (folder, name) = path.rsplit_once('/').unwrap_or((".", path));
+        let files = self.disk.list(if folder.is_empty() { "/" } else { folder }).await?.unwrap_or_default();
+        let applied = match self.open(path, size(&files, name)).await {
+            Ok(Some(bolt)) => db::applied(bolt, path).await,
+            Ok(None) => Ok(Applied::default()),
+            Err(fault) => Err(fault),
+        };
+        self.state = applied.clone().ok();
+        match applied {
+            Ok(applied) => Ok(Base::sound(applied)),
+            Err(Fault::Damaged(damage)) => Ok(Base::lost(damage)),
+            Err(Fault::Unread(error)) => Err(error),
+        }
+    }
+
+    async fn entries(&mut self, folder: &str, files: &[Entry], walk: &mut Walk) -> Result<(), Fault> {
+        let (disk, path) = (self.disk, format!("{folder}/{}", self.store.unwrap_or(DB)));
+        if self.store == Some(WAL) {
+            let files = disk.list(&path).await?.unwrap_or_default();
+            match self.open(&format!("{path}/{}", wal::META), size(&files, wal::META)).await? {
+                Some(bolt) => return wal::walk(disk, bolt, &path, walk).await,
+                None => wal::without_meta(&path, &files)?,
+            }
+        } else if let Some(bolt) = self.open(&path, size(files, DB)).await? {
+            return db::walk(bolt, &path, walk).await;
+        }
+        walk.finish(&path)
+    }
+
+    /// Opens a database; `None` if it is missing or has no bytes, since a server then makes a new one.
+    async fn open(&mut self, path: &str, size: Option<u64>) -> Result<Option<&mut Bolt<'a>>, Fault> {
+        let Some(size @ 1..) = size else { return Ok(None) };
+        self.opened.push(Bolt::open(self.disk, path, size).await?);
+        Ok(self.opened.last_mut())
+    }
+}
+
+/// The size of a file. A folder is never taken for an empty one.
+fn size(files: &[Entry], name: &str) -> Option<u64> {
+    files.iter().find(|file| file.name == name).map(|file| file.size.max(file.is_folder.into()))
+}
+
+/// Whether an entry may be a log that refloat does not know. Beside a store, a copy such as `raft.db.old` is none.
+fn is_other_store(file: &Entry, has_store: bool) -> bool {
+    let name = file.name.as_str();
+    let is_own = |own: &&str| name == *own || (has_store && name.starts_with(own));
+    let is_data = name.split('.').skip(1).any(|part| ["db", "dat", "wal", "log", "sst", "sqlite"].contains(&part));
+    (file.is_folder || is_data) && ![DB, WAL, "snapshots", "lost+found"].iter().any(is_own)
+}

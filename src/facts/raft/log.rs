@@ -1,0 +1,74 @@
+//! The fact, and the verdict that leads to it.
+
+use serde::Serialize;
+
+use super::entry::{Applied, Server};
+use super::snapshots::Base;
+use super::walk::Walk;
+use crate::facts::{Fault, LogState};
+
+/// One server's copy of the log.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct RaftLog {
+    pub state: LogState,
+    /// Set exactly if the state is unknown.
+    pub error: Option<String>,
+    /// Set exactly if the state is damaged.
+    pub damage: Option<String>,
+    /// `raft.db` or `wal`.
+    pub store: Option<&'static str>,
+    /// The term of the last entry or snapshot; 0 if it is empty.
+    pub term: Option<u64>,
+    pub index: Option<u64>,
+    /// The latest configuration; empty if the log has none, as under Raft protocol 2.
+    pub servers: Option<Vec<Server>>,
+    /// The index of that configuration.
+    pub since: Option<u64>,
+    /// The index of the newest snapshot, or the last one that the state file has applied.
+    pub applied: Option<u64>,
+    /// Whether a `peers.json` waits for the next start.
+    pub pending: Option<bool>,
+}
+
+impl RaftLog {
+    /// Joins the snapshots with the entries above them. `fault` is what ended the walk.
+    pub(super) fn judge(base: &Base, walk: &Walk, fault: Option<Fault>) -> Self {
+        let (newest, logged) = (base.newest.as_ref(), walk.last());
+        let is_covered = logged.is_some_and(|(_, index)| index >= base.index);
+        let damage = match fault {
+            Some(Fault::Unread(error)) => return Self::unknown(error.0),
+            Some(Fault::Damaged(damage)) if logged.is_none() => Some(damage),
+            Some(Fault::Damaged(damage)) => base.flaw.clone().or(Some(damage)),
+            None => base.flaw.clone().filter(|_| base.fatal || !is_covered),
+        };
+        let last = if is_covered { logged } else { logged.and(newest).map(|newest| (newest.term, newest.index)) };
+        // An older snapshot takes the place of one that does not tell.
+        let config = last.and_then(|_| walk.config(newest.or(base.sound.as_ref())));
+        let state = match last {
+            _ if damage.is_some() => LogState::Damaged,
+            Some((_, 0)) => LogState::Empty,
+            _ => LogState::Read,
+        };
+        Self {
+            state,
+            damage,
+            term: last.map(|last| last.0),
+            index: last.map(|last| last.1),
+            since: config.as_ref().map(|config| config.since),
+            servers: config.map(|config| config.servers),
+            applied: newest.or(base.sound.as_ref().filter(|_| state == LogState::Read)).map(|it| it.index),
+            ..Self::default()
+        }
+    }
+
+    /// The log of a server that has applied all of it.
+    pub(super) fn of(applied: Applied) -> Self {
+        let mut walk = Walk::down_to(applied.index);
+        let fault = walk.finish("").err();
+        Self::judge(&Base::sound(applied), &walk, fault)
+    }
+
+    pub(super) fn unknown(error: String) -> Self {
+        Self { error: Some(error), ..Self::default() }
+    }
+}

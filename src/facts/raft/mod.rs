@@ -1,0 +1,51 @@
+//! The log of the Raft library of Consul, Nomad and Vault: `raft.db` or raft-wal, with its snapshots or a state file.
+
+mod db;
+mod entry;
+mod folder;
+mod frames;
+mod log;
+mod snapshots;
+#[cfg(test)]
+mod tests;
+mod wal;
+mod walk;
+
+pub use entry::Server;
+use folder::Reading;
+pub use log::RaftLog;
+
+use super::LogState;
+use super::disk::Disk;
+
+/// The most readings of a log that its server keeps writing to. Even a lone candidate stores each term.
+const READINGS: usize = 10;
+
+/// Reads the log in `folder`. `state_file` is a Bolt database that takes the place of snapshots, as `vault.db` does.
+pub async fn read(disk: &dyn Disk, folder: &str, state_file: Option<&str>) -> RaftLog {
+    let folder = folder.strip_suffix('/').filter(|rest| !rest.is_empty()).unwrap_or(folder);
+    let (mut before, mut applied, mut left) = (None, 0, READINGS);
+    loop {
+        let mut reading = Reading::new(disk);
+        let log = reading.log(folder, state_file).await.unwrap_or_else(|fault| RaftLog::unknown(fault.to_string()));
+        let log = (!reading.spoiled).then_some(log);
+        left -= 1;
+        let mut log = match (log, reading.state) {
+            // Bad news counts when it comes twice: a file may have been half written, or just removed.
+            (Some(log), _) if log.state == LogState::Read || before.as_ref() == Some(&log) => log,
+            // A server that applies entries has a leader, so its state says enough.
+            (None, Some(state)) if applied > 0 && state.index > applied => RaftLog::of(state),
+            _ if left == 0 => RaftLog::unknown(format!("{folder} kept changing while it was read")),
+            (log, state) => {
+                (before, applied) = (log, state.map_or(applied, |state| state.index));
+                continue;
+            }
+        };
+        // Raft protocol 2 has addresses as IDs, and logs its changes in another form. Vault never spoke it.
+        let is_old = |servers: &&mut Vec<Server>| state_file.is_none() && servers.iter().any(|it| it.id == it.address);
+        if let Some(servers) = log.servers.as_mut().filter(is_old) {
+            servers.clear();
+        }
+        return RaftLog { store: reading.store, pending: reading.pending, ..log };
+    }
+}

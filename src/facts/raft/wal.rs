@@ -1,0 +1,159 @@
+//! The log in the folder `wal`: the segments of raft-wal, which `wal-meta.db` lists.
+
+use serde::Deserialize;
+
+use super::db::main_bucket;
+use super::entry::Entry;
+use super::frames::{Frames, HEADER, WORD};
+use super::walk::Walk;
+use crate::facts::bolt::{Bolt, little};
+use crate::facts::disk::{self, Disk, MAX_RANGE};
+use crate::facts::{Fault, Unread};
+
+pub(super) const META: &str = "wal-meta.db";
+const MAGIC: u64 = 0x58eb_6b0d;
+const CODEC: u64 = 1;
+/// The bytes that are searched for further batches, after the frames have ended.
+const BEYOND: usize = 256 << 10;
+/// The most bytes of one segment, and of all. A segment has 64 MiB by default.
+const MAX_SEGMENT: usize = 256 << 20;
+const MAX_FETCHED: usize = 512 << 20;
+
+#[derive(Default, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Meta {
+    // The function makes the key required, though it may be null.
+    #[serde(deserialize_with = "Option::deserialize")]
+    segments: Option<Vec<Segment>>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Segment {
+    #[serde(rename = "ID")]
+    id: u64,
+    base_index: u64,
+    min_index: u64,
+    max_index: u64,
+    codec: u64,
+    size_limit: u64,
+    seal_time: String,
+}
+
+impl Segment {
+    fn name(&self) -> String {
+        format!("{:020}-{:016x}.wal", self.base_index, self.id)
+    }
+
+    fn is_sealed(&self) -> bool {
+        !self.seal_time.starts_with("0001-01-01")
+    }
+}
+
+/// Judges a folder that has no list of segments.
+pub(super) fn without_meta(folder: &str, files: &[disk::Entry]) -> Result<(), Fault> {
+    match files.iter().find(|file| !file.name.starts_with(META) && file.name != "lost+found") {
+        None => Ok(()),
+        Some(file) if file.name.rsplit('.').next() == Some("wal") => {
+            Err(Fault::Damaged(format!("{folder} has segments, and no {META} that lists them")))
+        }
+        Some(file) => Err(Unread(format!("{folder}/{} may be a log of an unknown kind", file.name)).into()),
+    }
+}
+
+/// Walks the entries of the segments. `bolt` is their list.
+pub(super) async fn walk(disk: &dyn Disk, bolt: &mut Bolt<'_>, folder: &str, walk: &mut Walk) -> Result<(), Fault> {
+    let list = format!("{folder}/{META}");
+    let json = match main_bucket(bolt, &list, "wal-meta").await? {
+        Some(bucket) => bolt.get(&bucket, b"m").await?,
+        None => None,
+    };
+    // List the files after the segments, so that a new one is among them.
+    let files = disk.list(folder).await?.unwrap_or_default();
+    let segments = match json {
+        Some(json) => segments(&list, &json)?,
+        None => without_meta(folder, &files).map(|()| Vec::new())?,
+    };
+    let mut room = MAX_FETCHED;
+    for segment in segments.iter().rev() {
+        let name = segment.name();
+        let path = format!("{folder}/{name}");
+        let size = files.binary_search_by(|file| file.name.cmp(&name)).map_or(0, |place| files[place].size);
+        if size == 0 {
+            // A crash may come between the listing of a new segment and its file.
+            if segment.is_sealed() || segment.min_index > segment.base_index {
+                return Err(Fault::Damaged(format!("{path} is missing or empty")));
+            }
+        } else if !walk.is_done() {
+            let (bytes, frames) = fetch(disk, &path, room.min(MAX_SEGMENT)).await?;
+            room = room.saturating_sub(bytes.len().max(BEYOND));
+            check(&path, segment, &bytes, &frames)?;
+            take(&path, segment, &bytes, &frames, walk)?;
+        }
+    }
+    walk.finish(folder)?;
+    bolt.check_freelist().await
+}
+
+fn segments(path: &str, json: &[u8]) -> Result<Vec<Segment>, Fault> {
+    let segments = match serde_json::from_slice::<Meta>(json) {
+        Ok(meta) => meta.segments.unwrap_or_default(),
+        Err(error) if error.is_data() => return Err(Unread(format!("{path} lists segments in an unknown form")).into()),
+        Err(_) => return Err(Fault::Damaged(format!("{path} is corrupt in its list of segments"))),
+    };
+    match segments.iter().find(|segment| segment.codec != CODEC) {
+        Some(segment) => Err(Unread(format!("{path} names the unknown codec {}", segment.codec)).into()),
+        None => Ok(segments),
+    }
+}
+
+/// Fetches a segment until a little after its frames. The rest is zeros.
+async fn fetch(disk: &dyn Disk, path: &str, room: usize) -> Result<(Vec<u8>, Frames), Unread> {
+    let (mut bytes, mut frames) = (Vec::new(), Frames::default());
+    while bytes.len() < room {
+        let length = bytes.len().clamp(2 * BEYOND, MAX_RANGE);
+        let more = disk.read(path, bytes.len() as u64, length).await?;
+        bytes.extend_from_slice(&more);
+        if (frames.scan(&bytes) && frames.at + BEYOND <= bytes.len()) || more.len() < length {
+            return Ok((bytes, frames));
+        }
+    }
+    Err(Unread(format!("{path} has more to read than refloat takes")))
+}
+
+/// Checks that the frames are all that was written to a segment.
+fn check(path: &str, segment: &Segment, bytes: &[u8], frames: &Frames) -> Result<(), Fault> {
+    let damaged = |how: &str| Err(Fault::Damaged(format!("{path} {how}")));
+    let header = bytes.get(..HEADER).unwrap_or(bytes);
+    if little(header, 0, 4) == MAGIC && little(header, 7, 1) != 0 {
+        return Err(Unread(format!("{path} has the unknown version {}", little(header, 7, 1))).into());
+    }
+    // The header is written with the first batch.
+    let is_new = header.iter().all(|byte| *byte == 0) && frames.committed().is_empty();
+    if !is_new && [0, 8, 16, 24].map(|at| little(header, at, 8)) != [MAGIC, segment.base_index, segment.id, CODEC] {
+        return damaged("is corrupt in its header");
+    }
+    if frames.resume(bytes) {
+        return damaged(&format!("is corrupt after {} entries", frames.committed().len()));
+    }
+    // A segment gets its whole size when it is made.
+    let ends_early = frames.at + WORD > bytes.len() && (bytes.len() as u64) < segment.size_limit;
+    let end = segment.base_index.saturating_add(frames.committed().len() as u64);
+    let lacks_entries = end < segment.min_index || (segment.is_sealed() && end <= segment.max_index);
+    if lacks_entries || (ends_early && !segment.is_sealed()) {
+        return damaged("is cut short");
+    }
+    Ok(())
+}
+
+/// Hands over the live entries. A truncation leaves dead ones in the file.
+fn take(path: &str, segment: &Segment, bytes: &[u8], frames: &Frames, walk: &mut Walk) -> Result<(), Fault> {
+    let live = segment.min_index..=if segment.is_sealed() { segment.max_index } else { u64::MAX };
+    for (place, data) in frames.committed().iter().enumerate().rev() {
+        let index = segment.base_index.saturating_add(place as u64);
+        if live.contains(&index) && !walk.is_done() {
+            walk.take(path, index, bytes.get(data.clone()).and_then(Entry::from_binary))?;
+        }
+    }
+    Ok(())
+}

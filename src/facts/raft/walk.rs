@@ -1,0 +1,66 @@
+//! The walk from the last entry back to a snapshot. A server reads the same entries when it starts.
+
+use super::entry::{Applied, Config, Entry, Kind};
+use crate::facts::{Fault, Unread};
+
+/// The findings from the entries so far. They outlast a fault.
+#[derive(Debug, Default)]
+pub(super) struct Walk {
+    /// The index of the snapshot.
+    floor: u64,
+    /// The term and index of the last entry; zeros if there is none.
+    last: Option<(u64, u64)>,
+    /// The highest index that was not seen.
+    next: u64,
+    config: Option<Config>,
+}
+
+impl Walk {
+    pub fn down_to(floor: u64) -> Self {
+        Self { floor, ..Self::default() }
+    }
+
+    pub fn is_done(&self) -> bool {
+        self.last.is_some() && self.next <= self.floor
+    }
+
+    /// Takes what `file` holds as entry `index`; `None` if that cannot be decoded.
+    pub fn take(&mut self, file: &str, index: u64, entry: Option<Entry>) -> Result<(), Fault> {
+        let entry = entry.filter(|entry| entry.index == index);
+        let entry = entry.ok_or_else(|| Fault::Damaged(format!("{file} is corrupt in entry {index}")))?;
+        if self.last.is_some() && index != self.next {
+            return Err(self.gap(file));
+        }
+        self.last.get_or_insert((entry.term, index));
+        self.next = index;
+        match entry.kind {
+            Kind::Unknown(kind) => return Err(Unread(format!("{file} has an entry of the unknown type {kind}")).into()),
+            Kind::Servers(servers) if self.config.is_none() => self.config = Some(Config { servers, since: index }),
+            _ => {}
+        }
+        self.next = index - 1;
+        Ok(())
+    }
+
+    /// Notes that the store at `path` has no further entry.
+    pub fn finish(&mut self, path: &str) -> Result<(), Fault> {
+        self.last.get_or_insert((0, 0));
+        if self.is_done() { Ok(()) } else { Err(self.gap(path)) }
+    }
+
+    /// The term and index of the last entry.
+    pub fn last(&self) -> Option<(u64, u64)> {
+        self.last
+    }
+
+    /// The latest configuration, if the entries show it or lead back to `applied`.
+    pub fn config(&self, applied: Option<&Applied>) -> Option<Config> {
+        let logged = self.config.as_ref().filter(|config| applied.is_none_or(|applied| config.since > applied.index));
+        let reached = applied.filter(|applied| self.last.is_some() && self.next <= applied.index);
+        logged.or(reached.map(|applied| &applied.config)).cloned()
+    }
+
+    fn gap(&self, path: &str) -> Fault {
+        Fault::Damaged(format!("{path} lacks entry {}, and no snapshot has it", self.next))
+    }
+}

@@ -1,0 +1,140 @@
+//! The settings of a server, from its flags, its variables and its files in HCL, JSON or YAML.
+
+mod addresses;
+mod fetch;
+mod flags;
+mod format;
+mod hcl;
+mod query;
+mod sources;
+#[cfg(test)]
+mod tests;
+mod tree;
+mod values;
+
+use indexmap::IndexSet;
+use serde::Serialize;
+use serde_json::Value;
+
+pub use self::addresses::Address;
+pub use self::query::{Blocks, Keys, Query};
+use self::sources::Sources;
+use super::launch::{self, Launch};
+use super::{Host, Unread};
+
+/// The most problems that an error spells out.
+const MAX_SHOWN: usize = 3;
+
+/// The settings that were asked for.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct Settings {
+    /// The reason why some source could not be read.
+    pub error: Option<String>,
+    pub launch: Launch,
+    /// Every name of the query; null if it is not set, or, with an error, not known.
+    pub values: serde_json::Map<String, serde_json::Value>,
+    /// The files that were read, in order, as the host sees them.
+    pub files: Vec<String>,
+    /// The folders among the named or default places.
+    pub folders: Vec<String>,
+    /// Whether the default files were used.
+    pub defaults: bool,
+    pub hostname: Option<String>,
+    /// The IP addresses of the host, each with its `interface` and `ip`. Loopback is left out.
+    pub addresses: Vec<Address>,
+}
+
+/// Reads the settings of the first of `launches`, or of the first for which `prefer` is true.
+pub async fn read(host: &dyn Host, launches: Vec<Launch>, query: &Query) -> Settings {
+    let (mut settings, mut problems) = choose(host, &launches, query).await;
+    if let Err(Unread(why)) = move_to_host(host, &mut settings, query).await {
+        problems.push(format!("its paths cannot be found on the host: {why}"));
+    }
+    settings.error = summary(&problems);
+    settings.launch.args.clear();
+    settings.launch.env.clear();
+    settings
+}
+
+async fn choose(host: &dyn Host, launches: &[Launch], query: &Query) -> (Settings, Vec<String>) {
+    let Some(first) = launches.first() else {
+        let none = Launch { error: Some("no server was looked for".into()), ..Launch::default() };
+        return read_one(host, &none, query).await;
+    };
+    let (mut place, (mut settings, mut problems)) = (0, read_one(host, first, query).await);
+    let is_on = |settings: &Settings, name: &str| settings.values.get(name) == Some(&Value::Bool(true));
+    if let Some(name) = query.prefer.as_deref().filter(|name| !is_on(&settings, name)) {
+        for (index, launch) in launches.iter().enumerate().skip(1) {
+            let (other, unread) = read_one(host, launch, query).await;
+            if is_on(&other, name) {
+                (place, settings, problems) = (index, other, unread);
+                break;
+            }
+            // One that cannot be read may be the right one.
+            let who = launch.service.as_deref().unwrap_or("another process");
+            problems.extend(unread.first().map(|why| format!("`{name}` is not known for {who}: {why}")));
+        }
+    }
+    if launches.len() > 1 {
+        let others = launches.iter().enumerate().filter(|(index, _)| *index != place);
+        settings.launch.others = others.map(|(_, other)| other.service.clone().unwrap_or_default()).collect();
+    }
+    (settings, problems)
+}
+
+/// The settings of one server with paths as it sees them, and what could not be read.
+async fn read_one(host: &dyn Host, launch: &Launch, query: &Query) -> (Settings, Vec<String>) {
+    let mut problems: Vec<String> = launch.error.iter().cloned().collect();
+    let mut sources = Sources::new(launch, query, &mut problems);
+    let (places, defaults) = sources.places(query, &mut problems);
+    let mut fetched = fetch::fetch(host, launch.root.as_deref(), &places, defaults).await;
+    problems.append(&mut fetched.problems);
+    let mut files = Vec::new();
+    for (path, bytes) in fetched.files {
+        match format::parse(&path, &bytes) {
+            Ok(tree) => {
+                sources.trees.push(tree);
+                files.push(path);
+            }
+            Err(Unread(why)) => problems.push(why),
+        }
+    }
+    sources.add_inline(query, &mut problems);
+    let values = values::all(&sources, query, &mut problems);
+    let fetch::Fetched { folders, hostname, addresses, .. } = fetched;
+    (Settings { error: None, launch: launch.clone(), values, files, folders, defaults, hostname, addresses }, problems)
+}
+
+/// Turns all paths into those of the host. If that fails they are dropped, since they may lead to other files there.
+async fn move_to_host(host: &dyn Host, settings: &mut Settings, query: &Query) -> Result<(), Unread> {
+    let slots = values::paths_in(&mut settings.values, query);
+    let (files, folders) = (std::mem::take(&mut settings.files), std::mem::take(&mut settings.folders));
+    let mut paths = [files.as_slice(), &folders].concat();
+    let mut set = Vec::new();
+    for slot in slots {
+        if let Value::String(path) = slot.take() {
+            paths.push(path);
+            set.push(slot);
+        }
+    }
+    if paths.is_empty() {
+        return Ok(());
+    }
+    let mut moved = launch::on_host(host, &settings.launch, &paths).await?.into_iter();
+    settings.files = moved.by_ref().take(files.len()).collect();
+    settings.folders = moved.by_ref().take(folders.len()).collect();
+    for (slot, path) in set.into_iter().zip(moved) {
+        *slot = path.into();
+    }
+    Ok(())
+}
+
+fn summary(problems: &[String]) -> Option<String> {
+    let distinct: IndexSet<&str> = problems.iter().map(String::as_str).collect();
+    let shown = distinct.iter().copied().take(MAX_SHOWN).collect::<Vec<_>>().join("; ");
+    match distinct.len() {
+        0 => None,
+        1..=MAX_SHOWN => Some(shown),
+        all => Some(format!("{shown}; and {} more", all - MAX_SHOWN)),
+    }
+}

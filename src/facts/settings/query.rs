@@ -1,0 +1,41 @@
+//! The settings that a runbook asks for.
+
+use indexmap::IndexMap;
+
+/// Names of settings, each with its sources, strongest first: `-flag`, `$VARIABLE`, or `a.path.in.files`.
+pub type Keys = IndexMap<String, Vec<String>>;
+
+/// The settings to read, and where a product keeps them.
+#[derive(Clone, Debug, Default)]
+pub struct Query {
+    /// The flags and variables that name files or folders.
+    pub files: Vec<String>,
+    /// The files or folders to read if none is named. Missing ones are passed over.
+    pub default_files: Vec<String>,
+    /// The flags whose value is HCL.
+    pub inline: Vec<String>,
+    /// Whether a file, if there is one, replaces all flags and variables.
+    pub files_only: bool,
+    /// Text values.
+    pub keys: Keys,
+    /// Booleans. Their flags take no separate value.
+    pub switches: Keys,
+    /// Paths, made absolute and as the host sees them.
+    pub paths: Keys,
+    /// Lists of text, collected from all sources.
+    pub lists: Keys,
+    /// Lists of maps, with one map for each block at a path in the files.
+    pub blocks: IndexMap<String, Blocks>,
+    /// The switch that marks the right server, where several run.
+    pub prefer: Option<String>,
+}
+
+/// The settings to read from each of several blocks.
+#[derive(Clone, Debug, Default)]
+pub struct Blocks {
+    /// The paths of the blocks. A last part `*` matches each label, and gives it as `label`.
+    pub at: Vec<String>,
+    pub keys: Vec<String>,
+    pub switches: Vec<String>,
+    pub paths: Vec<String>,
+}

@@ -1,0 +1,175 @@
+//! The result of the reasoning. Servers are given by their names.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use super::reading::Member;
+
+/// The servers that each cause is about, by its code.
+pub(super) type Causes = BTreeMap<String, Vec<String>>;
+
+#[derive(Clone, Debug, Serialize)]
+pub struct Advice {
+    pub state: Health,
+    pub summary: String,
+    /// Whether there is one leader, with enough voters to commit.
+    pub leads: bool,
+    /// The leader, if there is one and it can be reached.
+    pub leader: Option<String>,
+    /// The server whose configuration counts: the leader, or else the one with the newest copy.
+    pub newest: Option<String>,
+    pub majority: usize,
+    pub members: Vec<Member>,
+    /// The members that are no host of the readings, and do not answer.
+    pub gone: Vec<Member>,
+    /// The servers that a forced quorum keeps, and those that it fences.
+    pub survivors: Vec<String>,
+    pub lost: Vec<String>,
+    pub are: Groups,
+    pub table: Vec<Row>,
+    pub causes: Causes,
+    /// The name of the mildest way that is advised.
+    pub next: Option<&'static str>,
+    /// Start each server alone, read its last entry, and stop it again.
+    pub ask: Way,
+    /// Start members with their data.
+    pub start: Way,
+    /// Give the only voter its new address.
+    pub readdress: Way,
+    /// Add servers to the working cluster, one at a time.
+    pub join: Way,
+    /// Move their data aside, and add them again.
+    pub replace: Way,
+    /// Take members out of the configuration.
+    pub remove: Way,
+    /// Make the survivors the whole cluster, and fence the lost servers.
+    pub force: Way,
+    /// Restore a backup.
+    pub restore: Way,
+    pub fence: Fence,
+}
+
+impl Advice {
+    /// The ways with their names, mildest first.
+    pub fn ways(&self) -> [(&'static str, &Way); 8] {
+        [
+            ("ask", &self.ask),
+            ("readdress", &self.readdress),
+            ("start", &self.start),
+            ("join", &self.join),
+            ("replace", &self.replace),
+            ("remove", &self.remove),
+            ("force", &self.force),
+            ("restore", &self.restore),
+        ]
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Health {
+    Healthy,
+    Degraded,
+    Outage,
+    Unknown,
+}
+
+/// A way on. In order: stop `stop`, back up `backup`, act on `first` together, wait for a leader that commits, and act on
+/// each of `later`.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Way {
+    /// `first` and `later`. Empty if this way is not advised.
+    pub hosts: Vec<String>,
+    pub stop: Vec<String>,
+    /// The copies that may be overruled.
+    pub backup: Vec<String>,
+    pub first: Vec<String>,
+    pub later: Vec<String>,
+    /// The servers that may have acknowledged writes which the cluster will lack.
+    pub loses: Vec<String>,
+    /// Those of them that can be reached and are newer, of another history, or unknown.
+    pub gives_up: Vec<String>,
+    /// `loses` in words; empty if nothing is lost.
+    pub warning: String,
+    /// Why a quorum is not forced.
+    pub refused: Option<Refusal>,
+}
+
+/// Why a quorum is not forced, or a lost server is not fenced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Refusal {
+    /// A survivor knows a leader.
+    Leader,
+    /// The survivors have no leader, so a lost server may have the best copy.
+    NoLeader,
+    /// The cluster needs a lost server for its quorum.
+    Needed,
+    /// No survivor has a copy that was read.
+    NoData,
+    /// A copy cannot be read.
+    Unread,
+    TwoHistories,
+    /// A server that cannot be asked may still vote.
+    MayRun,
+    /// A milder way gives a leader.
+    Milder,
+    /// A person must mend a server first.
+    Obstacle,
+    /// The servers could elect a leader if they reached each other.
+    Partition,
+    /// The newest copy is damaged.
+    Damaged,
+    /// A survivor with older data could win.
+    OlderMayWin,
+}
+
+/// The late fence of lost servers that have returned.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Fence {
+    pub hosts: Vec<String>,
+    /// Those that have, or may have, entries beyond the copy that the recovery kept.
+    pub loses: Vec<String>,
+    pub warning: String,
+    pub refused: Option<Refusal>,
+}
+
+/// The servers, sorted by what they are. `docs/quorum.md` explains each.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Groups {
+    pub outsiders: Vec<String>,
+    pub silent: Vec<String>,
+    pub alive: Vec<String>,
+    pub able: Vec<String>,
+    pub cut: Vec<String>,
+    pub read: Vec<String>,
+    pub empty: Vec<String>,
+    pub damaged: Vec<String>,
+    pub unknown: Vec<String>,
+    pub ahead: Vec<String>,
+    pub members: Vec<String>,
+    pub voters: Vec<String>,
+    pub moved: Vec<String>,
+    pub leaders: Vec<String>,
+    pub led: Vec<String>,
+    pub working: Vec<String>,
+    pub electors: Vec<String>,
+}
+
+/// A line of a survey's table. `None` is not known.
+#[derive(Clone, Debug, Serialize)]
+pub struct Row {
+    pub server: String,
+    pub reachable: bool,
+    pub running: Option<bool>,
+    pub voter: Option<bool>,
+    pub leader: Option<bool>,
+    pub index: Option<u64>,
+    pub why: String,
+}
+
+/// The words for what is lost with these servers.
+pub(super) fn warning(loses: &[String]) -> String {
+    if loses.is_empty() { String::new() } else { format!("writes that only {} may have", loses.join(", ")) }
+}

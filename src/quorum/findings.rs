@@ -1,0 +1,205 @@
+//! Says what is wrong with a cluster: its state, the causes, and a line for each server.
+
+use super::advice::{Causes, Groups, Health, Row, Way};
+use super::history::{Fit, differ};
+use super::reading::{Kind, Reading, Role, Serves, State};
+use super::starting::MildWays;
+use super::view::{Servers, View, is_leader, names};
+
+/// The obstacles that every product may have. Others are listed only if a server has them.
+const OBSTACLES: [&str; 6] =
+    ["not_mounted", "file_access", "certificate_expired", "crash", "not_installed", "interrupted"];
+
+impl<'a> View<'a> {
+    pub fn causes(&self, mild: &MildWays<'a>, restore: &Way) -> Causes {
+        let leaders = self.leaders();
+        let is_led = !leaders.is_empty();
+        let ahead = self.ahead();
+        let ahead = |holds: &dyn Fn(&Reading) -> bool| self.those(|server| ahead.contains(&server) && holds(server));
+        let serving = |serves| self.those(|server| self.led.contains(&server) && server.serves == Some(serves));
+        let is_hidden = |server: &Reading| {
+            let counts = !self.led.contains(&server) || self.best.is_none();
+            server.is_reachable() && server.kind() == Kind::Unknown && server.obstacle.is_none() && counts
+        };
+        let is_electing = mild.start.hosts.is_empty() && !mild.electors.is_empty();
+        let lacks_votes = leaders.len() == 1 && !self.commits() && mild.start.hosts.is_empty();
+        let is_bare = !restore.warning.is_empty();
+        let found = [
+            ("silent", self.those(|server| !server.is_reachable())),
+            ("partition", self.cut()),
+            ("disk_full", self.those(|server| server.full)),
+            (
+                "no_answer",
+                self.those(|server| server.state == State::Hung && server.obstacle.is_none() && !server.full),
+            ),
+            ("unread", self.those(is_hidden)),
+            ("newer_data", ahead(&|_| is_led)),
+            ("two_histories", ahead(&|server| !is_led && self.fit(server) == Fit::Forked)),
+            ("damaged", ahead(&|server| !is_led && server.kind() == Kind::Damaged)),
+            ("no_data", self.those(|server| is_bare && server.is_reachable())),
+            (
+                "election",
+                if is_electing {
+                    mild.electors.clone()
+                } else {
+                    self.those(|it| lacks_votes && self.led.contains(&it))
+                },
+            ),
+            (
+                "catching_up",
+                self.those(|it| {
+                    leaders.len() == 1 && self.best.is_some() && self.led.contains(&it) && !self.is_working(it)
+                }),
+            ),
+            ("diverged", self.diverged()),
+            ("requests_hang", serving(Serves::Hung)),
+            ("requests_fail", serving(Serves::Refused)),
+            ("not_asked", self.those(|server| self.led.contains(&server) && server.serves.is_none())),
+        ];
+        let mut causes: Causes = found.into_iter().map(|(code, servers)| (code.to_owned(), names(&servers))).collect();
+        let two_leaders = leaders.iter().filter(|_| leaders.len() > 1).map(|leader| (*leader).to_owned());
+        causes.insert("two_leaders".to_owned(), two_leaders.collect());
+        causes.insert("unlisted".to_owned(), self.strangers().iter().map(|member| member.address.clone()).collect());
+        causes.extend(OBSTACLES.map(|code| (code.to_owned(), Vec::new())));
+        for server in &self.servers {
+            let Some(code) = &server.obstacle else { continue };
+            let hosts = causes.entry(code.clone()).or_default();
+            if !hosts.contains(&server.name) {
+                hosts.push(server.name.clone());
+            }
+        }
+        causes
+    }
+
+    /// The servers that follow the leader, and whose data differs from that of most others.
+    fn diverged(&self) -> Servers<'a> {
+        let agreeing =
+            |server: &&Reading| (self.led.iter().filter(|it| !differ(server, it)).count(), is_leader(server));
+        let usual = self.led.iter().copied().filter(|server| !server.marks.is_empty()).max_by_key(agreeing);
+        self.those(|server| self.led.contains(&server) && usual.is_some_and(|usual| differ(server, usual)))
+    }
+
+    pub fn health(&self, causes: &Causes) -> Health {
+        if self.led.is_empty() {
+            // those that cannot be asked may have a leader among themselves, unless a voter that would know has none
+            let witnesses = self.those(|it| it.state == State::Running && it.is_read() && self.is_voter(it));
+            let is_witnessed = |server: &Reading| {
+                let reaches = |witness: &&Reading| witness.ports.open.iter().any(|address| server.is_at(address));
+                self.fit(server) <= Fit::Stale && witnesses.iter().any(reaches)
+            };
+            let is_mute = |it: &Reading| it.state == State::Hung && !it.full && it.serves != Some(Serves::Refused);
+            let unseen = self.those(|it| is_mute(it) && !is_witnessed(it) || self.is_alive(it));
+            let is_blind = !self.servers.iter().any(|server| server.is_reachable());
+            let may_work = unseen.len() + self.strangers().len() >= self.majority();
+            return if is_blind || may_work { Health::Unknown } else { Health::Outage };
+        }
+        if !self.commits() || self.fails_clients() {
+            return Health::Outage;
+        }
+        let is_doubt = |code: &str| matches!(code, "silent" | "not_asked");
+        let is_whole =
+            self.servers.iter().all(|it| self.is_working(it) || self.is_alive(it) && self.entry(it).is_some());
+        let mut found = causes.iter().filter(|(_, hosts)| !hosts.is_empty()).map(|(code, _)| code).peekable();
+        match (self.best, is_whole && self.unlisted().next().is_none(), found.peek().is_none()) {
+            (None, ..) => Health::Unknown,
+            (_, true, true) => Health::Healthy,
+            (_, true, false) if found.all(|code| is_doubt(code)) => Health::Unknown,
+            _ => Health::Degraded,
+        }
+    }
+
+    pub fn summary(&self, health: Health) -> String {
+        let product = self.cluster.product.as_deref().unwrap_or("the cluster");
+        let majority = self.majority();
+        if !self.servers.iter().any(|server| server.is_reachable()) {
+            return "No server can be reached.".to_owned();
+        }
+        if self.led.is_empty() && health == Health::Unknown {
+            return format!("Too few servers answer to tell whether {product} works.");
+        }
+        if self.led.is_empty() {
+            let outage = format!("No server knows a leader, so {product} takes no writes.");
+            let holders = self.those(|server| server.is_read() && self.is_voter(server)).len();
+            return if self.best.is_none() || holders >= majority {
+                outage
+            } else {
+                let (voters, their) = (plural(majority, "voter"), if holders == 1 { "its" } else { "their" });
+                format!("{outage} An election needs {voters}, and {holders} can be reached with {their} data.")
+            };
+        }
+        if self.leaders().len() > 1 {
+            return "There is more than one leader.".to_owned();
+        }
+        if !self.commits() {
+            let lack = if self.led.iter().any(|server| server.full) { "have disk space" } else { "follow it" };
+            return format!("There is a leader, but too few voters {lack}: writes fail, or soon will.");
+        }
+        if self.fails_clients() {
+            let hang = self.led.iter().any(|server| server.serves == Some(Serves::Hung));
+            return format!("There is a leader, but requests {}.", if hang { "hang" } else { "fail" });
+        }
+        if self.best.is_none() {
+            return "There is a leader.".to_owned();
+        }
+        let votes = self.those(|it| self.is_voter(it) && (self.is_working(it) || self.is_alive(it))).len();
+        let servers = self.those(|server| server.role == Role::Server || self.is_voter(server)).len();
+        let spare = if votes > majority { plural(votes - majority, "failure") } else { "no failure".to_owned() };
+        format!("There is a leader, and {votes} of {servers} servers vote. The cluster survives {spare}.")
+    }
+
+    pub fn groups(&self, mild: &MildWays<'_>) -> Groups {
+        let those = |holds: &dyn Fn(&Reading) -> bool| names(&self.those(holds));
+        let with = |kind| those(&|server| server.is_reachable() && server.kind() == kind);
+        let outsiders: Servers = self.cluster.servers.iter().filter(|server| server.role == Role::Outsider).collect();
+        Groups {
+            outsiders: names(&outsiders),
+            silent: those(&|server| !server.is_reachable()),
+            alive: those(&|server| self.is_alive(server)),
+            able: those(&Reading::is_able),
+            cut: names(&self.cut()),
+            read: with(Kind::Read),
+            empty: with(Kind::Empty),
+            damaged: with(Kind::Damaged),
+            unknown: with(Kind::Unknown),
+            ahead: names(&self.ahead()),
+            members: those(&|server| self.entry(server).is_some()),
+            voters: those(&|server| self.is_voter(server)),
+            moved: those(&|server| self.has_moved(server)),
+            leaders: those(&is_leader),
+            led: names(&self.led),
+            working: those(&|server| self.is_working(server)),
+            electors: names(&mild.electors),
+        }
+    }
+
+    pub fn table(&self) -> Vec<Row> {
+        let (cut, hub, diverged) = (self.cut(), self.hub(), self.diverged());
+        let why = |server: &Reading| match (&server.why, hub, self.entry(server)) {
+            _ if !server.is_reachable() => String::new(),
+            (Some(why), ..) => why.clone(),
+            _ if server.role == Role::Outsider => "not a server of this cluster".to_owned(),
+            (_, Some(hub), _) if cut.contains(&server) => format!("cut off from {}", hub.name),
+            _ if server.kind() == Kind::Empty => "no data".to_owned(),
+            _ if diverged.contains(&server) => "its data differs".to_owned(),
+            _ if !self.led.contains(&server) && self.fit(server) == Fit::Forked => "another history".to_owned(),
+            (.., Some(entry)) if self.has_moved(server) => format!("moved from {}", entry.address),
+            _ if server.serves == Some(Serves::Hung) => "requests hang".to_owned(),
+            _ if server.serves == Some(Serves::Refused) => "requests fail".to_owned(),
+            _ => String::new(),
+        };
+        let row = |server: &Reading| Row {
+            server: server.name.clone(),
+            reachable: server.is_reachable(),
+            running: server.is_reachable().then(|| server.runs()),
+            voter: self.best.map(|_| server.role != Role::Outsider && self.is_voter(server)),
+            leader: server.is_reachable().then(|| server.role != Role::Outsider && is_leader(server)),
+            index: server.position().map(|position| position.index),
+            why: why(server),
+        };
+        self.cluster.servers.iter().map(row).collect()
+    }
+}
+
+fn plural(count: usize, word: &str) -> String {
+    format!("{count} {word}{}", if count == 1 { "" } else { "s" })
+}

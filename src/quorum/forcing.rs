@@ -1,0 +1,143 @@
+//! The ways that give up servers: a forced quorum with its fence, and a restored backup.
+
+use super::advice::{Fence, Refusal, Way, warning};
+use super::history::{Fit, fit, is_alone};
+use super::reading::{Kind, Reading, Role, State, majority};
+use super::starting::MildWays;
+use super::view::{Servers, View, names};
+
+pub(super) struct Forced<'a> {
+    pub way: Way,
+    pub survivors: Servers<'a>,
+    pub lost: Servers<'a>,
+}
+
+impl<'a> View<'a> {
+    /// The forced quorum that loses least, or the one that a person has chosen with `lost`.
+    pub fn force(&self, mild: &MildWays<'_>) -> Forced<'a> {
+        let survivors = match &self.cluster.lost {
+            Some(_) => {
+                self.those(|server| !self.is_lost(server) && (!self.is_observer(server) || self.best == Some(server)))
+            }
+            None => self.choose_survivors(),
+        };
+        let lost = self.those(|server| !survivors.contains(&server) && !self.is_observer(server));
+        // without a majority, a damaged copy that does not show its last entry may be the only one with a write
+        let is_blind = |copy: &Reading| copy.kind() == Kind::Damaged && copy.position().is_none();
+        let worst = |copy: &Reading| if is_blind(copy) { Fit::Unknown } else { self.fit(copy) };
+        let overruled: Vec<_> = self.servers.iter().map(|copy| (*copy, worst(copy))).collect();
+        let mut way = Way { refused: self.refusal(&survivors, mild), ..Way::new(&survivors, &[], &overruled) };
+        if way.refused.is_some() {
+            way.hosts.clear();
+            way.first.clear();
+        }
+        Forced { way, survivors, lost }
+    }
+
+    /// Whether it is meant not to vote, and has no vote by any configuration that it may have.
+    fn is_observer(&self, server: &Reading) -> bool {
+        server.role == Role::Observer && !self.is_voter(server) && !server.voters().any(|voter| server.is(voter))
+    }
+
+    /// The newest copy, and those that agree with it as long as it is certain to win among them.
+    fn choose_survivors(&self) -> Servers<'a> {
+        let Some(best) = self.best else { return Vec::new() };
+        let agrees = |server: &Reading| {
+            server.is_read()
+                && server.is_able()
+                && self.is_in_place(server)
+                && self.is_voter(server)
+                && server.has_members_of(best)
+                && fit(server, best) <= Fit::Stale
+        };
+        let mut others = self.those(|server| server != best && agrees(best) && agrees(server));
+        others.sort_by_key(|server| std::cmp::Reverse(server.position()));
+        let mut survivors = vec![best];
+        for other in others {
+            let more = [&survivors[..], &[other]].concat();
+            if survivors.iter().all(|server| server.is_linked_to(other)) && !older_may_win(&more, best) {
+                survivors = more;
+            }
+        }
+        self.those(|server| survivors.contains(&server))
+    }
+
+    fn refusal(&self, survivors: &[&'a Reading], mild: &MildWays<'_>) -> Option<Refusal> {
+        if !self.led.is_empty() {
+            return Some(Refusal::Leader);
+        }
+        let kept = self.those(|server| !self.is_lost(server));
+        let is_unread = |server: &Reading| server.is_reachable() && server.kind() == Kind::Unknown;
+        let Some(best) = self.best else {
+            return Some(if kept.iter().any(|it| is_unread(it)) { Refusal::Unread } else { Refusal::NoData });
+        };
+        let copies = self.those(|it| it.is_read() && !self.is_lost(it) && self.fit(it) != Fit::Forked);
+        let keeps_history = |candidate: &Reading| fit(best, candidate) != Fit::Forked;
+        let elect =
+            |links_count: bool| copies.iter().any(|it| keeps_history(it) && self.wins(it, &copies, links_count));
+        let is_mild = [&mild.ask, &mild.readdress, &mild.start].iter().any(|way| !way.hosts.is_empty());
+        let may_run = kept.iter().any(|it| it.state == State::Hung) || self.servers.iter().any(|it| self.is_alive(it));
+        let is_damaged = |server: &Reading| server.kind() == Kind::Damaged && self.fit(server) >= Fit::Newer;
+        let reasons = [
+            (self.is_split(), Refusal::TwoHistories),
+            (is_mild || !mild.electors.is_empty(), Refusal::Milder),
+            (kept.iter().any(|it| is_unread(it)), Refusal::Unread),
+            (may_run || !self.strangers().is_empty(), Refusal::MayRun),
+            (survivors.iter().any(|it| !it.is_read()), Refusal::NoData),
+            (elect(true) || is_alone(best) || survivors.iter().any(|it| !it.is_able()), Refusal::Obstacle),
+            (kept.iter().any(|it| is_damaged(it)), Refusal::Damaged),
+            (elect(false) || survivors.iter().any(|it| survivors.iter().any(|to| it.misses(to))), Refusal::Partition),
+            (older_may_win(survivors, best), Refusal::OlderMayWin),
+        ];
+        reasons.into_iter().find(|(holds, _)| *holds).map(|(_, refusal)| refusal)
+    }
+
+    /// A backup is the way on if every server that can be reached is shown to have no usable copy.
+    pub fn restore(&self) -> Way {
+        let reachable = self.those(Reading::is_reachable);
+        let is_bare = reachable.iter().all(|server| matches!(server.kind(), Kind::Empty | Kind::Damaged));
+        if !is_bare || !self.led.is_empty() || self.servers.iter().any(|server| self.is_alive(server)) {
+            return Way::default();
+        }
+        let overruled: Vec<_> = self.servers.iter().map(|copy| (*copy, self.fit(copy))).collect();
+        let way = Way::new(&self.those(Reading::is_able), &[], &overruled);
+        Way { warning: "all writes since the backup".to_owned(), ..way }
+    }
+
+    /// The fence of the lost servers that can be reached, as the cluster is now.
+    pub fn fence(&self) -> Fence {
+        let hosts = self.those(|it| self.is_lost(it) && it.is_reachable() && !self.is_observer(it));
+        // an observer is not fenced, and may still follow the old side
+        let mut ours = self.leaders();
+        if ours.len() > 1 {
+            ours.retain(|leader| !hosts.iter().any(|host| host.name == *leader));
+        }
+        let has_written = |server: &'a Reading| match (self.followed(server), server.kind()) {
+            (Some(leader), _) => !ours.contains(&leader),
+            (None, Kind::Empty) => false,
+            (None, _) => match (server.position(), self.cluster.recovered_at) {
+                (Some(own), Some(kept)) => own > kept || own.index > kept.index,
+                _ => true,
+            },
+        };
+        let loses = names(&self.those(|server| hosts.contains(&server) && has_written(server)));
+        // without a configuration, the roles tell who votes
+        let votes = |server: &Reading| self.is_voter(server) || self.members.is_empty() && server.role == Role::Server;
+        let voters = self.voters().max(self.those(votes).len());
+        let staying = voters - hosts.iter().filter(|server| votes(server)).count();
+        let works = |server: &Reading| self.led.contains(&server) || self.is_alive(server) && !self.is_lost(server);
+        let strangers = self.strangers().iter().filter(|member| member.voter).count();
+        let working = self.those(|server| works(server) && votes(server) && !server.full).len() + strangers;
+        let refused = if ours.len() == 1 && !self.leader().is_some_and(|leader| leader.full) {
+            (staying < voters && working < majority(staying)).then_some(Refusal::Needed)
+        } else {
+            Some(Refusal::NoLeader)
+        };
+        Fence { hosts: names(&hosts), warning: warning(&loses), loses, refused }
+    }
+}
+
+/// Whether survivors with older copies are a majority of them.
+fn older_may_win(survivors: &[&Reading], best: &Reading) -> bool {
+    survivors.iter().filter(|server| server.position() < best.position()).count() >= majority(survivors.len())
+}

@@ -1,0 +1,62 @@
+//! Compares two copies: does one of them have every write of the other?
+
+use super::reading::{Kind, Reading, majority};
+
+/// How a copy stands to the one that is kept, from harmless to worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Fit {
+    /// The kept copy has all of its entries.
+    Covered,
+    /// It is behind. Only a fork that the kept copy has outgrown could have left writes on it.
+    Stale,
+    /// It may have writes that the kept copy lacks.
+    Doubtful,
+    Unknown,
+    /// Raft would prefer it.
+    Newer,
+    /// It has another history.
+    Forked,
+}
+
+/// Compares a copy with one that was read.
+pub(super) fn fit(copy: &Reading, kept: &Reading) -> Fit {
+    let (own, ours) = match (copy.kind(), copy.position(), kept.position()) {
+        _ if copy == kept => return Fit::Covered,
+        (Kind::Empty, ..) => return Fit::Covered,
+        (Kind::Damaged, None, _) => return Fit::Stale,
+        (Kind::Read | Kind::Damaged, Some(own), Some(ours)) => (own, ours),
+        _ => return Fit::Unknown,
+    };
+    let is_same_line = own.term == ours.term && copy.has_members_of(kept);
+    // a forced quorum leaves the old majority unknown to the new cluster
+    let was_left_out = has_majority_apart(copy, kept);
+    let was_forced = copy.is_read() && (has_majority_apart(kept, copy) || is_alone(copy) && !is_alone(kept));
+    let has_lost_commits = own.term < ours.term && copy.log.applied > Some(ours.index);
+    if differ(copy, kept) || was_forced || has_lost_commits || was_left_out && (own > ours || own.index > ours.index) {
+        Fit::Forked
+    } else if own > ours {
+        Fit::Newer
+    } else if is_same_line {
+        Fit::Covered
+    } else if was_left_out || own.index >= ours.index {
+        Fit::Doubtful
+    } else {
+        Fit::Stale
+    }
+}
+
+/// Whether their marks show different histories.
+pub(super) fn differ(one: &Reading, other: &Reading) -> bool {
+    one.marks.iter().any(|(name, mark)| other.marks.get(name).is_some_and(|theirs| theirs != mark))
+}
+
+/// Whether a majority of a copy's voters is missing from the configuration of another.
+fn has_majority_apart(copy: &Reading, other: &Reading) -> bool {
+    let apart = copy.voters().filter(|voter| !other.log.servers.iter().any(|member| member.resembles(voter)));
+    apart.count() >= majority(copy.voters().count())
+}
+
+/// Whether it is the only voter of its configuration.
+pub(super) fn is_alone(copy: &Reading) -> bool {
+    copy.voters().count() == 1 && copy.voters().all(|voter| copy.is(voter))
+}

@@ -1,0 +1,93 @@
+//! Reasons about a Raft cluster: from the readings of its servers to its state, the causes and the ways on.
+//!
+//! [`advise`] is pure, and knows no product. It uses nothing else of the crate, so that `make quorums-red` can build it alone.
+//! `docs/quorum.md` has the rules and the assumptions.
+
+mod advice;
+mod election;
+mod findings;
+mod forcing;
+mod history;
+mod reading;
+mod starting;
+mod view;
+
+pub use advice::{Advice, Fence, Groups, Health, Refusal, Row, Way};
+pub use reading::{Cluster, Kind, Log, Member, MovedVotes, Ports, Position, Reading, Role, Serves, State};
+
+use serde_json::Value as Json;
+use view::{View, names};
+
+/// Works out the state of a cluster and the ways on.
+pub fn advise(cluster: &Cluster) -> Advice {
+    let view = View::new(cluster);
+    let ways = view.mild_ways();
+    let force = view.force(&ways);
+    let restore = view.restore();
+    let causes = view.causes(&ways, &restore);
+    let state = view.health(&causes);
+    let advice = Advice {
+        state,
+        summary: view.summary(state),
+        leads: view.commits(),
+        leader: view.leader().map(|leader| leader.name.clone()),
+        newest: view.best.map(|best| best.name.clone()),
+        majority: view.majority(),
+        members: view.members.to_vec(),
+        gone: view.gone(),
+        survivors: names(&force.survivors),
+        lost: names(&force.lost),
+        are: view.groups(&ways),
+        table: view.table(),
+        causes,
+        next: None,
+        ask: ways.ask,
+        start: ways.start,
+        readdress: ways.readdress,
+        join: ways.join,
+        replace: ways.replace,
+        remove: ways.remove,
+        force: force.way,
+        restore,
+        fence: view.fence(),
+    };
+    let next = advice.ways().into_iter().find(|(_, way)| !way.hosts.is_empty()).map(|(name, _)| name);
+    Advice { next, ..advice }
+}
+
+/// Why readings cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum BadReading {
+    #[error("`quorum` cannot use its input: {0}")]
+    Form(#[from] serde_json::Error),
+    #[error("`quorum` has two servers named {0}")]
+    Twice(String),
+    #[error("`quorum` has no reading of {0}")]
+    Missing(String),
+}
+
+/// [`advise`] for values of the language, in which null and an empty text stand for a missing key.
+pub fn advise_json(mut cluster: Json) -> Result<Json, BadReading> {
+    drop_blanks(&mut cluster);
+    let cluster: Cluster = serde_json::from_value(cluster)?;
+    let count = |name: &String| cluster.servers.iter().filter(|server| server.name == *name).count();
+    if let Some(server) = cluster.servers.iter().find(|server| count(&server.name) > 1) {
+        return Err(BadReading::Twice(server.name.clone()));
+    }
+    let mut named = cluster.only.iter().chain(&cluster.lost).flatten().chain(&cluster.history);
+    if let Some(name) = named.find(|name| count(name) == 0) {
+        return Err(BadReading::Missing(name.clone()));
+    }
+    Ok(serde_json::to_value(advise(&cluster))?)
+}
+
+fn drop_blanks(value: &mut Json) {
+    match value {
+        Json::Array(list) => list.iter_mut().for_each(drop_blanks),
+        Json::Object(map) => {
+            map.retain(|_, value| !value.is_null() && value.as_str() != Some(""));
+            map.values_mut().for_each(drop_blanks);
+        }
+        _ => {}
+    }
+}

@@ -1,0 +1,248 @@
+//! The input of the reasoning: a reading of each server, and the choices of a person.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+/// All that is known of a cluster.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Cluster {
+    pub servers: Vec<Reading>,
+    /// The name of the product, for the summary.
+    pub product: Option<String>,
+    pub moved_votes: MovedVotes,
+    /// Whether a running server tells its last entry.
+    pub can_ask: bool,
+    /// The only stopped servers that may be started.
+    pub only: Option<Vec<String>>,
+    /// The servers that a person gives up.
+    pub lost: Option<Vec<String>>,
+    /// The server whose history stays, if there are two.
+    pub history: Option<String>,
+    /// The last entry of the copy that a recovery kept.
+    pub recovered_at: Option<Position>,
+}
+
+/// Whether a server takes part in elections from a new address.
+#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "snake_case")]
+pub enum MovedVotes {
+    /// The others look its address up by its ID.
+    Always,
+    /// It dials the others, so two servers that have both moved cannot talk.
+    WithUnmoved,
+    #[default]
+    Never,
+}
+
+/// The reading of one host.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Reading {
+    pub name: String,
+    pub state: State,
+    /// Its ID in Raft.
+    pub id: Option<String>,
+    /// The address at which it listens for Raft now.
+    pub address: Option<String>,
+    #[serde(default)]
+    pub role: Role,
+    /// The address or ID of the leader that it knows.
+    pub leader: Option<String>,
+    #[serde(default)]
+    pub log: Log,
+    /// Digests by name. Two copies with different digests under one name have different histories.
+    #[serde(default)]
+    pub marks: BTreeMap<String, serde_json::Value>,
+    /// The cause code of something that a person must mend before it can start or work.
+    pub obstacle: Option<String>,
+    /// The evidence, for the table.
+    pub why: Option<String>,
+    /// Whether its disk has no room for an entry.
+    #[serde(default)]
+    pub full: bool,
+    /// Whether the product keeps it from joining a working cluster with this data.
+    #[serde(default)]
+    pub too_old: bool,
+    #[serde(default)]
+    pub ports: Ports,
+    /// The result of a consistent read through it, asked as a client would.
+    pub serves: Option<Serves>,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "snake_case")]
+pub enum State {
+    /// It answers.
+    Running,
+    /// It takes no part in Raft until somebody starts or unseals it.
+    Stopped,
+    /// Its process runs and does not answer, so it may still vote.
+    Hung,
+    /// Its host cannot be reached.
+    Silent,
+}
+
+#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "snake_case")]
+pub enum Role {
+    #[default]
+    Server,
+    /// It has a copy, and is meant not to vote.
+    Observer,
+    /// It is no server of this cluster: a client agent, or a server of another datacenter.
+    Outsider,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "snake_case")]
+pub enum Serves {
+    Ok,
+    Hung,
+    /// It has refused the connection or the request.
+    Refused,
+}
+
+/// A server's Raft log. It takes the result of the probe `raft_log`, and ignores other keys.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct Log {
+    /// Without it, a log with an index was read.
+    pub state: Option<Kind>,
+    pub term: Option<u64>,
+    pub index: Option<u64>,
+    /// An index that is known to be committed.
+    pub applied: Option<u64>,
+    /// Its latest configuration.
+    pub servers: Vec<Member>,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "snake_case")]
+pub enum Kind {
+    Read,
+    Empty,
+    Damaged,
+    Unknown,
+}
+
+/// The last entry of a log. Raft compares logs in this order.
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Position {
+    pub term: u64,
+    pub index: u64,
+}
+
+/// An entry of a Raft configuration.
+#[derive(Clone, Debug, Deserialize, Serialize, PartialEq, Eq)]
+pub struct Member {
+    #[serde(default)]
+    pub id: String,
+    #[serde(default)]
+    pub address: String,
+    pub voter: bool,
+}
+
+/// The Raft addresses that a host has tried, by their answer.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Ports {
+    pub open: Vec<String>,
+    pub silent: Vec<String>,
+    pub refused: Vec<String>,
+    /// The open ones, and those that could not be tried.
+    pub not_down: Vec<String>,
+}
+
+/// The least number of voters that elect a leader and commit an entry.
+pub(super) fn majority(voters: usize) -> usize {
+    voters / 2 + 1
+}
+
+impl Member {
+    /// Whether two configurations may mean the same server. A wiped server has a new ID, and a moved one a new address.
+    pub(super) fn resembles(&self, other: &Self) -> bool {
+        self.id == other.id || self.address == other.address
+    }
+}
+
+impl PartialEq for Reading {
+    fn eq(&self, other: &Self) -> bool {
+        self.name == other.name
+    }
+}
+
+impl Reading {
+    /// The kind of its copy. One that lacks its last entry or its configuration is unknown.
+    pub(super) fn kind(&self) -> Kind {
+        match (self.log.state, self.position()) {
+            _ if self.state == State::Silent => Kind::Unknown,
+            (Some(kind), _) if kind != Kind::Read => kind,
+            (_, Some(Position { index: 0, .. })) => Kind::Empty,
+            (_, Some(_)) if !self.log.servers.is_empty() => Kind::Read,
+            _ => Kind::Unknown,
+        }
+    }
+
+    pub(super) fn is_read(&self) -> bool {
+        self.kind() == Kind::Read
+    }
+
+    pub(super) fn position(&self) -> Option<Position> {
+        let is_told = self.state != State::Silent && self.log.state != Some(Kind::Unknown);
+        Some(Position { term: self.log.term?, index: self.log.index? }).filter(|_| is_told)
+    }
+
+    pub(super) fn is_reachable(&self) -> bool {
+        self.state != State::Silent
+    }
+
+    pub(super) fn runs(&self) -> bool {
+        matches!(self.state, State::Running | State::Hung)
+    }
+
+    /// Whether it works, or would once it is started.
+    pub(super) fn is_able(&self) -> bool {
+        matches!(self.state, State::Running | State::Stopped) && self.obstacle.is_none() && !self.full
+    }
+
+    /// The voters of its own configuration.
+    pub(super) fn voters(&self) -> impl Iterator<Item = &Member> {
+        self.log.servers.iter().filter(|member| member.voter)
+    }
+
+    /// Whether both have the same configuration. Servers that bootstrap together list it in different orders.
+    pub(super) fn has_members_of(&self, other: &Self) -> bool {
+        let (own, theirs) = (&self.log.servers, &other.log.servers);
+        own.len() == theirs.len() && own.iter().all(|member| theirs.contains(member))
+    }
+
+    pub(super) fn has_id(&self, id: &str) -> bool {
+        self.id.as_deref() == Some(id)
+    }
+
+    pub(super) fn is_at(&self, address: &str) -> bool {
+        self.address.as_deref() == Some(address)
+    }
+
+    /// Whether it is this member. Raft knows a server by its ID.
+    pub(super) fn is(&self, member: &Member) -> bool {
+        if self.id.is_some() { self.has_id(&member.id) } else { self.is_at(&member.address) }
+    }
+
+    /// Whether requests for this member may get to it.
+    pub(super) fn may_answer_for(&self, member: &Member) -> bool {
+        self.has_id(&member.id) || self.is_at(&member.address)
+    }
+
+    /// Whether it has tried another server in vain. The port of a stopped one refuses, and that is no fault.
+    pub(super) fn misses(&self, other: &Self) -> bool {
+        let has_it = |tried: &[String]| tried.iter().any(|address| other.is_at(address));
+        self != other && (has_it(&self.ports.silent) || (other.state == State::Running && has_it(&self.ports.refused)))
+    }
+
+    pub(super) fn is_linked_to(&self, other: &Self) -> bool {
+        !self.misses(other) && !other.misses(self)
+    }
+}

@@ -1,0 +1,247 @@
+//! The mild ways on: which servers to ask, start, join, replace or remove, and in which order.
+
+use std::cmp::Reverse;
+
+use super::advice::{Way, warning};
+use super::election::{may_win, unknown_may_win};
+use super::history::{Fit, fit, is_alone};
+use super::reading::{Kind, Log, Reading, Role, Serves, State, majority};
+use super::view::{Servers, View, names};
+
+#[derive(Default)]
+pub(super) struct MildWays<'a> {
+    pub ask: Way,
+    pub start: Way,
+    pub readdress: Way,
+    pub join: Way,
+    pub replace: Way,
+    pub remove: Way,
+    /// The servers that elect a leader, once they all run.
+    pub electors: Servers<'a>,
+}
+
+impl Way {
+    /// A way for these servers, which may overrule these copies.
+    pub(super) fn new(first: &[&Reading], later: &[&Reading], overruled: &[(&Reading, Fit)]) -> Self {
+        let those = |holds: fn(&Reading, Fit) -> bool| -> Vec<String> {
+            overruled.iter().filter(|(copy, fit)| holds(copy, *fit)).map(|(copy, _)| copy.name.clone()).collect()
+        };
+        let loses = those(|_, fit| fit >= Fit::Doubtful);
+        Self {
+            hosts: [names(first), names(later)].concat(),
+            stop: Vec::new(),
+            backup: those(|copy, fit| copy.is_reachable() && fit >= Fit::Stale),
+            first: names(first),
+            later: names(later),
+            gives_up: those(|copy, fit| copy.is_reachable() && fit >= Fit::Unknown),
+            warning: warning(&loses),
+            loses,
+            refused: None,
+        }
+    }
+}
+
+impl<'a> View<'a> {
+    pub fn mild_ways(&self) -> MildWays<'a> {
+        match self.leaders().len() {
+            0 => self.without_leader(),
+            1 => self.with_leader(),
+            _ => MildWays::default(),
+        }
+    }
+
+    /// Whether it runs or may be started.
+    fn is_available(&self, server: &Reading) -> bool {
+        let is_wanted = self.cluster.only.as_ref().is_none_or(|only| only.contains(&server.name));
+        server.is_able() && !self.is_lost(server) && (server.runs() || is_wanted)
+    }
+
+    /// The reachable copies, each with how it stands to the worst leader that these servers may get. An unknown one may have
+    /// any log.
+    fn at_stake(&self, intended: Option<&'a Reading>, running: &[&'a Reading]) -> Vec<(&'a Reading, Fit)> {
+        let winners = self.those(|it| Some(it) == intended || running.contains(&it) && may_win(it, running));
+        let is_blind = running.iter().any(|it| it.kind() == Kind::Unknown);
+        let worst = |copy: &Reading| {
+            let blind = (is_blind && copy.kind() != Kind::Empty).then(|| self.fit(copy).max(Fit::Doubtful));
+            winners.iter().map(|winner| fit(copy, winner)).chain(blind).max().unwrap_or(Fit::Covered)
+        };
+        self.those(Reading::is_reachable).into_iter().map(|copy| (copy, worst(copy))).collect()
+    }
+
+    /// Whether one of these servers, which cannot be asked or read, may lead a cluster without this copy.
+    fn may_lead_apart(kept: &Reading, running: &[&Reading]) -> bool {
+        let is_unlisted = |server: &Reading| !kept.log.servers.iter().any(|member| server.may_answer_for(member));
+        let may_lead = |it: &Reading| match it.kind() {
+            Kind::Unknown => it.role == Role::Server && is_unlisted(it),
+            _ => it.state == State::Hung && may_win(it, running) && (is_unlisted(it) || fit(it, kept) == Fit::Forked),
+        };
+        running.iter().any(|it| may_lead(it))
+    }
+
+    /// The way for the only voter, if it has moved. It can elect itself, and nobody can correct its address.
+    fn readdress(&self) -> Option<MildWays<'a>> {
+        let moved = self.best.filter(|best| is_alone(best) && self.has_moved(best) && best.is_able())?;
+        let running = self.those(|it| it.runs() || self.is_alive(it) || it == moved);
+        if !self.is_available(moved) || Self::may_lead_apart(moved, &running) {
+            return Some(MildWays::default());
+        }
+        let rivals = self.those(|it| it != moved && it.runs() && (may_win(it, &running) || it.kind() == Kind::Unknown));
+        let overruled = if self.led.is_empty() { self.at_stake(Some(moved), &[]) } else { Vec::new() };
+        let readdress = Way { stop: names(&rivals), ..Way::new(&[moved], &[], &overruled) };
+        Some(MildWays { readdress, ..MildWays::default() })
+    }
+
+    /// Whether the copies have two histories, and no person has chosen one.
+    pub fn is_split(&self) -> bool {
+        self.cluster.history.is_none() && self.ahead().iter().any(|copy| self.fit(copy) == Fit::Forked)
+    }
+
+    fn without_leader(&self) -> MildWays<'a> {
+        let unknown =
+            self.those(|it| it.state == State::Stopped && it.kind() == Kind::Unknown && self.is_available(it));
+        if self.is_split() {
+            return MildWays::default();
+        }
+        let unseen = self.unseen();
+        if self.cluster.can_ask && !unknown.is_empty() && unseen.is_empty() && self.strangers().is_empty() {
+            // a server that runs alone overrules nobody
+            let ask = Way { stop: names(&self.those(Reading::runs)), ..Way::new(&[], &unknown, &[]) };
+            return MildWays { ask, ..MildWays::default() };
+        }
+        if let Some(ways) = self.readdress() {
+            return ways;
+        }
+        let usable = self.those(|it| it.is_read() && self.is_available(it) && self.fit(it) != Fit::Forked);
+        let keeps_history = |candidate: &Reading| self.best.is_some_and(|best| fit(best, candidate) != Fit::Forked);
+        let candidates = usable.iter().copied().filter(|it| keeps_history(it) && self.wins(it, &usable, true));
+        match candidates.rev().max_by_key(|candidate| (candidate.position(), candidate.runs())) {
+            Some(winner) => self.elect(winner, &usable, &unseen),
+            None => self.start_blindly(&[usable, unknown].concat()),
+        }
+    }
+
+    /// Starts the servers so that no copy but the winner's can be elected: first no more than leave it so, then the rest.
+    fn elect(&self, winner: &'a Reading, usable: &[&'a Reading], unseen: &[&'a Reading]) -> MildWays<'a> {
+        let needs_mending = |copy: &Reading| copy.is_read() && !copy.is_able() && fit(copy, winner) == Fit::Newer;
+        if self.cluster.only.is_none() && self.servers.iter().any(|copy| needs_mending(copy) && !self.is_lost(copy)) {
+            return MildWays::default();
+        }
+        let is_safe = |first: &[&'a Reading]| {
+            let running = [first, unseen].concat();
+            let is_rival = |it: &&Reading| may_win(it, &running) && fit(winner, it) != Fit::Covered;
+            !running.iter().any(is_rival) && !unknown_may_win(winner, &running)
+        };
+        let is_member = |server: &Reading| {
+            usable.contains(&server)
+                && fit(server, winner) < Fit::Newer
+                && winner.log.servers.iter().any(|it| server.may_answer_for(it))
+        };
+        let mut others = self.those(|it| it != winner && (it.state == State::Running || is_member(it)));
+        others.sort_by_key(|server| Reverse((server.runs(), server.position())));
+
+        let mut first = vec![winner];
+        for voter in others.iter().filter(|it| usable.contains(it) && it.is_linked_to(winner)) {
+            if !self.wins(winner, &first, true) && winner.voters().any(|member| self.backs(voter, member, winner)) {
+                first.push(voter);
+            }
+        }
+        let (mut stop, mut later) = (Vec::new(), Vec::new());
+        for other in others {
+            if first.contains(&other) {
+                continue;
+            }
+            if is_safe(&[&first[..], &[other]].concat()) {
+                first.push(other);
+                continue;
+            }
+            stop.extend(other.runs().then_some(other));
+            later.extend(is_member(other).then_some(other));
+        }
+        let electors = self.those(|server| first.contains(&server) && is_member(server));
+        let sleepers = self.those(|server| first.contains(&server) && !server.runs());
+        if sleepers.is_empty() {
+            return MildWays { electors, ..MildWays::default() };
+        }
+        let running = [&first, unseen].concat();
+        if Self::may_lead_apart(winner, &running) {
+            return MildWays::default();
+        }
+        let start = Way { stop: names(&stop), ..Way::new(&sleepers, &later, &self.at_stake(Some(winner), &running)) };
+        MildWays { start, electors, ..MildWays::default() }
+    }
+
+    /// Starts servers that are not certain to elect the newest copy: unknown ones that nobody can ask, or those that a
+    /// person has chosen.
+    fn start_blindly(&self, available: &[&'a Reading]) -> MildWays<'a> {
+        let is_chosen = self.cluster.only.is_some();
+        let sleepers = self.those(|it| !it.runs() && (available.contains(&it) || is_chosen && self.is_available(it)));
+        let running = self.those(|it| it.runs() || self.is_alive(it) || sleepers.contains(&it));
+        let voters = available.iter().filter(|it| self.members.is_empty() || self.is_voter(it)).count();
+        let may_help = sleepers.iter().any(|it| it.kind() == Kind::Unknown) && voters >= self.majority();
+        let may_split = running.iter().any(|it| may_win(it, &running) && Self::may_lead_apart(it, &running));
+        if sleepers.is_empty() || !(is_chosen || may_help) || may_split {
+            return MildWays::default();
+        }
+        MildWays { start: Way::new(&sleepers, &[], &self.at_stake(None, &running)), ..MildWays::default() }
+    }
+
+    fn with_leader(&self) -> MildWays<'a> {
+        let Some(best) = self.best else { return MildWays::default() };
+        if let Some(ways) = self.readdress() {
+            return ways;
+        }
+        let (cut, ahead) = (self.cut(), self.ahead());
+        let apart =
+            self.those(|it| !self.led.contains(&it) && (it.runs() || self.is_alive(it) && self.entry(it).is_none()));
+        // servers from before a change of the configuration could elect a leader of their own
+        let elect_apart = |started: &[&Reading]| {
+            let running = [&apart[..], started].concat();
+            let is_unknown = |it: &&Reading| it.kind() == Kind::Unknown && self.entry(it).is_none();
+            running.iter().any(|candidate| may_win(candidate, &running))
+                || apart.iter().any(is_unknown) && running.len() >= majority(self.servers.len())
+        };
+        let (mut first, mut later, mut join, mut replace) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+        for server in
+            self.those(|it| self.is_available(it) && ![&self.led, &cut, &ahead].iter().any(|set| set.contains(&it)))
+        {
+            let is_resting = server.state == State::Stopped && self.is_in_place(server);
+            let is_unfit = server.kind() == Kind::Damaged
+                || server.is_read() && !server.runs() && (server.too_old || is_alone(server));
+            match server.kind() {
+                _ if is_unfit && elect_apart(&[&Reading { log: Log::default(), ..server.clone() }]) => {}
+                _ if is_unfit => replace.push(server),
+                _ if !server.runs() && elect_apart(&[server]) => {}
+                Kind::Read if is_resting && !elect_apart(&[&first[..], &[server]].concat()) => first.push(server),
+                Kind::Read | Kind::Unknown if is_resting => later.push(server),
+                Kind::Read | Kind::Empty => join.push(server),
+                Kind::Unknown | Kind::Damaged => {}
+            }
+        }
+        join.sort_by_key(|server| !server.runs());
+        let way = |first: &[&Reading], later: &[&Reading]| {
+            let mut overruled: Vec<_> = first.iter().chain(later).map(|copy| (*copy, self.fit(copy))).collect();
+            // an unknown copy may have a later term, and beat the leader
+            if later.iter().any(|copy| copy.kind() == Kind::Unknown) {
+                overruled.push((best, Fit::Doubtful));
+            }
+            Way::new(first, later, &overruled)
+        };
+        // a leader that does not answer takes no new member
+        let is_mute = self.leader().is_some_and(|leader| leader.state == State::Hung);
+        if is_mute
+            || !self.commits()
+            || self.fails_clients() && self.led.iter().any(|it| it.serves == Some(Serves::Hung))
+        {
+            // the start decides which copy counts, and the leader may step down meanwhile
+            let running = self.those(|it| it.runs() || self.is_alive(it) || first.contains(&it));
+            let overruled = self.at_stake(self.best, &running);
+            let is_safe = !first.is_empty() && ahead.is_empty() && !Self::may_lead_apart(best, &running);
+            let start = if is_safe { Way::new(&first, &later, &overruled) } else { Way::default() };
+            return MildWays { start, ..MildWays::default() };
+        }
+        let start = way(&first, &later);
+        let dead = self.those(|it| !it.is_reachable() && !self.is_alive(it) && self.entry(it).is_some());
+        let remove = Way::new(&[], &dead, &[]);
+        MildWays { start, join: way(&[], &join), replace: way(&[], &replace), remove, ..MildWays::default() }
+    }
+}

@@ -1,0 +1,215 @@
+//! Finds the leader, the copy that counts, and the place of each server in the configuration of that copy.
+
+use super::history::{Fit, fit};
+use super::reading::{Cluster, Kind, Member, Reading, Role, Serves, State, majority};
+
+pub(super) type Servers<'a> = Vec<&'a Reading>;
+
+pub(super) struct View<'a> {
+    pub cluster: &'a Cluster,
+    /// All but the outsiders.
+    pub servers: Servers<'a>,
+    /// Those that know a leader which is there, and that a person has not given up.
+    pub led: Servers<'a>,
+    /// The copy that counts: the leader's, or else the newest.
+    pub best: Option<&'a Reading>,
+    pub members: &'a [Member],
+}
+
+pub(super) fn names(servers: &[&Reading]) -> Vec<String> {
+    servers.iter().map(|server| server.name.clone()).collect()
+}
+
+impl<'a> View<'a> {
+    pub fn new(cluster: &'a Cluster) -> Self {
+        let servers = cluster.servers.iter().filter(|server| server.role != Role::Outsider).collect();
+        let mut view = Self { cluster, servers, led: Vec::new(), best: None, members: &[] };
+        view.led = view.those(|server| !view.is_lost(server) && view.followed(server).is_some());
+        view.best = view.choose_best();
+        view.members = view.best.map_or(&[], |best| &best.log.servers);
+        view
+    }
+
+    pub fn those(&self, holds: impl Fn(&'a Reading) -> bool) -> Servers<'a> {
+        self.servers.iter().copied().filter(|server| holds(server)).collect()
+    }
+
+    pub fn is_lost(&self, server: &Reading) -> bool {
+        self.cluster.lost.as_ref().is_some_and(|lost| lost.contains(&server.name))
+    }
+
+    /// The leader that a server follows: the name of its host, or else its address. A leader that can be asked must say so
+    /// itself, a hung one must serve, and another must not be known to be down.
+    pub fn followed(&self, server: &'a Reading) -> Option<&'a str> {
+        let leader = server.leader.as_deref().filter(|_| server.state == State::Running)?;
+        let is_it = |host: &Reading| host.is_at(leader) || host.has_id(leader);
+        let host = self.servers.iter().copied().filter(|host| is_it(host)).max_by_key(|host| host.is_reachable());
+        if let Some(host) = host.filter(|host| host.is_reachable()) {
+            let serves = host.state == State::Hung && server.serves == Some(Serves::Ok);
+            return (is_leader(host) || serves).then_some(&host.name);
+        }
+        let address = host.and_then(|host| host.address.as_deref()).unwrap_or(leader);
+        let is_down = server.ports.silent.iter().chain(&server.ports.refused).any(|down| down == address);
+        (!is_down).then(|| host.map_or(leader, |host| &host.name))
+    }
+
+    /// The leaders that are followed, each once.
+    pub fn leaders(&self) -> Vec<&'a str> {
+        let mut leaders: Vec<&str> = self.led.iter().filter_map(|server| self.followed(server)).collect();
+        leaders.sort_unstable();
+        leaders.dedup();
+        leaders
+    }
+
+    /// The only leader, if it can be reached.
+    pub fn leader(&self) -> Option<&'a Reading> {
+        let [name] = self.leaders()[..] else { return None };
+        self.servers.iter().copied().find(|server| server.name == name && server.is_reachable())
+    }
+
+    fn choose_best(&self) -> Option<&'a Reading> {
+        let chosen = |server: &&Reading| self.cluster.history.as_ref() == Some(&server.name) && server.is_read();
+        let anchor = self.servers.iter().copied().find(chosen);
+        let is_kin = |one: &Reading, other: &Reading| fit(one, other).max(fit(other, one)) != Fit::Forked;
+        // a leader has settled the choice of a history
+        let counts = |server: &Reading| {
+            if self.led.is_empty() { anchor.is_none_or(|it| is_kin(server, it)) } else { self.led.contains(&server) }
+        };
+        let copies = self.those(|server| server.is_read() && !self.is_lost(server) && counts(server));
+        // of equals, the first counts
+        copies.into_iter().rev().max_by_key(|server| {
+            let has_vote = server.voters().any(|voter| server.is(voter));
+            (is_leader(server), self.led.contains(server), server.position(), server.is_able(), has_vote)
+        })
+    }
+
+    /// How a copy stands to the one that counts.
+    pub fn fit(&self, server: &Reading) -> Fit {
+        match (self.best, server.kind()) {
+            (Some(best), _) => fit(server, best),
+            (None, Kind::Empty) => Fit::Covered,
+            (None, _) => Fit::Unknown,
+        }
+    }
+
+    /// Its entry in the configuration: by its ID, or else by an address whose ID no other host has.
+    pub fn entry(&self, server: &Reading) -> Option<&'a Member> {
+        let is_claimed = |member: &Member| self.servers.iter().any(|host| host.has_id(&member.id));
+        let by_id = self.members.iter().find(|member| server.has_id(&member.id));
+        by_id.or_else(|| self.members.iter().find(|member| server.is_at(&member.address) && !is_claimed(member)))
+    }
+
+    pub fn is_voter(&self, server: &Reading) -> bool {
+        self.entry(server).is_some_and(|entry| entry.voter)
+    }
+
+    pub fn has_moved(&self, server: &Reading) -> bool {
+        let is_elsewhere = |entry: &Member| server.address.is_some() && !server.is_at(&entry.address);
+        server.is_reachable() && self.entry(server).is_some_and(is_elsewhere)
+    }
+
+    /// Whether the configuration has it with its ID and its address.
+    pub fn is_in_place(&self, server: &Reading) -> bool {
+        self.entry(server).is_some_and(|entry| server.is(entry)) && !self.has_moved(server)
+    }
+
+    /// Whether it follows the leader, in place and with the vote that it is meant to have.
+    pub fn is_working(&self, server: &Reading) -> bool {
+        self.led.contains(&server)
+            && self.is_in_place(server)
+            && server.kind() != Kind::Empty
+            && (self.is_voter(server) || server.role == Role::Observer)
+    }
+
+    pub fn voters(&self) -> usize {
+        self.members.iter().filter(|member| member.voter).count()
+    }
+
+    pub fn majority(&self) -> usize {
+        majority(if self.voters() == 0 {
+            self.those(|server| server.role == Role::Server).len()
+        } else {
+            self.voters()
+        })
+    }
+
+    /// Whether a Raft port answers a server, or could not be tried.
+    pub fn may_answer(&self, address: &str) -> bool {
+        let mut tried = self.servers.iter().flat_map(|server| server.ports.not_down.iter().chain(&server.ports.open));
+        tried.any(|other| other == address)
+    }
+
+    /// Whether only its host is silent, while its server may run.
+    pub fn is_alive(&self, server: &Reading) -> bool {
+        server.state == State::Silent && server.address.as_deref().is_some_and(|address| self.may_answer(address))
+    }
+
+    /// The members that are no host of the readings.
+    pub fn unlisted(&self) -> impl Iterator<Item = &'a Member> {
+        self.members.iter().filter(|member| !self.servers.iter().any(|server| self.entry(server) == Some(member)))
+    }
+
+    /// The unlisted members that may run. An address that a host has taken over is not theirs.
+    pub fn strangers(&self) -> Vec<&'a Member> {
+        let is_taken = |member: &Member| self.servers.iter().any(|server| server.is_at(&member.address));
+        self.unlisted().filter(|member| self.may_answer(&member.address) && !is_taken(member)).collect()
+    }
+
+    pub fn gone(&self) -> Vec<Member> {
+        let strangers = self.strangers();
+        self.unlisted().filter(|member| !strangers.contains(member)).cloned().collect()
+    }
+
+    /// The number of voters that may run and cannot be asked.
+    pub fn unseen_votes(&self) -> usize {
+        let hosts = self.unseen().into_iter().filter(|server| self.is_voter(server));
+        hosts.count() + self.strangers().iter().filter(|member| member.voter).count()
+    }
+
+    /// Whether there is one leader, with enough voters to commit. A voter with a full disk answers it, and stores nothing.
+    pub fn commits(&self) -> bool {
+        let (full, writers): (Servers, Servers) =
+            self.led.iter().filter(|server| self.is_voter(server)).partition(|server| server.full);
+        let writers = writers.iter().filter(|it| it.serves != Some(Serves::Hung) || self.fails_clients());
+        let is_shown = self.members.is_empty() || self.led.iter().any(|server| server.serves == Some(Serves::Ok));
+        let unseen = if self.fails_clients() { 0 } else { self.unseen_votes() };
+        self.leaders().len() == 1
+            && !self.leader().is_some_and(|leader| leader.full)
+            && (is_shown && full.is_empty() || writers.count() + unseen >= self.majority())
+    }
+
+    /// Whether requests were sent, and none has worked.
+    pub fn fails_clients(&self) -> bool {
+        let mut answers = self.led.iter().filter_map(|server| server.serves).peekable();
+        answers.peek().is_some() && answers.all(|serves| serves != Serves::Ok)
+    }
+
+    /// The servers that may run and cannot be asked.
+    pub fn unseen(&self) -> Servers<'a> {
+        self.those(|server| server.state == State::Hung || self.is_alive(server))
+    }
+
+    /// The server from which the network is judged: the leader, or else the copy that reaches most others.
+    pub fn hub(&self) -> Option<&'a Reading> {
+        self.those(|server| server.is_reachable() && !self.is_lost(server)).into_iter().rev().max_by_key(|server| {
+            let reached = self.those(|other| other.is_reachable() && other.is_linked_to(server)).len();
+            (self.leader() == Some(server), self.led.contains(server), server.is_read(), reached, server.position())
+        })
+    }
+
+    /// The servers that the hub does not reach, or that do not reach it. One that follows it and serves is not cut off.
+    pub fn cut(&self) -> Servers<'a> {
+        let Some(hub) = self.hub() else { return Vec::new() };
+        let works = |server: &Reading| self.led.contains(&server) && server.serves.is_none_or(|it| it == Serves::Ok);
+        self.those(|server| server.is_reachable() && !works(server) && !server.is_linked_to(hub))
+    }
+
+    /// The servers outside the cluster whose data must not be overruled without a person.
+    pub fn ahead(&self) -> Servers<'a> {
+        self.those(|server| !self.led.contains(&server) && !self.is_lost(server) && self.fit(server) >= Fit::Newer)
+    }
+}
+
+pub(super) fn is_leader(server: &Reading) -> bool {
+    server.state == State::Running && server.leader.as_deref().is_some_and(|it| server.is_at(it) || server.has_id(it))
+}

@@ -1,0 +1,159 @@
+//! Lists the clusters: each past, with every copy and condition of each server, and every choice of leaders.
+
+use super::log::{Log, Set, each, has, subsets, those};
+use super::pasts::{Past, pasts};
+use super::world::{Dialling, World};
+
+/// The conditions of a server. All but the first three are complications.
+const CONDITIONS: [fn(&mut World, Set); 19] = [
+    |w, it| w.up |= it,
+    |_, _| {},
+    |w, it| w.silent |= it,
+    |w, it| (w.up, w.hung) = (w.up | it, w.hung | it),
+    |w, it| (w.up, w.silent) = (w.up | it, w.silent | it),
+    |w, it| (w.up, w.far) = (w.up | it, w.far | it),
+    |w, it| w.hidden |= it,
+    |w, it| w.blocked |= it,
+    |w, it| w.damaged |= it,
+    |w, it| w.moved |= it,
+    |w, it| (w.up, w.silent, w.far) = (w.up | it, w.silent | it, w.far | it),
+    |w, it| (w.up, w.hidden) = (w.up | it, w.hidden | it),
+    |w, it| (w.up, w.full) = (w.up | it, w.full | it),
+    |w, it| (w.up, w.stalled) = (w.up | it, w.stalled | it),
+    |w, it| (w.up, w.moved) = (w.up | it, w.moved | it),
+    |w, it| w.far |= it,
+    |w, it| (w.damaged, w.torn) = (w.damaged | it, w.torn | it),
+    |w, it| (w.damaged, w.hidden) = (w.damaged | it, w.hidden | it),
+    |w, it| (w.up, w.hung, w.hidden) = (w.up | it, w.hung | it, w.hidden | it),
+];
+const PLAIN: usize = 3;
+
+/// A server's copy and condition.
+type Choice = (Option<Log>, usize);
+
+fn choices(past: &Past, server: usize) -> Vec<Choice> {
+    let logs = past.logs.iter().filter(|(_, holders)| has(*holders, server)).map(|(log, _)| Some(*log));
+    logs.chain([None]).flat_map(|log| (0..CONDITIONS.len()).map(move |condition| (log, condition))).collect()
+}
+
+fn build(past: &Past, chosen: &[Choice]) -> World {
+    let mut world = World { all: (1 << chosen.len()) - 1, observers: past.observers, ..World::default() };
+    for (server, (log, condition)) in chosen.iter().enumerate() {
+        world.logs[server] = *log;
+        CONDITIONS[*condition](&mut world, 1 << server);
+    }
+    world
+}
+
+/// Whether nothing in the past tells a server from the one before it.
+fn is_twin(past: &Past, server: usize) -> bool {
+    let sets = past.logs.iter().flat_map(|(log, holders)| [*holders, log.config.members, log.config.voters]);
+    server > 0 && sets.chain([past.observers]).all(|set| has(set, server) == has(set, server - 1))
+}
+
+/// Visits every cluster of a size that has at most so many complications, once for all orders of its twins.
+pub fn every(size: usize, complications: usize, visit: &mut dyn FnMut(World)) {
+    let pasts = pasts(size);
+    for (number, past) in pasts.iter().enumerate() {
+        let choices: Vec<_> = (0..size).map(|server| (choices(past, server), is_twin(past, server))).collect();
+        choose(&choices, 0, complications, &mut Vec::new(), &mut |chosen| {
+            let explains = |other: &Past| {
+                let may_have = |server, log| other.logs.iter().any(|it| it.0 == log && has(it.1, server));
+                let mut logs = chosen.iter().enumerate();
+                other.observers == past.observers && logs.all(|(at, it)| it.0.is_none_or(|log| may_have(at, log)))
+            };
+            if !pasts[..number].iter().any(explains) {
+                variants(build(past, chosen), visit);
+            }
+        });
+    }
+}
+
+fn choose(
+    choices: &[(Vec<Choice>, bool)],
+    previous: usize,
+    complications: usize,
+    chosen: &mut Vec<Choice>,
+    visit: &mut dyn FnMut(&[Choice]),
+) {
+    let [(own, is_twin), rest @ ..] = choices else { return visit(chosen) };
+    for (number, choice) in own.iter().enumerate().skip(if *is_twin { previous } else { 0 }) {
+        if let Some(left) = complications.checked_sub(usize::from(choice.1 >= PLAIN)) {
+            chosen.push(*choice);
+            choose(rest, number, left, chosen, visit);
+            chosen.pop();
+        }
+    }
+}
+
+/// Visits the clusters of so many random choices. Half of their servers have complications.
+pub fn sample(size: usize, count: usize, mut seed: u64, visit: &mut dyn FnMut(World)) {
+    let mut below = |limit: usize| {
+        seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        usize::try_from(seed >> 33).expect("31 bits") % limit
+    };
+    let pasts = pasts(size);
+    for _ in 0..count {
+        let past = &pasts[below(pasts.len())];
+        let pick = |server| {
+            let (choices, conditions) = (choices(past, server), [PLAIN, CONDITIONS.len()][below(2)]);
+            (choices[below(choices.len())].0, below(conditions))
+        };
+        variants(build(past, &(0..size).map(pick).collect::<Vec<_>>()), visit);
+    }
+}
+
+/// Visits a cluster with each kind of product that makes a difference to it.
+fn variants(world: World, visit: &mut dyn FnMut(World)) {
+    if world.damaged & !world.with_data() != 0 || world.far == world.all {
+        return;
+    }
+    let diallings = [Dialling::Never, Dialling::WithUnmoved, Dialling::Always];
+    for dialling in diallings.into_iter().take(if world.moved == 0 { 1 } else { 3 }) {
+        for can_ask in [false, true].into_iter().take(if world.hidden == 0 { 1 } else { 2 }) {
+            with_leaders(World { can_ask, dialling, ..world }, visit);
+        }
+    }
+}
+
+/// Visits a cluster without a leader, and with each set of leaders that it may have. One that has just lost its majority, or
+/// has just failed, is still named by the servers that have its log.
+fn with_leaders(world: World, visit: &mut dyn FnMut(World)) {
+    let mut visit = |world: World| {
+        if each(world.stalled).all(|it| world.leaders[it].is_some()) {
+            visit(world);
+        }
+    };
+    visit(world);
+    let with_log = |log| those(world.all, |it| world.logs[it] == Some(log));
+    let may_lead = |server: usize| {
+        let log = world.log(server);
+        // a leader has the last entry of its term, and nobody has led a forced configuration before an election
+        let is_last = world.logs.iter().flatten().all(|it| *it == log || it.term != log.term || !it.holds(log));
+        let alike = |set: Set| if has(set, server) { set } else { !set };
+        let World { up, hung, stalled, full, silent, far, blocked, damaged, hidden, moved, .. } = world;
+        let traits = [up, hung, stalled, full, silent, far, blocked, damaged, hidden, moved, log.config.voters];
+        let equals = traits.into_iter().fold(with_log(log), |equals, set| equals & alike(set));
+        has(log.config.voters, server)
+            && is_last
+            && log.writes().next() == Some(log)
+            && each(equals).next() == Some(server)
+    };
+    for leaders in subsets(those(world.with_data(), may_lead)) {
+        let mut led = world;
+        for leader in each(leaders) {
+            let log = world.log(leader);
+            each(with_log(log) & log.config.members & world.up).for_each(|it| led.leaders[it] = Some(leader));
+        }
+        let is_named = each(leaders).all(|it| led.leaders.contains(&Some(it)));
+        let has_failed = leaders.is_power_of_two() && led.led() == 0;
+        if is_named && has_failed {
+            visit(led);
+        } else if is_named && led.claiming() == leaders {
+            let next = led.replicate();
+            if (next.logs, next.hung) == (led.logs, led.hung) && next.claiming() == leaders && next.is_settled() {
+                visit(next);
+            }
+        }
+    }
+}

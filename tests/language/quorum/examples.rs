@@ -1,0 +1,84 @@
+//! Situations that have lost writes, and bad input, as a runbook passes them.
+
+use refloat::quorum::advise_json;
+use serde_json::{Value as Json, json};
+
+fn log(term: u64, index: u64, voters: &[&str]) -> Json {
+    let member = |name: &&str| json!({ "id": name, "address": format!("{name}:1"), "voter": true });
+    json!({ "term": term, "index": index, "servers": voters.iter().map(member).collect::<Json>() })
+}
+
+fn server(name: &str, state: &str, log: &Json) -> Json {
+    json!({ "name": name, "id": name, "address": format!("{name}:1"), "state": state, "log": log })
+}
+
+fn stopped(name: &str, term: u64, index: u64) -> Json {
+    server(name, "stopped", &log(term, index, &["a", "b", "c"]))
+}
+
+fn led(name: &str, leader: &str, serves: &str, log: &Json) -> Json {
+    let mut server = server(name, "running", log);
+    (server["leader"], server["serves"]) = (leader.into(), serves.into());
+    server
+}
+
+fn advice(servers: &[Json]) -> Json {
+    advise_json(json!({ "servers": servers })).expect("advice")
+}
+
+#[test]
+fn old_images_cannot_outvote_the_newest() {
+    let start = &advice(&[stopped("a", 2, 5), stopped("b", 2, 5), stopped("c", 2, 9)])["start"];
+    assert_eq!([&start["first"], &start["later"], &start["loses"]], [&json!(["a", "c"]), &json!(["b"]), &json!([])]);
+}
+
+#[test]
+fn an_empty_voter_is_stopped_first() {
+    let empty = server("a", "running", &json!({ "state": "empty" }));
+    let start = &advice(&[empty, stopped("b", 2, 5), stopped("c", 2, 9)])["start"];
+    assert_eq!([&start["stop"], &start["first"]], [&json!(["a"]), &json!(["b", "c"])]);
+}
+
+#[test]
+fn a_forced_copy_is_another_history() {
+    let advice = advice(&[server("a", "stopped", &log(7, 20, &["a"])), stopped("b", 8, 9), stopped("c", 8, 9)]);
+    assert_eq!([&advice["next"], &advice["causes"]["two_histories"]], [&Json::Null, &json!(["a"])]);
+}
+
+#[test]
+fn another_datacenter_is_not_fenced() {
+    let mut other = led("x", "x", "ok", &log(9, 99, &["x"]));
+    other["role"] = "outsider".into();
+    let servers = [led("a", "a", "ok", &log(3, 9, &["a"])), stopped("b", 2, 5), other];
+    let advice = advise_json(json!({ "servers": servers, "lost": ["b", "x"] })).expect("advice");
+    assert_eq!(advice["fence"]["hosts"], json!(["b"]));
+}
+
+#[test]
+fn a_fence_tells_of_later_writes() {
+    let old = log(3, 8, &["a", "b", "c"]);
+    let servers = [led("a", "a", "ok", &log(3, 9, &["a"])), led("b", "b", "ok", &old), led("c", "b", "ok", &old)];
+    let duty = json!({ "servers": servers, "lost": ["b", "c"], "recovered_at": { "term": 2, "index": 5 } });
+    assert_eq!(advise_json(duty).expect("advice")["fence"]["loses"], json!(["b", "c"]));
+}
+
+#[test]
+fn hanging_requests_are_an_outage() {
+    let state = |serves| advice(&["a", "b", "c"].map(|it| led(it, "a", serves, &log(2, 5, &["a", "b", "c"]))));
+    assert_eq!([&state("ok")["state"], &state("hung")["state"]], ["healthy", "outage"]);
+}
+
+#[test]
+fn bad_input_is_named() {
+    let one = stopped("a", 1, 1);
+    for (input, reason) in [
+        (json!({ "servers": [one, one] }), "two servers named a"),
+        (json!({ "servers": [one], "lost": ["z"] }), "no reading of z"),
+        (json!({ "servers": [{ "name": "a", "state": "asleep" }] }), "asleep"),
+        (json!({ "servers": [{ "name": "", "state": "silent" }] }), "`name`"),
+        (json!({ "hosts": [] }), "`hosts`"),
+    ] {
+        let error = advise_json(input).expect_err(reason).to_string();
+        assert!(error.contains(reason), "{error}");
+    }
+}

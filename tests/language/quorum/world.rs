@@ -1,0 +1,142 @@
+//! The truth about a cluster, of which readings show only a part.
+
+use std::fmt;
+
+use super::log::{Log, NAMES, Set, each, has, those};
+
+/// How a server takes part from an address that a configuration does not have.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub enum Dialling {
+    #[default]
+    Never,
+    WithUnmoved,
+    Always,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub struct World {
+    pub all: Set,
+    /// `None` is an empty disk.
+    pub logs: [Option<Log>; 5],
+    /// The leader that each server knows.
+    pub leaders: [Option<usize>; 5],
+    /// Their processes run.
+    pub up: Set,
+    /// They do not answer, and may or may not take part in Raft.
+    pub hung: Set,
+    /// They answer and know a leader, and their disks hang.
+    pub stalled: Set,
+    pub full: Set,
+    /// No SSH. Those that are not up have no power.
+    pub silent: Set,
+    /// They are on the other side of a partition.
+    pub far: Set,
+    /// They have an obstacle, and do not start.
+    pub blocked: Set,
+    /// Their copies are corrupt, and they do not start.
+    pub damaged: Set,
+    /// The damaged ones that do not even tell their last entry.
+    pub torn: Set,
+    /// Their disks cannot be read.
+    pub hidden: Set,
+    /// They are at their second address.
+    pub moved: Set,
+    pub observers: Set,
+    /// Whether a server that answers tells its log, also if its disk cannot be read.
+    pub can_ask: bool,
+    pub dialling: Dialling,
+    /// The choice of a person between two histories.
+    pub history: Option<usize>,
+}
+
+impl World {
+    pub fn reachable(&self) -> Set {
+        self.all & !self.silent
+    }
+
+    pub fn answering(&self) -> Set {
+        self.up & !self.silent & !self.hung
+    }
+
+    /// The servers that can store a vote or an entry.
+    pub fn storing(&self) -> Set {
+        self.up & !self.full & !self.stalled
+    }
+
+    pub fn unread(&self) -> Set {
+        self.hidden & self.reachable() & !if self.can_ask { self.answering() } else { 0 }
+    }
+
+    pub fn with_data(&self) -> Set {
+        those(self.all, |it| self.logs[it].is_some())
+    }
+
+    pub fn holding(&self, write: Log) -> Set {
+        those(self.all, |it| self.logs[it].is_some_and(|log| log.holds(write)))
+    }
+
+    pub fn log(&self, server: usize) -> Log {
+        self.logs[server].expect("a server with data")
+    }
+
+    /// The servers on the same side of the partition.
+    pub fn side(&self, server: usize) -> Set {
+        self.all & if has(self.far, server) { self.far } else { !self.far }
+    }
+
+    /// The servers of which a host that can be reached sees at least the port.
+    pub fn in_sight(&self) -> Set {
+        each(self.reachable()).fold(0, |seen, it| seen | self.side(it))
+    }
+
+    pub fn stop(&mut self, servers: Set) {
+        self.up &= !servers;
+        self.hung &= !servers;
+        self.stalled &= !servers;
+        each(servers).for_each(|it| self.leaders[it] = None);
+    }
+
+    /// Stops servers, and moves their data aside.
+    pub fn wipe(&mut self, servers: Set) {
+        self.stop(servers);
+        self.damaged &= !servers;
+        self.torn &= !servers;
+        each(servers).for_each(|it| self.logs[it] = None);
+    }
+
+    /// Starts a process. A damaged copy makes it crash.
+    pub fn start(&mut self, server: usize) {
+        self.blocked |= self.damaged & 1 << server;
+        self.up |= 1 << server & !self.blocked & !self.silent;
+    }
+}
+
+impl fmt::Display for World {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let traits = [
+            (self.up, "up"),
+            (!self.up, "down"),
+            (self.hung, "hung"),
+            (self.stalled, "stalled"),
+            (self.full, "full"),
+            (self.silent, "silent"),
+            (self.far, "far"),
+            (self.blocked, "blocked"),
+            (self.damaged, "damaged"),
+            (self.torn, "torn"),
+            (self.hidden, if self.can_ask { "askable" } else { "hidden" }),
+            (self.moved, "moved"),
+            (self.observers, "observer"),
+        ];
+        for server in each(self.all) {
+            let words: Vec<_> = traits.iter().filter(|(set, _)| has(*set, server)).map(|(_, word)| *word).collect();
+            let leader = self.leaders[server].map(|it| format!(", led by {}", NAMES[it])).unwrap_or_default();
+            let log = self.logs[server].map_or(" empty".to_owned(), |log| log.to_string());
+            writeln!(f, "  {}: {}{leader};{log}", NAMES[server], words.join(" "))?;
+        }
+        if self.moved != 0 {
+            writeln!(f, "  moved votes: {:?}", self.dialling)?;
+        }
+        self.history.map_or(Ok(()), |it| writeln!(f, "  history: {}", NAMES[it]))
+    }
+}

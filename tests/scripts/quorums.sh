@@ -1,0 +1,71 @@
+#!/bin/sh
+# `make quorums` and `make quorums-red`. Both build a copy of src/quorum with its model as a crate of its own.
+#
+# PIECES lists SERVERS:COMPLICATIONS for the first. ONLY is one mistake for the second.
+set -eu
+cd "$(dirname "$0")/../.."
+PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
+project=$PWD
+mkdir -p "${CARGO_TARGET_DIR:=target}/quorums"
+CARGO_TARGET_DIR=$(realpath "$CARGO_TARGET_DIR/quorums")
+export CARGO_TARGET_DIR
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+trap 'exit 130' INT TERM HUP
+
+mkdir "$work/src" "$work/tests"
+cp -R src/quorum "$work/src"
+cp -R tests/language/quorum "$work/tests"
+cp Cargo.lock "$work"
+{
+    printf '[package]\nname = "refloat"\nedition = "2024"\n[profile.dev]\ndebug = false\n[dependencies]\n'
+    grep -E '^(serde|serde_json|thiserror) =' Cargo.toml
+} >"$work/Cargo.toml"
+echo 'pub mod quorum;' >"$work/src/lib.rs"
+{
+    echo 'mod quorum; mod support {'
+    sed -n '/^pub fn seed/,/^}/p' tests/support/mod.rs
+    echo '}'
+} >"$work/tests/all.rs"
+cd "$work"
+
+if [ "${1-}" != red ]; then
+    for piece in ${PIECES:-1:1 2:2 3:1 4:0 5:0}; do
+        REFLOAT_PIECE=$piece cargo test -q --release --test all -- --ignored >result 2>&1 || { cat result >&2; exit 1; }
+        grep -o 'quorums: .*' result | tee -a counts
+    done
+    awk '{ clusters += $3; states += $5 } END { print "in all: " clusters " clusters, " states " states" }' counts
+    exit
+fi
+
+goes_red() { # MISTAKE FILE SED
+    [ "${ONLY:-$1}" = "$1" ] || return 0
+    sed "$3" "$project/src/quorum/$2" >"src/quorum/$2"
+    if cmp -s "$project/src/quorum/$2" "src/quorum/$2"; then
+        echo "src/quorum/$2 has changed, so this no longer applies: $3" >&2
+        exit 2
+    fi
+    cargo test -q --test all advice_holds >result 2>&1 || :
+    if rule=$(grep -m 1 '^broken: ' result); then
+        echo "$1: $rule"
+    else
+        cat result >&2
+        echo "$1: the model has not gone red" >&2
+        ended=1
+    fi
+    cp "$project/src/quorum/$2" "src/quorum/$2"
+}
+
+cargo test -q --test all advice_holds
+ended=0
+goes_red half-is-a-majority reading.rs 's|voters / 2 + 1|voters.div_ceil(2)|'
+goes_red empty-never-votes election.rs 's/!voter.is_read() || \(voter.position() <= \)/voter.is_read() \&\& \1/'
+goes_red all-start-at-once starting.rs 's/if is_safe(&\[/if true || is_safe(\&[/'
+goes_red unknown-is-empty history.rs 's/_ => return Fit::Unknown/_ => return Fit::Covered/'
+goes_red later-term-has-all history.rs 's/was_left_out || own.index >= ours.index/was_left_out/'
+goes_red marks-are-ignored history.rs 's/if differ(copy, kept) || /if /'
+goes_red no-backup-of-stale starting.rs 's/fit >= Fit::Stale/fit > Fit::Stale/'
+goes_red outsiders-are-servers view.rs 's/|server| server.role != Role::Outsider/|_| true/'
+goes_red observers-are-fenced forcing.rs 's/\(!survivors.contains(&server)\) && !self.is_observer(server)/\1/'
+goes_red fence-says-nothing forcing.rs 's/(Some(leader), _) => !ours.contains(&leader)/(Some(_), _) => false/'
+exit "$ended"
