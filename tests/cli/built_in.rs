@@ -3,6 +3,7 @@
 use std::fs;
 
 use crate::support::TestEnv;
+use crate::support::controller::project;
 use crate::support::lab::{consul, consul_program};
 
 #[test]
@@ -42,10 +43,10 @@ fn a_copy_replaces_the_built_in_runbook_and_knows_when_it_is_old() {
     assert!(near.contains("did you mean consul/quorum-loss?"), "{near}");
     let copied = env.ends(0, "runbooks copy consul/quorum-loss").out;
     for file in [
-        "runbooks/consul/quorum-loss.test.yaml",
-        "runbooks/consul/fence.part.yaml",
-        "runbooks/consul/raft.sh",
-        "runbooks/raft/fence-now.part.yaml",
+        "runbooks/consul/tests/quorum-loss.test.yaml",
+        "runbooks/consul/parts/fence.part.yaml",
+        "runbooks/consul/scripts/raft.sh",
+        "runbooks/raft/parts/fence-now.part.yaml",
         "templates/consul/raft/peers.json.hbs",
     ] {
         assert!(copied.contains(file) && env.path(file).is_file(), "{copied}");
@@ -71,6 +72,30 @@ fn a_copy_replaces_the_built_in_runbook_and_knows_when_it_is_old() {
 }
 
 #[test]
+fn tests_and_drills_are_found_by_their_names_and_their_flat_paths() {
+    let env = TestEnv::with_runbook("");
+    env.ends(0, "test runbooks/consul/server.test.yaml");
+    env.ends(0, "test runbooks/consul/server.yaml");
+    for drill in ["consul/quorum-loss", "runbooks/consul/quorum-loss.drill.yaml"] {
+        let said = env.refloat(&["drill", drill, "--variant", "none"]);
+        assert!(said.code == Some(2) && said.err.contains("a fenced majority"), "{said:?}");
+    }
+}
+
+/// Earlier versions copied all files beside the runbook.
+#[test]
+fn a_copy_into_a_flat_area_hides_no_file() {
+    let env = TestEnv::with_runbook("");
+    let part = "runbooks/consul/access.part.yaml";
+    env.write(part, "part: consul/access\n");
+    env.ends(4, "runbooks copy consul/quorum-loss").is(4, part);
+    env.write(part, &fs::read_to_string(project("runbooks/consul/parts/access.part.yaml")).expect("a part"));
+    env.ends(0, "runbooks copy consul/quorum-loss");
+    assert!(!env.path("runbooks/consul/parts/access.part.yaml").exists());
+    env.ends(0, "validate consul/quorum-loss");
+}
+
+#[test]
 fn a_built_in_drill_needs_nothing_else() {
     if !consul() {
         return;
@@ -87,10 +112,18 @@ fn quorum_loss_is_short_enough_to_review() {
     let top = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("runbooks");
     let outline = fs::read_to_string(top.join("consul/quorum-loss.yaml")).expect("the runbook");
     assert!(outline.lines().count() <= 160, "move steps to a part");
-    let folders = ["consul", "raft"].map(|folder| fs::read_dir(top.join(folder)).expect("the folder"));
+    let folders = ["consul/parts", "raft/parts"].map(|folder| fs::read_dir(top.join(folder)).expect("the folder"));
     let files = folders.into_iter().flatten().map(|entry| entry.expect("an entry").path());
     let parts = files.filter(|file| file.to_string_lossy().ends_with(".part.yaml"));
     for text in parts.map(|file| fs::read_to_string(file).expect("a part")).chain([outline]) {
         assert_eq!(text.lines().find(|line| line.chars().count() > 120), None);
     }
+}
+
+#[test]
+fn nomad_fences_a_returned_server_only_if_that_is_safe() {
+    let env = TestEnv::with_runbook("");
+    env.write("runbooks/fixture/fence.yaml", include_str!("../fixtures/nomad-fence/fence.yaml"));
+    env.write("runbooks/fixture/fence.test.yaml", include_str!("../fixtures/nomad-fence/fence.test.yaml"));
+    env.ends(0, "test fixture/fence");
 }

@@ -64,6 +64,19 @@ fn it_holds_runbooks_inventory_and_refloat_but_no_secret() {
 }
 
 #[test]
+fn a_flat_file_takes_the_place_of_the_built_in_one() {
+    let env = env();
+    env.write(
+        "runbooks/consul/server.test.yaml",
+        "test: consul/server\ninventory: { a: {} }\ncases: [ { name: own } ]\n",
+    );
+    env.ends(0, BUNDLE);
+    unpack(&env);
+    let has = |name: &str| env.path("refloat/runbooks/consul").join(name).exists();
+    assert!(has("server.test.yaml") && !has("tests/server.test.yaml") && has("tests/survey.test.yaml"));
+}
+
+#[test]
 fn it_works_in_the_folder_where_it_is_unpacked() {
     let env = env();
     env.ends(0, BUNDLE);

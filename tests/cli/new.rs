@@ -150,3 +150,17 @@ fn the_drill_of_a_roll_back_passes() {
         drill("roll-back", &["the other release is broken too: failed, as expected", NOTHING]);
     }
 }
+
+#[test]
+fn test_and_drill_go_into_the_folder_tests_if_there_is_one() {
+    let env = TestEnv::with_runbook("");
+    env.mkdir("runbooks/web/tests");
+    env.ends(0, "new web/is-down").is(0, "wrote runbooks/web/tests/is-down.drill.yaml");
+    env.ends(0, "test web/is-down");
+    env.ends(0, "test runbooks/web/is-down.yaml");
+    env.ends(0, "validate").is(0, "runbooks/web/tests/is-down.drill.yaml: valid");
+    let welcome = env.refloat(&[]).all();
+    assert!(welcome.contains("refloat test web/is-down") && welcome.contains("refloat drill web/is-down"), "{welcome}");
+    fs::remove_file(env.path("runbooks/web/is-down.yaml")).expect("it was there");
+    env.ends(4, "new web/is-down").is(4, "runbooks/web/tests/is-down.test.yaml exists already");
+}

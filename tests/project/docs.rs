@@ -192,7 +192,8 @@ fn every_key_is_explained_and_the_keys_of_runbooks_are_shown() {
     let (env, none) = (TestEnv::with_runbook(""), [] as [&String; 0]);
     let runbook = keys(&env, "runbook");
     assert!(runbook.len() > 100, "{runbook:?}");
-    assert_eq!(missing(&runbook, &manual::read("docs/language.md").text), none, "docs/language.md explains each key");
+    let reference = manual::read("docs/language.md").text + &manual::read("docs/facts.md").text;
+    assert_eq!(missing(&runbook, &reference), none, "docs/language.md or docs/facts.md explains each key");
     for (of, page) in [
         ("drill", "drills"),
         ("test", "testing"),
@@ -209,9 +210,9 @@ fn every_key_is_explained_and_the_keys_of_runbooks_are_shown() {
         }
         assert_eq!(missing(keys.difference(&runbook), &text), none, "{of}");
     }
-    let examples: String =
-        manual::read("docs/writing-runbooks.md").blocks().into_iter().map(|(_, text)| text).collect();
-    assert_eq!(missing(&runbook, &examples), none, "docs/writing-runbooks.md shows each key");
+    let pages = ["docs/writing-runbooks.md", "docs/facts.md"].map(manual::read);
+    let examples: String = pages.iter().flat_map(Page::blocks).map(|(_, text)| text).collect();
+    assert_eq!(missing(&runbook, &examples), none, "docs/writing-runbooks.md or docs/facts.md shows each key");
 }
 
 /// The text of all files in a folder and below it.

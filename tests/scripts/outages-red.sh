@@ -35,13 +35,13 @@ edit() { # FILE COMMAND...
 
 without_step() { # PART ID
     # shellcheck disable=SC2016  # for awk
-    edit "runbooks/$1.part.yaml" awk -v id="$2" '/^(  - |[a-z])/ { skip = ($2 == "id:" && $3 == id) } !skip'
+    edit "runbooks/${1%/*}/parts/${1#*/}.part.yaml" awk -v id="$2" '/^(  - |[a-z])/ { skip = ($2 == "id:" && $3 == id) } !skip'
 }
 
 # The survey compares the data too. This proposal does not: it takes the first server for the only survivor.
 comparison() {
-    without_step raft/safe-to-force keeps-newest
-    edit runbooks/raft/fence-now.part.yaml sed 's/, keeps-newest//'
+    without_step raft/may-force keeps-newest
+    edit runbooks/raft/parts/fence-now.part.yaml sed 's/, keeps-newest//'
     awk '/^[a-z]/ { skip = /^diagnose:/ } !skip' "$book" >edited
     cat edited - >"$book" <<'END'
 diagnose:
@@ -55,7 +55,7 @@ END
 }
 
 fence() {
-    edit runbooks/consul/fence.part.yaml sed '/include: raft.fence-now/d'
+    edit runbooks/consul/parts/fence.part.yaml sed '/include: raft.fence-now/d'
     without_step consul/fence fence
 }
 
@@ -63,7 +63,7 @@ fence() {
 write() {
     without_step consul/survivors-work canary
     # shellcheck disable=SC2016  # for the hosts
-    edit runbooks/consul/outages.drill.yaml sed '/^    setup: |/a\
+    edit runbooks/consul/tests/outages.drill.yaml sed '/^    setup: |/a\
       [ $HOSTNAME != consul-1 ] || echo "limits { kv_max_value_size = 1 }" >/etc/consul.d/90-limit.hcl'
 }
 

@@ -53,6 +53,7 @@ obtain() { # NAME
         etcd-3.4) debian "$1" etcd bookworm etcd-server etcd-client ;;
         etcd-3.5) debian "$1" etcd trixie etcd-server etcd-client ;;
         nomad) conda nomad nomad nomad=1.11 ;;
+        postgresql-18) conda "$1" postgres postgresql=18 ;;
         vault-*) conda "$1" vault "vault=${1#vault-}" ;;
         # an sshd that bans
         openssh) conda openssh sshd 'openssh>=10.1' ;;
@@ -74,7 +75,8 @@ if [ $# != 0 ]; then
     exit
 fi
 # sudo-rs from before and after `sudo -n` stopped counting as a failed login
-for each in kubernetes etcd-3.4 etcd-3.5 nomad vault-1.21 vault-2.0 openssh uutils sudo-rs-0.2.8 sudo-rs-0.2.15; do
+for each in kubernetes etcd-3.4 etcd-3.5 nomad postgresql-18 vault-1.21 vault-2.0 openssh uutils \
+    sudo-rs-0.2.8 sudo-rs-0.2.15; do
     obtain $each
 done
 

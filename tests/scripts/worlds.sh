@@ -225,7 +225,7 @@ fi
 }
 for file in runbooks/consul/*.yaml; do
     book=$(basename "$file" .yaml)
-    case $book in *.test | *.drill | *.part | "$elsewhere") continue ;; esac
+    [ "$book" != "$elsewhere" ] || continue
     books | grep -q "^$book|" || {
         echo "tests/scripts/worlds.sh does not say how $book is run on a healthy cluster" >&2
         exit 1

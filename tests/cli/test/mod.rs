@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
+use refloat::project::companion;
+
 use crate::support::{Capture as _, TestEnv};
 
 /// The shipped runbooks.
@@ -24,12 +26,14 @@ fn shipped() -> Vec<PathBuf> {
 #[test]
 fn every_shipped_runbook_passes_its_test() {
     let runbooks = shipped();
-    let tests: Vec<PathBuf> = runbooks.iter().map(|runbook| runbook.with_extension("test.yaml")).collect();
+    let test_of = |runbook: &PathBuf| {
+        companion(runbook, "test.yaml").unwrap_or_else(|| panic!("{}: each has a test", runbook.display()))
+    };
+    let tests: Vec<PathBuf> = runbooks.iter().map(test_of).collect();
     assert!(tests.len() >= 4, "{tests:?}");
     std::thread::scope(|scope| {
         for test in &tests {
             scope.spawn(move || {
-                assert!(test.exists(), "{}: each has one", test.display());
                 let output = TestEnv::in_repository().command(&["test"]).arg(test).capture();
                 assert!(output.success(), "{}", output.out);
             });

@@ -397,9 +397,9 @@ fn runbook(cast: Cast, folder: &Path) -> PathBuf {
     if cast == Cast::Consul {
         return root.join("runbooks/consul/quorum-loss.yaml");
     }
-    fs::create_dir_all(folder.join("runbooks/consul")).unwrap();
+    fs::create_dir_all(folder.join("runbooks/consul/scripts")).unwrap();
     for script in
-        files(&root.join("runbooks/consul"), &|name| Path::new(name).extension().is_some_and(|end| end == "sh"))
+        files(&root.join("runbooks/consul/scripts"), &|name| Path::new(name).extension().is_some_and(|end| end == "sh"))
     {
         fs::copy(&script, folder.join(script.strip_prefix(root).unwrap())).unwrap();
     }

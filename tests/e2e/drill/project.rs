@@ -28,9 +28,10 @@ const SNAPSHOT: &str = "snapshot-restore.drill.yaml";
 
 /// The runbooks of this project, below the folder of a range.
 fn texts(range: &Range) {
-    for folder in ["runbooks/consul", "templates/consul/raft"] {
+    let below = ["runbooks/consul/parts", "runbooks/consul/scripts", "runbooks/consul/tests"];
+    for folder in ["runbooks/consul", "templates/consul/raft"].into_iter().chain(below) {
         let from = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
-        for entry in fs::read_dir(from).expect("the project's texts").flatten() {
+        for entry in fs::read_dir(from).expect("the project's texts").flatten().filter(|entry| !entry.path().is_dir()) {
             let name = format!("{folder}/{}", entry.file_name().to_string_lossy());
             range.write(&name, &fs::read_to_string(entry.path()).expect("a text"));
         }
@@ -43,7 +44,7 @@ fn is_as_expected(file: &str, variant: &str) {
     }
     let range = Range::new();
     texts(&range);
-    let (said, seen) = range.drill(&format!("runbooks/consul/{file}"), variant);
+    let (said, seen) = range.drill(&format!("runbooks/consul/tests/{file}"), variant);
     assert_eq!((said.code, &seen["unmet"]), (Some(0), &json!([])), "{}", said.err);
     // nothing is owed to hosts that are gone
     let duties = range.refloat(&["runs", "--duties", "--output", "json"]);
@@ -61,7 +62,7 @@ macro_rules! drills {
         /// One that is not listed here would never be drilled.
         #[test]
         fn every_variant_is_drilled() {
-            let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("runbooks/consul");
+            let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("runbooks/consul/tests");
             let mut written = BTreeSet::new();
             for entry in fs::read_dir(folder).expect("the project's texts").flatten() {
                 let name = entry.file_name().to_string_lossy().into_owned();
@@ -90,7 +91,7 @@ macro_rules! turns {
 fn take_turn(turn: usize) {
     let first = usize::try_from(seed()).expect("a seed") % CAMPAIGN.len();
     let (file, variant) = CAMPAIGN[(first + turn * CAMPAIGN.len() / TURNS) % CAMPAIGN.len()];
-    eprintln!("make drills N=1 DRILLS=runbooks/consul/{file} VARIANT='{variant}'");
+    eprintln!("make drills N=1 DRILLS=runbooks/consul/tests/{file} VARIANT='{variant}'");
     is_as_expected(file, variant);
 }
 
@@ -200,18 +201,18 @@ fn without_fencing_there_are_two_leaders_and_the_drill_is_red() {
     }
     let range = Range::new();
     texts(&range);
-    let path = range.path("texts/runbooks/consul/fence.part.yaml");
+    let path = range.path("texts/runbooks/consul/parts/fence.part.yaml");
     let text = fs::read_to_string(&path).expect("a text");
     let (before, after) = text.split_once("  - include: raft/fence-now\n").expect("the part that fences");
     fs::write(&path, format!("{before}{after}")).expect("a file");
-    let drill = range.path("texts/runbooks/consul").join(FILE);
+    let drill = range.path("texts/runbooks/consul/tests").join(FILE);
     let text = fs::read_to_string(&drill).expect("a text");
     // what is expected of the fencing itself would be a wrong text now
     let lines = text.lines().map(|line| if line.contains("expect: {") { "" } else { line });
     fs::write(&drill, lines.filter(|line| !line.starts_with("expect: ")).collect::<Vec<_>>().join("\n"))
         .expect("a file");
     let (said, seen) =
-        range.drill(&format!("runbooks/consul/{FILE}"), "a fenced majority that returns elects no leader");
+        range.drill(&format!("runbooks/consul/tests/{FILE}"), "a fenced majority that returns elects no leader");
     assert_eq!((said.code, &seen["verdict"]), (Some(1), &json!("recovered")), "{said:?}");
     // the dry run while all is well has said so already: nothing would see to it that the lost ones are down
     let unmet = words(&seen["unmet"]);

@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use refloat::lab::Kit;
+use refloat::project::companion;
 use serde_json::{Value, json};
 
 use super::{Labs, Range};
@@ -27,12 +28,13 @@ fn entries(folder: &Path) -> Vec<PathBuf> {
     all
 }
 
-/// The runbooks in a folder that change hosts: their names, and the files that should be their drills.
+/// The runbooks in a folder that change hosts: their names, and their drills; an empty path for none.
 fn changing(folder: &Path) -> Vec<(String, PathBuf)> {
     let book = |file: PathBuf| {
         let text = yaml(&file);
         let changes = text["steps"].is_array() && text["risk"] != "read-only";
-        Some((text["runbook"].as_str().filter(|_| changes)?.to_owned(), file.with_extension("drill.yaml")))
+        let drill = companion(&file, "drill.yaml").unwrap_or_default();
+        Some((text["runbook"].as_str().filter(|_| changes)?.to_owned(), drill))
     };
     entries(folder).into_iter().filter_map(book).collect()
 }
@@ -56,7 +58,7 @@ fn undrilled(runbooks: &Path) -> Vec<String> {
 
 #[test]
 fn every_changing_runbook_is_drilled() {
-    assert_eq!(undrilled(Path::new(&project("runbooks"))), [""; 0], "write NAME.drill.yaml beside each");
+    assert_eq!(undrilled(Path::new(&project("runbooks"))), [""; 0], "write tests/NAME.drill.yaml for each");
 }
 
 #[test]
@@ -120,10 +122,18 @@ systems! {
 }
 
 #[test]
+fn postgres_18_fails_over() {
+    if has("postgres-pgdg") {
+        let file = project("runbooks/postgres/tests/failover.drill.yaml");
+        recovers(&Range::new(), Path::new(&file), "PostgreSQL 18 with the unit of PGDG");
+    }
+}
+
+#[test]
 fn unseal_keys_are_not_shown_or_stored() {
     if has("vault") {
         let range = Range { env: Range::new().env.with_var("REFLOAT_BIN", TestEnv::bin()) };
-        let file = project("runbooks/vault/unseal.drill.yaml");
+        let file = project("runbooks/vault/tests/unseal.drill.yaml");
         recovers(&range, Path::new(&file), "keys that are typed at a terminal are not shown or stored");
     }
 }
@@ -142,7 +152,9 @@ fn nomad_duty_spares_rejoined_server() {
     range.ends(0, "drill lost.drill.yaml --lab ../tmp/lab");
     lab("break power-on nomad-2");
     let refloat = |line: &str| lab(&format!("run -- {} {line}", TestEnv::bin()));
-    refloat("run nomad/rejoin -i ../tmp/lab/inventory.yaml -p returning=nomad-2 --yes");
+    let rejoin = "nomad/rejoin -i ../tmp/lab/inventory.yaml -p returning=nomad-2";
+    let plan: Value = serde_json::from_str(&refloat(&format!("plan {rejoin} --output json"))).unwrap();
+    refloat(&format!("run {rejoin} --confirm yes@{}", plan["plan"].as_str().expect("a digest")));
     lab("break power-on nomad-3");
     refloat("duty @2");
     let raft: Value = serde_json::from_str(&lab("ssh nomad-1 -- sudo nomad-api operator/raft/configuration")).unwrap();

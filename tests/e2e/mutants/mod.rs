@@ -19,17 +19,15 @@ use table::{EQUIVALENT, KILLED};
 use crate::support::{Capture as _, TestEnv};
 
 const RUNBOOK: &str = "runbooks/consul/quorum-loss.yaml";
-const TEST: &str = "runbooks/consul/quorum-loss.test.yaml";
+const TEST: &str = "runbooks/consul/tests/quorum-loss.test.yaml";
 /// What it needs beside itself.
-const BESIDE: [&str; 9] = [
+const BESIDE: [&str; 7] = [
     "templates/consul/raft/peers.json.hbs",
     "runbooks/consul/server.yaml",
-    "runbooks/consul/server.sh",
-    "runbooks/consul/agents.sh",
-    "runbooks/consul/holds.sh",
-    "runbooks/consul/raft.sh",
-    "runbooks/consul/reach.sh",
-    "runbooks/consul/obstacle.sh",
+    "runbooks/consul/scripts/agents.sh",
+    "runbooks/consul/scripts/holds.sh",
+    "runbooks/consul/scripts/raft.sh",
+    "runbooks/consul/scripts/reach.sh",
     "runbooks/consul/survey.yaml",
 ];
 
@@ -49,7 +47,8 @@ fn with_parts(mut group: Value) -> Value {
             steps.push(with_parts(step));
             continue;
         };
-        let part = with_parts(yaml(&format!("runbooks/{name}.part.yaml")));
+        let (area, name) = name.split_once('/').expect("an area");
+        let part = with_parts(yaml(&format!("runbooks/{area}/parts/{name}.part.yaml")));
         for mut included in part["steps"].as_array().expect("steps").clone() {
             if let (None, Some(hosts)) = (included.get("hosts"), step.get("hosts")) {
                 included["hosts"] = hosts.clone();

@@ -91,8 +91,9 @@ fn consul_cannot_parse_the_file_and_everything_is_put_back() {
     outage.env.write("here/templates/consul/raft/peers.json.hbs", &wrong);
     let right = std::mem::take(&mut outage.runbook);
     outage.runbook = outage.env.write("here/wrong.yaml", &std::fs::read_to_string(&right).unwrap());
-    for script in ["agents.sh", "obstacle.sh", "raft.sh", "reach.sh", "server.sh"] {
-        std::fs::copy(project(&format!("runbooks/consul/{script}")), outage.env.path("here").join(script)).unwrap();
+    for script in ["agents.sh", "raft.sh", "reach.sh"] {
+        std::fs::copy(project(&format!("runbooks/consul/scripts/{script}")), outage.env.path("here").join(script))
+            .unwrap();
     }
     let ran = outage.run();
     ran.ended(1, "recover/start", "recovery failed to parse peers.json");

@@ -1,5 +1,5 @@
-//! The shared configuration reader of Consul's runbooks, on realistic configurations. It inspects a process that imitates
-//! Consul, with real files and a real command line.
+//! `consul/server` on realistic configurations. It inspects a process that imitates Consul, with real files and a real
+//! command line, in namespaces where there is no other process and no network.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -9,6 +9,7 @@ use std::process::{Child, Command, Stdio};
 use serde_json::{Value, json};
 
 use crate::support::controller::project;
+use crate::support::{Capture as _, TestEnv, tier};
 
 const PACKAGE: &str = r#"
 # Full configuration options can be found at https://www.consul.io/docs/agent/config
@@ -73,24 +74,54 @@ impl Drop for Agent {
     }
 }
 
-/// What the reader says with these files in `conf`, and this command line.
-fn read(files: &[(&str, &str)], args: &[&str]) -> Value {
-    let folder = tempfile::tempdir().expect("a folder");
-    fs::create_dir(folder.path().join("conf")).expect("a folder");
+/// Starts the imitation with the arguments, and then refloat, which is `$0`. All ends with this shell.
+const INSIDE: &str = r#"
+mount -t tmpfs none /run
+ip link set lo up
+ip addr add 10.1.2.3/32 dev lo
+sleep 600 | ./consul "$@" >/dev/null &
+until grep -qx consul /proc/$!/comm; do sleep 0.01; done
+"$0" run r.yaml -i i.yaml --output json
+"#;
+
+const READS: &str = r#"runbook: own/read
+risk: read-only
+params: { token: { type: secret, env: CONSUL_HTTP_TOKEN } }
+steps:
+  - { id: server, hosts: a, use: { runbook: consul/server, params: { token: "{{params.token}}" } } }
+outputs:
+"#;
+
+const ALONE: [&str; 3] = ["unshare", "-rnpf", "--mount-proc"];
+
+fn namespaces() -> bool {
+    let mut ip = Command::new(ALONE[0]);
+    let can = ip.args(&ALONE[1..]).args(["ip", "link", "set", "lo", "up"]).capture().success();
+    tier("namespaces", if can { Ok(()) } else { Err("no namespaces, or no `ip`".to_owned()) })
+}
+
+/// Checks the outputs of `consul/server` with these files in `conf`, and this command line.
+fn reads(files: &[(&str, &str)], args: &[&str], expected: &Value) {
+    let env = TestEnv::new().with_home().with_state().with_control().with_var("CONSUL_HTTP_TOKEN", "5ecre7-g1ven");
     for (name, text) in files {
-        fs::write(folder.path().join("conf").join(name), text).expect("a file");
+        env.write(&format!("conf/{name}"), text);
     }
-    let agent = Agent::start(folder.path(), &[&["agent"], args].concat());
-    let pid = agent.0.id().to_string();
-    let reader = project("runbooks/consul/server.sh");
-    let mut command = Command::new("sh");
-    command.args(["-e", &reader, "no-such-service", "10.9.9.9", &pid]).env("CONSUL_HTTP_TOKEN", "5ecre7-g1ven");
-    let output = command.output().expect("sh starts");
-    let said = String::from_utf8(output.stdout).expect("a text");
-    assert_eq!((output.status.code(), &*String::from_utf8_lossy(&output.stderr)), (Some(0), ""), "{said}");
-    assert!(!said.contains("5ecre7"), "a secret was read: {said}");
-    let there = folder.path().display().to_string();
-    serde_json::from_str(&said.replace(&there, "HERE")).unwrap_or_else(|error| panic!("{error}: {said}"))
+    env.write("consul", "#!/bin/sh\nread -r _\n");
+    env.chmod("consul", 0o755);
+    let host = "hosts: { a: { address: 127.0.0.9, connect: { via: local } } }";
+    env.write("i.yaml", &format!("inventory: here\n{host}\ngroups: {{ consul_servers: {{ hosts: a }} }}\n"));
+    let names = expected.as_object().expect("a map").keys();
+    let outputs: Vec<String> = names.map(|name| format!("  {name}: outputs.server.{name}\n")).collect();
+    env.write("r.yaml", &format!("{READS}{}", outputs.concat()));
+    let wrapper = [&ALONE[..], &["sh", "-ec", INSIDE]].concat();
+    let words = [&wrapper[1..], &[TestEnv::bin(), "agent"], args].concat();
+    let said = env.program(ALONE[0], &words).current_dir(env.root()).capture();
+    assert_eq!(said.code, Some(0), "{said:?}");
+    assert!(!said.out.contains("5ecre7") && !said.err.contains("5ecre7"), "a secret was shown: {said:?}");
+    let there = env.root().canonicalize().expect("a folder").display().to_string();
+    let closed = said.out.lines().last().expect("the last event").replace(&there, "HERE");
+    let closed: Value = serde_json::from_str(&closed).expect("JSON");
+    is(&closed["outputs"], expected);
 }
 
 /// Checks what is named; null means that nothing is said of it.
@@ -102,24 +133,31 @@ fn is(read: &Value, expected: &Value) {
 
 #[test]
 fn the_configuration_of_a_package_is_read() {
-    let read = read(&[("consul.hcl", PACKAGE)], &["-config-dir=conf"]);
-    is(
-        &read,
+    if !namespaces() {
+        return;
+    }
+    reads(
+        &[("consul.hcl", PACKAGE)],
+        &["-config-dir=conf"],
         &json!({
-            "running": true, "server": true, "data_dir": "/opt/consul", "config_dir": "HERE/conf", "datacenter": "dc1",
-            "address": "10.1.2.3", "rpc_port": "8300", "serf_port": "8301", "http_addr": "http://127.0.0.1:8500",
-            "ca": null, "acls": false, "stop_leaves": false, "log_level": null
+            "running": true, "data_dir": "/opt/consul", "config_dir": "HERE/conf", "datacenter": "dc1",
+            "own_rpc_address": "10.1.2.3:8300", "serf_address": "10.1.2.3:8301", "http_addr": "http://127.0.0.1:8500",
+            "ca": null, "acls": false, "stop_leaves": false, "log_level": null, "unread": null
         }),
     );
 }
 
 #[test]
 fn ports_certificates_and_templates_of_a_hardened_one_are_read() {
-    let read = read(&[("consul.hcl", HARDENED)], &["-config-dir", "conf"]);
-    is(
-        &read,
+    if !namespaces() {
+        return;
+    }
+    reads(
+        &[("consul.hcl", HARDENED)],
+        &["-config-dir", "conf"],
         &json!({
-            "data_dir": "/srv/consul", "datacenter": "paris-1", "address": null, "rpc_port": "9300", "serf_port": "9301",
+            "data_dir": "/srv/consul", "datacenter": "paris-1", "own_rpc_address": null,
+            "rpc_address": "127.0.0.9:9300", "serf_address": "127.0.0.9:9301",
             "http_addr": "https://127.0.0.1:9501", "ca": "/etc/ssl/consul/ca.pem", "cert": "/etc/ssl/consul/api.pem",
             "key": "/etc/ssl/consul/a.key", "tls_server_name": "server.paris-1.consul", "acls": true,
             "stop_leaves": true, "log_level": "warn"
@@ -129,39 +167,57 @@ fn ports_certificates_and_templates_of_a_hardened_one_are_read() {
 
 #[test]
 fn json_is_read_too_and_a_later_file_counts_more() {
-    let files = [
-        ("10.json", JSON),
-        ("20.hcl", "retry_join = [\"10.0.0.3\"]\nports { serf_lan = 8401 }\nraft_protocol = 3\n"),
-        ("30.conf", "data_dir = \"/consul/does/not/read/this\"\n"),
-    ];
-    let read = read(&files, &["--config-dir=conf"]);
-    is(
-        &read,
+    if !namespaces() {
+        return;
+    }
+    reads(
+        &[
+            ("10.json", JSON),
+            ("20.hcl", "retry_join = [\"10.0.0.3\"]\nports { serf_lan = 8401 }\nraft_protocol = 3\n"),
+            ("30.conf", "data_dir = \"/consul/does/not/read/this\"\n"),
+        ],
+        &["--config-dir=conf"],
         &json!({
-            "data_dir": "/data/consul", "datacenter": "dc2", "address": "fd00::1", "http_addr": "http://[::1]:8500",
-            "rpc_port": "8400", "serf_port": "8401", "node_name": "a \"b\" c", "raft_protocol": "3",
-            "retry_join": "provider=aws tag_key=role 10.0.0.2 10.0.0.3"
+            "data_dir": "/data/consul", "datacenter": "dc2", "http_addr": "http://[::1]:8500",
+            "rpc_address": "[fd00::1]:8400", "serf_address": "[fd00::1]:8401", "node_name": "a \"b\" c", "raft_protocol": "3"
         }),
     );
 }
 
 #[test]
 fn the_command_line_counts_most() {
-    let files = [("a.hcl", PACKAGE), ("b.hcl", "data_dir = \"/b\"\nleave_on_terminate = true\n")];
+    if !namespaces() {
+        return;
+    }
     let args =
         ["-config-file=conf/b.hcl", "-config-file", "conf/a.hcl", "-server", "-data-dir", "data", "-server-port=9300"];
-    let read = read(&files, &[&args[..], &["-hcl", "log_level = \"err\"", "-client=10.1.2.3", "-node", "me"]].concat());
-    is(
-        &read,
+    reads(
+        &[("a.hcl", PACKAGE), ("b.hcl", "data_dir = \"/b\"\nleave_on_terminate = true\n")],
+        &[&args[..], &["-hcl", "log_level = \"err\"", "-client=10.1.2.3", "-node", "me"]].concat(),
         &json!({
-            "data_dir": "HERE/data", "config_dir": null, "rpc_port": "9300", "log_level": "err", "node_name": "me",
-            "http_addr": "http://10.1.2.3:8500", "stop_leaves": true, "server": true
+            "data_dir": "HERE/data", "config_dir": "/etc/consul.d", "rpc_address": "10.1.2.3:9300", "log_level": "err",
+            "node_name": "me", "http_addr": "http://10.1.2.3:8500", "stop_leaves": true
         }),
     );
 }
 
 #[test]
+fn a_broken_file_does_not_hide_the_others() {
+    if !namespaces() {
+        return;
+    }
+    reads(
+        &[("a.hcl", PACKAGE), ("b.hcl", "ports {")],
+        &["-config-dir=conf"],
+        &json!({ "data_dir": "/opt/consul", "own_rpc_address": "10.1.2.3:8300", "has_data": null }),
+    );
+}
+
+#[test]
 fn settings_are_read_as_consul_reads_them() {
+    if !namespaces() {
+        return;
+    }
     let https = "ports { http = -1, https = 8501 }";
     let acl = |tokens: &str| format!("acl {{ enabled = true, default_policy = \"deny\", tokens {{ {tokens} }} }}");
     for (config, expected) in [
@@ -169,24 +225,29 @@ fn settings_are_read_as_consul_reads_them() {
             r#"addresses { http = "unix:///run/consul.sock" }"#.to_owned(),
             json!({ "http_addr": "unix:///run/consul.sock" }),
         ),
+        (r#"client_addr = "{{ GetPrivateIP }}""#.to_owned(), json!({ "http_addr": "http://127.0.0.9:8500" })),
         (format!(r#"{https} ca_path = "/etc/cas""#), json!({ "ca": null, "ca_path": "/etc/cas" })),
         (
             format!("{https} tls {{ defaults {{ verify_server_hostname = true }} }}"),
             json!({ "tls_server_name": "server.dc1.consul" }),
         ),
-        (r#"bind_addr = "10.1.2.3", advertise_addr_ipv6 = "fd00::3""#.to_owned(), json!({ "address": "10.1.2.3" })),
+        (
+            r#"bind_addr = "10.1.2.3", advertise_addr_ipv6 = "fd00::3""#.to_owned(),
+            json!({ "own_rpc_address": "10.1.2.3:8300" }),
+        ),
         (
             r#"bind_addr = "[FD00:0066:0:0::11]", advertise_addr_ipv4 = "10.1.2.3""#.to_owned(),
-            json!({ "address": "fd00:66::11" }),
+            json!({ "own_rpc_address": "[fd00:66::11]:8300" }),
         ),
-        (r#"advertise_addr = "1:0:0:2:0:0:0:3""#.to_owned(), json!({ "address": "1:0:0:2::3" })),
+        (r#"advertise_addr = "1:0:0:2:0:0:0:3""#.to_owned(), json!({ "own_rpc_address": "[1:0:0:2::3]:8300" })),
         (
             r#"node_id = "8F9A", data_dir = "/opt/consul/""#.to_owned(),
             json!({ "node_id": "8f9a", "data_dir": "/opt/consul", "node_name": rustix::system::uname().nodename().to_str().ok() }),
         ),
         ("bootstrap_expect = 1".to_owned(), json!({ "bootstraps": true, "token": null })),
-        (r#"data_dir = "${DATA}""#.to_owned(), json!({ "data_dir": null })),
+        (r#"data_dir = "${DATA}""#.to_owned(), json!({ "data_dir": "/var/lib/consul" })),
         ("bootstrap_expect = 3".to_owned(), json!({ "bootstraps": false })),
+        (r#"server_rejoin_age_max = "12h""#.to_owned(), json!({ "rejoin_seconds": 43200 })),
         (r#"datacenter = "rome", primary_datacenter = "paris""#.to_owned(), json!({ "secondary": true })),
         (
             acl(r#"agent_recovery = "5ecre7-g1ven""#),
@@ -195,7 +256,7 @@ fn settings_are_read_as_consul_reads_them() {
         (acl(r#"master = "5ecre7-g1ven", agent_master = "5ecre7-g1ven""#), json!({ "token": "initial" })),
         (acl(r#"initial_management = "5ecre7-0ther""#), json!({ "token": "other" })),
     ] {
-        is(&read(&[("consul.hcl", &config)], &["-config-dir=conf"]), &expected);
+        reads(&[("consul.hcl", &config)], &["-config-dir=conf"], &expected);
     }
 }
 
@@ -206,7 +267,7 @@ fn only_agents_count_as_consul() {
     let started: Vec<Agent> =
         folders.iter().zip(processes).map(|(folder, args)| Agent::start(folder.path(), args)).collect();
     let mut script = Command::new("sh");
-    script.args(["-e", &project("runbooks/raft/agents.sh")]).env("RAFT_PROCESS", "consul agent");
+    script.args(["-e", &project("runbooks/raft/scripts/agents.sh")]).env("RAFT_PROCESS", "consul agent");
     let output = script.output().expect("sh starts");
     let found: Vec<u32> = serde_json::from_slice(&output.stdout).expect("a list");
     let counted: Vec<bool> = started.iter().map(|process| found.contains(&process.0.id())).collect();

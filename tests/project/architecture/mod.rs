@@ -41,7 +41,15 @@ const PLACES: &[(&str, &[&str], &str)] = &[
     // the rate limits and caches of the server must not jump with the time of day
     (
         "tokio::time::Instant",
-        &["src/exec/", "src/transport/", "src/watch/", "src/lab/sim/", "src/serve/", "src/notify/retry.rs"],
+        &[
+            "src/action/probe/fact/reader.rs",
+            "src/exec/",
+            "src/transport/",
+            "src/watch/",
+            "src/lab/sim/",
+            "src/serve/",
+            "src/notify/retry.rs",
+        ],
         "time is a seam",
     ),
     ("#[allow(", &[], "`expect` with a reason notices when it is no longer needed"),

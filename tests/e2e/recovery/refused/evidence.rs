@@ -28,12 +28,7 @@ pub(super) fn inventories(outage: &mut Outage<'_>) {
     outage.lost = "lost=consul-3:other-4";
     outage.inventory = outage.env.write("address.yaml", &address);
     let text = "the Raft configuration has a server that is not in the inventory";
-    outage.refused_by(
-        "another address than the cluster's",
-        "members",
-        "every newest: outputs.peer.addresses.subset",
-        text,
-    );
+    outage.refused_by("another address than the cluster's", "members", "subset(params.unlisted)", text);
     outage.lost = "lost=consul-[3:4]";
     outage.inventory = lab_inventory;
 }
@@ -64,13 +59,13 @@ pub(super) fn files(outage: &Outage<'_>) {
     let ids = SURVIVORS.map(|host| lab.say(host, &format!("sudo -n cat {DATA}/node-id")));
     let write = |host: &str, id: &str| lab.say(host, &format!("printf %s {id} | sudo -n tee {DATA}/node-id"));
     write("consul-1", "00000000-0000-4000-8000-000000000000");
-    outage.refused_by("a node-id that the cluster does not know", "members", "outputs.listed.address", NOT_IN_IT);
+    outage.refused_by("a node-id that the cluster does not know", "members", "outputs.reading.id", NOT_IN_IT);
     write("consul-1", "no-id-at-all");
     outage.refused("a node-id that is none", "safe", "no valid node-id");
     write("consul-1", &ids[1]);
     outage.refused_by("one node-id twice", "members", "differ survivors", "two survivors have the same node-id");
     write("consul-2", &ids[0]);
-    outage.refused_by("node-ids swapped", "members", "outputs.listed.address", NOT_IN_IT);
+    outage.refused_by("node-ids swapped", "members", "outputs.reading.id", NOT_IN_IT);
     for (host, id) in SURVIVORS.iter().zip(&ids) {
         write(host, id);
     }
@@ -113,8 +108,8 @@ pub(super) fn servers(outage: &Outage<'_>) {
 
     let empty = "sudo -n find /var/lib/consul -mindepth 1 -delete";
     with_other_data(lab, empty, "'last_log_index = 0'", || {
-        let log = "a survivor's Raft log is empty, so there is nothing to recover from";
-        let ran = outage.refused_by("empty Raft data", "members", "outputs.see.raft.index > 0", log);
+        let log = "a survivor's Raft log is empty or damaged, so there is nothing to recover from";
+        let ran = outage.refused_by("empty Raft data", "members", "outputs.quorum.are.empty", log);
         assert!(ran.closed()["reason"].as_str().unwrap().contains(NOT_IN_IT), "both at once: {:#}", ran.closed());
         outage.met("a survivor that is not in the Raft configuration");
     });
@@ -126,12 +121,7 @@ pub(super) fn servers(outage: &Outage<'_>) {
     let change = format!("echo '{peers}' | sudo -n tee {DATA}/raft/peers.json");
     with_other_data(lab, &change, "'num_peers = 1'", || {
         let text = "the survivors have different Raft configurations";
-        outage.refused_by(
-            "differing Raft configurations",
-            "members",
-            "every witnesses: outputs.peer.addresses.same_set",
-            text,
-        );
+        outage.refused_by("differing Raft configurations", "members", "outputs.reading.log.servers", text);
     });
     outage.nobody_leads();
 
@@ -143,14 +133,14 @@ pub(super) fn servers(outage: &Outage<'_>) {
     lab.say("consul-2", "sudo -n pkill -KILL -x consul; while pgrep -x consul; do :; done");
 
     lab.say("consul-1", "sudo -n sv -w 20 force-stop consul");
-    // beside a write-ahead log, the raft.db of a stopped server tells nothing
+    // beside a store that refloat does not know, the raft.db of a stopped server tells nothing
     for host in SURVIVORS {
-        lab.say(host, &format!("sudo -n mkdir {DATA}/raft/wal"));
+        lab.say(host, &format!("sudo -n mkdir {DATA}/raft/other"));
     }
     let text = "no survivor could show its Raft configuration; start Consul on one of them";
-    outage.refused_by("nobody shows a Raft configuration", "members", "not empty(targets.witnesses)", text);
+    outage.refused_by("nobody shows a Raft configuration", "members", "not empty(outputs.quorum.members)", text);
     for host in SURVIVORS {
-        lab.say(host, &format!("sudo -n rmdir {DATA}/raft/wal && sudo -n sv -w 20 start consul"));
+        lab.say(host, &format!("sudo -n rmdir {DATA}/raft/other && sudo -n sv -w 20 start consul"));
     }
     outage.nobody_leads();
 }

@@ -17,6 +17,28 @@ use crate::support::until;
 const SURVIVORS: [&str; 2] = ["consul-1", "consul-2"];
 const SERVERS: [&str; 4] = ["consul-1", "consul-2", "consul-3", "consul-4"];
 
+/// The steps that only read or compute.
+const READS: [&str; 13] = [
+    "server/",
+    "raft-stats ",
+    "raft-disk ",
+    "status ",
+    "signs ",
+    "hindrance ",
+    "state ",
+    "readings/",
+    "agent ",
+    "see ",
+    "peer ",
+    "about ",
+    "quorum ",
+];
+
+fn has_only_read(name: &str, ran: &Ran) {
+    let began = ran.began();
+    assert!(began.iter().all(|unit| READS.iter().any(|step| unit.starts_with(step))), "{name}: {began:?}");
+}
+
 /// A lab and what is asked of it.
 struct Outage<'a> {
     env: Controller<'a>,
@@ -91,9 +113,7 @@ impl Outage<'_> {
         ran.ended(4, step, text);
         assert_eq!(ran.closed()["verdict"], "refused", "{name}");
         assert_eq!(self.state(), before, "{name}");
-        let began = ran.began();
-        let reads = ["about ", "see ", "peer ", "listed ", "server/"];
-        assert!(began.iter().all(|unit| reads.iter().any(|step| unit.starts_with(step))), "{name}: {began:?}");
+        has_only_read(name, ran);
     }
 
     fn met(&self, name: &'static str) {
@@ -136,7 +156,7 @@ fn what_is_not_safe_is_refused_by_name_and_changes_nothing() {
     outage.nobody_leads();
     // with the stopped consul-3, the survivors are a majority
     outage.lost = "lost=consul-4";
-    outage.refused_by("quorum is not lost", "minority", "every newest", "the survivors are a majority of the voters");
+    outage.refused_by("quorum is not lost", "minority", "force.refused", "the survivors are a majority of the voters");
     outage.lost = "lost=consul-[3:4]";
     people::mistakes(&outage);
     people::confirmations(&outage);

@@ -1,6 +1,6 @@
 //! Refusals that depend on the reachability of hosts.
 
-use super::{Outage, SERVERS};
+use super::{Outage, SERVERS, has_only_read};
 use crate::support::controller::{api, fault};
 use crate::support::until;
 
@@ -26,9 +26,9 @@ pub(super) fn a_survivor_that_cannot_be_reached(outage: &Outage<'_>) {
     let lab = outage.env.lab;
     fault(lab, "cut-link consul-1");
     let ran = outage.run();
-    ran.ended(6, "see", "consul-1");
+    ran.ended(6, "agent", "consul-1");
     assert_eq!(ran.closed()["verdict"], "unreachable");
-    assert!(ran.began().iter().all(|unit| unit.starts_with("server/") || unit == "about "), "{:?}", ran.began());
+    has_only_read("a survivor cannot be reached", &ran);
     fault(lab, "mend-link consul-1");
     // who was asked for while the link was cut is not asked for again at once
     let peer = "exec 3<>/dev/tcp/10.66.0.12/8300";

@@ -26,7 +26,7 @@ pub(super) fn mistakes(outage: &Outage<'_>) {
     wrong("an unknown host", &stranger, 3, "consul-9");
     wrong("an unknown param", &[&subject[..], &["-p", "datacentre=dc1"]].concat(), 3, "datacentre");
     let text = fs::read_to_string(&outage.runbook).expect("the runbook");
-    let text = text.replace("still:", "stil:").replace("why:", "stil:");
+    let text = text.replace("still:", "stil:").replace("on_failure:", "stil:");
     let file = env.write("wrong.yaml", &text);
     let said = wrong("a mistake in the runbook", &[&[&*file], &subject[1..]].concat(), 3, "`stil`");
     assert_eq!(said.err.matches("`stil`").count(), 2, "all mistakes: {said:?}");

@@ -1,0 +1,59 @@
+part: consul/read-links
+description: |
+  Tries the Raft ports of the others from each server, and a consistent read through each that knows a leader. The step
+  `links` gives `ports` and `serves`, to be merged into `reading`.
+needs: { parts: [ consul/read ] }
+
+steps:
+  - id: ports
+    title: Whom does each server reach?
+    hosts: up
+    when: empty(outputs.server.outsider)
+    gather:
+      near:                    # also the members that the inventory lacks
+        command:
+          script: reach.sh
+          args:
+            - "3"
+            - >-
+              {{union(targets.up.map(h => h.outputs.server.rpc_address), (outputs.state.raft?.servers ?? [])
+              .map(s => s.address).minus(targets.servers.map(h => h.outputs.server.rpc_address))).join(" ")}}
+        parse: json
+      far:
+        command:
+          script: reach.sh
+          args:
+            - "0.7"
+            - '{{targets.silent.map(h => h.outputs.server.rpc_address).join(" ")}}'
+        parse: json
+
+  - id: request
+    title: Does a consistent read end?
+    why: It needs a leader that confirms its quorum, and no token.
+    hosts: up
+    when: [ empty(outputs.server.outsider), not empty(outputs.signs.leader) ]
+    on_failure: continue
+    env: { CONSUL_HTTP_TOKEN: "" }
+    gather:
+      status:                  # a server that does not reach the leader gives up after 7 s
+        http: { api: consul, path: "/v1/catalog/node/refloat?consistent" }
+        value: known(result.status)
+        optional: true
+        timeout: 9s
+
+  - id: answers
+    title: Keep the answers
+    hosts: servers
+    run_on: controller         # also for those that cannot be reached
+    steps:
+      - id: links
+        set:
+          ports:
+            open: "{{union(outputs.ports.near?.open ?? [], outputs.ports.far?.open ?? [])}}"
+            silent: "{{union(outputs.ports.near?.silent ?? [], outputs.ports.far?.silent ?? [])}}"
+            refused: "{{union(outputs.ports.near?.refused ?? [], outputs.ports.far?.refused ?? [])}}"
+            not_down: "{{union(outputs.ports.near?.not_down ?? [], outputs.ports.far?.not_down ?? [])}}"
+          serves: >-
+            {{null if empty(outputs.signs.leader) or known(outputs.request.status) == 403
+            else "hung" if known(outputs.request.status) == null
+            else "ok" if outputs.request.status == 200 else "refused"}}

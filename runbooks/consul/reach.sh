@@ -1,1 +1,0 @@
-../raft/reach.sh

@@ -1,0 +1,146 @@
+test: consul/snapshot-restore
+inventory:
+  "consul-[1:3]": { groups: [consul_servers], address: "10.66.0.1{{n}}", vars: { consul_log: /var/log/consul/current } }
+
+params: { snapshot: /var/tmp/consul.snap }
+answers: { agree: dc1 }
+
+world:                         # three new machines; the snapshot was copied to the first one
+  consul_servers:
+    files: { /var/log/consul/current: "", /var/lib/consul/raft/raft.db: x, /var/lib/consul/node-id: "" }
+    services: { consul: running }
+    ports: { 8300: open }
+    http:
+      "http://127.0.0.1:8500/v1/status/leader": &leader { json: "10.66.0.11:8300" }
+      "http://127.0.0.1:8500/v1/status/peers": { json: [ "10.66.0.11:8300", "10.66.0.12:8300", "10.66.0.13:8300" ] }
+      "http://127.0.0.1:8500/v1/agent/self": { json: { Config: { Datacenter: dc1, Version: 1.8.7 } } }
+      "http://127.0.0.1:8500/v1/operator/raft/configuration":
+        json: { Servers: [ { Address: "10.66.0.11:8300", Voter: true }, { Address: "10.66.0.12:8300", Voter: true }, { Address: "10.66.0.13:8300", Voter: true } ] }
+    facts: { settings consul agent: { values: { data_dir: /var/lib/consul } } }
+    commands:
+      "case *": { exit: 1 }
+      "consul kv put refloat/canary/*": {}
+      "consul kv get -stale refloat/canary/*": { exit: 1 }
+      "[ ! -e /var/lib/consul ] || mv *": { files: { /var/lib/consul: null } }
+      consul version: { stdout: "Consul v1.8.7\n" }
+      "consul join *": {}
+      agents.sh: { stdout: "[]" }
+      "[ ! -e /var/lib/consul/raft.useless-* ] || *": { files: { /var/lib/consul/raft: null } }
+      "[ ! -e /var/lib/consul/node-id.useless-* ] || *": {}
+    after:
+      start: { files: { /var/lib/consul/raft/new: x }, http: { "http://127.0.0.1:8500/v1/status/leader": *leader } }
+      new-data: { commands: { "consul kv get -stale refloat/canary/*": { stdout: "{{run.id}}" } } }
+  consul-1:
+    files: { /var/tmp/consul.snap: all of it }
+    commands:
+      "consul snapshot inspect *": { stdout: "ID  x\nIndex  4711\n" }
+      "tar -xzOf *": { stdout: "dc1\n" }
+      holds.sh *: { stdout: maybe }
+      "*consul snapshot restore *": {}
+    after: { start: { log: [ { after: 1s, line: "[INFO]  agent.server: cluster leadership acquired" } ] } }
+
+cases:
+  - name: new servers get what the snapshot has
+    world: &new
+      consul_servers:
+        files: { /var/lib/consul/raft/raft.db: null, /var/lib/consul/node-id: null }
+        services: { consul: stopped }
+        http: { "http://127.0.0.1:8500/v1/status/leader": &nobody { json: "" } }
+    expect: { outcome: ok, changed: [ folder, restore ] }
+
+  - name: data that is of no use is put aside
+    params: { data_is_useless: true }
+    world: &useless { consul_servers: { files: { /var/lib/consul/serf/local.keyring: key }, http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } } }
+    expect:
+      outcome: ok
+      files: { consul-3: { /var/lib/consul/raft/raft.db: null, "/var/lib/consul/raft.useless-{{run.id}}/raft.db": x, /var/lib/consul/serf/local.keyring: key } }
+
+  - name: nightly check of a datacenter that is well has nothing to recover
+    mode: check
+    params: { snapshot: /dev/null, data_is_useless: true }
+    expect: { outcome: ok, absent: [ nobody-leads ] }
+
+  - name: somebody leads
+    expect: { outcome: refused, step: nobody-leads, message: there is still a leader }
+
+  - name: a server has data, and nobody said that it is of no use
+    world: *useless
+    expect: { outcome: refused, step: last-way, message: first try consul/quorum-loss }
+
+  - name: the snapshot is damaged
+    params: { data_is_useless: true }
+    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { "consul snapshot inspect *": { exit: 1 } } } }
+    expect: { outcome: refused, step: safe, message: missing or damaged }
+
+  - name: the servers have different versions
+    params: { data_is_useless: true }
+    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-2: { commands: { consul version: { stdout: "Consul v1.9.0\n" } } } }
+    expect: { outcome: refused, step: safe, message: different versions }
+
+  - name: another Consul took the snapshot
+    params: { data_is_useless: true, version: 1.7.0 }
+    world: *useless
+    expect: { outcome: refused, step: safe, message: another version of Consul than the snapshot }
+
+  - name: the operator does not agree
+    params: { data_is_useless: true }
+    answers: { agree: "no" }
+    world: *useless
+    expect: { outcome: refused, step: agree }
+
+  - name: a leader is elected while the operator reads
+    params: { data_is_useless: true }
+    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody }, after: { agree: { http: { "http://127.0.0.1:8500/v1/status/leader": *leader } } } } }
+    expect: { outcome: refused, step: stop, message: there is still a leader }
+
+  - name: the data folder is only a guess, and nothing is in it
+    world:
+      consul_servers: &guessed
+        files: { /var/lib/consul: null }
+        services: { consul: stopped }
+        http: { "http://127.0.0.1:8500/v1/status/leader": *nobody }
+        facts: { settings consul agent: {} }
+        after: { start: { files: { /var/lib/consul/raft/new: null } } }
+    expect: { outcome: refused, step: last-way, message: its folder is not known }
+
+  - name: Consul starts with data from another folder, which the snapshot does not replace
+    params: { data_is_useless: true }
+    world: { consul_servers: *guessed }
+    expect: { outcome: failed, step: alone, message: keeps its data in another folder }
+
+  - name: the servers are of another datacenter
+    params: { data_is_useless: true, datacenter: paris }
+    world: *useless
+    expect: { outcome: refused, step: one-datacenter, message: not in datacenter paris }
+
+  - name: the snapshot is of another datacenter
+    params: { data_is_useless: true }
+    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { "tar -xzOf *": { stdout: "paris\n" } } } }
+    expect: { outcome: refused, step: safe, message: the snapshot is of datacenter paris }
+
+  - name: the canary key has a typo
+    params: { data_is_useless: true, canary_key: app/kye }
+    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { holds.sh *: { stdout: "no" } } } }
+    expect: { outcome: refused, step: safe, message: does not have the key app/kye }
+
+  - name: the token is not in the snapshot
+    params: { data_is_useless: true }
+    world:
+      consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }
+      consul-1: { facts: { settings consul agent: { values: { acls: true } } }, commands: { holds.sh *: { stdout: "no" } } }
+    expect: { outcome: refused, step: safe, message: a management token that is in the snapshot }
+
+  - name: the empty servers join a cluster that works, which keeps its data
+    params: { data_is_useless: true, servers: consul-1 }
+    world: *useless
+    expect: { outcome: failed, step: alone, message: whose data the snapshot would replace, undone: [ start, put-aside, stop ] }
+
+  - name: nobody is elected, and the old data is put back
+    params: { data_is_useless: true }
+    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody }, after: { start: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } } } } }
+    expect: { outcome: failed, step: join, message: it knows no leader, undone: [ start, put-aside, stop ], files: { consul-2: { /var/lib/consul/raft/raft.db: x } } }
+
+  - name: the snapshot cannot be restored
+    params: { data_is_useless: true }
+    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { "*consul snapshot restore *": { exit: 1 } } } }
+    expect: { outcome: failed, step: restore, undone: [ start, put-aside, stop ] }

@@ -1,1 +1,0 @@
-../raft/raft.sh

@@ -1,0 +1,105 @@
+test: nomad/add-servers
+inventory: { "nomad-[1:3]": { groups: [nomad_servers], address: "10.0.0.{{n}}" } }
+params: { new: nomad-3 }
+
+world:
+  nomad_servers:
+    files: { /d/raft/raft.db: x, /d/raft/peers.info: x, /d/keystore/key: kept }
+    services: { nomad: running }
+    commands:
+      raft.sh:
+        stdout: |
+          { "from": "api", "term": 2, "index": 20, "leader": "10.0.0.1:4647", "servers": [
+            { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
+            { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" } ] }
+      reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
+      agents.sh: { stdout: "[]" }
+      serves.sh *: { stdout: ok }
+      echo name ip*: { stdout: name ip }
+      du -sk *: { stdout: "64" }
+    facts:
+      launch *: {}
+      raft_log *:
+        term: 2
+        index: 20
+        servers: &servers
+          - { voter: true, id: id-1, address: "10.0.0.1:4647" }
+          - { voter: true, id: id-2, address: "10.0.0.2:4647" }
+    http:
+      http://127.0.0.1:4646/v1/status/leader?stale: { json: "10.0.0.1:4647" }
+      http://127.0.0.1:4646/v1/status/leader: { json: "10.0.0.1:4647" }
+      http://127.0.0.1:4646/v1/agent/join?address=10.0.0.1%3A4648: {}
+      http://127.0.0.1:4646/v1/var/refloat/canary: {}
+      http://127.0.0.1:4646/v1/var/refloat/canary?stale: { json: { Items: { run: "{{run.id}}" } } }
+      http://127.0.0.1:4646/v1/operator/raft/configuration: &voters
+        json:
+          Servers:
+            - { ID: id-1, Node: nomad-1, Address: "10.0.0.1:4647", Voter: true, Leader: true }
+            - { ID: id-2, Node: nomad-2, Address: "10.0.0.2:4647", Voter: true, Leader: false }
+            - { ID: id-3, Node: nomad-3, Address: "10.0.0.3:4647", Voter: true, Leader: false }
+  nomad-1:
+    files: { /d/node-id: id-1 }
+    commands:
+      cat /d/node-id *: { stdout: id-1 }
+    facts:
+      settings *:
+        launch: { running: true, supervisor: systemd, program: nomad }
+        values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.1" }
+  nomad-2:
+    files: { /d/node-id: id-2 }
+    commands:
+      cat /d/node-id *: { stdout: id-2 }
+    facts:
+      settings *:
+        launch: { running: true, supervisor: systemd, program: nomad }
+        values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.2" }
+  nomad-3:
+    files: { /d/node-id: id-3 }
+    services: { nomad: stopped }
+    commands:
+      cat /d/node-id *: { stdout: id-3 }
+      raft.sh: { stdout: "{}" }
+    facts:
+      settings *:
+        launch: { running: false, supervisor: systemd, program: nomad }
+        values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.3" }
+      raft_log *: { index: 0 }
+
+cases:
+  - name: an empty server is added
+    expect: { outcome: ok, changed: [ start ], outputs: { voters: [ nomad-1, nomad-2, nomad-3 ] } }
+
+  - name: it has data
+    world:
+      nomad-3:
+        facts:
+          raft_log *: { term: 1, index: 5 }
+    expect: { outcome: refused, step: is-empty, changed: [] }
+
+  - name: it is in another region
+    world:
+      nomad-3:
+        facts:
+          settings *:
+            launch: { running: false, supervisor: systemd }
+            values: { server: true, server_dir: /d, region: us }
+    expect: { outcome: refused, step: server/one-region, changed: [] }
+
+  - name: it is no server
+    world:
+      nomad-3:
+        facts:
+          settings *:
+            launch: { running: false, supervisor: systemd }
+    expect: { outcome: refused, step: can-start, message: no service runs, changed: [] }
+
+  - name: there is no leader
+    world:
+      "nomad-[1:2]":
+        commands:
+          raft.sh:
+            stdout: |
+              { "from": "api", "term": 2, "index": 20, "leader": "", "servers": [
+                { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
+                { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" } ] }
+    expect: { outcome: refused, step: leads, changed: [] }
