@@ -27,6 +27,10 @@ impl<'a> View<'a> {
         let worst = |copy: &Reading| if is_blind(copy) { Fit::Unknown } else { self.fit(copy) };
         let overruled: Vec<_> = self.servers.iter().map(|copy| (*copy, worst(copy))).collect();
         let mut way = Way { refused: self.refusal(&survivors, mild), ..Way::new(&survivors, &[], &overruled) };
+        // a voter whose disk was wiped may have had the only copy of a write
+        let was_wiped = |server: &Reading| server.kind() == Kind::Empty && self.is_voter(server);
+        way.loses = names(&self.those(|server| way.loses.contains(&server.name) || was_wiped(server)));
+        way.warning = warning(&way.loses);
         if way.refused.is_some() {
             way.hosts.clear();
             way.first.clear();
@@ -110,7 +114,7 @@ impl<'a> View<'a> {
         // an observer is not fenced, and may still follow the old side
         let mut ours = self.leaders();
         if ours.len() > 1 {
-            ours.retain(|leader| !hosts.iter().any(|host| host.name == *leader));
+            ours.retain(|leader| !self.servers.iter().any(|host| host.name == *leader && self.is_lost(host)));
         }
         let has_written = |server: &'a Reading| match (self.followed(server), server.kind()) {
             (Some(leader), _) => !ours.contains(&leader),
@@ -121,19 +125,30 @@ impl<'a> View<'a> {
             },
         };
         let loses = names(&self.those(|server| hosts.contains(&server) && has_written(server)));
-        // without a configuration, the roles tell who votes
+        let refused = match ours[..] {
+            [leader] => self.side_of(leader).refusal_to_fence(&hosts),
+            _ => Some(Refusal::NoLeader),
+        };
+        Fence { hosts: names(&hosts), warning: warning(&loses), loses, refused }
+    }
+
+    /// A fence needs a leader that commits now, and still has a majority without these hosts.
+    fn refusal_to_fence(&self, hosts: &[&Reading]) -> Option<Refusal> {
+        // a duty may read only some survivors, so only a full disk shows that the leader does not commit
+        if self.led.iter().any(|server| server.full) && !self.commits() {
+            return Some(Refusal::NoLeader);
+        }
+        // without a configuration, the leader may be the only voter; otherwise the roles tell who votes
+        if self.members.is_empty() && hosts.iter().any(|host| self.leaders() == [&host.name]) {
+            return Some(Refusal::Needed);
+        }
         let votes = |server: &Reading| self.is_voter(server) || self.members.is_empty() && server.role == Role::Server;
         let voters = self.voters().max(self.those(votes).len());
         let staying = voters - hosts.iter().filter(|server| votes(server)).count();
-        let works = |server: &Reading| self.led.contains(&server) || self.is_alive(server) && !self.is_lost(server);
+        let works = |server: &Reading| (self.led.contains(&server) || self.is_alive(server)) && !self.is_lost(server);
         let strangers = self.strangers().iter().filter(|member| member.voter).count();
         let working = self.those(|server| works(server) && votes(server) && !server.full).len() + strangers;
-        let refused = if ours.len() == 1 && !self.leader().is_some_and(|leader| leader.full) {
-            (staying < voters && working < majority(staying)).then_some(Refusal::Needed)
-        } else {
-            Some(Refusal::NoLeader)
-        };
-        Fence { hosts: names(&hosts), warning: warning(&loses), loses, refused }
+        (staying < voters && working < majority(staying)).then_some(Refusal::Needed)
     }
 }
 

@@ -178,7 +178,9 @@ impl<'a> View<'a> {
         let running = self.those(|it| it.runs() || self.is_alive(it) || sleepers.contains(&it));
         let voters = available.iter().filter(|it| self.members.is_empty() || self.is_voter(it)).count();
         let may_help = sleepers.iter().any(|it| it.kind() == Kind::Unknown) && voters >= self.majority();
-        let may_split = running.iter().any(|it| may_win(it, &running) && Self::may_lead_apart(it, &running));
+        let winners = self.those(|it| running.contains(&it) && may_win(it, &running));
+        let has_rival = |winner: &Reading| winners.iter().any(|other| fit(other, winner) == Fit::Forked);
+        let may_split = winners.iter().any(|it| has_rival(it) || Self::may_lead_apart(it, &running));
         if sleepers.is_empty() || !(is_chosen || may_help) || may_split {
             return MildWays::default();
         }

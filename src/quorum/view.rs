@@ -30,6 +30,14 @@ impl<'a> View<'a> {
         view
     }
 
+    /// The cluster as one leader has it: with its configuration and all of its followers, also those that are given up.
+    pub fn side_of(&self, leader: &str) -> Self {
+        let led = self.those(|server| self.followed(server) == Some(leader));
+        let best = self.servers.iter().copied().find(|it| it.name == leader && it.is_read()).or(self.best);
+        let members = best.map_or(&[][..], |best| &best.log.servers);
+        Self { cluster: self.cluster, servers: self.servers.clone(), led, best, members }
+    }
+
     pub fn those(&self, holds: impl Fn(&'a Reading) -> bool) -> Servers<'a> {
         self.servers.iter().copied().filter(|server| holds(server)).collect()
     }
@@ -71,15 +79,16 @@ impl<'a> View<'a> {
         let chosen = |server: &&Reading| self.cluster.history.as_ref() == Some(&server.name) && server.is_read();
         let anchor = self.servers.iter().copied().find(chosen);
         let is_kin = |one: &Reading, other: &Reading| fit(one, other).max(fit(other, one)) != Fit::Forked;
-        // a leader has settled the choice of a history
+        // a leader has settled the choice of a history; a follower with a full disk may still have another
+        let has_leaders_log = |server: &Reading| self.led.contains(&server) && (!server.full || is_leader(server));
         let counts = |server: &Reading| {
-            if self.led.is_empty() { anchor.is_none_or(|it| is_kin(server, it)) } else { self.led.contains(&server) }
+            if self.led.is_empty() { anchor.is_none_or(|it| is_kin(server, it)) } else { has_leaders_log(server) }
         };
         let copies = self.those(|server| server.is_read() && !self.is_lost(server) && counts(server));
-        // of equals, the first counts
+        // a forced copy without a new entry does not beat the old side; of equals, the first counts
         copies.into_iter().rev().max_by_key(|server| {
             let has_vote = server.voters().any(|voter| server.is(voter));
-            (is_leader(server), self.led.contains(server), server.position(), server.is_able(), has_vote)
+            (is_leader(server), server.position(), server.voters().count(), server.is_able(), has_vote)
         })
     }
 

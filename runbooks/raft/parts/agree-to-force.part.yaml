@@ -19,6 +19,8 @@ steps:
         {{#each targets.lost}}
         {{#if name in ../outputs.quorum.are.silent}}
         {{name}} cannot be reached: writes that only it has are lost. If it can be brought back, do that instead.
+        {{else if name in ../outputs.quorum.are.empty}}
+        {{name}} is fenced now. It has no data: writes that only it had are lost.
         {{else if name in ../outputs.quorum.force.loses}}
         {{name}} is fenced now. Its data may be newer: writes that only it has are lost.
         {{else}}

@@ -63,6 +63,32 @@ fn a_fence_tells_of_later_writes() {
 }
 
 #[test]
+fn wiped_voters_may_have_had_writes() {
+    let wiped = |name| server(name, "stopped", &json!({ "state": "empty" }));
+    let force = &advice(&[wiped("a"), wiped("b"), stopped("c", 2, 9)])["force"];
+    assert_eq!([&force["first"], &force["loses"], &force["gives_up"]], [&json!(["c"]), &json!(["a", "b"]), &json!([])]);
+}
+
+#[test]
+fn the_only_writer_is_not_fenced() {
+    let old = log(2, 4, &["a", "b", "c"]);
+    let mut full = led("b", "a", "ok", &old);
+    full["full"] = true.into();
+    let servers = [led("a", "a", "ok", &old), full, led("c", "c", "ok", &log(1, 1, &["c"]))];
+    let advice = advise_json(json!({ "servers": servers, "lost": ["b", "c"] })).expect("advice");
+    assert_eq!(advice["fence"]["refused"], "no_leader");
+}
+
+#[test]
+fn a_chosen_start_makes_no_second_leader() {
+    let old = log(1, 2, &["a", "b", "c", "d", "e"]);
+    let mut servers = vec![server("a", "stopped", &log(2, 4, &["a", "b"])), server("b", "hung", &old)];
+    servers.extend([server("c", "stopped", &old), server("d", "running", &old), server("e", "running", &old)]);
+    let advice = advise_json(json!({ "servers": servers, "only": ["a", "c"] })).expect("advice");
+    assert_eq!(advice["start"]["hosts"], json!([]));
+}
+
+#[test]
 fn hanging_requests_are_an_outage() {
     let state = |serves| advice(&["a", "b", "c"].map(|it| led(it, "a", serves, &log(2, 5, &["a", "b", "c"]))));
     assert_eq!([&state("ok")["state"], &state("hung")["state"]], ["healthy", "outage"]);
