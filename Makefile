@@ -15,7 +15,7 @@ outages: ## 300 generated outages, counted by verdict; SYSTEM= (consul), N=, SEE
 outages-red: ## takes three safeguards out of the runbooks, one at a time; an outage must go red for each
 	@sh tests/scripts/outages-red.sh
 
-quorums: ## checks the advice on quorums against a model, on up to five servers; PIECES='4:1' for servers:complications
+quorums: ## checks the advice on quorums against a model, on up to five servers; PIECES='4:2:1' for servers:faults:complications
 	@sh tests/scripts/quorums.sh
 
 quorums-red: ## plants ten mistakes in a copy of that reasoning, one at a time; the model must go red for each

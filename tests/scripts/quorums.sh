@@ -1,7 +1,12 @@
 #!/bin/sh
-# `make quorums` and `make quorums-red`. Both build a copy of src/quorum with its model as a crate of its own.
+# Builds a copy of src/quorum with its model as a crate of its own, and checks it.
 #
-# PIECES lists SERVERS:COMPLICATIONS for the first. ONLY is one mistake for the second.
+# Usage: quorums.sh [small|red]
+#
+#   small   every cluster of up to three servers, for `make test`
+#   red     plants mistakes; ONLY names one
+#
+# Without an argument it checks PIECES, each SERVERS:FAULTS:COMPLICATIONS. REFLOAT_ALL_GUARDS=1 tries every choice of a person.
 set -eu
 cd "$(dirname "$0")/../.."
 PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
@@ -29,12 +34,19 @@ echo 'pub mod quorum;' >"$work/src/lib.rs"
 } >"$work/tests/all.rs"
 cd "$work"
 
+total() { # TITLE
+    awk -v title="$1" '{ clusters += $3; states += $5 } END { print title ": " clusters " clusters, " states " states" }'
+}
+
 if [ "${1-}" != red ]; then
-    for piece in ${PIECES:-1:1 2:2 3:1 4:0 5:0}; do
+    [ "${1-}" != small ] || PIECES='1:1:1 2:2:2 3:3:0'
+    cargo test -q --release --test all --no-run
+    for piece in ${PIECES:-1:1:1 2:2:2 3:3:3 4:1:0 5:0:0}; do
         REFLOAT_PIECE=$piece cargo test -q --release --test all -- --ignored >result 2>&1 || { cat result >&2; exit 1; }
-        grep -o 'quorums: .*' result | tee -a counts
+        # each thread has a line
+        grep -o 'quorums: .*' result | tee -a counts | total "quorums $piece"
     done
-    awk '{ clusters += $3; states += $5 } END { print "in all: " clusters " clusters, " states " states" }' counts
+    total 'quorums in all' <counts
     exit
 fi
 

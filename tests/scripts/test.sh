@@ -3,7 +3,7 @@
 #
 # Usage: test.sh quick|slow|all
 #
-#   quick   unit tests, tests/language, tests/project and the demo
+#   quick   unit tests, tests/language, tests/project, the model of quorums and the demo
 #   slow    all others: real hosts, kills, drills, worlds, packages
 #
 # `slow` and `all` test the release build, which is several times faster, or the program that REFLOAT_BIN names.
@@ -67,6 +67,7 @@ ended=0
 echo "REFLOAT_SEED=$REFLOAT_SEED chooses drills, worlds, kill points and the cases of property tests."
 if cargo nextest --version >/dev/null 2>&1; then by_nextest "$1" || ended=$?; else by_cargo "$1" || ended=$?; fi
 [ "$1" = slow ] || cargo test --locked --quiet --doc || ended=$?
+[ "$1" = slow ] || sh tests/scripts/quorums.sh small || ended=$?
 
 echo "Tests that this machine cannot run, whole or in part: $(cut -d ' ' -f 1 "$REFLOAT_SKIPS" | sort -u | wc -l)"
 sort -u "$REFLOAT_SKIPS" | sed 's/^/  SKIPPED /'

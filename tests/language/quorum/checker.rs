@@ -54,18 +54,22 @@ impl Checker {
             self.done.clear();
         }
         self.recover(world, &mut Vec::new());
-        for only in self.forms(world.reachable() & !world.up) {
+        for only in self.forms(&world, world.reachable() & !world.up) {
             self.guard_start(&world, only);
         }
-        for lost in self.forms(world.all) {
+        for lost in self.forms(&world, world.all) {
             self.guard_force(&world, lost);
         }
     }
 
-    fn forms(&self, servers: Set) -> Vec<Set> {
+    fn forms(&self, world: &World, servers: Set) -> Vec<Set> {
         let all: Vec<_> = subsets(servers).collect();
         let Some(turn) = self.turn.filter(|_| servers != 0) else { return all };
-        vec![all[usize::try_from(turn.wrapping_add(self.clusters) % all.len() as u64).expect("a small number")]]
+        // the choice must not depend on the thread that takes this cluster
+        let traits = [world.up, world.silent, world.hung, world.far, world.hidden, world.damaged].map(u64::from);
+        let numbers = traits.into_iter().chain(world.logs.iter().flatten().map(|log| log.index));
+        let mixed = numbers.fold(turn, |mixed, it| (mixed ^ it).wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(29));
+        vec![all[usize::try_from(mixed % all.len() as u64).expect("a small number")]]
     }
 
     fn advise(&mut self, cluster: &Cluster) -> Advice {

@@ -4,7 +4,7 @@ use super::log::{Log, Set, each, has, subsets, those};
 use super::pasts::{Past, pasts};
 use super::world::{Dialling, World};
 
-/// The conditions of a server. All but the first three are complications.
+/// The conditions of a server: it runs, is stopped or is dead; then the faults; then the complications.
 const CONDITIONS: [fn(&mut World, Set); 19] = [
     |w, it| w.up |= it,
     |_, _| {},
@@ -13,20 +13,37 @@ const CONDITIONS: [fn(&mut World, Set); 19] = [
     |w, it| (w.up, w.silent) = (w.up | it, w.silent | it),
     |w, it| (w.up, w.far) = (w.up | it, w.far | it),
     |w, it| w.hidden |= it,
-    |w, it| w.blocked |= it,
     |w, it| w.damaged |= it,
+    |w, it| (w.up, w.hidden) = (w.up | it, w.hidden | it),
+    |w, it| (w.damaged, w.hidden) = (w.damaged | it, w.hidden | it),
+    |w, it| (w.up, w.hung, w.hidden) = (w.up | it, w.hung | it, w.hidden | it),
+    |w, it| w.blocked |= it,
     |w, it| w.moved |= it,
     |w, it| (w.up, w.silent, w.far) = (w.up | it, w.silent | it, w.far | it),
-    |w, it| (w.up, w.hidden) = (w.up | it, w.hidden | it),
     |w, it| (w.up, w.full) = (w.up | it, w.full | it),
     |w, it| (w.up, w.stalled) = (w.up | it, w.stalled | it),
     |w, it| (w.up, w.moved) = (w.up | it, w.moved | it),
     |w, it| w.far |= it,
     |w, it| (w.damaged, w.torn) = (w.damaged | it, w.torn | it),
-    |w, it| (w.damaged, w.hidden) = (w.damaged | it, w.hidden | it),
-    |w, it| (w.up, w.hung, w.hidden) = (w.up | it, w.hung | it, w.hidden | it),
 ];
-const PLAIN: usize = 3;
+const FIRST_FAULT: usize = 3;
+const FIRST_COMPLICATION: usize = 11;
+
+/// The most servers of a cluster that have a fault or a complication, and the most of these that have a complication.
+#[derive(Clone, Copy)]
+pub struct Limits {
+    pub faults: usize,
+    pub complications: usize,
+}
+
+impl Limits {
+    fn after(self, condition: usize) -> Option<Self> {
+        Some(Self {
+            faults: self.faults.checked_sub(usize::from(condition >= FIRST_FAULT))?,
+            complications: self.complications.checked_sub(usize::from(condition >= FIRST_COMPLICATION))?,
+        })
+    }
+}
 
 /// A server's copy and condition.
 type Choice = (Option<Log>, usize);
@@ -51,12 +68,12 @@ fn is_twin(past: &Past, server: usize) -> bool {
     server > 0 && sets.chain([past.observers]).all(|set| has(set, server) == has(set, server - 1))
 }
 
-/// Visits every cluster of a size that has at most so many complications, once for all orders of its twins.
-pub fn every(size: usize, complications: usize, visit: &mut dyn FnMut(World)) {
+/// Visits every cluster of a size within the limits, once for all orders of its twins. `takes` chooses the pasts by number.
+pub fn every(size: usize, limits: Limits, takes: impl Fn(usize) -> bool, visit: &mut dyn FnMut(World)) {
     let pasts = pasts(size);
-    for (number, past) in pasts.iter().enumerate() {
+    for (number, past) in pasts.iter().enumerate().filter(|(number, _)| takes(*number)) {
         let choices: Vec<_> = (0..size).map(|server| (choices(past, server), is_twin(past, server))).collect();
-        choose(&choices, 0, complications, &mut Vec::new(), &mut |chosen| {
+        choose(&choices, 0, limits, &mut Vec::new(), &mut |chosen| {
             let explains = |other: &Past| {
                 let may_have = |server, log| other.logs.iter().any(|it| it.0 == log && has(it.1, server));
                 let mut logs = chosen.iter().enumerate();
@@ -72,13 +89,13 @@ pub fn every(size: usize, complications: usize, visit: &mut dyn FnMut(World)) {
 fn choose(
     choices: &[(Vec<Choice>, bool)],
     previous: usize,
-    complications: usize,
+    limits: Limits,
     chosen: &mut Vec<Choice>,
     visit: &mut dyn FnMut(&[Choice]),
 ) {
     let [(own, is_twin), rest @ ..] = choices else { return visit(chosen) };
     for (number, choice) in own.iter().enumerate().skip(if *is_twin { previous } else { 0 }) {
-        if let Some(left) = complications.checked_sub(usize::from(choice.1 >= PLAIN)) {
+        if let Some(left) = limits.after(choice.1) {
             chosen.push(*choice);
             choose(rest, number, left, chosen, visit);
             chosen.pop();
@@ -86,7 +103,7 @@ fn choose(
     }
 }
 
-/// Visits the clusters of so many random choices. Half of their servers have complications.
+/// Visits the clusters of so many random choices. Half of their servers may have any condition.
 pub fn sample(size: usize, count: usize, mut seed: u64, visit: &mut dyn FnMut(World)) {
     let mut below = |limit: usize| {
         seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
@@ -96,7 +113,7 @@ pub fn sample(size: usize, count: usize, mut seed: u64, visit: &mut dyn FnMut(Wo
     for _ in 0..count {
         let past = &pasts[below(pasts.len())];
         let pick = |server| {
-            let (choices, conditions) = (choices(past, server), [PLAIN, CONDITIONS.len()][below(2)]);
+            let (choices, conditions) = (choices(past, server), [FIRST_FAULT, CONDITIONS.len()][below(2)]);
             (choices[below(choices.len())].0, below(conditions))
         };
         variants(build(past, &(0..size).map(pick).collect::<Vec<_>>()), visit);

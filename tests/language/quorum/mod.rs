@@ -14,16 +14,19 @@ mod readings;
 mod runbooks;
 mod world;
 
+use std::sync::Mutex;
+
 use crate::support::seed;
 use checker::Checker;
+use clusters::Limits;
 
 #[test]
 fn advice_holds_on_small_clusters() {
     let mut checker = Checker::in_turn(seed());
-    for (size, complications) in [(1, 1), (2, 0), (3, 0)] {
-        clusters::every(size, complications, &mut |world| checker.check(world));
+    for (size, faults) in [(1, 1), (2, 0), (3, 0)] {
+        clusters::every(size, Limits { faults, complications: faults }, |_| true, &mut |world| checker.check(world));
     }
-    checker.finish("up to 3 servers");
+    checker.finish("up to 3 servers without faults");
 }
 
 #[test]
@@ -36,14 +39,25 @@ fn advice_holds_on_sampled_clusters() {
     checker.finish("a sample of 2 to 5 servers");
 }
 
-/// A piece of `make quorums`: `REFLOAT_PIECE=4:1` is every cluster of four servers with at most one complication.
+/// A piece of `quorums.sh`: `REFLOAT_PIECE=4:2:1` is every cluster of four servers with at most two faults, of which one may be
+/// a complication.
 #[test]
-#[ignore = "takes minutes: make quorums"]
+#[ignore = "needs an optimized build: quorums.sh"]
 fn campaign_of_quorums() {
-    let piece = std::env::var("REFLOAT_PIECE").unwrap_or_else(|_| "2:0".to_owned());
+    let piece = std::env::var("REFLOAT_PIECE").unwrap_or_else(|_| "2:0:0".to_owned());
     let numbers: Vec<usize> = piece.split(':').map(|it| it.parse().expect("a number")).collect();
-    let [size @ 1..=5, complications] = numbers[..] else { panic!("REFLOAT_PIECE is SERVERS:COMPLICATIONS") };
-    let mut checker = if size > 3 { Checker::in_turn(seed()) } else { Checker::default() };
-    clusters::every(size, complications, &mut |world| checker.check(world));
-    checker.finish(&piece);
+    let [size @ 1..=5, faults, complications] = numbers[..] else { panic!("a piece is SERVERS:FAULTS:COMPLICATIONS") };
+    let turn = (size > 2 && std::env::var_os("REFLOAT_ALL_GUARDS").is_none()).then(seed);
+    let taken = Mutex::new(std::collections::HashSet::new());
+    let work = || {
+        let mut checker = turn.map_or_else(Checker::default, Checker::in_turn);
+        let takes = |past| taken.lock().expect("no panic").insert(past);
+        clusters::every(size, Limits { faults, complications }, takes, &mut |world| checker.check(world));
+        checker.finish(&piece);
+    };
+    std::thread::scope(|scope| {
+        for _ in 0..std::thread::available_parallelism().map_or(1, usize::from) {
+            scope.spawn(work);
+        }
+    });
 }
