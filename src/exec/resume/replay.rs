@@ -51,7 +51,8 @@ impl Run {
         for (host, why) in away.chain(owed.map(|duty| (&*duty.host, duty.reason.as_str()))) {
             outputs::lose(at, step, host, why);
         }
-        if matches!(last.outcome, Some(StepOutcome::Skipped { .. })) {
+        // a step also ends as skipped if hosts have left it, and the others have no work
+        if matches!(last.outcome, Some(StepOutcome::Skipped { .. })) && stops_at(state, at, step).is_empty() {
             nobody_picked(at, step);
         } else if step.flow.repeat.is_some() {
             for round in Rounds::of(state, step, &at.pass).reached(step, &hosts) {
@@ -85,8 +86,7 @@ impl Run {
     /// Replays a step for one item, or a step without items.
     pub(crate) fn replay_batches(&self, at: &Place, state: &RunState, step: &Step, hosts: &[String]) {
         let mut tally = Tally::new(step.flow.tolerate, hosts.len());
-        let here = state.left().iter().filter(|left| left.step == step.path && left.pass.starts_with(&at.pass));
-        let left: Vec<Stop> = here.map(again).collect();
+        let left = stops_at(state, at, step);
         match &step.body {
             Body::Group(members) => {
                 let at = at.inside(Group::default());
@@ -215,6 +215,12 @@ pub(crate) fn replay_unit(at: &Place, step: &Step, unit: &UnitState) -> Result<(
         at.scope.output(id, &host, &name, &value);
     }
     Ok(())
+}
+
+/// Rebuilds the stops of the hosts that left at a step, in this pass or within it.
+fn stops_at(state: &RunState, at: &Place, step: &Step) -> Vec<Stop> {
+    let here = state.left().iter().filter(|left| left.step == step.path && left.pass.starts_with(&at.pass));
+    here.map(again).collect()
 }
 
 /// Merges the items of a step's openings. Later openings add those of other hosts.

@@ -331,6 +331,30 @@ fn with_a_template() -> LocalRun {
     env
 }
 
+/// `bad` ends as skipped: `b` has left it, and it has no work for `a`.
+#[test]
+fn host_that_left_a_skipped_step_stays_out() {
+    let env = LocalRun::with(
+        "
+  - id: group
+    hosts: 'a:b'
+    tolerate: 1
+    steps:
+      - { id: bad, when: host.name == 'b', run: exit 1 }
+      - { id: waits, run: 'touch OUT/started; while [ -d OUT ] && [ ! -e OUT/go ]; do sleep 0.05; done' }
+      - { id: mark, run: 'touch OUT/{{host.name}}' }
+",
+    );
+    let hosts = "{ a: { connect: { via: local } }, b: { connect: { via: exec, command: [env] } } }";
+    env.write("inventory.yaml", &format!("inventory: test\nhosts: {hosts}\n"));
+    let run = env.run();
+    run.signal(Signal::KILL);
+    run.end();
+    env.touch("go");
+    env.refloat(&["resume"]).is(0, "left behind: b");
+    assert!(env.out("a") && !env.out("b"));
+}
+
 #[test]
 fn what_was_edited_since_is_told_and_does_not_count() {
     let env = with_a_template();
