@@ -314,6 +314,13 @@ impl RunScope {
         });
     }
 
+    /// Takes back [`RunScope::lose`].
+    pub fn regain(&self, step: &str, host: &str) {
+        self.learn(step, |results| {
+            results.lost.remove(host);
+        });
+    }
+
     pub fn failed(&self, step: &str, host: &str, why: &str) {
         self.outcome(step, host, "failed");
         self.lose(step, host, why);

@@ -152,6 +152,14 @@ pub(crate) fn lose(at: &Place, step: &Step, host: &str, why: &str) {
     }
 }
 
+/// Takes back [`lose`] for a host that has returned, so that a member which is skipped now gives null.
+pub(crate) fn regain(at: &Place, step: &Step, host: &str) {
+    at.scope.regain(&step.id.value, host);
+    for member in if let Body::Group(members) = &step.body { &members[..] } else { &[] } {
+        regain(at, member, host);
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use secrecy::SecretString;

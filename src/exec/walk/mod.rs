@@ -100,6 +100,9 @@ impl Run {
         // the outputs of a part are the same for every host
         let own = if matches!(step.body, Body::Use(_)) { Vec::new() } else { hosts.clone() };
         at.scope.open(&step.id.value, &own);
+        for host in own.iter().filter(|_| at.late) {
+            outputs::regain(at, step, host);
+        }
         let ended = match (self.driver.begin(self, at, step).await, self.skips.reason(step), lists) {
             (_, Some(why), _) => Ok(Ended::Skipped(why)),
             _ if picked_later => {

@@ -74,6 +74,24 @@ fn duty_follows_moved_host() {
     env.refloat(&["report", "@1"]).is(0, "b has moved to new");
 }
 
+#[test]
+fn step_skipped_in_a_duty_gives_null() {
+    let env = away_and_back(
+        "
+  - id: fence
+    hosts: b
+    reach: later
+    steps:
+      - { id: look, when: host.name == 'a', gather: { said: { command: echo seen } } }
+      - { id: mark, run: \"echo {{outputs.look.said ?? 'skipped'}} >OUT/marks\", undo: none, why: a test }
+",
+    );
+    whole(&env).is(0, "b/fence");
+    env.touch("b-is-there");
+    env.refloat(&["duty", "@1"]).is(0, "b/fence: done");
+    assert_eq!(lines(&env, "marks"), ["skipped"]);
+}
+
 const LOOP: &str = "
   - id: each
     for_each: params.names
