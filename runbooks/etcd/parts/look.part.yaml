@@ -87,10 +87,12 @@ steps:
   - id: ours
     title: Which hosts are of this cluster, and who has a copy of its data?
     pick:
-      outsiders:               # members of another cluster, which shares no host with a larger one
-        from: seen
+      outsiders:               # proxies, and members of another cluster that shares no host with a larger one
+        from: up
         where: >-
-          len(outputs.copy.members) > 1 and targets.seen.any(h => len(h.outputs.kin.hosts) > len(outputs.kin.hosts)
+          targets.seen.all(h => h.outputs.copy.members.all(m => m.name != host.name
+          and not m.urls[0].contains(concat("/", host.address, ":")))) if outputs.server.proxy
+          else len(outputs.copy.members) > 1 and targets.seen.any(h => len(h.outputs.kin.hosts) > len(outputs.kin.hosts)
           and h.outputs.kin.hosts.all(name => name not in outputs.kin.hosts))
         at_least: 0
       unmanaged: { from: "up:!outsiders", where: not empty(outputs.server.problem), at_least: 0 }
@@ -185,8 +187,10 @@ steps:
       hashes:                  # after a consistent read, a member has every revision that another had before
         command: |
           [ "${REVISION:-0}" != 0 ] && etcdctl get refloat/canary >/dev/null || exit 0
-          etcdctl endpoint hashkv --rev "$REVISION" -w json 2>&1 | sed -n -e 's/.*future revision.*/current=no/p' \
-            -e 's/.*"hash":\([0-9]*\),"compact_revision":\(-*[0-9]*\).*/current=yes|since\2=\1/p' | tr '|' '\n'
+          etcdctl --command-timeout 40s endpoint hashkv --rev "$REVISION" -w json 2>&1 | sed -nE \
+            -e 's/.*"hash":([0-9]*)(,"compact_revision":(-?[0-9]*))?.*/current=yes|since\3=\1/p' \
+            -e 's/.*future revision.*/current=no/p; s/.*been compacted.*/current=yes/p' | tr '|' '\n' | grep . ||
+            echo hashed=no
         parse: kv
         timeout: 1m
 
@@ -206,7 +210,10 @@ steps:
       - id: reading
         set:
           name: "{{host.name}}"
-          role: '{{"outsider" if host.name in targets.outsiders else "server"}}'
+          role: >-             # beside three or five voters, one more vote would make up for no further failure
+            {{"outsider" if host.name in targets.outsiders else "observer" if outputs.listed.entry?.learner == true
+            and len(targets.servers.minus(targets.outsiders).filter(h => h.outputs.listed.entry?.learner != true))
+            in [3, 5, 7] else "server"}}
           state: >-            # without a leader, a member that has just started answers only on its peer port
             {{"silent" if host.name in targets.silent else "running" if outputs.see.live?.answers == true
             else "hung" if host.name not in targets.known or (outputs.see.live.barred and empty(outputs.server.expired))
@@ -235,12 +242,14 @@ steps:
             else "certificate" if outputs.see.live.barred or not empty(outputs.server.expired)
             else "file_access" if outputs.server.read_only
             or (host.name in targets.copies.minus(targets.led) and not empty(outputs.server.denied))
+            else "damaged" if outputs.copy.works and empty(outputs.server.problem)
+            and outputs.see.disk.state in ["empty", "damaged"]
             else "requests_fail" if outputs.copy.works and not empty(outputs.history.askers)
             and outputs.history.askers.all(seen => outputs.port.client in union(seen.silent, seen.refused)) else null}}
           why: >-
-            {{outputs.server.problem ?? outputs.server.expired ?? (null if host.name not in targets.known
-            else outputs.see.disk.error ?? ("fenced" if outputs.see.disk.fenced else null)
-            ?? (null if outputs.copy.works else outputs.see.disk.damage)
+            {{null if host.name in targets.outsiders
+            else outputs.server.problem ?? outputs.server.expired ?? (null if host.name not in targets.known
+            else outputs.see.disk.error ?? ("fenced" if outputs.see.disk.fenced else null) ?? outputs.see.disk.damage
             ?? concat(outputs.see.live.why, outputs.copy.crash))}}
           ports: "{{outputs.ports.seen}}"
           serves: "{{outputs.see.live?.serves}}"

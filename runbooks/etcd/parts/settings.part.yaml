@@ -135,13 +135,13 @@ steps:
         and outputs.wanted.service.replace(".service", "") != outputs.found.launch?.service)}}it has no service
         {{"etcd" if outputs.wanted.service == "" else outputs.wanted.service}} of systemd or runit that starts etcd:
         install or unmask it, or set etcd_service{{else
-        if outputs.wanted.service == "" and (true in (known(outputs.rivals.doubt) ?? [])
+        if outputs.wanted.service == "" and (true in (outputs.rivals.doubt ?? [])
         or "" in (outputs.found.launch?.others ?? []))}}it has several members: name the service of one as etcd_service
         in the inventory{{else
         if (outputs.read.it.error ?? "").contains("only worked out")}}its service works out its settings when it starts:
         start it, and try again{{else
         if outputs.read.it.error != null}}its settings cannot be read: {{outputs.read.it.error}}{{else
         if outputs.disks.fault != ""}}{{outputs.disks.fault}}{{else
-        if (known(outputs.restart.forces) ?? outputs.found.values?.force_new_cluster) == true}}its settings have
+        if (outputs.restart.forces ?? outputs.found.values?.force_new_cluster) == true}}its settings have
         force-new-cluster, which splits a cluster at the next start: take that out{{else
         if outputs.tools.has.version == ""}}etcd or etcdctl is not installed{{/if}}

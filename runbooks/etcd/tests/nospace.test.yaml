@@ -102,3 +102,19 @@ cases:
       etcd-2:
         commands: { etcdctl endpoint status -w json: { stdout: '[{ "Status": { "dbSize": 1000 } }]' } }
     expect: { outcome: failed, message: the current values fill the quota }
+
+  - name: a learner is defragmented while it is stopped
+    world:
+      etcd:
+        commands:
+          state.sh *:
+            stdout: >-
+              { "answers": true, "works": true, "leader": "a1", "denied": false, "barred": false, "closed": false,
+              "frozen": false, "serves": "ok", "why": "", "revision": 50, "db_size": 100, "alarms": ["NOSPACE"],
+              "members": [{ "id": "a1", "name": "etcd-1", "urls": ["http://10.0.0.1:2380"], "learner": false },
+              { "id": "a2", "name": "etcd-2", "urls": ["http://10.0.0.2:2380"], "learner": false },
+              { "id": "a3", "name": "etcd-3", "urls": ["http://10.0.0.3:2380"], "learner": true }] }
+      etcd-3:
+        services: { etcd: running }
+        commands: { "*defrag": { exit: 1 }, "*defrag --data-dir*": {} }
+    expect: { outcome: ok, changed: [ pause, pack, resume, disarm ] }

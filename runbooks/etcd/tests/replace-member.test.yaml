@@ -162,3 +162,43 @@ cases:
         facts:
           etcd_log *: { damage: its database cannot be read, term: 3, index: 90, members: *members }
     expect: { outcome: refused, step: is-broken, message: discard_data=true, changed: [] }
+
+  - name: a learner beside three voters stays one
+    inventory: &four
+      "etcd-[1:3]": null
+      "etcd-[1:4]":
+        groups: [etcd]
+        address: "10.0.0.{{n}}"
+        vars: { etcd_name: "etcd-{{n}}", peer_url: "http://10.0.0.{{n}}:2380" }
+    world:
+      "etcd-[1:2]": &with-learner
+        commands:
+          state.sh *:
+            stdout: >-
+              { "answers": true, "works": true, "leader": "a1", "denied": false, "barred": false, "closed": false,
+              "frozen": false, "serves": "ok", "why": "", "revision": 50, "db_size": 100, "alarms": [], "members": [
+              { "id": "a1", "name": "etcd-1", "urls": ["http://10.0.0.1:2380"], "learner": false },
+              { "id": "a2", "name": "etcd-2", "urls": ["http://10.0.0.2:2380"], "learner": false },
+              { "id": "a3", "name": "etcd-3", "urls": ["http://10.0.0.3:2380"], "learner": true },
+              { "id": "a4", "name": "etcd-4", "urls": ["http://10.0.0.4:2380"], "learner": false }] }
+          "*member promote*": { exit: 1 }
+      etcd-4:
+        <<: *with-learner
+        facts: &fourth { etcd_log *: { cluster: c1, member: a4, term: 2, index: 20, members: *members } }
+    expect: { outcome: ok, outputs: { added: [ etcd-3 ] } }
+
+  - name: another learner is in the way
+    inventory: *four
+    world:
+      "etcd-[1:2]":
+        commands: &other-learner
+          state.sh *:
+            stdout: >-
+              { "answers": true, "works": true, "leader": "a1", "denied": false, "barred": false, "closed": false,
+              "frozen": false, "serves": "ok", "why": "", "revision": 50, "db_size": 100, "alarms": [], "members": [
+              { "id": "a1", "name": "etcd-1", "urls": ["http://10.0.0.1:2380"], "learner": false },
+              { "id": "a2", "name": "etcd-2", "urls": ["http://10.0.0.2:2380"], "learner": false },
+              { "id": "a3", "name": "etcd-3", "urls": ["http://10.0.0.3:2380"], "learner": false },
+              { "id": "a4", "name": "etcd-4", "urls": ["http://10.0.0.4:2380"], "learner": true }] }
+      etcd-4: { commands: *other-learner, facts: *fourth }
+    expect: { outcome: refused, step: safe, message: one learner at a time, changed: [] }

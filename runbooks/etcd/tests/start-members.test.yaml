@@ -171,3 +171,9 @@ cases:
     world:
       etcd-3: { commands: { state.sh *: *works }, facts: { settings etcd: *runs } }
     expect: { outcome: ok, absent: [ away ] }
+
+  - name: a member that was started counts other revisions
+    world:
+      etcd-3:
+        commands: { "etcdctl get refloat/canary/etcd-3 -w fields*": { stdout: '"ModRevision" : 7' } }
+    expect: { outcome: failed, step: together, message: different data }

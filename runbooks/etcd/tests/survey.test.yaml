@@ -512,3 +512,69 @@ cases:
               - { id: b1, name: etcd-4, urls: [ "http://10.0.0.4:2380" ], learner: false }
               - { id: b2, name: etcd-5, urls: [ "http://10.0.0.5:2380" ], learner: false }
     expect: { outputs: { state: healthy, able: [ etcd-1, etcd-2, etcd-3 ], replace: [] } }
+
+  - name: so does a proxy, which keeps no member from starting
+    inventory: &four { "etcd-[1:3]": null, "etcd-[1:4]": *member }
+    mode: check
+    world:
+      etcd-3: { commands: { state.sh *: *idle }, facts: { settings etcd: *stopped } }
+      etcd-4: &proxy
+        facts: { settings etcd: { launch: { found: false } }, launch etcd grpc-proxy: { running: true } }
+    expect: { outputs: { returning: [ etcd-3 ], causes: { not_managed: "" } } }
+
+  - name: a proxy on the host of a member does not hide that member
+    mode: check
+    world: { etcd-3: *proxy }
+    expect: { outputs: { state: degraded, gone: [], causes: { not_managed: "*etcd-3*" } } }
+
+  - name: a learner beside three voters is meant to stay one
+    inventory: *four
+    mode: check
+    world:
+      etcd:
+        commands:
+          state.sh *: &standby
+            stdout: >-
+              { "answers": true, "works": true, "leader": "a1", "denied": false, "barred": false, "closed": false,
+              "frozen": false, "serves": "ok", "why": "", "revision": 50, "db_size": 100, "alarms": [], "members": [
+              { "id": "a1", "name": "etcd-1", "urls": ["http://10.0.0.1:2380"], "learner": false },
+              { "id": "a2", "name": "etcd-2", "urls": ["http://10.0.0.2:2380"], "learner": false },
+              { "id": "a3", "name": "etcd-3", "urls": ["http://10.0.0.3:2380"], "learner": false },
+              { "id": "a4", "name": "etcd-4", "urls": ["http://10.0.0.4:2380"], "learner": true }] }
+      etcd-4: &learner { facts: { etcd_log *: { cluster: c1, member: a4, term: 2, index: 20, members: *members } } }
+    expect: { outputs: { state: healthy, summary: "*3 of 3 members vote.*", learners: [] } }
+
+  - name: until a voter must be replaced
+    inventory: *four
+    mode: check
+    world:
+      etcd: { commands: { state.sh *: *standby } }
+      etcd-3: { commands: { state.sh *: *idle }, facts: { settings etcd: *stopped, etcd_log *: *blank } }
+      etcd-4: *learner
+    expect: { outputs: { state: degraded, learners: [ etcd-4 ], replace: [] } }
+
+  - name: a learner beside two voters lacks its vote
+    mode: check
+    world:
+      etcd:
+        commands:
+          state.sh *:
+            stdout: >-
+              { "answers": true, "works": true, "leader": "a1", "denied": false, "barred": false, "closed": false,
+              "frozen": false, "serves": "ok", "why": "", "revision": 50, "db_size": 100, "alarms": [], "members": [
+              { "id": "a1", "name": "etcd-1", "urls": ["http://10.0.0.1:2380"], "learner": false },
+              { "id": "a2", "name": "etcd-2", "urls": ["http://10.0.0.2:2380"], "learner": false },
+              { "id": "a3", "name": "etcd-3", "urls": ["http://10.0.0.3:2380"], "learner": true }] }
+    expect: { outputs: { state: degraded, learners: [ etcd-3 ] } }
+
+  - name: a member serves, and its files are gone
+    mode: check
+    world:
+      etcd-3: { facts: { etcd_log *: *blank } }
+    expect: { outputs: { state: degraded, causes: { damaged: "etcd serves on etcd-3*snapshot save*" } } }
+
+  - name: a hash that fails proves no equal data
+    mode: check
+    world:
+      etcd-2: { commands: { "*hashkv*": { stdout: hashed=no } } }
+    expect: { outputs: { state: unknown, causes: { not_asked: "*etcd-2*", diverged: "" } } }
