@@ -259,7 +259,7 @@ cases:
               "standby_name": "s", "upstream": ["db-1"], "running": true, "answers": true }
     expect:
       outcome: ok
-      outputs: { to_start: [], promote: null, causes: { unreadable: "*/srv/pg/pg_wal is a link to nothing*" } }
+      outputs: { to_start: [], promote: null, causes: { unread: "*/srv/pg/pg_wal is a link to nothing*" } }
 
   - name: another link to nothing, and a file of root, do no harm
     world:
@@ -278,7 +278,7 @@ cases:
               "standby_name": "s", "upstream": ["db-1"], "running": true, "answers": true }
     expect:
       outcome: ok
-      outputs: { to_start: [ db-1 ], causes: { unreadable: "", permissions: "" } }
+      outputs: { to_start: [ db-1 ], causes: { unread: "", file_access: "" } }
 
   - name: root owns its data
     world:
@@ -296,7 +296,7 @@ cases:
               "standby_name": "s", "upstream": ["db-1"], "running": true, "answers": true }
     expect:
       outcome: ok
-      outputs: { promote: null, discard: false, causes: { permissions: "*cannot read /srv/pg on db-1*" } }
+      outputs: { promote: null, discard: false, causes: { file_access: "*cannot read /srv/pg on db-1*" } }
 
   - name: no copy can be read, which is no reason for a restore
     world:
@@ -307,7 +307,7 @@ cases:
               { "role": "unknown", "unit": "pg", "data": "/srv/pg", "unread": "Input/output error" }
     expect:
       outcome: ok
-      outputs: { causes: { unreadable: "*Input/output error*", no_data: "" } }
+      outputs: { causes: { unread: "*Input/output error*", no_data: "" } }
 
   - name: an empty folder on a volume that cannot be read is not rebuilt
     world:
@@ -319,7 +319,7 @@ cases:
               { "role": "blank", "unit": "pg", "data": "/srv/pg" }
     expect:
       outcome: ok
-      outputs: { state: degraded, to_rebuild: null, causes: { unreadable: "*db-3*no answer*" } }
+      outputs: { state: degraded, to_rebuild: null, causes: { unread: "*db-3*no answer*" } }
 
   - name: the disk of the stopped primary is read-only
     world:
@@ -338,7 +338,7 @@ cases:
               "standby_name": "s", "upstream": ["db-1"], "running": true, "answers": true }
     expect:
       outcome: ok
-      outputs: { promote: db-2, causes: { read_only_disk: "*db-1*" } }
+      outputs: { promote: db-2, causes: { file_access: "*db-1*" } }
 
   - name: a last exit that cannot be read does not block a start
     world:
@@ -772,3 +772,7 @@ cases:
               "last_commit": 800, "standby_name": "s", "upstream": ["db-1"], "running": true, "answers": true,
               "manager": "Patroni", "patroni": "/etc/patroni.yml" }
     expect: { outcome: ok, outputs: { state: outage, waits_for: [] } }
+
+  - name: a tablespace of the running primary is not mounted
+    world: { db-1: { facts: { volume *: { unmounted: /srv/space } } } }
+    expect: { outcome: ok, outputs: { state: degraded, primary: db-1, causes: { unmounted: "/srv/space *" } } }
