@@ -12,21 +12,17 @@ steps:
           hand, or set `vault_service` in the inventory
       - every: { hosts: waking, that: empty(outputs.server.unmounted) }
         message: the volume for its data is not mounted; mount it, or take it out of fstab if it is gone
-      - every: { hosts: waking, that: empty(outputs.server.unusable) }
+      - every: { hosts: waking, that: empty(outputs.server.unusable ?? outputs.server.seal_trouble) }
         message: >-
-          {{unique(targets.waking.map(h => h.outputs.server.unusable).filter(why => why != null)).join("; ")}}, so Vault
-          would not start again. Repair that first
+          {{unique(targets.waking.map(h => h.outputs.server.unusable ?? h.outputs.server.seal_trouble)).minus([null])
+          .join("; ")}}, so Vault would not start again. Repair that first
       - every: { hosts: waking, that: empty(outputs.server.settings_trouble) }
         message: >-
           the settings of Vault cannot be found or read, so it may not start again:
-          {{unique(targets.waking.map(h => h.outputs.server.settings_trouble).filter(why => why != null)).join("; ")}}.
+          {{unique(targets.waking.map(h => h.outputs.server.settings_trouble)).minus([null]).join("; ")}}.
           Repair them, or set `vault_data_dir` in the inventory
       - every: { hosts: waking, that: empty(outputs.server.refusal) }
         message: its API refuses the requests of its own host, so it would take no keys; `refloat diagnose` says why
-      - every: { hosts: waking, that: empty(outputs.server.seal_trouble) }
-        message: >-
-          {{unique(targets.waking.map(h => h.outputs.server.seal_trouble).filter(t => t != null)).join("; ")}}, so Vault
-          would not start again. Repair that first
 
   - id: holders
     title: Confirm that the key holders are ready

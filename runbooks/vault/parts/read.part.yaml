@@ -22,11 +22,12 @@ steps:
       actives: { from: up, where: outputs.server.active, at_least: 0 }
       copies: { from: up, where: outputs.server.copy.state == "read", at_least: 0 }
       stale:                   # a server that it counts has gone on without it: later, or by peers.json
-        from: copies
+        from: copies           # one that was initialized anew has a shorter log
         where: >-
           targets.copies.any(h => h.outputs.server.node_id in outputs.server.ids
           and h.outputs.server.node_id in h.outputs.server.ids and outputs.server.node_id not in h.outputs.server.ids
-          and (h.outputs.server.raft.since > outputs.server.raft.since or h.outputs.server.raft.since == 1))
+          and (h.outputs.server.raft.since > outputs.server.raft.since
+          or h.outputs.server.raft.since == 1 and h.outputs.server.raft.index >= outputs.server.raft.since))
         at_least: 0
       rivals: { from: "actives:&stale", at_least: 0 }
       history:
@@ -103,7 +104,7 @@ steps:
   - id: signs
     pick:
       hanging: { from: unsealed, where: outcomes.request == "failed" or outputs.disk.hangs == true, at_least: 0 }
-      failing: { from: "unsealed:!hanging", where: outputs.request.status >= 500, at_least: 0 }
+      failing: { from: "unsealed:!hanging", where: outputs.request.status >= 400, at_least: 0 }
       alive:                   # only SSH does not reach it; a sealed server answers on its API alone
         from: silent
         where: >-
@@ -150,7 +151,7 @@ steps:
           state: >-
             {{"silent" if host.name in targets.silent else "running" if outputs.server.unsealed
             else "stopped" if not empty(outputs.server.status)
-            else "hung" if not empty(outputs.server.refusal) or outputs.server.age > 120 else "stopped"}}
+            else "hung" if outputs.server.listens or outputs.server.age > 120 else "stopped"}}
           role: >-
             {{"outsider" if len(outputs.server.ids) > 1 and host.name not in targets.linked
             and not empty(targets.linked) else "observer" if outputs.server.observer else "server"}}

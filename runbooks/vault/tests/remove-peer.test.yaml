@@ -75,7 +75,7 @@ cases:
     expect: { outcome: refused, step: gone, message: is there with its data }
 
   - name: it answers
-    world: { vault-1: { commands: { reach.sh 2 *: { stdout: '{ "not_down": [ "10.0.0.3:8201" ] }' } } } }
+    world: { vault-1: { commands: { reach.sh 3 *: { stdout: '{ "open": [], "not_down": [ "10.0.0.3:8201" ] }' } } } }
     expect: { outcome: refused, step: gone, message: still answers }
 
   - name: there is no token

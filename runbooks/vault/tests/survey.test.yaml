@@ -327,6 +327,7 @@ cases:
 
   - name: Consul keeps the data
     world:
+      vault_servers: { http: { http://127.0.0.1:8500/v1/status/leader: { json: "10.0.0.1:8300" } } }
       "vault-[1:3]": &on-consul
         facts:
           settings *: { launch: { running: true, supervisor: systemd }, values: { storages: [ label: consul ] } }
@@ -352,3 +353,69 @@ cases:
     expect:
       outcome: ok
       outputs: { state: outage, to_unseal: [], waits_for: [ consul/survey ], causes: { waits_for: "*Consul first*" } }
+
+  - name: Consul has no leader, and Vault still answers from its memory
+    world: { "vault-[1:3]": { <<: *on-consul, http: { http://127.0.0.1:8500/v1/status/leader: { json: "" } } } }
+    expect: { outcome: ok, outputs: { state: outage, waits_for: [ consul/survey ] } }
+
+  - name: Consul has lost the data
+    world:
+      "vault-[1:3]":
+        <<: *on-consul
+        http:
+          https://127.0.0.1:8200/v1/sys/seal-status: { json: { initialized: false, sealed: true } }
+          https://127.0.0.1:8200/v1/sys/leader: { status: 503, json: {} }
+          http://127.0.0.1:8500/v1/status/leader: { json: "10.0.0.1:8300" }
+    expect: { outcome: ok, outputs: { state: outage, to_unseal: [], causes: { no_data: "*snapshot of Consul*" } } }
+
+  - name: a wiped server was initialized anew, and all are sealed
+    world:
+      "vault-[1:3]": *sealed
+      vault-3:
+        facts:
+          raft_log *: { term: 2, index: 30, since: 1, servers: [ { id: v3, address: "10.0.0.3:8201", voter: true } ] }
+    expect: { outcome: ok, outputs: { causes: { stale: "", two_histories: "vault-3 *" } } }
+
+  - name: a quota turns every request away
+    world: { vault_servers: { http: { https://127.0.0.1:8200/v1/sys/internal/ui/mounts: { status: 429 } } } }
+    expect: { outcome: ok, outputs: { state: outage, causes: { requests_fail: "*vault-1*" } } }
+
+  - name: the active server has just started, and hangs
+    mode: check
+    world: { vault-1: { http: { https://127.0.0.1:8200/v1/sys/seal-status: { unasked: timed out } } } }
+    expect: { outcome: ok, outputs: { to_unseal: [], causes: { no_answer: "*vault-1*" } } }
+
+  - name: the active server hangs, and with it the requests through the others
+    mode: check
+    world:
+      vault-1: { http: { https://127.0.0.1:8200/v1/sys/seal-status: { unasked: timed out } } }
+      "vault-[2:3]": { http: { https://127.0.0.1:8200/v1/sys/internal/ui/mounts: { unasked: timed out } } }
+    expect: { outcome: ok, outputs: { causes: { no_answer: "*vault-1*", election: "" } } }
+
+  - name: a sealed server is in a container
+    world:
+      vault-2:
+        <<: *sealed
+        facts:
+          settings *:
+            launch: { running: true, container: docker }
+            values: { node_id: v2, cluster_addr: "https://10.0.0.2:8201", data_dir: /data }
+    expect: { outcome: ok, outputs: { state: degraded, to_unseal: [], causes: { unsupported: "*a container*" } } }
+
+  - name: a server in a container works
+    world:
+      vault-2:
+        facts:
+          settings *:
+            launch: { running: true, container: docker }
+            values: { node_id: v2, cluster_addr: "https://10.0.0.2:8201", data_dir: /data }
+    expect: { outcome: ok, outputs: { state: healthy } }
+
+  - name: each server that wins the election lacks the folder of an audit device
+    world:
+      "vault-[1:3]":
+        http:
+          https://127.0.0.1:8200/v1/sys/leader: { json: { is_self: false } }
+          https://127.0.0.1:8200/v1/sys/internal/ui/mounts: { status: 500 }
+        facts: { last_exit *: { lines: [ "core: post-unseal setup failed: no audit table" ] } }
+    expect: { outcome: ok, outputs: { state: outage, causes: { requests_fail: "*no audit table*", election: "" } } }
