@@ -7,7 +7,7 @@ params:
     type: secret
     env: CONSUL_HTTP_TOKEN
     optional: true
-    description: "Where ACLs are on: a management token"
+    description: "Where ACLs are on: a management token. To diagnose, one that may read `agent` and `operator` will do"
 
 defaults:
   sudo: true                   # Consul's data, certificates and processes belong to its own user

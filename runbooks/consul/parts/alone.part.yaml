@@ -1,6 +1,6 @@
 part: consul/alone
 description: Gives a stopped server a peers.json with only itself, and starts it.
-needs: { steps: [ server ] }
+needs: { steps: [ server ], targets: [ guide ] }
 
 steps:
   - id: peers
@@ -30,4 +30,4 @@ steps:
         - { line: Error starting agent }
     no_return: { path: *peers, that: not result.exists, message: Consul has read peers.json }
 
-  - include: consul/ready
+  - include: consul/join

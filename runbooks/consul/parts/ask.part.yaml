@@ -85,7 +85,9 @@ steps:
       electors: { from: up, where: host.name in outputs.quorum.are.electors, at_least: 0 }
       overruled:
         from: left
-        where: [ host.name in outputs.quorum.start.backup, outputs.anew.state == "stopped" ]
+        where:
+          - host.name in union(outputs.quorum.start.backup, outputs.quorum.join.backup, outputs.quorum.are.unknown)
+          - outputs.anew.state == "stopped"
         at_least: 0
       misplaced: { from: left, where: host.name in outputs.quorum.readdress.hosts, at_least: 0 }
 

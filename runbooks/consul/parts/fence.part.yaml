@@ -43,6 +43,7 @@ steps:
           said: &stats { command: { script: raft.sh }, parse: json, timeout: 1m }
           log: { raft_log: "{{outputs.back.raft_dir}}", value: known(result) }
           id: { read: "{{dirname(outputs.back.raft_dir)}}/node-id", optional: true }
+          joined: { read: "{{dirname(outputs.back.raft_dir)}}/refloat-joined", optional: true }
       - id: cluster
         title: Read the cluster from the survivor
         run_on: newest
@@ -88,57 +89,65 @@ steps:
               address: "{{outputs.server.rpc_address}}"
               leader: "{{outputs.copy.said?.leader}}"
               log: "{{outputs.copy.log if empty(outputs.copy.said) else outputs.copy.said}}"
-      - id: is-ours
-        title: Is it a server of this datacenter, with its data in place?
-        require:
-          - that: host.name in outputs.now.fence.hosts
-            message: it is a client agent, a read replica or of another datacenter, and needs no fence; close this duty
-          - volume: "{{dirname(outputs.back.raft_dir)}}"
-            that: empty(known(result.unmounted))
-            message: the volume with its old data is not mounted; stop Consul there, mount it, and try this duty again
-      - include: raft/may-fence
-      - id: stays-healthy
-        title: Do the healthy voters that stay outnumber the unhealthy ones?
-        require:
-          every:
-            hosts: newest
-            when: outputs.peer.protocol == 3   # the autopilot has no health for protocol 2
-            http: { api: consul, path: /v1/operator/autopilot/health }
-            parse: json
-            that: >-
-              result.status in [200, 429] and
-              len(result.body.Servers.filter(s => s.Voter and s.Healthy).map(s => s.Address)
-              .minus(targets.lost.map(s => s.outputs.server.rpc_address)))
-              > len(result.body.Servers.filter(s => s.Voter and not s.Healthy))
-          message: without it the cluster would lose its quorum; repair or remove the unhealthy servers first
-      - &remove
-        id: fence-vote
-        title: Take a lost server that has rejoined out of Raft
-        why: >-
-          Stopping a voter could cost the survivors their quorum. Consul also gives a vote to a server that has just
-          stopped.
-        timeout: 40s
-        retry: { attempts: 3, delay: 1s }   # it may join just after it was removed
-        run_on: newest
-        env:
-          <<: *survivor
-          NODE: >-
-            {{outputs.returned.found.values.node_name
-            ?? (outputs.returned.found.hostname if outputs.back.is_read else null) ?? outputs.server.node_name}}
-          ADDRESS: "{{outputs.server.rpc_address}}"
-        run: |
-          peers=$(consul operator raft list-peers)
-          for address in $(echo "$peers" | awk '$1 == ENVIRON["NODE"] || $3 == ENVIRON["ADDRESS"] { print $3 }'); do
-            consul operator raft remove-peer -address="$address" || true   # `done_when` checks the result
-          done
-        done_when:
-          command: |
-            peers=$(consul operator raft list-peers)
-            echo "$peers" | awk '$1 == ENVIRON["NODE"] || $3 == ENVIRON["ADDRESS"] { exit 1 }'
-          timeout: 30s
-      - include: raft/fence-late
-      - <<: *remove
-        id: late-vote
-        title: Take it out of Raft if it joined just before it stopped
+      - id: old
+        title: Fence it, unless a later run has made it a member
+        when: >-               # IDs sort by time
+          concat("run-", outputs.copy.joined ?? "") < concat("run-", run.id)
+          or not (outputs.cluster.said?.servers ?? []).any(s => s.id == outputs.copy.id)
+        steps:
+          - id: is-ours
+            title: Is it a server of this datacenter, with its data in place?
+            require:
+              - that: host.name in outputs.now.fence.hosts
+                message: >-
+                  it is a client agent, a read replica or of another datacenter, and needs no fence; close this duty
+              - volume: "{{dirname(outputs.back.raft_dir)}}"
+                that: empty(known(result.unmounted))
+                message: >-
+                  the volume with its old data is not mounted; stop Consul there, mount it, and try this duty again
+          - include: raft/may-fence
+          - id: stays-healthy
+            title: Do the healthy voters that stay outnumber the unhealthy ones?
+            require:
+              every:
+                hosts: newest
+                when: outputs.peer.protocol == 3   # the autopilot has no health for protocol 2
+                http: { api: consul, path: /v1/operator/autopilot/health }
+                parse: json
+                that: >-
+                  result.status in [200, 429] and
+                  len(result.body.Servers.filter(s => s.Voter and s.Healthy).map(s => s.Address)
+                  .minus(targets.lost.map(s => s.outputs.server.rpc_address)))
+                  > len(result.body.Servers.filter(s => s.Voter and not s.Healthy))
+              message: without it the cluster would lose its quorum; repair or remove the unhealthy servers first
+          - &remove
+            id: fence-vote
+            title: Take a lost server that has rejoined out of Raft
+            why: >-
+              Stopping a voter could cost the survivors their quorum. Consul also gives a vote to a server that has just
+              stopped.
+            timeout: 40s
+            retry: { attempts: 3, delay: 1s }   # it may join just after it was removed
+            run_on: newest
+            env:
+              <<: *survivor
+              NODE: >-
+                {{outputs.returned.found.values.node_name
+                ?? (outputs.returned.found.hostname if outputs.back.is_read else null) ?? outputs.server.node_name}}
+              ADDRESS: "{{outputs.server.rpc_address}}"
+            run: |
+              peers=$(consul operator raft list-peers)
+              for address in $(echo "$peers" | awk '$1 == ENVIRON["NODE"] || $3 == ENVIRON["ADDRESS"] { print $3 }'); do
+                consul operator raft remove-peer -address="$address" || true   # `done_when` checks the result
+              done
+            done_when:
+              command: |
+                peers=$(consul operator raft list-peers)
+                echo "$peers" | awk '$1 == ENVIRON["NODE"] || $3 == ENVIRON["ADDRESS"] { exit 1 }'
+              timeout: 30s
+          - include: raft/fence-late
+          - <<: *remove
+            id: late-vote
+            title: Take it out of Raft if it joined just before it stopped
 
   - include: raft/lost-is-down

@@ -41,11 +41,34 @@ steps:
         optional: true
         timeout: 9s
 
+  - id: lag
+    title: Does a log that is behind the leader's grow?
+    why: A follower whose disk hangs still confirms the leader, so reads end and writes do not.
+    hosts: up
+    when: >-
+      outputs.state.raft?.from == "api" and targets.up.any(h => h.outputs.server.rpc_address == outputs.signs.leader
+      and (h.outputs.state.raft?.index ?? 0) > (outputs.state.raft?.index ?? 0))
+    env: { CONSUL_RECOVERY_TOKEN: "{{params.recovery_token}}", INDEX: "{{outputs.state.raft?.index}}" }
+    gather:
+      stuck:
+        command: |
+          for _ in 1 2 3 4 5 6 7 8; do
+            sleep 1 && eval "$RAFT_STATS" | grep -q "last_log_index = $INDEX\$" || exit 1
+          done
+        value: result.exit == 0
+        timeout: 2m
+
+  - id: stalled
+    pick:
+      stuck: { from: up, where: [ empty(outputs.server.outsider), outputs.lag.stuck == true ], at_least: 0 }
+
   - id: answers
     title: Keep the answers
     hosts: servers
     run_on: controller         # also for those that cannot be reached
     steps:
+      - id: voters
+        set: { all: "{{(outputs.state.raft?.servers ?? []).filter(s => s.voter).map(s => s.address)}}" }
       - id: links
         set:
           ports:
@@ -55,5 +78,8 @@ steps:
             not_down: "{{union(outputs.ports.near?.not_down ?? [], outputs.ports.far?.not_down ?? [])}}"
           serves: >-
             {{null if empty(outputs.signs.leader) or known(outputs.request.status) == 403
-            else "hung" if known(outputs.request.status) == null
+            else "hung" if known(outputs.request.status) == null or host.name in targets.stuck
+            or not empty(targets.stuck) and majority(outputs.voters.all) > len(targets.up.filter(h =>
+            h.outputs.server.rpc_address in outputs.voters.all and not empty(h.outputs.signs.leader)
+            and h.name not in targets.stuck))
             else "ok" if outputs.request.status == 200 else "refused"}}

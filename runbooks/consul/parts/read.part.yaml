@@ -89,6 +89,7 @@ steps:
       - code: file_access
         when: [ not outputs.signs.answers, not empty(outputs.raft-disk.denied) ]
         message: '{{outputs.server.user}} cannot read {{outputs.raft-disk.denied ?? ""}}'
+      - { code: file_access, when: outputs.server.read_only, message: "{{outputs.server.data_dir}} is read-only" }
       - { code: damaged, when: not empty(outputs.signs.damage), message: '{{outputs.signs.damage ?? ""}}' }
       - { code: disk_full, when: outputs.signs.full, message: "no space is left for {{outputs.server.data_dir}}" }
       - code: certificate_expired
@@ -127,7 +128,9 @@ steps:
             {{"silent" if host.name not in targets.up else "running" if outputs.signs.answers
             else "hung" if outputs.server.running and empty(outputs.state.cause) else "stopped"}}
           role: >-
-            {{"outsider" if not empty(outputs.server.outsider) else "observer" if outputs.server.observer else null}}
+            {{"outsider" if not empty(outputs.server.outsider) else "observer" if outputs.server.observer
+            or (outputs.server.shares_zone and (outputs.state.raft?.servers ?? [])
+            .any(s => s.id == outputs.server.node_id and not s.voter)) else null}}
           id: '{{outputs.server.rpc_address if outputs.server.raft_protocol == "2" else outputs.server.node_id}}'
           address: "{{outputs.server.rpc_address}}"
           leader: "{{outputs.signs.leader}}"

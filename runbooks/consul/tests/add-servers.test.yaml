@@ -87,3 +87,7 @@ cases:
   - name: it does not get a vote
     world: { consul-3: { http: { "http://127.0.0.1:8500/v1/operator/raft/configuration": { json: { Servers: [] } } } } }
     expect: { outcome: failed, step: votes, undone: [ start, folder ] }
+
+  - name: a server without its volume is not new
+    world: { consul-3: { facts: { volume *: { unmounted: /var/lib/consul } } } }
+    expect: { outcome: refused, step: may-change, message: is not mounted }

@@ -15,6 +15,7 @@ world:
       "http://127.0.0.1:8500/v1/operator/raft/configuration":
         json: { Servers: [ { Address: "10.66.0.11:8300", Voter: true }, { Address: "10.66.0.12:8300", Voter: true }, { Address: "10.66.0.13:8300", Voter: true } ] }
     commands:
+      "umask 077*tar -C*": { files: { "/var/lib/consul.before-{{run.id}}.tar.gz": backup } }
       "case *": { exit: 1 }
       "consul kv put refloat/canary/*": {}
       "consul kv get -stale refloat/canary/*": { exit: 1 }
@@ -65,11 +66,11 @@ cases:
 
   - name: it is a client agent
     world: { consul-3: { files: { /var/lib/consul/raft: null }, facts: { settings consul agent: { values: { server: false, data_dir: /var/lib/consul } } } } }
-    expect: { outcome: refused, step: safe, message: a client agent }
+    expect: { outcome: refused, step: may-change, message: a client agent }
 
   - name: its volume is not mounted
     world: { consul-3: { files: { /var/lib/consul/raft/raft.db: null }, facts: { volume *: { unmounted: /var/lib/consul } } } }
-    expect: { outcome: refused, step: safe, message: is not mounted }
+    expect: { outcome: refused, step: may-change, message: is not mounted }
 
   - name: the cluster knows it by its IPv6 address
     world:
@@ -133,8 +134,32 @@ cases:
 
   - name: its disk is new, and a folder is made
     world: { consul-3: { files: { /var/lib/consul: null } } }
-    expect: { outcome: ok, changed: [ empty-folder ] }
+    expect: { outcome: ok, changed: [ folder ] }
 
   - name: it does not get a vote
     world: { consul-3: { http: { "http://127.0.0.1:8500/v1/operator/raft/configuration": { json: { Servers: [] } } } } }
     expect: { outcome: failed, step: votes, undone: [ start ] }
+
+  - name: a copy that the leader has outgrown is backed up, and the duty of an earlier run learns of the join
+    world:
+      "consul-[1:2]":
+        commands:
+          raft.sh:
+            stdout: |
+              { "term": 5, "index": 90, "leader": "10.66.0.11:8300", "servers": [
+                { "voter": true, "id": "id-1", "address": "10.66.0.11:8300" },
+                { "voter": true, "id": "id-2", "address": "10.66.0.12:8300" } ] }
+      consul-3:
+        commands: { consul version: { stdout: Consul v1.8.7 } }
+        facts:
+          raft_log *:
+            term: 3
+            index: 40
+            servers:
+              - { voter: true, id: id-1, address: "10.66.0.11:8300" }
+              - { voter: true, id: id-2, address: "10.66.0.12:8300" }
+              - { voter: true, id: id-3, address: "10.66.0.13:8300" }
+    expect:
+      outcome: ok
+      changed: [ backup ]
+      files: { consul-3: { /var/lib/consul/refloat-joined: "{{run.id}}\n" } }

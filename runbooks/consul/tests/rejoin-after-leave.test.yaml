@@ -164,7 +164,7 @@ cases:
 
   - name: its volume is not mounted
     world: { consul-3: { facts: { volume *: { unmounted: /var/lib/consul } } } }
-    expect: { outcome: refused, step: safe, message: is not mounted }
+    expect: { outcome: refused, step: may-change, message: is not mounted }
 
   - name: Consul does not start
     world: { consul-3: { after: { start: { log: [ { line: "==> Error starting agent" } ], http: { "http://127.0.0.1:8500/v1/status/leader": null } } } } }
@@ -199,3 +199,7 @@ cases:
   - name: it does not get a vote
     world: { consul-3: { http: { "http://127.0.0.1:8500/v1/operator/raft/configuration": { json: { Servers: [] } } } } }
     expect: { outcome: failed, step: votes }
+
+  - name: a copy that the leader has removed and outgrown is backed up
+    world: { "consul-[1:2]": { facts: { raft_log *: { term: 5, index: 90, servers: [ *one, *two ] } } } }
+    expect: { outcome: ok, changed: [ backup ] }

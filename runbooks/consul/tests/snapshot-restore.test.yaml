@@ -16,7 +16,7 @@ world:                         # three new machines; the snapshot was copied to 
       "http://127.0.0.1:8500/v1/agent/self": { json: { Config: { Datacenter: dc1, Version: 1.8.7 } } }
       "http://127.0.0.1:8500/v1/operator/raft/configuration":
         json: { Servers: [ { Address: "10.66.0.11:8300", Voter: true }, { Address: "10.66.0.12:8300", Voter: true }, { Address: "10.66.0.13:8300", Voter: true } ] }
-    facts: { settings consul agent: { values: { data_dir: /var/lib/consul } } }
+    facts: { settings consul agent: { values: { server: true, data_dir: /var/lib/consul } } }
     commands:
       "case *": { exit: 1 }
       "consul kv put refloat/canary/*": {}
@@ -144,3 +144,11 @@ cases:
     params: { data_is_useless: true }
     world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { "*consul snapshot restore *": { exit: 1 } } } }
     expect: { outcome: failed, step: restore, undone: [ start, put-aside, stop ] }
+
+  - name: a client agent in the group is left alone
+    params: { data_is_useless: true }
+    world:
+      consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": { json: "" } } }
+      consul-3:
+        http: { "http://127.0.0.1:8500/v1/agent/self": { json: { Config: { Datacenter: dc1 }, Member: { Addr: 10.66.0.13, Tags: { role: node } } } } }
+    expect: { outcome: refused, step: may-change, message: a client agent }

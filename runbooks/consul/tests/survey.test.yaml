@@ -458,9 +458,14 @@ cases:
     world: { consul-4: *dc2 }
     expect: { outputs: { servers: [ consul-4 ] } }
 
+  - name: another datacenter of the group has no leader
+    inventory: *four
+    world: { consul-4: { <<: [ *dc2, *stopped ] } }
+    expect: { outputs: { state: unknown, returning: [], causes: { other_cluster: "consul-4 *datacenter=dc2*" } } }
+
   - name: a read replica needs no vote
     world:
-      consul_servers:
+      consul_servers: &two-vote
         commands:
           raft.sh:
             stdout: |
@@ -470,6 +475,43 @@ cases:
                 { "voter": false, "id": "id-3", "address": "10.66.0.13:8300" } ] }
       consul-3: { facts: { settings consul agent: { values: { observer: true } } } }
     expect: { outputs: { state: healthy, joining: [] } }
+
+  - name: the standby of a redundancy zone needs no vote
+    world:
+      consul_servers: *two-vote
+      "consul-[2:3]": &zoned { facts: { settings consul agent: { values: { zone_tag: zone, zone: b } } } }
+    expect: { outputs: { state: healthy, joining: [] } }
+
+  - name: the only server of a redundancy zone needs a vote
+    world: { consul_servers: *two-vote, consul-3: *zoned }
+    expect: { outputs: { state: degraded, joining: [ consul-3 ] } }
+
+  - name: a log that cannot be read has a way on after the leader has removed its server
+    world:
+      "consul-[1:2]": { commands: { raft.sh: *recovered } }
+      consul-3: { <<: *stopped, facts: *unknown }
+    expect: { outputs: { useless: [], causes: { unread: "*input/output error*failed-server-rejoin*discard_data=true*" } } }
+
+  - name: the disk of a follower hangs
+    world:
+      consul-3: &stuck
+        commands:
+          "for _ in *": {}
+          raft.sh:
+            stdout: |
+              { "from": "api", "term": 2, "index": 19, "leader": "10.66.0.11:8300", "servers": [
+                { "voter": true, "id": "id-1", "address": "10.66.0.11:8300" },
+                { "voter": true, "id": "id-2", "address": "10.66.0.12:8300" },
+                { "voter": true, "id": "id-3", "address": "10.66.0.13:8300" } ] }
+    expect: { outputs: { state: degraded, causes: { requests_hang: "The Raft log of consul-3 is behind*" } } }
+
+  - name: the disks of both followers hang
+    world: { "consul-[2:3]": *stuck }
+    expect: { outputs: { state: outage, force: false } }
+
+  - name: a file system has become read-only
+    world: { consul-3: { facts: { volume *: { writable: false } } } }
+    expect: { outputs: { state: degraded, causes: { file_access: "*consul-3*" } } }
 
   # failed starts
   - name: root owns the snapshots
