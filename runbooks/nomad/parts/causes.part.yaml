@@ -1,6 +1,8 @@
 part: nomad/causes
 description: The sentences of nomad/survey.
-needs: { parts: [ nomad/look ], targets: [ foreign, unclear, denied, unplaced, wedged, locked_out ] }
+needs:
+  parts: [ nomad/look, raft/causes ]
+  targets: [ foreign, unclear, denied, unplaced, wedged, locked_out, elsewhere ]
 
 steps:
   - id: causes
@@ -22,10 +24,10 @@ steps:
           {{#each targets.unclear}}The settings of {{name}} cannot all be read: {{outputs.server.settings_error ?? ""}}.
           {{/each}}If that is a mistake, correct it before Nomad starts again.
       - code: crash
-        when: [ not empty(outputs.raft.causes.crash), outputs.raft.leads ]
+        when: not empty(outputs.raft.causes.crash)
         message: >-
-          Nomad ends with an error on {{join(outputs.raft.causes.crash)}}. Correct what its log names, and start it. If
-          it names damaged data, run nomad/rejoin with discard_data=true.
+          {{outputs.raft-causes.crash}}{{#if outputs.raft.leads}} If it names damaged data, run nomad/rejoin with
+          discard_data=true.{{/if}}
       - code: not_installed
         when: not empty(outputs.raft.causes.not_installed)
         message: >-
@@ -42,7 +44,7 @@ steps:
           Nomad refuses NOMAD_TOKEN. Export a management token. If all servers have lost their data, the tokens are gone
           too: bootstrap ACLs, and restore a snapshot.
       - code: token
-        when: [ empty(params.token), targets.up.any(h => h.outputs.server.acls) ]
+        when: [ empty(params.token), targets.up.any(h => h.outputs.server.acls and h.name not in targets.outsiders) ]
         message: Nomad has ACLs on. Export a management token as NOMAD_TOKEN.
       - code: bootstraps
         when: not empty(outputs.raft.causes?.bootstraps)
@@ -59,7 +61,20 @@ steps:
         when: not empty(targets.locked_out)
         message: Nomad cannot decrypt its keyring, which Vault wraps. Unseal or recover Vault first.
       - code: requests_fail
-        when: targets.up.any(h => h.outputs.faults.request == "keyring")
+        when: targets.copies.any(h => h.outputs.faults.request == "keyring")
         message: >-
           Nomad cannot decrypt its keyring, so variables and workload identities fail. Repair the service that its
           `keyring` block names, or put the files of server/keystore back.
+      - code: requests_fail
+        when: not empty(targets.walled)
+        message: >-
+          No other server reaches the API at {{join(targets.walled.map(h => h.outputs.server.api_place))}}, so clients
+          may not either. Repair the firewall; if it is meant so, set `nomad_addr` in the inventory.
+      - code: requests_fail
+        when: not empty(outputs.raft.causes.requests_fail)
+        message: "{{outputs.raft-causes.requests_fail}}"
+      - code: other_cluster
+        when: not empty(targets.elsewhere)
+        message: >-
+          {{join(targets.elsewhere)}} knows no leader, and is of another region. To look at that one, name its servers
+          with `-p servers=`.

@@ -27,7 +27,7 @@ steps:
   - id: server
     title: Read the settings of the servers
     hosts: servers
-    use: { runbook: nomad/server, params: { table: false } }
+    use: { runbook: nomad/server, params: { table: false, mixed: true } }
 
   - id: reachable
     pick:
@@ -169,8 +169,20 @@ steps:
             - >-
               {{targets.up.filter(h => h.outputs.faults.request != "ok" or outputs.faults.request != "ok")
               .map(h => h.outputs.server.serf_address).join(" ")}}
+            - '{{targets.up.map(h => h.outputs.server.api_place ?? "").join(" ")}}'
         parse: json
         timeout: 1m
+
+  - id: barred
+    pick:
+      served: { from: up, where: [ outputs.faults.request == "ok", empty(outputs.server.other_region) ], at_least: 0 }
+      walled:                  # no other server reaches its API
+        from: served
+        where: >-
+          unique(targets.served.filter(h => h.name != host.name).map(h => outputs.server.api_place
+          in union(h.outputs.reach.ports.silent, h.outputs.reach.ports?.refused ?? []))) == [true]
+        at_least: 0
+      stuck: { from: up, where: [ outputs.faults.request == "disk", empty(outputs.server.other_region) ], at_least: 0 }
 
   - id: each
     hosts: servers
@@ -190,7 +202,8 @@ steps:
             {{"silent" if host.name in targets.silent else "running" if outputs.peer.answers
             else "hung" if outputs.server.running and outputs.ended.last?.failed != true else "stopped"}}
           role: >-
-            {{"outsider" if outputs.server.is_client and outputs.server.raft_log?.state == "empty"
+            {{"outsider" if outputs.server.other_region != null
+            or outputs.server.is_client and outputs.server.raft_log?.state == "empty"
             and targets.up.all(h => outputs.server.rpc_address not in h.outputs.peer.addresses)
             else "observer" if outputs.server.is_observer else "server"}}
           id: "{{outputs.server.node_id}}"
@@ -200,16 +213,19 @@ steps:
             {{null if host.name in targets.silent or outputs.server.unmounted != null
             else outputs.server.raft_log if outputs.faults.damage != null else outputs.see.raft}}
           obstacle: "{{outputs.obstacle.first[0] if host.name in targets.up else null}}"
-          why: "{{outputs.obstacle.first[1] if host.name in targets.up and not outputs.server.is_client else null}}"
+          why: >-
+            {{concat("of region ", outputs.server.other_region) if outputs.server.other_region != null
+            else outputs.obstacle.first[1] if host.name in targets.up and not outputs.server.is_client else null}}
           full: "{{host.name in targets.up and outputs.see.volume.full == true}}"
           ports:
             not_down: "{{outputs.reach.ports.not_down if host.name in targets.up else null}}"
             refused: "{{outputs.reach.ports?.refused if host.name in targets.up else null}}"
             silent: "{{outputs.links.missed}}"
-          serves: >-           # no write ends while the disk of the leader hangs
-            {{null if host.name in targets.silent
-            else "hung" if outputs.faults.request in ["hung", "disk"] or targets.up.any(h =>
-            h.outputs.faults.request == "disk" and h.outputs.server.rpc_address == outputs.peer.leader)
+          serves: >-           # no write ends while the disk of the leader hangs, or those of too many voters do
+            {{null if host.name in targets.silent or host.name in targets.walled
+            else "hung" if outputs.faults.request in ["hung", "disk"]
+            or targets.stuck.any(h => h.outputs.server.rpc_address == outputs.peer.leader)
+            or not empty(targets.stuck) and len(targets.served) < majority(outputs.peer.voters)
             else "ok" if outputs.faults.request == "ok"
             else "refused" if outputs.faults.request != "" or outputs.server.expired != null else null}}
 
@@ -240,3 +256,21 @@ steps:
       alive: { from: silent, where: host.name in outputs.raft.are.alive, at_least: 0 }   # all but SSH
       cut: { from: up, where: host.name in outputs.raft.are.cut, at_least: 0 }
       ahead: { from: up, where: host.name in outputs.raft.are.ahead, at_least: 0 }
+      split: { from: up, where: host.name in outputs.raft.causes.two_histories, at_least: 0 }
+      hub: { from: "up:!outsiders:!cut", highest: 1 if host.name in targets.best else 0, at_least: 0 }
+
+  - id: in-raft
+    hosts: servers
+    run_on: controller
+    steps:
+      - id: in
+        set:                   # Raft knows a server by its ID, whatever its address is now
+          entry: >-
+            {{null if host.name not in targets.members
+            else outputs.raft.members.find(s => s.id == outputs.server.node_id)
+            ?? outputs.raft.members.find(s => s.address == outputs.server.rpc_address)}}
+
+  - id: rest
+    set:
+      majority: "{{outputs.raft.majority}}"
+      unlisted: "{{union(outputs.raft.gone.map(s => s.address), outputs.raft.causes.unlisted)}}"

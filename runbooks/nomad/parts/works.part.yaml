@@ -96,18 +96,13 @@ steps:
     retry: { attempts: 5, delay: 2s }
     http: { api: nomad, path: /v1/var/refloat/canary, method: DELETE, idempotent: true }
 
-  - id: after
+  - id: settled
+    hosts: "awaited[0]"
+    wait: { within: 1m, until: { http: *raft, parse: json, that: result.body.Servers.any(s => s.Leader) } }
+
+  - id: cluster
     title: Count the voters
     hosts: "awaited[0]"
-    steps:
-      - id: settled
-        wait:
-          within: 1m
-          until:
-            http: *raft
-            parse: json
-            that: result.body.Servers.any(s => s.Leader)
-      - id: cluster
-        gather:
-          leader: { http: *raft, parse: json, value: "result.body.Servers.find(s => s.Leader)?.Node" }
-          voters: { http: *raft, parse: json, value: result.body.Servers.filter(s => s.Voter).map(s => s.Node) }
+    gather:
+      leader: { http: *raft, parse: json, value: "result.body.Servers.find(s => s.Leader)?.Node" }
+      voters: { http: *raft, parse: json, value: result.body.Servers.filter(s => s.Voter).map(s => s.Node) }

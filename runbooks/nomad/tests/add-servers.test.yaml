@@ -83,7 +83,7 @@ cases:
           settings *:
             launch: { running: false, supervisor: systemd }
             values: { server: true, server_dir: /d, region: us }
-    expect: { outcome: refused, step: server/one-region, changed: [] }
+    expect: { outcome: refused, step: can-start, changed: [] }
 
   - name: it is no server
     world:

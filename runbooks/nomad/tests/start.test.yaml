@@ -217,7 +217,7 @@ cases:
                     { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
                     { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" },
                     { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
-    expect: { outcome: ok, changed: [ pause, wake, rest, start ], skipped: [ accept-loss ] }
+    expect: { outcome: ok, changed: [ pause, wake, sleep, start ], skipped: [ accept-loss ] }
 
   - name: the server does not tell its last entry, and all is as before
     world:

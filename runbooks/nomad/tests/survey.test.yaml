@@ -418,3 +418,49 @@ cases:
     world:
       nomad-3: { commands: *quiet, facts: { settings *: *stopped, raft_log *: { term: 1, index: 25, servers: *servers } } }
     expect: { outcome: ok, outputs: { to_start: [ nomad-3 ], start_loses: "*nomad-3*" } }
+
+  - name: the disks of both followers hang
+    world:
+      "nomad-[2:3]": { commands: { serves.sh *: { stdout: disk it has waited for its disk } } }
+    expect: { outcome: ok, outputs: { state: outage, force: false } }
+
+  - name: a firewall drops the port of the API
+    world:
+      nomad_servers: { commands: { reach.sh *: { stdout: '{ "silent": [ "10.0.0.3:4646" ], "not_down": [] }' } } }
+    expect: { outcome: ok, outputs: { state: unknown, returning: [], causes: { requests_fail: "*10.0.0.3:4646*" } } }
+
+  - name: a server of another region is left out
+    inventory: *four
+    world:
+      nomad-4:
+        commands: &us { cat /d/node-id *: { stdout: id-4 } }
+        facts:
+          settings *:
+            launch: { running: true, supervisor: systemd }
+            values: &us-values { server: true, server_dir: /d, region: us, gossip: "10.0.0.4" }
+    expect: { outcome: ok, outputs: { state: healthy, hosts: [ {}, {}, {}, { why: of region us } ] } }
+
+  - name: a server of another region is neither started nor fenced
+    inventory: *four
+    world:
+      nomad-4:
+        commands: { <<: [ *us, *quiet ] }
+        facts: { settings *: { launch: { supervisor: systemd }, values: *us-values } }
+      "nomad-[1:2]": { unreachable: true }
+      nomad-3: { commands: *quiet, facts: { settings *: *stopped } }
+    expect:
+      outcome: ok
+      outputs: { to_start: [], lost: [ nomad-1, nomad-2 ], causes: { other_cluster: "nomad-4 *" } }
+
+  - name: no server starts, and the error is named without a leader too
+    world:
+      nomad_servers:
+        commands: { <<: *quiet, last=*: { stdout: "900" } }
+        facts: { last_exit *: { failed: true, reason: Invalid encryption key, age_seconds: 1 } }
+      nomad-3: { facts: { settings *: *stopped } }
+    expect: { outcome: ok, outputs: { state: outage, causes: { crash: "*nomad-3*" } } }
+
+  - name: requests that fail are named, also if the keyring is not the reason
+    world:
+      nomad_servers: { commands: { serves.sh *: { stdout: refused rpc error } } }
+    expect: { outcome: ok, outputs: { state: outage, causes: { requests_fail: "*nomad-1*" } } }
