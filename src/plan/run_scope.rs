@@ -314,10 +314,12 @@ impl RunScope {
         });
     }
 
-    /// Takes back [`RunScope::lose`].
+    /// Takes back [`RunScope::lose`]. The host's outputs are then null, and never those of another host.
     pub fn regain(&self, step: &str, host: &str) {
         self.learn(step, |results| {
-            results.lost.remove(host);
+            if results.lost.remove(host).is_some() {
+                results.outputs.entry(host.to_owned()).or_default();
+            }
         });
     }
 
