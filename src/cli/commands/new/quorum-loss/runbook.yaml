@@ -24,24 +24,32 @@ rehearse:                      # for the nightly check: as if the last two were 
 
 defaults:
   sudo: true
-  env: { RAFT_PROCESS: "{{vars.process}}", RAFT_DIR: "{{vars.data_dir}}/raft" }
+  env: { RAFT_PROCESS: "{{vars.process}}" }
 
 steps:
   - id: reach
     pick:
       up: { from: servers, reachable: true }
+      fenceable: { from: lost, reachable: true, at_least: 0 }
 
-  - id: own
-    title: Read the ID of each server
+  - id: see
+    title: Read each server
     hosts: up
-    gather:
+    gather: &readings
       node_id: { read: "{{vars.data_dir}}/node-id", optional: true }
-      has_data: { path: "{{vars.data_dir}}/raft", value: result.exists, optional: true }
+      log: { raft_log: "{{vars.data_dir}}/raft", value: known(result) }
+      runs: { command: { script: agents.sh }, parse: json, value: not empty(result.value) }
+      leader:                  # ask your service for its leader's Raft address: "" if it has none, null if it is silent
+        http: &leader "http://127.0.0.1:{{vars.api_port}}/v1/status/leader"
+        parse: json
+        value: known(result.body)
+      service: { service: "{{vars.service}}", value: result.state, optional: true }
+      data_kib: { command: "du -sk {{vars.data_dir}}/ | cut -f1 | grep . || echo 0", parse: int }
 
   - id: describe
-    title: What the parts need to know of each server
+    title: Describe each server for the parts
     hosts: servers
-    run_on: controller         # also of those that cannot be reached
+    run_on: controller         # also those that cannot be reached
     steps:
       - id: server
         set:
@@ -49,33 +57,47 @@ steps:
           user: "{{vars.service_user}}"
           data_dir: "{{vars.data_dir}}"
           raft_dir: "{{vars.data_dir}}/raft"
-          node_id: "{{outputs.own.node_id}}"
+          node_id: "{{outputs.see.node_id if host.name in targets.up else null}}"
           rpc_address: "{{host.address}}:{{vars.raft_port}}"
           own_rpc_address: "{{null}}"   # the address in its own settings: with it, a lone survivor may have moved
-          has_data: "{{outputs.own.has_data}}"
           cluster: @service@
+      - { id: peer, set: { id: "{{outputs.server.node_id}}" } }   # its ID in peers.json
+      - id: reading
+        set:
+          name: "{{host.name}}"
+          state: >-
+            {{"silent" if host.name not in targets.up else "running" if outputs.see.leader != null
+            else "hung" if outputs.see.runs else "stopped"}}
+          id: "{{outputs.server.node_id}}"
+          address: "{{outputs.server.rpc_address}}"
+          leader: "{{outputs.see.leader}}"
+          log: "{{outputs.see.log}}"
+          obstacle: '{{"interrupted" if host.name in targets.up and outputs.see.log?.pending == true else null}}'
 
   - id: about                  # for their messages: name your runbooks that start servers and add them again
     set: { product: @service@, start: @area@/start -p stopped, rejoin: @area@/rejoin, to_compare: "" }
 
-  - include: raft/read-copies        # read each server's Raft state from its disk
-  - include: raft/compare-copies     # pick the survivor with the newest data
+  - id: quorum
+    title: Compare the servers
+    quorum:
+      servers: "{{targets.servers.map(h => h.outputs.reading)}}"
+      lost: "{{targets.lost.map(h => h.name)}}"
 
-  # The outage. Ask your service for its leader here.
+  # The outage. Later steps ask it again.
   - id: lost-quorum
     title: Is there no leader?
     symptom:
       every:
         hosts: [ survivors, fenceable ]
-        http: &leader "http://127.0.0.1:{{vars.api_port}}/v1/status/leader"
+        http: *leader
         parse: json
         optional: true         # a server that is down knows no leader
         that: empty(result.body)
       message: there is still a leader
 
-  - include: raft/minority           # are the survivors too few to elect one?
-  - include: raft/safe-to-force      # does peers.json fit the Raft configuration, and is the newest data kept?
-  - include: raft/confirm-loss       # say what may be lost, and ask
+  - include: raft/must-force         # are the survivors too few to elect one?
+  - include: raft/may-force          # does peers.json fit the Raft configuration, and is the newest data kept?
+  - include: raft/agree-to-force     # say what may be lost, and ask
   - include: raft/fence-now          # stop the lost servers for good: two clusters would both take writes
 
   - id: fence
@@ -83,11 +105,29 @@ steps:
     hosts: "lost:!fenceable"
     reach: later               # a duty until then
     steps:
-      - id: keeps-quorum
+      - { id: returned, gather: *readings }
+      - { id: kept, run_on: newest, gather: *readings }
+      - id: now
+        title: Compare it with the cluster
+        quorum:
+          lost: [ "{{host.name}}" ]
+          recovered_at: "{{targets.newest.one.outputs.see.log}}"
+          servers:
+            - name: "{{targets.newest.one.name}}"
+              state: '{{"stopped" if outputs.kept.leader == null else "running"}}'
+              address: "{{targets.newest.one.outputs.server.rpc_address}}"
+              leader: "{{outputs.kept.leader}}"
+              log: "{{outputs.kept.log}}"
+            - name: "{{host.name}}"
+              state: '{{"stopped" if outputs.returned.leader == null else "running"}}'
+              address: "{{outputs.server.rpc_address}}"
+              leader: "{{outputs.returned.leader}}"
+              log: "{{outputs.returned.log}}"
+      - id: has-no-vote
         require:
-          every: { hosts: newest, http: *leader, parse: json, that: not empty(result.body) }
-          message: the survivors have no leader, so this server may have the best copy; recover the cluster first
-      - include: raft/not-needed
+          that: not empty(outputs.now.members) and host.name not in outputs.now.are.voters
+          message: it may vote again, so stopping it could cost the quorum; remove it from the Raft configuration first
+      - include: raft/may-fence
       - id: back
         set: { installed: "{{true}}", service: "{{vars.service}}", raft_dir: "{{vars.data_dir}}/raft" }
       - include: raft/fence-late

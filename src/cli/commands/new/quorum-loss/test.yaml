@@ -10,13 +10,15 @@ world:                         # what the hosts are like, and what changes after
     services: { @service@: running }
     files: { /var/lib/@service@/raft/raft.db: log }
     http: { "http://127.0.0.1:8500/v1/status/leader": { json: "" } }
+    facts:
+      raft_log *:
+        term: 2
+        index: 12
+        servers: &three
+          - { voter: true, id: one, address: "10.0.0.1:8300" }
+          - { voter: true, id: two, address: "10.0.0.2:8300" }
+          - { voter: true, id: three, address: "10.0.0.3:8300" }
     commands:
-      raft.sh:
-        stdout: |
-          { "term": 2, "index": 12, "leader": "", "servers": [
-            { "voter": true, "id": "one", "address": "10.0.0.1:8300" },
-            { "voter": true, "id": "two", "address": "10.0.0.2:8300" },
-            { "voter": true, "id": "three", "address": "10.0.0.3:8300" } ] }
       agents.sh: { stdout: "[]" }
       "du -sk *": { stdout: "120" }
   @host@-1:
@@ -41,7 +43,11 @@ cases:
 
   - name: a lost server has newer data
     world:
-      @host@-2: { unreachable: false, commands: { raft.sh: { stdout: '{ "term": 2, "index": 13, "servers": [] }' } } }
+      @host@-2: { unreachable: false, facts: { raft_log *: { term: 2, index: 13, servers: *three } } }
+    expect: { outcome: refused, step: keeps-newest, unchanged: [ @host@-1, @host@-2 ] }
+
+  - name: the log of a lost server cannot be read
+    world: { @host@-2: { unreachable: false, facts: { raft_log *: { error: permission denied } } } }
     expect: { outcome: refused, step: keeps-newest, unchanged: [ @host@-1, @host@-2 ] }
 
   - name: there is a leader
