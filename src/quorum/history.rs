@@ -31,7 +31,9 @@ pub(super) fn fit(copy: &Reading, kept: &Reading) -> Fit {
     // a forced quorum leaves the old majority unknown to the new cluster
     let was_left_out = has_majority_apart(copy, kept);
     let was_forced = copy.is_read() && (has_majority_apart(kept, copy) || is_alone(copy) && !is_alone(kept));
-    let has_lost_commits = own.term < ours.term && copy.log.applied > Some(ours.index);
+    // the copy has committed an entry where the kept one has that of a later term
+    let has_lost_commits =
+        kept.log.terms.iter().chain([&ours]).any(|it| own.term < it.term && copy.log.applied >= Some(it.index));
     if differ(copy, kept) || was_forced || has_lost_commits || was_left_out && (own > ours || own.index > ours.index) {
         Fit::Forked
     } else if own > ours {

@@ -114,6 +114,8 @@ pub struct Log {
     pub index: Option<u64>,
     /// An index that is known to be committed.
     pub applied: Option<u64>,
+    /// The first entries of its last terms, as far as they are known.
+    pub terms: Vec<Position>,
     /// Its latest configuration.
     pub servers: Vec<Member>,
 }

@@ -231,6 +231,7 @@ steps:
             term: "{{outputs.see.disk?.term}}"
             index: "{{outputs.see.disk?.index}}"
             applied: "{{outputs.see.disk?.commit}}"
+            terms: "{{outputs.see.disk?.terms}}"
             servers: "{{outputs.config.server ?? []}}"
           marks: "{{merge(outputs.history.marks, outputs.ports.hashes ?? outputs.history.marks)}}"
           full: >-             # a host that must join needs room for a WAL

@@ -2,6 +2,8 @@
 
 use std::fmt::Write as _;
 
+use serde::Serialize;
+
 use super::members::{ADD_LEARNER, Attributes, Change, REMOVE};
 use super::record::{self, CHAIN, ENTRY, METADATA, Record, SNAPSHOT, STATE};
 use crate::facts::{Fault, Unread};
@@ -13,9 +15,12 @@ pub(super) const CHANGE: u64 = 1;
 /// The most bytes of changes to the members that are kept.
 const MAX_CHANGES: usize = 1 << 20;
 
+/// The most terms whose first entries are kept.
+const MAX_TERMS: usize = 64;
+
 /// A place in the log. Raft compares the term first.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Point {
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub struct Point {
     pub term: u64,
     pub index: u64,
 }
@@ -28,6 +33,8 @@ pub(super) struct Log {
     /// The IDs of the member and its cluster.
     pub ids: Option<[u64; 2]>,
     entry: Point,
+    /// The first entry that was read of each of the last terms.
+    pub terms: Vec<Point>,
     /// The term that the member is in.
     pub term: u64,
     pub commit: u64,
@@ -129,6 +136,11 @@ impl Log {
         self.mark.take_if(|(at, _)| *at >= index);
         self.pending = if self.pending.index >= index { Point::default() } else { self.pending };
         self.entry = Point { term, index };
+        self.terms.truncate(self.terms.partition_point(|first| first.index < index));
+        if self.terms.last().is_none_or(|first| first.term != term) {
+            self.terms.push(self.entry);
+            self.terms.drain(..self.terms.len().saturating_sub(MAX_TERMS));
+        }
         match kind {
             NORMAL if self.mark.is_none() && !data.is_empty() => self.mark = Some((index, hex(data))),
             NORMAL => {}

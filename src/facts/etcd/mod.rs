@@ -17,6 +17,7 @@ use serde::Serialize;
 use super::disk::Disk;
 use super::{Fault, LogState};
 use folder::Folder;
+pub use log::Point;
 pub use members::Member;
 pub use takeover::Takeover;
 
@@ -38,6 +39,8 @@ pub struct EtcdLog {
     /// The term of the last entry.
     pub term: Option<u64>,
     pub index: Option<u64>,
+    /// The first entry that was read of each of the last terms.
+    pub terms: Vec<Point>,
     /// The last index that is known to be committed.
     pub commit: Option<u64>,
     /// The first bytes of an early entry, in hex. They tell two histories with one cluster ID apart.
@@ -110,7 +113,7 @@ fn describe(folder: &Folder) -> EtcdLog {
         Err(Fault::Damaged(how)) => (LogState::Damaged, None, Some(how)),
     };
     let last = match state {
-        LogState::Empty => Some(log::Point::default()),
+        LogState::Empty => Some(Point::default()),
         _ => (verdict::whole_log(folder).is_ok() && verdict::has_entries(folder)).then(|| log.last()),
     };
     // With an error, a part of the log must not pass for all of it.
@@ -122,6 +125,7 @@ fn describe(folder: &Folder) -> EtcdLog {
         member: log.ids.map(|[member, _]| format!("{member:x}")),
         term: last.map(|last| last.term),
         index: last.map(|last| last.index),
+        terms: if state == LogState::Read { log.terms.clone() } else { Vec::new() },
         commit: known.then_some(log.commit),
         mark: log.mark.clone().map(|(_, mark)| mark),
         mark_at: log.mark.as_ref().map(|(index, _)| *index).filter(|index| *index <= log.commit),

@@ -89,6 +89,18 @@ fn a_chosen_start_makes_no_second_leader() {
 }
 
 #[test]
+fn outgrown_commits_are_newer_data() {
+    let mut ours = log(4, 109, &["a", "b", "c"]);
+    ours["terms"] = json!([{ "term": 2, "index": 4 }, { "term": 3, "index": 80 }, { "term": 4, "index": 100 }]);
+    let newer = |applied: u64| {
+        let mut old = stopped("c", 2, 91);
+        old["log"]["applied"] = applied.into();
+        advice(&[led("a", "a", "ok", &ours), led("b", "a", "ok", &ours), old])["causes"]["newer_data"].take()
+    };
+    assert_eq!([newer(79), newer(80)], [json!([]), json!(["c"])]);
+}
+
+#[test]
 fn hanging_requests_are_an_outage() {
     let state = |serves| advice(&["a", "b", "c"].map(|it| led(it, "a", serves, &log(2, 5, &["a", "b", "c"]))));
     assert_eq!([&state("ok")["state"], &state("hung")["state"]], ["healthy", "outage"]);

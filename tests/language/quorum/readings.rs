@@ -43,6 +43,7 @@ fn told(log: Log, kind: Kind) -> quorum::Log {
         term: Some(log.term),
         index: Some(log.index),
         applied,
+        terms: Vec::new(),
         servers: members(log.config),
     }
 }

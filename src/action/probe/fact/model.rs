@@ -84,6 +84,7 @@ pub const FACTS: &[(&str, &[&str])] = &[
             "member",
             "term",
             "index",
+            "terms",
             "commit",
             "mark",
             "mark_at",

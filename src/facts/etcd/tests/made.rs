@@ -63,6 +63,7 @@ fn a_new_leader_replaces_entries() {
     (writer.term, writer.index) = (3, 1);
     let log = writer.entry(0, b"n").put(1, 9).look();
     assert_eq!((last(&log), members(&log).len(), log.mark.as_deref()), ((3, 3), 1, Some("6e")));
+    assert_eq!(log.terms.iter().map(|first| (first.term, first.index)).collect::<Vec<_>>(), [(1, 1), (3, 2)]);
 }
 
 #[test]
