@@ -129,6 +129,19 @@ steps:
       to_head: "{{(outputs.head.server?.addresses ?? []).any(a => a in outputs.server.upstream)}}"
       to_standby: "{{targets.standbys.any(h => h.outputs.server.addresses.any(a => a in outputs.server.upstream))}}"
 
+  - id: kept
+    title: Does the primary still have the last record of each standby?
+    hosts: standbys
+    run_on: head
+    when: outputs.fork.same_timeline and outputs.server.mark != ""
+    env: { LAUNCH: "{{outputs.head.server.launch}}", PG_SERVICE: "{{outputs.head.server.unit}}", PG_PORT: "" }
+    gather:
+      mark:
+        command:
+          script: postgres.sh
+          args: [ mark, "{{outputs.server.last_record}}", "{{outputs.server.timeline}}" ]
+        timeout: 1m
+
   - id: place
     title: Who can follow the primary?
     pick:
@@ -137,13 +150,19 @@ steps:
         from: others
         where: host.name in outputs.head.lacks and outputs.server.role != "fenced"
         at_least: 0
+      forgotten:               # the primary went back in time, and has written past it
+        from: others
+        where:
+          - outputs.server.last_record <= outputs.head.server.last_record
+          - outputs.kept.mark not in [null, "", outputs.server.mark]
+        at_least: 0
       ahead:                   # it may have the true history
         from: others
         where: >-
           outputs.server.timeline > outputs.head.server.timeline and host.name not in targets.stray
           or host.name in targets.rivals
           and (outputs.server.timeline >= outputs.head.server.timeline or targets.head.one.name in targets.stray)
-          or outputs.fork.same_timeline and outputs.server.role == "primary"
+          or outputs.fork.same_timeline and outputs.server.role == "primary" or host.name in targets.forgotten
           or outputs.fork.same_timeline and outputs.server.role == "standby"
           and outputs.server.last_record > outputs.head.server.last_record
           and not (outputs.server.streaming and outputs.head.server.running)

@@ -8,106 +8,101 @@ steps:
       up: { from: postgres, reachable: true, at_least: 0 }
       silent: { from: postgres, reachable: false, at_least: 0 }
 
-  - id: unit
-    title: How does a unit start PostgreSQL?
-    hosts: postgres
-    when: host.name in targets.up
-    gather:
-      launch:                  # for postgres.sh: UNIT|PROGRAM|FOLDER|SETTINGS|USER|PORT|PGPORT|ERROR
-        settings:
-          service: '{{vars.pg_service ?? ""}}'
-          program: [ postgres, postmaster, pg_ctl ]
-          next_start: true
-          paths: { folder: [ -D, --pgdata, $PGDATA ], file: [ -c config_file, --config_file, --config-file ] }
-          keys: { port: [ -p, -c port, --port ], pgport: $PGPORT, options: -o }   # pg_ctl passes -o on
-        value: >-
-          concat("|||||||", result.error) if result.error != null
-          else "|||||||several units start PostgreSQL: set pg_service"
-          if vars.pg_service == null and not empty(result.launch.others)
-          else [result.launch.service, result.launch.program, result.values.folder,
-          result.values.file ?? (result.values.options ?? "").split(" ")
-          .filter(word => word.matches("config[_-]file=/")).map(word => word.split("=")[-1]).last(),
-          result.launch.user, result.values.port if (result.values.port ?? "").matches("^[0-9]+$") else "",
-          result.values.pgport].map(field => field ?? "").join("|")
-
-  - id: see
+  - id: each
     title: Read the servers
     hosts: postgres
     when: host.name in targets.up
-    env: { LAUNCH: '{{outputs.unit.launch ?? ""}}' }
-    gather:
-      it: &read { command: { script: postgres.sh, args: [ read ] }, parse: json, timeout: 1m }
+    steps:
+      - id: unit
+        title: How does a unit start PostgreSQL?
+        gather:
+          launch:                  # for postgres.sh: UNIT|PROGRAM|FOLDER|SETTINGS|USER|PORT|PGPORT|ERROR
+            settings:
+              service: '{{vars.pg_service ?? ""}}'
+              program: [ postgres, postmaster, pg_ctl ]
+              next_start: true
+              paths: { folder: [ -D, --pgdata, $PGDATA ], file: [ -c config_file, --config_file, --config-file ] }
+              keys: { port: [ -p, -c port, --port ], pgport: $PGPORT, options: -o }   # pg_ctl passes -o on
+            value: >-
+              concat("|||||||", result.error) if result.error != null
+              else "|||||||several units start PostgreSQL: set pg_service"
+              if vars.pg_service == null and not empty(result.launch.others)
+              else [result.launch.service, result.launch.program, result.values.folder,
+              result.values.file ?? (result.values.options ?? "").split(" ")
+              .filter(word => word.matches("config[_-]file=/")).map(word => word.split("=")[-1]).last(),
+              result.launch.user, result.values.port if (result.values.port ?? "").matches("^[0-9]+$") else "",
+              result.values.pgport].map(field => field ?? "").join("|")
 
-  - id: patroni
-    title: Where does Patroni keep the data?
-    hosts: postgres
-    when: outputs.see.it?.patroni != null
-    gather:
-      it:
-        settings:
-          program: patroni
-          default_files: [ "{{outputs.see.it.patroni}}" ]
-          paths: { data: postgresql.data_dir, settings: postgresql.config_dir, bin: postgresql.bin_dir, log: log.dir }
-          keys: { consul: consul.host }
-          lists: { etcd: [ etcd3.hosts, etcd3.host, etcd.hosts, etcd.host ] }
-        value: known(result)
+      - id: see
+        title: Read the server
+        env: { LAUNCH: '{{outputs.unit.launch ?? ""}}' }
+        gather:
+          it: &read { command: { script: postgres.sh, args: [ read ] }, parse: json, timeout: 1m }
 
-  - id: patroni-launch
-    hosts: postgres
-    when: outputs.patroni.it?.values?.data != null
-    set:
-      launch: >-
-        patroni:{{outputs.patroni.it.launch.service ?? "patroni"}}|{{#if outputs.patroni.it.values.bin
-        != null}}{{outputs.patroni.it.values.bin}}/postgres{{/if}}|{{outputs.patroni.it.values.data}}|{{
-        outputs.patroni.it.values.settings ?? outputs.patroni.it.values.data}}/postgresql.conf
+      - id: patroni
+        title: Where does Patroni keep the data?
+        when: outputs.see.it?.patroni != null
+        gather:
+          it:
+            settings:
+              program: patroni
+              default_files: [ "{{outputs.see.it.patroni}}" ]
+              paths:
+                { data: postgresql.data_dir, settings: postgresql.config_dir, bin: postgresql.bin_dir, log: log.dir }
+              keys: { consul: consul.host }
+              lists: { etcd: [ etcd3.hosts, etcd3.host, etcd.hosts, etcd.host ] }
+            value: known(result)
 
-  - id: see-patroni
-    title: Read the servers of Patroni
-    hosts: postgres
-    when: outputs.patroni-launch.launch != null
-    env: { LAUNCH: "{{outputs.patroni-launch.launch}}" }
-    gather: { it: *read }
+      - id: patroni-launch
+        when: outputs.patroni.it?.values?.data != null
+        set:
+          launch: >-
+            patroni:{{outputs.patroni.it.launch.service ?? "patroni"}}|{{#if outputs.patroni.it.values.bin
+            != null}}{{outputs.patroni.it.values.bin}}/postgres{{/if}}|{{outputs.patroni.it.values.data}}|{{
+            outputs.patroni.it.values.settings ?? outputs.patroni.it.values.data}}/postgresql.conf
 
-  - id: seen
-    hosts: postgres
-    when: host.name in targets.up
-    set: { it: "{{outputs.see-patroni.it ?? outputs.see.it}}" }
+      - id: see-patroni
+        title: Read the server of Patroni
+        when: outputs.patroni-launch.launch != null
+        env: { LAUNCH: "{{outputs.patroni-launch.launch}}" }
+        gather: { it: *read }
 
-  - id: disk
-    title: Is the data mounted and readable, with room?
-    hosts: postgres
-    when: outputs.seen.it?.data != null
-    gather:
-      it: { volume: { path: "{{outputs.seen.it.data}}", user: '{{outputs.seen.it?.user ?? "postgres"}}' } }
+      - id: seen
+        set: { it: "{{outputs.see-patroni.it ?? outputs.see.it}}" }
 
-  - id: served
-    title: Is its certificate valid?
-    hosts: postgres
-    when: outputs.seen.it?.certificate != null
-    gather:
-      expired: { certificate: "{{outputs.seen.it.certificate}}", value: known(result).expired == true }
+      - id: disk
+        title: Is the data mounted and readable, with room?
+        when: outputs.seen.it?.data != null
+        gather:
+          it: { volume: { path: "{{outputs.seen.it.data}}", user: '{{outputs.seen.it?.user ?? "postgres"}}' } }
 
-  - id: ended
-    title: Why is it stopped, or does not stream?
-    hosts: postgres
-    when:
-      - outputs.seen.it?.unit != null
-      - outputs.seen.it?.running != true or outputs.seen.it.role == "standby" and outputs.seen.it?.streaming == false
-    gather:
-      it:
-        last_exit: { service: "{{outputs.seen.it.unit}}", log: '{{vars.pg_log ?? outputs.seen.it?.log ?? ""}}' }
+      - id: served
+        title: Is its certificate valid?
+        when: outputs.seen.it?.certificate != null
+        gather:
+          expired: { certificate: "{{outputs.seen.it.certificate}}", value: known(result).expired == true }
 
-  - id: collected              # a start that fails early logs nothing there
-    title: What has logging_collector got?
-    hosts: postgres
-    when:
-      - outcomes.ended == "ok" and outputs.seen.it?.log_folder != null
-      - >-
-        outputs.seen.it?.running == true or outputs.ended.it.error != null or empty(outputs.ended.it.lines)
-        or outputs.ended.it.lines[-4:].any(line => line.contains("logging collector"))
-        and not outputs.ended.it.lines[-4:].any(line => line.contains("FATAL: "))
-    gather:
-      it: { last_exit: { service: "{{outputs.seen.it.unit}}", log: "{{outputs.seen.it.log_folder}}" } }
+      - id: ended
+        title: Why is it stopped, or does not stream?
+        when:
+          - outputs.seen.it?.unit != null
+          - >-
+            outputs.seen.it?.running != true
+            or outputs.seen.it.role == "standby" and outputs.seen.it?.streaming == false
+        gather:
+          it:
+            last_exit: { service: "{{outputs.seen.it.unit}}", log: '{{vars.pg_log ?? outputs.seen.it?.log ?? ""}}' }
+
+      - id: collected              # a start that fails early logs nothing there
+        title: What has logging_collector got?
+        when:
+          - outcomes.ended == "ok" and outputs.seen.it?.log_folder != null
+          - >-
+            outputs.seen.it?.running == true or outputs.ended.it.error != null or empty(outputs.ended.it.lines)
+            or outputs.ended.it.lines[-4:].any(line => line.contains("logging collector"))
+            and not outputs.ended.it.lines[-4:].any(line => line.contains("FATAL: "))
+        gather:
+          it: { last_exit: { service: "{{outputs.seen.it.unit}}", log: "{{outputs.seen.it.log_folder}}" } }
 
   - id: facts
     hosts: postgres
@@ -119,14 +114,14 @@ steps:
           exit: "{{known(outputs.collected.it ?? outputs.ended.it)}}"
       - id: doubt
         set:
-          unread: >-           # why the files of a stopped server may not be all that it has
-            {{"" if outputs.seen.it?.running == true
-            else concat(outputs.known.disk.unmounted, " is not mounted") if outputs.known.disk?.unmounted != null
+          unread: >-           # why its files may not be all that it has
+            {{concat(outputs.known.disk.unmounted, " is not mounted") if outputs.known.disk?.unmounted != null
             else concat(outputs.known.disk.broken_link, " is a link to nothing")
             if outputs.known.disk?.broken_link != null
             and (outputs.seen.it?.system == null or outputs.known.disk.broken_link.matches("/pg_wal$|/pg_tblspc/"))
             else outputs.seen.it?.unread
-            ?? (outputs.known.disk?.error if outputs.seen.it?.system == null else null) ?? ""}}
+            ?? (outputs.known.disk?.error if outputs.seen.it?.system == null or outputs.seen.it?.running == true
+            else null) ?? ""}}
           quoted: >-           # a standby that runs and does not stream has no exit, but an error
             {{(outputs.known.exit?.lines ?? []).filter(line => outputs.seen.it?.running == true
             and line.matches("FATAL: |forked off")
@@ -135,8 +130,10 @@ steps:
       - id: server
         set:
           # primary, standby, fenced, blank, damaged, absent or unknown
-          role: '{{"unknown" if outputs.doubt.unread != "" else outputs.seen.it?.role ?? "unknown"}}'
-          unread: "{{outputs.doubt.unread}}"                        # why a reachable copy is unknown
+          role: >-
+            {{"unknown" if outputs.doubt.unread != "" and outputs.seen.it?.running != true
+            else outputs.seen.it?.role ?? "unknown"}}
+          unread: "{{outputs.doubt.unread}}"                        # if it is stopped, its copy is unknown
           launch: '{{outputs.patroni-launch.launch ?? outputs.unit.launch ?? ""}}'   # LAUNCH for postgres.sh
           manager: '{{outputs.seen.it?.manager ?? ""}}'              # another program that is in charge
           hidden: >-                                                # that program may run another cluster than this
@@ -171,6 +168,7 @@ steps:
           last_record: "{{outputs.seen.it?.last_record ?? 0}}"
           last_commit: "{{outputs.seen.it?.last_commit ?? 0}}"
           committed: '{{outputs.seen.it?.committed ?? ""}}'          # the time of that commit in UTC, if it is known
+          mark: '{{outputs.seen.it?.mark ?? ""}}'                    # a checksum of the last record
           oldest: "{{outputs.seen.it?.oldest ?? 0}}"
           forks: "{{outputs.seen.it?.forks ?? []}}"                  # where each earlier timeline ends
           rewindable: "{{outputs.seen.it?.rewindable ?? false}}"

@@ -455,7 +455,7 @@ read_copy() {
   [ -n "$sound" ] || problem=$(unsound)
   text system "$(control 'Database system identifier')"
   plain timeline $timeline && plain last_record "$last" && plain last_commit "$commit" && plain oldest "$oldest"
-  text committed "$committed"
+  text committed "$committed" && text mark "$(do_mark "$last" $timeline)"
   plain forks "[$(grep -s '^[0-9]' "$data/pg_wal/$(printf %08X $timeline).history" | while read -r parent at _; do
     echo "{ \"timeline\": $parent, \"at\": $(number "$at") }"
   done | paste -s -d , -)]"
@@ -564,6 +564,16 @@ too_low() {
     wanted=$(control "${pair%:*} setting") own=$(in_force "${pair#*:}")
     [ "${own:-${wanted:-0}}" -ge "${wanted:-0}" ] || echo "${pair#*:} = $wanted"
   done
+}
+
+# A checksum of the header and the time of the record at POSITION on TIMELINE, `none` if none begins there, or nothing.
+do_mark() {
+  at=$(printf %X/%08X $(($1 >> 32)) $(($1 & 0xFFFFFFFF)))
+  said=$(as_owner env TZ=UTC "$bin/pg_waldump" -p "$data/pg_wal" -t "$2" -s "$at" -n 1 2>&1) || :
+  case $said in
+    *"lsn: $at,"*) echo "$said" | grep -oE '^rmgr: .*, prev [0-9A-F/]+|[0-9:.]+ UTC' | cksum | cut -d' ' -f1 ;;
+    *'first record is after'*) echo none ;;
+  esac
 }
 
 # Whether it runs as a primary.

@@ -776,3 +776,26 @@ cases:
   - name: a tablespace of the running primary is not mounted
     world: { db-1: { facts: { volume *: { unmounted: /srv/space } } } }
     expect: { outcome: ok, outputs: { state: degraded, primary: db-1, causes: { unmounted: "/srv/space *" } } }
+
+  - name: the volume of the running primary cannot be read
+    world: { db-1: { facts: { volume *: { error: no answer } } } }
+    expect: { outcome: ok, outputs: { state: degraded, primary: db-1, causes: { unread: "*db-1*no answer*" } } }
+
+  - name: the primary went back in time, and has written past a standby
+    world:
+      db-1: { commands: { postgres.sh mark 850 1: { stdout: none } } }
+      db-3: &marked
+        commands:
+          postgres.sh read:
+            stdout: >-
+              { "role": "standby", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 850,
+              "mark": "41", "standby_name": "s", "upstream": ["db-1"], "running": true, "answers": true }
+    expect:
+      outcome: ok
+      outputs: { state: degraded, to_point: null, to_rebuild: null, causes: { two_histories: "db-3 has WAL*" } }
+
+  - name: a standby whose last record the primary has is only behind
+    world:
+      db-1: { commands: { postgres.sh mark 850 1: { stdout: "41" } } }
+      db-3: *marked
+    expect: { outcome: ok, outputs: { to_point: db-3, causes: { two_histories: "" } } }
