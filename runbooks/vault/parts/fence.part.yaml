@@ -21,39 +21,34 @@ steps:
     reach: later               # a duty until then
     steps:
       - id: returned
-        title: Read its settings
-        gather:
-          it:
-            settings:
-              service: "{{outputs.server.service}}"
-              program: [ vault server, bao server ]
-              files: [ -config ]
-              default_files: [ /etc/vault.hcl, /etc/vault.d, /etc/openbao ]
-              keys:
-                node_id: [ $BAO_RAFT_NODE_ID, $VAULT_RAFT_NODE_ID, storage.raft.node_id, backend.raft.node_id ]
-                cluster_addr: [ $BAO_CLUSTER_ADDR, $VAULT_CLUSTER_ADDR, storage.raft.cluster_addr, cluster_addr ]
-              paths: { data_dir: [ $BAO_RAFT_PATH, $VAULT_RAFT_PATH, storage.raft.path, backend.raft.path ] }
-            value: known(result)
-
-      - id: known
-        set:
-          address: '{{last((outputs.returned.it.values.cluster_addr ?? "/").split("://")).replace("/", "")}}'
-          data_dir: >-
-            {{outputs.server.data_dir if outputs.server.data_dir_given
-            else outputs.returned.it.values.data_dir ?? outputs.server.data_dir}}
-
-      - id: its
-        title: Read its Raft data
-        gather:
-          log:
-            raft_log: { path: "{{outputs.known.data_dir}}/raft", state_file: "{{outputs.known.data_dir}}/vault.db" }
-            value: known(result)
+        title: Read its settings and its Raft data
+        hosts: "lost:!fenceable"
+        use: { runbook: vault/server, params: { table: false } }
 
       - id: kept
-        title: Read the Raft data of the survivor
-        why: Its disk is asked, since lost servers that have unsealed themselves keep it from leading.
+        title: Read the survivor
         run_on: newest
+        env:
+          VAULT_ADDR: "{{targets.newest.one.outputs.server.http_addr}}"
+          VAULT_CACERT: "{{null}}"
+          VAULT_SKIP_VERIFY: "true"   # the request has no secret, and does not leave the host
+          VAULT_CLIENT_CERT: "{{targets.newest.one.outputs.server.cert}}"
+          VAULT_CLIENT_KEY: "{{targets.newest.one.outputs.server.key}}"
         gather:
+          status:
+            http:
+              api: vault
+              path: /v1/sys/internal/ui/mounts
+              headers:
+                { X-Vault-Token: "{{null}}", X-Forwarded-For: "{{targets.newest.one.outputs.server.forwarded_for}}" }
+            value: result.status
+            optional: true
+          unsealed:            # only then is the Raft port open
+            command:
+              script: reach.sh
+              args: [ "2", '{{targets.servers.map(h => h.outputs.server.rpc_address).join(" ")}}' ]
+            parse: json
+            value: result.value.open
           raft:
             raft_log:
               path: "{{targets.newest.one.outputs.server.raft_dir}}"
@@ -62,15 +57,18 @@ steps:
 
       - id: back
         set:
-          service: "{{outputs.returned.it.launch.service ?? outputs.server.service}}"
-          installed: "{{outputs.returned.it.launch.found ?? true}}"
-          data_dir: "{{outputs.known.data_dir}}"
-          raft_dir: "{{outputs.known.data_dir}}/raft"
+          service: "{{outputs.returned.service}}"
+          installed: "{{outputs.returned.running or not empty(outputs.returned.manager)}}"
+          raft_dir: "{{outputs.returned.raft_dir}}"
+          led: >-              # or lost servers that have unsealed themselves keep the survivors from leading
+            {{outputs.kept.status == 200 or targets.lost.any(h => h.outputs.server.rpc_address in outputs.kept.unsealed)
+            and len(targets.survivors.filter(h => h.outputs.server.rpc_address in outputs.kept.unsealed))
+            >= majority(targets.survivors)}}
           member: >-
-            {{(outputs.kept.raft?.servers ?? []).any(s => s.id == outputs.returned.it.values.node_id
-            or s.address in [outputs.server.rpc_address, outputs.known.address])}}
+            {{(outputs.kept.raft?.servers ?? []).any(s => s.id == outputs.returned.node_id
+            or s.address in [outputs.server.rpc_address, outputs.returned.rpc_address])}}
           foreign: >-          # it counts none of the servers that the cluster had
-            {{not empty(outputs.its.log.servers) and outputs.its.log.servers.all(s =>
+            {{not empty(outputs.returned.ids) and outputs.returned.copy.servers.all(s =>
             s.id not in targets.newest.one.outputs.server.ids
             and s.address not in targets.newest.one.outputs.server.peers)}}
 
@@ -94,13 +92,13 @@ steps:
         when: not outputs.back.member and not outputs.back.foreign
         steps:
           - id: now
-            quorum:            # the survivor stands for the leader: with auto-unseal, this server may depose it
+            quorum:            # the survivor stands for its leader
               servers:
-                - { name: "{{host.name}}", state: stopped, log: "{{outputs.its.log}}" }
+                - { name: "{{host.name}}", state: stopped, log: "{{outputs.returned.copy}}" }
                 - name: "{{targets.newest.one.name}}"
                   state: running
                   id: "{{targets.newest.one.outputs.server.node_id}}"
-                  leader: "{{targets.newest.one.outputs.server.node_id}}"
+                  leader: "{{targets.newest.one.outputs.server.node_id if outputs.back.led else null}}"
                   log: "{{outputs.kept.raft}}"
               lost: [ "{{host.name}}" ]
               recovered_at:
@@ -110,18 +108,16 @@ steps:
           - include: raft/fence-late
           - id: late-state
             move:
-              from: &late "{{outputs.back.data_dir}}/vault.db"
-              to: "{{outputs.back.data_dir}}/vault.db.fenced-{{run.id}}"
+              from: &late "{{outputs.returned.data_dir}}/vault.db"
+              to: "{{outputs.returned.data_dir}}/vault.db.fenced-{{run.id}}"
             done_when: { path: *late, that: not result.exists }
           - id: late-gone
             title: Was that its data?
             require:
-              - that: >-
-                  outputs.returned.it.error == null or not empty(outputs.returned.it.values.data_dir)
-                  or outputs.server.data_dir_given
+              - that: empty(outputs.returned.unread) or empty(outputs.returned.settings_trouble)
                 message: >-
-                  Vault is stopped, but its data may lie elsewhere: {{outputs.returned.it.error}}. Repair that, or move
-                  vault.db and raft aside and close this duty
+                  Vault is stopped, but its data may lie elsewhere: {{outputs.returned.unread ?? ""}}. Repair that, or
+                  move vault.db and raft aside and close this duty
               - raft_log: { path: "{{outputs.back.raft_dir}}", state_file: *late }
                 that: result.state == "empty"
                 message: Vault is stopped, but its data is out of reach; mount its volume, and run this duty again

@@ -171,7 +171,7 @@ cases:
     expect: { outcome: refused, step: safe, message: is not mounted }
 
   - name: a lost server is only sealed, and SSH does not reach it
-    world: { vault-1: { commands: { reach.sh 2 *: { stdout: '{ "open": [ "10.0.0.2:8200" ] }' } } } }
+    world: { vault-1: { commands: { reach.sh 3 *: { stdout: '{ "open": [ "10.0.0.2:8200" ] }' } } } }
     expect: { outcome: refused, step: safe, message: repair SSH }
 
   - name: the survivor's data cannot be read
