@@ -126,7 +126,10 @@ pub async fn ask(
 ) -> Result<Found, ProbeError> {
     let placement = place(probe, fleet, placement)?;
     let link = fleet.link(&placement.executor)?;
-    let login = fleet.login(&placement).map_err(|why| ProbeError::Unasked(why.to_string()))?;
+    let login = fleet.login(&placement).map_err(|why| match why.waits_for() {
+        Some(_) => ProbeError::Text(why),
+        None => ProbeError::Unasked(why.to_string()),
+    })?;
     let scope = fleet.scope(Some(&placement.subject), None);
     probe.ask(link.look(), &login, &*scope, readers).await
 }

@@ -123,6 +123,21 @@ fn each_step_has_its_verdict_and_nothing_is_touched() {
     assert!(report.out.contains("dry run") && report.out.contains("unknown until go"), "{report:?}");
 }
 
+#[test]
+fn probe_waits_for_its_env() {
+    let env = LocalRun::with(
+        "
+  - { id: put, hosts: a, file: { path: OUT/new, content: one } }
+  - { id: read, hosts: a, gather: { it: { read: OUT/new } } }
+  - { id: ask, hosts: a, env: { IT: '{{outputs.read.it}}' }, gather: { it: { process: sh } } }
+  - { id: safe, hosts: a, env: { IT: '{{outputs.read.it}}' }, require: { process: sh } }
+",
+    );
+    let (code, document) = checked(&env, &["book.yaml"]);
+    assert_eq!(code, Some(0), "{document:#}");
+    assert_eq!(words(&document)[2..], ["ask unknown_until put", "safe unknown_until put"]);
+}
+
 /// That a command only reads is the author's promise, so the last line says how many ran.
 #[test]
 fn the_commands_of_probes_are_counted() {
