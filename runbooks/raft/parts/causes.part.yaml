@@ -119,8 +119,8 @@ steps:
       - code: no_data
         when: not empty(outputs.quorum.causes.no_data)
         message: >-
-          No reachable server has usable data. Is its disk mounted? If the data is gone, restore a backup with
-          {{outputs.about.restore}}.
+          No reachable server has usable data. Is its disk mounted? An earlier recovery keeps copies beside the data,
+          as *.fenced-RUN or *.before-RUN. If the data is gone, restore a backup with {{outputs.about.restore}}.
       - code: catching_up
         when: not empty(outputs.quorum.causes.catching_up)
         message: >-
