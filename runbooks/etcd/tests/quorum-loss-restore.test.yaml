@@ -57,7 +57,7 @@ world:
         member: a1
         term: 2
         index: 20
-        commit: 19
+        commit: 18
         mark_at: 5
         mark: m
         takeover: &takeover { file: 0.wal, offset: 8, base64: AAAA }
@@ -104,6 +104,15 @@ cases:
                 { cluster: c0, member: a2, term: 2, index: 9, commit: 19, mark_at: 5, mark: m, members: *members,
                   takeover: *takeover }
     expect: { outcome: ok, outputs: { source: etcd-2, members: [ etcd-1 ] }, changed: [ fence/fence-data ] }
+
+  - name: a later term has outgrown what the other member has committed
+    params: { lost: etcd-2 }
+    world:
+      etcd-2:
+        facts:
+          settings etcd: *stopped
+          etcd_log *: { <<: *later-2, index: 30, commit: 30, terms: [ { term: 3, index: 18 } ] }
+    expect: { outcome: refused, step: safe, message: etcd-1 may have writes that etcd-2 lacks }
 
   - name: a healthy cluster is ready, with nothing to recover
     mode: check
