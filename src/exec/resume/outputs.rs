@@ -155,7 +155,7 @@ pub(crate) fn lose(at: &Place, step: &Step, host: &str, why: &str) {
 /// Takes back [`lose`] for a host that has returned, so that a member which is skipped now gives null.
 pub(crate) fn regain(at: &Place, step: &Step, host: &str) {
     at.scope.regain(&step.id.value, host);
-    let hosts = |step: &Step| step.hosts.as_ref().map(|hosts| hosts.text().to_owned());
+    let hosts = |step: &Step| step.hosts.as_ref().map(|hosts| hosts.text().clone());
     let members = if let Body::Group(members) = &step.body { &members[..] } else { &[] };
     for member in members.iter().filter(|member| hosts(member) == hosts(step)) {
         regain(at, member, host);
