@@ -58,10 +58,13 @@ steps:
         {{outputs.raft-disk.log?.error
         ?? (concat(outputs.server.data_dir, " has no data, and may not be its data folder")
         if outputs.raft-disk.log?.state == "empty" and outputs.server.has_data == null else null)}}
-      # Snapshots without a log are not all that the server had.
+      # Snapshots without a log are not all that the server had. raft.db has no checksums, so some damage shows only in
+      # Consul. It does not sync a new node-id.
       damage: >-
         {{"its Raft log is missing" if outputs.raft-disk.log?.state == "read" and empty(outputs.raft-disk.log?.store)
-        else outputs.raft-disk.log?.damage}}
+        else outputs.raft-disk.log?.damage ?? (outputs.raft-disk.failure
+        if outputs.raft-disk.log?.state == "read" and (outputs.raft-disk.failure ?? "").contains("failed to decode req")
+        or (outputs.raft-disk.failure ?? "").contains("setup node ID") and outputs.server.node_id == "" else null)}}
       # A write-ahead log grows by 64 MiB at once.
       full: >-
         {{outputs.server.disk_full

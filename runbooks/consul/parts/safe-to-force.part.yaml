@@ -6,7 +6,7 @@ steps:
   - id: safe
     title: Is it safe to write peers.json?
     require:
-      - every: { hosts: survivors, path: "{{outputs.server.data_dir}}/raft/peers.info", that: result.size_bytes > 0 }
+      - every: { hosts: survivors, path: "{{outputs.server.data_dir}}/raft/peers.info", that: result.exists }
         message: peers.info is missing, so Consul would delete peers.json without reading it
       - every: { hosts: survivors, that: not empty(outputs.server.store) }
         message: a survivor has neither raft.db nor raft/wal
@@ -17,8 +17,7 @@ steps:
           parse: json
           that: >-
             empty(result.value) or
-            (len(result.value) == 1 and not empty(outputs.see.consul_pids)
-            and outputs.see.service_pid in outputs.see.consul_pids)
+            (len(result.value) == 1 and outputs.see.service_pid in union(outputs.see.consul_pids ?? [], result.value))
         message: a Consul runs outside the service manager, so `stop` would not stop it
       - every: { hosts: survivors, that: not empty(outputs.server.datacenter) }
         message: >-

@@ -1,6 +1,6 @@
 part: consul/settings-and-key
 description: As consul/settings, and looks for the canary key too.
-needs: { params: [ datacenter, token, canary_key ] }
+needs: { params: [ servers, datacenter, token, canary_key ] }
 
 steps:
   - id: server
@@ -8,6 +8,7 @@ steps:
     use:
       runbook: consul/server
       params:
+        hosts: servers
         datacenter: "{{params.datacenter}}"
         canary_key: "{{params.canary_key}}"
         token: "{{params.token}}"

@@ -19,6 +19,7 @@ world:
       "consul kv put refloat/canary/*": {}
       "consul kv get -stale refloat/canary/*": { exit: 1 }
       "[ ! -e /var/lib/consul ] || mv *": { files: { /var/lib/consul: null } }
+      "[ ! -e /var/lib/consul/node-id ] || sync *": {}
       "consul join *": {}
       consul version: { stdout: "Consul v1.8.7\n" }
       consul validate /etc/consul.d: {}
@@ -91,3 +92,6 @@ cases:
   - name: a server without its volume is not new
     world: { consul-3: { facts: { volume *: { unmounted: /var/lib/consul } } } }
     expect: { outcome: refused, step: may-change, message: is not mounted }
+
+  - name: its new ID survives a loss of power
+    expect: { outcome: ok, commands: { consul-3: [ "*sync */node-id" ] } }

@@ -20,6 +20,7 @@ world:
       "consul kv put refloat/canary/*": {}
       "consul kv get -stale refloat/canary/*": { exit: 1 }
       "[ ! -e /var/lib/consul ] || mv *": { files: { /var/lib/consul: null } }
+      "[ ! -e /var/lib/consul/node-id ] || sync *": {}
       "consul join *": {}
       "[ ! -e /var/lib/consul/*.failed-* ] || *": {}
     after: { new-data: { commands: { "consul kv get -stale refloat/canary/*": { stdout: "{{run.id}}" } } } }
@@ -163,3 +164,23 @@ cases:
       outcome: ok
       changed: [ backup ]
       files: { consul-3: { /var/lib/consul/refloat-joined: "{{run.id}}\n" } }
+
+  - name: a log that cannot be read is moved aside if the cluster no longer counts its server
+    answers: { accept-loss: "yes" }
+    world: &unreadable
+      "consul-[1:2]":
+        commands:
+          raft.sh:
+            stdout: |
+              { "term": 5, "index": 90, "leader": "10.66.0.11:8300", "servers": [
+                { "voter": true, "id": "id-1", "address": "10.66.0.11:8300" },
+                { "voter": true, "id": "id-2", "address": "10.66.0.12:8300" } ] }
+      consul-3: { commands: { consul version: { stdout: Consul v1.8.7 } }, facts: { raft_log *: { error: an unknown layout } } }
+    expect:
+      outcome: ok
+      files: { consul-3: { /var/lib/consul/raft/raft.db: null, "/var/lib/consul/raft.failed-{{run.id}}/raft.db": x } }
+
+  - name: that log stays unless the operator agrees
+    answers: { accept-loss: "no" }
+    world: *unreadable
+    expect: { outcome: refused, step: accept-loss, changed: [] }

@@ -494,6 +494,10 @@ cases:
     world: { "consul-[1:2]": { commands: { holds.sh * key *: { stdout: "no" } } } }
     expect: { outcome: refused, step: has-key, message: no reachable server has the key drill/7 }
 
+  - name: a loss of power has emptied peers.info
+    world: { consul-1: { files: { /var/lib/consul/raft/peers.info: "" } } }
+    expect: { outcome: ok }
+
   - name: peers.info is missing
     world: { consul-1: { files: { /var/lib/consul/raft/peers.info: null } } }
     expect: { outcome: refused, step: safe, message: peers.info is missing }

@@ -22,6 +22,7 @@ world:                         # three new machines; the snapshot was copied to 
       "consul kv put refloat/canary/*": {}
       "consul kv get -stale refloat/canary/*": { exit: 1 }
       "[ ! -e /var/lib/consul ] || mv *": { files: { /var/lib/consul: null } }
+      "[ ! -e /var/lib/consul/node-id ] || sync *": {}
       consul version: { stdout: "Consul v1.8.7\n" }
       "consul join *": {}
       agents.sh: { stdout: "[]" }

@@ -490,7 +490,28 @@ cases:
     world:
       "consul-[1:2]": { commands: { raft.sh: *recovered } }
       consul-3: { <<: *stopped, facts: *unknown }
-    expect: { outputs: { useless: [], causes: { unread: "*input/output error*failed-server-rejoin*discard_data=true*" } } }
+    expect: { outputs: { useless: [], unreadable: [ consul-3 ], causes: { unread: "*input/output error*failed-server-rejoin*discard_data=true*" } } }
+
+  - name: a member whose log cannot be read is started with it
+    world: { consul-3: { <<: *stopped, facts: *unknown } }
+    expect: { outputs: { returning: [ consul-3 ], unreadable: [] } }
+
+  - name: a copy that the leader has outgrown may have writes of its own
+    world:
+      "consul-[1:2]":
+        commands:
+          raft.sh:
+            stdout: |
+              { "from": "api", "term": 3, "index": 30, "leader": "10.66.0.11:8300", "servers": [
+                { "voter": true, "id": "id-1", "address": "10.66.0.11:8300" },
+                { "voter": true, "id": "id-2", "address": "10.66.0.12:8300" },
+                { "voter": true, "id": "id-3", "address": "10.66.0.13:8300" } ] }
+      consul-3: *stopped
+    expect: { outputs: { returning: [ consul-3 ], start_loses: "writes that only consul-3 may have, if the disks of the others went back in time" } }
+
+  - name: a copy of the leader's term has none
+    world: { consul-3: *stopped }
+    expect: { outputs: { returning: [ consul-3 ], start_loses: "" } }
 
   - name: the disk of a follower hangs
     world:
@@ -610,3 +631,20 @@ cases:
   - name: a waiting peers.json counts more than age
     world: { consul-3: { <<: *old, files: { /var/lib/consul/raft/peers.json: "[]" } } }
     expect: { outputs: { useless: [], causes: { interrupted: "*consul-3*" } } }
+
+  - name: an entry that Consul cannot decode is damaged data
+    world:
+      consul-3: { <<: *stopped, facts: { raft_log *: &whole { term: 2, index: 18 }, last_exit consul: { failed: true, reason: "panic: failed to decode request: codec" } } }
+    expect: { outputs: { useless: [ consul-3 ], causes: { crash: "" } } }
+
+  - name: a loss of power has emptied the ID of a new server
+    world:
+      consul-3:
+        <<: *stopped
+        files: { /var/lib/consul/node-id: "" }
+        facts: &no-id { raft_log *: *whole, last_exit consul: { failed: true, reason: "failed to setup node ID: uuid string is wrong length" } }
+    expect: { outputs: { useless: [ consul-3 ], causes: { crash: "" } } }
+
+  - name: a wrong ID in the settings is no damaged data
+    world: { consul-3: { <<: *stopped, facts: *no-id } }
+    expect: { outputs: { useless: [], causes: { crash: "*consul-3*" } } }
