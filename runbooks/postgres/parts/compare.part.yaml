@@ -35,6 +35,12 @@ steps:
       standbys: { from: copies, where: outputs.server.role == "standby", at_least: 0 }
       primaries: { from: copies, where: outputs.server.role == "primary", at_least: 0 }
       writers: { from: primaries, where: outputs.server.running, at_least: 0 }
+      overwritten:             # by a primary that went back in time. Only their memory may have the commits it lost
+        from: standbys
+        where: >-
+          outputs.server.overwritten or targets.writers.any(h => outputs.server.replayed > h.outputs.server.last_record
+          and outputs.server.standby_name in h.outputs.server.overtaken_by)
+        at_least: 0
 
   - id: branches
     title: Do the copies have one history?
@@ -58,7 +64,8 @@ steps:
           obstacle: >-         # why it could not lead
             {{"its disk is full. Free some space there" if outputs.server.disk_full
             else "its disk is read-only. Check it, and mount it for writing" if outputs.server.disk_read_only
-            else "it hangs. Stop it" if outputs.server.hung
+            else "it hangs. Stop it" if outputs.server.hung or outputs.server.stalled
+            else "its WAL was overwritten. Save its data with pg_dump, and stop it" if host.name in targets.overwritten
             else concat("it needs the primary's ", join(outputs.server.too_low), ". Set that, and restart it")
             if not empty(outputs.server.too_low)
             else "it has default_transaction_read_only on. Turn that off" if outputs.server.read_only
@@ -90,7 +97,7 @@ steps:
       newest:                  # the one to promote. Of a former primary, only commits count.
         from: "copies:!primaries"
         highest:
-          - 0 if host.name in targets.stray else 1
+          - 0 if host.name in targets.stray or host.name in targets.overwritten else 1
           - outputs.server.timeline
           - outputs.server.last_record if outputs.server.role == "standby" else outputs.server.last_commit
           - 1 if outputs.branch.obstacle == "" and not outputs.server.crashed else 0
@@ -130,10 +137,12 @@ steps:
       to_standby: "{{targets.standbys.any(h => h.outputs.server.addresses.any(a => a in outputs.server.upstream))}}"
 
   - id: kept
-    title: Does the primary still have the last record of each standby?
-    hosts: standbys
+    title: Does the primary still have the last record of each other server?
+    hosts: copies
     run_on: head
-    when: outputs.fork.same_timeline and outputs.server.mark != ""
+    when:
+      - outputs.server.mark != ""
+      - outputs.server.role == "standby" if outputs.fork.same_timeline else outputs.server.last_record < outputs.fork.at
     env: { LAUNCH: "{{outputs.head.server.launch}}", PG_SERVICE: "{{outputs.head.server.unit}}", PG_PORT: "" }
     gather:
       mark:
@@ -141,6 +150,37 @@ steps:
           script: postgres.sh
           args: [ mark, "{{outputs.server.last_record}}", "{{outputs.server.timeline}}" ]
         timeout: 1m
+
+  - id: shared
+    title: Does the one to promote have the last commit of each other server?
+    hosts: copies
+    run_on: newest
+    when:
+      - empty(targets.writers) and outputs.server.commit_mark.matches("^[0-9]+$")
+      - >-
+        targets.newest.any(h => h.name != host.name and host.name not in h.outputs.apart.from
+        and outputs.server.last_commit <= h.outputs.server.last_record)
+    env:
+      LAUNCH: "{{targets.newest.one.outputs.server.launch}}"
+      PG_SERVICE: "{{targets.newest.one.outputs.server.unit}}"
+      PG_PORT: ""
+    gather:
+      mark:
+        command:
+          script: postgres.sh
+          args: [ mark, "{{outputs.server.last_commit}}", "{{outputs.server.timeline}}" ]
+        timeout: 1m
+
+  - id: marks
+    hosts: copies
+    set:
+      differ: >-
+        {{outputs.server.mark.matches("^[0-9]+$") and (outputs.kept.mark ?? "").matches("^([0-9]+|none)$")
+        and outputs.kept.mark != outputs.server.mark}}
+      error: >-                # why they cannot be compared
+        {{null if outputs.kept.mark == null
+        else outputs.kept.mark if not outputs.kept.mark.matches("^([0-9]+|none)$")
+        else null if outputs.server.mark.matches("^[0-9]+$") else outputs.server.mark}}
 
   - id: place
     title: Who can follow the primary?
@@ -150,11 +190,29 @@ steps:
         from: others
         where: host.name in outputs.head.lacks and outputs.server.role != "fenced"
         at_least: 0
-      forgotten:               # the primary went back in time, and has written past it
+      split:                   # on the timeline of the one to promote, with a commit that it lacks
+        from: copies
+        where:
+          - (outputs.shared.mark ?? "").matches("^([0-9]+|none)$")
+          - outputs.shared.mark != outputs.server.commit_mark
+        at_least: 0
+      compared:                # the head's WAL spans their last record
         from: others
         where:
           - outputs.server.last_record <= outputs.head.server.last_record
-          - outputs.kept.mark not in [null, "", outputs.server.mark]
+          - outputs.server.last_record >= outputs.head.server.oldest
+        at_least: 0
+      unlike:                  # a failover has given up the commits of a fenced one
+        from: compared
+        where: outputs.marks.differ or outputs.marks.error != null and outputs.server.role == "fenced"
+        at_least: 0
+      forgotten:               # the primary went back in time, and has written past it
+        from: "unlike:!overwritten"
+        where: outputs.server.role != "fenced"
+        at_least: 0
+      unproven:                # it may be one of those
+        from: "compared:!unlike:!overwritten"
+        where: outputs.marks.error != null and not outputs.server.streaming
         at_least: 0
       ahead:                   # it may have the true history
         from: others
@@ -163,6 +221,7 @@ steps:
           or host.name in targets.rivals
           and (outputs.server.timeline >= outputs.head.server.timeline or targets.head.one.name in targets.stray)
           or outputs.fork.same_timeline and outputs.server.role == "primary" or host.name in targets.forgotten
+          or host.name in targets.overwritten
           or outputs.fork.same_timeline and outputs.server.role == "standby"
           and outputs.server.last_record > outputs.head.server.last_record
           and not (outputs.server.streaming and outputs.head.server.running)
@@ -170,12 +229,15 @@ steps:
       diverged:
         from: others
         where: >-
-          host.name in targets.ahead
+          host.name in targets.ahead or host.name in targets.unlike or host.name in targets.unproven
           or (outputs.server.role != "standby" if outputs.fork.same_timeline
           else outputs.server.last_record >= outputs.fork.at
           or not outputs.server.forks.subset(outputs.head.server.forks))
         at_least: 0
-      own_writes: { from: diverged, where: outputs.fork.same_timeline or host.name in outputs.head.lacks, at_least: 0 }
+      own_writes:
+        from: diverged
+        where: outputs.fork.same_timeline or host.name in outputs.head.lacks or host.name in targets.unlike
+        at_least: 0
       outrun:                  # the primary no longer has the WAL that it needs
         from: "others:!diverged"
         where:

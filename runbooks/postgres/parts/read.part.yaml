@@ -168,7 +168,8 @@ steps:
           last_record: "{{outputs.seen.it?.last_record ?? 0}}"
           last_commit: "{{outputs.seen.it?.last_commit ?? 0}}"
           committed: '{{outputs.seen.it?.committed ?? ""}}'          # the time of that commit in UTC, if it is known
-          mark: '{{outputs.seen.it?.mark ?? ""}}'                    # a checksum of the last record
+          mark: '{{outputs.seen.it?.mark ?? ""}}'                    # a checksum of the last record, or an error
+          commit_mark: '{{outputs.seen.it?.commit_mark ?? ""}}'      # the same for the last commit
           oldest: "{{outputs.seen.it?.oldest ?? 0}}"
           forks: "{{outputs.seen.it?.forks ?? []}}"                  # where each earlier timeline ends
           rewindable: "{{outputs.seen.it?.rewindable ?? false}}"
@@ -183,6 +184,7 @@ steps:
           paused: "{{outputs.seen.it?.paused ?? false}}"
           blocked: "{{outputs.seen.it?.blocked ?? false}}"           # a query holds its replay up
           replayed: "{{outputs.seen.it?.replayed ?? 0}}"
+          overwritten: "{{outputs.seen.it?.overwritten ?? false}}"   # its WAL no longer has what it has replayed
           too_low: "{{outputs.seen.it?.too_low ?? []}}"              # the primary's settings that pause it
           has_archive: "{{outputs.seen.it?.has_archive ?? false}}"
           has_host_list: "{{outputs.seen.it?.has_host_list ?? false}}"
@@ -190,11 +192,12 @@ steps:
           # As a primary
           tablespaces: "{{outputs.seen.it?.tablespaces ?? []}}"
           senders: "{{outputs.seen.it?.senders ?? []}}"              # the names of the standbys that stream
+          overtaken_by: "{{outputs.seen.it?.overtaken_by ?? []}}"    # those that have replayed more than it has
           sync_names: "{{outputs.seen.it?.sync_names ?? []}}"
           needed: "{{outputs.seen.it?.needed ?? 0}}"                 # how many of them confirm a commit
           released: "{{outputs.seen.it?.released ?? false}}"         # by postgres/synchronous
           commits_wait: "{{outputs.seen.it?.commits_wait ?? false}}"
-          stalled: "{{outputs.seen.it?.stalled ?? false}}"           # they wait for the disk
+          stalled: "{{outputs.seen.it?.stalled ?? false}}"           # they, or a standby's WAL, wait for the disk
           ids_left: "{{outputs.seen.it?.ids_left ?? 2147483647}}"    # until transaction IDs wrap around
           old_holders: "{{outputs.seen.it?.old_holders ?? []}}"      # they keep VACUUM from freeing IDs
           unarchived: '{{outputs.seen.it?.unarchived ?? ""}}'        # the file at which archiving fails

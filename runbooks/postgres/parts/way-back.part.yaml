@@ -63,7 +63,8 @@ steps:
     set:
       by: >-
         {{"a new copy" if params.new_copy
-        or targets.server.one.name not in targets.others.minus(targets.outrun)
+        or targets.server.one.name not in targets.others.minus(union(targets.outrun, targets.unlike, targets.unproven,
+        targets.overwritten))
         else "following" if targets.server.one.name not in targets.diverged
         else "a rewind" if targets.server.all(h => h.outputs.server.rewindable and h.outputs.fork.at > 0
         and h.outputs.route.it?.may_rewind == true and "pg_rewind" not in h.outputs.server.lacks)

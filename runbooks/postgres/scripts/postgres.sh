@@ -21,6 +21,8 @@ in_force() { { $running && sql -c "show $1" 2>/dev/null; } || setting "$1"; }
 lacks() { for program; do [ -x "$bin/$program" ] || echo "$program"; done; }
 control() { printf '%s\n' "$controls" | sed -n "s/^$1: *//p"; }
 number() { echo $((0x${1%/*} * 4294967296 + 0x${1#*/})); }
+lsn() { printf %X/%08X $(($1 >> 32)) $(($1 & 0xFFFFFFFF)); }
+waldump() { as_owner env TZ=UTC "$bin/pg_waldump" -p "$data/pg_wal" "$@" 2>&1; }
 addresses() { hostname -I 2>/dev/null | tr -s ' ' '\n' | grep . || :; }
 resolved() { timeout 5 getent ahosts "$1" | awk '!seen[$1]++ { print $1 }'; }
 in_data() { case $1 in /*) echo "$1" ;; *) echo "$data/$1" ;; esac; }
@@ -204,6 +206,22 @@ classify() {
   esac
 }
 
+# Dumps WAL. Sets `found` to its last record and last commit, `found_time` to the time of that, and `said` to an error.
+scan() {
+  dump=$({ waldump "$@" || echo "exit $?"; } | awk '
+    function lsn(line) { return match(line, /lsn: [0-9A-F\/]+/) ? substr(line, RSTART + 5, RLENGTH - 5) : "0/0" }
+    /^rmgr: / { last = $0; if ($2 == "Transaction") commit = $0 }
+    /^exit / { code = $2 }
+    match($0, /pg_waldump: (error|fatal): .*/) { error = substr($0, RSTART) }
+    END {
+      print last == "" ? "" : lsn(last) " " lsn(commit)
+      print match(commit, /[0-9]+-[0-9-]+ [0-9:]+/) ? substr(commit, RSTART, RLENGTH) : ""
+      if (code > 1 || code && error == "") error = "pg_waldump ended with the code " code
+      print error
+    }')
+  found=$(echo "$dump" | sed -n 1p) found_time=$(echo "$dump" | sed -n 2p) said=$(echo "$dump" | sed -n 3p)
+}
+
 # Sets `timeline`, and where the `last` record, the last `commit` and the `oldest` segment begin. Only the files tell:
 # a standby that was restarted reports less than it has. Segments that wait for reuse have no valid record.
 # Without a `timeline`, it sets `damage` or `unread`.
@@ -215,18 +233,7 @@ read_wal() {
   begin() { set -- "${1#????????}" && echo $((0x${1%????????} * 4294967296 + 0x${1#????????} * size)); }
   for segment in $segments; do
     [ "${end%????????????????}" = "${segment%????????????????}" ] || { [ -z "$timeline" ] || return 0; end=$segment; }
-    dump=$({ as_owner env TZ=UTC "$bin/pg_waldump" -p "$data/pg_wal" "$segment" "$end" 2>&1 || echo "exit $?"; } | awk '
-      function lsn(line) { return match(line, /lsn: [0-9A-F\/]+/) ? substr(line, RSTART + 5, RLENGTH - 5) : "0/0" }
-      /^rmgr: / { last = $0; if ($2 == "Transaction") commit = $0 }
-      /^exit / { code = $2 }
-      match($0, /pg_waldump: (error|fatal): .*/) { error = substr($0, RSTART) }
-      END {
-        print last == "" ? "" : lsn(last) " " lsn(commit)
-        print match(commit, /[0-9]+-[0-9-]+ [0-9:]+/) ? substr(commit, RSTART, RLENGTH) : ""
-        if (code > 1 || code && error == "") error = "pg_waldump ended with the code " code
-        print error
-      }')
-    found=$(echo "$dump" | sed -n 1p) said=$(echo "$dump" | sed -n 3p)
+    scan "$segment" "$end"
     # It also fails where the WAL ends, or a segment was removed meanwhile. After any other failure, more may follow.
     case $said in
       '' | *'error in WAL record'* | *'valid record'* | *'segment size'* | *': read '*' of '* | *'No such file'*) ;;
@@ -236,12 +243,39 @@ read_wal() {
     [ -n "$found" ] || continue
     [ -z "$timeline" ] || [ "$(number "${found% *}")" -ge "$last" ] || return 0 # a gap
     timeline=$((0x${segment%????????????????})) last=$(number "${found% *}") commit=$(number "${found#* }")
-    oldest=$(begin "$(echo "$segments" | sort -k 1.9 | head -n 1)") committed=$(echo "$dump" | sed -n 2p)
+    oldest=$(begin "$(echo "$segments" | sort -k 1.9 | head -n 1)") committed=$found_time
     [ "$commit" = 0 ] || return 0
     commit=$(($(begin "$segment") - 1)) tries=$((tries - 1)) # at the latest. With an archive, a stop begins a segment
     [ $tries != 0 ] || return 0
   done
   [ -n "$timeline" ] || damage="its WAL has no valid record"
+}
+
+# Damage in WAL that the server no longer needs hides the records after it. The last checkpoint, and the position of a
+# server that runs, show that there are some.
+read_past_damage() {
+  redo=$(number "$(control "Latest checkpoint's REDO location")")
+  if [ "$redo" -gt "$last" ] && scan -t "$timeline" -s "$(lsn "$redo")" && [ -n "$found" ]; then
+    last=$(number "${found% *}") commit=$(number "${found#* }") committed=$found_time
+    [ "$commit" != 0 ] || commit=$((redo - 1))
+  fi
+  [ "${reached:-0}" -gt "$last" ] || return 0
+  scan -t "$timeline" -s "$(lsn "$last")" -e "$(lsn "$reached")"
+  case $said in *'error in WAL record'*) last=$((reached - 1)) commit=$((reached - 1)) committed='' ;; esac
+}
+
+# Whether a standby's WAL is no longer what it has replayed: no record begins where it has got to, or a later commit
+# stands before that. A primary that went back in time does this, since it streams each segment from its start.
+overwritten() {
+  replay="select pg_last_wal_replay_lsn() - '0/0',
+    to_char(pg_last_xact_replay_timestamp() at time zone 'UTC', 'YYYYMMDDHH24MISSUS')"
+  replayed=$(limit=10 sql -c "$replay") && place=${replayed%|*} applied=${replayed#*|} || return 1
+  if [ $((place % $(control 'WAL block size'))) = 0 ] || [ "$(do_mark "$place" "$timeline")" != none ]; then
+    written=$(waldump -r Transaction -t "$timeline" -s "$(lsn $(((place - 1) / size * size)))" -e "$(lsn "$place")" |
+      grep -E 'desc: (COMMIT|ABORT)' | tail -n 1 | grep -oE '[0-9-]{10} [0-9:.]{15}' | tr -cd 0-9)
+    [ -n "$applied" ] && awk "BEGIN { exit !(\"$written\" > \"$applied\") }" || return 1
+  fi
+  [ "$(limit=10 sql -c "$replay")" = "$replayed" ] # it has not moved meanwhile
 }
 
 # --- primary_conninfo, as lines of KEY=VALUE
@@ -380,17 +414,18 @@ put() {
   printf '%s\n' "$text" | as_owner sh -c 'umask 077; text=$(cat)
     if printf "%s\n" "$text" 2>/dev/null >"$1.new"; then
       [ ! -e "$1" ] || chmod --reference="$1" "$1.new"
-      sync "$1.new" && mv "$1.new" "$1"
+      sync "$1.new" && mv "$1.new" "$1" && sync "${1%/*}"
     else # a full disk still has the block of the old file
       rm -f "$1.new"
-      printf "%s\n" "$text" 1<>"$1" && truncate -s $((${#text} + 1)) "$1"
+      printf "%s\n" "$text" 1<>"$1" && truncate -s $((${#text} + 1)) "$1" && sync "$1"
     fi' put "$auto"
 }
 reload() { ! runs || as_owner "$bin/pg_ctl" -s -D "$data" reload; }
-signal() { as_owner touch "$data/standby.signal" && sync "$data"; }
+signal() { as_owner touch "$data/standby.signal" && sync "$data/standby.signal" "$data"; }
+at_boot() { systemctl -q "$1" -- "$unit" && sync -f /etc/systemd/system; }
 edit_start_conf() {
   text=$(sed -E "$1" "$start_conf" 2>/dev/null) || text=$(echo auto | sed -E "$1")
-  printf '%s\n' "$text" | dd of="$start_conf" oflag=nofollow conv=fsync status=none
+  printf '%s\n' "$text" | dd of="$start_conf" oflag=nofollow conv=fsync status=none && sync "${start_conf%/*}"
 }
 
 # Makes an empty folder beside FOLDER, and prints its name.
@@ -399,11 +434,19 @@ beside() {
   while [ -e "$made" ]; do made=$made+; done
   install -d -m 700 -o "$user" -g "$group" "$made" && echo "$made"
 }
-# What is in a folder moves, since the folder may be a mount point.
-move_all() { find "$1/" -mindepth 1 -maxdepth 1 -exec mv -t "$2" {} +; }
+# Moves the content of a folder, which may be a mount point. Between two disks, mv would delete before the copy is safe.
+move_all() {
+  if [ "$(stat -Lc %m "$1/")" = "$(stat -Lc %m "$2/")" ]; then
+    find "$1/" -mindepth 1 -maxdepth 1 -exec mv -t "$2" {} +
+  else
+    find "$1/" -mindepth 1 -maxdepth 1 -exec cp -a -t "$2" {} + && sync -f "$2" && find "$1/" -mindepth 1 -delete
+  fi || fail "$1 cannot be moved to $2."
+  sync -f "$1/"
+}
 copy_settings() {
   as_owner find "$1/" -mindepth 1 -maxdepth 1 \( -name '*.conf' -o -name conf.d -o -name '*.crt' -o -name '*.key' \
     -o -name '*.pem' \) -exec cp -a --remove-destination -t "$2" {} +
+  sync -f "$2"
 }
 # The primary's settings came with its files. This host gets its own back from FOLDER.
 own_settings() {
@@ -446,16 +489,21 @@ do_read() {
 }
 
 read_copy() {
-  timeline=''
+  timeline='' reached=''
+  ! runs || reached=$(limit=10 sql 2>/dev/null -c "select case when pg_is_in_recovery() then pg_last_wal_replay_lsn()
+    else pg_current_wal_flush_lsn() end - '0/0'") || :
   [ -n "$damage$unread" ] || read_wal
   if [ -z "$timeline" ]; then
     if runs; then problem=${unread:-$damage}; elif [ -n "$unread" ]; then role=unknown; else role=damaged; fi
     return
   fi
+  read_past_damage
+  [ "$role" != standby ] || [ -z "$reached" ] || flag overwritten overwritten
   [ -n "$sound" ] || problem=$(unsound)
   text system "$(control 'Database system identifier')"
   plain timeline $timeline && plain last_record "$last" && plain last_commit "$commit" && plain oldest "$oldest"
   text committed "$committed" && text mark "$(do_mark "$last" $timeline)"
+  [ -z "$committed" ] || text commit_mark "$(do_mark "$commit" $timeline)"
   plain forks "[$(grep -s '^[0-9]' "$data/pg_wal/$(printf %08X $timeline).history" | while read -r parent at _; do
     echo "{ \"timeline\": $parent, \"at\": $(number "$at") }"
   done | paste -s -d , -)]"
@@ -520,12 +568,16 @@ read_server() {
 # A busy server also waits for its disk, so `stalled` needs 3 s without a flush.
 read_live() {
   sql <<'SQL'
-select coalesce((select pg_current_wal_flush_lsn() from pg_stat_activity
-  where not pg_is_in_recovery() and lower(wait_event) in ('walwrite', 'walsync') limit 1), '0/0') as flushed \gset
+select case when pg_is_in_recovery() then 'pg_last_wal_receive_lsn' else 'pg_current_wal_flush_lsn' end as flush,
+  $$exists (select from pg_stat_activity where lower(wait_event) in ('walwrite', 'walsync')
+  or backend_type = 'walreceiver' and wait_event is null
+  and (select status from pg_stat_wal_receiver) = 'streaming')$$ as writing \gset
+select coalesce(case when :writing then :flush() end, '0/0') as flushed \gset
+select case when :'flushed' = '0/0' then false
+  when (select :flush() > :'flushed' from pg_sleep(0.1)) then false
+  else (select :flush() = :'flushed' from pg_sleep(3)) end as still \gset
 select trim(jsonb_build_object('answers', true,
-  'stalled', case when :'flushed' = '0/0' then false
-    when (select pg_current_wal_flush_lsn() > :'flushed' from pg_sleep(0.1)) then false
-    else (select pg_current_wal_flush_lsn() = :'flushed' from pg_sleep(3)) end,
+  'stalled', :'still' and :writing,
   'crowded', (select count(*) from pg_stat_activity where backend_type = 'client backend') > (
     select sum(setting::int * case name when 'max_connections' then 1 else -1 end) from pg_settings
     where name in ('max_connections', 'superuser_reserved_connections', 'reserved_connections')),
@@ -545,6 +597,8 @@ select trim(jsonb_build_object('answers', true,
     and name = 'max_standby_streaming_delay' and setting::bigint not between 0 and 30000),
   'replayed', case when pg_is_in_recovery() then pg_last_wal_replay_lsn() - '0/0' end,
   'senders', array(select lower(application_name) from pg_stat_replication where state in ('streaming', 'catchup')),
+  'overtaken_by', array(select lower(application_name) from pg_stat_replication
+    where case when not pg_is_in_recovery() then replay_lsn > pg_current_wal_insert_lsn() end),
   'commits_wait', exists (select from pg_stat_activity where wait_event = 'SyncRep' and now() - query_start > '5s'),
   'local_commits', current_setting('synchronous_commit') in ('local', 'off'),
   'read_only', current_setting('default_transaction_read_only')::bool,
@@ -566,13 +620,19 @@ too_low() {
   done
 }
 
-# A checksum of the header and the time of the record at POSITION on TIMELINE, `none` if none begins there, or nothing.
+# A checksum of the header and the time of the record at POSITION on TIMELINE, `none` if none begins there, or else
+# `unread:` and the error. The segment in which a timeline ends may be left only under a later one.
 do_mark() {
-  at=$(printf %X/%08X $(($1 >> 32)) $(($1 & 0xFFFFFFFF)))
-  said=$(as_owner env TZ=UTC "$bin/pg_waldump" -p "$data/pg_wal" -t "$2" -s "$at" -n 1 2>&1) || :
+  at=$(lsn "$1")
+  for line in "$2" $(find "$data/pg_wal/" -maxdepth 1 -name '*.history' -printf '0x%f\n' | cut -d. -f1 | sort); do
+    [ $((line)) -ge "$2" ] || continue
+    said=$(waldump -t $((line)) -s "$at" -n 1) || :
+    case $said in *'could not find file'*) ;; *) break ;; esac
+  done
   case $said in
     *"lsn: $at,"*) echo "$said" | grep -oE '^rmgr: .*, prev [0-9A-F/]+|[0-9:.]+ UTC' | cksum | cut -d' ' -f1 ;;
     *'first record is after'*) echo none ;;
+    *) echo "unread: $(echo "$said" | tail -n 1)" ;;
   esac
 }
 
@@ -601,7 +661,7 @@ do_fence() {
   fenced=false # one of the two holds, and a failed disk may be read-only
   if [ -d "$data/global" ] && signal; then fenced=true; fi
   if [ -z "$start_conf" ]; then
-    ! systemctl -q disable -- "$unit" || fenced=true
+    ! at_boot disable || fenced=true
   else
     [ "$(start_mode)" = disabled ] ||
       edit_start_conf 's/^[[:space:]]*(auto|manual)[^#]*/disabled # fenced by refloat, was \1/' || :
@@ -617,7 +677,7 @@ do_fence() {
 do_unfence() {
   signal
   if [ -z "$start_conf" ]; then
-    systemctl -q enable -- "$unit"
+    at_boot enable
   elif [ "$(start_mode)" = disabled ]; then
     edit_start_conf 's/^disabled # fenced by refloat, was //; s/^[[:space:]]*disabled/auto/'
     systemctl daemon-reload
@@ -668,7 +728,8 @@ do_follow() {
   fi
   [ "$(pairs "$(setting primary_conninfo)" | sort)" = "$(printf '%s\n' "$info" | sort)" ] ||
     put primary_conninfo "$(printf '%s\n' "$info" | joined)"
-  [ -z "$entry" ] || printf '\n%s:%s:%s\n' "$address" "$PRIMARY_PORT" "$entry" | as_owner tee -a "$passfile" >/dev/null
+  [ -z "$entry" ] || printf '\n%s:%s:%s\n' "$address" "$PRIMARY_PORT" "$entry" |
+    as_owner dd of="$passfile" oflag=append conv=notrunc,fsync status=none
   [ -z "${1:-}" ] || [ -n "$(setting primary_slot_name)" ] || put primary_slot_name "$1"
   do_require # a release may have come with the primary's files
   reload
@@ -712,7 +773,8 @@ do_rewind() {
   login=$(rewinder) kept=$(beside "$data")
   if [ "$1" = true ]; then as_owner cp -aL --reflink=auto "$data/." "$kept"; else copy_settings "$data" "$kept"; fi
   case $login in *user=*) info=$(without password) entry='' ;; esac
-  touch "$data.rewinding" && sync "$data.rewinding"
+  sync -f "$kept"
+  touch "$data.rewinding" && sync "$data.rewinding" "${data%/*}/"
   classify
   case $(control 'Database cluster state') in
     'shut down'*) ;;
@@ -724,7 +786,7 @@ do_rewind() {
   if client pg_rewind --source-server "$login" -D "$data" --no-ensure-shutdown >&2 && [ -e "$data/backup_label" ]; then
     own_settings "$kept"
     signal
-    rm "$data.rewinding"
+    rm "$data.rewinding" && sync "${data%/*}/"
     echo true
   else
     [ -z "$sound" ] || copy_settings "$kept" "$data"
@@ -773,7 +835,7 @@ do_copy() {
   fi
   own_settings "$kept"
   signal
-  rm -f "$data.rewinding"
+  rm -f "$data.rewinding" && sync "${data%/*}/"
   rmdir --ignore-fail-on-non-empty "$kept"
 }
 

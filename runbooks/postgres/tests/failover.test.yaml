@@ -420,3 +420,24 @@ cases:
               { "role": "primary", "unit": "pg", "data": "/srv/pg", "system": "8", "timeline": 1, "last_record": 900,
               "last_commit": 800 }
     expect: { outcome: ok, skipped: [ fence ] }
+
+  - name: a standby whose WAL was overwritten has its commits only while it runs
+    world:
+      db-2:
+        commands:
+          postgres.sh read:
+            stdout: >-
+              { "role": "standby", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 700,
+              "standby_name": "s", "upstream": ["db-1"], "running": true, "answers": true, "overwritten": true }
+    expect: { outcome: refused, step: safe, message: pg_dump }
+
+  - name: the shorter of two standbys has another history
+    world:
+      db-2:
+        commands:
+          postgres.sh read:
+            stdout: >-
+              { "role": "standby", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 700,
+              "last_commit": 680, "commit_mark": "41", "standby_name": "s", "upstream": ["db-1"] }
+      db-3: { commands: { postgres.sh mark 680 1: { stdout: "42" } } }
+    expect: { outcome: refused, step: safe, message: db-2 has commits that db-3 lacks }

@@ -246,3 +246,30 @@ cases:
               { "role": "primary", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 980,
               "last_commit": 970 }
     expect: { outcome: refused, step: safe, message: discard_data=true }
+
+  - name: a fenced primary that went back in time ends before the fork, and still cannot follow
+    world:
+      db-1:
+        commands:
+          postgres.sh read:
+            stdout: >-
+              { "role": "fenced", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 900,
+              "mark": "41", "rewindable": true }
+      db-2: { commands: { postgres.sh mark 900 1: { stdout: none } } }
+    expect: { outcome: ok, changed: [ copy ], skipped: [ rewind ] }
+
+  - name: a standby that cannot be compared with the primary is left alone
+    world: &unproven
+      db-1:
+        commands:
+          postgres.sh read:
+            stdout: >-
+              { "role": "standby", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 2, "last_record": 960,
+              "mark": "41" }
+      db-2: { commands: { postgres.sh mark 960 2: { stdout: "unread: Permission denied" } } }
+    expect: { outcome: refused, step: safe, message: Permission denied }
+
+  - name: with discard_data, its data is set aside
+    params: { discard_data: true }
+    world: *unproven
+    expect: { outcome: ok, changed: [ copy ] }

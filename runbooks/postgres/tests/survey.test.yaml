@@ -799,3 +799,88 @@ cases:
       db-1: { commands: { postgres.sh mark 850 1: { stdout: "41" } } }
       db-3: *marked
     expect: { outcome: ok, outputs: { to_point: db-3, causes: { two_histories: "" } } }
+
+  - name: a standby whose last record cannot be read on the primary may be ahead
+    world:
+      db-1: { commands: { postgres.sh mark 850 1: { stdout: "unread: Permission denied" } } }
+      db-3: *marked
+    expect:
+      outcome: ok
+      outputs: { to_point: null, to_rebuild: null, causes: { unread: "*db-3*Permission denied*", two_histories: "" } }
+
+  - name: so may one whose mark is empty, and a start of the primary says so
+    world:
+      db-1:
+        commands:
+          postgres.sh mark 850 1: { stdout: "" }
+          postgres.sh read:
+            stdout: >-
+              { "role": "primary", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 900 }
+      db-3: *marked
+    expect: { outcome: ok, outputs: { to_start: [ db-1 ], start_loses: [ db-3 ], promote: null } }
+
+  - name: a standby behind all WAL of the primary gets a new copy, which is not said to lose nothing
+    world:
+      db-1:
+        commands:
+          postgres.sh mark 850 1: { stdout: "unread: could not find file" }
+          postgres.sh read:
+            stdout: >-
+              { "role": "primary", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 900,
+              "oldest": 860, "running": true, "answers": true, "senders": ["s"] }
+      db-3: *marked
+    expect: { outcome: ok, outputs: { to_rebuild: db-3, own_writes: true, causes: { unread: "" } } }
+
+  - name: a primary that went back in time has streamed over the WAL that a standby had replayed
+    world:
+      db-3: &overwritten
+        commands:
+          postgres.sh read:
+            stdout: >-
+              { "role": "standby", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 900,
+              "standby_name": "s", "upstream": ["db-1"], "running": true, "answers": true, "streaming": true,
+              "upstream_answers": true, "overwritten": true }
+    expect: { outcome: ok, outputs: { state: degraded, to_rebuild: null, causes: { two_histories: "db-3 *pg_dump*" } } }
+
+  - name: that primary is gone as well
+    world: { db-1: { unreachable: true }, db-3: *overwritten }
+    expect: { outcome: ok, outputs: { promote: null, causes: { two_histories: "db-3 *pg_dump*" } } }
+
+  - name: a standby streams, and has replayed more than the primary has written
+    world:
+      db-1:
+        commands:
+          postgres.sh read:
+            stdout: >-
+              { "role": "primary", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 900,
+              "running": true, "answers": true, "senders": ["s"], "overtaken_by": ["s"] }
+      db-3:
+        commands:
+          postgres.sh read:
+            stdout: >-
+              { "role": "standby", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 900,
+              "standby_name": "s", "upstream": ["db-1"], "running": true, "answers": true, "streaming": true,
+              "upstream_answers": true, "replayed": 990 }
+    expect: { outcome: ok, outputs: { state: degraded, causes: { two_histories: "db-3 *pg_dump*" } } }
+
+  - name: the disk of a standby hangs
+    world:
+      db-3:
+        commands:
+          postgres.sh read:
+            stdout: >-
+              { "role": "standby", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 900,
+              "standby_name": "s", "upstream": ["db-1"], "running": true, "answers": true, "streaming": true,
+              "upstream_answers": true, "stalled": true }
+    expect: { outcome: ok, outputs: { state: degraded, to_point: null, causes: { requests_hang: "db-3 *" } } }
+
+  - name: a stopped primary that went back in time is behind its standbys, and has commits of its own
+    world:
+      db-1:
+        commands:
+          postgres.sh read:
+            stdout: >-
+              { "role": "primary", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 800,
+              "last_commit": 780, "commit_mark": "41" }
+      "db-[2:3]": { commands: { postgres.sh mark 780 1: { stdout: none } } }
+    expect: { outcome: ok, outputs: { to_start: [], promote: null, causes: { two_histories: "db-1 has commits*" } } }
