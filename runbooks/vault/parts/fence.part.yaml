@@ -14,112 +14,12 @@ steps:
       to: "{{outputs.server.data_dir}}/vault.db.fenced-{{run.id}}"
     done_when: { path: *db, that: not result.exists }
 
-  - id: fence
-    title: Fence the other lost servers when they come back
-    why: They have old data, and must not be unsealed. Once they are fenced, vault/rejoin adds them again.
-    hosts: "lost:!fenceable"
-    reach: later               # a duty until then
-    steps:
-      - id: returned
-        title: Read its settings and its Raft data
-        hosts: "lost:!fenceable"
-        use: { runbook: vault/server, params: { table: false } }
+  - id: forced
+    set:
+      term: "{{targets.newest.one.outputs.server.raft.term}}"
+      index: "{{targets.newest.one.outputs.server.raft.index}}"
+      ids: "{{targets.newest.one.outputs.server.ids}}"
+      peers: "{{targets.newest.one.outputs.server.peers}}"
 
-      - id: kept
-        title: Read the survivor
-        run_on: newest
-        env:
-          VAULT_ADDR: "{{targets.newest.one.outputs.server.http_addr}}"
-          VAULT_CACERT: "{{null}}"
-          VAULT_SKIP_VERIFY: "true"   # the request has no secret, and does not leave the host
-          VAULT_CLIENT_CERT: "{{targets.newest.one.outputs.server.cert}}"
-          VAULT_CLIENT_KEY: "{{targets.newest.one.outputs.server.key}}"
-        gather:
-          status:
-            http:
-              api: vault
-              path: /v1/sys/internal/ui/mounts
-              headers:
-                { X-Vault-Token: "{{null}}", X-Forwarded-For: "{{targets.newest.one.outputs.server.forwarded_for}}" }
-            value: result.status
-            optional: true
-          unsealed:            # only then is the Raft port open
-            command:
-              script: reach.sh
-              args: [ "2", '{{targets.servers.map(h => h.outputs.server.rpc_address).join(" ")}}' ]
-            parse: json
-            value: result.value.open
-          raft:
-            raft_log:
-              path: "{{targets.newest.one.outputs.server.raft_dir}}"
-              state_file: "{{targets.newest.one.outputs.server.data_dir}}/vault.db"
-            value: result if result.state == "read" else null
-
-      - id: back
-        set:
-          service: "{{outputs.returned.service}}"
-          installed: "{{outputs.returned.running or not empty(outputs.returned.manager)}}"
-          raft_dir: "{{outputs.returned.raft_dir}}"
-          led: >-              # or lost servers that have unsealed themselves keep the survivors from leading
-            {{outputs.kept.status == 200 or targets.lost.any(h => h.outputs.server.rpc_address in outputs.kept.unsealed)
-            and len(targets.survivors.filter(h => h.outputs.server.rpc_address in outputs.kept.unsealed))
-            >= majority(targets.survivors)}}
-          member: >-
-            {{(outputs.kept.raft?.servers ?? []).any(s => s.id == outputs.returned.node_id
-            or s.address in [outputs.server.rpc_address, outputs.returned.rpc_address])}}
-          foreign: >-          # it counts none of the servers that the cluster had
-            {{not empty(outputs.returned.ids) and outputs.returned.copy.servers.all(s =>
-            s.id not in targets.newest.one.outputs.server.ids
-            and s.address not in targets.newest.one.outputs.server.peers)}}
-
-      - id: went-on
-        title: Has the cluster gone on without it?
-        require:
-          - that: not empty(outputs.kept.raft?.servers)
-            message: >-
-              the survivor has no Raft data that can be read, so this server may have the best copy;
-              run `refloat diagnose`
-          - that: not outputs.back.member or outputs.kept.raft.since > targets.newest.one.outputs.server.raft.index
-            message: >-
-              the survivor still has the old Raft configuration, which counts this server; run `refloat diagnose`, and
-              close this duty if the old cluster is to stay
-
-      - id: other-cluster
-        when: outputs.back.foreign
-        note: "{{host.name}} is a server of another cluster, and stays as it is."
-
-      - id: outsider           # one that has joined since, empty, stays
-        when: not outputs.back.member and not outputs.back.foreign
-        steps:
-          - id: now
-            quorum:            # the survivor stands for its leader
-              servers:
-                - { name: "{{host.name}}", state: stopped, log: "{{outputs.returned.copy}}" }
-                - name: "{{targets.newest.one.name}}"
-                  state: running
-                  id: "{{targets.newest.one.outputs.server.node_id}}"
-                  leader: "{{targets.newest.one.outputs.server.node_id if outputs.back.led else null}}"
-                  log: "{{outputs.kept.raft}}"
-              lost: [ "{{host.name}}" ]
-              recovered_at:
-                term: "{{targets.newest.one.outputs.server.raft.term}}"
-                index: "{{targets.newest.one.outputs.server.raft.index}}"
-          - include: raft/may-fence
-          - include: raft/fence-late
-          - id: late-state
-            move:
-              from: &late "{{outputs.returned.data_dir}}/vault.db"
-              to: "{{outputs.returned.data_dir}}/vault.db.fenced-{{run.id}}"
-            done_when: { path: *late, that: not result.exists }
-          - id: late-gone
-            title: Was that its data?
-            require:
-              - that: empty(outputs.returned.unread) or empty(outputs.returned.settings_trouble)
-                message: >-
-                  Vault is stopped, but its data may lie elsewhere: {{outputs.returned.unread ?? ""}}. Repair that, or
-                  move vault.db and raft aside and close this duty
-              - raft_log: { path: "{{outputs.back.raft_dir}}", state_file: *late }
-                that: result.state == "empty"
-                message: Vault is stopped, but its data is out of reach; mount its volume, and run this duty again
-
+  - include: vault/fence-later
   - include: raft/lost-is-down

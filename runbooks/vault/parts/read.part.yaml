@@ -11,7 +11,7 @@ steps:
       start: vault/unseal -p only
       rejoin: vault/rejoin
       force: vault/quorum-loss
-      restore: "`vault operator raft snapshot restore -force` on a newly initialized Vault. It then takes the old keys"
+      restore: vault/snapshot-restore
       to_compare: ""
 
   - id: reach

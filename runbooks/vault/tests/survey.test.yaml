@@ -419,3 +419,16 @@ cases:
           https://127.0.0.1:8200/v1/sys/internal/ui/mounts: { status: 500 }
         facts: { last_exit *: { lines: [ "core: post-unseal setup failed: no audit table" ] } }
     expect: { outcome: ok, outputs: { state: outage, causes: { requests_fail: "*no audit table*", election: "" } } }
+
+  - name: no server has data
+    world:
+      "vault-[1:3]":
+        facts: { raft_log *: { index: 0 } }
+        http:
+          https://127.0.0.1:8200/v1/sys/seal-status: { json: { initialized: false, sealed: true } }
+          https://127.0.0.1:8200/v1/sys/leader: { status: 503, json: {} }
+    expect: { outcome: ok, outputs: { state: outage, causes: { no_data: "*vault/snapshot-restore*" } } }
+
+  - name: a restore has not ended, so nobody is sent to unseal the empty Vault
+    world: { "vault-[1:3]": *sealed, vault-1: { files: { /data/restoring.snap: x } } }
+    expect: { outcome: ok, outputs: { to_unseal: [], causes: { interrupted: "A restore has not ended on vault-1*" } } }
