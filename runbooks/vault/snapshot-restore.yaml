@@ -10,7 +10,7 @@ applies_to: { group: vault_servers }
 params:
   snapshot: { type: path, description: "The file of `vault operator raft snapshot save`", example: /var/backups/vault.snap }
   snapshot_host: { type: host, optional: true, description: "The host that has the file, if it is not on this machine" }
-  lost: { type: hosts, of: vault_servers, optional: true, description: Servers that stay out and are fenced }
+  lost: { type: hosts, of: servers, optional: true, description: Servers that stay out and are fenced }
   discard_data:
     type: bool
     default: false
@@ -57,7 +57,7 @@ steps:
     title: Is no better copy left?
     require:
       - that: empty(outputs.quorum.are.outsiders)
-        message: "{{join(outputs.quorum.are.outsiders)}} is of another cluster; name only the others in `servers`"
+        message: "{{join(outputs.quorum.are.outsiders)}} is no server of this cluster; name only the others in `servers`"
       - that: params.discard_data or empty(targets.usable)
         message: >-
           {{join(targets.usable)}} may have newer data than the snapshot, which vault/unseal or vault/quorum-loss would

@@ -14,7 +14,7 @@ steps:
       - id: returned
         title: Read its settings and its Raft data
         hosts: "lost:!fenceable"
-        use: { runbook: vault/server, params: { table: false } }
+        use: { runbook: vault/server, params: { hosts: servers, table: false } }
 
       - id: kept
         title: Read the survivor

@@ -153,8 +153,9 @@ steps:
             else "stopped" if not empty(outputs.server.status)
             else "hung" if outputs.server.listens or outputs.server.age > 120 else "stopped"}}
           role: >-
-            {{"outsider" if len(outputs.server.ids) > 1 and host.name not in targets.linked
-            and not empty(targets.linked) else "observer" if outputs.server.observer else "server"}}
+            {{"outsider" if host.name not in targets.linked and (len(outputs.server.ids) > 1 and not empty(targets.linked)
+            or outputs.server.client and outputs.server.has_data == false)
+            else "observer" if outputs.server.observer else "server"}}
           leader: >-
             {{outputs.server.rpc_address if outputs.server.active
             else outputs.standby.leader if outputs.server.unsealed and empty(outputs.server.damage) else null}}

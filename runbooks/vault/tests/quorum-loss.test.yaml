@@ -34,6 +34,7 @@ world:
       stuck.sh *: { stdout: "false" }
       given.sh *: { stdout: hvs.seal-token }
       agents.sh: { stdout: "[]" }
+      sync -f /data: {}
       "du -sk *": { stdout: "120" }
   vault-1:
     facts:
@@ -68,6 +69,9 @@ world:
 cases:
   - name: the survivor recovers, and the others are fenced later
     expect: { outcome: ok, duties: [ vault-2/fence, vault-3/fence ], outputs: { failure_tolerance: 0 } }
+
+  - name: the removal of peers.json is synced
+    expect: { outcome: ok, commands: { vault-1: [ sync -f /data ] } }
 
   - name: a lost server that answers is fenced with both of its databases
     world: { vault-2: { unreachable: false } }

@@ -32,6 +32,7 @@ world:
       reach.sh 5 *: { stdout: '{ "not_down": [ "127.0.0.1:8200", "127.0.0.1:8100" ] }' }
       resolve.sh *: { stdout: address host short ip own }
       stuck.sh *: { stdout: "false" }
+      sync -f /data: {}
   vault-1:
     facts:
       settings *:

@@ -22,6 +22,7 @@ world:
       reach.sh 5 *: { stdout: '{ "not_down": [ "127.0.0.1:8200" ] }' }
       resolve.sh *: { stdout: address host short ip own }
       stuck.sh *: { stdout: "false" }
+      sync -f /data: {}
       agents.sh: { stdout: "[]" }
       snapshot.sh *:
         stdout: '{ "Index": 50, "Size": 900, "Configuration": { "Servers": [ { "ID": "v1", "Address": "a:1" } ] } }'

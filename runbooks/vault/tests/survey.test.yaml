@@ -432,3 +432,15 @@ cases:
   - name: a restore has not ended, so nobody is sent to unseal the empty Vault
     world: { "vault-[1:3]": *sealed, vault-1: { files: { /data/restoring.snap: x } } }
     expect: { outcome: ok, outputs: { to_unseal: [], causes: { interrupted: "A restore has not ended on vault-1*" } } }
+
+  - name: a host of the group runs only an agent
+    inventory: { web-1: { groups: [vault_servers], address: 10.0.0.9 } }
+    world:
+      web-1: &agent
+        services: { vault: null }
+        facts: { settings *: { launch: { found: false } }, launch *: { running: true }, raft_log *: { index: 0 } }
+    expect: { outcome: ok, outputs: { state: healthy, to_rejoin: [] } }
+
+  - name: a member that has only its agent left is not installed
+    world: { vault-3: *agent }
+    expect: { outcome: ok, outputs: { state: degraded, causes: { not_installed: "*vault-3*" } } }
