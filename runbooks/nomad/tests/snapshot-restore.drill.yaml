@@ -1,0 +1,85 @@
+drill: nomad/snapshot-restore
+title: Three servers with ACLs and TLS have lost their disks, and there is a snapshot
+runbook: nomad/snapshot-restore
+params: { snapshot: /var/tmp/drill.snap, snapshot_host: nomad-1 }
+answers: { agree: global }
+expect: { outcome: ok, changed: [ start, restore, canary ] }
+lab: { kit: nomad-secure, hosts: &three { "nomad-[1:3]": { groups: [nomad_servers] } } }
+
+setup:
+  - id: save
+    hosts: nomad-1
+    sudo: true
+    run: |
+      nomad-api cli operator snapshot save /var/tmp/drill.snap
+      nomad-api cli operator snapshot save -redact /var/tmp/redacted.snap
+      nomad-api var/drill/late -X PUT -d '{ "Items": { "from": "after" } }'
+
+faults:
+  - &down { kill: { hosts: nomad_servers, process: nomad, keep_down: true } }
+  - &wiped { wipe_data: { hosts: nomad_servers, path: /var/lib/nomad } }
+
+verify:
+  - &as-saved
+    id: as-saved
+    hosts: nomad_servers
+    sudo: true
+    require:
+      - { command: "nomad-api 'var/drill/old?stale'", parse: json, that: result.value.Items.from == "before" }
+      - { command: "nomad-api 'vars?stale'", parse: json, that: len(result.value) == 1 }
+      - { command: "find /var/lib/nomad -name '*.snap'", that: empty(result.value) }
+
+variants:
+  - name: they have formed an empty cluster by themselves
+    lab: { kit: nomad, systemd: true, hosts: *three }
+    params: { discard_data: true }
+    faults:
+      - *down
+      - *wiped
+      - start: { hosts: nomad_servers, service: nomad }
+      - wait: { hosts: nomad_servers, until: nomad-api status/leader }
+    expect: { outcome: ok, changed: [ stop, put-aside, restore ] }
+
+  - name: their data is damaged, and they have no servers to join
+    lab: { kit: nomad-flags, hosts: *three }
+    params: { discard_data: true }
+    answers: { agree: eu }
+    faults: [ *down, damage_data: { hosts: nomad_servers, path: /var/lib/nomad/server/raft/raft.db } ]
+    verify:
+      - *as-saved
+      - { id: kept, hosts: nomad_servers, sudo: true, require: { command: ls /var/lib/nomad/server/raft.replaced-*/raft.db } }
+
+  - name: the snapshot is redacted, and the variables are given up
+    lab: &one { kit: nomad-secure, hosts: { nomad-1: { groups: [nomad_servers] } } }
+    params: { snapshot: /var/tmp/redacted.snap, without_keys: true }
+    expect: { outcome: ok, changed: [ restore, new-key, canary ] }
+    verify:
+      - { id: again, hosts: nomad-1, sudo: true, service: { name: nomad, state: restarted } }
+      - id: writes
+        hosts: nomad-1
+        sudo: true
+        wait: { within: 1m, until: { command: nomad-api cli var put -force drill/new a=b } }
+
+  - name: somebody else bootstraps the ACLs, and the old data is back
+    lab: *one
+    params: { discard_data: true }
+    faults:
+      - *down
+      - { before: restore, run: { hosts: nomad-1, command: nomad-api acl/bootstrap -X POST } }
+    expect: { outcome: failed, step: restore, undone: [ start, put-aside ] }
+    verify:
+      - { id: again, hosts: nomad-1, sudo: true, service: { name: nomad, state: started } }
+      - { id: all, hosts: nomad-1, sudo: true, wait: { within: 1m, until: { command: nomad-api var/drill/late } } }
+
+  - name: the cluster works
+    lab: *one
+    params: { discard_data: true }
+    faults: []
+    expect: { outcome: refused, step: nobody-leads, unchanged: [ nomad-1 ] }
+    verify: []
+
+  - name: the snapshot is cut short
+    lab: *one
+    faults: [ *down, *wiped, run: { hosts: nomad-1, command: truncate -s 1000 /var/tmp/drill.snap } ]
+    expect: { outcome: refused, step: usable, message: damaged, unchanged: [ nomad-1 ] }
+    verify: []

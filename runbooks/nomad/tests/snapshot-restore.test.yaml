@@ -1,0 +1,198 @@
+test: nomad/snapshot-restore
+inventory: { "nomad-[1:2]": { groups: [nomad_servers], address: "10.0.0.{{n}}" } }
+params: { snapshot: /b/nomad.snap, snapshot_host: nomad-2 }
+answers: { agree: eu }
+
+world:
+  nomad_servers:
+    files: { /d/keystore/key: kept }
+    services: { nomad: stopped }
+    commands:
+      raft.sh: { stdout: "{}" }
+      reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
+      agents.sh: { stdout: "[]" }
+      serves.sh *: { stdout: ok }
+      echo name ip*: { stdout: name ip }
+      du -sk *: { stdout: "64" }
+      ls *.nks.json *: {}
+      ls -d *: {}
+      rm -f *: {}
+      "*snapshot inspect*": {}
+      "*snapshot restore*": {}
+      "*.undone-*": {}
+      snapshot.sh *:
+        stdout: |
+          { "meta": { "ID": "2-20-1700000000000", "Index": 20 },
+            "cluster": "c-1", "keys": "wrapped", "providers": [ "aead" ], "token": "absent" }
+    facts:
+      launch *: {}
+      raft_log *: { index: 0 }
+    after:
+      start:
+        http:
+          http://127.0.0.1:4646/v1/status/leader?stale: &leader { json: "10.0.0.1:4647" }
+    http:
+      http://127.0.0.1:4646/v1/status/leader?stale: { json: "" }
+      http://127.0.0.1:4646/v1/status/leader: *leader
+      http://127.0.0.1:4646/v1/status/peers: { json: [ "10.0.0.1:4647", "10.0.0.2:4647" ] }
+      http://127.0.0.1:4646/v1/agent/join?address=10.0.0.1%3A4648: {}
+      http://127.0.0.1:4646/v1/agent/self: { json: { stats: { raft: { last_snapshot_index: "21" } } } }
+      http://127.0.0.1:4646/v1/vars?namespace=*&per_page=1: { json: [ { Path: a/b, Namespace: shop } ] }
+      http://127.0.0.1:4646/v1/var/a/b?namespace=shop: {}
+      http://127.0.0.1:4646/v1/operator/keyring/rotate: {}
+      http://127.0.0.1:4646/v1/var/refloat/canary: {}
+      http://127.0.0.1:4646/v1/var/refloat/canary?stale: { json: { Items: { run: "{{run.id}}" } } }
+      http://127.0.0.1:4646/v1/operator/raft/configuration:
+        json:
+          Servers:
+            - { ID: id-1, Node: nomad-1, Address: "10.0.0.1:4647", Voter: true, Leader: true }
+            - { ID: id-2, Node: nomad-2, Address: "10.0.0.2:4647", Voter: true, Leader: false }
+  nomad-1:
+    files: { /d/node-id: id-1 }
+    commands: { cat /d/node-id *: { stdout: id-1 } }
+    facts:
+      settings *:
+        launch: &stopped { running: false, supervisor: systemd, program: nomad }
+        values: &one { server: true, server_dir: /d, region: eu, gossip: "10.0.0.1", expect: "2" }
+  nomad-2:
+    files: { /d/node-id: id-2, /b/nomad.snap: saved }
+    commands: { cat /d/node-id *: { stdout: id-2 } }
+    facts:
+      settings *: { launch: *stopped, values: &two { <<: *one, gossip: "10.0.0.2" } }
+
+cases:
+  - name: all servers are empty
+    expect:
+      outcome: ok
+      changed: [ from-there, start, restore, joined, unsend, canary ]
+      skipped: [ new-key ]
+      outputs: { index: 20 }
+      files: { nomad-1: { /d/keystore/key: kept } }
+
+  - name: a server has data
+    world: &has-data
+      nomad-1:
+        files: { /d/raft/raft.db: old }
+        facts: { raft_log *: { term: 2, index: 30, servers: [ { voter: true, id: id-1, address: "10.0.0.1:4647" } ] } }
+    expect: { outcome: refused, step: last-way, message: nomad/quorum-loss, changed: [] }
+
+  - name: its data is given up, and stays on the host
+    params: { discard_data: true }
+    world: *has-data
+    expect:
+      outcome: ok
+      files: { nomad-1: { /d/raft/raft.db: null, "/d/raft.replaced-{{run.id}}/raft.db": old } }
+
+  - name: damaged data may be newer
+    world: { nomad-1: { facts: { raft_log *: { damage: raft.db is not a database } } } }
+    expect: { outcome: refused, step: last-way, message: discard_data, changed: [] }
+
+  - name: a log that cannot be read may be newer
+    world: { nomad-1: { facts: { raft_log *: { error: an unknown format } } } }
+    expect: { outcome: refused, step: last-way, message: discard_data, changed: [] }
+
+  - name: a volume is not mounted
+    params: { discard_data: true }
+    world: { nomad-1: { facts: { raft_log *: { unmounted: /d } } } }
+    expect: { outcome: refused, step: will-elect, message: needs a repair, changed: [] }
+
+  - name: a server is silent
+    params: { discard_data: true }
+    world: { nomad-1: { unreachable: true } }
+    expect: { outcome: refused, step: last-way, message: nomad-1 cannot be reached, changed: [] }
+
+  - name: the cluster of the snapshot has a leader
+    params: { discard_data: true }
+    world:
+      nomad-1: &leads
+        commands: &led
+          grep -rqaF *: { exit: 0 }
+          raft.sh:
+            stdout: |
+              { "from": "api", "term": 2, "index": 8, "leader": "10.0.0.1:4647", "servers": [
+                { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" } ] }
+        http: { "http://127.0.0.1:4646/v1/status/leader?stale": *leader }
+    expect: { outcome: refused, step: nobody-leads, changed: [] }
+
+  - name: a new cluster has a leader
+    world: &anew { nomad-1: { <<: *leads, commands: { <<: *led, grep -rqaF *: { exit: 1 } } } }
+    expect: { outcome: refused, step: last-way, message: another cluster, changed: [] }
+
+  - name: the new cluster is given up
+    params: { discard_data: true }
+    world: *anew
+    expect: { outcome: ok, changed: [ restore ] }
+
+  - name: a leader is elected during the confirmation
+    world: { nomad-1: { after: { agree: { http: { "http://127.0.0.1:4646/v1/status/leader?stale": *leader } } } } }
+    expect: { outcome: failed, step: stop, undone: [ from-there ] }
+
+  - name: the snapshot is damaged
+    world: { nomad-2: { commands: { snapshot.sh *: { stdout: "{}" } } } }
+    expect: { outcome: refused, step: usable, message: damaged, changed: [] }
+
+  - name: this Nomad cannot read it
+    world: { nomad-1: { commands: { "*snapshot inspect*": { exit: 1 } } } }
+    expect: { outcome: failed, step: readable, undone: [ from-there ] }
+
+  - name: the snapshot has no keys
+    world: &no-keys
+      nomad-2: { commands: &old { snapshot.sh *: { stdout: '{ "meta": { "Index": 20 }, "keys": "absent" }' } } }
+    expect: { outcome: refused, step: usable, message: server/keystore, changed: [] }
+
+  - name: a server has them in its keystore
+    world: { nomad-2: { commands: { <<: *old, ls *.nks.json *: { stdout: /d/keystore/k.aead.nks.json } } } }
+    expect: { outcome: ok, skipped: [ new-key ] }
+
+  - name: the keys are given up
+    params: { without_keys: true }
+    world: *no-keys
+    expect: { outcome: ok, changed: [ new-key ], skipped: [ decrypts ] }
+
+  - name: the snapshot is redacted
+    world: { nomad-2: { commands: { snapshot.sh *: { stdout: '{ "meta": { "Index": 20 }, "keys": "redacted" }' } } } }
+    expect: { outcome: refused, step: usable, message: without_keys, changed: [] }
+
+  - name: the token is not in the snapshot
+    params: { token: made-since-then }
+    world: { nomad-1: { facts: &acls { settings *: { launch: *stopped, values: { <<: *one, acls: true } } } } }
+    expect: { outcome: refused, step: usable, message: management token, changed: [] }
+
+  - name: without a token it restores, and then asks for one
+    world:
+      nomad-1: { facts: *acls, http: { "http://127.0.0.1:4646/v1/operator/raft/configuration": { status: 403 } } }
+    expect: { outcome: failed, step: token, changed: [ restore, unsend ], undone: [] }
+
+  - name: the servers wait for a third
+    world:
+      nomad-1: { facts: { settings *: { launch: *stopped, values: { <<: *one, expect: "3" } } } }
+      nomad-2: { facts: { settings *: { launch: *stopped, values: { <<: *two, expect: "3" } } } }
+    expect: { outcome: refused, step: will-elect, message: bootstrap_expect, changed: [] }
+
+  - name: each would form a cluster of its own
+    world:
+      nomad-1: { facts: { settings *: { launch: *stopped, values: { <<: *one, expect: "1" } } } }
+      nomad-2: { facts: { settings *: { launch: *stopped, values: { <<: *two, expect: "1" } } } }
+    expect: { outcome: refused, step: will-elect, message: bootstrap_expect, changed: [] }
+
+  - name: they join a server that the inventory lacks
+    world:
+      nomad_servers:
+        http: { "http://127.0.0.1:4646/v1/status/peers": { json: [ "10.0.0.1:4647", "10.0.0.2:4647", "10.0.0.9:4647" ] } }
+    expect: { outcome: failed, step: meet, undone: [ start ] }
+
+  - name: a client in the group is left alone
+    inventory: { nomad-3: { groups: [nomad_servers], address: 10.0.0.3 } }
+    world:
+      nomad-3: { facts: { settings *: { launch: *stopped, values: { client: true, data_dir: /c } } } }
+    expect: { outcome: ok, unchanged: [ nomad-3 ] }
+
+  - name: a server does not get the snapshot
+    world:
+      nomad-2:
+        http: { "http://127.0.0.1:4646/v1/agent/self": { json: { stats: { raft: { last_snapshot_index: "0" } } } } }
+    expect: { outcome: failed, step: restored }
+
+  - name: an old variable cannot be decrypted
+    world: { nomad-1: { http: { "http://127.0.0.1:4646/v1/var/a/b?namespace=shop": { status: 500 } } } }
+    expect: { outcome: failed, step: decrypts }
