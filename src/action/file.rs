@@ -337,6 +337,7 @@ const REMOVE: &str = r#"
 if [ ! -e "$path" ] && [ ! -L "$path" ]; then echo same; exit 0; fi
 keep
 rm -f -- "$path"
+sync -- "$dir" 2>/dev/null || sync
 echo changed
 "#;
 
@@ -353,7 +354,7 @@ elif [ ! -e "$path" ]; then echo same; exit 0; fi
 if [ -e "$path" ] && [ "$(sum "$path")" != "$digest" ] && ! { [ -f "$was" ] && [ "$(sum "$path")" = "$(sum "$was")" ]; }; then
   echo "$path has been modified since" >&2; exit 8
 fi
-if [ ! -f "$was" ]; then rm -f -- "$path"; echo changed; exit 0; fi
+if [ ! -f "$was" ]; then rm -f -- "$path"; sync -- "$dir" 2>/dev/null || sync; echo changed; exit 0; fi
 umask 077
 rm -f -- "$staged"
 if [ -e "$refloat_kept/label" ]; then

@@ -101,7 +101,8 @@ struct Rename {
 
 /// `relocate FROM TO FOLDER-OF-TO` leaves FROM in place if TO has appeared. Old busybox lacks `mv -T`, so callers first
 /// rule out a folder at the destination, and `-n` covers the race. Across file systems `mv` would drop unsupported
-/// attributes, so there the original is only removed after a complete copy.
+/// attributes, so there the original is only removed after a complete copy is on disk. A fence relies on the
+/// sync of both folders.
 const COMMON: &str = r#"
 from=$2 to=$3
 there() { [ -e "$1" ] || [ -L "$1" ]; }
@@ -112,7 +113,10 @@ crosses() {
   [ "$1" != "${2-$1}" ]
 }
 relocate() {
-  if ! crosses "$1"; then mv -n -- "$1" "$2"; return; fi
+  if crosses "$1"; then carry "$@"; else mv -n -- "$1" "$2"; fi
+  sync -- "$d" "$f" 2>/dev/null || sync
+}
+carry() {
   part=$3/.refloat-move-$$
   trap 'rm -rf -- "$part"' EXIT
   trap 'exit 143' TERM
@@ -120,6 +124,7 @@ relocate() {
   copy "$1" "$part"
   relabel "$(label "$1")" "$part" "$1"
   mv -n -- "$part" "$2"
+  sync -f -- "$3" 2>/dev/null || sync
   there "$part" || rm -rf -- "$1"
 }
 "#;

@@ -36,13 +36,14 @@ writable "$path"
 if [ "$1" = look ]; then echo remove; exit 0; fi
 if [ -n "$permanent" ]; then
   one=--one-file-system; rm -f $one 2>/dev/null || one=
-  rm -rf $one -- "$path"; echo remove; exit 0
+  rm -rf $one -- "$path"; sync -- "$(dirname -- "$path")" 2>/dev/null || sync; echo remove; exit 0
 fi
 ln -s -- "${real%/*}/${aside##*/}" "${refloat_kept%.kept}.aside.kept"
 : >"$refloat_kept"
 (umask 077; mkdir -- "$aside")
 mv -- "$path" "$aside/tree" || { rmdir -- "$aside"; exit 1; }
 : >"${refloat_kept%.kept}.moved.kept"
+sync -- "$aside" "$(dirname -- "$path")" 2>/dev/null || sync
 echo remove
 "#;
 
@@ -59,6 +60,7 @@ if [ -e "$path" ] || [ -L "$path" ]; then echo "$path exists again; move it away
 mv -- "$aside/tree" "$path"
 rm -f -- "$moved"
 rmdir -- "$aside"
+sync -- "$(dirname -- "$path")" 2>/dev/null || sync
 echo changed
 "#;
 

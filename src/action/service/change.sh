@@ -55,17 +55,21 @@ held() {
     nap
   done
 }
+# a loss of power must not undo a change of what starts at boot
+sync_boot() {
+  for d in $(boot_folders); do [ ! -d "$d" ] || sync -- "$d" 2>/dev/null || sync; done
+}
 # a mask is in the way of all else, so it goes first and comes last. It hides whether the service is enabled
 if [ "$mask" = - ] && look && [ -n "$has_mask" ]; then
-  set_mask -
+  set_mask -; sync_boot
   s=$(state "$name")
   [ -z "$refloat_kept" ] || echo "$s $has_mask" >"$refloat_kept"
 fi
 # a service that must stay down is disabled before it is stopped, one that must stay up is enabled before it is started
 case $enabled.$s in
 yes.*' yes '*|no.*' no '*) ;;
-yes.*) order enable;;
-no.*) order disable;;
+yes.*) order enable; sync_boot;;
+no.*) order disable; sync_boot;;
 esac
 look; since=$(uptime) old=$main
 case $wanted in
@@ -84,7 +88,7 @@ esac
 [ "$old" != - ] || old=none # it has no process to be told by
 rc=0
 [ -z "$word" ] || held "$word" || rc=5
-case $rc.$mask in 0.masked*) look; [ "$has_mask" = "$mask" ] || set_mask "$mask";; esac
+case $rc.$mask in 0.masked*) look; [ "$has_mask" = "$mask" ] || { set_mask "$mask"; sync_boot; };; esac
 echo "$before"; state "$name" || :
 [ "$rc" = 0 ] || {
   what=$run; [ "$sub" = - ] || what="$active ($sub)"

@@ -18,6 +18,7 @@ common() {
   explain() { :; }     # adds to `why`, where a service does not run
   log() { :; }         # prints where the log of a service is
   boot_levels() { :; } # prints what `order enable` needs in `levels`, to enable a service as it was
+  boot_folders() { :; } # prints the folders that say whether the service `name` starts at boot
   main_pid() { :; }    # prints the main process of a service, also while it stops, unless the manager tracks all processes
   kill_service() { kill_remaining; } # kills the service `name`; fails instead if the manager would start it again
   masks=        # whether it can mask a service; then it defines `set_mask WORD`, with `masked`, a word of `state`, or `-`

@@ -1,6 +1,7 @@
 # shellcheck shell=sh disable=SC2034,SC2154
 manages() { [ -e /run/openrc/softlevel ]; }
 boot_levels() { for l in /etc/runlevels/*/"$1"; do [ ! -e "$l" ] || { l=${l%/*}; echo "${l##*/}"; }; done; }
+boot_folders() { echo /etc/runlevels/*; }
 is_gone() { case $(kill -0 "$1" 2>&1) in *'o such process'*) return 0;; *) return 1;; esac; }
 main_pid() {
   o=/run/openrc/options/$1

@@ -36,6 +36,7 @@ order() {
   disable) : >"$at/down";;
   esac
 }
+boot_folders() { folder "$name"; }
 main_pid() { cat "$(folder "$1")/supervise/pid"; }
 # `sv kill` needs no right to signal the process, but reaches none of its children
 kill_service() {

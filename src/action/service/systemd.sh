@@ -18,6 +18,7 @@ EOF
   case $unit.$load in masked-runtime.*) k=' masked-runtime';; masked.*|*.masked) k=' masked';; *) k=;; esac
   echo "$s $e $pid $active ${sub:--}$k"
 }
+boot_folders() { echo /etc/systemd/system /etc/systemd/system/*.wants /etc/systemd/system/*.requires; }
 masks=1
 set_mask() {
   if [ "$1" = masked ]; then systemctl mask --quiet -- "$name"; return; fi
