@@ -34,13 +34,16 @@ pub(super) fn fit(copy: &Reading, kept: &Reading) -> Fit {
     // the copy has committed an entry where the kept one has that of a later term
     let has_lost_commits =
         kept.log.terms.iter().chain([&ours]).any(|it| own.term < it.term && copy.log.applied >= Some(it.index));
+    // two logs with the same term at an index agree up to it, and otherwise they do not
+    let theirs = kept.log.terms.iter().filter(|it| it.index <= own.index).max_by_key(|it| it.index);
+    let is_outgrown = theirs.is_some_and(|it| it.term != own.term);
     if differ(copy, kept) || was_forced || has_lost_commits || was_left_out && (own > ours || own.index > ours.index) {
         Fit::Forked
     } else if own > ours {
         Fit::Newer
     } else if is_same_line {
         Fit::Covered
-    } else if was_left_out || own.index >= ours.index {
+    } else if was_left_out || is_outgrown || own.index >= ours.index {
         Fit::Doubtful
     } else {
         Fit::Stale

@@ -5,6 +5,7 @@ use serde::Serialize;
 use super::entry::{Applied, Server};
 use super::snapshots::Base;
 use super::walk::Walk;
+use crate::facts::etcd::Point;
 use crate::facts::{Fault, LogState};
 
 /// One server's copy of the log.
@@ -20,6 +21,8 @@ pub struct RaftLog {
     /// The term of the last entry or snapshot; 0 if it is empty.
     pub term: Option<u64>,
     pub index: Option<u64>,
+    /// The first entry that was read of each of the last terms; empty unless the state is read.
+    pub terms: Vec<Point>,
     /// The latest configuration; empty if the log has none, as under Raft protocol 2.
     pub servers: Option<Vec<Server>>,
     /// The index of that configuration.
@@ -54,6 +57,7 @@ impl RaftLog {
             damage,
             term: last.map(|last| last.0),
             index: last.map(|last| last.1),
+            terms: if state == LogState::Read { walk.terms(base.sound.as_ref()) } else { Vec::new() },
             since: config.as_ref().map(|config| config.since),
             servers: config.map(|config| config.servers),
             applied: newest.or(base.sound.as_ref().filter(|_| state == LogState::Read)).map(|it| it.index),

@@ -1,7 +1,11 @@
 //! The walk from the last entry back to a snapshot. A server reads the same entries when it starts.
 
 use super::entry::{Applied, Config, Entry, Kind};
+use crate::facts::etcd::Point;
 use crate::facts::{Fault, Unread};
+
+/// The most terms whose first entries are kept.
+const MAX_TERMS: usize = 64;
 
 /// The findings from the entries so far. They outlast a fault.
 #[derive(Debug, Default)]
@@ -13,6 +17,8 @@ pub(super) struct Walk {
     /// The highest index that was not seen.
     next: u64,
     config: Option<Config>,
+    /// The lowest entry that was seen of each term, from the last term on.
+    terms: Vec<Point>,
 }
 
 impl Walk {
@@ -33,6 +39,10 @@ impl Walk {
         }
         self.last.get_or_insert((entry.term, index));
         self.next = index;
+        self.terms.pop_if(|first| first.term == entry.term);
+        if self.terms.len() < MAX_TERMS {
+            self.terms.push(Point { term: entry.term, index });
+        }
         match entry.kind {
             Kind::Unknown(kind) => return Err(Unread(format!("{file} has an entry of the unknown type {kind}")).into()),
             Kind::Servers(servers) if self.config.is_none() => self.config = Some(Config { servers, since: index }),
@@ -51,6 +61,14 @@ impl Walk {
     /// The term and index of the last entry.
     pub fn last(&self) -> Option<(u64, u64)> {
         self.last
+    }
+
+    /// The lowest known entry of each of the last terms, in order. That of a snapshot counts if the entries lead back to it.
+    pub fn terms(&self, applied: Option<&Applied>) -> Vec<Point> {
+        let reached = applied.filter(|it| it.index > 0 && it.index >= self.next && self.terms.len() < MAX_TERMS);
+        let base = reached.map(|it| Point { term: it.term, index: it.index });
+        let above = self.terms.iter().rev().filter(|first| base.is_none_or(|base| first.term > base.term));
+        base.into_iter().chain(above.copied()).collect()
     }
 
     /// The latest configuration, if the entries show it or lead back to `applied`.

@@ -89,6 +89,17 @@ fn a_chosen_start_makes_no_second_leader() {
 }
 
 #[test]
+fn start_warns_of_an_outgrown_copy() {
+    let mut ours = log(3, 109, &["a", "b", "c"]);
+    ours["terms"] = json!([{ "term": 2, "index": 4 }, { "term": 3, "index": 80 }]);
+    let loses = |index| {
+        let servers = [led("a", "a", "ok", &ours), led("b", "a", "ok", &ours), stopped("c", 2, index)];
+        advice(&servers)["start"]["loses"].take()
+    };
+    assert_eq!([loses(79), loses(80)], [json!([]), json!(["c"])]);
+}
+
+#[test]
 fn outgrown_commits_are_newer_data() {
     let mut ours = log(4, 109, &["a", "b", "c"]);
     ours["terms"] = json!([{ "term": 2, "index": 4 }, { "term": 3, "index": 80 }, { "term": 4, "index": 100 }]);

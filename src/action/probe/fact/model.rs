@@ -71,7 +71,20 @@ pub const FACTS: &[(&str, &[&str])] = &[
     ("last_exit", &["error", "failed", "code", "signal", "age_seconds", "lines", "reason"]),
     (
         "raft_log",
-        &["state", "error", "damage", "store", "term", "index", "servers", "since", "applied", "pending", "unmounted"],
+        &[
+            "state",
+            "error",
+            "damage",
+            "store",
+            "term",
+            "index",
+            "terms",
+            "servers",
+            "since",
+            "applied",
+            "pending",
+            "unmounted",
+        ],
     ),
     (
         "etcd_log",
